@@ -9,8 +9,8 @@ use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate;
 use crate::event::IncidentCode;
+use crate::flow::join;
 use crate::flow::join_passing::Passings;
-use crate::flow::{join, region};
 use crate::key::LocalId;
 
 /// The name by which the condition reads how many tokens wait.
@@ -19,19 +19,6 @@ const ACTIVATION_COUNT: &str = "activationCount";
 /// The choice is made when the branch leaves the gateway.
 pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
     ctx.push(Move::Leave { branch, element });
-}
-
-/// Ends a branch that reaches a gateway which has already gone on without it. True if it did.
-pub(crate) fn takes_in(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
-    let ElementKind::ComplexGateway { .. } = ctx.element(element).kind else { return false };
-    let state = ctx.state();
-    let scope = state.scope_of(branch);
-    let own = join::inner_regions(state, branch, scope);
-    let has_passed = own.iter().any(|region| state.region(*region).passed.contains(&element));
-    if has_passed {
-        region::take_in(ctx, branch, element);
-    }
-    has_passed
 }
 
 /// Fires a join if its condition is true for the tokens of one passing. True if it fired.

@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use bpmn::{Definition, Element, ElementIndex, ElementKind, FlowIndex};
 
 use crate::ctx::{Ctx, Move};
-use crate::element::{complex_gateway, parallel_gateway};
+use crate::element::parallel_gateway;
 use crate::event::{
     BranchOpened, BranchesJoined, GatewayPassed, IncidentCode, JoinReached, NodeEntered,
 };
 use crate::flow::join_passing::Passings;
-use crate::flow::reach;
+use crate::flow::{merge, reach, region};
 use crate::instance::{Instance, Place};
 use crate::key::LocalId;
 
@@ -29,16 +29,27 @@ pub(crate) fn is_join(gateway: &Element) -> bool {
 }
 
 /// A branch begins to wait at a join. A parallel join may fire now; other joins are checked once
-/// nothing moves.
+/// nothing moves. If the join has already gone on without the branch, the branch ends here.
 pub(crate) fn wait(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, flow: FlowIndex) {
-    if complex_gateway::takes_in(ctx, branch, element) {
-        return;
+    if has_gone_on(ctx, branch, element) {
+        return region::take_in(ctx, branch, element);
     }
     ctx.emit(JoinReached { branch, element, flow });
     if let ElementKind::ParallelGateway = ctx.element(element).kind {
         let scope = ctx.state().scope_of(branch);
         parallel_gateway::try_fire(ctx, element, scope);
     }
+}
+
+/// True if a join has gone on with other branches of the same passing.
+fn has_gone_on(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
+    let state = ctx.state();
+    let scope = state.scope_of(branch);
+    let mut passings = Passings::to(ctx.model.definition(), element, scope);
+    let is_same = |visit| passings.before(state, visit) == passings.of(state, branch);
+    let mut forks = inner_regions(state, branch, scope).into_iter();
+    forks.any(|fork| state.region(fork).passed.contains(&element))
+        || merge::is_passed(ctx, branch, element, is_same)
 }
 
 /// Branches that wait at a join of a scope, with the flow that each took, oldest first.

@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 
 use bpmn::{Definition, ElementIndex};
 
+use crate::back::Spot;
 use crate::flow::reach;
 use crate::instance::Instance;
 use crate::key::LocalId;
@@ -45,12 +46,17 @@ impl<'a> Passings<'a> {
     /// The passing of a branch of the scope. A branch that an event of an activity started is on
     /// the passing of that activity.
     pub(crate) fn of(&mut self, state: &Instance, branch: LocalId) -> Passing {
-        self.find(state, branch).0
+        self.find(state, branch, usize::MAX).0
+    }
+
+    /// The passing that a branch was on before one of its visits.
+    pub(crate) fn before(&mut self, state: &Instance, visit: Spot) -> Passing {
+        self.find(state, visit.branch, visit.index).0
     }
 
     /// The outermost region visit around a branch from which tokens of its passing can come.
     pub(crate) fn widest_fork(&mut self, state: &Instance, branch: LocalId) -> LocalId {
-        self.find(state, branch).1
+        self.find(state, branch, usize::MAX).1
     }
 
     /// True if the passing of a branch began on its own way. Then no branch beside it is on the same
@@ -59,8 +65,9 @@ impl<'a> Passings<'a> {
         state.branch(branch).path.iter().any(|visit| self.leads_through(visit.element))
     }
 
-    fn find(&mut self, state: &Instance, branch: LocalId) -> (Passing, LocalId) {
-        let (mut at, mut end) = (branch, state.branch(branch).path.len());
+    /// The passing of a branch, as far as the first visits of its path tell, and its widest fork.
+    fn find(&mut self, state: &Instance, branch: LocalId, visits: usize) -> (Passing, LocalId) {
+        let (mut at, mut end) = (branch, visits.min(state.branch(branch).path.len()));
         let mut fork = state.branch(branch).region;
         loop {
             let own = state.branch(at);

@@ -6,7 +6,7 @@
 
 use bpmn::{ElementIndex, ElementKind, Merge};
 
-use crate::back::{is_under, visits_from};
+use crate::back::{Spot, is_under, visits_from};
 use crate::ctx::Ctx;
 use crate::element::ad_hoc;
 use crate::flow::join::{self, inner_regions};
@@ -30,13 +30,18 @@ pub(crate) fn is_closed(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -
     let merge = ctx.element(element);
     let is_end = matches!(merge.kind, ElementKind::EndEvent(_));
     let is_merge = is_first_wins && !is_end && merge.incoming.len() > 1 && !join::is_join(merge);
-    is_merge && is_passed(ctx, branch, element)
+    is_merge && is_passed(ctx, branch, element, |_| true)
 }
 
 /// True if another token, in a fork around `branch` or in its scope, has the element on its active
-/// path. Activities that were started separately in an ad-hoc sub-process do not concern each
-/// other.
-fn is_passed(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
+/// path, with a visit that counts. Activities that were started separately in an ad-hoc sub-process
+/// do not concern each other.
+pub(crate) fn is_passed(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    mut counts: impl FnMut(Spot) -> bool,
+) -> bool {
     let state = ctx.state();
     let scope = state.scope_of(branch);
     let forks = inner_regions(state, branch, scope);
@@ -44,7 +49,10 @@ fn is_passed(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
     let mut own = branch;
     for fork in around {
         let beside = &state.region(fork).branches;
-        if beside.iter().any(|other| *other != own && has_visited(state, *other, element)) {
+        if beside
+            .iter()
+            .any(|other| *other != own && has_visited(state, *other, element, &mut counts))
+        {
             return true;
         }
         own = state.region(fork).parent.unwrap_or(own);
@@ -54,7 +62,12 @@ fn is_passed(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
 
 /// True if the element is on the path of a branch, of a region that opened on this path, or of a
 /// region below it that waits for a fork to be passed again.
-fn has_visited(state: &Instance, branch: LocalId, element: ElementIndex) -> bool {
+fn has_visited(
+    state: &Instance,
+    branch: LocalId,
+    element: ElementIndex,
+    counts: &mut impl FnMut(Spot) -> bool,
+) -> bool {
     let is_inside = |region: &&LocalId| {
         let parent = state.region(**region).parent;
         state.is_aside(**region) && parent.is_some_and(|parent| is_under(state, parent, branch))
@@ -62,6 +75,7 @@ fn has_visited(state: &Instance, branch: LocalId, element: ElementIndex) -> bool
     let aside = state.kept().keys().filter(is_inside);
     let inner = aside.flat_map(|region| state.region(*region).branches.iter().copied());
     [branch].into_iter().chain(inner).any(|from| {
-        visits_from(state, from, 0).iter().any(|spot| spot.visit(state).element == element)
+        let mut visits = visits_from(state, from, 0).into_iter();
+        visits.any(|spot| spot.visit(state).element == element && counts(spot))
     })
 }

@@ -127,7 +127,9 @@ impl Game<'_> {
 
     fn go(&mut self, token: usize, node: usize) {
         match self.net.nodes[node].kind {
-            Kind::First if self.groups[self.tokens[token].group].is_passed => self.end(token),
+            Kind::Join | Kind::JoinOfSome | Kind::First if self.is_late(token, node) => {
+                self.end(token);
+            }
             Kind::Join | Kind::JoinOfSome | Kind::First => {
                 self.tokens[token].at = At::Arrived(node);
                 // The others are looked at once nothing moves.
@@ -137,6 +139,12 @@ impl Game<'_> {
             }
             _ => self.enter(token, node),
         }
+    }
+
+    /// True if a join has gone on without a token of its fork, which came back to before it.
+    fn is_late(&self, token: usize, join: usize) -> bool {
+        let group = self.tokens[token].group;
+        self.groups[group].is_passed && self.opener(group) == self.net.nodes[join].fork
     }
 
     fn end(&mut self, token: usize) {
