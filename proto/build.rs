@@ -52,7 +52,8 @@ fn call(code: &mut String, method: &MethodDescriptor) -> std::fmt::Result {
             code,
             "    fn request_id(&mut self) -> Option<&mut Option<String>> {{ \
                 Some(&mut self.act.get_or_insert_default().request_id) }}
-    fn known_version(&self) -> Option<u64> {{ self.act.as_ref()?.known_version }}"
+    fn known_version(&self) -> Option<u64> {{ self.act.as_ref()?.known_version }}
+    fn asked_view(&self) -> i32 {{ self.act.as_ref().map_or(0, |act| act.view) }}"
         )?;
     } else if has(&input, "request_id") {
         writeln!(
@@ -66,6 +67,9 @@ fn call(code: &mut String, method: &MethodDescriptor) -> std::fmt::Result {
             "    fn freshness(&mut self) -> Option<&mut v1::Freshness> {{ \
                 Some(self.freshness.get_or_insert_default()) }}"
         )?;
+    }
+    if has(&input, "view") {
+        writeln!(code, "    fn asked_view(&self) -> i32 {{ self.view }}")?;
     }
     if has(&input, "wait_ms") {
         writeln!(code, "    fn wait_ms(&self) -> u64 {{ self.wait_ms }}")?;

@@ -5,7 +5,8 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use engine::{
-    Digest, Effect, FirstReply, Key, LocalId, Millis, Parent, Partition, Reply, Variables,
+    Digest, Effect, Finished, FirstReply, Key, LocalId, Millis, Parent, Partition, Reply,
+    Variables, View,
 };
 use ractor::{ActorRef, Message};
 use tokio::sync::{Semaphore, broadcast, oneshot};
@@ -46,7 +47,9 @@ pub(crate) enum Task {
     /// Start the instance.
     Start(Box<Beginning>),
     /// Run a command.
-    Command { command: Box<engine::Command>, request: Option<(Uuid, Digest)> },
+    Command { command: Box<engine::Command>, request: Option<(Uuid, Digest)>, view: View },
+    /// Remove the finished instance.
+    Remove(Finished),
     /// Find out what would follow, after this completion or after everything that is open.
     Ahead(Option<Box<engine::Tried>>),
     /// Lease a job and return what the worker needs to know.
@@ -77,6 +80,7 @@ pub(crate) struct Beginning {
     pub(crate) caller_path: Option<engine::CallerPath>,
     /// The root of its family, if another instance calls it.
     pub(crate) root_caller: Option<Key>,
+    pub(crate) view: View,
 }
 
 /// Shared by all actors of a partition as long as this node leads it.
@@ -135,7 +139,7 @@ impl Context {
     ) -> Outcome {
         let request = request_id.map(|id| (id, payload::digest_of(instance, &command)));
         let (reply, answer) = oneshot::channel();
-        let task = Task::Command { command: Box::new(command), request };
+        let task = Task::Command { command: Box::new(command), request, view: View::None };
         self.deliver(instance, Work { task, reply, permit: None });
         answer.await.unwrap_or_else(|_| Err(failure::lost()))
     }

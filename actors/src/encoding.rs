@@ -27,9 +27,7 @@ fn layout() -> bincode::config::Configuration {
 
 /// The form in which a reply is stored with its request id.
 pub(crate) fn encode_reply(reply: &Reply) -> Vec<u8> {
-    let mut bytes = vec![REPLY_VERSION];
-    bytes.extend(canonical(reply));
-    bytes
+    canonical(&(REPLY_VERSION, reply))
 }
 
 /// Decodes a stored reply. The error says what is wrong with the bytes.
@@ -75,9 +73,7 @@ impl MailReply {
 
 /// The form in which an answer of a mailbox is stored with its request id.
 pub(crate) fn encode_mail_reply(reply: &MailReply) -> Vec<u8> {
-    let mut bytes = vec![REPLY_VERSION];
-    bytes.extend(canonical(reply));
-    bytes
+    canonical(&(REPLY_VERSION, reply))
 }
 
 /// Decodes a stored answer of a mailbox. The error says what is wrong with the bytes.
@@ -96,7 +92,10 @@ pub(crate) fn digest_of_bytes(bytes: &[u8]) -> Digest {
 }
 
 fn canonical(value: &impl Serialize) -> Vec<u8> {
-    bincode::serde::encode_to_vec(value, layout()).expect("plain data has an encoding")
+    let mut bytes = Vec::with_capacity(512);
+    bincode::serde::encode_into_std_write(value, &mut bytes, layout())
+        .expect("plain data has an encoding");
+    bytes
 }
 
 /// The id of the request that delivers a parcel. It is the same for every attempt.

@@ -1,6 +1,6 @@
 //! Turns refusals and faults into [`Failure`]s. No decision is made here.
 
-use engine::{Instance, Key, Model, Rejection, Standing};
+use engine::{Instance, Key, Model, Rejection, Standing, View};
 use uuid::Uuid;
 
 use crate::ports::{ProposeError, StoreError};
@@ -19,7 +19,7 @@ pub(crate) fn is_not_written(code: &str) -> bool {
 }
 
 /// A refusal of the engine, with the instance that it was decided on.
-pub(crate) fn rejected(rejection: &Rejection, on: Option<(&Model, &Instance)>) -> Failure {
+pub(crate) fn rejected(rejection: &Rejection, on: Option<(&Model, &Instance, View)>) -> Failure {
     let retryable = matches!(
         rejection,
         Rejection::ExclusiveBusy(_)
@@ -38,8 +38,8 @@ pub(crate) fn rejected(rejection: &Rejection, on: Option<(&Model, &Instance)>) -
         retryable,
         correctable,
         standing: on
-            .filter(|(_, instance)| instance.revision() > 0)
-            .map(|(model, instance)| Box::new(Standing::of(model, instance))),
+            .filter(|(_, instance, _)| instance.revision() > 0)
+            .map(|(model, instance, view)| Box::new(Standing::in_view(model, instance, view))),
         remedy: remedy(rejection).map(Box::new),
     }
 }
@@ -62,8 +62,19 @@ fn remedy(rejection: &Rejection) -> Option<Remedy> {
 pub(crate) fn no_instance(key: Key) -> Failure {
     Failure::NotFound {
         code: "INSTANCE_NOT_FOUND".to_owned(),
-        message: format!("there is no instance {key}; check the key"),
+        message: format!(
+            "there is no instance {key}; check the key, or it was finished and removed"
+        ),
     }
+}
+
+/// A start was repeated after its instance was removed.
+pub(crate) fn removed(key: Key) -> Failure {
+    let message = format!(
+        "the business key belongs to instance {key}, which has finished and was removed; nothing was \
+         started"
+    );
+    not_written("ALREADY_STARTED", message)
 }
 
 /// A request id was used again with another command.

@@ -10,7 +10,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use engine::{
-    ActivityState, Applied, Instance, Key, Record, Replied, Reply, Standing, Warning, stored_bytes,
+    ActivityState, Applied, Instance, Key, Record, Replied, Reply, Standing, View, Warning,
+    stored_bytes,
 };
 use tokio::sync::broadcast::{self, error::RecvError};
 use tokio::time::Instant;
@@ -26,7 +27,12 @@ const FAMILY_INCOMPLETE: &str = "FAMILY_INCOMPLETE";
 
 /// Adds the state of the instances that were reached by the parcels of a command. If the command
 /// sent none to its family, the answer stays as it is.
-pub(crate) async fn told(context: &Context, answered: Answered, request: Option<Uuid>) -> Outcome {
+pub(crate) async fn told(
+    context: &Context,
+    answered: Answered,
+    request: Option<Uuid>,
+    view: View,
+) -> Outcome {
     let Answered { position, body: AnswerBody::Reply(mut reply) } = answered else {
         return Ok(answered);
     };
@@ -36,7 +42,7 @@ pub(crate) async fn told(context: &Context, answered: Answered, request: Option<
     let reached = reply.family.iter().map(|standing| standing.instance).collect();
     let mut trail = Trail { on_the_way: std::mem::take(&mut reply.posted), reached };
     trail.follow(context).await?;
-    add(context, &mut reply, &trail)?;
+    add(context, &mut reply, &trail, view)?;
     match (request, position) {
         (Some(id), Some(follows)) => remember(context, id, follows, reply).await,
         _ => proven(context, reply).await,
@@ -48,6 +54,7 @@ pub(crate) async fn told(context: &Context, answered: Answered, request: Option<
 pub(crate) fn called(
     context: &Context,
     instance: &Instance,
+    view: View,
 ) -> Result<(Vec<Standing>, bool), Failure> {
     let mut reached = BTreeSet::new();
     let mut open = children(instance);
@@ -57,7 +64,7 @@ pub(crate) fn called(
         open.extend(found.iter().flat_map(children));
         reached.insert(child);
     }
-    standings(context, &reached)
+    standings(context, &reached, view)
 }
 
 fn children(instance: &Instance) -> Vec<Key> {
@@ -138,13 +145,13 @@ async fn one_arrives(
 }
 
 /// Adds the present state of all these instances to the reply.
-fn add(context: &Context, reply: &mut Reply, trail: &Trail) -> Result<(), Failure> {
+fn add(context: &Context, reply: &mut Reply, trail: &Trail, view: View) -> Result<(), Failure> {
     let own = reply.standing.instance;
     let others = trail.reached.iter().copied().filter(|key| *key != own).collect();
-    let (family, is_cut) = standings(context, &others)?;
+    let (family, is_cut) = standings(context, &others, view)?;
     reply.family = family;
     // The sender has changed since: it knows now that its parcels arrived.
-    if let Some(standing) = standings(context, &BTreeSet::from([own]))?.0.pop() {
+    if let Some(standing) = standings(context, &BTreeSet::from([own]), view)?.0.pop() {
         reply.standing = standing;
     }
     reply.family_truncated = is_cut || !trail.on_the_way.is_empty();
@@ -160,7 +167,11 @@ fn add(context: &Context, reply: &mut Reply, trail: &Trail) -> Result<(), Failur
 
 /// The state of instances, callers first. The flag is true if some were left out because there were
 /// too many.
-fn standings(context: &Context, keys: &BTreeSet<Key>) -> Result<(Vec<Standing>, bool), Failure> {
+fn standings(
+    context: &Context,
+    keys: &BTreeSet<Key>,
+    view: View,
+) -> Result<(Vec<Standing>, bool), Failure> {
     let store = context.ports.store.as_ref();
     let mut instances = Vec::new();
     for key in keys.iter().take(context.options.family_told_max) {
@@ -170,7 +181,7 @@ fn standings(context: &Context, keys: &BTreeSet<Key>) -> Result<(Vec<Standing>, 
     let (mut standings, mut bytes) = (Vec::new(), 0);
     for instance in &instances {
         let model = context.ports.models.get(store, instance.definition())?;
-        let standing = Standing::of(&model, instance);
+        let standing = Standing::in_view(&model, instance, view);
         bytes += stored_bytes(&standing);
         if bytes > context.options.family_told_bytes_max && !standings.is_empty() {
             break;

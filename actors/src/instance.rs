@@ -13,7 +13,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use engine::{
-    Applied, Command, Instance, Key, Millis, Model, Reply, Request, StartInstance, Step, Tried,
+    Applied, Command, Effect, Finished, Instance, Key, Millis, Model, Record, Reply, Request,
+    StartInstance, Step, Tried, View,
 };
 use futures::FutureExt;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
@@ -21,7 +22,7 @@ use ractor::{Actor, ActorProcessingErr, ActorRef};
 use crate::context::{Answered, Beginning, Context, Outcome, Task, Work, repeated, replied};
 use crate::library::Deployed;
 use crate::messages::SupervisorMsg;
-use crate::ports::{Committed, ProposeError, record_of};
+use crate::ports::{Committed, record_of};
 use crate::request::{AnswerBody, Failure};
 use crate::size::Size;
 use crate::{encoding, failure, lease, start};
@@ -41,13 +42,27 @@ pub(crate) struct State {
     context: Arc<Context>,
     pending: Arc<AtomicUsize>,
     /// The state, if it is known to be the newest one.
-    loaded: Option<Loaded>,
+    loaded: Option<Box<Loaded>>,
 }
 
 struct Loaded {
     model: Arc<Model>,
     instance: Instance,
     size: Size,
+}
+
+/// What is left to do for a task.
+enum Decided<'t> {
+    Answer(Answered),
+    Remove(&'t Finished),
+    Propose(Box<Record>, Waiting),
+}
+
+/// What counts only once its record is committed.
+struct Waiting {
+    after: Box<Loaded>,
+    effects: Vec<Effect>,
+    body: AnswerBody,
 }
 
 impl Actor for InstanceActor {
@@ -79,6 +94,11 @@ impl Actor for InstanceActor {
                 drop(permit);
                 // The caller may be gone. What was done stays done.
                 let _gone = reply.send(outcome);
+                if state.loaded.take_if(|it| it.instance.is_over()).is_some() {
+                    // If the supervisor has ended, this actor ends too.
+                    let _ended =
+                        state.context.supervisor.send_message(SupervisorMsg::Over(state.key));
+                }
                 Ok(())
             }
             Err(panic) => {
@@ -124,39 +144,66 @@ impl State {
         }
     }
 
-    /// Decides and proposes. `held` is the reason why the instance may not move on, if there is
-    /// one.
+    /// Decides, proposes and waits. An instance has one batch in flight at a time.
     async fn carry_out(&mut self, task: &Task, held: Option<&str>) -> Outcome {
         let context = self.context.clone();
-        // The state is taken out, so that the actor has none if anything below fails.
-        let loaded = match self.loaded.take() {
-            Some(loaded) => loaded,
-            None => self.load(task)?,
+        let (proposed, waiting) = match self.decide(task, held)? {
+            Decided::Answer(answer) => return Ok(answer),
+            Decided::Remove(finished) => return self.remove(finished).await,
+            Decided::Propose(record, waiting) => (context.ports.log.propose(*record), waiting),
         };
+        let Committed { applied, position } = proposed.await.map_err(|error| {
+            context.counters.reloads.add();
+            failure::not_proposed(error)
+        })?;
+        let Applied::Done { revision } = applied else {
+            context.counters.reloads.add();
+            return self.not_done(task, applied);
+        };
+        let Waiting { after, effects, body } = waiting;
+        assert_eq!(revision, after.instance.revision(), "apply and step count alike");
+        if let Task::Lease { .. } = task {
+            context.counters.leases.add();
+        }
+        self.keep(after);
+        context.hint(effects);
+        Ok(Answered { position: Some(position), body })
+    }
+
+    /// Decides what a task does. `held` is the reason why the instance may not move on, if there is
+    /// one.
+    fn decide<'t>(&mut self, task: &'t Task, held: Option<&str>) -> Result<Decided<'t>, Failure> {
+        let context = self.context.clone();
         let now = context.now();
         let command = match task {
-            Task::Ahead(tried) => return self.look_ahead(loaded, tried.as_deref()),
-            Task::Start(start) => Command::Start(start_of(start, self.key)),
-            Task::Command { command, .. } => command.as_ref().clone(),
-            Task::Lease { job, worker, lease_ms, .. } => Command::ActivateJob {
+            Task::Ahead(tried) => {
+                let loaded = self.take(task)?;
+                return self.look_ahead(loaded, tried.as_deref()).map(Decided::Answer);
+            }
+            Task::Remove(finished) => return Ok(Decided::Remove(finished)),
+            Task::Start(start) => &Command::Start(start_of(start, self.key)),
+            Task::Command { command, .. } => command.as_ref(),
+            Task::Lease { job, worker, lease_ms, .. } => &Command::ActivateJob {
                 job: *job,
                 worker: worker.clone(),
                 deadline: Millis(now.0.saturating_add(*lease_ms)),
             },
         };
+        let loaded = self.take(task)?;
         let (model, before, limits) = (&loaded.model, &loaded.instance, &context.options.limits);
         let library = Deployed::new(context.ports.store.as_ref(), &context.ports.models);
         let full = loaded.size.is_full(limits);
         let decided = match held.or(full.as_deref()) {
-            None => engine::step(model, &library, before, &command, now, limits),
-            Some(why) => engine::step_held(model, &library, before, &command, now, limits, why),
+            None => engine::step(model, &library, before, command, now, limits),
+            Some(why) => engine::step_held(model, &library, before, command, now, limits, why),
         };
         library.outcome()?;
         let step = match decided {
             Ok(step) => step,
             Err(rejection) => {
                 context.counters.rejections.add();
-                let on = wants_standing(task).then_some((&*loaded.model, &loaded.instance));
+                let view = view_of(task).max(View::Brief);
+                let on = wants_standing(task).then_some((&*loaded.model, &loaded.instance, view));
                 let failure = failure::rejected(&rejection, on);
                 self.keep(loaded);
                 return Err(failure);
@@ -164,17 +211,34 @@ impl State {
         };
         context.counters.steps.add();
         let dry_run = command.is_dry_run();
-        let reply = Reply::of(&loaded.model, &loaded.instance, &step, dry_run);
+        let reply = Reply::of(&loaded.model, &loaded.instance, &step, dry_run, view_of(task));
         // The reply to a request id is stored even if nothing happened.
         if dry_run || (step.events.is_empty() && request_of(task).is_none()) {
             self.keep(loaded);
-            return Ok(replied(None, reply));
+            return Ok(Decided::Answer(replied(None, reply)));
         }
-        self.commit(loaded, task, step, reply, now).await
+        self.proposal(loaded, task, step, reply, now)
+    }
+
+    /// Removes the finished instance. A long history takes several records.
+    async fn remove(&mut self, finished: &Finished) -> Outcome {
+        self.loaded = None;
+        loop {
+            let proposed = self.context.ports.log.propose(Record::Remove(finished.clone())).await;
+            let Committed { applied, position } = proposed.map_err(failure::not_proposed)?;
+            let is_removed = match applied {
+                Applied::Done { revision } if revision < finished.revision => continue,
+                other => matches!(other, Applied::Done { .. }),
+            };
+            return Ok(Answered {
+                position: Some(position),
+                body: AnswerBody::Removed(is_removed),
+            });
+        }
     }
 
     /// Finds out what would follow. Nothing is proposed.
-    fn look_ahead(&mut self, loaded: Loaded, tried: Option<&Tried>) -> Outcome {
+    fn look_ahead(&mut self, loaded: Box<Loaded>, tried: Option<&Tried>) -> Outcome {
         let context = self.context.clone();
         let library = Deployed::new(context.ports.store.as_ref(), &context.ports.models);
         let (model, instance) = (&loaded.model, &loaded.instance);
@@ -183,21 +247,23 @@ impl State {
         library.outcome()?;
         let outcome = match way {
             Ok(way) => Ok(Answered { position: None, body: AnswerBody::Ahead(Box::new(way)) }),
-            Err(rejection) => Err(failure::rejected(&rejection, Some((model, instance)))),
+            Err(rejection) => {
+                Err(failure::rejected(&rejection, Some((model, instance, View::Full))))
+            }
         };
         self.keep(loaded);
         outcome
     }
 
-    /// Proposes a step and waits. An instance has one batch in flight at a time.
-    async fn commit(
+    /// The record of a step, and what becomes true with it.
+    fn proposal<'t>(
         &mut self,
-        loaded: Loaded,
+        mut loaded: Box<Loaded>,
         task: &Task,
-        step: Step,
+        mut step: Step,
         reply: Reply,
         now: Millis,
-    ) -> Outcome {
+    ) -> Result<Decided<'t>, Failure> {
         let size = loaded.size.after(&step, &self.context.options.limits);
         if let Err(failure) = size.check() {
             self.keep(loaded);
@@ -215,44 +281,18 @@ impl State {
             }
             _ => None,
         };
-        let record = record_of(&step, now, request, start_digest);
-        let proposed = self.context.ports.log.propose(record).await;
-        let Committed { applied, position } = match proposed {
-            Ok(committed) => committed,
-            Err(error) => {
-                if matches!(error, ProposeError::TooLarge { .. } | ProposeError::NotStorable(_)) {
-                    self.keep(loaded);
-                } else {
-                    self.context.counters.reloads.add();
-                }
-                return Err(failure::not_proposed(error));
-            }
+        let record = record_of(&mut step, now, request, start_digest);
+        let body = match task {
+            Task::Lease { job, .. } => AnswerBody::Jobs(
+                lease::leased_job(&loaded.model, &step.after, *job).into_iter().collect(),
+            ),
+            _ => AnswerBody::Reply(Box::new(reply)),
         };
-        match applied {
-            Applied::Done { revision } => {
-                assert_eq!(revision, step.after.revision(), "apply and step count alike");
-                let Step { after, effects, .. } = step;
-                let model = loaded.model;
-                let answer = match task {
-                    Task::Lease { job, .. } => {
-                        self.context.counters.leases.add();
-                        let leased = lease::leased_job(&model, &after, *job);
-                        let body = AnswerBody::Jobs(leased.into_iter().collect());
-                        Answered { position: Some(position), body }
-                    }
-                    Task::Start(_) | Task::Command { .. } | Task::Ahead(_) => {
-                        replied(Some(position), reply)
-                    }
-                };
-                self.keep(Loaded { model, instance: after, size });
-                self.context.hint(effects);
-                Ok(answer)
-            }
-            other => {
-                self.context.counters.reloads.add();
-                self.not_done(task, other)
-            }
-        }
+        (loaded.instance, loaded.size) = (step.after, size);
+        Ok(Decided::Propose(
+            Box::new(record),
+            Waiting { after: loaded, effects: step.effects, body },
+        ))
     }
 
     /// The log refused the batch, because something else was written first.
@@ -263,42 +303,46 @@ impl State {
                 None => Err(failure::lost()),
             },
             (Applied::KeyTaken { instance, digest }, Task::Start(start)) => {
-                start::existing(&self.context, instance, digest, start.digest)
+                start::existing(&self.context, instance, digest, start.digest, start.view)
             }
             (Applied::Stale { .. }, _) => Err(Failure::Unavailable {
                 message: "the instance changed under an earlier leader's decision, nothing was \
                           done; try again"
                     .to_owned(),
             }),
-            (Applied::KeyTaken { .. } | Applied::Done { .. } | Applied::Blank, _) => {
-                Err(failure::lost())
-            }
+            (Applied::KeyTaken { .. } | Applied::Done { .. }, _) => Err(failure::lost()),
         }
     }
 
-    fn load(&self, task: &Task) -> Result<Loaded, Failure> {
+    /// Takes the state out, so that the actor has none if anything fails. Reads it if it is not here.
+    fn take(&mut self, task: &Task) -> Result<Box<Loaded>, Failure> {
+        if let Some(loaded) = self.loaded.take() {
+            return Ok(loaded);
+        }
         let context = &self.context;
         let store = context.ports.store.as_ref();
         context.counters.loads.add();
         let instance = match task {
             // The key is new, so there is nothing to read. If it is not, the log refuses the batch.
             Task::Start(_) => Instance::unborn(self.key),
-            Task::Command { .. } | Task::Lease { .. } | Task::Ahead(_) => store
+            Task::Command { .. } | Task::Lease { .. } | Task::Ahead(_) | Task::Remove(_) => store
                 .instance(self.key)
                 .map_err(failure::unreadable)?
                 .ok_or_else(|| failure::no_instance(self.key))?,
         };
         let definition = match task {
             Task::Start(start) => &start.definition,
-            Task::Command { .. } | Task::Lease { .. } | Task::Ahead(_) => instance.definition(),
+            Task::Command { .. } | Task::Lease { .. } | Task::Ahead(_) | Task::Remove(_) => {
+                instance.definition()
+            }
         };
         let model = context.ports.models.get(store, definition)?;
         let size = Size::of(&instance);
-        Ok(Loaded { model, instance, size })
+        Ok(Box::new(Loaded { model, instance, size }))
     }
 
     /// Keeps a state that is known to be the newest one. An instance that was not started has none.
-    fn keep(&mut self, loaded: Loaded) {
+    fn keep(&mut self, loaded: Box<Loaded>) {
         if loaded.instance.revision() > 0 {
             self.loaded = Some(loaded);
         }
@@ -309,13 +353,21 @@ fn request_of(task: &Task) -> Option<(uuid::Uuid, engine::Digest)> {
     match task {
         Task::Start(start) => start.request_id.map(|id| (id, start.digest)),
         Task::Command { request, .. } => *request,
-        Task::Lease { .. } | Task::Ahead(_) => None,
+        Task::Lease { .. } | Task::Ahead(_) | Task::Remove(_) => None,
+    }
+}
+
+fn view_of(task: &Task) -> View {
+    match task {
+        Task::Start(start) => start.view,
+        Task::Command { view, .. } => *view,
+        Task::Lease { .. } | Task::Ahead(_) | Task::Remove(_) => View::None,
     }
 }
 
 fn has_caller(task: &Task) -> bool {
     match task {
-        Task::Start(_) | Task::Lease { .. } | Task::Ahead(_) => true,
+        Task::Start(_) | Task::Lease { .. } | Task::Ahead(_) | Task::Remove(_) => true,
         Task::Command { command, .. } => command.has_caller(),
     }
 }
@@ -323,7 +375,7 @@ fn has_caller(task: &Task) -> bool {
 /// Nobody reads the state of the instance if a timer or a lease is refused.
 fn wants_standing(task: &Task) -> bool {
     match task {
-        Task::Start(_) | Task::Lease { .. } | Task::Ahead(_) => false,
+        Task::Start(_) | Task::Lease { .. } | Task::Ahead(_) | Task::Remove(_) => false,
         Task::Command { command, .. } => command.has_caller(),
     }
 }

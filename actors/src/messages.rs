@@ -22,6 +22,8 @@ pub(crate) enum SupervisorMsg {
     Start { work: Box<Work> },
     /// An instance actor panicked and is ending. Its caller has no answer yet.
     Panicked { key: Key, actor: ActorId, text: String, reply: oneshot::Sender<Outcome> },
+    /// An instance is over, so its actor can make room for another.
+    Over(Key),
     /// Look for idle instances.
     Sweep,
     /// Restart a child actor.

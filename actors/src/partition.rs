@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use engine::{Command, Key, Partition};
+use engine::{Command, Key, Partition, View};
 use ractor::{ActorRef, ActorRuntime};
 use tokio::sync::{oneshot, watch};
 use uuid::Uuid;
@@ -109,14 +109,18 @@ impl PartitionHandle {
         match ask {
             Ask::Start(start) => {
                 let request_id = start.request_id.filter(|_| start.business_key.is_none());
+                let view = start.view;
                 let answered = start::start(context, start, permit).await?;
-                family::told(context, answered, request_id).await
+                family::told(context, answered, request_id, view).await
             }
-            Ask::Command { instance, command, request_id } => {
-                self.command(context, instance, command, request_id, permit).await
+            Ask::Command { instance, command, request_id, view } => {
+                self.command(context, instance, command, request_id, view, permit).await
             }
             Ask::Ahead { instance, tried } => {
                 self.deliver(context, instance, Task::Ahead(tried), permit).await
+            }
+            Ask::Remove(finished) => {
+                self.deliver(context, finished.instance, Task::Remove(finished), permit).await
             }
             Ask::Deploy { resources, dry_run } => {
                 deploy::deploy(context, resources, dry_run, permit).await
@@ -143,6 +147,7 @@ impl PartitionHandle {
         instance: Key,
         command: Command,
         request_id: Option<Uuid>,
+        view: View,
         permit: Option<Permit>,
     ) -> Outcome {
         let instance = instance.instance();
@@ -154,9 +159,13 @@ impl PartitionHandle {
         let request_id = request_id.filter(|_| !command.is_dry_run());
         let request = request_id.map(|id| (id, payload::digest_of(instance, &command)));
         let has_caller = command.has_caller();
-        let task = Task::Command { command: Box::new(command), request };
+        let task = Task::Command { command: Box::new(command), request, view };
         let answered = self.deliver(context, instance, task, permit).await?;
-        if has_caller { family::told(context, answered, request_id).await } else { Ok(answered) }
+        if has_caller {
+            family::told(context, answered, request_id, view).await
+        } else {
+            Ok(answered)
+        }
     }
 
     /// Sends work to an instance, if the key belongs to this partition.
@@ -182,6 +191,9 @@ impl PartitionHandle {
     async fn context(&self) -> Result<Arc<Context>, Failure> {
         if self.inner.stopped.load(Ordering::Acquire) {
             return Err(Failure::NotLeader { leader: None });
+        }
+        if let Some(open) = &*self.inner.ready.borrow() {
+            return Ok(open.clone());
         }
         let mut ready = self.inner.ready.clone();
         let open = ready.wait_for(Option::is_some);
@@ -263,9 +275,11 @@ impl PartitionHandle {
 
 fn class(ask: &Ask) -> Class {
     match ask {
-        Ask::Start(_) | Ask::Deploy { .. } | Ask::Directory(_) | Ask::Mail(MailAsk::Publish(_)) => {
-            Class::Begin
-        }
+        Ask::Start(_)
+        | Ask::Remove(_)
+        | Ask::Deploy { .. }
+        | Ask::Directory(_)
+        | Ask::Mail(MailAsk::Publish(_)) => Class::Begin,
         Ask::Command { .. }
         | Ask::Ahead { .. }
         | Ask::ActivateJobs { .. }

@@ -20,7 +20,13 @@ pub(crate) fn of_variables(variables: &Variables) -> Variables {
 
 /// Digest of a command to an instance.
 pub(crate) fn digest_of(instance: Key, command: &Command) -> Digest {
-    encoding::digest_of(&(instance, of_command(command)))
+    stored_digest(&(instance, of_command(command)))
+}
+
+/// A digest that is only compared with that of a repeat. Half of the bits are enough for that, and zeros
+/// take no room on disk.
+pub(crate) fn stored_digest(payload: &impl serde::Serialize) -> Digest {
+    Digest::from_u64_pair(0, encoding::digest_of(payload).as_u64_pair().1)
 }
 
 /// A command without differences that have no meaning.

@@ -231,10 +231,10 @@ pub struct Ports {
     pub models: Arc<Models>,
 }
 
-/// Builds the log record of a step. This is the only place that does, so that nothing is forgotten.
+/// Moves the facts of a step into a log record.
 #[must_use]
 pub fn record_of(
-    step: &engine::Step,
+    step: &mut engine::Step,
     now: Millis,
     request: Option<Request>,
     start_digest: Option<Digest>,
@@ -243,7 +243,7 @@ pub fn record_of(
         instance: step.after.key(),
         base_revision: step.base_revision,
         now,
-        events: step.events.clone(),
+        events: std::mem::take(&mut step.events),
         request,
         start_digest,
     })

@@ -3,8 +3,8 @@
 
 use engine::mailbox::Address;
 use engine::{
-    Absence, Command, Deploy, Digest, DirectoryChange, DirectoryEdit, Key, Millis, Partition,
-    Reply, Standing, Tried, Variables, Way,
+    Absence, Command, Deploy, Digest, DirectoryChange, DirectoryEdit, Finished, Key, Millis,
+    Partition, Reply, Standing, Tried, Variables, View, Way,
 };
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -22,7 +22,11 @@ pub enum Ask {
         command: Command,
         /// Id of the request, for repeats.
         request_id: Option<Uuid>,
+        /// How much of the standing the caller reads.
+        view: View,
     },
+    /// Remove a finished instance, unless it has changed since.
+    Remove(Finished),
     /// Find out what would follow if everybody approved.
     Ahead {
         /// The instance.
@@ -216,6 +220,8 @@ pub struct Start {
     /// The start event, receive task or event after a gateway to start at. None means the start
     /// event without a trigger.
     pub at: Option<String>,
+    /// How much of the standing the caller reads.
+    pub view: View,
 }
 
 /// An answer, with the log position at which it is true.
@@ -238,6 +244,8 @@ pub enum AnswerBody {
     Jobs(Vec<LeasedJob>),
     /// To a deployment: keys and versions, and whether each version is new.
     Deployed(Vec<Deployed>),
+    /// To a removal: false if the instance has changed, and stays.
+    Removed(bool),
     /// To an installation.
     Installed,
     /// To a request that the mailbox accepted and will carry out.

@@ -4,7 +4,7 @@
 //! The reads here only save work. The log makes sure that a start happens once: if two batches have
 //! the same business key, it refuses the second one and names the instance of the first.
 
-use engine::{CallerPath, DefinitionRef, Digest, Key, Parent, Reply, Standing, Variables};
+use engine::{CallerPath, DefinitionRef, Digest, Key, Parent, Reply, Standing, Variables, View};
 use serde::Serialize;
 use tokio::sync::oneshot;
 use uuid::Uuid;
@@ -38,7 +38,7 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
         let found =
             store.business_key(&start.definition, business_key).map_err(failure::unreadable)?;
         if let Some((instance, stored)) = found {
-            return existing(context, instance, stored, digest);
+            return existing(context, instance, stored, digest, start.view);
         }
     }
     if let Some(id) = request_id
@@ -58,6 +58,7 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
         parent: None,
         caller_path: None,
         root_caller: None,
+        view: start.view,
     };
     begin(context, beginning, permit).await
 }
@@ -111,6 +112,7 @@ pub(crate) async fn start_child(context: &Context, child: Child, request_id: Uui
         parent: Some(parent),
         caller_path: Some(caller_path),
         root_caller: Some(family),
+        view: View::None,
     };
     begin(context, beginning, None).await
 }
@@ -124,29 +126,33 @@ async fn begin(context: &Context, beginning: Beginning, permit: Option<Permit>) 
 }
 
 /// The answer to a start whose business key already has an instance: its present state.
-pub(crate) fn existing(context: &Context, key: Key, stored: Digest, digest: Digest) -> Outcome {
+pub(crate) fn existing(
+    context: &Context,
+    key: Key,
+    stored: Digest,
+    digest: Digest,
+    view: View,
+) -> Outcome {
     if stored != digest {
         return Err(Failure::IdempotencyConflict {
             message: format!(
                 "the business key belongs to instance {key}, which was started with another \
-                 payload; read that instance, or take another business key"
+                 payload; read that instance if it is still kept, or take another business key"
             ),
             instance: Some(key),
         });
     }
     let store = context.ports.store.as_ref();
-    let instance = store
-        .instance(key)
-        .map_err(failure::unreadable)?
-        .ok_or_else(|| failure::no_instance(key))?;
+    let instance =
+        store.instance(key).map_err(failure::unreadable)?.ok_or_else(|| failure::removed(key))?;
     let model = context.ports.models.get(store, instance.definition())?;
-    let (family, family_truncated) = family::called(context, &instance)?;
+    let (family, family_truncated) = family::called(context, &instance, view)?;
     let on_the_way = instance.parcels().iter().filter(|(_, parcel)| parcel.stays_in_family());
     let reply = Reply {
         created: false,
         closed: Vec::new(),
         opened: Vec::new(),
-        standing: Standing::of(&model, &instance),
+        standing: Standing::in_view(&model, &instance, view),
         warnings: Vec::new(),
         plan: None,
         posted: on_the_way.map(|(id, _)| key.with_local(*id)).collect(),
@@ -186,7 +192,7 @@ fn version(context: &Context, start: &Start) -> Result<u32, Failure> {
 }
 
 fn digest_of(start: &Start) -> Digest {
-    encoding::digest_of(&Payload {
+    payload::stored_digest(&Payload {
         definition: &start.definition,
         version: start.version,
         business_key: start.business_key.as_deref(),

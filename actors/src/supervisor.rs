@@ -57,7 +57,7 @@ pub(crate) struct State {
     /// Refuses new requests once the supervisor has ended.
     _opened: watch::Sender<Option<Arc<Context>>>,
     last_sequence: u64,
-    live: BTreeMap<Key, Live>,
+    live: HashMap<Key, Live>,
     keys: HashMap<ActorId, Key>,
     children: HashMap<ActorId, Child>,
     /// Instances that are not leaving, by last use.
@@ -102,7 +102,7 @@ impl Actor for Supervisor {
             context: context.clone(),
             _opened: opened.clone(),
             last_sequence,
-            live: BTreeMap::new(),
+            live: HashMap::new(),
             keys: HashMap::new(),
             children: HashMap::new(),
             by_use: BTreeMap::new(),
@@ -132,6 +132,7 @@ impl Actor for Supervisor {
             SupervisorMsg::Panicked { key, actor, text, reply } => {
                 state.panicked(key, actor, &text, reply);
             }
+            SupervisorMsg::Over(key) => state.leave(key),
             SupervisorMsg::Sweep => state.sweep(),
             SupervisorMsg::Revive(child) => state.spawn_child(child).await?,
         }

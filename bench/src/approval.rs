@@ -1,11 +1,9 @@
 //! Approvals: start, read the inbox, claim, complete, complete. Each client has one request in
 //! flight and sends the next one after the answer.
 
-use std::cell::RefCell;
-use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use futures::{StreamExt as _, TryStreamExt as _, stream};
+use futures::{Stream, StreamExt as _, TryStreamExt as _, stream};
 use quorate_client::{Client, api as v1};
 use uuid::Uuid;
 
@@ -30,69 +28,100 @@ const MODEL: &str = r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524
 const INBOX_TASKS: u32 = 10;
 /// Longest wait for an answer.
 const ANSWER_MAX: Duration = Duration::from_secs(60);
-/// A run is given up after this many errors.
-const ERRORS_MAX: usize = 100;
+/// Most approvals of an open loop in flight. Further ones wait, and that counts as latency.
+const OPEN_APPROVALS_MAX: usize = 2_000;
 /// Starts in flight.
 const STARTS_MAX: usize = 256;
 
-/// Latencies and errors of one measurement.
-#[derive(Debug, Default)]
-struct Tally {
-    latencies: Vec<Duration>,
-    errors: Vec<String>,
-    stop: bool,
+/// One measurement under load.
+pub(crate) struct Sample {
+    pub(crate) count: f64,
+    cpu_ms: f64,
+    per_s: f64,
+    p50_ms: f64,
+    p99_ms: f64,
 }
 
-/// Measures approvals in a cluster of `nodes` nodes.
+/// Measures approvals in a cluster of `nodes` nodes: as many as possible, then at a fixed rate.
 pub(crate) async fn measure(nodes: usize, options: &Options) -> Result<(), String> {
     let servers = Servers::start(nodes, options).await?;
     deploy(&servers).await?;
-    let local = tokio::task::LocalSet::new();
-    local.run_until(run(nodes, &servers, options)).await
-}
-
-async fn run(nodes: usize, servers: &Servers, options: &Options) -> Result<(), String> {
-    let tally = Rc::new(RefCell::new(Tally::default()));
-    let connections = connections(servers, options.connections).await?;
-    let clients: Vec<_> = (0..options.clients)
-        .map(|at| {
-            let client = connections[at % connections.len()].clone();
-            tokio::task::spawn_local(work(client, at, Rc::clone(&tally)))
-        })
-        .collect();
-    tokio::time::sleep(options.warmup()).await;
-    let (mut cpu_ms, mut per_s) = (Vec::new(), Vec::new());
-    let (mut p50_ms, mut p99_ms) = (Vec::new(), Vec::new());
+    closed_loop(&servers, options, options.warmup()).await?;
+    let mut samples = Vec::new();
     for _ in 0..options.runs {
-        tally.borrow_mut().latencies.clear();
-        let (cpu, since) = (servers.cpu(), Instant::now());
-        tokio::time::sleep(options.window()).await;
-        let (used, elapsed) = (servers.cpu().saturating_sub(cpu), since.elapsed());
-        let mut latencies = std::mem::take(&mut tally.borrow_mut().latencies);
-        if latencies.is_empty() || tally.borrow().errors.len() > ERRORS_MAX {
-            return Err(format!("too few approvals; errors: {:?}", first(&tally.borrow().errors)));
-        }
-        let count = latencies.len() as f64;
-        cpu_ms.push(used.as_secs_f64() * 1_000.0 / count);
-        per_s.push(count / elapsed.as_secs_f64());
-        p50_ms.push(figure::quantile_ms(&mut latencies, 0.5));
-        p99_ms.push(figure::quantile_ms(&mut latencies, 0.99));
+        samples.push(closed_loop(&servers, options, options.window()).await?);
     }
-    tally.borrow_mut().stop = true;
-    for client in clients {
-        client.await.map_err(|error| error.to_string())?;
+    let print = |name: &str, unit: &str, samples: &[Sample], value: fn(&Sample) -> f64| {
+        let values: Vec<f64> = samples.iter().map(value).collect();
+        figure::print(&format!("approval_{nodes}n_{name}"), &values, unit);
+    };
+    print("cpu_ms", "ms", &samples, |it| it.cpu_ms);
+    print("per_s", "1/s", &samples, |it| it.per_s);
+    print("p50_ms", "ms", &samples, |it| it.p50_ms);
+    print("p99_ms", "ms", &samples, |it| it.p99_ms);
+    let half = samples.iter().map(|it| it.per_s).sum::<f64>() / samples.len() as f64 / 2.0;
+    let rate = options.rate.map_or(half, f64::from);
+    samples.clear();
+    for _ in (0..options.runs).filter(|_| rate > 0.0) {
+        samples.push(open_loop(&servers, options, rate).await?);
     }
-    let errors = tally.borrow().errors.len();
-    eprintln!("approvals on {nodes} node(s): {errors} errors {:?}", first(&tally.borrow().errors));
-    figure::print(&format!("approval_{nodes}n_cpu_ms"), &cpu_ms, "ms");
-    figure::print(&format!("approval_{nodes}n_per_s"), &per_s, "1/s");
-    figure::print(&format!("approval_{nodes}n_p50_ms"), &p50_ms, "ms");
-    figure::print(&format!("approval_{nodes}n_p99_ms"), &p99_ms, "ms");
+    print("open_per_s", "1/s", &samples, |it| it.per_s);
+    print("open_p50_ms", "ms", &samples, |it| it.p50_ms);
+    print("open_p99_ms", "ms", &samples, |it| it.p99_ms);
     Ok(())
 }
 
-fn first(errors: &[String]) -> &[String] {
-    &errors[..errors.len().min(3)]
+/// For this time, each client begins an approval when its last one is done.
+pub(crate) async fn closed_loop(
+    servers: &Servers,
+    options: &Options,
+    time: Duration,
+) -> Result<Sample, String> {
+    let end = Instant::now() + time;
+    let times = std::iter::repeat_with(Instant::now).take_while(|now| *now < end);
+    load(servers, options, stream::iter(times), options.clients).await
+}
+
+/// Approvals are due at a fixed rate, however slow the server is. Latency counts from that time.
+async fn open_loop(servers: &Servers, options: &Options, per_s: f64) -> Result<Sample, String> {
+    let mut begin = None;
+    let times = (0..).map(|number| Duration::from_secs_f64(f64::from(number) / per_s));
+    let times = times.take_while(|time| *time < options.window());
+    let times = stream::iter(times.map(|time| *begin.get_or_insert_with(Instant::now) + time));
+    let times = times.then(async |due| {
+        if due > Instant::now() {
+            tokio::time::sleep_until(due.into()).await;
+        }
+        due
+    });
+    load(servers, options, times, OPEN_APPROVALS_MAX).await
+}
+
+/// Does an approval for each time at which one is due. Any error ends the measurement.
+pub(crate) async fn load(
+    servers: &Servers,
+    options: &Options,
+    times: impl Stream<Item = Instant>,
+    at_once: usize,
+) -> Result<Sample, String> {
+    let connections = connections(servers, options.connections).await?;
+    let (cpu, since) = (servers.cpu(), Instant::now());
+    let approvals = times.enumerate().map(|(number, due)| {
+        let client = connections[number % connections.len()].clone();
+        let user = format!("user-{}", number % options.clients);
+        tokio::spawn(async move { approve(&client, &user).await.map(|()| due.elapsed()) })
+    });
+    let done =
+        approvals.buffer_unordered(at_once).map(|done| done.map_err(|error| error.to_string())?);
+    let mut latencies: Vec<Duration> = done.try_collect().await?;
+    let count = latencies.len() as f64;
+    Ok(Sample {
+        count,
+        cpu_ms: servers.cpu_ms_since(cpu) / count,
+        per_s: count / since.elapsed().as_secs_f64(),
+        p50_ms: figure::quantile_ms(&mut latencies, 0.5),
+        p99_ms: figure::quantile_ms(&mut latencies, 0.99),
+    })
 }
 
 /// Creates clients that each have a connection of their own, distributed over the nodes.
@@ -123,25 +152,6 @@ pub(crate) async fn deploy_model(client: &Client, name: &str, model: &str) -> Re
     let resource = v1::Resource { name: name.into(), content: model.as_bytes().to_vec() };
     let request = v1::DeployRequest { resources: vec![resource], dry_run: false };
     client.call(request).await.map(drop).map_err(|error| error.to_string())
-}
-
-/// One client: it does approvals one after the other.
-async fn work(client: Client, number: usize, tally: Rc<RefCell<Tally>>) {
-    let user = format!("user-{number}");
-    while !tally.borrow().stop {
-        let since = Instant::now();
-        let result = approve(&client, &user).await;
-        let mut tally = tally.borrow_mut();
-        match result {
-            Ok(()) => tally.latencies.push(since.elapsed()),
-            Err(error) => {
-                tally.errors.push(error);
-                if tally.errors.len() > ERRORS_MAX {
-                    return;
-                }
-            }
-        }
-    }
 }
 
 /// The request that starts an approval.
@@ -175,7 +185,14 @@ async fn approve(client: &Client, user: &str) -> Result<(), String> {
         |what: &'static str| move |error: quorate_client::Error| format!("{what}: {error}");
     let manager = || v1::Operator::new(user, &["managers"]);
     let started = client.call(start_request()).await.map_err(failed("start"))?;
-    let task_key = *started.opened_keys.first().ok_or("the start opened no task")?;
+    // A start that was repeated after a change of leader has opened nothing itself.
+    let task_key = started
+        .standing
+        .unwrap_or_default()
+        .current_nodes
+        .first()
+        .ok_or("the start opened no task")?
+        .key;
     let inbox = v1::ListInboxRequest {
         user: user.to_owned(),
         groups: vec!["managers".into()],
@@ -184,9 +201,9 @@ async fn approve(client: &Client, user: &str) -> Result<(), String> {
     };
     client.call(inbox).await.map_err(failed("inbox"))?;
     let claim = v1::ClaimTaskRequest {
-        request_id: None,
         task: Some(task_key.into()),
         operator: Some(manager()),
+        ..Default::default()
     };
     client.call(claim).await.map_err(failed("claim"))?;
     let done = client.call(complete(task_key, manager())).await.map_err(failed("complete"))?;

@@ -57,7 +57,7 @@ async fn propose(raft: Raft, stop: Arc<AtomicBool>, count: Arc<AtomicU64>) -> Re
     let payload = payload();
     while !stop.load(Ordering::Relaxed) {
         let answer = raft.client_write(payload.clone()).await.map_err(|error| error.to_string())?;
-        if answer.data != (Applied::Stale { revision: 0 }) {
+        if answer.data != [Applied::Stale { revision: 0 }] {
             return Err(format!("a stale record was answered with {:?}", answer.data));
         }
         count.fetch_add(1, Ordering::Relaxed);

@@ -61,8 +61,7 @@ pub(crate) async fn measure(nodes: usize, options: &Options) -> Result<(), Strin
             let number = (run * PAGES + page) * STRIDE;
             latencies.push(read(&connections[page % connections.len()], number, options).await?);
         }
-        let used = servers.cpu().saturating_sub(cpu);
-        cpu_ms.push(used.as_secs_f64() * 1_000.0 / PAGES as f64);
+        cpu_ms.push(servers.cpu_ms_since(cpu) / PAGES as f64);
         p50_ms.push(figure::quantile_ms(&mut latencies, 0.5));
         p99_ms.push(figure::quantile_ms(&mut latencies, 0.99));
     }

@@ -6,11 +6,14 @@
 
 mod approval;
 mod commit;
+mod disk;
 mod figure;
 mod idle;
 mod inbox;
+mod multi;
 mod ready;
 mod server;
+mod waiting;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -46,7 +49,13 @@ pub(crate) struct Options {
     /// Partitions of the servers, if not the server's default
     #[arg(long)]
     partitions: Option<u16>,
-    /// Waiting instances of the `idle` and `inbox` measurements.
+    /// Approvals per second of the open loop; half of what the closed loop reached if not set, 0 for none
+    #[arg(long)]
+    rate: Option<u32>,
+    /// Instances of the `waiting` measurement.
+    #[arg(long, default_value_t = 1_000_000)]
+    waiting: usize,
+    /// Instances of the `idle`, `inbox` and `disk` measurements.
     #[arg(long, default_value_t = 100_000)]
     instances: usize,
     /// Program of the server, if it is not next to this one
@@ -78,6 +87,12 @@ enum What {
     /// Pages of an inbox among a million work items, three nodes of this machine.
     #[value(name = "inbox-3n")]
     Inbox3n,
+    /// One completion among 10,000 runs, and among 100.
+    Multi,
+    /// Approvals and a restart beside a million waiting instances.
+    Waiting,
+    /// Room of finished approvals on disk.
+    Disk,
     /// Memory of waiting instances.
     Idle,
     /// Time until a fresh node serves.
@@ -129,6 +144,9 @@ fn measure(what: What, options: &Options) -> Result<(), String> {
             What::Commit3n => commit::measure(3, options).await,
             What::Inbox1n => inbox::measure(1, options).await,
             What::Inbox3n => inbox::measure(3, options).await,
+            What::Multi => multi::measure(options).await,
+            What::Waiting => waiting::measure(options).await,
+            What::Disk => disk::measure(options).await,
             What::Idle => idle::measure(options).await,
             What::Ready => ready::measure(options).await,
         }

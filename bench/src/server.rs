@@ -72,6 +72,38 @@ impl Servers {
         self.children.iter().map(|child| cpu_of(child.id())).sum()
     }
 
+    /// Milliseconds of CPU time since [`Self::cpu`] gave `before`.
+    pub(crate) fn cpu_ms_since(&self, before: Duration) -> f64 {
+        self.cpu().saturating_sub(before).as_secs_f64() * 1_000.0
+    }
+
+    /// The data folder of the first node.
+    pub(crate) fn data(&self) -> PathBuf {
+        self.folder.path().join("node-1")
+    }
+
+    /// Kills the first node, starts it again and waits until it is ready. Returns when it was started.
+    pub(crate) async fn restart(&mut self, options: &Options) -> Result<Instant, String> {
+        stop(&mut self.children[0]);
+        let (config, log) = (self.data().with_extension("toml"), self.data().with_extension("log"));
+        let since = Instant::now();
+        self.children[0] =
+            spawn(options, &["server", "--config", &config.to_string_lossy()], &log)?;
+        wait_ready(self.admin[0], &mut self.children[0], &log).await?;
+        Ok(since)
+    }
+
+    /// Waits until the servers have finished their work in the background.
+    pub(crate) async fn rest(&self) {
+        for _ in 0..READY_MAX.as_secs() {
+            let cpu = self.cpu();
+            tokio::time::sleep(Duration::from_secs(2)).await;
+            if self.cpu_ms_since(cpu) < 100.0 {
+                return;
+            }
+        }
+    }
+
     /// Resident memory of all servers, in MiB.
     pub(crate) fn resident_mib(&self) -> f64 {
         self.children.iter().map(|child| resident_mib_of(child.id())).sum()

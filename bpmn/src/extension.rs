@@ -12,12 +12,11 @@ use crate::extras::handler::is_listener;
 use crate::rules;
 
 /// Extensions that change nothing while an instance runs. They need no notice.
-const HARMLESS: [&str; 12] = [
+const HARMLESS: [&str; 11] = [
     "modelerTemplate",
     "modelerTemplateVersion",
     "modelerTemplateIcon",
     "versionTag",
-    "historyTimeToLive",
     "isStartableInTasklist",
     "properties",
     "property",

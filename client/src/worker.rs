@@ -185,11 +185,12 @@ where
             .unwrap_or_else(|_| Err(JobFailure::new("the handler panicked"))),
         Err(error) => Err(JobFailure::new(error.to_string())),
     };
+    let view = v1::View::None.into();
     let _reported = match outcome {
         Ok(variables) => {
             let variables_json = to_json(&variables);
             let done =
-                v1::CompleteJobRequest { job_key, attempt, variables_json, request_id: None };
+                v1::CompleteJobRequest { job_key, attempt, variables_json, request_id: None, view };
             client.call(done).await
         }
         Err(JobFailure { message, attempts_left, backoff_ms }) => {
@@ -201,6 +202,7 @@ where
                 attempts_left,
                 backoff_ms,
                 message,
+                view,
             };
             client.call(failed).await
         }

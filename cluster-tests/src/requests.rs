@@ -34,14 +34,14 @@ pub fn completion(
 /// Claims a task for `operator`.
 #[must_use]
 pub fn claim(task: i64, operator: v1::Operator) -> v1::ClaimTaskRequest {
-    v1::ClaimTaskRequest { request_id: None, task: Some(task.into()), operator: Some(operator) }
+    v1::ClaimTaskRequest { task: Some(task.into()), operator: Some(operator), ..Default::default() }
 }
 
 /// Completes an attempt of a job. Variables are JSON text.
 #[must_use]
 pub fn job_done(job: &v1::Job, variables_json: String) -> v1::CompleteJobRequest {
     let (job_key, attempt) = (job.key, Some(job.attempt));
-    v1::CompleteJobRequest { request_id: None, job_key, attempt, variables_json }
+    v1::CompleteJobRequest { job_key, attempt, variables_json, ..Default::default() }
 }
 
 /// The first `page_size` entries of a list.

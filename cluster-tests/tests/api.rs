@@ -421,6 +421,7 @@ async fn open_incidents_of_all_instances_are_listed() {
             incident_key: resolved,
             variables_json: amount(9),
             request_id: None,
+            ..Default::default()
         })
         .await
         .unwrap();

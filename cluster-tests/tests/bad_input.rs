@@ -98,7 +98,8 @@ async fn unknown_things_are_not_found() {
                 .call(v1::ResolveIncidentRequest {
                     incident_key: known + 999,
                     variables_json: String::new(),
-                    request_id: None
+                    request_id: None,
+                    ..Default::default()
                 })
                 .await
         ),
@@ -172,6 +173,7 @@ async fn the_wrong_person_and_a_stale_version_change_nothing() {
         request_id: None,
         task: Some(task.into()),
         operator: Some(operator),
+        ..Default::default()
     };
     assert_eq!(code(client.call(claim(task, person("eve", &["guests"]))).await), "NOT_AUTHORIZED");
     assert_eq!(code(client.call(unclaim(staff("ann"))).await), "NOT_AUTHORIZED");

@@ -325,6 +325,7 @@ async fn errors_escalations_and_variables_reach_a_waiting_activity() {
         code: "BROKEN".into(),
         message: Some("it fell".into()),
         variables_json: json!({ "why": "gravity" }).to_string(),
+        ..Default::default()
     };
     let reply = client.call(throw.clone()).await.expect("the process catches it");
     assert_eq!(waiting(standing(&reply)), ["mend"]);

@@ -50,25 +50,26 @@ pub use directory::{
 pub use event::*;
 pub use instance::{
     Acknowledge, Activity, ActivityState, Added, Branch, Call, Carried, Compensable, Copy,
-    Decision, Duty, Holder, Incident, Instance, ItemState, Job, Kept, Lease, Loop, PastOutcome,
-    Place, Region, Stage, Status, Subscription, Task, TimerState, Transition, Undoer, Visit,
-    WorkItem, Write,
+    Decision, Duty, Holder, Incident, Instance, ItemState, Job, Kept, Lease, Loop, Measure,
+    Measured, PastOutcome, Place, Region, SharedMap, Stage, Status, Subscription, Task, TimerState,
+    Transition, Undoer, Visit, WorkItem, Write,
 };
 pub use key::{Key, LocalId, Millis, Partition};
 pub use library::{Decision as DeployedDecision, Library, NoLibrary, Pick};
 pub use limits::Limits;
 pub use model::{Model, ModelProblem};
 pub use record::{
-    Applied, Batch, DefinitionRow, Deploy, Digest, FirstReply, INSTANCE_BYTES_MAX,
+    Applied, Batch, DefinitionRow, Deploy, Digest, Finished, FirstReply, INSTANCE_BYTES_MAX,
     RECORD_BYTES_MAX, Record, Replied, Request, stored_bytes,
 };
 pub use rejection::Rejection;
 pub use step::{Effect, Step, step, step_held};
+pub use time::retention::Retention;
 pub use view::ahead::{Tried, Way, WayKind, WayStep, WayStop, ahead};
 pub use view::check::check;
 pub use view::graph::{Graph, GraphLine, GraphNode, NodeState, graph};
 pub use view::lines::{Line, lines};
 pub use view::standing::{
     CURRENT_MAX, Closed, ClosedKind, Current, Ending, LastTransition, Plan, PlanVisit, Reply,
-    Standing, Trouble, WaitsFor, WorkFacts,
+    Standing, Trouble, View, WaitsFor, WorkFacts,
 };

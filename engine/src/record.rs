@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use crate::command::DefinitionRef;
 use crate::directory::DirectoryChange;
 use crate::event::Event;
 use crate::key::{Key, Millis};
@@ -30,7 +31,7 @@ pub fn stored_bytes(value: &impl Serialize) -> usize {
     counted.bytes_written
 }
 
-/// One entry of a partition's log.
+/// One decision on a partition's log. Records that are proposed together share an entry.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum Record {
     /// A step of one instance.
@@ -54,6 +55,23 @@ pub enum Record {
     },
     /// The complete reply to a request whose effects in its family were not known before.
     Replied(Replied),
+    /// Removes a finished instance whose time is over, or the next part of a long history.
+    Remove(Finished),
+}
+
+/// A finished instance that has nothing left to deliver.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Finished {
+    /// Its definition.
+    pub definition: DefinitionRef,
+    /// When it got its outcome.
+    pub at: Millis,
+    /// The instance.
+    pub instance: Key,
+    /// Its revision. It is removed only if it still has this one.
+    pub revision: u64,
+    /// The root of its family, if another instance called it.
+    pub root: Option<Key>,
 }
 
 /// A step of one instance. Its facts are only written if the instance has not changed since.
@@ -84,6 +102,7 @@ pub struct Request {
     /// Digest of the command. It shows if another command comes under the same id.
     pub digest: Digest,
     /// The encoded reply.
+    #[serde(with = "serde_bytes")]
     pub reply: Vec<u8>,
     /// How long a repeat is noticed. The leader decides this, so that all replicas remove the same
     /// rows.
@@ -96,6 +115,7 @@ pub struct FirstReply {
     /// Digest of the command that was carried out.
     pub digest: Digest,
     /// The encoded reply.
+    #[serde(with = "serde_bytes")]
     pub reply: Vec<u8>,
     /// Index of the record with the reply. The reply is true at this position.
     pub index: u64,
@@ -109,6 +129,7 @@ pub struct Replied {
     /// Index of the reply that it replaces. If that was replaced before, this one comes too late.
     pub follows: u64,
     /// The encoded reply.
+    #[serde(with = "serde_bytes")]
     pub reply: Vec<u8>,
 }
 
@@ -166,8 +187,6 @@ pub enum Applied {
     },
     /// Nothing was written, because the request was carried out before.
     Repeated(FirstReply),
-    /// There is no answer, because this is an entry of the protocol itself.
-    Blank,
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use crate::data::divergence;
 use crate::event::{
     ActivityEvent, CallEvent, Event, InstanceEvent, JobEvent, JobReleased, JobRetried, WaitEvent,
 };
-use crate::instance::{ActivityState, Instance, Status};
+use crate::instance::{ActivityState, Instance, Measure, Status};
 use crate::key::{Key, LocalId, Millis};
 use crate::library::Library;
 use crate::limits::Limits;
@@ -212,10 +212,9 @@ fn of_job(event: &JobEvent, after: &Instance, now: Millis, mut hint: impl FnMut(
 
 /// When an exclusive job has ended, the instance's other exclusive jobs can be leased.
 fn waiting_exclusive(after: &Instance) -> impl Iterator<Item = Effect> {
-    after.activities().values().filter_map(|activity| match &activity.state {
-        ActivityState::Job(job) if job.exclusive && job.lease.is_none() => {
-            Some(Effect::OfferJobs { job_type: job.job_type.clone() })
-        }
+    let waiting = after.activities().having(Measure::ExclusiveWaiting);
+    waiting.filter_map(|(_, activity)| match &activity.state {
+        ActivityState::Job(job) => Some(Effect::OfferJobs { job_type: job.job_type.clone() }),
         _ => None,
     })
 }

@@ -3,7 +3,7 @@
 //!
 //! `tests/frozen/` holds whole histories as they were encoded, and the states they led to. If a test fails, a released event or its `apply` arm was changed: put it back and add a new
 //! variant at the end of the enum instead. A file is written only where there is none; the states in it
-//! are written anew with `UPDATE_STATES=1`, together with a new format of the data folder.
+//! are written anew with `UPDATE_STATES=1`, together with a new layout of checkpoints in the store.
 
 #![allow(clippy::disallowed_methods, reason = "the test reads the recorded histories")]
 

@@ -1,7 +1,6 @@
 //! Connects the actors to the log and to the other partitions, for one leadership.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use actors::PartitionHandle;
 use actors::ports::{Committed, Log, Peers, Ports, ProposeError};
@@ -9,9 +8,7 @@ use actors::request::{Answer, Ask, Failure, Install};
 use engine::{Partition, RECORD_BYTES_MAX, Record};
 use futures::future::BoxFuture;
 use openraft::async_runtime::WatchReceiver;
-use openraft::errors::ClientWriteError;
-use openraft::impls::ProgressResponder;
-use raft_store::{LogId, Payload, Unreadable};
+use raft_store::{LeaderId, LogId, NotCommitted, Payload, Proposer, Unreadable};
 use tokio::time::Instant;
 
 use crate::config::Config;
@@ -19,9 +16,6 @@ use crate::metrics::Metrics;
 use crate::raft::Group;
 use crate::router::Router;
 use crate::store::GroupStore;
-
-/// Longest wait for a proposal. After it the outcome is unknown.
-const PROPOSE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Starts the actors of one leadership of a group.
 ///
@@ -35,7 +29,12 @@ pub(crate) fn spawn_actors(
 ) -> Result<PartitionHandle, actors::SpawnError> {
     let leader = group.raft.server_metrics().borrow_watched().vote.leader_id;
     let ports = Ports {
-        log: Arc::new(GroupLog { group: group.clone(), metrics: metrics.clone(), leader }),
+        log: Arc::new(GroupLog {
+            group: group.clone(),
+            metrics: metrics.clone(),
+            leader,
+            proposer: Proposer::spawn(group.raft.clone(), leader),
+        }),
         store: Arc::new(GroupStore(group.reader.clone())),
         clock: router.accounts.clock.clone(),
         peers: Arc::new(Cluster(router.clone())),
@@ -49,13 +48,12 @@ pub(crate) fn spawn_actors(
     PartitionHandle::spawn(group.partition, ports, options)
 }
 
-type LeaderId = openraft::impls::leader_id_adv::LeaderId<u64, u64>;
-
 /// The log of one group during one leadership.
 struct GroupLog {
     group: Arc<Group>,
     metrics: Arc<Metrics>,
     leader: LeaderId,
+    proposer: Proposer,
 }
 
 impl Log for GroupLog {
@@ -64,25 +62,13 @@ impl Log for GroupLog {
         Box::pin(async move {
             let payload = payload.map_err(unwritten)?;
             let started = Instant::now();
-            let (responder, answer) = ProgressResponder::complete_only();
-            let request = self.group.raft.write(payload).with_leader(self.leader);
-            request.responder(responder).await.map_err(|error| unknown(&error))?;
-            let answer = match tokio::time::timeout(PROPOSE_TIMEOUT, answer).await {
-                Ok(Ok(answer)) => answer,
-                Ok(Err(_)) => return Err(unknown(&"the group stopped")),
-                Err(_) => return Err(unknown(&"no majority answered in time")),
-            };
-            match answer {
-                Ok(written) => {
-                    self.metrics.commit_seconds.observe(started.elapsed().as_secs_f64());
-                    let position = written.log_id.index;
-                    Ok(Committed { applied: written.data, position })
-                }
-                Err(ClientWriteError::ForwardToLeader(to)) => {
-                    Err(ProposeError::NotLeader { leader: to.leader_id })
-                }
-                Err(error) => Err(unknown(&error)),
-            }
+            let (position, applied) =
+                self.proposer.propose(payload).await.map_err(|error| match error {
+                    NotCommitted::NotLeader(leader) => ProposeError::NotLeader { leader },
+                    NotCommitted::Unknown(why) => ProposeError::Unknown(why),
+                })?;
+            self.metrics.commit_seconds.observe(started.elapsed().as_secs_f64());
+            Ok(Committed { applied, position })
         })
     }
 
@@ -105,10 +91,6 @@ fn unwritten(error: Unreadable) -> ProposeError {
         }
         Unreadable::Damaged(why) => ProposeError::NotStorable(why.to_string()),
     }
-}
-
-fn unknown(error: &dyn std::fmt::Display) -> ProposeError {
-    ProposeError::Unknown(error.to_string())
 }
 
 struct Cluster(Arc<Router>);

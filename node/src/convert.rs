@@ -54,6 +54,7 @@ pub(crate) fn standing(standing: Standing) -> v1::Standing {
         last_transition: standing.last_transition.map(last_transition),
         parent_key: standing.parent.map(key),
         current_count: standing.current_count,
+        incident_count: standing.incident_count,
         decisions: standing.decisions.into_iter().map(last_transition).collect(),
         past_outcomes: standing.past_outcomes.into_iter().map(outcome).collect(),
         suspension: standing.suspension.map(suspension),

@@ -1,7 +1,7 @@
 //! The server: configuration, other nodes, routing and the APIs. It contains no rule of processes.
 //!
 //! A request arrives in `api`. The `router` finds the leader of its partition, and the actors there
-//! carry it out. They reach the log through `wire`. `raft` has the groups, `peer` the messages
+//! carry it out. They reach the log through `actor_ports`. `raft` has the groups, `peer` the messages
 //! between nodes, and `reads` the queries. `server` starts and stops everything. Modules stand in
 //! the order in which a request passes them.
 
@@ -16,6 +16,7 @@ mod convert;
 pub mod trace;
 mod router;
 mod reads;
+mod retention;
 mod resolver;
 mod http;
 mod store;

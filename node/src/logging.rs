@@ -109,9 +109,11 @@ fn start(
         .map_err(|error| Coded::unavailable("RUNTIME", format!("no thread for the log: {error}")))
 }
 
-/// Passes everything on, except the messages of openraft once the node stops.
+/// Passes everything on, except the warnings and errors of openraft once the node stops.
 fn raft_until_the_end<S: Subscriber>() -> impl Layer<S> {
-    let is_raft = |of: &Metadata<'_>| of.target().starts_with("openraft");
+    let is_raft = |of: &Metadata<'_>| {
+        *of.level() <= tracing::Level::WARN && of.target().starts_with("openraft")
+    };
     dynamic_filter_fn(move |of, _| !is_raft(of) || !STOPS.load(Ordering::Relaxed))
         .with_callsite_filter(move |of| match is_raft(of) {
             true => Interest::sometimes(),

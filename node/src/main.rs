@@ -82,9 +82,16 @@ enum ConfigCommand {
     Dump(SourceArguments),
 }
 
+/// Most tasks that a busy thread runs before it looks at its sockets again. With more of them, more
+/// commands share one entry of the log and more replies share one write.
+const TASKS_BETWEEN_POLLS: u32 = 256;
+
 fn main() -> ExitCode {
     let cli = Cli::parse();
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .event_interval(TASKS_BETWEEN_POLLS)
+        .enable_all()
+        .build();
     let runtime = match runtime {
         Ok(runtime) => runtime,
         Err(error) => {

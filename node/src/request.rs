@@ -12,6 +12,7 @@ mod lists;
 use actors::request::Failure;
 use engine::{Calendar, Department, Key, Partition, Person, Standing, Variables};
 use proto::v1;
+use raft_store::ListedItem;
 use serde::{Deserialize, Serialize};
 
 pub use self::lists::*;
@@ -303,6 +304,10 @@ pub enum Found {
     Returnable(v1::GetReturnableReply),
     /// Decisions that would be different now.
     RouteCheck(v1::CheckRouteReply),
+    /// One partition's part of [`Found::Inbox`]. Only the rows that come into the page are decoded.
+    InboxRows(Paged<ListedItem>),
+    /// One partition's part of [`Found::Sorted`].
+    SortedRows(Ranked<ListedItem>),
     /// Tasks in the order of creation.
     Inbox(Paged<v1::Task>),
     /// Tasks in another order.

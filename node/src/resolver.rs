@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actors::request::{Answer, AnswerBody, Ask, Failure, LeasedJob};
-use engine::{Command, FailJob, Variables};
+use engine::{Command, FailJob, Variables, View};
 use expr::Value;
 use futures::future::join_all;
 use serde::Deserialize;
@@ -189,7 +189,7 @@ fn report(job: &LeasedJob, found: Result<Vec<String>, String>) -> Ask {
     };
     let name = [job.key.0.to_be_bytes().as_slice(), &job.attempt.to_be_bytes()].concat();
     let request_id = Some(Uuid::new_v5(&job.idempotency_key, &name));
-    Ask::Command { instance: job.key.instance(), command, request_id }
+    Ask::Command { instance: job.key.instance(), command, request_id, view: View::None }
 }
 
 /// Shortens a text that is too long to be kept.

@@ -21,6 +21,7 @@ fn start(business_key: &str) -> Ask {
         variables: Variables::new(),
         request_id: Some(Uuid::new_v4()),
         at: None,
+        view: engine::View::Full,
     })
 }
 
@@ -55,6 +56,7 @@ fn complete(task: i64, user: &str) -> Ask {
             dry_run: false,
         }),
         request_id: Some(Uuid::new_v4()),
+        view: engine::View::Full,
     }
 }
 

@@ -22,6 +22,11 @@ pub trait ApiRequest: prost::Message + prost::Name + Clone + Default + 'static {
         None
     }
 
+    /// The number of the [`v1::View`] that the caller wants.
+    fn asked_view(&self) -> i32 {
+        0
+    }
+
     /// How fresh the answer must be. None if the request is not a read.
     fn freshness(&mut self) -> Option<&mut v1::Freshness> {
         None

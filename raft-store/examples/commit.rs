@@ -37,7 +37,7 @@ async fn propose(raft: Raft, payload: Payload, stop: Arc<AtomicBool>, latencies:
     while !stop.load(Ordering::Relaxed) {
         let began = Instant::now();
         let answer = raft.client_write(payload.clone()).await.expect("the entry is committed");
-        assert_eq!(answer.data, Applied::Stale { revision: 0 });
+        assert_eq!(answer.data, [Applied::Stale { revision: 0 }]);
         latencies.add(began.elapsed());
     }
 }

@@ -44,7 +44,7 @@ pub enum CodecError {
 /// If a type can't be encoded at all, which its first test shows.
 #[must_use]
 pub fn encode<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(128);
+    let mut bytes = Vec::with_capacity(512);
     bytes.push(VERSION);
     bincode::serde::encode_into_std_write(value, &mut bytes, bincode::config::standard())
         .expect("our own types are plain data and a Vec takes every write");
@@ -56,6 +56,14 @@ pub fn encode<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
 /// # Errors
 /// If the bytes are empty, of a newer version, too many, damaged, or longer than the value.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
+    match decode_first(bytes)? {
+        (value, []) => Ok(value),
+        (_, rest) => Err(CodecError::Trailing(rest.len())),
+    }
+}
+
+/// Decodes the value with which the bytes begin. Returns the bytes after it too.
+pub(crate) fn decode_first<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, &[u8]), CodecError> {
     let (version, body) = bytes.split_first().ok_or(CodecError::Empty)?;
     if *version != VERSION {
         return Err(CodecError::Version(*version));
@@ -66,10 +74,7 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
     let config = bincode::config::standard().with_limit::<CLAIMED_BYTES_MAX>();
     let (value, used) = bincode::serde::decode_from_slice(body, config)
         .map_err(|error| CodecError::Damaged(error.to_string()))?;
-    if used != body.len() {
-        return Err(CodecError::Trailing(body.len() - used));
-    }
-    Ok(value)
+    Ok((value, &body[used..]))
 }
 
 #[cfg(test)]

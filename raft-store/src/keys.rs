@@ -17,7 +17,7 @@
 //! | `14 node` | what another node had on its disk, see `held.rs` |
 //! | `20 partition index` | entry, see `log/entry.rs` |
 //!
-//! State database: `partition table …`, see [`table`].
+//! State database: `partition table tenant …`, see [`table`].
 
 use engine::{Key, Partition};
 use uuid::Uuid;
@@ -36,6 +36,11 @@ const CUT: u8 = 0x13;
 const PEER_HELD: u8 = 0x14;
 const ENTRY: u8 = 0x20;
 
+/// The only tenant so far. It also owns the rows about a partition as a whole.
+const TENANT: u32 = 0;
+/// Bytes of partition, table and tenant, with which every key of the state begins.
+pub(crate) const PREFIX_BYTES: usize = 7;
+
 /// Tables of the state database: the byte after the partition. Each comment names the rest of the
 /// key and, after the colon, the value.
 pub(crate) mod table {
@@ -51,6 +56,8 @@ pub(crate) mod table {
     pub(crate) const COUNTS: u8 = 0x05;
     /// No further key: how long the partition has worked.
     pub(crate) const WORKED: u8 = 0x06;
+    /// No further key: the newest log index whose facts the feed has lost to a removal.
+    pub(crate) const FEED_REMOVED: u8 = 0x07;
     /// Definition key, version: the definition and the digest of its file.
     pub(crate) const DEFINITION: u8 = 0x10;
     /// Definition key: newest version.
@@ -72,24 +79,25 @@ pub(crate) mod table {
     pub(crate) const CALENDAR: u8 = 0x18;
     /// Id of a person who was removed: the revision of the directory that removed the person.
     pub(crate) const PERSON_REMOVED: u8 = 0x19;
-    /// Instance key: the instance.
+    /// Instance key: whether the instance runs.
     pub(crate) const INSTANCE: u8 = 0x20;
     /// Definition key, instance key: no value.
     pub(crate) const INSTANCE_BY_DEFINITION: u8 = 0x21;
     /// Definition key, business key: instance and digest of its start.
     pub(crate) const BUSINESS_KEY: u8 = 0x22;
-    /// Instance key, revision: an event with its time.
+    /// Instance key, revision: the facts of the step that led to this revision.
     pub(crate) const HISTORY: u8 = 0x23;
     /// Request id: digest and first reply.
     pub(crate) const REQUEST: u8 = 0x24;
-    /// End, request id: no value. The end is when the row of the request may be removed, in worked
-    /// time.
+    /// End, log index: ids of requests. The end is when their rows may be removed, in worked time.
     pub(crate) const REQUEST_BY_END: u8 = 0x25;
-    /// Log index: the facts that this entry's step made.
+    /// Log index: the facts that this entry's steps made.
     pub(crate) const FEED: u8 = 0x26;
     /// Key of the root instance: how many called instances run in its family.
     pub(crate) const FAMILY: u8 = 0x27;
-    /// Assignee, task key.
+    /// Instance key: the instance at some revision, if its history is long.
+    pub(crate) const CHECKPOINT: u8 = 0x28;
+    /// Assignee, task key: what a list shows. The next three tables have the same value.
     pub(crate) const TASK_BY_ASSIGNEE: u8 = 0x30;
     /// Candidate user, task key.
     pub(crate) const TASK_BY_USER: u8 = 0x31;
@@ -118,6 +126,8 @@ pub(crate) mod table {
     /// Person, time (newest first), work item key, 0: a work item that the person decided or
     /// returned.
     pub(crate) const DONE: u8 = 0x3c;
+    /// Definition key, version, time, instance key: revision and root of a finished instance.
+    pub(crate) const FINISHED: u8 = 0x3e;
     /// No further key: the revision of the mailbox and the last number given out.
     pub(crate) const MAILBOX: u8 = 0x40;
     /// Message name, correlation key, number: a subscription that waits.
@@ -194,9 +204,10 @@ pub(crate) struct RowKey(Vec<u8>);
 impl RowKey {
     /// Starts with the table's prefix in a group.
     pub(crate) fn new(partition: Partition, table: u8) -> Self {
-        let mut key = Vec::with_capacity(48);
+        let mut key = Vec::with_capacity(64);
         key.extend_from_slice(&group_prefix(partition));
         key.push(table);
+        key.extend_from_slice(&TENANT.to_be_bytes());
         Self(key)
     }
 
@@ -240,6 +251,12 @@ impl RowKey {
     /// The bytes.
     pub(crate) fn bytes(&self) -> &[u8] {
         &self.0
+    }
+}
+
+impl From<RowKey> for Vec<u8> {
+    fn from(key: RowKey) -> Self {
+        key.0
     }
 }
 

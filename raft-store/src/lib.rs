@@ -14,6 +14,8 @@ mod identity;
 mod keys;
 mod log;
 mod options;
+mod proposer;
+mod rows;
 mod snapshot;
 mod state;
 mod store;
@@ -29,6 +31,7 @@ pub use identity::Identity;
 pub use log::{LogReader, LogStore};
 pub use options::{FaultHook, FaultPoint, Options};
 pub use peer_memory::Held;
+pub use proposer::{NotCommitted, Proposer};
 pub use snapshot::{
     CHUNK_BYTES_MAX, SnapshotBuilder, SnapshotChunk, SnapshotChunks, SnapshotData, SnapshotReceiver,
 };
@@ -43,9 +46,9 @@ pub use tables::history::HistoryRow;
 pub use tables::mailbox::MailboxRow;
 pub use tables::newest::ListPlace;
 pub use tables::request::PAUSE_MS_MAX;
-pub use tables::work_item::TasksOf;
+pub use tables::work_item::{ItemRow, ListedItem, TasksOf};
 pub use tables::{PAGE_ROWS_MAX, Page};
 pub use types::{
-    Entry, LogId, Membership, NodeId, Payload, Peer, Raft, Snapshot, SnapshotMeta,
+    Entry, LeaderId, LogId, Membership, NodeId, Payload, Peer, Raft, Snapshot, SnapshotMeta,
     StoredMembership, TypeConfig, Unreadable, Vote,
 };

@@ -33,8 +33,8 @@ pub struct Options {
     pub tail_bytes_max: usize,
     /// Bytes of entries after which one read for replication ends.
     pub read_bytes_max: usize,
-    /// Applied entries, of all groups, after which the state is flushed to disk.
-    pub state_flush_entries_max: u64,
+    /// Applied records, of all groups, after which the state is flushed to disk.
+    pub state_flush_records_max: u64,
     /// Bytes written to the state after which it is flushed to disk.
     pub state_flush_bytes_max: u64,
     /// Bytes of one memtable of the state.
@@ -43,6 +43,8 @@ pub struct Options {
     pub state_cache_bytes: usize,
     /// Most bytes of recently applied instances kept decoded, per group.
     pub instance_cache_bytes_max: usize,
+    /// Most bytes of old files that a snapshot holds on disk. Above this it is renewed.
+    pub pinned_bytes_max: u64,
     /// For tests: makes chosen writes fail.
     pub fault: Option<FaultHook>,
 }
@@ -55,11 +57,12 @@ impl Default for Options {
             tail_entries_max: 8_192,
             tail_bytes_max: 4 * MIB,
             read_bytes_max: 2 * MIB,
-            state_flush_entries_max: 20_000,
+            state_flush_records_max: 20_000,
             state_flush_bytes_max: 24 * MIB as u64,
             state_memtable_bytes: 32 * MIB,
             state_cache_bytes: 32 * MIB,
             instance_cache_bytes_max: 2 * MIB,
+            pinned_bytes_max: MIB as u64,
             fault: None,
         }
     }

@@ -14,7 +14,7 @@ use crate::fatal::{Fatal, FatalHook};
 use crate::identity::Identity;
 use crate::log::{Log, LogStore};
 use crate::options::Options;
-use crate::snapshot::{SnapshotReceiver, Snapshots, install};
+use crate::snapshot::{SnapshotReceiver, Snapshots, install, renew};
 use crate::state::{FlushedState, State, StateMachine, StateReader, lock};
 
 /// An open data folder.
@@ -119,6 +119,14 @@ impl Store {
     pub fn receive_snapshot(&self, partition: Partition) -> io::Result<SnapshotReceiver> {
         self.check(partition);
         SnapshotReceiver::new(self.snapshots.clone(), partition)
+    }
+
+    /// Replaces snapshots that hold files which the state no longer needs. It blocks while it writes.
+    ///
+    /// # Errors
+    /// If the folder of the snapshots can't be read or written.
+    pub fn renew_snapshots(&self) -> io::Result<()> {
+        renew(&self.state.shared, &self.snapshots)
     }
 
     /// Counters for metrics.

@@ -27,7 +27,8 @@ impl fmt::Display for Peer {
     }
 }
 
-/// One encoded [`Record`]: what a log entry carries. Cloning copies no bytes.
+/// Encoded [`Record`]s, one after the other: what a log entry carries.
+/// Cloning copies no bytes.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Payload(pub Bytes);
 
@@ -56,16 +57,22 @@ impl Payload {
         if bytes > RECORD_BYTES_MAX {
             return Err(Unreadable::TooLarge { bytes });
         }
-        payload.record().map_err(Unreadable::Damaged)?;
+        codec::decode::<Record>(&payload.0).map_err(Unreadable::Damaged)?;
         Ok(payload)
     }
 
-    /// Decodes the record.
+    /// Decodes the records.
     ///
     /// # Errors
-    /// If the bytes are not an encoded record of a format this program knows.
-    pub fn record(&self) -> Result<Record, CodecError> {
-        codec::decode(&self.0)
+    /// If the bytes are not encoded records of a format this program knows.
+    pub fn records(&self) -> Result<Vec<Record>, CodecError> {
+        let (mut records, mut rest) = (Vec::new(), &self.0[..]);
+        while !rest.is_empty() {
+            let (record, after) = codec::decode_first(rest)?;
+            records.push(record);
+            rest = after;
+        }
+        Ok(records)
     }
 }
 
@@ -85,13 +92,15 @@ openraft::declare_raft_types!(
     /// The types of every group.
     pub TypeConfig:
         D = Payload,
-        R = Applied,
+        R = Vec<Applied>,
         NodeId = NodeId,
         Node = Peer,
 );
 
 /// Position of an entry in a group's log.
 pub type LogId = openraft::alias::LogIdOf<TypeConfig>;
+/// One leadership: a term and its leader.
+pub type LeaderId = openraft::impls::leader_id_adv::LeaderId<u64, NodeId>;
 /// A group's vote.
 pub type Vote = openraft::alias::VoteOf<TypeConfig>;
 /// One entry of a group's log.
@@ -127,7 +136,7 @@ mod tests {
         let largest = of_bytes(RECORD_BYTES_MAX - around);
         let payload = Payload::of(&largest).unwrap();
         assert_eq!(payload.0.len(), RECORD_BYTES_MAX);
-        assert_eq!(payload.record(), Ok(largest));
+        assert_eq!(payload.records(), Ok(vec![largest]));
         let larger = Payload::of(&of_bytes(RECORD_BYTES_MAX - around + 1));
         assert_eq!(larger, Err(Unreadable::TooLarge { bytes: RECORD_BYTES_MAX + 1 }));
     }

@@ -7,7 +7,8 @@ use openraft::Raft as OpenRaft;
 use openraft::async_runtime::WatchReceiver;
 use raft_store::testing::Cluster;
 use raft_store::{
-    Counts, NodeId, Options, Payload, Raft, RaftOptions, StateMachine, TypeConfig, raft_config,
+    Counts, NodeId, Options, Payload, Proposer, Raft, RaftOptions, StateMachine, TypeConfig,
+    raft_config,
 };
 
 use common::{P0, done, start};
@@ -27,7 +28,7 @@ async fn cluster(folder: &std::path::Path, size: u64, snapshot_every: u64) -> Cl
 async fn write(raft: &OpenRaft<TypeConfig, StateMachine>, sequence: u64) {
     let record = Record::Batch(start(sequence, None, &["bob"], sequence));
     let answer = raft.client_write(Payload::of(&record).unwrap()).await.expect("committed");
-    assert_eq!(answer.data, done(3));
+    assert_eq!(answer.data, [done(3)]);
 }
 
 async fn everybody_has(cluster: &Cluster, running: u64) {
@@ -136,12 +137,32 @@ async fn a_single_node_answers_and_comes_back_with_everything() {
         let other = cluster.leader(P1).await;
         let stale = Record::Batch(common::step(1, 5, vec![common::claimed("bob")], 1));
         let answer = other.client_write(Payload::of(&stale).unwrap()).await.unwrap();
-        assert_eq!(answer.data, Applied::Stale { revision: 0 });
+        assert_eq!(answer.data, [Applied::Stale { revision: 0 }]);
         drop((leader, other));
         cluster.stop_member(1).await;
         cluster.start_member(1).await;
     }
     cluster.leader(P0).await;
     everybody_has(&cluster, 90).await;
+    cluster.stop().await;
+}
+
+#[tokio::test]
+async fn records_that_wait_share_an_entry_and_each_gets_its_own_answer() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = cluster(folder.path(), 3, 1_000_000).await;
+    let raft = cluster.leader(P0).await;
+    let leader = raft.server_metrics().borrow_watched().vote.leader_id;
+    let proposer = Proposer::spawn(raft, leader);
+    let proposals = [(1, "a"), (2, "a"), (1, "b"), (3, "c")].map(|(sequence, name)| {
+        proposer
+            .propose(Payload::of(&Record::Batch(start(sequence, Some(name), &["bob"], 1))).unwrap())
+    });
+    let answers = futures::future::try_join_all(proposals).await.unwrap();
+    let taken = Applied::KeyTaken { instance: common::key(1), digest: common::digest(1) };
+    let wanted = [done(3), taken, Applied::Stale { revision: 3 }, done(3)];
+    assert_eq!(answers, wanted.map(|applied| (answers[0].0, applied)));
+    everybody_has(&cluster, 2).await;
+    drop(proposer);
     cluster.stop().await;
 }

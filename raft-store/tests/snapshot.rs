@@ -244,3 +244,26 @@ async fn a_snapshot_that_is_not_what_was_announced_stops_the_node_before_it_chan
     assert!(reader.instance(key(901)).unwrap().is_some());
     assert_ne!(reader.counts(), Err(ReadError::Installing));
 }
+
+#[tokio::test]
+async fn a_snapshot_that_holds_rows_of_its_own_on_disk_is_renewed() {
+    let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let (sender, taker) = (open(from.path()), open(to.path()));
+    let ((_, mut machine), (_, mut other)) = (sender.group(P0), taker.group(P0));
+    fill(&mut machine, 1, 200).await;
+    let snapshot = build(&mut machine).await;
+    let sent = chunks(&snapshot.snapshot);
+    other.install_snapshot(&snapshot.meta, receive(&taker, P0, &sent).unwrap()).await.unwrap();
+    let paths = || {
+        Vec::from_iter(
+            std::fs::read_dir(to.path().join("snapshots")).unwrap().map(|it| it.unwrap().path()),
+        )
+    };
+    assert!(paths()[0].is_file());
+    taker.renew_snapshots().unwrap();
+    let renewed = paths();
+    assert!(renewed.len() == 1 && renewed[0].is_dir(), "links to the files of the state");
+    assert_eq!(chunks(&other.get_current_snapshot().await.unwrap().unwrap().snapshot), sent);
+    taker.renew_snapshots().unwrap();
+    assert_eq!(paths(), renewed, "once is enough");
+}

@@ -61,10 +61,13 @@ async fn an_instance_from_start_to_end() {
     assert_eq!(reader.history(key(1), 5, 1).unwrap()[0].revision, 6);
     assert_eq!(reader.applied().unwrap().index, 3);
     let feed = reader.feed(0, 9).unwrap();
-    let steps = feed.iter().map(|row| (row.index, row.facts.first, row.facts.last));
+    let steps = feed.iter().map(|row| (row.index, row.steps[0].first, row.steps[0].last));
     assert_eq!(steps.collect::<Vec<_>>(), [(1, 1, 3), (2, 4, 4), (3, 5, 7)]);
     assert_eq!(reader.feed(2, 9).unwrap(), feed[2..]);
-    assert_eq!((feed[0].facts.instance, feed[0].facts.definition.as_str()), (key(1), "leave"));
+    assert_eq!(
+        (feed[0].steps[0].instance, feed[0].steps[0].definition.as_str()),
+        (key(1), "leave")
+    );
 }
 
 #[tokio::test]
@@ -404,7 +407,7 @@ async fn pages_go_on_where_they_ended() {
 async fn a_crash_leaves_a_prefix_and_the_log_makes_it_whole() {
     let folder = tempfile::tempdir().unwrap();
     // A flush after every 10 entries, so that the crash comes between two of them.
-    let options = Options { state_flush_entries_max: 10, ..Options::default() };
+    let options = Options { state_flush_records_max: 10, ..Options::default() };
     let store = Store::open(folder.path(), &identity(), never(), &options).unwrap();
     let (mut log, mut machine) = store.group(P0);
     let records: Vec<Record> =

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::{Command, Key, Millis};
+use engine::{Command, Key, Millis, View};
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
@@ -165,7 +165,7 @@ impl State {
             DueKind::Loop => Command::ContinueLoop { activity: local, due: due.at },
         };
         let (reply, answer) = oneshot::channel();
-        let task = Task::Command { command: Box::new(command), request: None };
+        let task = Task::Command { command: Box::new(command), request: None, view: View::None };
         self.context.deliver(due.key.instance(), Work { task, reply, permit: None });
         let limit = Duration::from_millis(self.context.options.due_answer_ms);
         let myself = self.myself.clone();

@@ -17,7 +17,7 @@ use std::time::Duration;
 use engine::mailbox::Address;
 use engine::{
     CallerPath, ChildNews, Command, DefinitionRef, HearChild, Instance, Key, LocalId, Parcel,
-    Parent, Partition, Variables,
+    Parent, Partition, Variables, View,
 };
 use futures::FutureExt;
 use futures::future::try_join_all;
@@ -363,7 +363,7 @@ impl Delivery<'_> {
     async fn tell(&self, instance: Key, command: Command) -> Result<(), String> {
         let instance = instance.instance();
         let request_id = Some(self.request_id());
-        let ask = Ask::Command { instance, command, request_id };
+        let ask = Ask::Command { instance, command, request_id, view: View::None };
         let answer = self.context.ports.peers.ask(instance.partition(), ask).await;
         heard(answer)
     }

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use engine::{ActivityState, Command, Instance, LocalId, Standing, Wait};
+use engine::{ActivityState, Command, Instance, LocalId, Standing, View, Wait};
 
 use crate::admission::Permit;
 use crate::context::{Context, Outcome, Task, Work};
@@ -52,7 +52,11 @@ pub(crate) async fn correlate_to(
     let CorrelateTo { name, variables, request_id, .. } = asked;
     let command = Command::CatchMessage { subscription, name, variables };
     let (reply, answer) = tokio::sync::oneshot::channel();
-    let task = Task::Command { command: Box::new(command), request: Some((request_id, digest)) };
+    let task = Task::Command {
+        command: Box::new(command),
+        request: Some((request_id, digest)),
+        view: View::None,
+    };
     context.deliver(key, Work { task, reply, permit });
     answer.await.unwrap_or_else(|_| Err(failure::lost()))
 }

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use engine::mailbox::{Address, Delivered, Mail, Receiver};
-use engine::{Command, Key, Variables};
+use engine::{Command, Key, Variables, View};
 use futures::FutureExt;
 use ractor::ActorRef;
 use uuid::Uuid;
@@ -223,7 +223,7 @@ impl Delivery {
             variables,
         };
         let request_id = Some(self.request_id(&instance.0.to_be_bytes()));
-        let ask = Ask::Command { instance, command, request_id };
+        let ask = Ask::Command { instance, command, request_id, view: View::None };
         match self.context.ports.peers.ask(instance.partition(), ask).await {
             Ok(answer) => match answer.body {
                 AnswerBody::Reply(reply) => {
@@ -260,6 +260,7 @@ impl Delivery {
             variables,
             request_id: Some(self.request_id(self.id.1.as_bytes())),
             at: Some(element.to_owned()),
+            view: View::None,
         };
         match Box::pin(start::start(&self.context, start, None)).await {
             Ok(answered) => match answered.body {

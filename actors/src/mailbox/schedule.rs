@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use engine::mailbox::{ScheduleRow, timers_of};
-use engine::{DefinitionRef, Millis, Variables};
+use engine::{DefinitionRef, Millis, Variables, View};
 use ractor::ActorRef;
 use uuid::Uuid;
 
@@ -176,6 +176,7 @@ async fn start_by(context: &Arc<Context>, firing: &Firing) -> bool {
         variables: Variables::new(),
         request_id: Some(Uuid::new_v5(&FIRINGS, name.as_bytes())),
         at: Some(element.clone()),
+        view: View::None,
     };
     match Box::pin(start::start(context, start, None)).await {
         Ok(_) => true,

@@ -10,7 +10,7 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
 use engine::mailbox::SignalRow;
-use engine::{Command, Key, Partition};
+use engine::{Command, Key, Partition, View};
 use futures::FutureExt;
 use futures::future::join_all;
 use ractor::ActorRef;
@@ -154,6 +154,7 @@ impl Pass {
             // again.
             request_id: Some(self.request_id(definition.as_bytes())),
             at: Some(element.clone()),
+            view: View::None,
         };
         let started = Box::pin(start::start(&self.context, start, None)).await;
         if let Err(failure) = &started

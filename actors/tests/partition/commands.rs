@@ -27,7 +27,12 @@ async fn an_instance_starts_is_claimed_and_completed() {
     };
     command(&partition, instance, claim, None).await.unwrap();
     let answer = partition
-        .ask(Ask::Command { instance, command: complete_of("a"), request_id: None })
+        .ask(Ask::Command {
+            instance,
+            command: complete_of("a"),
+            request_id: None,
+            view: engine::View::Full,
+        })
         .await
         .unwrap();
     assert_eq!(answer.position, world.data().position);
@@ -141,8 +146,12 @@ async fn a_request_id_gets_its_first_reply_for_ever() {
     assert!(matches!(conflict, Failure::IdempotencyConflict { .. }));
 
     let instance = first.standing.instance;
-    let ask =
-        || Ask::Command { instance, command: complete_of("a"), request_id: Some(for_complete) };
+    let ask = || Ask::Command {
+        instance,
+        command: complete_of("a"),
+        request_id: Some(for_complete),
+        view: engine::View::Full,
+    };
     let once = partition.ask(ask()).await.unwrap();
     complete(&partition, instance, "b").await.unwrap();
     assert!(once.position < world.data().position);

@@ -88,8 +88,18 @@ async fn stopping_answers_everybody_who_waits() {
         tokio::spawn(async move { partition.ask(ask).await })
     };
     let waiting = [
-        spawn(Ask::Command { instance, command: complete_of("a"), request_id: None }),
-        spawn(Ask::Command { instance, command: complete_of("a"), request_id: None }),
+        spawn(Ask::Command {
+            instance,
+            command: complete_of("a"),
+            request_id: None,
+            view: engine::View::Full,
+        }),
+        spawn(Ask::Command {
+            instance,
+            command: complete_of("a"),
+            request_id: None,
+            view: engine::View::Full,
+        }),
         spawn(Ask::Start(start_of("p", None))),
         spawn(poll_of("pay", 1, 1_000, 50_000)),
     ];

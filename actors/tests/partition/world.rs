@@ -144,6 +144,7 @@ impl Data {
         self.position += 1;
         match record {
             Record::Batch(batch) => self.apply_batch(batch),
+            Record::Remove(_) => unreachable!("removals are tested with the real store"),
             Record::Deploy(deploy) => {
                 self.files.extend(deploy.files);
                 for row in deploy.definitions {
@@ -269,7 +270,7 @@ impl Data {
 
 fn due_rows(instance: &Instance) -> Vec<(Millis, Key, DueKind)> {
     let mut rows = Vec::new();
-    for (id, activity) in instance.activities() {
+    for (id, activity) in instance.activities().iter() {
         let key = instance.key().with_local(*id);
         match &activity.state {
             ActivityState::Timer(timer) => rows.push((timer.due, key, DueKind::Timer)),
@@ -289,7 +290,7 @@ fn due_rows(instance: &Instance) -> Vec<(Millis, Key, DueKind)> {
 
 fn offer_rows(instance: &Instance) -> Vec<(String, Key)> {
     let mut rows = Vec::new();
-    for (id, activity) in instance.activities() {
+    for (id, activity) in instance.activities().iter() {
         if let ActivityState::Job(job) = &activity.state
             && job.lease.is_none()
             && job.retry_at.is_none()
@@ -647,6 +648,7 @@ pub(crate) fn start_of(definition: &str, business_key: Option<&str>) -> Start {
         variables: Variables::new(),
         at: None,
         request_id: None,
+        view: engine::View::Full,
     }
 }
 
@@ -681,7 +683,10 @@ pub(crate) async fn command(
     command: Command,
     request_id: Option<Uuid>,
 ) -> Result<Reply, Failure> {
-    partition.ask(Ask::Command { instance, command, request_id }).await.map(reply)
+    partition
+        .ask(Ask::Command { instance, command, request_id, view: engine::View::Full })
+        .await
+        .map(reply)
 }
 
 pub(crate) async fn complete(

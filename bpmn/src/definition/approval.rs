@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{ElementIndex, Expression, Text};
 
+/// The time for which finished instances are kept if they are never removed.
+pub const FOREVER: &str = "forever";
+
 /// Rules for a whole process.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Policies {
@@ -16,6 +19,9 @@ pub struct Policies {
     pub withdraw: Withdraw,
     /// For how many days after its end an instance may be revoked. `None` forbids it.
     pub revoke_days: Option<u32>,
+    /// How long finished instances are kept: an ISO 8601 duration, or [`FOREVER`]. `None` leaves it to
+    /// the configuration.
+    pub keep_finished: Option<String>,
     /// Groups whose members may administer instances. The cluster's administrators always may.
     pub admins: Vec<String>,
     /// The caller must acknowledge the start of an instance within this ISO 8601 duration.

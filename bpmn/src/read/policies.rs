@@ -3,7 +3,7 @@
 use crate::activity::approval::{
     Named, NamingRule, OF_PROCESS, copy, flag, known, names, number, repeated, whole_duration, word,
 };
-use crate::definition::{Merge, Policies, Withdraw};
+use crate::definition::{FOREVER, Merge, Policies, Withdraw};
 use crate::dialect::{At, Context, QUORATE, extensions};
 use crate::rules;
 
@@ -52,7 +52,15 @@ fn read_policies<'a>(context: &mut Context<'a>, (node, spot): At<'a>, policies: 
     known(
         context,
         (node, spot),
-        &["withdraw", "revokeDays", "admins", "acknowledgeWithin", "cancelUnacknowledged", "merge"],
+        &[
+            "withdraw",
+            "revokeDays",
+            "keepFinished",
+            "admins",
+            "acknowledgeWithin",
+            "cancelUnacknowledged",
+            "merge",
+        ],
     );
     let withdraws = [
         ("never", Withdraw::Never),
@@ -61,6 +69,10 @@ fn read_policies<'a>(context: &mut Context<'a>, (node, spot): At<'a>, policies: 
     ];
     policies.withdraw = word(context, (node, spot), "withdraw", &withdraws).unwrap_or_default();
     policies.revoke_days = number(context, (node, spot), "revokeDays", 1..=REVOKE_DAYS_MAX);
+    policies.keep_finished = match context.plain(node, "keepFinished") {
+        Some(found) if found.value == FOREVER => Some(FOREVER.to_owned()),
+        _ => whole_duration(context, (node, spot), "keepFinished"),
+    };
     policies.admins = names(context, node, "admins");
     policies.acknowledge_within = whole_duration(context, (node, spot), "acknowledgeWithin");
     policies.cancel_unacknowledged = flag(context, (node, spot), "cancelUnacknowledged", false);

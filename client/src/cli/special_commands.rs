@@ -288,6 +288,7 @@ async fn handover(command: Handover, client: &Client, flags: &Flags) -> Result<(
         definition_key: command.definition,
         page: Some(v1::Page::default()),
         future: command.future,
+        ..Default::default()
     };
     let (mut all, mut repeats) = (v1::HandoverReply::default(), 0);
     for _ in 0..PARTS_MAX {

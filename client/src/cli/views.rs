@@ -22,7 +22,11 @@ fn table_below(of: &Value, name: &str, columns: &str) -> String {
 
 /// The answer to a command.
 pub(super) fn reply(reply: &Value) -> String {
-    let line = if reply["standing"].is_null() { "".into() } else { state(&reply["standing"]) };
+    let line = if reply["standing"].is_null() {
+        format!("instance {}", text(reply, "instance_key"))
+    } else {
+        state(&reply["standing"])
+    };
     let mut said = if reply["created"] == json!(true) { format!("created {line}") } else { line };
     if reply["plan"]["dry_run"] == json!(true) {
         said = format!("plan, nothing was done: {said}");
@@ -68,7 +72,11 @@ pub(super) fn state(standing: &Value) -> String {
     let incidents = match rows(standing, "incidents") {
         [] => String::new(),
         [one] => told(one),
-        [one, rest @ ..] => format!("{} and {} more", told(one), rest.len()),
+        [one, ..] => format!(
+            "{} and {} more",
+            told(one),
+            standing["incident_count"].as_u64().unwrap_or(0).saturating_sub(1)
+        ),
     };
     let place =
         if nodes.is_empty() { "runs".to_owned() } else { format!("waits at {}", nodes.join(", ")) };

@@ -88,7 +88,12 @@ fn s0_14_a_lost_reply_of_a_start_is_found_again_by_its_key_and_by_the_feed() {
         position["index"].as_u64().expect("an index") - 1
     );
     for _ in 0..2 {
-        let entries = good(get(&url))["entries"].clone();
+        // Steps of other instances may have the same position.
+        let mut entries = good(get(&url))["entries"].clone();
+        entries
+            .as_array_mut()
+            .expect("a list")
+            .retain(|it| it["instance_key"] == first["instance_key"]);
         assert_eq!(each(&entries, "kind").first().map(String::as_str), Some("process.started"));
         assert_eq!(entries[0]["instance_key"], first["standing"]["instance_key"]);
     }

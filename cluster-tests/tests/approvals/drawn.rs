@@ -214,3 +214,27 @@ fn behind_a_complex_gateway_a_task_goes_back_to_before_the_fork() {
     case.approve("draft", "ann");
     assert_eq!(case.open(), ["a:bob", "b:carl"]);
 }
+
+#[test]
+fn a_token_that_comes_back_to_a_join_that_has_gone_on_ends_there() {
+    let draft = Draft::new("drawn-late")
+        .node(r#"<inclusiveGateway id="fork"/><inclusiveGateway id="join"/>"#)
+        .node(&person("t", "ann", ""))
+        .node(&person("p", "bob", ""))
+        .node(&beside("late", "p", "drawn_away").replace("false", "true"))
+        .node(&person("n", "carl", ""))
+        .node(&person("b", "eve", ""))
+        .end("done")
+        .end("aside")
+        .path("start -> fork -> t -> join -> b -> done")
+        .path("fork -> p -> join")
+        .path("late -> n -> aside");
+    let case = with_signal(&draft, "drawn_away");
+    signal(&case, "drawn_away", "n");
+    case.approve("t", "ann");
+    good(case.back("n", "carl", "p"));
+    case.approve("p", "bob");
+    assert_eq!(case.open(), ["b:eve"], "what is behind the join runs once");
+    case.approve("b", "eve");
+    assert_eq!(case.outcome()["code"], "done");
+}

@@ -18,3 +18,4 @@ mod people_rules;
 mod resolver;
 mod returning;
 mod told;
+mod views;

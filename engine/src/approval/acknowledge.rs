@@ -8,7 +8,7 @@ use crate::event::{
     AcknowledgeAwaited, ActivityCancelled, Cause, OutcomeClass, Purpose, StartAcknowledged,
     TimerArmed, TimerFired,
 };
-use crate::instance::{ActivityState, Instance};
+use crate::instance::{ActivityState, Instance, Measure};
 use crate::key::{LocalId, Millis};
 use crate::rejection::Rejection;
 use crate::time::timer;
@@ -75,7 +75,7 @@ pub(crate) fn acknowledge_by_deciding(ctx: &mut Ctx<'_>, command: &Command) {
 }
 
 fn armed(state: &Instance) -> Option<LocalId> {
-    let mut activities = state.activities().iter();
+    let mut activities = state.activities().having(Measure::Timers);
     let is_it = |state: &ActivityState| matches!(state, ActivityState::Timer(timer) if timer.purpose == Purpose::Acknowledge);
     activities.find(|(_, activity)| is_it(&activity.state)).map(|(id, _)| *id)
 }

@@ -6,7 +6,7 @@ use bpmn::Approval;
 use super::decide::{change_item, take_turns, task_and_rules};
 use crate::ctx::Ctx;
 use crate::event::{Automatic, ItemChange};
-use crate::instance::{Carried, ItemState, WorkItem};
+use crate::instance::{Carried, ItemState, Measure, WorkItem};
 use crate::key::LocalId;
 use crate::people;
 
@@ -27,7 +27,8 @@ pub(crate) fn ask_all_again(ctx: &mut Ctx<'_>) {
     if ctx.model.guarded().is_empty() {
         return;
     }
-    let tasks: Vec<LocalId> = ctx.state().activities().keys().copied().collect();
+    let tasks: Vec<LocalId> =
+        ctx.state().activities().having(Measure::Tasks).map(|(id, _)| *id).collect();
     for task in tasks {
         if ask_again(ctx, task) {
             take_turns(ctx, task);

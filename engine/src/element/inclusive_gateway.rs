@@ -140,7 +140,7 @@ pub(crate) fn blockers(
     let is_left = join::excused_at(ctx, fork, element) > 0;
     let below = state.regions_below(if is_left { fork } else { scope });
     let mut tokens: Vec<LocalId> = Vec::new();
-    for (id, branch) in state.branches() {
+    for (id, branch) in state.branches().iter() {
         let waits_here = matches!(branch.at, Place::Arrived(join, _) if join == element);
         let can_come = branch.at.is_leaf()
             && !waits_here

@@ -8,7 +8,6 @@
 mod reopen;
 mod output;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, Expression, MultiInstance, Repeat};
@@ -23,7 +22,7 @@ use crate::event::{
     LoopPlan, LoopRunDone, RegionOpened,
 };
 use crate::flow::region;
-use crate::instance::{ActivityState, Instance, Loop, Stage};
+use crate::instance::{ActivityState, Instance, Loop, SharedMap, Stage};
 use crate::key::LocalId;
 
 pub(crate) use reopen::{is_sequential, open_again, plan_again};
@@ -248,7 +247,7 @@ pub(super) fn run_done(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex
             let variables = ctx.state().branch(branch).locals.clone();
             let region = ctx.state().branch(branch).region;
             let branches = &ctx.state().region(region).branches;
-            let index = branches.iter().position(|it| *it == branch).unwrap_or(0);
+            let index = branches.binary_search(&branch).unwrap_or(0);
             let index = u32::try_from(index).expect("runs are counted in 32 bits");
             ctx.emit(BranchEnded { branch });
             if can_be_undone {
@@ -309,7 +308,7 @@ fn verdict(
 /// Refuses results that are too large for one variable.
 fn check_results(
     ctx: &Ctx<'_>,
-    outputs: &BTreeMap<u32, Value>,
+    outputs: &SharedMap<u32, Value>,
     last: Option<&Value>,
 ) -> Result<(), String> {
     let all: Vec<Value> = outputs.values().chain(last).cloned().collect();
@@ -340,15 +339,15 @@ fn complete(ctx: &mut Ctx<'_>, activity: LocalId) {
     {
         let made = region.map_or(0, |region| ctx.state().region(region).branches.len());
         let made = u32::try_from(made).expect("runs are counted in 32 bits");
-        ctx.set_variables(branch, &collected(name, made, outputs));
+        ctx.set_variables(branch, &collected(name, made, &outputs));
     }
     ctx.push(Move::Route { branch, element });
 }
 
 /// The results in the order of the runs. Null for a cancelled run.
-fn collected(name: &str, made: u32, mut outputs: BTreeMap<u32, Value>) -> Variables {
+fn collected(name: &str, made: u32, outputs: &SharedMap<u32, Value>) -> Variables {
     let items: Vec<Value> =
-        (0..made).map(|index| outputs.remove(&index).unwrap_or(Value::Null)).collect();
+        (0..made).map(|index| outputs.get(&index).cloned().unwrap_or(Value::Null)).collect();
     let name: Arc<str> = name.into();
     Variables::from([(name, Value::List(items.into()))])
 }

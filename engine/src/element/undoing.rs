@@ -8,7 +8,7 @@ use bpmn::ElementIndex;
 use super::compensation;
 use crate::ctx::{Ctx, Move};
 use crate::event::{BranchStopped, BranchUnparked};
-use crate::instance::{ActivityState, Instance, Stage};
+use crate::instance::{ActivityState, Instance, Measure, Stage};
 use crate::key::LocalId;
 
 /// Makes a branch wait if the last completion of an element is still being undone, or will be. True
@@ -25,8 +25,11 @@ pub(super) fn holds_up(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex
 /// Lets a branch go on when its element is undone. True if there was one.
 pub(crate) fn go_on(ctx: &mut Ctx<'_>) -> bool {
     let state = ctx.state();
-    let mut waiting = state.activities().iter().filter(|(id, _)| waits(state, **id));
-    let Some((id, open)) = waiting.find(|(_, it)| !compensation::is_being_undone(ctx, it.element))
+    let is_free = |element| !compensation::is_being_undone(ctx, element);
+    let Some((id, open)) = state
+        .activities()
+        .having(Measure::Parked)
+        .find(|(id, it)| waits(state, **id) && is_free(it.element))
     else {
         return false;
     };

@@ -12,7 +12,7 @@ use crate::element::{complex_gateway, inclusive_gateway, parallel_gateway, undoi
 use crate::event::IncidentCode;
 use crate::flow::join_passing::Passings;
 use crate::flow::{condition, join, reach};
-use crate::instance::{Instance, Place, Status};
+use crate::instance::{Instance, Measure, Place, Status};
 use crate::key::LocalId;
 
 /// True if something went on, so that there are moves again.
@@ -51,7 +51,7 @@ pub(crate) fn settle(ctx: &mut Ctx<'_>) -> bool {
 
 fn waiting_joins(state: &Instance) -> BTreeSet<(ElementIndex, LocalId)> {
     let mut joins = BTreeSet::new();
-    for (id, branch) in state.branches() {
+    for (id, branch) in state.branches().having(Measure::Waiting) {
         if let Place::Arrived(element, _) = branch.at {
             joins.insert((element, state.scope_of(*id)));
         }
@@ -91,7 +91,7 @@ fn raise_if_stuck(ctx: &mut Ctx<'_>, element: ElementIndex, scope: LocalId) {
 /// Elements of a scope with open work. Only these can bring a token.
 fn working(state: &Instance, scope: LocalId) -> BTreeSet<ElementIndex> {
     let mut elements = BTreeSet::new();
-    for (id, branch) in state.branches() {
+    for (id, branch) in state.branches().iter() {
         if let Place::Activity(activity) = branch.at
             && state.scope_of(*id) == scope
             && let Some(activity) = state.activity(activity)

@@ -10,7 +10,7 @@ use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::event::{ConditionChanged, IncidentCode, Wait};
 use crate::flow::catch;
-use crate::instance::ActivityState;
+use crate::instance::{ActivityState, Measure};
 use crate::key::LocalId;
 
 /// Checks the conditions that may have changed. True if one fired.
@@ -41,7 +41,7 @@ fn waiting(ctx: &Ctx<'_>) -> Vec<(LocalId, u32)> {
         },
         _ => None,
     };
-    let activities = ctx.state().activities().iter();
+    let activities = ctx.state().activities().having(Measure::Subscriptions);
     activities.filter_map(|(id, activity)| Some((*id, trigger(&activity.state)?))).collect()
 }
 

@@ -11,7 +11,7 @@ use crate::event::{
 };
 use crate::flow::join_passing::Passings;
 use crate::flow::{merge, reach, region};
-use crate::instance::{Instance, Place};
+use crate::instance::{Instance, Measure, Place};
 use crate::key::LocalId;
 
 /// A branch that waits at a join, and the flow that it took.
@@ -55,7 +55,7 @@ fn has_gone_on(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
 /// Branches that wait at a join of a scope, with the flow that each took, oldest first.
 pub(crate) fn waiting_at(state: &Instance, element: ElementIndex, scope: LocalId) -> Vec<Waiting> {
     let mut waiting = Vec::new();
-    for (id, branch) in state.branches() {
+    for (id, branch) in state.branches().having(Measure::Waiting) {
         match branch.at {
             Place::Arrived(join, flow) if join == element && state.scope_of(*id) == scope => {
                 waiting.push((*id, flow));

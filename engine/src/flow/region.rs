@@ -15,7 +15,7 @@ use crate::event::{
     OutcomeClass, Parcel, RegionClosed, SubProcessCompleted, Wait,
 };
 use crate::flow::join;
-use crate::instance::{Activity, ActivityState, Instance, Place};
+use crate::instance::{Activity, ActivityState, Instance, Measure, Place};
 use crate::key::LocalId;
 
 /// Ends a branch that reaches an element which has already gone on without it.
@@ -130,12 +130,12 @@ pub(crate) fn close_attached(ctx: &mut Ctx<'_>, host: LocalId) {
 
 /// The timers and subscriptions that watch an activity or scope.
 pub(crate) fn watchers(state: &Instance, host: LocalId) -> impl Iterator<Item = &Activity> {
-    let activities = state.activities().values().map(AsRef::as_ref);
+    let activities = state.activities().having(Measure::Watchers).map(|(_, it)| it.as_ref());
     activities.filter(move |activity: &&Activity| activity.state.host() == Some(host))
 }
 
 fn ids_of_watchers(state: &Instance, host: LocalId) -> Vec<LocalId> {
-    let activities = state.activities().iter();
+    let activities = state.activities().having(Measure::Watchers);
     activities.filter(|(_, it)| it.state.host() == Some(host)).map(|(id, _)| *id).collect()
 }
 
@@ -241,7 +241,7 @@ pub(crate) fn empty_but(ctx: &mut Ctx<'_>, region: LocalId, spared: Option<Local
 
 fn watchers_by_host(state: &Instance) -> BTreeMap<LocalId, Vec<LocalId>> {
     let mut found: BTreeMap<LocalId, Vec<LocalId>> = BTreeMap::new();
-    for (id, activity) in state.activities() {
+    for (id, activity) in state.activities().iter() {
         if let Some(host) = activity.state.host() {
             found.entry(host).or_default().push(*id);
         }

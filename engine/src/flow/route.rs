@@ -194,7 +194,7 @@ fn forks_too_often(ctx: &Ctx<'_>, branch: LocalId, fork: ElementIndex) -> Option
     let (state, max) = (ctx.state(), ctx.limits.step_forks_max);
     let scope = state.scope_of(branch);
     let is_here = |parent: LocalId| state.scope_of(parent) == scope;
-    let new = state.regions().range(ctx.first_id..).map(|(_, region)| region);
+    let new = state.regions().iter_from(ctx.first_id).map(|(_, region)| region);
     let is_passing = |region: &&Arc<Region>| {
         region.activity.is_none() && region.open && region.parent.is_some_and(is_here)
     };

@@ -6,12 +6,16 @@
 
 mod apply;
 mod decision;
+mod measure;
 mod read;
+mod shared_map;
 mod task;
 mod variables;
 
 pub(crate) use decision::DECISION;
+pub use measure::{Measure, Measured};
 pub use read::Status;
+pub use shared_map::SharedMap;
 pub use task::{Added, Carried, Duty, ItemState, Task, WorkItem};
 pub use variables::Holder;
 
@@ -48,16 +52,16 @@ pub struct Instance {
     flows_taken: u64,
     outcome: Option<Outcome>,
     last_transition: Option<Transition>,
-    regions: BTreeMap<LocalId, Arc<Region>>,
-    branches: BTreeMap<LocalId, Arc<Branch>>,
-    activities: BTreeMap<LocalId, Arc<Activity>>,
+    regions: SharedMap<LocalId, Arc<Region>>,
+    branches: SharedMap<LocalId, Arc<Branch>>,
+    activities: SharedMap<LocalId, Arc<Activity>>,
     incidents: BTreeMap<LocalId, Incident>,
     visits: BTreeMap<ElementIndex, u32>,
     visits_on_paths: u32,
     parent: Option<Parent>,
     parcels: BTreeMap<LocalId, Parcel>,
     /// The task of each work item that has its own id.
-    items: BTreeMap<LocalId, LocalId>,
+    items: SharedMap<LocalId, LocalId>,
     conclusion: Option<Conclusion>,
     /// Set while the instance only undoes its work, because its caller went back. It says why the
     /// instance will end.
@@ -381,7 +385,7 @@ pub struct Loop {
     /// Number of ended runs.
     pub done: u32,
     /// The results of the runs, by run.
-    pub outputs: BTreeMap<u32, Value>,
+    pub outputs: SharedMap<u32, Value>,
     /// When it goes on. Set while further runs still have to be made.
     pub paused: Option<Millis>,
 }

@@ -7,7 +7,7 @@ use bpmn::ElementIndex;
 
 use super::{
     Acknowledge, Activity, ActivityState, Branch, Copy, Incident, Instance, Job, Kept, PastOutcome,
-    Place, Region, Task, Transition, WorkItem, Write,
+    Place, Region, SharedMap, Task, Transition, WorkItem, Write,
 };
 use crate::command::DefinitionRef;
 use crate::event::{
@@ -109,6 +109,12 @@ impl Instance {
         if self.outcome.is_some() { Status::Finished } else { Status::Running }
     }
 
+    /// True if it has finished and has nothing left to deliver.
+    #[must_use]
+    pub fn is_over(&self) -> bool {
+        self.outcome.is_some() && self.parcels.is_empty()
+    }
+
     /// The newest decision of a person that still counts.
     #[must_use]
     pub fn last_transition(&self) -> Option<&Transition> {
@@ -135,7 +141,7 @@ impl Instance {
 
     /// Open activities by id: everything that waits, and everything that holds a region visit.
     #[must_use]
-    pub fn activities(&self) -> &BTreeMap<LocalId, Arc<Activity>> {
+    pub fn activities(&self) -> &SharedMap<LocalId, Arc<Activity>> {
         &self.activities
     }
 
@@ -153,13 +159,13 @@ impl Instance {
 
     /// Branches by id, including ended ones.
     #[must_use]
-    pub fn branches(&self) -> &BTreeMap<LocalId, Arc<Branch>> {
+    pub fn branches(&self) -> &SharedMap<LocalId, Arc<Branch>> {
         &self.branches
     }
 
     /// Region visits by id, including closed ones.
     #[must_use]
-    pub fn regions(&self) -> &BTreeMap<LocalId, Arc<Region>> {
+    pub fn regions(&self) -> &SharedMap<LocalId, Arc<Region>> {
         &self.regions
     }
 
@@ -356,7 +362,7 @@ impl Instance {
     #[must_use]
     pub fn regions_below(&self, region: LocalId) -> BTreeSet<LocalId> {
         let mut below = BTreeSet::from([region]);
-        for (id, visit) in self.regions.range(LocalId(region.0 + 1)..) {
+        for (id, visit) in self.regions.iter_from(LocalId(region.0 + 1)) {
             let parent = visit.parent.and_then(|parent| self.branches.get(&parent));
             if visit.open && parent.is_some_and(|parent| below.contains(&parent.region)) {
                 below.insert(*id);

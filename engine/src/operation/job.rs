@@ -11,7 +11,7 @@ use crate::ctx::{Ctx, Move};
 use crate::element::handler;
 use crate::event::{IncidentCode, JobActivated, JobCompleted, JobFailed, JobReleased};
 use crate::flow::region;
-use crate::instance::{ActivityState, Instance, Job};
+use crate::instance::{Job, Measure};
 use crate::key::{LocalId, Millis};
 use crate::people;
 use crate::rejection::Rejection;
@@ -27,7 +27,7 @@ pub(crate) fn activate(
     if job.attempts_left == 0 || job.lease.is_some() || waits {
         return Err(Rejection::JobNotAvailable(id));
     }
-    if job.exclusive && exclusive_busy(ctx.state()) {
+    if job.exclusive && ctx.state().activities().sum(Measure::ExclusiveLeased) > 0 {
         return Err(Rejection::ExclusiveBusy(id));
     }
     check_bytes("the worker's name", worker.len(), ctx.limits.id_bytes_max)?;
@@ -134,11 +134,4 @@ pub(super) fn check_attempt(job: &Job, attempt: Option<u32>) -> Result<(), Rejec
         }
         _ => Ok(()),
     }
-}
-
-fn exclusive_busy(state: &Instance) -> bool {
-    state.activities().values().any(|activity| match &activity.state {
-        ActivityState::Job(job) => job.exclusive && job.lease.is_some(),
-        _ => false,
-    })
 }

@@ -20,7 +20,7 @@ use crate::command::{Operator, TaskRef, Variables};
 use crate::ctx::Ctx;
 use crate::data::data_object::{self, Place};
 use crate::event::{ClosedHow, TaskData};
-use crate::instance::{ItemState, Task, WorkItem};
+use crate::instance::{ItemState, Measure, Task, WorkItem};
 use crate::key::LocalId;
 use crate::people::Opening;
 use crate::rejection::Rejection;
@@ -232,6 +232,13 @@ pub(crate) fn check_variables(
         check_bytes(&format!("variable {name}"), bytes, limits.variable_bytes_max)?;
         added += name.len() + bytes;
     }
+    let (state, bytes) = (ctx.state(), Measure::VariableBytes);
+    if state.regions().sum(bytes) + state.branches().sum(bytes) + added
+        <= limits.variables_bytes_max
+    {
+        return Ok(());
+    }
+    // They may still fit, because they replace others.
     let scopes = ctx.state().regions().values().map(|scope| &scope.variables);
     let own = ctx.state().branches().values().map(|branch| &branch.locals);
     let kept: usize = scopes

@@ -3,3 +3,4 @@
 pub(crate) mod timer;
 pub(crate) mod cron;
 pub(crate) mod deadline;
+pub(crate) mod retention;

@@ -159,7 +159,8 @@ impl Walk<'_> {
         let command = next::completion(task, operator, decision, variables);
         let before = self.state.clone();
         let done = self.carry_out(&command, None)?;
-        self.way.tried = Some((user, Reply::of(self.model, &before, &done, true)));
+        self.way.tried =
+            Some((user, Reply::of(self.model, &before, &done, true, crate::View::Full)));
         Ok(())
     }
 

@@ -10,6 +10,7 @@ use crate::flow::join;
 use crate::instance::{ActivityState, Instance, Place, Status};
 use crate::key::LocalId;
 use crate::model::Model;
+use crate::view::standing;
 
 /// Everything that is wrong with `state`. Empty if it is correct.
 #[must_use]
@@ -27,6 +28,9 @@ pub fn check(model: &Model, state: &Instance) -> Vec<String> {
     waking(state, &mut wrong);
     work_items(model, state, &mut wrong);
     decisions(model, state, &mut wrong);
+    if standing::current(model, state, usize::MAX).len() != standing::current_count(model, state) {
+        wrong.push("the standing counts other places than it lists".to_owned());
+    }
     wrong
 }
 
@@ -68,7 +72,7 @@ fn ids(state: &Instance, wrong: &mut Vec<String>) {
 
 /// Every living branch has one token, and the place of the token knows the branch.
 fn tokens(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
-    for (id, branch) in state.branches() {
+    for (id, branch) in state.branches().iter() {
         match branch.at {
             Place::Moving => wrong.push(format!("branch {id} is still on the move")),
             Place::Activity(activity) => match state.activity(activity) {
@@ -111,7 +115,7 @@ fn tokens(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
 
 /// Open regions have living branches, and form a tree.
 fn regions(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
-    for (id, region) in state.regions() {
+    for (id, region) in state.regions().iter() {
         if region.open && !state.is_alive(*id) && !may_be_empty(model, state, *id) {
             wrong.push(format!("region {id} is open but nothing lives in it"));
         }
@@ -146,7 +150,7 @@ fn regions(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
 
 /// A region visit is set aside exactly if a token went back out of it and will come again.
 fn aside(state: &Instance, wrong: &mut Vec<String>) {
-    for (id, region) in state.regions() {
+    for (id, region) in state.regions().iter() {
         let is_away = |branch: &LocalId| state.branch(*branch).at == Place::Away;
         if region.branches.iter().any(is_away) != state.is_aside(*id) {
             wrong.push(format!("region {id} waits for a token that does not come, or the reverse"));
@@ -173,7 +177,7 @@ fn may_be_empty(model: &Model, state: &Instance, region: LocalId) -> bool {
 
 /// Open work always belongs to a living token.
 fn activities(state: &Instance, wrong: &mut Vec<String>) {
-    for (id, activity) in state.activities() {
+    for (id, activity) in state.activities().iter() {
         if let Some(host) = activity.state.host() {
             let scope = state.regions().get(&host).is_some_and(|region| region.open);
             if state.activity(host).is_none() && !scope {
@@ -205,7 +209,7 @@ fn activities(state: &Instance, wrong: &mut Vec<String>) {
 /// A timer or subscription that watches something is an event of that open activity or scope.
 fn watchers(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
     let definition = model.definition();
-    for (id, activity) in state.activities() {
+    for (id, activity) in state.activities().iter() {
         let Some(host) = activity.state.host() else { continue };
         if is_acknowledge(&activity.state) && host == Instance::ROOT_REGION {
             continue;
@@ -260,7 +264,7 @@ fn deadline_of(state: &ActivityState) -> Option<usize> {
 
 /// The runs of a loop are the branches of its region visit. Each is open or done.
 fn loops(state: &Instance, wrong: &mut Vec<String>) {
-    for (id, activity) in state.activities() {
+    for (id, activity) in state.activities().iter() {
         let ActivityState::Loop(found) = &activity.state else { continue };
         let runs = found.region.and_then(|region| state.regions().get(&region));
         let Some(runs) = runs.map(|region| &region.branches) else { continue };
@@ -285,7 +289,7 @@ fn loops(state: &Instance, wrong: &mut Vec<String>) {
 
 /// Data about ended things belongs to things that existed.
 fn leftovers(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
-    for (id, region) in state.regions() {
+    for (id, region) in state.regions().iter() {
         let is_fork = region.element.is_some() && region.activity.is_none();
         if is_fork && !(region.variables.is_empty() && region.compensable.is_empty()) {
             wrong.push(format!("region {id} of a fork holds what a scope holds"));
@@ -312,7 +316,7 @@ fn leftovers(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
             }
         }
     }
-    for (id, activity) in state.activities() {
+    for (id, activity) in state.activities().iter() {
         if let ActivityState::Compensation { undoing: Some(undoing), .. } = &activity.state
             && state.regions().get(undoing).is_none_or(|region| region.open)
         {
@@ -358,7 +362,7 @@ fn ending(state: &Instance, wrong: &mut Vec<String>) {
 fn waking(state: &Instance, wrong: &mut Vec<String>) {
     let about =
         |id: LocalId| state.incidents().values().any(|incident| incident.activity == Some(id));
-    for (id, activity) in state.activities() {
+    for (id, activity) in state.activities().iter() {
         match &activity.state {
             ActivityState::Parked { .. } if !about(*id) && !undoes(state) => {
                 wrong.push(format!("activity {id} is parked without a reason"));
@@ -427,7 +431,7 @@ fn watched(state: &Instance, host: LocalId) -> bool {
 /// the items whose turn it is are open.
 fn work_items(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
     let mut own_ids = 0;
-    for (id, activity) in state.activities() {
+    for (id, activity) in state.activities().iter() {
         let ActivityState::Task(task) = &activity.state else { continue };
         own_ids += task.items.keys().filter(|item| *item != id).count();
         for item in task.items.keys() {

@@ -1,6 +1,7 @@
 //! The standing: the state of an instance with the names of its file. Every reply and every refusal
 //! has it.
 
+mod current;
 mod plan;
 
 use std::collections::BTreeSet;
@@ -9,21 +10,44 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::DefinitionRef;
 use crate::ctx::Warning;
-use crate::element::undoing;
 use crate::event::{
-    CallEvent, Cause, Conclusion, Event, Outcome, OutcomeClass, Suspension, TaskData, Wait,
+    CallEvent, Cause, Conclusion, Event, Outcome, OutcomeClass, Suspension, TaskData,
 };
-use crate::flow::join;
-use crate::instance::{Activity, ActivityState, Instance, Place, Transition, Undoer, WorkItem};
+use crate::instance::{Instance, Transition, Undoer, WorkItem};
 use crate::key::{Key, LocalId, Millis};
 use crate::model::Model;
 use crate::step::Step;
+pub(super) use current::{current, current_count};
 use plan::plan;
 
 pub use plan::{Closed, ClosedKind, Plan, PlanVisit};
 
 /// Most waiting places in a standing.
 pub const CURRENT_MAX: usize = 1_000;
+/// Most waiting places, and most incidents, in a brief standing.
+const BRIEF_MAX: usize = 10;
+
+/// How much of a standing somebody reads. Only that much is made.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum View {
+    /// No waiting places and no incidents, only their numbers.
+    None,
+    /// The first few of them.
+    Brief,
+    /// [`CURRENT_MAX`] waiting places, and all incidents.
+    Full,
+}
+
+impl View {
+    /// Most waiting places, and most incidents.
+    fn limits(self) -> (usize, usize) {
+        match self {
+            Self::None => (0, 0),
+            Self::Brief => (BRIEF_MAX, BRIEF_MAX),
+            Self::Full => (CURRENT_MAX, usize::MAX),
+        }
+    }
+}
 
 /// The state of an instance as callers see it. It is enough to repair the caller's data.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -63,6 +87,8 @@ pub struct Standing {
     pub unacknowledged: bool,
     /// Open incidents.
     pub incidents: Vec<Trouble>,
+    /// How many incidents are open in all.
+    pub incident_count: u32,
     /// The newest decision of a person that still counts.
     pub last_transition: Option<LastTransition>,
 }
@@ -292,7 +318,7 @@ pub struct Reply {
 impl Reply {
     /// The reply for a step that was decided on `before`.
     #[must_use]
-    pub fn of(model: &Model, before: &Instance, step: &Step, dry_run: bool) -> Self {
+    pub fn of(model: &Model, before: &Instance, step: &Step, dry_run: bool, view: View) -> Self {
         let key = step.after.key();
         let mut closed: Vec<LocalId> = Vec::new();
         let mut opened: Vec<LocalId> = Vec::new();
@@ -331,7 +357,7 @@ impl Reply {
             created: step.base_revision == 0,
             closed: closed.into_iter().map(|id| key.with_local(id)).collect(),
             opened: opened.into_iter().map(|id| key.with_local(id)).collect(),
-            standing: Standing::of(model, &step.after),
+            standing: Standing::in_view(model, &step.after, view),
             warnings: step.warnings.clone(),
             plan: plan.map(Box::new),
             posted: if dry_run { Vec::new() } else { posted.collect() },
@@ -342,14 +368,26 @@ impl Reply {
 }
 
 impl Standing {
-    /// The standing of `instance`.
+    /// The full standing of `instance`.
     #[must_use]
     pub fn of(model: &Model, instance: &Instance) -> Self {
+        Self::in_view(model, instance, View::Full)
+    }
+
+    /// Leaves out what a view does not have.
+    pub fn cut(&mut self, view: View) {
+        let (current_max, incidents_max) = view.limits();
+        self.current.truncate(current_max);
+        self.incidents.truncate(incidents_max);
+    }
+
+    /// As much of the standing as a view has.
+    #[must_use]
+    pub fn in_view(model: &Model, instance: &Instance, view: View) -> Self {
         let transition = |it: &Transition| LastTransition::of(model, instance, it);
         let last = instance.last_transition();
-        let mut current = current(model, instance);
-        let current_count = u32::try_from(current.len()).unwrap_or(u32::MAX);
-        current.truncate(CURRENT_MAX);
+        let (current_max, incidents_max) = view.limits();
+        let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
         Self {
             instance: instance.key(),
             definition: instance.definition().clone(),
@@ -375,9 +413,10 @@ impl Standing {
             unacknowledged: instance.acknowledge().is_some(),
             decisions: instance.decisions().iter().map(transition).collect(),
             decisions_gap: instance.decisions_gap(),
-            current,
-            current_count,
-            incidents: incidents(model, instance),
+            current: current(model, instance, current_max),
+            current_count: count(current_count(model, instance)),
+            incidents: incidents(model, instance, incidents_max),
+            incident_count: count(instance.incidents().len()),
             last_transition: last.map(transition),
         }
     }
@@ -415,7 +454,7 @@ fn ending(
     }
 }
 
-fn incidents(model: &Model, instance: &Instance) -> Vec<Trouble> {
+fn incidents(model: &Model, instance: &Instance, count_max: usize) -> Vec<Trouble> {
     let key = instance.key();
     let trouble = |(id, incident): (&LocalId, &crate::Incident)| Trouble {
         key: key.with_local(*id),
@@ -425,114 +464,7 @@ fn incidents(model: &Model, instance: &Instance) -> Vec<Trouble> {
         activity: incident.activity.map(|activity| key.with_local(activity)),
         raised_at: incident.raised_at,
     };
-    instance.incidents().iter().map(trouble).collect()
-}
-
-fn current(model: &Model, instance: &Instance) -> Vec<Current> {
-    let key = instance.key();
-    let mut list: Vec<Current> = Vec::new();
-    for (id, activity) in instance.activities() {
-        let element = model.definition().element(activity.element);
-        if let ActivityState::Task(task) = &activity.state {
-            list.extend(task.open_items().map(|(item, state)| Current {
-                key: key.with_local(item),
-                task: Some(key.with_local(*id)),
-                node: element.id.clone(),
-                name: activity.name_or(element).map(str::to_owned),
-                visit: activity.visit,
-                opened_at: activity.opened_at,
-                follow_up: activity.follow_up,
-                waits_for: WaitsFor::Person(state.data.clone()),
-                work: Some(WorkFacts::of(state)),
-            }));
-            continue;
-        }
-        let Some(waits_for) = waits_for(model, instance, (*id, activity)) else { continue };
-        list.push(Current {
-            key: key.with_local(*id),
-            task: None,
-            node: element.id.clone(),
-            name: activity.name_or(element).map(str::to_owned),
-            visit: activity.visit,
-            opened_at: activity.opened_at,
-            follow_up: activity.follow_up,
-            waits_for,
-            work: None,
-        });
-    }
-    for branch in instance.branches().values() {
-        let Place::Arrived(join, _) = branch.at else { continue };
-        let element = model.definition().element(join);
-        debug_assert!(join::is_join(element));
-        list.push(Current {
-            key,
-            task: None,
-            node: element.id.clone(),
-            name: element.name.clone(),
-            visit: instance.visits(join),
-            opened_at: branch.path.last().map_or(Millis(0), |visit| visit.at),
-            follow_up: None,
-            waits_for: WaitsFor::Branches,
-            work: None,
-        });
-    }
-    list
-}
-
-/// What an activity waits for. None if its tokens are inside it.
-fn waits_for(
-    model: &Model,
-    instance: &Instance,
-    (id, activity): (LocalId, &Activity),
-) -> Option<WaitsFor> {
-    let host = activity.state.host().map(|host| host_key(instance, host));
-    match &activity.state {
-        ActivityState::Task(_) => None,
-        ActivityState::Job(job) => Some(WaitsFor::Worker {
-            job_type: job.job_type.to_string(),
-            attempts_left: job.attempts_left,
-            worker: job.lease.as_ref().map(|lease| lease.worker.clone()),
-            deadline: job.lease.as_ref().map(|lease| lease.deadline),
-            is_handler: job.handler.is_some(),
-        }),
-        ActivityState::Timer(timer) => Some(WaitsFor::Time { due: timer.due, host }),
-        ActivityState::Subscription(subscription) => Some(match &subscription.wait {
-            Wait::Message { name, correlation_key } => WaitsFor::Message {
-                name: name.to_string(),
-                correlation_key: correlation_key.to_string(),
-                host,
-            },
-            Wait::Signal { name } => WaitsFor::Signal { name: name.to_string(), host },
-            Wait::Condition { trigger } => WaitsFor::Condition {
-                expression: model.condition_source(activity.element, *trigger),
-                host,
-            },
-        }),
-        ActivityState::Gate => Some(WaitsFor::Events),
-        ActivityState::Call(call) => {
-            Some(WaitsFor::Child { definition: call.definition.clone(), instance: call.child })
-        }
-        ActivityState::Loop(state) => {
-            Some(WaitsFor::Runs { done: state.done, total: state.plan.total })
-        }
-        ActivityState::SubProcess { .. } => {
-            let startable = model.startable(activity.element);
-            (!startable.is_empty()).then_some(WaitsFor::AdHoc { startable })
-        }
-        ActivityState::Compensation { .. } => None,
-        ActivityState::Parked { .. } if undoing::waits(instance, id) => Some(WaitsFor::Undoing),
-        ActivityState::Parked { .. } => Some(WaitsFor::Repair),
-    }
-}
-
-/// The key of a watched activity. For a scope, the key of its sub-process; for the process, the key
-/// of the instance.
-fn host_key(instance: &Instance, host: LocalId) -> Key {
-    let local = match instance.regions().get(&host) {
-        Some(scope) => scope.activity.unwrap_or_default(),
-        None => host,
-    };
-    instance.key().with_local(local)
+    instance.incidents().iter().take(count_max).map(trouble).collect()
 }
 
 impl WaitsFor {

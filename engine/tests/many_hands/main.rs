@@ -252,7 +252,7 @@ impl<'a> Race<'a> {
     fn items(&self) -> Vec<(u32, String, LocalId)> {
         let definition = self.driver.model.definition();
         let mut items = Vec::new();
-        for (id, activity) in self.driver.instance.activities() {
+        for (id, activity) in self.driver.instance.activities().iter() {
             let Some(task) = self.driver.instance.task(*id) else { continue };
             let name = &definition.element(activity.element).id;
             let number = name.strip_prefix('t').and_then(|it| it.parse().ok()).unwrap_or(START);

@@ -177,7 +177,7 @@ impl Walk {
 
     fn work(&self) -> Vec<Work> {
         let mut found = Vec::new();
-        for (id, activity) in self.driver.instance.activities() {
+        for (id, activity) in self.driver.instance.activities().iter() {
             let Some(task) = self.driver.instance.task(*id) else { continue };
             let node = &self.driver.model.definition().element(activity.element).id;
             for (item, state) in task.open_items() {

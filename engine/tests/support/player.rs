@@ -20,7 +20,7 @@ pub struct Choice {
 /// Everything that could happen next, in the order of what is open.
 pub fn choices(driver: &Driver, variables: &Variables) -> Vec<Choice> {
     let mut found = Vec::new();
-    for (id, activity) in driver.instance.activities() {
+    for (id, activity) in driver.instance.activities().iter() {
         of_activity(driver, *id, activity, variables, &mut found);
     }
     hands::of_steps(driver, &mut found);

@@ -14,7 +14,8 @@ pub fn print(driver: &mut Driver, command: &Command) -> String {
             let _ = writeln!(out, "! {}: {rejection}", rejection.code());
         }
         Ok(step) => {
-            let reply = Reply::of(&driver.model, &before, &step, command.is_dry_run());
+            let reply =
+                Reply::of(&driver.model, &before, &step, command.is_dry_run(), engine::View::Full);
             for warning in &reply.warnings {
                 let _ = writeln!(out, "~ {}: {}", warning.code, warning.message);
             }

@@ -86,7 +86,7 @@ fn wake(driver: &mut Driver) -> String {
 /// only.
 pub fn due(instance: &Instance, now: Millis) -> Option<Command> {
     let mut first: Option<(Millis, Command)> = None;
-    for (id, activity) in instance.activities() {
+    for (id, activity) in instance.activities().iter() {
         let is_timer = matches!(activity.state, ActivityState::Timer(_));
         if instance.suspension().is_some_and(|it| !(it.timers_run && is_timer)) {
             continue;

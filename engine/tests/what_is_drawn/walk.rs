@@ -161,7 +161,7 @@ impl<'n> Walk<'n> {
     fn open(&self) -> (Vec<Found>, Vec<Found>) {
         let instance = &self.driver.instance;
         let (mut works, mut events) = (Vec::new(), Vec::new());
-        for (id, activity) in instance.activities() {
+        for (id, activity) in instance.activities().iter() {
             let node = self.node(activity.element);
             let seen = instance.variables_seen(activity.branch);
             let items = seen.iter().filter(|(name, _)| name.starts_with("item"));

@@ -62,6 +62,7 @@ pub(crate) fn standing() -> Standing {
         suspension: None,
         unacknowledged: false,
         decisions_gap: 0,
+        incident_count: 0,
     }
 }
 
@@ -158,7 +159,7 @@ pub(crate) fn task_of(key: Key) -> v1::Task {
         instance_key: key.instance().0.cast_signed(),
         definition_key: "leave".into(),
         definition_version: 2,
-        instance_version: 9,
+        instance_version: Some(9),
         node: "ask".into(),
         visit: 1,
         task_key: (INSTANCE.0 + 3).cast_signed(),

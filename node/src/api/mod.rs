@@ -13,15 +13,22 @@ mod methods;
 mod reply;
 mod rest;
 
+use std::convert::Infallible;
 use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::request::{Answer, AnswerBody, Ask, Failure};
-use engine::Partition;
+use actors::request::{Answer, AnswerBody, Ask, Failure, Start};
+use axum::BoxError;
+use axum::body::{Body, Bytes, HttpBody};
+use axum::http::Request;
+use axum::response::Response;
+use engine::{Partition, View};
+use futures::FutureExt;
 use futures::future::BoxFuture;
 use proto::v1;
 use tokio::sync::watch;
+use tower::{Service, ServiceExt, service_fn};
 
 use crate::api::error::{Answered, ApiError};
 use crate::convert;
@@ -73,15 +80,47 @@ impl Api {
 
     /// Both APIs as one service. Must be called inside the runtime, because it spawns a task for
     /// the gRPC health service.
-    pub fn into_router(self) -> axum::Router {
-        let services = methods::router(self);
-        let rest = rest::router(&services);
-        services.merge(rest).fallback(rest::fallback)
+    pub fn into_service<B>(
+        self,
+    ) -> impl Service<Request<B>, Response = Response, Error = Infallible, Future: Send + 'static>
+    + Clone
+    + Send
+    + 'static
+    where
+        B: HttpBody<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
+    {
+        let standard = methods::standard_services(&self);
+        let services = Arc::new(methods::Services::of(self));
+        let others =
+            standard.merge(rest::router(&services)).fallback(rest::fallback).with_state(());
+        service_fn(move |request: Request<B>| {
+            let request = request.map(Body::new);
+            if services.serve(&request) {
+                services.answer(request).map(Ok).left_future()
+            } else {
+                Box::pin(others.clone().oneshot(request)).right_future()
+            }
+        })
     }
 
     /// Sends a request.
     async fn ask(&self, ask: Ask) -> Answered<Replied> {
         self.ask_since(ask, None).await
+    }
+
+    /// Sends a command. Its reply has the view that the caller asks for, or else the one in `ask`.
+    async fn command(
+        &self,
+        mut ask: Ask,
+        asked: Option<View>,
+        known: Option<u64>,
+    ) -> Answered<v1::CommandReply> {
+        let (Ask::Command { view, .. } | Ask::Start(Start { view, .. })) = &mut ask else {
+            return Err(reply::mismatch());
+        };
+        *view = asked.unwrap_or(*view);
+        let view = *view;
+        reply::command_reply(self.ask_since(ask, known).await?, view)
     }
 
     /// Sends a request. Leaves out decisions of the standing that a caller who knows this version

@@ -1,11 +1,12 @@
 //! Turns answers of the router into replies of the API.
 
 use actors::request::AnswerBody;
+use engine::View;
 use proto::v1;
 
 use crate::api::error::{Answered, ApiError};
 use crate::api::{Replied, cursor};
-use crate::convert::{keys, plan, standing, warning};
+use crate::convert::{key, keys, plan, standing, warning};
 use crate::request::{Paged, Ranked};
 
 /// The items of a page, and the cursor for the next one.
@@ -26,17 +27,22 @@ pub(crate) fn next_definition(more: bool, page: &[v1::Definition]) -> Option<Str
 }
 
 /// The reply to a command.
-pub(crate) fn command_reply((position, body): Replied) -> Answered<v1::CommandReply> {
+pub(crate) fn command_reply((position, body): Replied, view: View) -> Answered<v1::CommandReply> {
     let AnswerBody::Reply(reply) = body else { return Err(mismatch()) };
+    let shown = |mut it: engine::Standing| {
+        it.cut(view);
+        (view != View::None).then(|| standing(it))
+    };
     Ok(v1::CommandReply {
+        instance_key: key(reply.standing.instance),
         position,
         created: reply.created,
         closed_keys: keys(reply.closed),
         opened_keys: keys(reply.opened),
-        standing: Some(standing(reply.standing)),
+        standing: shown(reply.standing),
         warnings: reply.warnings.into_iter().map(warning).collect(),
         plan: reply.plan.map(|it| plan(*it)),
-        family: reply.family.into_iter().map(standing).collect(),
+        family: reply.family.into_iter().filter_map(shown).collect(),
         family_truncated: reply.family_truncated,
     })
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 
-use engine::Partition;
+use engine::{Partition, Retention};
 
 use super::{Addresses, Config, PeerConfig, RaftConfig, log_filter};
 use crate::exit_error::Coded;
@@ -27,7 +27,7 @@ impl Config {
     /// # Errors
     /// The first thing that is wrong, with its code.
     pub fn check(&self, insecure: bool) -> Result<Addresses, Coded> {
-        for check in [node, cluster, peers, raft, limits, log, resolvers] {
+        for check in [node, cluster, peers, raft, limits, retention, log, resolvers] {
             check(self)?;
         }
         let addresses = Addresses {
@@ -144,6 +144,14 @@ fn limits(config: &Config) -> Result<(), Coded> {
         within("CONFIG_LIMITS", key, found, &allowed)?;
     }
     Ok(())
+}
+
+fn retention(config: &Config) -> Result<(), Coded> {
+    let keep = &config.retention.keep_finished;
+    let message = format!(
+        "retention.keep_finished is `{keep}`; write an ISO 8601 duration such as P90D, or forever"
+    );
+    need(Retention::is_valid(keep), "CONFIG_RETENTION", message)
 }
 
 fn log(config: &Config) -> Result<(), Coded> {

@@ -19,5 +19,6 @@ pub fn log_filter(level: &str) -> Result<EnvFilter, Coded> {
     if let Some(word) = words.find(|word| word.is_empty() || word.parse::<LevelFilter>().is_err()) {
         return Err(refuse(&format!("`{word}` is not off, error, warn, info, debug or trace")));
     }
-    EnvFilter::try_new(level).map_err(|error| refuse(&error.to_string()))
+    // The actor library would format a span for each instance, which no line needs.
+    EnvFilter::try_new(format!("ractor=warn,{level}")).map_err(|error| refuse(&error.to_string()))
 }

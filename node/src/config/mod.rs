@@ -32,6 +32,8 @@ pub struct Config {
     pub raft: RaftConfig,
     /// Limits.
     pub limits: LimitsConfig,
+    /// What becomes of finished instances.
+    pub retention: RetentionConfig,
     /// Logging.
     pub log: LogConfig,
     /// Services that find the participants of a task, by the name that models use.
@@ -184,6 +186,23 @@ impl Default for LimitsConfig {
             poll_wait_ms_max: 60_000,
             requests_kept_hours: 24,
         }
+    }
+}
+
+/// `[retention]`
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct RetentionConfig {
+    /// How long finished instances are kept if their process does not say: an ISO 8601 duration, or
+    /// `forever`.
+    pub keep_finished: String,
+    /// Folder into which instances are exported before they are removed. Empty if they are not.
+    pub export: PathBuf,
+}
+
+impl Default for RetentionConfig {
+    fn default() -> Self {
+        Self { keep_finished: bpmn::FOREVER.into(), export: PathBuf::new() }
     }
 }
 

@@ -70,6 +70,16 @@ const SETTINGS: &[Setting] = &[
         "1 to 8784, which is a year",
         "how long a repeated request id, message or signal gets the first reply, at least; what its partition's leader has counts",
     ),
+    of(
+        "retention.keep_finished",
+        "an ISO 8601 duration such as `P90D`, or `forever`",
+        "how long finished instances are kept if their process does not say",
+    ),
+    of(
+        "retention.export",
+        "a path; empty exports nothing",
+        "folder into which instances are written as JSON lines before they are removed",
+    ),
     of("log.level", "levels as in `info,node=debug`", "what is logged"),
     of(
         "log.format",

@@ -50,6 +50,9 @@ impl Barrier {
 
     async fn rounds(self) {
         loop {
+            // Reads that have arrived already join this round.
+            tokio::task::yield_now().await;
+
             let waiting = {
                 let mut queue = self.lock();
                 if queue.waiting.is_empty() {

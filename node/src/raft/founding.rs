@@ -75,6 +75,10 @@ impl Founding {
         self.stand_for_election();
         let here = self.initialized().await;
         if self.voter.votes() && here.iter().all(|initialized| *initialized) {
+            // The only node of a cluster need not wait for the silence of a leader.
+            for group in self.groups.iter().filter(|_| self.links.is_empty()) {
+                group.raft.trigger().elect(false).await.map_err(|error| error.to_string())?;
+            }
             return Ok(true);
         }
         let new = self.new_everywhere(&here).await?;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use engine::Key;
 use proto::v1;
-use raft_store::{FeedFacts, FeedRow, PAGE_ROWS_MAX, StateReader};
+use raft_store::{FeedFacts, FeedRow, StateReader};
 
 use super::{Answered, Facts, PAGE_BYTES_MAX, Reading, unreadable};
 use crate::convert;
@@ -15,6 +15,8 @@ use crate::trace::trace;
 const FACTS_MAX: u64 = 1_000;
 /// Most steps that one page looks at. Then it is returned unfinished.
 const ROWS_MAX: usize = 10_000;
+/// Entries that are read at a time.
+const ENTRIES_PAGE: usize = 32;
 
 /// The steps of a page.
 struct Steps {
@@ -36,15 +38,16 @@ impl Reading<'_> {
         let Steps { rows, next_after, more } = steps(self.reader, query)?;
         // The facts of one instance have no gaps, so its history is read once for the whole page.
         let mut spans: BTreeMap<Key, (u64, u64)> = BTreeMap::new();
-        for FeedRow { facts, .. } in &rows {
+        for facts in rows.iter().flat_map(|row| &row.steps) {
             spans.entry(facts.instance).or_insert((facts.first, facts.last)).1 = facts.last;
         }
         let mut known = BTreeMap::new();
         for (key, (first, last)) in spans {
-            known.insert(key, self.facts_of(key, first, last)?);
+            known.extend(self.facts_of(key, first, last)?.map(|facts| (key, facts)));
         }
         let mut entries = Vec::new();
-        for FeedRow { index, facts: FeedFacts { instance, definition, first, last, .. } } in rows {
+        let steps = rows.into_iter().flat_map(|row| std::iter::repeat(row.index).zip(row.steps));
+        for (index, FeedFacts { instance, definition, first, last, .. }) in steps {
             let Some(known) = known.get_mut(&instance) else { continue };
             for _ in first..=last {
                 let Some(fact) = known.facts.next() else { break };
@@ -57,52 +60,63 @@ impl Reading<'_> {
                 });
             }
         }
-        Ok(Found::Feed(v1::FeedPage { entries, next_after, truncated: more, position: None }))
+        let removed_until = self.reader.feed_removed_until().map_err(unreadable)?;
+        Ok(Found::Feed(v1::FeedPage {
+            removed_until,
+            entries,
+            next_after,
+            truncated: more,
+            position: None,
+        }))
     }
 
-    fn facts_of(&self, key: Key, first: u64, last: u64) -> Answered<Known> {
-        let (instance, model) = self.loaded(key)?;
+    /// None if the instance is being removed.
+    fn facts_of(&self, key: Key, first: u64, last: u64) -> Answered<Option<Known>> {
+        let Some(instance) = self.reader.instance(key).map_err(unreadable)? else {
+            return Ok(None);
+        };
+        let model = self.model(instance.definition())?;
         let count = usize::try_from(last - first + 1).unwrap_or(usize::MAX);
         let mut facts = Facts::new(self.reader, key);
         let (entries, _) = trace(model.definition(), key, &mut facts, first - 1, count, usize::MAX);
         facts.check()?;
         let business_key = instance.business_key().map(str::to_owned);
-        Ok(Known { business_key, facts: entries.into_iter() })
+        let is_whole = entries.len() == count && entries[0].sequence == first;
+        Ok(is_whole.then(|| Known { business_key, facts: entries.into_iter() }))
     }
 }
 
-/// Selects the steps of a page. It has at least one step, if there is any.
+/// Selects the steps of a page. It has at least one step, if there is any. The steps of one entry stay
+/// together, because a caller can only go on after an entry.
 fn steps(reader: &StateReader, query: &FeedQuery) -> Answered<Steps> {
-    let steps_max = query.steps_max as usize;
-    let is_wanted = |row: &FeedRow| {
-        query.definition.as_ref().is_none_or(|wanted| *wanted == row.facts.definition)
+    let is_wanted = |step: &FeedFacts| {
+        query.definition.as_ref().is_none_or(|wanted| *wanted == step.definition)
     };
     let mut found = Steps { rows: Vec::new(), next_after: query.after, more: true };
-    let (mut facts, mut bytes, mut looked_at) = (0, 0, 0);
+    let (mut steps, mut facts, mut bytes, mut looked_at) = (0, 0, 0, 0);
     while looked_at < ROWS_MAX {
-        // Without a filter, only as many steps as the page takes are read.
-        let limit = if query.definition.is_none() { steps_max } else { PAGE_ROWS_MAX };
-        let page = reader.feed(found.next_after, limit).map_err(unreadable)?;
+        let page = reader.feed(found.next_after, ENTRIES_PAGE).map_err(unreadable)?;
         if page.is_empty() {
             found.more = false;
             return Ok(found);
         }
-        looked_at += page.len();
-        for row in page {
-            let index = row.index;
-            if is_wanted(&row) {
-                let count = row.facts.last - row.facts.first + 1;
-                let is_full = found.rows.len() == steps_max
-                    || facts + count > FACTS_MAX
-                    || bytes + row.facts.bytes > PAGE_BYTES_MAX as u64;
-                if is_full && !found.rows.is_empty() {
-                    return Ok(found);
-                }
-                facts += count;
-                bytes += row.facts.bytes;
+        for mut row in page {
+            looked_at += row.steps.len();
+            row.steps.retain(is_wanted);
+            for step in &row.steps {
+                steps += 1;
+                facts += step.last - step.first + 1;
+                bytes += step.bytes;
+            }
+            let is_full =
+                steps > query.steps_max || facts > FACTS_MAX || bytes > PAGE_BYTES_MAX as u64;
+            if is_full && !row.steps.is_empty() && !found.rows.is_empty() {
+                return Ok(found);
+            }
+            found.next_after = row.index;
+            if !row.steps.is_empty() {
                 found.rows.push(row);
             }
-            found.next_after = index;
         }
     }
     Ok(found)

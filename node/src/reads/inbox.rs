@@ -1,16 +1,19 @@
-//! Reads the open work of a person. Filters apply during the scan; sorting is limited to a number
+//! Reads the open work of a person from index rows, without the instances.
+//! Filters apply during the scan; sorting is limited to a number
 //! of tasks.
 
 use std::sync::Arc;
 
-use engine::{Activity, Instance, Key};
+use engine::{DefinitionRef, Key, Model};
 use proto::v1;
-use raft_store::{PAGE_ROWS_MAX, TasksOf};
+use raft_store::{ItemRow, ListedItem, PAGE_ROWS_MAX, StateReader, TasksOf};
 
-use super::{Answered, Reading, task_view, unreadable};
+use super::{Answered, Reading, Reads, unreadable};
+use crate::convert;
 use crate::request::{
     Found, InboxFilter, InboxNarrow, InboxQuery, InboxSort, InboxSortBy, Paged, Rank, Ranked,
 };
+use crate::trace::origin_word;
 
 /// Most rows that one page looks at. Then it is returned unfinished.
 const ROWS_MAX: usize = 10_000;
@@ -21,12 +24,12 @@ impl Reading<'_> {
     /// A person's open tasks.
     pub(super) fn inbox(&self, query: &InboxQuery) -> Answered<Found> {
         match query.sort {
-            None => self.in_order_of_creation(query).map(Found::Inbox),
-            Some(sort) => self.sorted(query, sort).map(Found::Sorted),
+            None => self.in_order_of_creation(query).map(Found::InboxRows),
+            Some(sort) => self.sorted(query, sort).map(Found::SortedRows),
         }
     }
 
-    fn in_order_of_creation(&self, query: &InboxQuery) -> Answered<Paged<v1::Task>> {
+    fn in_order_of_creation(&self, query: &InboxQuery) -> Answered<Paged<ListedItem>> {
         let count_max = query.page.items_max as usize;
         let after = query.page.after(self.reader.partition());
         let mut walk = Walk::new(self, query, after, count_max);
@@ -40,13 +43,13 @@ impl Reading<'_> {
         Ok(Paged { items, next })
     }
 
-    fn sorted(&self, query: &InboxQuery, sort: InboxSort) -> Answered<Ranked<v1::Task>> {
+    fn sorted(&self, query: &InboxQuery, sort: InboxSort) -> Answered<Ranked<ListedItem>> {
         let mut walk = Walk::new(self, query, None, PAGE_ROWS_MAX);
         let mut items = Vec::new();
         while items.len() < SORTED_ITEMS_MAX
             && let Some(task) = walk.next()?
         {
-            items.push((rank(sort, &task), task));
+            items.push((rank(sort, task.key, &task.row().map_err(unreadable)?), task));
         }
         let is_cut = !walk.is_over();
         items.retain(|(rank, _)| Some(*rank) > query.behind);
@@ -69,19 +72,19 @@ pub(super) fn offered_to<'a>(
 }
 
 /// Position of a task in a sorted list.
-fn rank(sort: InboxSort, task: &v1::Task) -> Rank {
+fn rank(sort: InboxSort, key: Key, row: &ItemRow) -> Rank {
     const LAST: u64 = u64::MAX;
     let value = match sort.by {
-        InboxSortBy::Opened => Some(task.opened_at_ms.cast_unsigned()),
-        InboxSortBy::Due => task.due_at_ms.map(i64::cast_unsigned),
-        InboxSortBy::Priority => Some(u64::from(task.priority.abs_diff(i32::MIN))),
+        InboxSortBy::Opened => Some(row.opened_at.0),
+        InboxSortBy::Due => row.data.due.map(|due| due.0),
+        InboxSortBy::Priority => Some(u64::from(row.data.priority.abs_diff(i32::MIN))),
     };
     let value = match value {
         Some(value) if sort.descending => (LAST - 1).saturating_sub(value),
         Some(value) => value.min(LAST - 1),
         None => LAST,
     };
-    Rank { value, key: Key(task.key.cast_unsigned()), number: 0 }
+    Rank { value, key, number: 0 }
 }
 
 /// A scan of a person's open work in the order of the keys.
@@ -89,15 +92,15 @@ struct Walk<'a> {
     reading: &'a Reading<'a>,
     narrow: &'a InboxNarrow,
     of: Vec<TasksOf<'a>>,
-    page: std::vec::IntoIter<Key>,
+    page: std::vec::IntoIter<ListedItem>,
     page_rows: usize,
     /// The last key that was looked at.
     after: Option<Key>,
-    /// True if there may be keys after the page.
+    /// Where the next page of rows starts.
+    next: Option<Key>,
+    /// True if there may be rows after the page.
     more: bool,
     looked_at: usize,
-    /// The last instance that was read. Tasks of one instance come one after the other.
-    held: Option<Arc<Instance>>,
 }
 
 impl<'a> Walk<'a> {
@@ -121,9 +124,9 @@ impl<'a> Walk<'a> {
             page: Vec::new().into_iter(),
             page_rows,
             after,
+            next: after,
             more: true,
             looked_at: 0,
-            held: None,
         }
     }
 
@@ -133,64 +136,99 @@ impl<'a> Walk<'a> {
     }
 
     /// The next task that passes the filters. None at the end, or once enough rows were looked at.
-    fn next(&mut self) -> Answered<Option<v1::Task>> {
-        while let Some(key) = self.next_key()? {
-            if self.held.as_ref().is_none_or(|instance| instance.key() != key.instance()) {
-                self.held = self.reading.reader.instance(key).map_err(unreadable)?;
-            }
-            let Some(instance) = &self.held else { continue };
-            if !is_wanted(self.narrow, instance) {
+    fn next(&mut self) -> Answered<Option<ListedItem>> {
+        while !self.is_over() && self.looked_at < ROWS_MAX {
+            let Some(item) = self.page.next() else {
+                let page = self.reading.reader.items(&self.of, self.next, self.page_rows);
+                let (items, next) = page.map_err(unreadable)?;
+                (self.page, self.next, self.more) = (items.into_iter(), next, next.is_some());
                 continue;
-            }
-            let Some((task, _)) = instance.item(key.local()) else { continue };
-            let Some(activity) = instance.activity(task) else { continue };
-            if !is_in_time(self.narrow, instance, key, activity) {
-                continue;
-            }
-            let model = self.reading.model(instance.definition())?;
-            let node = &model.definition().element(activity.element).id;
-            if self.narrow.node.as_ref().is_some_and(|wanted| wanted != node) {
-                continue;
-            }
-            if let Some(view) = task_view(&model, instance, key) {
-                return Ok(Some(view));
+            };
+            self.looked_at += 1;
+            self.after = Some(item.key);
+            if *self.narrow == InboxNarrow::default() || self.is_wanted(&item)? {
+                return Ok(Some(item));
             }
         }
         Ok(None)
     }
 
-    fn next_key(&mut self) -> Answered<Option<Key>> {
-        if self.looked_at >= ROWS_MAX {
-            return Ok(None);
-        }
-        if self.page.len() == 0 && self.more {
-            let page = self.reading.reader.inbox(&self.of, self.after, self.page_rows);
-            let page = page.map_err(unreadable)?;
-            self.more = page.next.is_some();
-            self.page = page.keys.into_iter();
-        }
-        let key = self.page.next();
-        if key.is_some() {
-            self.looked_at += 1;
-            self.after = key;
-        }
-        Ok(key)
+    fn is_wanted(&self, item: &ListedItem) -> Answered<bool> {
+        let (narrow, row) = (self.narrow, item.row().map_err(unreadable)?);
+        let is = |wanted: &Option<String>, found: Option<&str>| {
+            wanted.as_deref().is_none_or(|wanted| found == Some(wanted))
+        };
+        let passes = is(&narrow.definition, Some(&row.definition.key))
+            && is(&narrow.business_key, row.business_key.as_deref())
+            && is(&narrow.initiator, row.initiator.as_deref())
+            && narrow.opened_from.is_none_or(|from| row.opened_at >= from)
+            && narrow.opened_to.is_none_or(|to| row.opened_at < to)
+            && narrow.due_before.is_none_or(|before| row.data.due.is_some_and(|due| due < before));
+        let Some(node) = narrow.node.as_ref().filter(|_| passes) else { return Ok(passes) };
+        Ok(self.reading.model(&row.definition)?.definition().element(row.element).id == *node)
     }
 }
 
-fn is_wanted(narrow: &InboxNarrow, instance: &Instance) -> bool {
-    let is = |wanted: &Option<String>, found: Option<&str>| {
-        wanted.as_deref().is_none_or(|wanted| found == Some(wanted))
-    };
-    is(&narrow.definition, Some(&instance.definition().key))
-        && is(&narrow.business_key, instance.business_key())
-        && is(&narrow.initiator, instance.initiator())
+impl Reads {
+    /// The tasks of a page, each with the reader of its partition.
+    ///
+    /// # Errors
+    /// If the definition of a task has not reached this node yet.
+    pub(crate) fn tasks<'a>(
+        &self,
+        items: impl ExactSizeIterator<Item = (&'a StateReader, &'a ListedItem)>,
+    ) -> Answered<Vec<v1::Task>> {
+        let mut tasks = Vec::with_capacity(items.len());
+        let mut last: Option<(DefinitionRef, Arc<Model>)> = None;
+        for (reader, item) in items {
+            let row = item.row().map_err(unreadable)?;
+            let (_, model) = match &last {
+                Some(last) if last.0 == row.definition => last,
+                _ => {
+                    let model = Reading { reads: self, reader }.model(&row.definition)?;
+                    &*last.insert((row.definition.clone(), model))
+                }
+            };
+            tasks.push(task_of(model, item.key, row));
+        }
+        Ok(tasks)
+    }
 }
 
-fn is_in_time(narrow: &InboxNarrow, instance: &Instance, key: Key, activity: &Activity) -> bool {
-    let opened = activity.opened_at;
-    let due = instance.item(key.local()).and_then(|(_, item)| item.data.due);
-    narrow.opened_from.is_none_or(|from| opened >= from)
-        && narrow.opened_to.is_none_or(|to| opened < to)
-        && narrow.due_before.is_none_or(|before| due.is_some_and(|due| due < before))
+/// A work item with the names of its file.
+pub(super) fn task_of(model: &Model, key: Key, row: ItemRow) -> v1::Task {
+    let element = model.definition().element(row.element);
+    v1::Task {
+        key: convert::key(key),
+        instance_key: convert::key(key.instance()),
+        definition_key: row.definition.key.as_ref().to_owned(),
+        definition_version: row.definition.version,
+        business_key: row.business_key,
+        initiator: row.initiator,
+        node: element.id.clone(),
+        name: row.title.or_else(|| element.name.clone()),
+        visit: row.visit,
+        opened_at_ms: convert::millis(row.opened_at),
+        assignee: row.data.assignee,
+        candidate_users: row.data.candidate_users,
+        candidate_groups: row.data.candidate_groups,
+        form_key: row.data.form_key,
+        due_at_ms: row.data.due.map(convert::millis),
+        priority: row.data.priority,
+        instance_version: None,
+        task_key: convert::key(key.with_local(row.task)),
+        origin: origin_word(&row.origin).to_owned(),
+        delegated_by: row.delegated_by,
+        substituted_from: row.substituted_from,
+        added_by: row.added_by,
+        has_draft: row.has_draft,
+        read_at_ms: row.read_at.map(convert::millis),
+        reminded_at_ms: row.reminded_at.map(convert::millis),
+        suspended: row.suspended,
+        votes: row.votes.map(|[decided, rejected, pending]| v1::Votes {
+            decided,
+            rejected,
+            pending,
+        }),
+    }
 }

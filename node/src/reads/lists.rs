@@ -67,6 +67,9 @@ impl Reading<'_> {
         key: Key,
         running: Option<bool>,
     ) -> Answered<Option<v1::InstanceSummary>> {
+        if running.is_some() && running != self.reader.runs(key).map_err(unreadable)? {
+            return Ok(None);
+        }
         let instance = self.reader.instance(key).map_err(unreadable)?;
         let is_wanted = |instance: &Arc<Instance>| {
             running.is_none_or(|running| running == (instance.status() == Status::Running))

@@ -13,7 +13,7 @@ struct Part<T> {
     rest: Option<Key>,
 }
 
-/// Merges the parts of all partitions into one page. Each part is a page of the same size. `place`
+/// Merges the parts of all partitions into one page. `place`
 /// says when an item was created, in milliseconds since 1970, and its key.
 pub(crate) fn merge<T>(
     page: &Page,
@@ -54,16 +54,18 @@ pub(crate) fn merge<T>(
     Paged { items, next: more.then_some(next) }
 }
 
-/// Merges the parts of all partitions into one page, in the order of ranks. Each part is a page of
-/// the same size.
+/// Merges the parts of all partitions into one page, in the order of ranks.
 pub(crate) fn merge_ranked<T>(items_max: u32, parts: Vec<Ranked<T>>) -> Ranked<T> {
-    let mut more = parts.iter().any(|part| part.next.is_some());
+    // Behind this, a partition may have items that it has not given.
+    let mut next = parts.iter().filter_map(|part| part.next).min();
     let is_cut = parts.iter().any(|part| part.is_cut);
     let mut items: Vec<_> = parts.into_iter().flat_map(|part| part.items).collect();
     items.sort_by_key(|(rank, _)| *rank);
-    more |= items.len() > items_max as usize;
-    items.truncate(items_max as usize);
-    let next = items.last().map(|(rank, _)| *rank).filter(|_| more);
+    items.retain(|(rank, _)| next.is_none_or(|next| *rank <= next));
+    if items.len() > items_max as usize {
+        items.truncate(items_max as usize);
+        next = items.last().map(|(rank, _)| *rank);
+    }
     Ranked { items, next, is_cut }
 }
 

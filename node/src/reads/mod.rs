@@ -20,14 +20,14 @@ use actors::Models;
 use actors::request::Failure;
 use engine::{DefinitionRef, Instance, Key, Model, Standing};
 use proto::v1;
-use raft_store::{HistoryRow, ReadError, StateReader};
+use raft_store::{HistoryRow, ItemRow, ReadError, StateReader};
 
 use self::definitions::Kind;
 use crate::clock::ClusterClock;
-use crate::convert;
+
 use crate::request::{DefinitionName, Found, InstanceView, LinesOf, Query};
 use crate::store::GroupStore;
-use crate::trace::{origin_word, trace};
+use crate::trace::trace;
 
 /// A page of a trace or feed ends after this many bytes of facts, and a reply with jobs after this
 /// many bytes of jobs. So a few large variables don't make a reply that nobody can receive.
@@ -44,10 +44,17 @@ pub(crate) struct Reads {
 
 /// Finds an instance, or fails if there is none.
 fn instance_of(reader: &StateReader, key: Key) -> Answered<Arc<Instance>> {
-    reader.instance(key).map_err(unreadable)?.ok_or_else(|| Failure::NotFound {
+    reader.instance(key).map_err(unreadable)?.ok_or_else(|| no_instance(key))
+}
+
+fn no_instance(key: Key) -> Failure {
+    Failure::NotFound {
         code: "INSTANCE_NOT_FOUND".into(),
-        message: format!("there is no instance {}", key.instance()),
-    })
+        message: format!(
+            "there is no instance {}; check the key, or it was finished and removed",
+            key.instance()
+        ),
+    }
 }
 
 fn no_task(task: Key) -> Failure {
@@ -57,7 +64,7 @@ fn no_task(task: Key) -> Failure {
     }
 }
 
-fn unreadable(error: ReadError) -> Failure {
+pub(crate) fn unreadable(error: impl ToString) -> Failure {
     Failure::Unavailable { message: error.to_string() }
 }
 
@@ -164,6 +171,10 @@ impl Reading<'_> {
         let (entries, more) =
             trace(model.definition(), key, &mut facts, after, max, PAGE_BYTES_MAX);
         facts.check()?;
+        // The instance may have been removed while its facts were read.
+        if self.reader.runs(key).map_err(unreadable)?.is_none() {
+            return Err(no_instance(key));
+        }
         Ok(Found::Trace(entries, more))
     }
 
@@ -217,38 +228,8 @@ impl Reading<'_> {
 
 /// An open task. None if the key belongs to something else.
 fn task_view(model: &Model, instance: &Instance, key: Key) -> Option<v1::Task> {
-    let (id, item) = instance.item(key.local()).filter(|(_, item)| item.is_open())?;
-    let (activity, task) = (instance.activity(id)?, instance.task(id)?);
-    let element = model.definition().element(activity.element);
-    let definition = instance.definition();
-    Some(v1::Task {
-        key: convert::key(key),
-        instance_key: convert::key(key.instance()),
-        definition_key: definition.key.as_ref().to_owned(),
-        definition_version: definition.version,
-        business_key: instance.business_key().map(str::to_owned),
-        initiator: instance.initiator().map(str::to_owned),
-        node: element.id.clone(),
-        name: activity.name_or(element).map(str::to_owned),
-        visit: activity.visit,
-        opened_at_ms: convert::millis(activity.opened_at),
-        assignee: item.data.assignee.clone(),
-        candidate_users: item.data.candidate_users.clone(),
-        candidate_groups: item.data.candidate_groups.clone(),
-        form_key: item.data.form_key.clone(),
-        due_at_ms: item.data.due.map(convert::millis),
-        priority: item.data.priority,
-        instance_version: instance.version(),
-        task_key: convert::key(key.with_local(id)),
-        origin: origin_word(&task.origin).to_owned(),
-        delegated_by: item.duties.last().map(|duty| duty.owner.clone()),
-        substituted_from: item.substituted_from.clone(),
-        added_by: item.added.as_ref().map(|added| added.by.clone()),
-        has_draft: item.draft.is_some(),
-        read_at_ms: item.read_at.map(convert::millis),
-        reminded_at_ms: item.reminded_at.map(convert::millis),
-        suspended: instance.suspension().is_some(),
-    })
+    let task = inbox::task_of(model, key, ItemRow::of(instance, key.local())?);
+    Some(v1::Task { instance_version: Some(instance.version()), ..task })
 }
 
 fn line_of(model: &Arc<Model>, of: bpmn::ElementIndex, line: engine::Line) -> v1::Line {

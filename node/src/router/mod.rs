@@ -90,7 +90,7 @@ fn is_idempotent(ask: &Ask) -> bool {
             | MailAsk::Answered { .. }
             | MailAsk::Signal { .. },
         ) => true,
-        Ask::Ahead { .. } => true,
+        Ask::Ahead { .. } | Ask::Remove(_) => true,
         Ask::ActivateJobs { .. } => false,
     }
 }
@@ -136,6 +136,7 @@ impl Router {
                 });
             }
             Ask::ActivateJobs { .. } => return self.activate_jobs(ask).await,
+            Ask::Remove(finished) => finished.instance.partition(),
             Ask::CorrelateTo(asked) => asked.instance.partition(),
             Ask::Mail(MailAsk::Publish(publish)) => home_of(&publish.at, self.partitions()),
             Ask::Mail(MailAsk::Correlate(asked)) => home_of(&asked.at, self.partitions()),
@@ -325,6 +326,7 @@ async fn while_leading<T>(
         tokio::time::sleep(LAST_ANSWER).await;
     };
     tokio::select! {
+        biased;
         tried = attempt => tried,
         () = succeeded => Attempt::Unknown(format!("node {leader} leads no more and did not answer")),
     }
@@ -387,6 +389,7 @@ mod tests {
                 variables: engine::Variables::new(),
                 request_id,
                 at: None,
+                view: engine::View::Full,
             })
         };
         assert!(!is_idempotent(&start(None, None)));

@@ -6,15 +6,17 @@ use actors::request::Failure;
 use engine::{Key, Partition};
 use futures::future::try_join_all;
 use proto::v1;
+use raft_store::ListedItem;
 use tokio::time::Instant;
 
 use super::{Router, partition_of};
+use crate::convert;
 use crate::peer::Kind;
 use crate::raft::Group;
 use crate::reads::{merge, merge_ranked};
 use crate::request::{
-    Consistency, CountsView, DefinitionName, Found, Freshness, InstancesQuery, LinesOf, Query,
-    Read, ReadAnswer,
+    Consistency, CountsView, DefinitionName, Found, Freshness, InstancesQuery, LinesOf, Paged,
+    Query, Ranked, Read, ReadAnswer,
 };
 
 /// The result of one partition, with its log position.
@@ -67,6 +69,29 @@ impl Router {
 
     /// One page over all partitions.
     async fn read_all(&self, read: &Read, until: Instant) -> Result<ReadAnswer, Failure> {
+        // Items that need their instance are dear, and most often they are spread evenly. So each partition is
+        // first asked for a little more than its share.
+        let mut small = read.clone();
+        if let Some(items_max) = dear_items_max(&mut small.query) {
+            let (wanted, share) = (*items_max, items_max.div_ceil(self.partitions().into()));
+            *items_max = share + 2 * share.isqrt();
+            if *items_max < wanted {
+                let answer = self.read_parts(&small, &read.query, until).await?;
+                if is_whole(&answer.found, wanted as usize) {
+                    return Ok(answer);
+                }
+            }
+        }
+        self.read_parts(read, &read.query, until).await
+    }
+
+    /// Sends a read to all partitions, and merges their parts into the page of `query`.
+    async fn read_parts(
+        &self,
+        read: &Read,
+        query: &Query,
+        until: Instant,
+    ) -> Result<ReadAnswer, Failure> {
         let parts = self.groups.iter().map(|group| async move {
             let found = self.read_partition(group.partition, read, until).await?;
             Ok::<_, Failure>((group.partition, found))
@@ -77,7 +102,41 @@ impl Router {
             positions.push((partition, position));
             all.push((partition, found));
         }
-        Ok(ReadAnswer { positions, found: merged(&read.query, all)? })
+        let found = match merged(query, all)? {
+            Found::InboxRows(Paged { items, next }) => {
+                Found::Inbox(Paged { items: self.tasks(&items, &positions, until).await?, next })
+            }
+            Found::SortedRows(Ranked { items, next, is_cut }) => {
+                let (ranks, items): (Vec<_>, Vec<_>) = items.into_iter().unzip();
+                let tasks = self.tasks(&items, &positions, until).await?;
+                Found::Sorted(Ranked {
+                    items: ranks.into_iter().zip(tasks).collect(),
+                    next,
+                    is_cut,
+                })
+            }
+            other => other,
+        };
+        Ok(ReadAnswer { positions, found })
+    }
+
+    /// Turns the rows of a page into tasks.
+    async fn tasks(
+        &self,
+        items: &[ListedItem],
+        positions: &[(Partition, u64)],
+        until: Instant,
+    ) -> Result<Vec<v1::Task>, Failure> {
+        let reader = |key: Key| &self.groups[usize::from(key.partition().0)].reader;
+        let tasks = || self.reads.tasks(items.iter().map(|item| (reader(item.key), item)));
+        if let Ok(tasks) = tasks() {
+            return Ok(tasks);
+        }
+        // A leader may know a definition that this node has not applied yet.
+        for (partition, position) in positions {
+            self.group(*partition)?.wait_applied(*position, until).await;
+        }
+        tasks()
     }
 
     pub(super) async fn read_partition(
@@ -138,6 +197,30 @@ impl Router {
     }
 }
 
+/// The size of the page, if each of its items needs its instance.
+fn dear_items_max(query: &mut Query) -> Option<&mut u32> {
+    match query {
+        Query::Instances(InstancesQuery { page, .. }) | Query::Unacknowledged(page) => {
+            Some(&mut page.items_max)
+        }
+        Query::Done(query) | Query::Initiated(query) | Query::Copies(query, _) => {
+            Some(&mut query.items_max)
+        }
+        _ => None,
+    }
+}
+
+/// True if such a page is full, or the last one.
+fn is_whole(found: &Found, wanted: usize) -> bool {
+    match found {
+        Found::Instances(page) => page.items.len() == wanted || page.next.is_none(),
+        Found::Done(page) => page.items.len() == wanted || page.next.is_none(),
+        Found::Initiated(page) => page.items.len() == wanted || page.next.is_none(),
+        Found::Copies(page) => page.items.len() == wanted || page.next.is_none(),
+        _ => false,
+    }
+}
+
 /// Merges the results of the partitions into one page.
 fn merged(query: &Query, all: Vec<(Partition, Found)>) -> Result<Found, Failure> {
     /// The results, each of the requested kind.
@@ -160,10 +243,10 @@ fn merged(query: &Query, all: Vec<(Partition, Found)>) -> Result<Found, Failure>
     }
     let key = |key: i64| Key(key.cast_unsigned());
     Ok(match query {
-        Query::Inbox(query) if query.sort.is_some() => ranked!(Sorted, query.page.items_max),
+        Query::Inbox(query) if query.sort.is_some() => ranked!(SortedRows, query.page.items_max),
         Query::Inbox(query) => {
-            let opened = |it: &v1::Task| (it.opened_at_ms, key(it.key));
-            Found::Inbox(merge(&query.page, parts!(Inbox), opened))
+            let opened = |it: &ListedItem| (convert::millis(it.opened_at), it.key);
+            Found::InboxRows(merge(&query.page, parts!(InboxRows), opened))
         }
         Query::Instances(InstancesQuery { page, .. }) | Query::Unacknowledged(page) => {
             let started = |it: &v1::InstanceSummary| (it.started_at_ms, key(it.key));

@@ -1,8 +1,13 @@
 //! The client port. Each connection may use HTTP/1 or HTTP/2, for gRPC and REST.
 
+use std::convert::Infallible;
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::Duration;
 
+use axum::response::Response;
+use hyper::Request;
+use hyper::body::Incoming;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
 use hyper_util::service::TowerToHyperService;
@@ -10,6 +15,9 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
+use tower::Service;
+
+use crate::api::Api;
 
 /// Most connections at a time. More wait until they are accepted.
 const CONNECTIONS_MAX: usize = 10_000;
@@ -28,7 +36,8 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
 /// Serves until `stop`, then lets running requests finish for a while.
-pub(super) async fn serve(listener: TcpListener, router: axum::Router, stop: CancellationToken) {
+pub(super) async fn serve(listener: TcpListener, api: Api, stop: CancellationToken) {
+    let router = api.into_service();
     let builder = Arc::new(builder());
     let room = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     let mut connections = JoinSet::new();
@@ -81,7 +90,14 @@ fn builder() -> Builder<TokioExecutor> {
 async fn serve_connection(
     stream: TcpStream,
     builder: Arc<Builder<TokioExecutor>>,
-    router: axum::Router,
+    router: impl Service<
+        Request<Incoming>,
+        Response = Response,
+        Error = Infallible,
+        Future: Send + 'static,
+    > + Clone
+    + Send
+    + 'static,
     stop: CancellationToken,
 ) {
     // Otherwise small answers wait for an acknowledgement of the other side. An error here means
@@ -91,7 +107,7 @@ async fn serve_connection(
     let connection = builder.serve_connection_with_upgrades(TokioIo::new(stream), service);
     let mut connection = std::pin::pin!(connection);
     let ended = tokio::select! {
-        ended = connection.as_mut() => ended,
+        ended = after_others(connection.as_mut()) => ended,
         () = stop.cancelled() => {
             connection.as_mut().graceful_shutdown();
             connection.await
@@ -99,5 +115,17 @@ async fn serve_connection(
     };
     if let Err(error) = ended {
         tracing::debug!(event = "connection_failed", error = %error);
+    }
+}
+
+/// Runs a connection. Each time that it is woken, the other tasks that are ready run first. So replies
+/// that are ready together go out in one write. Nothing waits for a task that is not ready.
+async fn after_others<F: Future + Unpin>(mut connection: F) -> F::Output {
+    loop {
+        if let Poll::Ready(ended) = futures::poll!(&mut connection) {
+            return ended;
+        }
+        futures::pending!();
+        tokio::task::yield_now().await;
     }
 }

@@ -28,7 +28,6 @@ use uuid::Uuid;
 
 use self::admin::Admin;
 use self::ready::Readiness;
-use crate::actor_ports;
 use crate::api::Api;
 use crate::config::{Addresses, Config};
 use crate::disk::Disk;
@@ -39,6 +38,7 @@ use crate::raft::{self, Founding, Group, Groups, Memory, Voter, open_groups};
 use crate::request::{Read, ReadAnswer};
 use crate::resolver::Resolver;
 use crate::router::Router;
+use crate::{actor_ports, retention};
 
 /// Longest wait until all parts of a stopped node have released its data folder.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -222,13 +222,17 @@ impl ServerHandle {
         self.serving.spawn(self.readiness.clone().follow(stop.clone()));
         self.serving.spawn(self.router.disk.clone().watch(stop.clone()));
         self.serving.spawn(self.router.accounts.clone().watch(stop.clone()));
+        self.serving.spawn(raft::make_room(groups.clone(), self.store.clone(), stop.clone()));
+        for group in groups.iter() {
+            self.serving.spawn(retention::run(self.router.clone(), group.clone(), stop.clone()));
+        }
         for (name, resolver) in &config.resolvers {
             if let Some(resolver) = Resolver::of(&self.router, name, resolver) {
                 self.serving.spawn(resolver.run(stop.clone()));
             }
         }
         let api = api(&self.router, &metrics, self.readiness.serves());
-        self.serving.spawn(client_port::serve(client, api.into_router(), stop.clone()));
+        self.serving.spawn(client_port::serve(client, api, stop.clone()));
         let clock = self.router.accounts.clock.clone();
         let registry = Arc::new(metrics.registry(groups, self.store.clone(), clock, voter));
         let routes = admin::router(Admin { readiness: self.readiness.clone(), registry });
@@ -400,7 +404,7 @@ fn api(router: &Arc<Router>, metrics: &Arc<Metrics>, serves: watch::Receiver<boo
     let (asks, reads, metrics) = (router.clone(), router.clone(), metrics.clone());
     let ask = move |ask: Ask| {
         let router = asks.clone();
-        async move { Box::pin(router.ask(ask)).await }
+        async move { router.ask(ask).await }
     };
     let read = move |read: Read| {
         let router = reads.clone();

@@ -20,6 +20,7 @@ use super::{Place, SnapshotData, SnapshotReceiver, Snapshots, file};
 use crate::error::OpenError;
 use crate::keys;
 use crate::options::FaultPoint;
+use crate::rows::Rows;
 use crate::state::{StateShared, lock};
 use crate::tables::meta;
 use crate::types::{Snapshot, SnapshotMeta};
@@ -42,9 +43,9 @@ pub(crate) fn install(
     let name = name.ok_or_else(|| damaged("its file has no name"))?;
     // From here on, an interrupted installation is finished from this file.
     data.keep(true);
-    let mut batch = WriteBatch::default();
-    meta::put_installing(&mut batch, partition, name);
-    shared.write(batch)?;
+    let mut rows = Rows::of(&shared.db);
+    meta::put_installing(&mut rows, partition, name);
+    shared.write(rows.batch())?;
     shared.flush()?;
     replace_rows(shared, partition, &data)?;
     snapshots.replace(Snapshot { meta: found, snapshot: data });
@@ -55,7 +56,7 @@ pub(crate) fn install(
 pub(crate) fn markers(shared: &StateShared) -> Result<Vec<Option<String>>, OpenError> {
     let partitions = u16::try_from(shared.groups.len()).unwrap_or(u16::MAX);
     let marker = |number| {
-        meta::installing(&shared.db, Partition(number))
+        meta::installing(&Rows::of(&shared.db), Partition(number))
             .map_err(|error| OpenError::StateDamaged(error.to_string()))
     };
     (0..partitions).map(marker).collect()
@@ -125,10 +126,10 @@ fn replace_rows(shared: &StateShared, partition: Partition, data: &SnapshotData)
     if !ended {
         return Err(damaged("it has no end"));
     }
-    let mut batch = WriteBatch::default();
-    meta::delete_installing(&mut batch, partition);
-    shared.write(batch)?;
-    *lock(&shared.group(partition).applied) = meta::applied(&shared.db, partition)?;
+    let mut rows = Rows::of(&shared.db);
+    meta::delete_installing(&mut rows, partition);
+    shared.write(rows.batch())?;
+    *lock(&shared.group(partition).applied) = meta::applied(&Rows::of(&shared.db), partition)?;
     shared.flush()
 }
 

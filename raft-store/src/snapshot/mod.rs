@@ -21,10 +21,12 @@ use engine::Partition;
 use rocksdb::DB;
 
 pub use self::build::SnapshotBuilder;
+pub(crate) use self::build::renew;
 pub use self::chunk::{CHUNK_BYTES_MAX, SnapshotChunk, SnapshotChunks};
 pub use self::file::SnapshotReceiver;
 use crate::error::OpenError;
 use crate::options::Options;
+use crate::rows::Rows;
 use crate::state::lock;
 use crate::tables::meta;
 use crate::types::{LogId, Snapshot, SnapshotMeta};
@@ -116,6 +118,8 @@ impl SnapshotData {
 pub(crate) struct Snapshots {
     folder: PathBuf,
     current: Mutex<Vec<Option<Snapshot>>>,
+    /// Locked while a checkpoint is made.
+    building: Mutex<()>,
 }
 
 impl Snapshots {
@@ -129,7 +133,7 @@ impl Snapshots {
         let folder = data.join(FOLDER);
         fs::create_dir_all(&folder)?;
         let current = (0..partitions).map(|_| None).collect();
-        let snapshots = Self { folder, current: Mutex::new(current) };
+        let snapshots = Self { folder, current: Mutex::new(current), building: Mutex::default() };
         for entry in fs::read_dir(&snapshots.folder)? {
             let path = entry?.path();
             let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
@@ -164,7 +168,9 @@ impl Snapshots {
         let mut found = Vec::new();
         for partition in (0..).take(lock(&self.current).len()).map(Partition) {
             let meta = meta_of(checkpoint, partition)?;
-            if meta.last_log_id.is_some() && meta::installing(checkpoint, partition)?.is_none() {
+            if meta.last_log_id.is_some()
+                && meta::installing(&Rows::of(checkpoint), partition)?.is_none()
+            {
                 found.push((partition, meta));
             }
         }
@@ -241,8 +247,8 @@ fn open_checkpoint(path: &Path) -> io::Result<DB> {
 
 fn meta_of(db: &DB, partition: Partition) -> io::Result<SnapshotMeta> {
     Ok(SnapshotMeta {
-        last_log_id: meta::applied(db, partition)?,
-        last_membership: meta::membership(db, partition)?,
+        last_log_id: meta::applied(&Rows::of(db), partition)?,
+        last_membership: meta::membership(&Rows::of(db), partition)?,
     })
 }
 

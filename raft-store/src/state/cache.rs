@@ -10,13 +10,16 @@ use std::sync::{Arc, Mutex};
 
 use engine::{Instance, Key};
 
-/// An instance and the bytes of its encoded form.
-pub(super) type Cached = (Arc<Instance>, usize);
+use crate::tables::instance::Folded;
+
+/// A generation has room for this many instances, however large they are. Those are the ones that cost
+/// most to read again.
+const GENERATION_INSTANCES_MIN: usize = 8;
 
 /// Decoded instances of one group.
 pub(crate) struct InstanceCache {
-    young: HashMap<Key, Cached>,
-    old: HashMap<Key, Cached>,
+    young: HashMap<Key, Folded>,
+    old: HashMap<Key, Folded>,
     young_bytes: usize,
     generation_bytes_max: usize,
 }
@@ -38,7 +41,7 @@ impl InstanceCache {
 
     /// Finds an instance.
     pub(super) fn get(&self, key: Key) -> Option<Arc<Instance>> {
-        self.young.get(&key).or_else(|| self.old.get(&key)).map(|(instance, _)| instance.clone())
+        self.young.get(&key).or_else(|| self.old.get(&key)).map(|it| it.instance.clone())
     }
 
     /// Drops all instances, because the rows were replaced.
@@ -47,27 +50,28 @@ impl InstanceCache {
     }
 
     /// Takes an instance out.
-    pub(super) fn take(&mut self, key: Key) -> Option<Cached> {
+    pub(super) fn take(&mut self, key: Key) -> Option<Folded> {
         if let Some(cached) = self.young.remove(&key) {
-            self.young_bytes -= cached.1;
+            self.young_bytes -= self.weight(&cached);
             return Some(cached);
         }
         self.old.remove(&key)
     }
 
     /// Puts an instance in. It must not be in the cache already.
-    pub(super) fn put(&mut self, key: Key, cached: Cached) {
-        if cached.1 > self.generation_bytes_max {
-            return;
-        }
-        if self.young_bytes + cached.1 > self.generation_bytes_max {
+    pub(super) fn put(&mut self, folded: Folded) {
+        let bytes = self.weight(&folded);
+        if self.young_bytes + bytes > self.generation_bytes_max {
             self.old = std::mem::take(&mut self.young);
             self.young_bytes = 0;
         }
-        self.young_bytes += cached.1;
-        if let Some(replaced) = self.young.insert(key, cached) {
-            self.young_bytes -= replaced.1;
-        }
+        self.young_bytes += bytes;
+        self.young.insert(folded.instance.key(), folded);
+    }
+
+    fn weight(&self, folded: &Folded) -> usize {
+        let bytes = folded.checkpoint_bytes + folded.facts_bytes;
+        bytes.min(self.generation_bytes_max / GENERATION_INSTANCES_MIN)
     }
 }
 
@@ -84,13 +88,13 @@ mod tests {
     fn the_oldest_go_and_bytes_stay_bounded() {
         let mut cache = InstanceCache::new(100);
         for sequence in 1..=20 {
-            cache.put(key(sequence), (Arc::new(Instance::unborn(key(sequence))), 10));
+            cache.put(Folded { facts_bytes: 10, ..Folded::unborn(key(sequence)) });
             assert!(cache.young_bytes <= 50);
         }
         assert!(cache.take(key(1)).is_none());
         assert!(cache.take(key(20)).is_some());
         assert!(cache.take(key(20)).is_none(), "taken out once");
-        cache.put(key(21), (Arc::new(Instance::unborn(key(21))), 51));
-        assert!(cache.take(key(21)).is_none(), "larger than a generation");
+        cache.put(Folded { checkpoint_bytes: 51, ..Folded::unborn(key(21)) });
+        assert!(cache.take(key(21)).is_some(), "a large one is kept too");
     }
 }

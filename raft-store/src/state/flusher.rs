@@ -1,11 +1,12 @@
-//! Writes the state to disk in the background, after a limited number of entries and bytes.
+//! Writes the state to disk in the background, after a limited number of records and bytes.
 //!
-//! This limits how many entries a killed node has to apply again. The log is purged only up to what
+//! This limits how many records a killed node has to apply again. The log is purged only up to what
 //! was flushed.
 
 use std::io;
 use std::sync::{Arc, Condvar, Mutex};
 use std::thread::JoinHandle;
+use std::time::Duration;
 
 use engine::Partition;
 
@@ -13,7 +14,10 @@ use super::{StateShared, lock};
 use crate::options::Options;
 use crate::types::LogId;
 
-/// Number of entries and bytes written since the last flush began.
+/// A node with little work flushes after this time, because only a flushed removal frees room.
+const QUIET_FLUSH: Duration = Duration::from_secs(30);
+
+/// Number of records and bytes written since the last flush began.
 #[derive(Default)]
 pub(super) struct Pending {
     state: Mutex<PendingState>,
@@ -22,19 +26,19 @@ pub(super) struct Pending {
 
 #[derive(Default)]
 struct PendingState {
-    entries: u64,
+    records: u64,
     bytes: u64,
     wanted: bool,
     stopped: bool,
 }
 
 impl Pending {
-    /// Counts one write. Wakes the flusher when a limit is reached.
-    pub(super) fn add(&self, bytes: u64, options: &Options) {
+    /// Counts what was written. Wakes the flusher when a limit is reached.
+    pub(super) fn add(&self, records: u64, bytes: u64, options: &Options) {
         let mut state = lock(&self.state);
-        state.entries += 1;
+        state.records += records;
         state.bytes += bytes;
-        let used_up = state.entries >= options.state_flush_entries_max
+        let used_up = state.records >= options.state_flush_records_max
             || state.bytes >= options.state_flush_bytes_max;
         if used_up && !state.wanted {
             state.wanted = true;
@@ -46,7 +50,7 @@ impl Pending {
     /// Begins a flush: later writes count for the next one.
     pub(super) fn clear(&self) {
         let mut state = lock(&self.state);
-        state.entries = 0;
+        state.records = 0;
         state.bytes = 0;
         state.wanted = false;
     }
@@ -60,7 +64,10 @@ impl Pending {
     fn wait(&self) -> bool {
         let mut state = lock(&self.state);
         while !state.wanted && !state.stopped {
-            state = self.wake.wait(state).expect("no code panics while it holds this lock");
+            let waited = self.wake.wait_timeout(state, QUIET_FLUSH);
+            let (woken, waited) = waited.expect("no code panics while it holds this lock");
+            state = woken;
+            state.wanted |= waited.timed_out() && state.records > 0;
         }
         !state.stopped
     }

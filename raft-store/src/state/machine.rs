@@ -1,6 +1,7 @@
 //! The state machine of one group, in the form that openraft needs.
 //!
-//! Each entry is one batch that also contains the entry's id. If an entry can't be decoded or
+//! Entries that come together are one write, with the id of the last.
+//! If an entry can't be decoded or
 //! applied, the node stops: otherwise this replica would differ from the others.
 
 use std::io;
@@ -12,13 +13,17 @@ use engine::{Applied, Partition};
 use futures::{Stream, StreamExt};
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
-use rocksdb::WriteBatch;
 
 use super::apply::{self, Memory};
 use super::{StateReader, StateShared, lock};
+use crate::error::ReadError;
+use crate::rows::Rows;
 use crate::snapshot::{SnapshotBuilder, SnapshotData, Snapshots, install};
 use crate::tables::meta;
 use crate::types::{Entry, LogId, Snapshot, SnapshotMeta, StoredMembership, TypeConfig};
+
+/// Bytes of entries after which their rows are written, even if more entries wait.
+const TOGETHER_BYTES_MAX: usize = 256 * 1024;
 
 /// One group's state machine.
 pub struct StateMachine {
@@ -44,54 +49,65 @@ impl StateMachine {
         StateReader::new(self.partition, self.shared.clone())
     }
 
-    /// Applies one entry: one batch, one answer.
-    fn apply_entry(&mut self, entry: &Entry) -> io::Result<Applied> {
+    /// Applies entries in one write, and answers them after it.
+    fn apply_together(&mut self, entries: Vec<EntryResponder<TypeConfig>>) -> io::Result<()> {
+        let Some(last) = entries.last().map(|(entry, _)| entry.log_id) else { return Ok(()) };
         self.shared.fatal.check()?;
-        let mut batch = WriteBatch::default();
-        let applied = match &entry.payload {
-            EntryPayload::Blank => Applied::Blank,
+        let shared = self.shared.clone();
+        let mut rows = Rows::of(&shared.db);
+        let mut answers = Vec::with_capacity(entries.len());
+        for (entry, _) in &entries {
+            match catch_unwind(AssertUnwindSafe(|| self.apply_entry(&mut rows, entry))) {
+                Ok(Ok(applied)) => answers.push(applied),
+                Ok(Err(error)) => return Err(self.cannot_apply(&entry.log_id, &error.to_string())),
+                Err(panic) => return Err(self.cannot_apply(&entry.log_id, &text_of(&*panic))),
+            }
+        }
+        meta::put_applied(&mut rows, self.partition, &last);
+        shared.write(rows.batch())?;
+        if let Some(memory) = &mut self.memory {
+            memory.written();
+        }
+        shared.group(self.partition).open_lists.follow(&rows.changes);
+        shared.group(self.partition).gaps.follow(&rows.changes);
+        shared.set_applied(self.partition, last, &answers);
+        for ((_, responder), applied) in entries.into_iter().zip(answers) {
+            if let Some(responder) = responder {
+                responder.send(applied);
+            }
+        }
+        Ok(())
+    }
+
+    fn apply_entry(
+        &mut self,
+        rows: &mut Rows<'_>,
+        entry: &Entry,
+    ) -> Result<Vec<Applied>, ReadError> {
+        let partition = self.partition;
+        match &entry.payload {
+            EntryPayload::Blank => Ok(Vec::new()),
             EntryPayload::Membership(membership) => {
                 let row = StoredMembership::new(Some(entry.log_id), membership.clone());
-                meta::put_membership(&mut batch, self.partition, &row);
-                Applied::Blank
+                meta::put_membership(rows, partition, &row);
+                Ok(Vec::new())
             }
             EntryPayload::Normal(payload) => {
-                let outcome = catch_unwind(AssertUnwindSafe(|| {
-                    let record = payload.record().map_err(|error| error.to_string())?;
-                    let memory = match &mut self.memory {
-                        Some(memory) => memory,
-                        empty => empty.insert(load(&self.shared, self.partition)?),
-                    };
-                    let (db, index) = (&self.shared.db, entry.log_id.index);
-                    apply::record(db, self.partition, memory, index, &record, &mut batch)
-                        .map_err(|error| error.to_string())
-                }));
-                match outcome {
-                    Ok(Ok(applied)) => applied,
-                    Ok(Err(reason)) => return Err(self.cannot_apply(&entry.log_id, &reason)),
-                    Err(panic) => return Err(self.cannot_apply(&entry.log_id, &text_of(&panic))),
-                }
+                let group = self.shared.group(partition);
+                group.applied_bytes.fetch_add(payload.0.len() as u64, Ordering::Relaxed);
+                let memory = match &mut self.memory {
+                    Some(memory) => memory,
+                    empty => empty.insert(Memory::load(rows, partition, group.instances.clone())?),
+                };
+                apply::entry(rows, partition, memory, entry.log_id.index, &payload.records()?)
             }
-        };
-        meta::put_applied(&mut batch, self.partition, &entry.log_id);
-        self.shared.write(batch)?;
-        if let Some(memory) = &mut self.memory {
-            let changes = std::mem::take(&mut memory.changes);
-            self.shared.group(self.partition).open_lists.follow(&changes);
         }
-        self.shared.set_applied(self.partition, entry.log_id);
-        Ok(applied)
     }
 
     fn cannot_apply(&self, id: &LogId, reason: &str) -> io::Error {
         let partition = self.partition;
         self.shared.stop(&format!("entry {id} of partition {partition} can't be applied: {reason}"))
     }
-}
-
-fn load(shared: &StateShared, partition: Partition) -> Result<Memory, String> {
-    Memory::load(&shared.db, partition, shared.group(partition).instances.clone())
-        .map_err(|error| error.to_string())
 }
 
 fn text_of(panic: &(dyn std::any::Any + Send)) -> String {
@@ -105,22 +121,27 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     type SnapshotBuilder = SnapshotBuilder;
 
     async fn applied_state(&mut self) -> Result<(Option<LogId>, StoredMembership), io::Error> {
-        let applied = meta::applied(&self.shared.db, self.partition)?;
-        Ok((applied, meta::membership(&self.shared.db, self.partition)?))
+        let applied = meta::applied(&Rows::of(&self.shared.db), self.partition)?;
+        Ok((applied, meta::membership(&Rows::of(&self.shared.db), self.partition)?))
     }
 
     async fn apply<Strm>(&mut self, mut entries: Strm) -> Result<(), io::Error>
     where
         Strm: Stream<Item = Result<EntryResponder<TypeConfig>, io::Error>> + Unpin + OptionalSend,
     {
+        let (mut together, mut bytes) = (Vec::new(), 0);
         while let Some(next) = entries.next().await {
-            let (entry, responder) = next?;
-            let applied = self.apply_entry(&entry)?;
-            if let Some(responder) = responder {
-                responder.send(applied);
+            let next = next?;
+            if let EntryPayload::Normal(payload) = &next.0.payload {
+                bytes += payload.0.len();
+            }
+            together.push(next);
+            if bytes > TOGETHER_BYTES_MAX {
+                self.apply_together(std::mem::take(&mut together))?;
+                bytes = 0;
             }
         }
-        Ok(())
+        self.apply_together(together)
     }
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
@@ -141,9 +162,10 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             installs.fetch_add(1, Ordering::AcqRel);
             lock(&shared.group(partition).instances).forget();
             let installed = install::install(&shared, &snapshots, partition, &meta, &snapshot);
-            installs.fetch_add(1, Ordering::AcqRel);
-            // This comes last, so that no list of the old rows can be loaded in between.
+            // This comes after the new rows, so that nothing of the old ones can be loaded again.
             shared.group(partition).open_lists.forget();
+            shared.group(partition).gaps.forget();
+            installs.fetch_add(1, Ordering::AcqRel);
             installed
         });
         let installed = installed.await.map_err(io::Error::other)?;

@@ -1,90 +1,72 @@
 //! Applies facts of a mailbox: rows of messages, subscriptions, signals and schedules.
 
-use std::collections::BTreeMap;
-
 use engine::mailbox::{Address, Mail, MailFact, MailboxBatch};
-use engine::{Applied, Millis, Partition};
-use rocksdb::{DB, WriteBatch};
+use engine::{Applied, Partition};
 
 use super::apply::Memory;
 use crate::error::Result;
+use crate::rows::Rows;
 use crate::tables::mailbox::{self, MailboxRow};
 use crate::tables::{mail, schedule, signal, waiting};
 
 /// Writes the facts, unless the mailbox has changed since they were decided. The answer has its
 /// revision.
 pub(super) fn apply(
-    db: &DB,
+    db: &mut Rows<'_>,
     partition: Partition,
     memory: &mut Memory,
     index: u64,
     mailed: &MailboxBatch,
-    batch: &mut WriteBatch,
 ) -> Result<Applied> {
     let before = mailbox::find(db, partition)?;
     if before.revision != mailed.base_revision {
         return Ok(Applied::Stale { revision: before.revision });
     }
-    let mut rows = Rows { db, partition, deadlines: BTreeMap::new() };
+
     for fact in &mailed.facts {
-        rows.write(fact, batch)?;
+        write(db, partition, fact)?;
     }
-    memory.requests.note(db, batch, partition, (index, mailed.now), &mailed.requests)?;
+    memory.requests.note(db, partition, (index, mailed.now), &mailed.requests);
     let after = MailboxRow {
         revision: before.revision + 1,
         last_number: before.last_number.max(mailed.last_number),
     };
-    mailbox::put(batch, partition, &after);
+    mailbox::put(db, partition, &after);
     Ok(Applied::Done { revision: after.revision })
 }
 
-struct Rows<'a> {
-    db: &'a DB,
-    partition: Partition,
-    /// Deadlines that this record has written. The database does not show them yet.
-    deadlines: BTreeMap<u64, Option<Millis>>,
+fn write(db: &mut Rows<'_>, partition: Partition, fact: &MailFact) -> Result<()> {
+    match fact {
+        MailFact::Waits { at, waiting: row } => waiting::put(db, partition, at, row),
+        MailFact::WaitEnded { at, number } => waiting::delete(db, partition, at, *number),
+        MailFact::Kept { at, mail, variables } => {
+            put(db, partition, at, mail)?;
+            mail::put_variables(db, partition, mail.number, variables);
+        }
+        MailFact::Changed { at, mail } => put(db, partition, at, mail)?,
+        MailFact::Dropped { at, number } => {
+            end_deadline(db, partition, at, *number)?;
+            mail::delete(db, partition, at, *number);
+        }
+        MailFact::SignalCame(row) => signal::put(db, partition, row),
+        MailFact::SignalDone { number } => signal::delete(db, partition, *number),
+        MailFact::Scheduled(row) => schedule::put(db, partition, row),
+    }
+    Ok(())
 }
 
-impl Rows<'_> {
-    fn write(&mut self, fact: &MailFact, batch: &mut WriteBatch) -> Result<()> {
-        let partition = self.partition;
-        match fact {
-            MailFact::Waits { at, waiting: row } => waiting::put(batch, partition, at, row),
-            MailFact::WaitEnded { at, number } => waiting::delete(batch, partition, at, *number),
-            MailFact::Kept { at, mail, variables } => {
-                self.put(at, mail, batch)?;
-                mail::put_variables(batch, partition, mail.number, variables);
-            }
-            MailFact::Changed { at, mail } => self.put(at, mail, batch)?,
-            MailFact::Dropped { at, number } => {
-                self.end_deadline(at, *number, batch)?;
-                mail::delete(batch, partition, at, *number);
-            }
-            MailFact::SignalCame(row) => signal::put(batch, partition, row),
-            MailFact::SignalDone { number } => signal::delete(batch, partition, *number),
-            MailFact::Scheduled(row) => schedule::put(batch, partition, row),
-        }
-        Ok(())
-    }
+fn put(db: &mut Rows<'_>, partition: Partition, at: &Address, mail: &Mail) -> Result<()> {
+    end_deadline(db, partition, at, mail.number)?;
+    mail::put(db, partition, at, mail);
+    Ok(())
+}
 
-    fn put(&mut self, at: &Address, mail: &Mail, batch: &mut WriteBatch) -> Result<()> {
-        self.end_deadline(at, mail.number, batch)?;
-        mail::put(batch, self.partition, at, mail);
-        self.deadlines.insert(mail.number, mail.deadline);
-        Ok(())
+/// Removes the row of a message's deadline, if it has one.
+fn end_deadline(db: &mut Rows<'_>, partition: Partition, at: &Address, number: u64) -> Result<()> {
+    if let Some(deadline) = mail::find(db, partition, at, number)?.and_then(|it| it.deadline) {
+        mail::delete_deadline(db, partition, deadline, number);
     }
-
-    /// Removes the row of a message's deadline, if it has one.
-    fn end_deadline(&mut self, at: &Address, number: u64, batch: &mut WriteBatch) -> Result<()> {
-        let deadline = match self.deadlines.get(&number) {
-            Some(written) => *written,
-            None => mail::find(self.db, self.partition, at, number)?.and_then(|it| it.deadline),
-        };
-        if let Some(deadline) = deadline {
-            mail::delete_deadline(batch, self.partition, deadline, number);
-        }
-        Ok(())
-    }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -92,10 +74,10 @@ mod tests {
     use std::sync::Arc;
 
     use engine::mailbox::{Delivered, Posted, Receiver, Shelf, Turn};
-    use engine::{Key, LocalId, Variables};
+    use engine::{Key, LocalId, Millis, Variables};
     use rand::rngs::StdRng;
     use rand::{Rng, SeedableRng};
-    use rocksdb::IteratorMode;
+    use rocksdb::{DB, IteratorMode};
 
     use super::*;
     use crate::keys::table;
@@ -156,7 +138,8 @@ mod tests {
         for seed in 0..8 {
             let folder = tempfile::tempdir().unwrap();
             let db = DB::open_default(folder.path()).unwrap();
-            let mut memory = Memory::load(&db, PARTITION, InstanceCache::shared(4_000)).unwrap();
+            let mut memory =
+                Memory::load(&Rows::of(&db), PARTITION, InstanceCache::shared(4_000)).unwrap();
             let mut random = StdRng::seed_from_u64(seed);
             let (mut shelf, mut now, mut revision) = (Shelf::default(), 0, 0);
             for _ in 0..200 {
@@ -173,18 +156,17 @@ mod tests {
                     facts,
                     requests: Vec::new(),
                 };
-                let mut batch = WriteBatch::default();
-                let applied = apply(&db, PARTITION, &mut memory, now, &mailed, &mut batch);
+                let mut rows = Rows::of(&db);
+                let applied = apply(&mut rows, PARTITION, &mut memory, now, &mailed);
                 revision += 1;
                 assert_eq!(applied, Ok(Applied::Done { revision }));
-                db.write(batch).unwrap();
-                let again =
-                    apply(&db, PARTITION, &mut memory, now, &mailed, &mut WriteBatch::default());
+                db.write(rows.batch()).unwrap();
+                let again = apply(&mut Rows::of(&db), PARTITION, &mut memory, now, &mailed);
                 assert_eq!(again, Ok(Applied::Stale { revision }), "a late record changes nothing");
             }
             let stored = Shelf::of(
-                waiting::list(&db, PARTITION, &at).unwrap(),
-                mail::list(&db, PARTITION, &at).unwrap(),
+                waiting::list(&Rows::of(&db), PARTITION, &at).unwrap(),
+                mail::list(&Rows::of(&db), PARTITION, &at).unwrap(),
             );
             assert_eq!(stored, shelf, "seed {seed}");
             let with_deadline = shelf.mails().filter(|mail| mail.deadline.is_some()).count();
@@ -192,7 +174,7 @@ mod tests {
             assert_eq!(rows_of(&db, table::MAIL_DEADLINE), with_deadline);
             assert_eq!(rows_of(&db, table::MAIL_OPEN), open);
             assert_eq!(rows_of(&db, table::MAIL_VARIABLES), shelf.mails().count());
-            let meta = mailbox::find(&db, PARTITION).unwrap();
+            let meta = mailbox::find(&Rows::of(&db), PARTITION).unwrap();
             assert_eq!(meta, MailboxRow { revision, last_number: now });
         }
     }

@@ -1,7 +1,7 @@
 //! The state of all groups of a node, in one RocksDB database without a WAL.
 //!
 //! There is one column family and no WAL. After a crash the database holds the writes up to some
-//! point, and each applied entry is one batch that also contains the entry's id, so the log is
+//! point, and each write has whole entries and the id of the last of them, so the log is
 //! applied again from exactly there. Nothing here may purge, answer or decide; it applies facts and
 //! reads them.
 
@@ -13,6 +13,7 @@ mod machine;
 mod mailbox;
 mod open_lists;
 mod reader;
+mod remove;
 
 use std::io;
 use std::path::Path;
@@ -21,9 +22,10 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
-use engine::Partition;
+use engine::{Applied, Partition};
 use rocksdb::{
-    BlockBasedIndexType, BlockBasedOptions, Cache, DB, DBCompressionType, Options as DbOptions,
+    BlockBasedIndexType, BlockBasedOptions, Cache, DB, DBCompactionStyle, DBCompressionType,
+    Options as DbOptions, UniversalCompactOptions,
 };
 use rocksdb::{WriteBatch, WriteOptions};
 
@@ -37,6 +39,7 @@ pub use self::reader::StateReader;
 use crate::error::OpenError;
 use crate::fatal::Fatal;
 use crate::options::{FaultPoint, Options};
+use crate::rows::{Gaps, Rows};
 use crate::tables::meta;
 use crate::types::LogId;
 
@@ -47,12 +50,16 @@ const FOLDER: &str = "state";
 pub(crate) struct GroupState {
     /// Newest entry written to the database.
     pub(crate) applied: Mutex<Option<LogId>>,
+    /// Bytes of the entries that were applied since the store was opened.
+    pub(crate) applied_bytes: AtomicU64,
     /// Newest entry known to be on disk.
     pub(crate) flushed: Mutex<Option<LogId>>,
     /// Odd while a snapshot replaces the group's rows. Reads are refused then.
     pub(crate) installs: AtomicU64,
     /// Lists of open work that were requested.
     pub(crate) open_lists: OpenLists,
+    /// Where queues are known to have no rows.
+    pub(crate) gaps: Gaps,
     /// Recently applied instances.
     pub(crate) instances: Arc<Mutex<InstanceCache>>,
 }
@@ -96,14 +103,15 @@ impl StateShared {
             }
         };
         written.map_err(|reason| self.stop(&format!("the state can't be written: {reason}")))?;
-        self.pending.add(bytes, &self.options);
+        self.pending.add(0, bytes, &self.options);
         Ok(())
     }
 
-    /// Notes the newest applied entry of a group.
-    pub(crate) fn set_applied(&self, partition: Partition, id: LogId) {
+    /// Notes the newest applied entry of a group, and counts the entries that got these answers.
+    pub(crate) fn set_applied(&self, partition: Partition, id: LogId, answers: &[Vec<Applied>]) {
         *lock(&self.group(partition).applied) = Some(id);
-        self.figures.entries.fetch_add(1, Ordering::Relaxed);
+        self.figures.entries.fetch_add(answers.len() as u64, Ordering::Relaxed);
+        self.pending.add(answers.iter().map(|it| it.len() as u64).sum(), 0, &self.options);
     }
 
     /// Brings everything applied so far to disk. A failure stops the node.
@@ -155,19 +163,23 @@ impl State {
         let db = DB::open(&db_options(options), data.join(FOLDER)).map_err(OpenError::state)?;
         let mut groups = Vec::with_capacity(usize::from(partitions));
         for number in 0..partitions {
-            let applied = meta::applied(&db, Partition(number))
+            let applied = meta::applied(&Rows::of(&db), Partition(number))
                 .map_err(|error| OpenError::StateDamaged(error.to_string()))?;
             let instances = InstanceCache::shared(options.instance_cache_bytes_max);
             groups.push(GroupState {
                 applied: Mutex::new(applied),
+                applied_bytes: AtomicU64::default(),
                 flushed: Mutex::new(applied),
                 installs: AtomicU64::default(),
                 open_lists: OpenLists::default(),
+                gaps: Gaps::default(),
                 instances,
             });
         }
         let mut without_wal = WriteOptions::default();
         without_wal.disable_wal(true);
+        // The rows of a write are sorted, so each is found from the one before.
+        without_wal.set_memtable_insert_hint_per_batch(true);
         let shared = Arc::new(StateShared {
             db,
             groups,
@@ -197,13 +209,28 @@ pub(crate) fn db_options(options: &Options) -> DbOptions {
     db.set_paranoid_checks(true);
     db.set_write_buffer_size(options.state_memtable_bytes);
     db.set_max_write_buffer_number(2);
-    db.set_compression_type(DBCompressionType::Lz4);
-    db.set_max_background_jobs(2);
+    // Most requests and business keys that are looked for are new.
+    db.set_memtable_whole_key_filtering(true);
+    db.set_memtable_prefix_bloom_ratio(0.01);
+    db.set_compression_type(DBCompressionType::Zstd);
+    // The fastest level; the other three numbers are the defaults.
+    db.set_compression_options(-14, 1, 0, 0);
+    // Each flush has rows of every table, so with levels each compaction would write all old rows again.
+    let mut compaction = UniversalCompactOptions::default();
+    compaction.set_max_size_amplification_percent(50);
+    db.set_compaction_style(DBCompactionStyle::Universal);
+    db.set_universal_compaction_options(&compaction);
+    db.set_level_zero_file_num_compaction_trigger(6);
+    // A file that is mostly removals is compacted at once, which frees their room.
+    db.add_compact_on_deletion_collector_factory(0, 0, 0.5);
+    // One flush and two compactions, so that a long compaction does not hold up the short ones.
+    db.set_max_background_jobs(3);
     db.set_max_open_files(256);
     db.set_keep_log_file_num(2);
     let mut table = BlockBasedOptions::default();
     table.set_block_cache(&Cache::new_lru_cache(options.state_cache_bytes));
     table.set_bloom_filter(10.0, false);
+    table.set_block_size(16 * 1024);
     // Indexes and filters are kept in the limited cache, so that memory does not grow with the
     // data. They are split into partitions; otherwise they would be larger than a shard of the
     // cache and never stay in it.

@@ -1,31 +1,32 @@
-//! Lists of open work in memory: tasks by person and group, and offered jobs by type.
+//! The beginnings of lists of open work, in memory: tasks by person and group, and offered jobs by type.
 //!
 //! These lists are queues: rows are added at one end and removed at the other. Removed rows leave
-//! tombstones, and a scan of the database has to step over them until they are compacted. With a
-//! list in memory, a page costs only its own length. The lists are a cache of rows. A scan loads a
-//! list when it is first requested. Each applied batch changes the lists before its entry counts as
-//! applied, so a reader that waited for an entry sees what it did.
+//! tombstones, and a scan of the database has to step over them until they are compacted. With the
+//! beginning of a list in memory, a page costs only its own length. Each write changes the lists before
+//! its entries count as applied, so a reader that waited for an entry sees what it did.
 
-use std::collections::{BTreeSet, HashMap};
-use std::ops::Bound;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Mutex;
 
+use bytes::Bytes;
 use engine::Key;
-use rocksdb::DB;
 
 use super::lock;
 use crate::error::Result;
-use crate::keys::{self, RowKey};
-use crate::tables::index::Changes;
-use crate::tables::{PAGE_ROWS_MAX, Page, Then, page, scan};
+use crate::keys::{self, RowKey, table};
+use crate::rows::{Changes, Rows};
+use crate::tables::{self, PAGE_ROWS_MAX};
 
-/// Longest list that is kept. Pages of longer ones are read from the database.
-const LIST_KEYS_MAX: usize = 10_000;
-/// Most keys in all lists of a group. Above this, all lists are dropped and loaded again when
+/// Most rows that are kept of one list. Later pages are read from the database.
+const LIST_ROWS_MAX: usize = 2 * PAGE_ROWS_MAX;
+/// Most bytes of all lists of a group. Above this, all lists are dropped and loaded again when
 /// requested.
-const GROUP_KEYS_MAX: usize = 200_000;
-/// Most lists of a group, empty ones included. Above this, all are dropped as well.
-const GROUP_LISTS_MAX: usize = 10_000;
+const GROUP_BYTES_MAX: usize = 8 * 1024 * 1024;
+/// What a list or a row needs in memory beside its own bytes.
+const EXTRA_BYTES: usize = 96;
+
+/// Keys of work items or jobs, each with the value of its row.
+pub(super) type Listed = Vec<(Key, Bytes)>;
 
 /// The kept lists of one group.
 #[derive(Default)]
@@ -36,49 +37,69 @@ pub(crate) struct OpenLists {
 #[derive(Default)]
 struct Lists {
     by_prefix: HashMap<Vec<u8>, List>,
-    keys: usize,
+    bytes: usize,
 }
 
-enum List {
-    /// All of its keys.
-    Known(BTreeSet<u64>),
-    /// The list is too long to keep. It is counted again after this many rows were removed.
-    Long { removals_left: usize },
+#[derive(Default)]
+struct List {
+    /// All rows whose keys are below `end`.
+    rows: BTreeMap<u64, Bytes>,
+    /// `u64::MAX` if the whole list is here.
+    end: u64,
 }
 
 impl OpenLists {
-    /// A page of the rows whose keys are `prefix` and a number.
-    pub(crate) fn page(
+    /// The first `limit` rows after `after` whose keys are `prefix` and a number.
+    pub(super) fn page(
         &self,
-        db: &DB,
+        db: &Rows<'_>,
         prefix: &RowKey,
         after: Option<Key>,
         limit: usize,
-    ) -> Result<Page> {
-        {
-            let mut lists = lock(&self.lists);
-            if !lists.by_prefix.contains_key(prefix.bytes()) {
-                lists.load(db, prefix)?;
+    ) -> Result<Listed> {
+        let from = after.map_or(0, |key| key.0.saturating_add(1));
+        // The lock is held during the scan. If a write is too new for it, the list follows afterwards.
+        let lists = &mut *lock(&self.lists);
+        lists.trim();
+        let list = match lists.by_prefix.get_mut(prefix.bytes()) {
+            Some(list) => list,
+            None => {
+                lists.bytes += weight(prefix.bytes());
+                lists.by_prefix.entry(prefix.bytes().to_vec()).or_default()
             }
-            if let Some(List::Known(keys)) = lists.by_prefix.get(prefix.bytes()) {
-                return Ok(page_of(keys, after, limit));
+        };
+        let kept = list.rows.range(from..).take(limit);
+        let mut page: Listed = kept.map(|(key, value)| (Key(*key), value.clone())).collect();
+        let missing = limit - page.len();
+        if missing == 0 || list.end == u64::MAX {
+            return Ok(page);
+        }
+        let begin = prefix.clone().number(from.max(list.end));
+        let read = tables::list(db, prefix, &begin, limit, |key, value| {
+            Ok((Key(keys::last_number(key, "an index row")?), Bytes::copy_from_slice(value)))
+        })?;
+        if from <= list.end {
+            list.end = read.get(limit - 1).map_or(u64::MAX, |(key, _)| key.0 + 1);
+            for (key, value) in &read {
+                list.set(key.0, Some(value.clone()), &mut lists.bytes);
             }
         }
-        page(db, prefix, after, limit)
+        page.extend(read.into_iter().take(missing));
+        Ok(page)
     }
 
-    /// Applies the changes of a batch to the lists.
+    /// Applies the changes of a write to the lists.
     pub(crate) fn follow(&self, changes: &Changes) {
-        if changes.is_empty() {
-            return;
+        let lists = &mut *lock(&self.lists);
+        for (row, value) in changes.iter().filter(|(row, _)| is_open_work(row)) {
+            if let Some((prefix, key)) = row.split_last_chunk()
+                && let Some(list) = lists.by_prefix.get_mut(prefix)
+            {
+                let value = value.as_deref().map(Bytes::copy_from_slice);
+                list.set(u64::from_be_bytes(*key), value, &mut lists.bytes);
+            }
         }
-        let mut lists = lock(&self.lists);
-        for row in &changes.removed {
-            lists.remove(row);
-        }
-        for row in &changes.added {
-            lists.add(row);
-        }
+        lists.trim();
     }
 
     /// Drops all lists, because the rows were replaced.
@@ -88,125 +109,88 @@ impl OpenLists {
 }
 
 impl Lists {
-    /// Loads a list. The lists do not change meanwhile: if a batch is too new for this scan, its
-    /// changes are applied to the list afterwards.
-    fn load(&mut self, db: &DB, prefix: &RowKey) -> Result<()> {
-        if self.by_prefix.len() >= GROUP_LISTS_MAX || self.keys >= GROUP_KEYS_MAX {
+    fn trim(&mut self) {
+        if self.bytes > GROUP_BYTES_MAX {
             *self = Self::default();
         }
-        let mut found = BTreeSet::new();
-        scan(db, prefix, prefix.bytes(), |key, _| {
-            found.insert(keys::last_number(key, "an index row")?);
-            Ok(if found.len() <= LIST_KEYS_MAX { Then::GoOn } else { Then::Stop })
-        })?;
-        let list = if found.len() > LIST_KEYS_MAX {
-            List::Long { removals_left: LIST_KEYS_MAX }
-        } else {
-            self.keys += found.len();
-            List::Known(found)
-        };
-        self.by_prefix.insert(prefix.bytes().to_vec(), list);
-        Ok(())
     }
+}
 
-    fn add(&mut self, row: &[u8]) {
-        let Some((prefix, key)) = split(row) else { return };
-        let Some(list) = self.by_prefix.get_mut(prefix) else { return };
-        let List::Known(keys) = list else { return };
-        self.keys += usize::from(keys.insert(key));
-        if keys.len() > LIST_KEYS_MAX {
-            self.keys -= keys.len();
-            *list = List::Long { removals_left: LIST_KEYS_MAX };
+impl List {
+    /// Changes or removes a row if it belongs to the kept part, and counts its bytes.
+    fn set(&mut self, key: u64, value: Option<Bytes>, bytes: &mut usize) {
+        if key >= self.end {
+            return;
         }
-    }
-
-    fn remove(&mut self, row: &[u8]) {
-        let Some((prefix, key)) = split(row) else { return };
-        match self.by_prefix.get_mut(prefix) {
-            Some(List::Known(keys)) => self.keys -= usize::from(keys.remove(&key)),
-            Some(List::Long { removals_left }) if *removals_left > 0 => *removals_left -= 1,
-            Some(List::Long { .. }) => {
-                self.by_prefix.remove(prefix);
+        let before = match value {
+            Some(value) => {
+                *bytes += weight(&value);
+                self.rows.insert(key, value)
             }
-            None => {}
+            None => self.rows.remove(&key),
+        };
+        *bytes -= before.as_deref().map_or(0, weight);
+        if self.rows.len() > LIST_ROWS_MAX
+            && let Some((last, value)) = self.rows.pop_last()
+        {
+            self.end = last;
+            *bytes -= weight(&value);
         }
     }
 }
 
-/// The list that a row belongs to, and its key.
-fn split(row: &[u8]) -> Option<(&[u8], u64)> {
-    let (prefix, key) = row.split_last_chunk::<8>()?;
-    Some((prefix, u64::from_be_bytes(*key)))
+fn weight(bytes: &[u8]) -> usize {
+    bytes.len() + EXTRA_BYTES
 }
 
-fn page_of(keys: &BTreeSet<u64>, after: Option<Key>, limit: usize) -> Page {
-    let limit = limit.clamp(1, PAGE_ROWS_MAX);
-    let from = after.map_or(Bound::Unbounded, |key| Bound::Excluded(key.0));
-    let keys: Vec<Key> =
-        keys.range((from, Bound::Unbounded)).take(limit).map(|key| Key(*key)).collect();
-    let next = keys.last().copied().filter(|_| keys.len() == limit);
-    Page { keys, next }
+fn is_open_work(row: &[u8]) -> bool {
+    matches!(row[2], table::TASK_BY_ASSIGNEE..=table::JOB_OFFER | table::TASK_FOR_ALL)
 }
 
 #[cfg(test)]
 mod tests {
     use engine::Partition;
+    use rand::rngs::StdRng;
+    use rand::{Rng, SeedableRng};
+    use rocksdb::DB;
 
     use super::*;
-    use crate::keys::table;
-
-    fn prefix(name: &str) -> RowKey {
-        RowKey::new(Partition(0), table::JOB_OFFER).text(name)
-    }
-
-    fn row(name: &str, key: u64) -> Vec<u8> {
-        prefix(name).number(key).bytes().to_vec()
-    }
-
-    fn keys_of(page: &Page) -> Vec<u64> {
-        page.keys.iter().map(|key| key.0).collect()
-    }
 
     #[test]
-    fn a_kept_list_says_what_the_rows_say() {
+    fn a_kept_list_says_what_the_rows_say_while_it_grows_and_shrinks() {
         let folder = tempfile::tempdir().unwrap();
         let db = DB::open_default(folder.path()).unwrap();
-        let lists = OpenLists::default();
-        db.put(row("pay", 7), []).unwrap();
-        let page = |after, limit| lists.page(&db, &prefix("pay"), after, limit).unwrap();
-        assert_eq!(keys_of(&page(None, 10)), [7]);
-
-        let added = vec![row("pay", 3), row("pay", 9), row("other", 1)];
-        lists.follow(&Changes { removed: vec![], added });
-        assert_eq!(keys_of(&page(None, 10)), [3, 7, 9]);
-        assert_eq!(page(None, 2).next, Some(Key(7)), "there is more");
-        assert_eq!(keys_of(&page(Some(Key(7)), 2)), [9]);
-
-        lists.follow(&Changes { removed: vec![row("pay", 7)], added: vec![] });
-        assert_eq!(keys_of(&page(None, 10)), [3, 9]);
-        lists.forget();
-        assert_eq!(keys_of(&page(None, 10)), [7], "read from the rows again");
-    }
-
-    #[test]
-    fn a_long_list_is_read_from_the_rows_until_it_is_short() {
-        let folder = tempfile::tempdir().unwrap();
-        let db = DB::open_default(folder.path()).unwrap();
-        let lists = OpenLists::default();
-        let count = LIST_KEYS_MAX as u64 + 1;
-        for key in 1..=count {
-            db.put(row("pay", key), []).unwrap();
+        let prefix = RowKey::new(Partition(0), table::JOB_OFFER).text("pay");
+        let (lists, mut wanted) = (OpenLists::default(), BTreeMap::new());
+        let mut random = StdRng::seed_from_u64(1);
+        let mut most = 0;
+        for round in 0..900_u32 {
+            let mut rows = Rows::of(&db);
+            for _ in 0..50 {
+                let key = random.random_range(0..4_000);
+                if random.random_bool(if round < 400 { 0.8 } else { 0.01 }) {
+                    rows.put(prefix.clone().number(key), round.to_be_bytes());
+                    wanted.insert(Key(key), Bytes::copy_from_slice(&round.to_be_bytes()));
+                } else {
+                    rows.delete(prefix.clone().number(key));
+                    wanted.remove(&Key(key));
+                }
+            }
+            db.write(rows.batch()).unwrap();
+            lists.follow(&rows.changes);
+            if round == 300 {
+                lists.forget();
+            }
+            for after in [None, Some(Key(random.random_range(0..4_000)))] {
+                let limit = random.random_range(1..300);
+                let page =
+                    wanted.clone().into_iter().filter(|(key, _)| Some(*key) > after).take(limit);
+                assert_eq!(lists.page(&Rows::of(&db), &prefix, after, limit), Ok(page.collect()));
+            }
+            most = most.max(lock(&lists.lists).by_prefix[prefix.bytes()].rows.len());
         }
-        let first = lists.page(&db, &prefix("pay"), None, 2).unwrap();
-        assert_eq!(keys_of(&first), [1, 2]);
-        assert_eq!(lock(&lists.lists).keys, 0, "not kept");
-        for key in 1..=count {
-            db.delete(row("pay", key)).unwrap();
-            lists.follow(&Changes { removed: vec![row("pay", key)], added: vec![] });
-        }
-        assert!(lists.page(&db, &prefix("pay"), None, 2).unwrap().keys.is_empty());
-        lists.follow(&Changes { removed: vec![], added: vec![row("pay", 5)] });
-        let page = lists.page(&db, &prefix("pay"), None, 2).unwrap();
-        assert_eq!(keys_of(&page), [5], "kept again");
+        assert_eq!(most, LIST_ROWS_MAX);
+        let kept = &lock(&lists.lists).by_prefix[prefix.bytes()];
+        assert_eq!(kept.end, u64::MAX, "a short list is kept whole again");
     }
 }

@@ -8,15 +8,17 @@ use std::sync::atomic::Ordering;
 
 use engine::mailbox::{Address, ScheduleRow, Shelf, SignalRow};
 use engine::{
-    DefinitionRow, Digest, Directory, DirectoryChange, FirstReply, Instance, Key, Millis,
+    DefinitionRow, Digest, Directory, DirectoryChange, Finished, FirstReply, Instance, Key, Millis,
     Partition, Variables,
 };
-use rocksdb::DB;
 use uuid::Uuid;
 
+use super::open_lists::Listed;
 use super::{StateShared, lock};
+use crate::codec;
 use crate::error::{ReadError, Result};
 use crate::keys::RowKey;
+use crate::rows::Rows;
 use crate::tables::business_key::BusinessKeyRow;
 use crate::tables::counts::Counts;
 use crate::tables::done::DoneRow;
@@ -25,11 +27,11 @@ use crate::tables::feed::FeedRow;
 use crate::tables::history::HistoryRow;
 use crate::tables::mailbox::MailboxRow;
 use crate::tables::newest::ListPlace;
-use crate::tables::work_item::{self, TasksOf};
+use crate::tables::work_item::{self, ItemRow, ListedItem, TasksOf};
 use crate::tables::{
-    Page, business_key, copy, counts, definition, directory, done, due, family, feed, history,
-    incident, initiated, instance, job_offer, mail, mailbox, meta, parcel, request, schedule,
-    signal, signal_subscription, unacknowledged, waiting,
+    PAGE_ROWS_MAX, Page, business_key, copy, counts, definition, directory, done, due, family,
+    feed, finished, history, incident, initiated, instance, job_offer, mail, mailbox, meta, parcel,
+    request, schedule, signal, signal_subscription, unacknowledged, waiting,
 };
 use crate::types::{LogId, StoredMembership};
 
@@ -48,20 +50,35 @@ impl StateReader {
         Self { partition, shared }
     }
 
-    fn read<T>(&self, read: impl FnOnce(&DB, Partition) -> Result<T>) -> Result<T> {
+    fn read<T>(&self, read: impl FnOnce(&Rows<'_>, Partition) -> Result<T>) -> Result<T> {
         let installs = &self.shared.group(self.partition).installs;
         let before = installs.load(Ordering::Acquire);
         if before % 2 == 1 {
             return Err(ReadError::Installing);
         }
-        let found = read(&self.shared.db, self.partition);
+        let gaps = Some(&self.shared.group(self.partition).gaps);
+        let found = read(&Rows { gaps, ..Rows::of(&self.shared.db) }, self.partition);
         if installs.load(Ordering::Acquire) == before { found } else { Err(ReadError::Installing) }
     }
 
-    /// A page of a list of open work.
-    fn list(&self, prefix: &RowKey, after: Option<Key>, limit: usize) -> Result<Page> {
+    /// A page of lists of open work, with each key once, and where the next page starts.
+    fn list(
+        &self,
+        prefixes: impl IntoIterator<Item = RowKey>,
+        after: Option<Key>,
+        limit: usize,
+    ) -> Result<(Listed, Option<Key>)> {
         let lists = &self.shared.group(self.partition).open_lists;
-        self.read(|db, _| lists.page(db, prefix, after, limit))
+        let limit = limit.clamp(1, PAGE_ROWS_MAX);
+        let mut rows = Listed::new();
+        for prefix in prefixes {
+            rows.extend(self.read(|db, _| lists.page(db, &prefix, after, limit))?);
+        }
+        rows.sort_by_key(|(key, _)| *key);
+        rows.dedup_by_key(|(key, _)| *key);
+        rows.truncate(limit);
+        let next = rows.get(limit - 1).map(|(key, _)| *key);
+        Ok((rows, next))
     }
 
     /// The partition it reads.
@@ -74,6 +91,12 @@ impl StateReader {
     #[must_use]
     pub fn applied(&self) -> Option<LogId> {
         *lock(&self.shared.group(self.partition).applied)
+    }
+
+    /// Bytes of the entries that were applied since the store was opened.
+    #[must_use]
+    pub fn applied_bytes(&self) -> u64 {
+        self.shared.group(self.partition).applied_bytes.load(Ordering::Relaxed)
     }
 
     /// Members of the group, as applied.
@@ -94,10 +117,23 @@ impl StateReader {
     /// An instance by its key, or by the key of something inside it.
     pub fn instance(&self, key: Key) -> Result<Option<Arc<Instance>>> {
         let key = key.instance();
-        self.read(|db, partition| match lock(&self.shared.group(partition).instances).get(key) {
-            Some(found) => Ok(Some(found)),
-            None => Ok(instance::instance(db, key)?.map(Arc::new)),
+        self.read(|db, partition| {
+            let cached = lock(&self.shared.group(partition).instances).get(key);
+            match cached {
+                Some(found) => Ok(Some(found)),
+                None => Ok(instance::fold(db, key)?.map(|found| found.instance)),
+            }
         })
+    }
+
+    /// Whether an instance runs, without reading it. None if there is no such instance.
+    pub fn runs(&self, key: Key) -> Result<Option<bool>> {
+        self.read(|db, _| instance::runs(db, key))
+    }
+
+    /// The next finished instances after `after`, oldest first. All are of the same version.
+    pub fn finished(&self, after: Option<&Finished>, limit: usize) -> Result<Vec<Finished>> {
+        self.read(|db, partition| finished::list(db, partition, after, limit))
     }
 
     /// Instances in the order they were started; those of one definition if it is named.
@@ -121,7 +157,7 @@ impl StateReader {
 
     /// The instance that prevents another start under a business key.
     pub fn holder(&self, definition: &str, business_key: &str) -> Result<Option<BusinessKeyRow>> {
-        self.read(|db, partition| business_key::holder(db, partition, definition, business_key))
+        Ok(self.business_key(definition, business_key)?.filter(|row| !row.is_free))
     }
 
     /// Time of the newest record of an instance or of the mailbox; 0 if there is none.
@@ -182,14 +218,35 @@ impl StateReader {
 
     /// Open tasks of a person or group, in the order in which they were created.
     pub fn tasks(&self, of: TasksOf<'_>, after: Option<Key>, limit: usize) -> Result<Page> {
-        self.list(&work_item::prefix(self.partition, of), after, limit)
+        self.inbox(&[of], after, limit)
     }
 
     /// Open tasks in any of these lists, each once, in the order in which they were created.
     pub fn inbox(&self, of: &[TasksOf<'_>], after: Option<Key>, limit: usize) -> Result<Page> {
         let prefixes = of.iter().map(|of| work_item::prefix(self.partition, *of));
-        let pages = prefixes.map(|prefix| self.list(&prefix, after, limit));
-        Ok(work_item::merge(pages.collect::<Result<_, _>>()?, limit))
+        self.list(prefixes, after, limit).map(keys_of)
+    }
+
+    /// The same with what a list shows of each, and where the next page starts.
+    pub fn items(
+        &self,
+        of: &[TasksOf<'_>],
+        after: Option<Key>,
+        limit: usize,
+    ) -> Result<(Vec<ListedItem>, Option<Key>)> {
+        let prefixes = of.iter().map(|of| work_item::prefix(self.partition, *of));
+        let (rows, next) = self.list(prefixes, after, limit)?;
+        let mut items = Vec::with_capacity(rows.len());
+        for (key, mut row) in rows {
+            // A row that would be too large is empty.
+            if row.is_empty() {
+                let found = self.instance(key)?.and_then(|it| ItemRow::of(&it, key.local()));
+                let Some(found) = found else { continue };
+                row = codec::encode(&found).into();
+            }
+            items.push(ListedItem::of(key, row)?);
+        }
+        Ok((items, next))
     }
 
     /// What a person has decided or returned, newest first.
@@ -234,9 +291,14 @@ impl StateReader {
         self.read(|db, partition| feed::list(db, partition, after, limit))
     }
 
+    /// The newest log index whose facts the feed has lost to a removal; 0 if there is none.
+    pub fn feed_removed_until(&self) -> Result<u64> {
+        self.read(feed::removed_until)
+    }
+
     /// Jobs of a type that may be leased now.
     pub fn offered_jobs(&self, job_type: &str, after: Option<Key>, limit: usize) -> Result<Page> {
-        self.list(&job_offer::prefix(self.partition, job_type), after, limit)
+        self.list([job_offer::prefix(self.partition, job_type)], after, limit).map(keys_of)
     }
 
     /// Everything that is due at or before `until`, oldest first.
@@ -325,4 +387,8 @@ impl StateReader {
     pub fn schedules(&self, after: Option<&str>, limit: usize) -> Result<Vec<ScheduleRow>> {
         self.read(|db, partition| schedule::list(db, partition, after, limit))
     }
+}
+
+fn keys_of((rows, next): (Listed, Option<Key>)) -> Page {
+    Page { keys: rows.into_iter().map(|(key, _)| key).collect(), next }
 }

@@ -1,14 +1,14 @@
 //! The instance of each business key. Rows are kept for ever, because each key has one start. Only
 //! an instance whose start nobody acknowledged in time makes room for another.
 
-use engine::{Digest, Key, Partition};
-use rocksdb::{DB, WriteBatch};
+use engine::{Digest, Instance, Key, Partition};
 use serde::{Deserialize, Serialize};
 
-use super::{get, instance};
+use super::get;
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{RowKey, table};
+use crate::rows::Rows;
 
 /// The instance that a business key belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,6 +20,9 @@ pub struct BusinessKeyRow {
     /// Instances that had the key before and gave it back, oldest first. Only the newest of them
     /// are kept.
     pub before: Vec<Key>,
+    /// True if the instance ended because nobody acknowledged its start. Its caller never knew of it,
+    /// and starts again.
+    pub is_free: bool,
 }
 
 /// Most instances that are kept in such a list.
@@ -31,7 +34,7 @@ fn key(partition: Partition, definition: &str, business_key: &str) -> RowKey {
 
 /// The instance of a business key.
 pub(crate) fn find(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     definition: &str,
     business_key: &str,
@@ -39,34 +42,32 @@ pub(crate) fn find(
     get(db, &key(partition, definition, business_key))
 }
 
-/// The instance that prevents another start under a business key. An instance does not if it ended
-/// because nobody acknowledged its start: its caller never knew of it, and starts again.
-pub(crate) fn holder(
-    db: &DB,
-    partition: Partition,
-    definition: &str,
-    business_key: &str,
-) -> Result<Option<BusinessKeyRow>> {
-    let Some(row) = find(db, partition, definition, business_key)? else { return Ok(None) };
-    let instance = instance::instance(db, row.instance)?;
-    Ok(Some(row).filter(|_| !instance.is_some_and(|it| it.is_abandoned())))
+/// Frees the business key of an instance that was abandoned.
+pub(crate) fn free(db: &mut Rows<'_>, instance: &Instance) -> Result<()> {
+    let Some(business_key) = instance.business_key() else { return Ok(()) };
+    let key = key(instance.key().partition(), &instance.definition().key, business_key);
+    if let Some(row) = get::<BusinessKeyRow>(db, &key)?
+        && row.instance == instance.key()
+    {
+        db.put(key, codec::encode(&BusinessKeyRow { is_free: true, ..row }));
+    }
+    Ok(())
 }
 
-/// Gives a business key to an instance.
+/// Gives a business key to an instance. `old` is the row that the key has so far.
 pub(crate) fn give(
-    db: &DB,
-    batch: &mut WriteBatch,
+    db: &mut Rows<'_>,
     definition: &str,
     business_key: &str,
     (instance, digest): (Key, Digest),
-) -> Result<()> {
+    old: Option<BusinessKeyRow>,
+) {
     let mut before = Vec::new();
-    if let Some(old) = find(db, instance.partition(), definition, business_key)? {
+    if let Some(old) = old {
         before = old.before;
         before.push(old.instance);
         before.drain(..before.len().saturating_sub(BEFORE_MAX));
     }
-    let row = BusinessKeyRow { instance, digest, before };
-    batch.put(key(instance.partition(), definition, business_key), codec::encode(&row));
-    Ok(())
+    let row = BusinessKeyRow { instance, digest, before, is_free: false };
+    db.put(key(instance.partition(), definition, business_key), codec::encode(&row));
 }

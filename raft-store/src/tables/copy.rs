@@ -1,11 +1,11 @@
 //! Copies by the people who got them: all copies, and unread copies.
 
 use engine::{Instance, Partition};
-use rocksdb::DB;
 
 use super::newest::{self, ListPlace};
 use crate::error::Result;
 use crate::keys::{RowKey, table};
+use crate::rows::Rows;
 
 /// Rows of the copies of an instance. The number of a place is the number of the copy in the
 /// instance.
@@ -23,7 +23,7 @@ pub(crate) fn rows(instance: &Instance) -> Vec<RowKey> {
 
 /// Copies of a person, newest first, or only unread ones.
 pub(crate) fn list(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     (person, unread): (&str, bool),
     after: Option<ListPlace>,

@@ -1,13 +1,13 @@
 //! Counts of what a partition holds. Each applied step updates them.
 
-use engine::{ActivityState, Instance, Partition};
-use rocksdb::{DB, WriteBatch};
+use engine::{Instance, Measure, Partition};
 use serde::{Deserialize, Serialize};
 
 use super::get;
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{RowKey, table};
+use crate::rows::Rows;
 
 /// What a partition holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -38,23 +38,18 @@ impl Counts {
         let finished = u64::from(instance.outcome().is_some());
         let incidents = instance.incidents().len() as u64;
         let parcels = instance.parcels().len() as u64;
-        let mut counts =
-            Self { running: 1 - finished, finished, incidents, parcels, ..Self::default() };
-        for activity in instance.activities().values() {
-            match activity.state {
-                ActivityState::Task(_) => counts.tasks += 1,
-                ActivityState::Job(_) => counts.jobs += 1,
-                ActivityState::Timer(_) => counts.timers += 1,
-                ActivityState::Subscription(_) => counts.subscriptions += 1,
-                ActivityState::Call(_) => counts.calls += 1,
-                ActivityState::SubProcess { .. }
-                | ActivityState::Parked { .. }
-                | ActivityState::Gate
-                | ActivityState::Loop(_)
-                | ActivityState::Compensation { .. } => {}
-            }
+        let open = |measure| instance.activities().sum(measure) as u64;
+        Self {
+            running: 1 - finished,
+            finished,
+            tasks: open(Measure::Tasks),
+            jobs: open(Measure::Jobs),
+            timers: open(Measure::Timers),
+            incidents,
+            subscriptions: open(Measure::Subscriptions),
+            calls: open(Measure::Calls),
+            parcels,
         }
-        counts
     }
 
     /// These counts after the counts of one instance changed from `before` to `after`.
@@ -79,11 +74,11 @@ fn key(partition: Partition) -> RowKey {
 }
 
 /// A partition's counts.
-pub(crate) fn counts(db: &DB, partition: Partition) -> Result<Counts> {
+pub(crate) fn counts(db: &Rows<'_>, partition: Partition) -> Result<Counts> {
     Ok(get(db, &key(partition))?.unwrap_or_default())
 }
 
 /// Stores a partition's counts.
-pub(crate) fn put(batch: &mut WriteBatch, partition: Partition, counts: &Counts) {
-    batch.put(key(partition), codec::encode(counts));
+pub(crate) fn put(db: &mut Rows<'_>, partition: Partition, counts: &Counts) {
+    db.put(key(partition), codec::encode(counts));
 }

@@ -2,26 +2,26 @@
 //! other partitions may not have yet.
 
 use engine::{DefinitionRow, Digest, Partition};
-use rocksdb::{DB, WriteBatch};
 
 use super::{all, get};
 use crate::codec;
 use crate::error::{ReadError, Result};
 use crate::keys::{RowKey, table};
+use crate::rows::Rows;
 
 fn version_key(partition: Partition, table: u8, key: &str, version: u32) -> RowKey {
     RowKey::new(partition, table).text(key).version(version)
 }
 
 /// True if the version is deployed.
-pub(crate) fn exists(db: &DB, partition: Partition, key: &str, version: u32) -> Result<bool> {
+pub(crate) fn exists(db: &Rows<'_>, partition: Partition, key: &str, version: u32) -> Result<bool> {
     let key = version_key(partition, table::DEFINITION, key, version);
-    Ok(db.get_pinned(key)?.is_some())
+    Ok(db.get(key)?.is_some())
 }
 
 /// A version.
 pub(crate) fn definition(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     key: &str,
     version: u32,
@@ -30,18 +30,18 @@ pub(crate) fn definition(
 }
 
 /// The file with this digest.
-pub(crate) fn file(db: &DB, partition: Partition, digest: Digest) -> Result<Option<Vec<u8>>> {
-    Ok(db.get(RowKey::new(partition, table::FILE).uuid(digest))?)
+pub(crate) fn file(db: &Rows<'_>, partition: Partition, digest: Digest) -> Result<Option<Vec<u8>>> {
+    db.get(RowKey::new(partition, table::FILE).uuid(digest))
 }
 
 /// Newest version of a definition.
-pub(crate) fn latest(db: &DB, partition: Partition, key: &str) -> Result<Option<u32>> {
+pub(crate) fn latest(db: &Rows<'_>, partition: Partition, key: &str) -> Result<Option<u32>> {
     get(db, &RowKey::new(partition, table::LATEST).text(key))
 }
 
 /// Newest versions in the order of keys, from the one after key `after`.
 pub(crate) fn newest(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     after: Option<&str>,
     limit: usize,
@@ -54,13 +54,13 @@ pub(crate) fn newest(
         let version: u32 = codec::decode(value)?;
         key.extend_from_slice(&version.to_be_bytes());
         let missing = || ReadError::Damaged("the newest version of a definition is missing".into());
-        Ok(codec::decode(&db.get_pinned(key)?.ok_or_else(missing)?)?)
+        Ok(codec::decode(&db.get(key)?.ok_or_else(missing)?)?)
     })
 }
 
 /// Versions of one definition, newest first.
 pub(crate) fn versions(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     key: &str,
     limit: usize,
@@ -75,7 +75,7 @@ pub(crate) fn versions(
 
 /// Versions in order of key and version, from the one after `after`.
 pub(crate) fn list(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     after: Option<(&str, u32)>,
     limit: usize,
@@ -90,47 +90,42 @@ pub(crate) fn list(
 
 /// Stores a version. The newest version of a key is the highest one.
 pub(crate) fn put(
-    batch: &mut WriteBatch,
+    db: &mut Rows<'_>,
     partition: Partition,
     row: &DefinitionRow,
     latest: Option<u32>,
 ) {
     let version = row.version;
-    batch.put(version_key(partition, table::DEFINITION, &row.key, version), codec::encode(row));
+    db.put(version_key(partition, table::DEFINITION, &row.key, version), codec::encode(row));
     if latest.is_none_or(|latest| latest < version) {
         let key = RowKey::new(partition, table::LATEST).text(&row.key);
-        batch.put(key, codec::encode(&version));
+        db.put(key, codec::encode(&version));
     }
 }
 
 /// Stores a file. If the digest is already there, so are the same bytes.
-pub(crate) fn put_file(batch: &mut WriteBatch, partition: Partition, digest: Digest, file: &[u8]) {
-    batch.put(RowKey::new(partition, table::FILE).uuid(digest), file);
+pub(crate) fn put_file(db: &mut Rows<'_>, partition: Partition, digest: Digest, file: &[u8]) {
+    db.put(RowKey::new(partition, table::FILE).uuid(digest), file);
 }
 
 /// Notes that the other partitions may not have this version yet.
-pub(crate) fn put_undistributed(
-    batch: &mut WriteBatch,
-    partition: Partition,
-    key: &str,
-    version: u32,
-) {
+pub(crate) fn put_undistributed(db: &mut Rows<'_>, partition: Partition, key: &str, version: u32) {
     let row_key = version_key(partition, table::UNDISTRIBUTED, key, version);
-    batch.put(row_key, codec::encode(&(key, version)));
+    db.put(row_key, codec::encode(&(key, version)));
 }
 
 /// Notes that every partition has this version.
 pub(crate) fn delete_undistributed(
-    batch: &mut WriteBatch,
+    db: &mut Rows<'_>,
     partition: Partition,
     key: &str,
     version: u32,
 ) {
-    batch.delete(version_key(partition, table::UNDISTRIBUTED, key, version));
+    db.delete(version_key(partition, table::UNDISTRIBUTED, key, version));
 }
 
 /// Versions that other partitions may not have yet. This is the whole list, because somebody who
 /// waits for one of them must not miss it.
-pub(crate) fn undistributed(db: &DB, partition: Partition) -> Result<Vec<(String, u32)>> {
+pub(crate) fn undistributed(db: &Rows<'_>, partition: Partition) -> Result<Vec<(String, u32)>> {
     all(db, &RowKey::new(partition, table::UNDISTRIBUTED))
 }

@@ -5,22 +5,23 @@
 use std::collections::BTreeMap;
 
 use engine::{Calendar, Directory, DirectoryChange, Partition};
-use rocksdb::{DB, IteratorMode, ReadOptions, Snapshot, WriteBatch};
+use rocksdb::{IteratorMode, ReadOptions, Snapshot};
 use serde::de::DeserializeOwned;
 
-use super::{Then, get, scan};
+use super::get;
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{self, RowKey, table};
+use crate::rows::{Rows, Then};
 
 /// Revision of the directory; 0 while it is empty.
-pub(crate) fn revision(db: &DB, partition: Partition) -> Result<u64> {
+pub(crate) fn revision(db: &Rows<'_>, partition: Partition) -> Result<u64> {
     Ok(get(db, &RowKey::new(partition, table::DIRECTORY))?.unwrap_or(0))
 }
 
 /// The whole directory at one moment.
-pub(crate) fn directory(db: &DB, partition: Partition) -> Result<Directory> {
-    let moment = db.snapshot();
+pub(crate) fn directory(db: &Rows<'_>, partition: Partition) -> Result<Directory> {
+    let moment = db.stored.snapshot();
     let revision = match moment.get(RowKey::new(partition, table::DIRECTORY))? {
         None => 0,
         Some(bytes) => codec::decode(&bytes)?,
@@ -55,53 +56,48 @@ fn rows<T: DeserializeOwned>(
 }
 
 /// Writes a change.
-pub(crate) fn put(batch: &mut WriteBatch, partition: Partition, change: &DirectoryChange) {
+pub(crate) fn put(db: &mut Rows<'_>, partition: Partition, change: &DirectoryChange) {
     let person = |id: &str| RowKey::new(partition, table::PERSON).text(id);
     let department = |id: &str| RowKey::new(partition, table::DEPARTMENT).text(id);
     let removed = |id: &str| RowKey::new(partition, table::PERSON_REMOVED).text(id);
     for id in &change.forgotten_people {
-        batch.delete(removed(id));
+        db.delete(removed(id));
     }
     for id in &change.removed_people {
-        batch.delete(person(id));
-        batch.put(removed(id), codec::encode(&(id, change.revision)));
+        db.delete(person(id));
+        db.put(removed(id), codec::encode(&(id, change.revision)));
     }
     for id in &change.removed_departments {
-        batch.delete(department(id));
+        db.delete(department(id));
     }
     for row in &change.people {
-        batch.put(person(&row.0), codec::encode(row));
-        batch.delete(removed(&row.0));
+        db.put(person(&row.0), codec::encode(row));
+        db.delete(removed(&row.0));
     }
     for row in &change.departments {
-        batch.put(department(&row.0), codec::encode(row));
+        db.put(department(&row.0), codec::encode(row));
     }
     if let Some(calendar) = &change.calendar {
-        batch.put(RowKey::new(partition, table::CALENDAR), codec::encode(calendar));
+        db.put(RowKey::new(partition, table::CALENDAR), codec::encode(calendar));
     }
-    batch.put(RowKey::new(partition, table::DIRECTORY), codec::encode(&change.revision));
+    db.put(RowKey::new(partition, table::DIRECTORY), codec::encode(&change.revision));
 }
 
 /// Notes that the other partitions may not have this change yet.
-pub(crate) fn put_undistributed(
-    batch: &mut WriteBatch,
-    partition: Partition,
-    change: &DirectoryChange,
-) {
+pub(crate) fn put_undistributed(db: &mut Rows<'_>, partition: Partition, change: &DirectoryChange) {
     let key = RowKey::new(partition, table::DIRECTORY_CHANGE).number(change.revision);
-    batch.put(key, codec::encode(change));
+    db.put(key, codec::encode(change));
 }
 
 /// Notes that every partition has the changes up to a revision.
 pub(crate) fn delete_undistributed(
-    db: &DB,
-    batch: &mut WriteBatch,
+    db: &mut Rows<'_>,
     partition: Partition,
     revision: u64,
 ) -> Result<()> {
     for found in undistributed(db, partition)? {
         if found <= revision {
-            batch.delete(RowKey::new(partition, table::DIRECTORY_CHANGE).number(found));
+            db.delete(RowKey::new(partition, table::DIRECTORY_CHANGE).number(found));
         }
     }
     Ok(())
@@ -109,10 +105,10 @@ pub(crate) fn delete_undistributed(
 
 /// Revisions of changes that other partitions may not have yet, in order. This is the whole list,
 /// because somebody who waits for one of them must not miss it.
-pub(crate) fn undistributed(db: &DB, partition: Partition) -> Result<Vec<u64>> {
+pub(crate) fn undistributed(db: &Rows<'_>, partition: Partition) -> Result<Vec<u64>> {
     let prefix = RowKey::new(partition, table::DIRECTORY_CHANGE);
     let mut found = Vec::new();
-    scan(db, &prefix, prefix.bytes(), |key, _| {
+    db.scan(&prefix, prefix.bytes(), |key, _| {
         found.push(keys::last_number(key, "a change of the directory")?);
         Ok(Then::GoOn)
     })?;
@@ -121,7 +117,7 @@ pub(crate) fn undistributed(db: &DB, partition: Partition) -> Result<Vec<u64>> {
 
 /// A change that other partitions may not have yet.
 pub(crate) fn change(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     revision: u64,
 ) -> Result<Option<DirectoryChange>> {

@@ -3,16 +3,16 @@
 
 use bpmn::ElementIndex;
 use engine::{
-    ClosedHow, DefinitionRef, Event, Instance, ItemChange, ItemChanged, LocalId, Millis, Partition,
-    TaskEvent,
+    ClosedHow, DefinitionRef, Event, Instance, ItemChange, ItemChanged, Key, LocalId, Millis,
+    Partition, TaskEvent,
 };
-use rocksdb::DB;
 use serde::{Deserialize, Serialize};
 
 use super::newest::{self, ListPlace};
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{RowKey, table};
+use crate::rows::Rows;
 
 /// A work item that a person decided or returned.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,13 +74,19 @@ pub(crate) fn row(before: &Instance, event: &Event) -> Option<(RowKey, Vec<u8>)>
         decision: fact.decision.map(str::to_owned),
         returned: fact.returned,
     };
-    let place = ListPlace { at: fact.at, key: before.key().with_local(fact.item), number: 0 };
-    Some((newest::row(table::DONE, fact.person, place), codec::encode(&row)))
+    Some((key(before.key(), event)?, codec::encode(&row)))
+}
+
+/// The key of the row for an event of an instance.
+pub(crate) fn key(instance: Key, event: &Event) -> Option<RowKey> {
+    let fact = fact(event)?;
+    let place = ListPlace { at: fact.at, key: instance.with_local(fact.item), number: 0 };
+    Some(newest::row(table::DONE, fact.person, place))
 }
 
 /// What a person did, newest first.
 pub(crate) fn list(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     person: &str,
     after: Option<ListPlace>,

@@ -1,11 +1,11 @@
 //! Timers, job leases, retry waits and paused loops, by the time at which they must be woken.
 
 use engine::{Key, Millis, Partition};
-use rocksdb::DB;
 
-use super::{PAGE_ROWS_MAX, Then, scan};
+use super::PAGE_ROWS_MAX;
 use crate::error::{ReadError, Result};
-use crate::keys::{RowKey, table};
+use crate::keys::{PREFIX_BYTES, RowKey, table};
+use crate::rows::{Rows, Then};
 
 /// Why something is due. These bytes never change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -63,7 +63,7 @@ pub(crate) fn row(key: Key, at: Millis, kind: DueKind) -> (RowKey, Vec<u8>) {
 
 /// Everything that is due at or before `until`, oldest first.
 pub(crate) fn until(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     until: Millis,
     limit: usize,
@@ -71,7 +71,7 @@ pub(crate) fn until(
     let prefix = prefix(partition);
     let limit = limit.clamp(1, PAGE_ROWS_MAX);
     let mut found = Vec::new();
-    scan(db, &prefix, prefix.bytes(), |key, value| {
+    db.scan(&prefix, prefix.bytes(), |key, value| {
         let due = parse(key, value)?;
         if due.at > until {
             return Ok(Then::Stop);
@@ -83,14 +83,14 @@ pub(crate) fn until(
 }
 
 /// When the next thing is due.
-pub(crate) fn next(db: &DB, partition: Partition) -> Result<Option<Millis>> {
+pub(crate) fn next(db: &Rows<'_>, partition: Partition) -> Result<Option<Millis>> {
     let first = until(db, partition, Millis(u64::MAX), 1)?;
     Ok(first.first().map(|due| due.at))
 }
 
 fn parse(key: &[u8], value: &[u8]) -> Result<Due> {
     let damaged = || ReadError::Damaged("a due row is malformed".into());
-    let rest = key.get(3..).filter(|rest| rest.len() == 16).ok_or_else(damaged)?;
+    let rest = key.get(PREFIX_BYTES..).filter(|rest| rest.len() == 16).ok_or_else(damaged)?;
     let at = u64::from_be_bytes(rest[..8].try_into().map_err(|_| damaged())?);
     let thing = u64::from_be_bytes(rest[8..].try_into().map_err(|_| damaged())?);
     let kind = value.first().copied().and_then(DueKind::of).ok_or_else(damaged)?;

@@ -1,19 +1,19 @@
 //! How many called instances run in each family. This limits a process that calls itself.
 
 use engine::{Instance, Key, Status};
-use rocksdb::{DB, WriteBatch};
 
 use super::get;
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{RowKey, table};
+use crate::rows::Rows;
 
 fn row(root: Key) -> RowKey {
     RowKey::new(root.partition(), table::FAMILY).key(root)
 }
 
 /// Called instances that run in the family of `root`.
-pub(crate) fn running(db: &DB, root: Key) -> Result<u32> {
+pub(crate) fn running(db: &Rows<'_>, root: Key) -> Result<u32> {
     Ok(get(db, &row(root))?.unwrap_or(0))
 }
 
@@ -23,20 +23,15 @@ pub(crate) fn counts(instance: &Instance) -> bool {
 }
 
 /// Changes the count when a called instance begins to run or stops running.
-pub(crate) fn put(
-    db: &DB,
-    batch: &mut WriteBatch,
-    instance: &Instance,
-    counted_before: bool,
-) -> Result<()> {
+pub(crate) fn put(db: &mut Rows<'_>, instance: &Instance, counted_before: bool) -> Result<()> {
     let counts = counts(instance);
     if counts == counted_before {
         return Ok(());
     }
     let before = running(db, instance.family())?;
     match if counts { before + 1 } else { before.saturating_sub(1) } {
-        0 => batch.delete(row(instance.family())),
-        running => batch.put(row(instance.family()), codec::encode(&running)),
+        0 => db.delete(row(instance.family())),
+        running => db.put(row(instance.family()), codec::encode(&running)),
     }
     Ok(())
 }

@@ -2,20 +2,20 @@
 //! The history has the facts themselves. Rows are kept as long as the history.
 
 use engine::{Key, Partition};
-use rocksdb::{DB, WriteBatch};
 use serde::{Deserialize, Serialize};
 
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{self, RowKey, table};
+use crate::rows::Rows;
 
-/// The facts of one applied step.
+/// The steps of one applied entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FeedRow {
-    /// Log index of the step.
+    /// Log index of the entry.
     pub index: u64,
-    /// The facts.
-    pub facts: FeedFacts,
+    /// The facts of each step.
+    pub steps: Vec<FeedFacts>,
 }
 
 /// The range of facts of one instance.
@@ -37,14 +37,35 @@ fn prefix(partition: Partition) -> RowKey {
     RowKey::new(partition, table::FEED)
 }
 
-/// Stores the facts of the step at `index`.
-pub(crate) fn put(batch: &mut WriteBatch, partition: Partition, index: u64, facts: &FeedFacts) {
-    batch.put(prefix(partition).number(index), codec::encode(facts));
+/// Stores the steps of the entry at `index`.
+pub(crate) fn put(db: &mut Rows<'_>, partition: Partition, index: u64, steps: &[FeedFacts]) {
+    db.put(prefix(partition).number(index), codec::encode(steps));
 }
 
-/// Steps after the one at index `after`, at most `limit`.
+/// Takes the steps of an instance out of the entry at `index`.
+pub(crate) fn remove(db: &mut Rows<'_>, index: u64, instance: Key) -> Result<()> {
+    let partition = instance.partition();
+    let key = prefix(partition).number(index);
+    let mut steps: Vec<FeedFacts> = super::get(db, &key)?.unwrap_or_default();
+    steps.retain(|step| step.instance != instance);
+    if steps.is_empty() {
+        db.delete(key)
+    } else {
+        put(db, partition, index, &steps)
+    }
+    let newest = removed_until(db, partition)?.max(index);
+    db.put(RowKey::new(partition, table::FEED_REMOVED), codec::encode(&newest));
+    Ok(())
+}
+
+/// The newest index from which a step was removed; 0 if there is none.
+pub(crate) fn removed_until(db: &Rows<'_>, partition: Partition) -> Result<u64> {
+    Ok(super::get(db, &RowKey::new(partition, table::FEED_REMOVED))?.unwrap_or(0))
+}
+
+/// Entries after the one at index `after`, at most `limit`.
 pub(crate) fn list(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     after: u64,
     limit: usize,
@@ -53,6 +74,6 @@ pub(crate) fn list(
     let from = prefix.clone().number(after.saturating_add(1));
     super::list(db, &prefix, &from, limit, |key, value| {
         let index = keys::last_number(key, "a feed row")?;
-        Ok(FeedRow { index, facts: codec::decode(value)? })
+        Ok(FeedRow { index, steps: codec::decode(value)? })
     })
 }

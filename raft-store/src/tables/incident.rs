@@ -1,11 +1,11 @@
 //! Open incidents.
 
 use engine::{Key, Partition};
-use rocksdb::DB;
 
 use super::{Page, page};
 use crate::error::Result;
 use crate::keys::{RowKey, table};
+use crate::rows::Rows;
 
 /// The row of an open incident.
 pub(crate) fn row(incident: Key) -> RowKey {
@@ -14,7 +14,7 @@ pub(crate) fn row(incident: Key) -> RowKey {
 
 /// Open incidents in the order of keys.
 pub(crate) fn list(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     after: Option<Key>,
     limit: usize,

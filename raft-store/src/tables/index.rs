@@ -6,16 +6,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::{ActivityState, Event, Instance, InstanceEvent, LocalId, NoteEvent, Task, Wait};
-use rocksdb::WriteBatch;
 
 use super::due::DueKind;
 use super::{
-    copy, due, incident, initiated, job_offer, parcel, signal_subscription, unacknowledged,
-    work_item,
+    copy, due, finished, incident, initiated, instance, job_offer, parcel, signal_subscription,
+    unacknowledged, work_item,
 };
+use crate::keys::RowKey;
+use crate::rows::Rows;
 
 /// Index rows: key and value.
-pub(crate) type Rows = BTreeMap<Vec<u8>, Vec<u8>>;
+pub(crate) type IndexRows = BTreeMap<Vec<u8>, Vec<u8>>;
 
 /// Local ids whose rows a step may change.
 #[derive(Debug, Default)]
@@ -30,10 +31,15 @@ pub(crate) struct Touched {
 }
 
 impl Touched {
-    /// What these events touch.
-    pub(crate) fn by(events: &[Event]) -> Self {
+    /// What these events touch in the instance before them.
+    pub(crate) fn by(events: &[Event], before: &Instance) -> Self {
+        // The other work items of a small task show the vote too.
+        let shows_votes = |task: &LocalId| {
+            before.task(*task).is_some_and(|it| it.items.len() <= work_item::VOTING_ITEMS_MAX)
+        };
+        let widened = |id| before.item(id).map(|(task, _)| task).filter(shows_votes).unwrap_or(id);
         Self {
-            activities: events.iter().filter_map(Event::touches).collect(),
+            activities: events.iter().filter_map(Event::touches).map(widened).collect(),
             incidents: events.iter().filter_map(Event::touches_incident).collect(),
             parcels: events.iter().filter_map(Event::touches_parcel).collect(),
             all: events.iter().any(Event::touches_all),
@@ -42,23 +48,28 @@ impl Touched {
     }
 
     /// The rows of everything touched, for the present state of the instance.
-    pub(crate) fn rows(&self, instance: &Instance) -> Rows {
-        let mut rows = Rows::new();
-        let every = instance.activities().keys().filter(|_| self.all);
-        for id in self.activities.iter().chain(every) {
-            rows_of_activity(instance, *id, &mut rows);
+    pub(crate) fn rows(&self, instance: &Instance) -> IndexRows {
+        let mut rows = IndexRows::new();
+        let mut ids = self.activities.clone();
+        if self.all {
+            ids.extend(instance.activities().keys());
         }
+        for id in ids {
+            rows_of_activity(instance, id, &mut rows);
+        }
+        put_all(&mut rows, finished::of(instance).as_ref().map(finished::row));
         for id in &self.incidents {
             rows_of_incident(instance, *id, &mut rows);
         }
         for id in self.parcels.iter().filter(|id| instance.parcels().contains_key(*id)) {
             let row = parcel::row(instance, *id);
-            rows.insert(row.bytes().to_vec(), Vec::new());
+            rows.insert(row.into(), Vec::new());
         }
         if self.whole {
+            put_all(&mut rows, instance::rows(instance));
             let own = initiated::row(instance).into_iter().chain(unacknowledged::row(instance));
             let whole = own.chain(copy::rows(instance));
-            rows.extend(whole.map(|row| (row.bytes().to_vec(), Vec::new())));
+            rows.extend(whole.map(|row| (row.into(), Vec::new())));
         }
         rows
     }
@@ -79,8 +90,7 @@ fn touches_whole(event: &Event) -> bool {
 }
 
 /// Every index row that an instance must have.
-#[cfg(test)]
-pub(crate) fn all_rows(instance: &Instance) -> Rows {
+pub(crate) fn all_rows(instance: &Instance) -> IndexRows {
     let touched = Touched {
         activities: instance.activities().keys().copied().collect(),
         incidents: instance.incidents().keys().copied().collect(),
@@ -91,62 +101,32 @@ pub(crate) fn all_rows(instance: &Instance) -> Rows {
     touched.rows(instance)
 }
 
-/// Keys of the rows that a batch removes and adds.
-#[derive(Debug, Default)]
-pub(crate) struct Changes {
-    /// Rows that are removed.
-    pub(crate) removed: Vec<Vec<u8>>,
-    /// Rows that are added.
-    pub(crate) added: Vec<Vec<u8>>,
-}
-
-impl Changes {
-    /// True if no row changes.
-    pub(crate) fn is_empty(&self) -> bool {
-        self.removed.is_empty() && self.added.is_empty()
-    }
-}
-
 /// Writes the difference between `before` and `after`.
-pub(crate) fn write(batch: &mut WriteBatch, before: Rows, after: Rows) -> Changes {
-    let mut changes = Changes::default();
-    for (key, value) in &after {
-        if before.get(key) != Some(value) {
-            batch.put(key, value);
+pub(crate) fn write(db: &mut Rows<'_>, mut before: IndexRows, after: IndexRows) {
+    for (key, value) in after {
+        if before.remove(&key).as_ref() != Some(&value) {
+            db.put(key, value);
         }
     }
-    for key in before.keys().filter(|key| !after.contains_key(*key)) {
-        batch.delete(key);
-        changes.removed.push(key.clone());
-    }
-    let new = after.into_keys().filter(|key| !before.contains_key(key));
-    changes.added.extend(new);
-    changes
+    before.into_keys().for_each(|key| db.delete(key));
 }
 
-fn rows_of_incident(instance: &Instance, id: LocalId, rows: &mut Rows) {
+fn rows_of_incident(instance: &Instance, id: LocalId, rows: &mut IndexRows) {
     if instance.incidents().contains_key(&id) {
         let row = incident::row(instance.key().with_local(id));
-        rows.insert(row.bytes().to_vec(), Vec::new());
+        rows.insert(row.into(), Vec::new());
     }
 }
 
-/// Rows of the work items of a task that somebody can act on: one of them, or all.
-fn rows_of_task(instance: &Instance, task: &Task, rows: &mut Rows) {
-    for (id, item) in task.open_items() {
-        for row in work_item::rows(instance.key().with_local(id), &item.data) {
-            rows.insert(row.bytes().to_vec(), Vec::new());
-        }
-    }
+/// Rows of all work items of a task.
+fn rows_of_task(instance: &Instance, task: &Task, rows: &mut IndexRows) {
+    put_all(rows, task.items.keys().flat_map(|item| work_item::rows(instance, *item)));
 }
 
-fn rows_of_activity(instance: &Instance, id: LocalId, rows: &mut Rows) {
-    if let Some((task, _)) = instance.item(id)
-        && let Some(task) = instance.task(task)
-    {
-        return rows_of_task(instance, task, rows);
-    }
-    let Some(activity) = instance.activity(id) else { return };
+fn rows_of_activity(instance: &Instance, id: LocalId, rows: &mut IndexRows) {
+    let Some(activity) = instance.activity(id) else {
+        return put_all(rows, work_item::rows(instance, id));
+    };
     let key = instance.key().with_local(id);
     let suspended = instance.suspension();
     match &activity.state {
@@ -154,27 +134,27 @@ fn rows_of_activity(instance: &Instance, id: LocalId, rows: &mut Rows) {
         // The timers of a suspended instance do not fire, unless they were told to.
         ActivityState::Timer(_) if suspended.is_some_and(|it| !it.timers_run) => {}
         ActivityState::Job(_) | ActivityState::Loop(_) if suspended.is_some() => {}
-        ActivityState::Timer(timer) => put_due(rows, due::row(key, timer.due, DueKind::Timer)),
+        ActivityState::Timer(timer) => put_all(rows, [due::row(key, timer.due, DueKind::Timer)]),
         ActivityState::Job(job) => {
             if let Some(lease) = &job.lease {
-                put_due(rows, due::row(key, lease.deadline, DueKind::JobLease));
+                put_all(rows, [due::row(key, lease.deadline, DueKind::JobLease)]);
             } else if job.attempts_left == 0 {
                 // An incident holds the job. It is offered again once it gets new attempts.
             } else if let Some(at) = job.retry_at {
-                put_due(rows, due::row(key, at, DueKind::JobRetry));
+                put_all(rows, [due::row(key, at, DueKind::JobRetry)]);
             } else {
-                rows.insert(job_offer::row(key, &job.job_type).bytes().to_vec(), Vec::new());
+                rows.insert(job_offer::row(key, &job.job_type).into(), Vec::new());
             }
         }
         ActivityState::Subscription(subscription) => {
             if let Wait::Signal { name } = &subscription.wait {
                 let (row, value) = signal_subscription::row(key, name, activity.opened_at);
-                rows.insert(row.bytes().to_vec(), value);
+                rows.insert(row.into(), value);
             }
         }
         ActivityState::Loop(run) => {
             if let Some(at) = run.paused {
-                put_due(rows, due::row(key, at, DueKind::Loop));
+                put_all(rows, [due::row(key, at, DueKind::Loop)]);
             }
         }
         ActivityState::SubProcess { .. }
@@ -185,6 +165,6 @@ fn rows_of_activity(instance: &Instance, id: LocalId, rows: &mut Rows) {
     }
 }
 
-fn put_due(rows: &mut Rows, (key, value): (crate::keys::RowKey, Vec<u8>)) {
-    rows.insert(key.bytes().to_vec(), value);
+fn put_all(rows: &mut IndexRows, new: impl IntoIterator<Item = (RowKey, Vec<u8>)>) {
+    rows.extend(new.into_iter().map(|(key, value)| (key.into(), value)));
 }

@@ -1,11 +1,11 @@
 //! Instances by the people who started them.
 
 use engine::{Instance, Partition};
-use rocksdb::DB;
 
 use super::newest::{self, ListPlace};
 use crate::error::Result;
 use crate::keys::{RowKey, table};
+use crate::rows::Rows;
 
 /// The row of an instance. None if nobody started it or another instance called it.
 pub(crate) fn row(instance: &Instance) -> Option<RowKey> {
@@ -16,7 +16,7 @@ pub(crate) fn row(instance: &Instance) -> Option<RowKey> {
 
 /// Instances that a person started, newest first.
 pub(crate) fn list(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     person: &str,
     after: Option<ListPlace>,

@@ -1,35 +1,102 @@
 //! Instances, and the list of instances of each definition.
+//!
+//! An instance is what its history leads to. A long history gets a checkpoint: the instance at one
+//! revision. A read takes the checkpoint and applies the facts after it. The next checkpoint is written
+//! when these facts weigh more than the last one. That depends on the facts alone, so all replicas write
+//! the same rows.
+
+use std::sync::Arc;
 
 use engine::{Instance, Key, Partition};
-use rocksdb::{DB, WriteBatch};
 
-use super::{Page, get, page};
+use super::{Page, get, history, page};
+use crate::codec;
 use crate::error::Result;
 use crate::keys::{RowKey, table};
+use crate::rows::{Rows, Then};
 
-fn key(instance: Key) -> RowKey {
-    RowKey::new(instance.partition(), table::INSTANCE).key(instance)
+/// The last byte of a checkpoint. Raise it when [`Instance`] is encoded in another way: a checkpoint of
+/// another layout is ignored, and the instance comes from its whole history.
+const LAYOUT: u8 = 1;
+/// Facts that weigh less are not worth a checkpoint.
+const FACTS_BYTES_MIN: usize = 4 * 1024;
+
+/// An instance, and the sizes of the rows that it comes from.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Folded {
+    pub(crate) instance: Arc<Instance>,
+    pub(crate) checkpoint_bytes: usize,
+    /// Bytes of the history after the checkpoint.
+    pub(crate) facts_bytes: usize,
 }
 
-/// An instance.
-pub(crate) fn instance(db: &DB, instance: Key) -> Result<Option<Instance>> {
-    get(db, &key(instance))
+impl Folded {
+    /// An instance before its first fact.
+    pub(crate) fn unborn(key: Key) -> Self {
+        Self { instance: Arc::new(Instance::unborn(key)), checkpoint_bytes: 0, facts_bytes: 0 }
+    }
+
+    /// Counts a new row of the history, and writes a checkpoint if one is due.
+    pub(crate) fn grow(&mut self, db: &mut Rows<'_>, bytes: usize) {
+        self.facts_bytes += bytes;
+        if self.facts_bytes > self.checkpoint_bytes.max(FACTS_BYTES_MIN) {
+            let mut row = codec::encode(&*self.instance);
+            (self.checkpoint_bytes, self.facts_bytes) = (row.len(), 0);
+            row.push(LAYOUT);
+            db.put(key(table::CHECKPOINT, self.instance.key()), row);
+        }
+    }
 }
 
-/// Stores an instance in its encoded form.
-pub(crate) fn put(batch: &mut WriteBatch, instance: Key, encoded: &[u8]) {
-    batch.put(key(instance), encoded);
+fn key(table: u8, instance: Key) -> RowKey {
+    RowKey::new(instance.partition(), table).key(instance)
 }
 
-/// Adds an instance to the list of its definition.
-pub(crate) fn put_by_definition(batch: &mut WriteBatch, definition: &str, instance: Key) {
-    let table = table::INSTANCE_BY_DEFINITION;
-    batch.put(RowKey::new(instance.partition(), table).text(definition).key(instance), []);
+/// Reads an instance.
+pub(crate) fn fold(db: &Rows<'_>, of: Key) -> Result<Option<Folded>> {
+    let checkpoint = db.get(key(table::CHECKPOINT, of))?.unwrap_or_default();
+    let (mut instance, checkpoint_bytes) = match checkpoint.split_last() {
+        Some((&LAYOUT, row)) => (codec::decode(row)?, row.len()),
+        _ => (Instance::unborn(of), 0),
+    };
+    let mut facts_bytes = 0;
+    history::steps(db, of, instance.revision(), |step| {
+        // A removal takes the oldest steps first.
+        if step.before != instance.revision() {
+            return Then::Stop;
+        }
+        step.events.iter().for_each(|event| instance.apply(event));
+        facts_bytes += step.bytes;
+        Then::GoOn
+    })?;
+    // A removal may also have come between the two reads.
+    let exists = instance.revision() > 0 && (checkpoint_bytes == 0 || runs(db, of)?.is_some());
+    Ok(exists.then(|| Folded { instance: Arc::new(instance), checkpoint_bytes, facts_bytes }))
+}
+
+/// Whether an instance runs. None if there is no such instance.
+pub(crate) fn runs(db: &Rows<'_>, instance: Key) -> Result<Option<bool>> {
+    get(db, &key(table::INSTANCE, instance))
+}
+
+/// The rows of an instance in the list of all instances, and in that of its definition.
+pub(crate) fn rows(instance: &Instance) -> [(RowKey, Vec<u8>); 2] {
+    let of = instance.key();
+    let by_definition = RowKey::new(of.partition(), table::INSTANCE_BY_DEFINITION);
+    [
+        (key(table::INSTANCE, of), codec::encode(&instance.outcome().is_none())),
+        (by_definition.text(&instance.definition().key).key(of), Vec::new()),
+    ]
+}
+
+/// Removes the checkpoint of an instance.
+pub(crate) fn delete_checkpoint(db: &mut Rows<'_>, instance: Key) {
+    db.delete(key(table::CHECKPOINT, instance));
 }
 
 /// Instances of a partition, or of one of its definitions, in the order in which they started.
 pub(crate) fn list(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     definition: Option<&str>,
     after: Option<Key>,

@@ -2,12 +2,12 @@
 
 use engine::mailbox::{Address, Mail};
 use engine::{Millis, Partition, Variables};
-use rocksdb::{DB, WriteBatch};
 
 use super::{all, get};
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{self, RowKey, table};
+use crate::rows::Rows;
 
 fn prefix(partition: Partition, at: &Address) -> RowKey {
     RowKey::new(partition, table::MAIL).text(&at.name).text(&at.key)
@@ -26,13 +26,13 @@ fn open_key(partition: Partition, number: u64) -> RowKey {
 }
 
 /// Messages kept at an address, oldest first.
-pub(crate) fn list(db: &DB, partition: Partition, at: &Address) -> Result<Vec<Mail>> {
+pub(crate) fn list(db: &Rows<'_>, partition: Partition, at: &Address) -> Result<Vec<Mail>> {
     all(db, &prefix(partition, at))
 }
 
 /// A kept message.
 pub(crate) fn find(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     at: &Address,
     number: u64,
@@ -41,54 +41,58 @@ pub(crate) fn find(
 }
 
 /// The variables of a kept message.
-pub(crate) fn variables(db: &DB, partition: Partition, number: u64) -> Result<Option<Variables>> {
+pub(crate) fn variables(
+    db: &Rows<'_>,
+    partition: Partition,
+    number: u64,
+) -> Result<Option<Variables>> {
     get(db, &variables_key(partition, number))
 }
 
 /// Stores the variables of a kept message.
 pub(crate) fn put_variables(
-    batch: &mut WriteBatch,
+    db: &mut Rows<'_>,
     partition: Partition,
     number: u64,
     variables: &Variables,
 ) {
-    batch.put(variables_key(partition, number), codec::encode(variables));
+    db.put(variables_key(partition, number), codec::encode(variables));
 }
 
 /// Stores a message, and updates its other rows.
-pub(crate) fn put(batch: &mut WriteBatch, partition: Partition, at: &Address, mail: &Mail) {
+pub(crate) fn put(db: &mut Rows<'_>, partition: Partition, at: &Address, mail: &Mail) {
     let number = mail.number;
-    batch.put(prefix(partition, at).number(number), codec::encode(mail));
+    db.put(prefix(partition, at).number(number), codec::encode(mail));
     if let Some(deadline) = mail.deadline {
-        batch.put(deadline_key(partition, deadline, number), codec::encode(at));
+        db.put(deadline_key(partition, deadline, number), codec::encode(at));
     }
     if mail.open.is_empty() {
-        batch.delete(open_key(partition, number));
+        db.delete(open_key(partition, number));
     } else {
-        batch.put(open_key(partition, number), codec::encode(at));
+        db.put(open_key(partition, number), codec::encode(at));
     }
 }
 
 /// Removes the deadline of a message.
 pub(crate) fn delete_deadline(
-    batch: &mut WriteBatch,
+    db: &mut Rows<'_>,
     partition: Partition,
     deadline: Millis,
     number: u64,
 ) {
-    batch.delete(deadline_key(partition, deadline, number));
+    db.delete(deadline_key(partition, deadline, number));
 }
 
 /// Removes a message with all its rows except the deadline.
-pub(crate) fn delete(batch: &mut WriteBatch, partition: Partition, at: &Address, number: u64) {
-    batch.delete(prefix(partition, at).number(number));
-    batch.delete(variables_key(partition, number));
-    batch.delete(open_key(partition, number));
+pub(crate) fn delete(db: &mut Rows<'_>, partition: Partition, at: &Address, number: u64) {
+    db.delete(prefix(partition, at).number(number));
+    db.delete(variables_key(partition, number));
+    db.delete(open_key(partition, number));
 }
 
 /// Messages that are being delivered, by number, from the one after `after`.
 pub(crate) fn open(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     after: u64,
     limit: usize,
@@ -102,14 +106,17 @@ pub(crate) fn open(
 
 /// Deadlines in order of time, each with the address of its message.
 pub(crate) fn deadlines(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     limit: usize,
 ) -> Result<Vec<(Millis, Address)>> {
     let prefix = RowKey::new(partition, table::MAIL_DEADLINE);
     super::list(db, &prefix, &prefix, limit, |key, value| {
         // The number of the message comes after the deadline.
-        let at = keys::last_number(key.get(..11).unwrap_or_default(), "a deadline row")?;
+        let at = keys::last_number(
+            key.get(..keys::PREFIX_BYTES + 8).unwrap_or_default(),
+            "a deadline row",
+        )?;
         Ok((Millis(at), codec::decode(value)?))
     })
 }

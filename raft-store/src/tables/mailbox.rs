@@ -1,13 +1,13 @@
 //! The revision of a partition's mailbox, and the last number that it gave out.
 
 use engine::Partition;
-use rocksdb::{DB, WriteBatch};
 use serde::{Deserialize, Serialize};
 
 use super::get;
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{RowKey, table};
+use crate::rows::Rows;
 
 /// State of a mailbox as a whole.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -23,11 +23,11 @@ fn key(partition: Partition) -> RowKey {
 }
 
 /// A partition's mailbox.
-pub(crate) fn find(db: &DB, partition: Partition) -> Result<MailboxRow> {
+pub(crate) fn find(db: &Rows<'_>, partition: Partition) -> Result<MailboxRow> {
     Ok(get(db, &key(partition))?.unwrap_or_default())
 }
 
 /// Stores a partition's mailbox.
-pub(crate) fn put(batch: &mut WriteBatch, partition: Partition, row: &MailboxRow) {
-    batch.put(key(partition), codec::encode(row));
+pub(crate) fn put(db: &mut Rows<'_>, partition: Partition, row: &MailboxRow) {
+    db.put(key(partition), codec::encode(row));
 }

@@ -1,12 +1,12 @@
 //! Rows about a group itself: applied log id, membership, next sequence number.
 
 use engine::Partition;
-use rocksdb::{DB, WriteBatch};
 
 use super::get;
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{RowKey, table};
+use crate::rows::Rows;
 use crate::types::{LogId, StoredMembership};
 
 fn key(partition: Partition, table: u8) -> RowKey {
@@ -14,48 +14,48 @@ fn key(partition: Partition, table: u8) -> RowKey {
 }
 
 /// The newest applied entry.
-pub(crate) fn applied(db: &DB, partition: Partition) -> Result<Option<LogId>> {
+pub(crate) fn applied(db: &Rows<'_>, partition: Partition) -> Result<Option<LogId>> {
     get(db, &key(partition, table::APPLIED))
 }
 
 /// Stores the newest applied entry. This is part of the same batch as its rows.
-pub(crate) fn put_applied(batch: &mut WriteBatch, partition: Partition, id: &LogId) {
-    batch.put(key(partition, table::APPLIED), codec::encode(id));
+pub(crate) fn put_applied(db: &mut Rows<'_>, partition: Partition, id: &LogId) {
+    db.put(key(partition, table::APPLIED), codec::encode(id));
 }
 
 /// The members.
-pub(crate) fn membership(db: &DB, partition: Partition) -> Result<StoredMembership> {
+pub(crate) fn membership(db: &Rows<'_>, partition: Partition) -> Result<StoredMembership> {
     Ok(get(db, &key(partition, table::MEMBERSHIP))?.unwrap_or_default())
 }
 
 /// Notes the members.
-pub(crate) fn put_membership(batch: &mut WriteBatch, partition: Partition, row: &StoredMembership) {
-    batch.put(key(partition, table::MEMBERSHIP), codec::encode(row));
+pub(crate) fn put_membership(db: &mut Rows<'_>, partition: Partition, row: &StoredMembership) {
+    db.put(key(partition, table::MEMBERSHIP), codec::encode(row));
 }
 
 /// Sequence number of the next instance, from 1.
-pub(crate) fn next_sequence(db: &DB, partition: Partition) -> Result<u64> {
+pub(crate) fn next_sequence(db: &Rows<'_>, partition: Partition) -> Result<u64> {
     Ok(get(db, &key(partition, table::NEXT_SEQUENCE))?.unwrap_or(1))
 }
 
 /// Notes the sequence number of the next instance.
-pub(crate) fn put_next_sequence(batch: &mut WriteBatch, partition: Partition, next: u64) {
-    batch.put(key(partition, table::NEXT_SEQUENCE), codec::encode(&next));
+pub(crate) fn put_next_sequence(db: &mut Rows<'_>, partition: Partition, next: u64) {
+    db.put(key(partition, table::NEXT_SEQUENCE), codec::encode(&next));
 }
 
 /// Name of the snapshot file that is being installed.
-pub(crate) fn installing(db: &DB, partition: Partition) -> Result<Option<String>> {
+pub(crate) fn installing(db: &Rows<'_>, partition: Partition) -> Result<Option<String>> {
     get(db, &key(partition, table::INSTALLING))
 }
 
 /// Notes the snapshot file that is being installed.
-pub(crate) fn put_installing(batch: &mut WriteBatch, partition: Partition, file: &str) {
-    batch.put(key(partition, table::INSTALLING), codec::encode(file));
+pub(crate) fn put_installing(db: &mut Rows<'_>, partition: Partition, file: &str) {
+    db.put(key(partition, table::INSTALLING), codec::encode(file));
 }
 
 /// Notes that the installation is over.
-pub(crate) fn delete_installing(batch: &mut WriteBatch, partition: Partition) {
-    batch.delete(key(partition, table::INSTALLING));
+pub(crate) fn delete_installing(db: &mut Rows<'_>, partition: Partition) {
+    db.delete(key(partition, table::INSTALLING));
 }
 
 /// Key of the row that is never part of a snapshot.

@@ -1,7 +1,7 @@
 //! The tables of the state database, one file each, and how their rows are read and written.
 //!
-//! A table knows the shape of its rows, and nothing about records or replication. Writes go into a
-//! batch; reads see what is in the database.
+//! A table knows the shape of its rows, and nothing about records or replication. Reads see the
+//! writes before them, also those that have not reached the database yet.
 
 pub(crate) mod business_key;
 pub(crate) mod copy;
@@ -12,6 +12,7 @@ pub(crate) mod directory;
 pub(crate) mod due;
 pub(crate) mod family;
 pub(crate) mod feed;
+pub(crate) mod finished;
 pub(crate) mod history;
 pub(crate) mod incident;
 pub(crate) mod index;
@@ -32,12 +33,12 @@ pub(crate) mod waiting;
 pub(crate) mod work_item;
 
 use engine::Key;
-use rocksdb::{DB, Direction, IteratorMode, ReadOptions};
 use serde::de::DeserializeOwned;
 
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{self, RowKey};
+use crate::rows::{Rows, Then};
 
 /// Most rows of one page, whatever the caller asks for.
 pub const PAGE_ROWS_MAX: usize = 1_000;
@@ -52,45 +53,17 @@ pub struct Page {
 }
 
 /// Reads and decodes one row.
-pub(crate) fn get<T: DeserializeOwned>(db: &DB, key: &RowKey) -> Result<Option<T>> {
-    match db.get_pinned(key)? {
+pub(crate) fn get<T: DeserializeOwned>(db: &Rows<'_>, key: &RowKey) -> Result<Option<T>> {
+    match db.get(key)? {
         None => Ok(None),
         Some(bytes) => Ok(Some(codec::decode(&bytes)?)),
     }
 }
 
-/// Whether a scan goes on after a row.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Then {
-    /// Looks at the next row.
-    GoOn,
-    /// Ends.
-    Stop,
-}
-
-/// Calls `each` for the rows that begin with `prefix`, in order, starting at `from`.
-pub(crate) fn scan(
-    db: &DB,
-    prefix: &RowKey,
-    from: &[u8],
-    mut each: impl FnMut(&[u8], &[u8]) -> Result<Then>,
-) -> Result<()> {
-    let mut options = ReadOptions::default();
-    options.set_iterate_upper_bound(keys::after_prefix(prefix.bytes()));
-    let rows = db.iterator_opt(IteratorMode::From(from, Direction::Forward), options);
-    for row in rows {
-        let (key, value) = row?;
-        if each(&key, &value)? == Then::Stop {
-            break;
-        }
-    }
-    Ok(())
-}
-
 /// What `read` makes of the rows that begin with `prefix`, in order, starting at `from`. There are
 /// at most `limit` of them, and no more than [`PAGE_ROWS_MAX`].
 pub(crate) fn list<T>(
-    db: &DB,
+    db: &Rows<'_>,
     prefix: &RowKey,
     from: &RowKey,
     limit: usize,
@@ -98,7 +71,7 @@ pub(crate) fn list<T>(
 ) -> Result<Vec<T>> {
     let limit = limit.clamp(1, PAGE_ROWS_MAX);
     let mut found = Vec::new();
-    scan(db, prefix, from.bytes(), |key, value| {
+    db.scan(prefix, from.bytes(), |key, value| {
         found.push(read(key, value)?);
         Ok(if found.len() < limit { Then::GoOn } else { Then::Stop })
     })?;
@@ -106,9 +79,9 @@ pub(crate) fn list<T>(
 }
 
 /// The values of all rows that begin with `prefix`, in order.
-pub(crate) fn all<T: DeserializeOwned>(db: &DB, prefix: &RowKey) -> Result<Vec<T>> {
+pub(crate) fn all<T: DeserializeOwned>(db: &Rows<'_>, prefix: &RowKey) -> Result<Vec<T>> {
     let mut found = Vec::new();
-    scan(db, prefix, prefix.bytes(), |_, value| {
+    db.scan(prefix, prefix.bytes(), |_, value| {
         found.push(codec::decode(value)?);
         Ok(Then::GoOn)
     })?;
@@ -116,7 +89,12 @@ pub(crate) fn all<T: DeserializeOwned>(db: &DB, prefix: &RowKey) -> Result<Vec<T
 }
 
 /// A page of an index whose keys are `prefix` and a number.
-pub(crate) fn page(db: &DB, prefix: &RowKey, after: Option<Key>, limit: usize) -> Result<Page> {
+pub(crate) fn page(
+    db: &Rows<'_>,
+    prefix: &RowKey,
+    after: Option<Key>,
+    limit: usize,
+) -> Result<Page> {
     let limit = limit.clamp(1, PAGE_ROWS_MAX);
     let from = prefix.clone().number(after.map_or(0, |key| key.0.saturating_add(1)));
     let key_of = |row: &[u8], _: &[u8]| keys::last_number(row, "an index row").map(Key);

@@ -2,10 +2,10 @@
 //! a number. So a page is one scan, and later rows never move a page that was already read.
 
 use engine::{Key, Millis, Partition};
-use rocksdb::DB;
 
 use crate::error::{ReadError, Result};
 use crate::keys::RowKey;
+use crate::rows::Rows;
 
 /// Bytes after the person: time, key, number.
 const SUFFIX_BYTES: usize = 8 + 8 + 4;
@@ -38,7 +38,7 @@ fn behind(prefix: RowKey, place: ListPlace) -> RowKey {
 /// Rows after `after`, at most `limit`. The position may come from another partition, because lists
 /// of several partitions are merged into one.
 pub(crate) fn list(
-    db: &DB,
+    db: &Rows<'_>,
     prefix: &RowKey,
     after: Option<ListPlace>,
     limit: usize,

@@ -3,10 +3,10 @@
 //! Parcels of one family are next to each other, so that a long queue of one family can be skipped.
 
 use engine::{Instance, Key, LocalId, Partition};
-use rocksdb::DB;
 
 use crate::error::Result;
 use crate::keys::{self, RowKey, table};
+use crate::rows::Rows;
 
 /// The row of a parcel that is not delivered.
 pub(crate) fn row(sender: &Instance, parcel: LocalId) -> RowKey {
@@ -16,7 +16,7 @@ pub(crate) fn row(sender: &Instance, parcel: LocalId) -> RowKey {
 
 /// Parcels after `after`, each with the family of its sender, sorted by family and then by key.
 pub(crate) fn list(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     after: (Key, Key),
     limit: usize,

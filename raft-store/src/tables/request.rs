@@ -6,19 +6,21 @@
 //! repeats. Rows are removed while records are applied, a few at a time. Only the records decide
 //! this, so every replica removes the same rows.
 
+use std::collections::BTreeMap;
+
 use engine::{Digest, FirstReply, Millis, Partition, Replied, Request};
-use rocksdb::{DB, WriteBatch};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{Then, get, scan};
+use super::get;
 use crate::codec;
-use crate::error::{ReadError, Result};
-use crate::keys::{RowKey, table};
+use crate::error::Result;
+use crate::keys::{self, RowKey, table};
+use crate::rows::{Rows, Then};
 
 /// Most that the time between two records counts for. It must be the same on every node for ever.
 pub const PAUSE_MS_MAX: u64 = 60 * 1_000;
-/// Most old rows that one record removes, in addition to one for each row that it writes.
+/// An entry stops removing old requests once it has removed this many more than it adds.
 const REMOVED_MAX: usize = 4;
 
 /// How long a partition has worked.
@@ -56,22 +58,21 @@ fn worked_key(partition: Partition) -> RowKey {
 }
 
 /// A request that was carried out.
-pub(crate) fn find(db: &DB, partition: Partition, id: Uuid) -> Result<Option<FirstReply>> {
+pub(crate) fn find(db: &Rows<'_>, partition: Partition, id: Uuid) -> Result<Option<FirstReply>> {
     get(db, &key(partition, id))
 }
 
 /// Replaces a first reply by the complete one. If that was done already, or the row was removed,
 /// nothing is written. Returns the reply that counts.
 pub(crate) fn complete(
-    db: &DB,
-    batch: &mut WriteBatch,
+    db: &mut Rows<'_>,
     partition: Partition,
     index: u64,
     replied: &Replied,
 ) -> Result<Option<FirstReply>> {
     match find(db, partition, replied.id)? {
         Some(first) if first.index == replied.follows => {
-            put(batch, partition, replied.id, (first.digest, &replied.reply, index));
+            put(db, partition, replied.id, (first.digest, &replied.reply, index));
             Ok(None)
         }
         other => Ok(other),
@@ -79,12 +80,13 @@ pub(crate) fn complete(
 }
 
 /// Digest, reply and index, as [`FirstReply`] has them.
-fn put(batch: &mut WriteBatch, partition: Partition, id: Uuid, row: (Digest, &[u8], u64)) {
-    batch.put(key(partition, id), codec::encode(&row));
+fn put(db: &mut Rows<'_>, partition: Partition, id: Uuid, row: (Digest, &[u8], u64)) {
+    let (digest, reply, index) = row;
+    db.put(key(partition, id), codec::encode(&(digest, serde_bytes::Bytes::new(reply), index)));
 }
 
 /// How long the partition has worked.
-pub(crate) fn worked(db: &DB, partition: Partition) -> Result<Worked> {
+pub(crate) fn worked(db: &Rows<'_>, partition: Partition) -> Result<Worked> {
     Ok(get(db, &worked_key(partition))?.unwrap_or_default())
 }
 
@@ -93,69 +95,76 @@ pub(crate) struct Remembered {
     worked: Worked,
     /// No row ends before this. It saves a search when there is nothing to remove.
     next_end_ms: u64,
+    /// Requests of the entry that is being applied, by how long they are kept. None until one of its
+    /// records has told the time.
+    noted: Option<BTreeMap<u64, Vec<u8>>>,
 }
 
 impl Remembered {
-    pub(crate) fn load(db: &DB, partition: Partition) -> Result<Self> {
-        Ok(Self { worked: worked(db, partition)?, next_end_ms: 0 })
+    pub(crate) fn load(db: &Rows<'_>, partition: Partition) -> Result<Self> {
+        Ok(Self { worked: worked(db, partition)?, next_end_ms: 0, noted: None })
     }
 
-    /// Stores the requests of the record at `index`, which was decided at `now`, and removes some
-    /// old rows.
+    /// Stores the requests of a record at `index`, which was decided at `now`.
     pub(crate) fn note(
         &mut self,
-        db: &DB,
-        batch: &mut WriteBatch,
+        db: &mut Rows<'_>,
         partition: Partition,
         (index, now): (u64, Millis),
         requests: &[Request],
-    ) -> Result<()> {
+    ) {
         self.worked.go_on(now);
-        batch.put(worked_key(partition), codec::encode(&self.worked));
-        if self.next_end_ms <= self.worked.ms {
-            self.forget(db, batch, partition, REMOVED_MAX + requests.len())?;
-        }
+        let noted = self.noted.get_or_insert_default();
         for request in requests {
-            let end_ms = self.worked.ms.saturating_add(request.kept_ms);
-            put(batch, partition, request.id, (request.digest, &request.reply, index));
-            batch.put(by_end(partition, end_ms).uuid(request.id), []);
+            put(db, partition, request.id, (request.digest, &request.reply, index));
+            noted.entry(request.kept_ms).or_default().extend(request.id.as_bytes());
+        }
+    }
+
+    /// Ends an entry: stores when its requests end, and removes some old ones.
+    pub(crate) fn end_entry(
+        &mut self,
+        db: &mut Rows<'_>,
+        partition: Partition,
+        index: u64,
+    ) -> Result<()> {
+        let Some(noted) = self.noted.take() else { return Ok(()) };
+        db.put(worked_key(partition), codec::encode(&self.worked));
+        if self.next_end_ms <= self.worked.ms {
+            let added = noted.values().flat_map(|ids| ids_in(ids)).count();
+            self.forget(db, partition, REMOVED_MAX + added)?;
+        }
+        for (kept_ms, ids) in noted {
+            let end_ms = self.worked.ms.saturating_add(kept_ms);
+            db.put(by_end(partition, end_ms).number(index), ids);
             self.next_end_ms = self.next_end_ms.min(end_ms);
         }
         Ok(())
     }
 
-    /// Removes rows that have reached their end, earliest first, at most `removed_max`.
-    fn forget(
-        &mut self,
-        db: &DB,
-        batch: &mut WriteBatch,
-        partition: Partition,
-        removed_max: usize,
-    ) -> Result<()> {
+    /// Removes requests that have reached their end, earliest first, until there are `enough`.
+    fn forget(&mut self, db: &mut Rows<'_>, partition: Partition, enough: usize) -> Result<()> {
         // Starts where the last search ended, to skip the tombstones of removed rows.
         let from = by_end(partition, self.next_end_ms);
-        let mut removed = 0;
-        let mut next_end_ms = u64::MAX;
-        scan(db, &RowKey::new(partition, table::REQUEST_BY_END), from.bytes(), |row, _| {
-            let (end_ms, id) = parse(row)?;
-            if end_ms > self.worked.ms || removed == removed_max {
-                next_end_ms = end_ms;
+        let (mut rows, mut requests) = (Vec::new(), Vec::new());
+        self.next_end_ms = u64::MAX;
+        db.scan(&RowKey::new(partition, table::REQUEST_BY_END), from.bytes(), |row, ids| {
+            let end_ms =
+                keys::last_number(&row[..row.len().saturating_sub(8)], "a row of requests")?;
+            if end_ms > self.worked.ms || requests.len() >= enough {
+                self.next_end_ms = end_ms;
                 return Ok(Then::Stop);
             }
-            batch.delete(row);
-            batch.delete(key(partition, id));
-            removed += 1;
+            rows.push(row.to_vec());
+            requests.extend(ids_in(ids));
             Ok(Then::GoOn)
         })?;
-        self.next_end_ms = next_end_ms;
+        rows.into_iter().for_each(|row| db.delete(row));
+        requests.into_iter().for_each(|id| db.delete(key(partition, id)));
         Ok(())
     }
 }
 
-fn parse(key: &[u8]) -> Result<(u64, Uuid)> {
-    let damaged = || ReadError::Damaged("a request row has a malformed key".into());
-    let rest = key.get(3..).filter(|rest| rest.len() == 24).ok_or_else(damaged)?;
-    let end_ms = u64::from_be_bytes(rest[..8].try_into().map_err(|_| damaged())?);
-    let id = Uuid::from_slice(&rest[8..]).map_err(|_| damaged())?;
-    Ok((end_ms, id))
+fn ids_in(row: &[u8]) -> impl Iterator<Item = Uuid> {
+    row.as_chunks().0.iter().copied().map(Uuid::from_bytes)
 }

@@ -2,11 +2,11 @@
 
 use engine::Partition;
 use engine::mailbox::ScheduleRow;
-use rocksdb::{DB, WriteBatch};
 
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{RowKey, table};
+use crate::rows::Rows;
 
 fn key(partition: Partition, definition: &str) -> RowKey {
     RowKey::new(partition, table::SCHEDULE).text(definition)
@@ -14,7 +14,7 @@ fn key(partition: Partition, definition: &str) -> RowKey {
 
 /// Schedules in the order of definition keys, from the one after `after`.
 pub(crate) fn list(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     after: Option<&str>,
     limit: usize,
@@ -25,6 +25,6 @@ pub(crate) fn list(
 }
 
 /// Stores the schedule of a definition.
-pub(crate) fn put(batch: &mut WriteBatch, partition: Partition, row: &ScheduleRow) {
-    batch.put(key(partition, &row.definition), codec::encode(row));
+pub(crate) fn put(db: &mut Rows<'_>, partition: Partition, row: &ScheduleRow) {
+    db.put(key(partition, &row.definition), codec::encode(row));
 }

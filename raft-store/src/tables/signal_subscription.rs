@@ -1,11 +1,11 @@
 //! Subscriptions by the signal that they wait for.
 
 use engine::{Key, Millis, Partition};
-use rocksdb::DB;
 
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{self, RowKey, table};
+use crate::rows::Rows;
 
 fn prefix(partition: Partition, name: &str) -> RowKey {
     RowKey::new(partition, table::SIGNAL_SUBSCRIPTION).text(name)
@@ -18,7 +18,7 @@ pub(crate) fn row(subscription: Key, name: &str, since: Millis) -> (RowKey, Vec<
 
 /// Subscriptions to a signal in the order of keys, with the time since when each waits.
 pub(crate) fn list(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     name: &str,
     after: Option<Key>,

@@ -1,11 +1,11 @@
 //! Running instances whose start nobody has acknowledged yet.
 
 use engine::{Instance, Key, Partition, Status};
-use rocksdb::DB;
 
 use super::{Page, page};
 use crate::error::Result;
 use crate::keys::{RowKey, table};
+use crate::rows::Rows;
 
 /// The row of an instance, if its start still has to be acknowledged.
 pub(crate) fn row(instance: &Instance) -> Option<RowKey> {
@@ -16,7 +16,7 @@ pub(crate) fn row(instance: &Instance) -> Option<RowKey> {
 
 /// Such instances, in the order in which they started.
 pub(crate) fn list(
-    db: &DB,
+    db: &Rows<'_>,
     partition: Partition,
     after: Option<Key>,
     limit: usize,

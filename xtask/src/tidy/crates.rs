@@ -48,8 +48,9 @@ const ALLOWED: &[Allowed] = &[
 ];
 
 /// External crates that a pure crate may use. None of them does I/O by itself.
-const PURE_OUTSIDE: [&str; 11] = [
+const PURE_OUTSIDE: [&str; 12] = [
     "serde",
+    "serde_bytes",
     "serde_json",
     "bincode",
     "uuid",

@@ -68,7 +68,10 @@ pub(crate) fn open_again(
     let count = |count: usize| u32::try_from(count).expect("runs are counted in 32 bits");
     let open = visit.activity.and_then(|id| Some((id, state_of(ctx.state(), id)?)));
     let (activity, done, mut outputs, lost) = match open {
-        Some((activity, open)) => (activity, open.done - 1, open.outputs.clone(), Vec::new()),
+        Some((activity, open)) => {
+            let outputs = open.outputs.iter().map(|(run, output)| (*run, output.clone()));
+            (activity, open.done - 1, outputs.collect(), Vec::new())
+        }
         None => {
             let (activity, at) = (ctx.next_id(), ctx.now);
             let mut lost = ended(ctx, element, &runs);

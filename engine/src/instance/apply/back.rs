@@ -1,7 +1,5 @@
 //! Applies facts about tokens that move without a sequence flow.
 
-use std::sync::Arc;
-
 use bpmn::FlowIndex;
 
 use crate::event::{
@@ -80,14 +78,15 @@ impl Instance {
         let activity = self.activity_mut(reopened.activity);
         if let ActivityState::Loop(state) = &mut activity.state {
             state.done = reopened.done;
-            state.outputs.clone_from(&reopened.outputs);
+            state.outputs = reopened.outputs.clone().into();
         }
         let branch = activity.branch;
         let visit = self.visit_mut(branch);
         let (element, number) = (visit.element, visit.number);
         let is_it = |done: &Compensable| (done.element, done.visit) == (element, number);
-        for region in self.regions.values_mut().filter(|it| it.compensable.iter().any(is_it)) {
-            Arc::make_mut(region).compensable.retain(|done| !is_it(done));
+        let holding = self.regions.iter().filter(|(_, it)| it.compensable.iter().any(is_it));
+        for region in holding.map(|(id, _)| *id).collect::<Vec<_>>() {
+            self.region_mut(region).compensable.retain(|done| !is_it(done));
         }
     }
 

@@ -7,13 +7,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use actors::request::{AnswerBody, Ask, DirectoryAsk, MailAsk};
-use engine::{ADMIN_GROUP, ActOnInstance, Command, CompleteTask, InstanceAction, Key, Operator};
+use engine::{
+    ADMIN_GROUP, ActOnInstance, Command, CompleteTask, InstanceAction, Key, Operator, View,
+};
 use futures::{StreamExt, stream};
 use proto::v1;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{Answered, Methods, command_of, found, inner, operator, page};
+use super::{Answered, Methods, command_of, found, inner, operator, page, view};
 use crate::api::error::ApiError;
 use crate::api::{Api, check, cursor, reply};
 use crate::codec;
@@ -48,6 +50,8 @@ struct Handover {
     future: bool,
     /// The part of the work.
     page: Page,
+    /// How much of the standing each result has.
+    view: Option<View>,
 }
 
 /// The result of one item.
@@ -93,6 +97,7 @@ fn asked(request: v1::HandoverRequest) -> Answered<Handover> {
         reason: check::optional_text("reason", request.reason)?,
         definition: check::optional_id("definition_key", request.definition_key)?,
         page: page(request.page)?,
+        view: view(request.view)?,
     })
 }
 
@@ -105,9 +110,10 @@ async fn batch_complete(
     check::count("items", "tasks", request.items.len(), BATCH_ITEMS_MAX)?;
     let operator = operator(request.operator)?;
     let id = check::request_id(request.request_id.as_deref())?;
+    let view = view(request.view)?;
     let keys: Vec<i64> = request.items.iter().map(|item| item.task_key).collect();
     let asks = request.items.into_iter().map(|item| completion(&operator, id, item));
-    let outcomes = stream::iter(asks).map(|ask| carry_out(&api, ask));
+    let outcomes = stream::iter(asks).map(|ask| carry_out(&api, ask, view));
     let outcomes: Vec<Outcome> = outcomes.buffered(IN_FLIGHT_MAX).collect().await;
     let item = |(task_key, outcome)| v1::BatchResult { task_key, result: Some(result(outcome)) };
     Ok(v1::BatchCompleteReply { items: keys.into_iter().zip(outcomes).map(item).collect() })
@@ -176,7 +182,7 @@ async fn hand_over(
     let items: Vec<(Key, Vec<Key>, Outcome)> = stream::iter(part.work)
         .map(|(instance, tasks)| async move {
             let ask = ask_of(asked, instance, &tasks);
-            (instance, tasks, carry_out(api, Ok(ask)).await)
+            (instance, tasks, api.command(ask, asked.view, None).await)
         })
         .buffered(IN_FLIGHT_MAX)
         .collect()
@@ -257,11 +263,16 @@ fn ask_of(asked: &Handover, instance: Key, tasks: &[Key]) -> Ask {
         expected_version: None,
         dry_run: false,
     });
-    Ask::Command { instance, command, request_id: Some(Uuid::new_v5(&HANDOVERS, &name)) }
+    Ask::Command {
+        instance,
+        command,
+        request_id: Some(Uuid::new_v5(&HANDOVERS, &name)),
+        view: View::Brief,
+    }
 }
 
-async fn carry_out(api: &Api, ask: Answered<Ask>) -> Outcome {
-    reply::command_reply(api.ask(ask?).await?)
+async fn carry_out(api: &Api, ask: Answered<Ask>, view: Option<View>) -> Outcome {
+    api.command(ask?, view, None).await
 }
 
 #[cfg(test)]
@@ -339,6 +350,7 @@ mod tests {
             definition: None,
             future: false,
             page: Page { items_max, after },
+            view: None,
         }
     }
 
@@ -441,7 +453,12 @@ mod tests {
             let request_id = Some(Uuid::from_u128(5).to_string());
             batch_complete(
                 api.clone(),
-                v1::BatchCompleteRequest { request_id, operator: root(), items },
+                v1::BatchCompleteRequest {
+                    request_id,
+                    operator: root(),
+                    items,
+                    ..Default::default()
+                },
             )
         };
         let item = |task_key| v1::BatchItem { task_key, ..Default::default() };

@@ -1,17 +1,16 @@
 //! `quorate.v1.FeedService`: the changes in a partition.
 
+use std::sync::Arc;
+
 use axum::body::Body;
-use axum::extract::Request;
-use axum::routing::post;
 use engine::Partition;
 use futures::StreamExt;
 use futures::stream::{self, BoxStream};
 use proto::v1;
 use tonic::{Response, Status};
-use tonic_prost::ProstCodec;
 use tower::service_fn;
 
-use super::{Answered, Methods, found, grpc};
+use super::{Answered, Handler, Methods, found, grpc};
 use crate::api::error::ApiError;
 use crate::api::{Api, check, reply};
 use crate::request::{FeedQuery, Found, Query};
@@ -30,13 +29,13 @@ type Pages = BoxStream<'static, Result<v1::FeedPage, Status>>;
 pub(super) fn methods(to: &mut Methods) {
     let api = to.api.clone();
     // This is the only method that answers with a stream.
-    let subscribe = post(async move |request: Request| {
-        let subscribed = service_fn(|request: tonic::Request<v1::SubscribeRequest>| {
+    let subscribe: Handler = Arc::new(move |request| {
+        let api = api.clone();
+        let subscribed = service_fn(move |request: tonic::Request<v1::SubscribeRequest>| {
             let pages = subscribe(api.clone(), request.into_inner());
             async move { Ok::<_, Status>(Response::new(pages.await?)) }
         });
-        let codec = ProstCodec::<v1::FeedPage, v1::SubscribeRequest>::default();
-        grpc(codec).server_streaming(subscribed, request).await.map(Body::new)
+        Box::pin(async move { grpc().server_streaming(subscribed, request).await.map(Body::new) })
     });
     to.handlers.insert(proto::SUBSCRIBE.to_owned(), subscribe);
     to.method(async |api: Api, request| page(&api, request).await);

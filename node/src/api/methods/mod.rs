@@ -17,41 +17,50 @@ mod message;
 mod route;
 mod task;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
+use std::marker::PhantomData;
 use std::sync::{Arc, LazyLock};
 use std::time::Instant;
 
 use actors::request::Ask;
 use axum::body::Body;
 use axum::extract::Request;
-use axum::middleware::{self, Next};
+use axum::http::Method;
 use axum::response::Response;
-use axum::routing::{MethodRouter, post};
-use engine::{Command, Key, LocalId, Operator, TaskRef};
+use engine::{Command, Key, LocalId, Operator, TaskRef, View};
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use prost::Message;
 use proto::{ApiRequest, http, v1};
 use tokio::sync::watch;
-use tonic::codec::CompressionEncoding;
+use tonic::codec::{BufferSettings, Codec, CompressionEncoding};
 use tonic::server::Grpc;
 use tonic::service::Routes;
 use tonic::{Code, Status};
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
-use tonic_prost::ProstCodec;
+use tonic_prost::{ProstDecoder, ProstEncoder};
 use tower::service_fn;
 
 use crate::api::error::{Answered, ApiError, INTERNAL};
 use crate::api::rest::file_bytes_max;
-use crate::api::{Api, CountFn, check, cursor, reply};
+use crate::api::{Api, CountFn, check, cursor};
 use crate::request::Page;
 
 /// Largest message that is decoded, in bytes. It is more than any request may have, so that a
 /// request that is a little too large gets a refusal with a code.
 const FRAME_BYTES_MAX: usize = 16 * 1024 * 1024;
 
+/// First size of the buffer for a message, which grows if needed, and the size at which it is sent.
+const BUFFER_BYTES: (usize, usize) = (512, 32 * 1024);
+
+/// Answers the calls of one method.
+type Handler = Arc<dyn Fn(Request) -> BoxFuture<'static, Response> + Send + Sync>;
+
 /// The functions of the methods, by path.
 struct Methods {
     api: Api,
-    handlers: BTreeMap<String, MethodRouter>,
+    handlers: BTreeMap<String, Handler>,
 }
 
 impl Methods {
@@ -62,7 +71,8 @@ impl Methods {
     {
         self.method(move |api, request: R| async move {
             let known = request.known_version();
-            reply::command_reply(api.ask_since(ask(request)?, known).await?)
+            let view = view(request.asked_view())?;
+            api.command(ask(request)?, view, known).await
         })
     }
 
@@ -74,13 +84,13 @@ impl Methods {
         A: Future<Output = Answered<R::Reply>> + Send + 'static,
     {
         let api = self.api.clone();
-        let handler = post(async move |request: Request| {
-            let answered = service_fn(|request: tonic::Request<R>| {
-                let answer = open(request).map(|request| answer(api.clone(), request));
-                async move { Ok::<_, Status>(tonic::Response::new(answer?.await?)) }
+        let handler: Handler = Arc::new(move |request| {
+            let (api, answer) = (api.clone(), answer.clone());
+            let answered = service_fn(move |request: tonic::Request<R>| {
+                let answer = open(request).map(|request| Box::pin(answer(api.clone(), request)));
+                async move { Ok::<_, Status>(tonic::Response::new(Box::new(answer?.await?))) }
             });
-            let codec = ProstCodec::<R::Reply, R>::default();
-            grpc(codec).unary(answered, request).await.map(Body::new)
+            Box::pin(async move { grpc().unary(answered, request).await.map(Body::new) })
         });
         self.handlers.insert(R::PATH.to_owned(), handler);
         self
@@ -88,13 +98,36 @@ impl Methods {
 }
 
 /// The gRPC protocol for one method.
-fn grpc<C: tonic::codec::Codec>(codec: C) -> Grpc<C> {
-    let grpc = Grpc::new(codec).accept_compressed(CompressionEncoding::Gzip);
+fn grpc<Reply, Asked>() -> Grpc<SmallCodec<Reply, Asked>>
+where
+    SmallCodec<Reply, Asked>: Codec,
+{
+    let grpc = Grpc::new(SmallCodec(PhantomData)).accept_compressed(CompressionEncoding::Gzip);
     grpc.max_decoding_message_size(FRAME_BYTES_MAX)
 }
 
+/// Protocol buffers with small buffers, because most messages are small.
+struct SmallCodec<Reply, Asked>(PhantomData<(Reply, Asked)>);
+
+impl<Reply: Message + 'static, Asked: Message + Default + 'static> Codec
+    for SmallCodec<Reply, Asked>
+{
+    type Encode = Reply;
+    type Decode = Asked;
+    type Encoder = ProstEncoder<Reply>;
+    type Decoder = ProstDecoder<Asked>;
+
+    fn encoder(&mut self) -> Self::Encoder {
+        ProstEncoder::new(BufferSettings::new(BUFFER_BYTES.0, BUFFER_BYTES.1))
+    }
+
+    fn decoder(&mut self) -> Self::Decoder {
+        ProstDecoder::new(BufferSettings::new(BUFFER_BYTES.0, BUFFER_BYTES.1))
+    }
+}
+
 /// The handlers of all methods, by path.
-fn handlers(api: Api) -> BTreeMap<String, MethodRouter> {
+fn handlers(api: Api) -> BTreeMap<String, Handler> {
     let mut methods = Methods { api, handlers: BTreeMap::new() };
     for add in [
         activity::methods,
@@ -127,22 +160,18 @@ fn handlers(api: Api) -> BTreeMap<String, MethodRouter> {
     handlers
 }
 
-/// All methods over gRPC, with health and reflection. Spawns a task that reports the readiness of
+/// The gRPC services for health and reflection. Spawns a task that reports the readiness of
 /// the node to the health service.
-pub(super) fn router(api: Api) -> axum::Router {
+pub(super) fn standard_services(api: &Api) -> axum::Router {
     let (reporter, health) = tonic_health::server::health_reporter();
     tokio::spawn(follow_readiness(reporter, api.ready.clone()));
     let written = "the descriptors are written by the build of this program";
     let reflection = descriptors().build_v1().expect(written);
     // Many clients still ask for the version of reflection before the first one.
     let old_reflection = descriptors().build_v1alpha().expect(written);
-    let count = api.count.clone();
+
     let others = Routes::new(health).add_service(reflection).add_service(old_reflection);
-    let others = others.into_axum_router();
-    let router = handlers(api)
-        .into_iter()
-        .fold(others, |router, (path, handler)| router.route(&path, handler));
-    router.layer(middleware::from_fn(move |request, next| counted(count.clone(), request, next)))
+    others.into_axum_router()
 }
 
 /// The paths of all methods, each with its name in the metrics.
@@ -150,22 +179,43 @@ static NAMES: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
     http::methods().map(|it| (http::path_of(&it), http::name_of(it.name()))).collect()
 });
 
-/// Counts a call once it is answered. For a stream, that is when it begins.
-async fn counted(count: Arc<CountFn>, request: Request, next: Next) -> Response {
-    let name = NAMES.get(request.uri().path());
-    let since = Instant::now();
-    let response = next.run(request).await;
-    if let Some(name) = name {
-        let status = Status::from_header_map(response.headers()).filter(|it| it.code() != Code::Ok);
-        let detail = status.as_ref().and_then(proto::detail_of);
-        let code = match (&status, &detail) {
-            (None, _) => "OK",
-            (_, Some(detail)) => &detail.code,
-            (Some(_), None) => INTERNAL,
+/// All methods over gRPC, by path, each with its name in the metrics.
+pub(super) struct Services {
+    methods: HashMap<String, (&'static str, Handler)>,
+    count: Arc<CountFn>,
+}
+
+impl Services {
+    pub(super) fn of(api: Api) -> Self {
+        let count = api.count.clone();
+        let named = |(path, handler): (String, Handler)| {
+            let name = NAMES[&path].as_str();
+            (path, (name, handler))
         };
-        count(name, code, since.elapsed());
+        Self { methods: handlers(api).into_iter().map(named).collect(), count }
     }
-    response
+
+    /// True if the request calls a method.
+    pub(super) fn serve(&self, request: &Request) -> bool {
+        request.method() == Method::POST && self.methods.contains_key(request.uri().path())
+    }
+
+    /// Answers a call of a method, and counts it. A stream counts when it begins.
+    pub(super) fn answer(&self, request: Request) -> impl Future<Output = Response> + use<> {
+        let (name, handler) = &self.methods[request.uri().path()];
+        let (name, count, since) = (*name, self.count.clone(), Instant::now());
+        handler(request).inspect(move |response| {
+            let status =
+                Status::from_header_map(response.headers()).filter(|it| it.code() != Code::Ok);
+            let detail = status.as_ref().and_then(proto::detail_of);
+            let code = match (&status, &detail) {
+                (None, _) => "OK",
+                (_, Some(detail)) => &detail.code,
+                (Some(_), None) => INTERNAL,
+            };
+            count(name, code, since.elapsed());
+        })
+    }
 }
 
 /// The descriptors that reflection reports.
@@ -248,7 +298,26 @@ fn operator(operator: Option<v1::Operator>) -> Answered<Operator> {
 }
 
 fn command_of(instance: Key, command: Command, request_id: Option<&str>) -> Answered<Ask> {
-    Ok(Ask::Command { instance, command, request_id: check::request_id(request_id)? })
+    // Workers and bulk calls send many commands, and seldom read the standing.
+    let view = match &command {
+        Command::CompleteJob { .. }
+        | Command::FailJob(_)
+        | Command::ThrowError(_)
+        | Command::ThrowEscalation(_) => View::Brief,
+        Command::CompleteTask(task) if task.batch => View::Brief,
+        _ => View::Full,
+    };
+    Ok(Ask::Command { instance, command, request_id: check::request_id(request_id)?, view })
+}
+
+/// The view that a request names, if it names one.
+fn view(number: i32) -> Answered<Option<View>> {
+    Ok(match check::word("view", number)? {
+        v1::View::Unspecified => None,
+        v1::View::None => Some(View::None),
+        v1::View::Brief => Some(View::Brief),
+        v1::View::Full => Some(View::Full),
+    })
 }
 
 /// The task that a request names, with its instance.

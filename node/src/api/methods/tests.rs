@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
+use tonic_prost::ProstCodec;
 
 use super::*;
 use crate::api::fixtures::{INSTANCE, api};
@@ -29,7 +30,8 @@ async fn call_at<R: ApiRequest>(
 }
 
 async fn client(ready: bool) -> tonic::client::Grpc<axum::Router> {
-    let mut client = tonic::client::Grpc::new(api(ready).into_router());
+    let mut client =
+        tonic::client::Grpc::new(axum::Router::new().fallback_service(api(ready).into_service()));
     client.ready().await.expect("a router is always ready");
     client
 }
@@ -130,7 +132,7 @@ async fn a_node_that_is_not_ready_says_so() {
 #[tokio::test]
 async fn health_follows_readiness() {
     for (ready, expected) in [(true, ServingStatus::Serving), (false, ServingStatus::NotServing)] {
-        let router = api(ready).into_router();
+        let router = api(ready).into_service();
         for service in health_names() {
             // Another task sets the statuses.
             tokio::task::yield_now().await;
@@ -149,7 +151,7 @@ macro_rules! services_of {
         use reflection::server_reflection_request::MessageRequest;
         use reflection::server_reflection_response::MessageResponse;
         use tonic_reflection::pb::$version as reflection;
-        let mut client = ServerReflectionClient::new(api(true).into_router());
+        let mut client = ServerReflectionClient::new(api(true).into_service());
         let request = reflection::ServerReflectionRequest {
             host: String::new(),
             message_request: Some(MessageRequest::ListServices(String::new())),

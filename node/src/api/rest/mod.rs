@@ -20,7 +20,6 @@ use proto::http::{self, Route};
 use proto::json;
 use proto::reflect::{DynamicMessage, MethodDescriptor};
 use tonic::{Code, Status};
-use tower::ServiceExt;
 
 pub(crate) use self::files::file_bytes_max;
 use self::problem::problem;
@@ -28,12 +27,13 @@ use crate::api::check;
 use crate::api::error::{
     ApiError, METHOD_NOT_ALLOWED, ROUTE_NOT_FOUND, TOO_LARGE, UNSUPPORTED_MEDIA_TYPE,
 };
+use crate::api::methods::Services;
 
 /// Bytes before each gRPC message: one for compression, four for the length.
 const FRAME_HEAD_BYTES: usize = 5;
 
 /// All routes of REST, on top of the gRPC services.
-pub(crate) fn router(services: &axum::Router) -> axum::Router {
+pub(super) fn router(services: &Arc<Services>) -> axum::Router {
     let mut paths: BTreeMap<String, MethodRouter> = BTreeMap::new();
     for route in http::routes() {
         let known = paths.remove(&pattern(route)).unwrap_or_default();
@@ -64,7 +64,7 @@ fn pattern(route: &Route) -> String {
     })
 }
 
-fn handler(services: axum::Router, route: Route) -> MethodRouter {
+fn handler(services: Arc<Services>, route: Route) -> MethodRouter {
     let bytes_max =
         file_bytes_max(&http::path_of(&route.method)).unwrap_or(check::COMMAND_BYTES_MAX);
     let verb = route.verb.parse::<Method>().ok().and_then(|it| MethodFilter::try_from(it).ok());
@@ -154,7 +154,7 @@ fn invalid(message: impl Into<String>) -> Status {
 
 /// Calls a method of the services like a gRPC client.
 async fn call(
-    services: axum::Router,
+    services: Arc<Services>,
     method: &MethodDescriptor,
     message: &DynamicMessage,
 ) -> Result<DynamicMessage, Status> {
@@ -164,7 +164,7 @@ async fn call(
     message.encode(&mut frame).expect("a vector grows");
     let request = Request::post(http::path_of(method)).header(CONTENT_TYPE, "application/grpc");
     let request = request.body(Body::from(frame)).expect("the request is well formed");
-    let Ok(response) = services.oneshot(request).await;
+    let response = services.answer(request).await;
     let (parts, body) = response.into_parts();
     if let Some(status) = Status::from_header_map(&parts.headers).filter(|it| it.code() != Code::Ok)
     {

@@ -20,7 +20,7 @@ async fn call(api: Api, method: &str, path: &str, body: Option<&str>) -> (Status
         .header("content-type", content_type)
         .body(Body::from(body.unwrap_or_default().to_owned()))
         .expect("the request is well formed");
-    let response = api.into_router().oneshot(request).await.expect("the service never fails");
+    let response = api.into_service().oneshot(request).await.expect("the service never fails");
     let status = response.status();
     let is_problem = status.as_u16() >= 400;
     let content_type = response.headers()["content-type"].to_str().expect("it is text").to_owned();
