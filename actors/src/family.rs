@@ -27,12 +27,7 @@ const FAMILY_INCOMPLETE: &str = "FAMILY_INCOMPLETE";
 
 /// Adds the state of the instances that were reached by the parcels of a command. If the command
 /// sent none to its family, the answer stays as it is.
-pub(crate) async fn told(
-    context: &Context,
-    answered: Answered,
-    request: Option<Uuid>,
-    view: View,
-) -> Outcome {
+pub(crate) async fn told(context: &Context, answered: Answered, request: Option<Uuid>) -> Outcome {
     let Answered { position, body: AnswerBody::Reply(mut reply) } = answered else {
         return Ok(answered);
     };
@@ -42,7 +37,7 @@ pub(crate) async fn told(
     let reached = reply.family.iter().map(|standing| standing.instance).collect();
     let mut trail = Trail { on_the_way: std::mem::take(&mut reply.posted), reached };
     trail.follow(context).await?;
-    add(context, &mut reply, &trail, view)?;
+    add(context, &mut reply, &trail)?;
     match (request, position) {
         (Some(id), Some(follows)) => remember(context, id, follows, reply).await,
         _ => proven(context, reply).await,
@@ -145,8 +140,8 @@ async fn one_arrives(
 }
 
 /// Adds the present state of all these instances to the reply.
-fn add(context: &Context, reply: &mut Reply, trail: &Trail, view: View) -> Result<(), Failure> {
-    let own = reply.standing.instance;
+fn add(context: &Context, reply: &mut Reply, trail: &Trail) -> Result<(), Failure> {
+    let (own, view) = (reply.standing.instance, reply.view);
     let others = trail.reached.iter().copied().filter(|key| *key != own).collect();
     let (family, is_cut) = standings(context, &others, view)?;
     reply.family = family;

@@ -22,7 +22,7 @@ use ractor::{Actor, ActorProcessingErr, ActorRef};
 use crate::context::{Answered, Beginning, Context, Outcome, Task, Work, repeated, replied};
 use crate::library::Deployed;
 use crate::messages::SupervisorMsg;
-use crate::ports::{Committed, record_of};
+use crate::ports::{Committed, ProposeError, record_of};
 use crate::request::{AnswerBody, Failure};
 use crate::size::Size;
 use crate::{encoding, failure, lease, start};
@@ -58,8 +58,9 @@ enum Decided<'t> {
     Propose(Box<Record>, Waiting),
 }
 
-/// What counts only once its record is committed.
+/// A step while its record is under way.
 struct Waiting {
+    before: Box<Loaded>,
     after: Box<Loaded>,
     effects: Vec<Effect>,
     body: AnswerBody,
@@ -152,15 +153,23 @@ impl State {
             Decided::Remove(finished) => return self.remove(finished).await,
             Decided::Propose(record, waiting) => (context.ports.log.propose(*record), waiting),
         };
-        let Committed { applied, position } = proposed.await.map_err(|error| {
-            context.counters.reloads.add();
-            failure::not_proposed(error)
-        })?;
+        let Waiting { before, after, effects, body } = waiting;
+        let Committed { applied, position } = match proposed.await {
+            Ok(committed) => committed,
+            Err(error) => {
+                if matches!(error, ProposeError::TooLarge { .. } | ProposeError::NotStorable(_)) {
+                    self.keep(before);
+                } else {
+                    context.counters.reloads.add();
+                }
+                return Err(failure::not_proposed(error));
+            }
+        };
         let Applied::Done { revision } = applied else {
             context.counters.reloads.add();
             return self.not_done(task, applied);
         };
-        let Waiting { after, effects, body } = waiting;
+
         assert_eq!(revision, after.instance.revision(), "apply and step count alike");
         if let Task::Lease { .. } = task {
             context.counters.leases.add();
@@ -258,7 +267,7 @@ impl State {
     /// The record of a step, and what becomes true with it.
     fn proposal<'t>(
         &mut self,
-        mut loaded: Box<Loaded>,
+        loaded: Box<Loaded>,
         task: &Task,
         mut step: Step,
         reply: Reply,
@@ -288,10 +297,10 @@ impl State {
             ),
             _ => AnswerBody::Reply(Box::new(reply)),
         };
-        (loaded.instance, loaded.size) = (step.after, size);
+        let after = Box::new(Loaded { model: loaded.model.clone(), instance: step.after, size });
         Ok(Decided::Propose(
             Box::new(record),
-            Waiting { after: loaded, effects: step.effects, body },
+            Waiting { before: loaded, after, effects: step.effects, body },
         ))
     }
 

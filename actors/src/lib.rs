@@ -36,3 +36,4 @@ pub use library::Deployed;
 pub use models::Models;
 pub use options::Options;
 pub use partition::{PartitionHandle, SpawnError};
+pub use retry::text_of;

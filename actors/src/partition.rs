@@ -109,9 +109,9 @@ impl PartitionHandle {
         match ask {
             Ask::Start(start) => {
                 let request_id = start.request_id.filter(|_| start.business_key.is_none());
-                let view = start.view;
+
                 let answered = start::start(context, start, permit).await?;
-                family::told(context, answered, request_id, view).await
+                family::told(context, answered, request_id).await
             }
             Ask::Command { instance, command, request_id, view } => {
                 self.command(context, instance, command, request_id, view, permit).await
@@ -161,11 +161,7 @@ impl PartitionHandle {
         let has_caller = command.has_caller();
         let task = Task::Command { command: Box::new(command), request, view };
         let answered = self.deliver(context, instance, task, permit).await?;
-        if has_caller {
-            family::told(context, answered, request_id, view).await
-        } else {
-            Ok(answered)
-        }
+        if has_caller { family::told(context, answered, request_id).await } else { Ok(answered) }
     }
 
     /// Sends work to an instance, if the key belongs to this partition.

@@ -28,7 +28,8 @@ pub(crate) fn is_final(failure: &Failure) -> bool {
 }
 
 /// The text of a failure, for the log and for incidents.
-pub(crate) fn text_of(failure: &Failure) -> String {
+#[must_use]
+pub fn text_of(failure: &Failure) -> String {
     match failure {
         Failure::Rejected { code, message, .. } | Failure::NotFound { code, message } => {
             format!("{code}: {message}")

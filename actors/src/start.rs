@@ -158,6 +158,7 @@ pub(crate) fn existing(
         posted: on_the_way.map(|(id, _)| key.with_local(*id)).collect(),
         family,
         family_truncated,
+        view,
     };
     Ok(replied(None, reply))
 }

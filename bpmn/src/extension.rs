@@ -106,6 +106,9 @@ pub(crate) fn not_executed(context: &mut Context<'_>, spot: Spot<'_>, what: &str
 
 fn hint(name: &str) -> &'static str {
     match name {
+        "historyTimeToLive" => {
+            "To have finished instances removed, write keepFinished in quorate:policies."
+        }
         "ioMapping" | "inputOutput" | "in" | "out" | "local" | "transient" => {
             "Tasks see all variables of their instance under their own names."
         }

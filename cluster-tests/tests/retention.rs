@@ -93,14 +93,15 @@ async fn every_removed_instance_is_exported_though_leaders_are_killed() {
         .await
         .unwrap();
     assert!(feed.removed_until > 0 && feed.entries.iter().all(|it| it.instance_key == running));
+    assert!(feed.next_after >= feed.removed_until, "a caller hears of a loss once");
 }
 
 #[tokio::test]
 async fn what_is_still_needed_or_not_exported_stays() {
     let folder = tempfile::tempdir().unwrap();
     let export = folder.path().join("export");
-    std::fs::write(&export, "a file is in the way").unwrap();
     let cluster = Cluster::start_with(removing(1, &export).partitions(1));
+    std::fs::write(&export, "a file is in the way").unwrap();
     let client = cluster.client().await;
     let kept = [
         ("ever", r#"keepFinished="forever""#),
@@ -128,4 +129,29 @@ async fn what_is_still_needed_or_not_exported_stays() {
     for (id, _) in kept {
         assert_eq!(replicas::list(&client, id).await.unwrap().len(), 1, "{id}");
     }
+}
+
+#[tokio::test]
+async fn a_feed_says_what_it_lacks_while_a_long_history_is_removed() {
+    let cluster = Cluster::start_with(Settings::quick(1).partitions(1));
+    let client = cluster.client().await;
+    deploy(
+        &client,
+        &with_policies("long", r#"keepFinished="PT0S""#)
+            .user("a", "staff")
+            .path("start -> a -> done"),
+    )
+    .await;
+    let key = instance(&start(&client, "long").await);
+    for number in 0..150 {
+        client.call(set(key, format!(r#"{{"text":"{number:020000}"}}"#))).await.unwrap();
+    }
+    let done = client.call(completion(v1::TaskName::at(key, "a"), staff("ann"))).await.unwrap();
+    let after = done.position.unwrap().index - 1;
+    let read = v1::ReadFeedRequest { partition: Some(0), after, ..Default::default() };
+    let empty = eventually("the last step is gone", async || {
+        client.call(read.clone()).await.ok().filter(|page| page.entries.is_empty())
+    })
+    .await;
+    assert!(empty.removed_until > after);
 }

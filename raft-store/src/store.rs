@@ -74,6 +74,9 @@ impl Store {
         let snapshots = Arc::new(Snapshots::open(data, identity.partitions, &markers)?);
         install::redo(&state.shared, &snapshots, &markers)?;
         check_purged(&log, &state)?;
+        for (group, bytes) in state.shared.groups.iter().zip(&log.found_bytes) {
+            group.applied_bytes.store(*bytes, Ordering::Relaxed);
+        }
         let partitions = identity.partitions;
         let remembering = Mutex::default();
         Ok(Self { partitions, log, state, snapshots, fatal, remembering })

@@ -427,6 +427,7 @@ async fn a_crash_leaves_a_prefix_and_the_log_makes_it_whole() {
     let (mut log, mut machine) = store.group(P0);
     let reader = store.reader(P0);
     let applied = machine.applied_state().await.unwrap().0.expect("something was flushed").index;
+    assert!(reader.applied_bytes() > 95 * 34, "the log counts for the next purge");
     let running = reader.counts().unwrap().running;
     assert_eq!(running, applied, "a prefix, whole");
     assert_eq!(
@@ -482,4 +483,37 @@ async fn a_failed_write_of_the_state_stops_the_node() {
     assert!(machine.apply(futures::stream::iter([Ok((next, None))])).await.is_err());
     assert_eq!(reasons.lock().unwrap().len(), 1);
     assert_eq!(store.reader(P0).applied().unwrap().index, 1);
+}
+
+#[tokio::test]
+async fn the_room_of_a_few_large_instances_comes_back_beside_other_work() {
+    let folder = tempfile::tempdir().unwrap();
+    let options = Options { state_flush_records_max: 100, ..Options::default() };
+    let store = Store::open(folder.path(), &identity(), never(), &options).unwrap();
+    let (_, mut machine) = store.group(P0);
+    let noise: String = (0..100_000).map(|_| uuid::Uuid::new_v4().to_string()).collect();
+    let mut large = start(1, None, &[], 1);
+    let variables = engine::Variables::from([("noise".into(), noise.as_str().into())]);
+    large.events.push(engine::VariablesSet { region: Instance::ROOT_REGION, variables }.into());
+    large.events.extend(completed("bob", 1));
+    apply(&mut machine, 1, &Record::Batch(large)).await;
+    let is_large = || {
+        std::fs::read_dir(folder.path().join("state"))
+            .unwrap()
+            .flatten()
+            .any(|file| file.metadata().is_ok_and(|it| it.len() > 1_000_000))
+    };
+    let deadline = std::time::Instant::now() + std::time::Duration::from_secs(60);
+    for index in 2..=200 {
+        let record = match index {
+            101 => Record::Remove(store.reader(P0).finished(None, 1).unwrap().remove(0)),
+            _ => Record::Batch(start(index, None, &["bob"], 1)),
+        };
+        apply(&mut machine, index, &record).await;
+        while index % 100 == 0 && is_large() != (index == 100) {
+            assert!(std::time::Instant::now() < deadline, "after entry {index}");
+            std::thread::yield_now();
+        }
+    }
+    store.close().unwrap();
 }

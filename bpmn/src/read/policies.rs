@@ -4,8 +4,9 @@ use crate::activity::approval::{
     Named, NamingRule, OF_PROCESS, copy, flag, known, names, number, repeated, whole_duration, word,
 };
 use crate::definition::{FOREVER, Merge, Policies, Withdraw};
-use crate::dialect::{At, Context, QUORATE, extensions};
+use crate::dialect::{At, Context, QUORATE, extensions, shown};
 use crate::rules;
+use crate::timer::is_duration;
 
 /// Longest time in which an ended instance can be revoked: a hundred years.
 const REVOKE_DAYS_MAX: u32 = 36_525;
@@ -69,10 +70,13 @@ fn read_policies<'a>(context: &mut Context<'a>, (node, spot): At<'a>, policies: 
     ];
     policies.withdraw = word(context, (node, spot), "withdraw", &withdraws).unwrap_or_default();
     policies.revoke_days = number(context, (node, spot), "revokeDays", 1..=REVOKE_DAYS_MAX);
-    policies.keep_finished = match context.plain(node, "keepFinished") {
-        Some(found) if found.value == FOREVER => Some(FOREVER.to_owned()),
-        _ => whole_duration(context, (node, spot), "keepFinished"),
-    };
+    let keep = context.plain(node, "keepFinished");
+    policies.keep_finished = keep.as_ref().map(|found| found.value.to_owned());
+    if let Some(found) = keep.filter(|found| found.value != FOREVER && !is_duration(found.value)) {
+        let message = format!("keepFinished is {}.", shown(found.value));
+        let hint = "Write an ISO 8601 duration such as P90D, or forever.";
+        context.report(rules::DEADLINE_INVALID, spot.at(found.position), message, hint);
+    }
     policies.admins = names(context, node, "admins");
     policies.acknowledge_within = whole_duration(context, (node, spot), "acknowledgeWithin");
     policies.cancel_unacknowledged = flag(context, (node, spot), "cancelUnacknowledged", false);

@@ -345,7 +345,19 @@ struct Feed {
     follow: bool,
 }
 
+/// The next page of a feed. Says if facts are missing, unless that was `told` already.
+async fn next_page(feed: &mut crate::Feed, told: &mut u64) -> Result<v1::FeedPage, Failure> {
+    let after = feed.after();
+    let page = feed.next().await?;
+    if page.removed_until > after.max(*told) {
+        *told = page.removed_until;
+        talk(&format!("facts of removed instances are missing up to index {told}"));
+    }
+    Ok(page)
+}
+
 async fn feed(command: Feed, client: &Client, flags: &Flags) -> Result<(), Failure> {
+    let mut told = 0;
     let mut feed = client.feed(command.partition, command.after);
     if let Some(definition) = command.definition {
         feed = feed.of_definition(definition);
@@ -355,14 +367,19 @@ async fn feed(command: Feed, client: &Client, flags: &Flags) -> Result<(), Failu
             return Err(Failure::Usage("--follow prints lines; it does not go with --get".into()));
         }
         loop {
-            feed.next().await?.entries.iter().for_each(|entry| out(&line(entry, flags)));
+            next_page(&mut feed, &mut told)
+                .await?
+                .entries
+                .iter()
+                .for_each(|entry| out(&line(entry, flags)));
         }
     }
     let mut all = v1::FeedPage::default();
-    while let page = feed.next().await?
+    while let page = next_page(&mut feed, &mut told).await?
         && all.entries.len() < FACTS_MAX
     {
         all.entries.extend(page.entries);
+        all.removed_until = page.removed_until;
         (all.next_after, all.truncated, all.position) =
             (page.next_after, page.truncated, page.position);
         if !page.truncated {

@@ -40,7 +40,12 @@ fn a_reply_has_the_view_that_was_asked_for() {
     assert_eq!(shown(&case.approve("a", "v0")), (29, 29));
     assert_eq!(shown(&good(vote("v1", "brief"))), (10, 28));
     let key = case.key("a", "v2");
-    let none = good(vote("v2", "none"));
+    let id = uuid::Uuid::now_v7();
+    let once = |view| {
+        good(case.work_at(&key, "v2", "complete", json!({ "view": view, "request_id": id })))
+    };
+    let none = once("none");
+    assert_eq!(once("full"), none, "a repeat gets the first reply");
     assert_eq!((&none["standing"], text(&none["instance_key"])), (&Value::Null, &*case.instance));
     let late = case.work_at(&key, "v2", "complete", json!({ "view": "none" }));
     assert_eq!((late.status, shown(&late.json)), (409, (10, 27)), "a refusal can be repaired");

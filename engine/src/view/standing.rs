@@ -313,6 +313,8 @@ pub struct Reply {
     pub family: Vec<Standing>,
     /// True if it reached more instances than `family` has.
     pub family_truncated: bool,
+    /// How much its standings have.
+    pub view: View,
 }
 
 impl Reply {
@@ -363,6 +365,7 @@ impl Reply {
             posted: if dry_run { Vec::new() } else { posted.collect() },
             family: Vec::new(),
             family_truncated: false,
+            view,
         }
     }
 }

@@ -108,6 +108,7 @@ fn planned() -> Reply {
         posted: Vec::new(),
         family: Vec::new(),
         family_truncated: false,
+        view: engine::View::Full,
     }
 }
 
@@ -149,6 +150,7 @@ pub(crate) fn reply() -> Reply {
         posted: Vec::new(),
         family: Vec::new(),
         family_truncated: false,
+        view: engine::View::Full,
     }
 }
 

@@ -29,6 +29,8 @@ pub(crate) fn next_definition(more: bool, page: &[v1::Definition]) -> Option<Str
 /// The reply to a command.
 pub(crate) fn command_reply((position, body): Replied, view: View) -> Answered<v1::CommandReply> {
     let AnswerBody::Reply(reply) = body else { return Err(mismatch()) };
+    // A repeat has only what the first reply had.
+    let view = view.min(reply.view);
     let shown = |mut it: engine::Standing| {
         it.cut(view);
         (view != View::None).then(|| standing(it))

@@ -151,7 +151,12 @@ fn retention(config: &Config) -> Result<(), Coded> {
     let message = format!(
         "retention.keep_finished is `{keep}`; write an ISO 8601 duration such as P90D, or forever"
     );
-    need(Retention::is_valid(keep), "CONFIG_RETENTION", message)
+    need(Retention::is_valid(keep), "CONFIG_RETENTION", message)?;
+    need(
+        !config.retention.export.is_file(),
+        "CONFIG_RETENTION",
+        "retention.export is a file; name a folder",
+    )
 }
 
 fn log(config: &Config) -> Result<(), Coded> {

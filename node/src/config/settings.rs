@@ -139,7 +139,11 @@ mod tests {
     fn default_of(defaults: &Table, setting: &Setting) -> String {
         let (section, key) = setting.key.split_once('.').unwrap();
         match (setting.key, &defaults[section].get(key)) {
-            ("node.id" | "cluster.id" | "cluster.peers" | "resolvers.NAME.url", _) => "none".into(),
+            (
+                "node.id" | "cluster.id" | "cluster.peers" | "retention.export"
+                | "resolvers.NAME.url",
+                _,
+            ) => "none".into(),
             ("resolvers.NAME.timeout_ms", _) => ResolverConfig::default_timeout_ms().to_string(),
             (_, Some(Value::String(text))) => format!("`{text}`"),
             (_, Some(value)) => value.to_string(),

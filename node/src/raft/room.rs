@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use openraft::async_runtime::WatchReceiver;
 use raft_store::Store;
 use tokio_util::sync::CancellationToken;
 
@@ -19,15 +20,17 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// Works until `stop`.
 pub(crate) async fn make_room(groups: Arc<Groups>, store: Arc<Store>, stop: CancellationToken) {
     // The applied bytes and the applied index of each group at its last snapshot.
-    let mut marks = vec![(0, 0); groups.len()];
+    let mut marks = vec![(0, None); groups.len()];
     while stop.run_until_cancelled(tokio::time::sleep(PAUSE)).await.is_some() {
         for (group, (bytes, index)) in groups.iter().zip(&mut marks) {
             if group.reader.applied_bytes() - *bytes < SNAPSHOT_BYTES {
                 continue;
             }
+            let found =
+                group.raft.data_metrics().borrow_watched().snapshot.map_or(0, |id| id.index);
             // A group that has stopped needs no room.
-            let _ = group.raft.trigger().purge_log(*index).await;
-            (*bytes, *index) = (group.reader.applied_bytes(), group.applied_index());
+            let _ = group.raft.trigger().purge_log(index.unwrap_or(found)).await;
+            (*bytes, *index) = (group.reader.applied_bytes(), Some(group.applied_index()));
             let _ = group.raft.trigger().snapshot().await;
         }
         let store = store.clone();

@@ -46,9 +46,14 @@ impl Reading<'_> {
             known.extend(self.facts_of(key, first, last)?.map(|facts| (key, facts)));
         }
         let mut entries = Vec::new();
+        // The last steps of an instance are still listed while it is being removed.
+        let mut left_out = 0;
         let steps = rows.into_iter().flat_map(|row| std::iter::repeat(row.index).zip(row.steps));
         for (index, FeedFacts { instance, definition, first, last, .. }) in steps {
-            let Some(known) = known.get_mut(&instance) else { continue };
+            let Some(known) = known.get_mut(&instance) else {
+                left_out = index;
+                continue;
+            };
             for _ in first..=last {
                 let Some(fact) = known.facts.next() else { break };
                 entries.push(v1::FeedEntry {
@@ -60,7 +65,7 @@ impl Reading<'_> {
                 });
             }
         }
-        let removed_until = self.reader.feed_removed_until().map_err(unreadable)?;
+        let removed_until = self.reader.feed_removed_until().map_err(unreadable)?.max(left_out);
         Ok(Found::Feed(v1::FeedPage {
             removed_until,
             entries,
@@ -94,9 +99,12 @@ fn steps(reader: &StateReader, query: &FeedQuery) -> Answered<Steps> {
     };
     let mut found = Steps { rows: Vec::new(), next_after: query.after, more: true };
     let (mut steps, mut facts, mut bytes, mut looked_at) = (0, 0, 0, 0);
+    // This is read first, so that no step before it can still come.
+    let removed_until = reader.feed_removed_until().map_err(unreadable)?;
     while looked_at < ROWS_MAX {
         let page = reader.feed(found.next_after, ENTRIES_PAGE).map_err(unreadable)?;
         if page.is_empty() {
+            found.next_after = found.next_after.max(removed_until);
             found.more = false;
             return Ok(found);
         }

@@ -49,7 +49,11 @@ pub(crate) async fn run(router: Arc<Router>, group: Arc<Group>, stop: Cancellati
     let turns = async {
         loop {
             let pause = sweep.turn().await.unwrap_or_else(|failure| {
-                tracing::warn!(event = "removal_waits", partition, ?failure);
+                tracing::warn!(
+                    event = "removal_waits",
+                    partition,
+                    error = actors::text_of(&failure)
+                );
                 FAILURE_PAUSE
             });
             tokio::time::sleep(pause).await;

@@ -40,7 +40,8 @@ impl Router {
             let look = Read { query: Query::Feed(query.clone()), freshness: freshness.clone() };
             let (position, found) = self.read_partition(partition, &look, until).await?;
             let Found::Feed(page) = &found else { return Err(mismatch()) };
-            if !page.entries.is_empty() || page.truncated || Instant::now() >= end {
+            let has_news = !page.entries.is_empty() || page.removed_until > query.after;
+            if has_news || page.truncated || Instant::now() >= end {
                 return Ok(ReadAnswer { positions: vec![(partition, position)], found });
             }
             if self.draining.is_cancelled() {

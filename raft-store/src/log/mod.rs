@@ -68,6 +68,8 @@ pub(crate) struct LogShared {
 /// The open log of a node.
 pub(crate) struct Log {
     pub(crate) shared: Arc<LogShared>,
+    /// Bytes that the log of each group had when it was opened.
+    pub(crate) found_bytes: Vec<u64>,
     writer: Option<std::thread::JoinHandle<()>>,
 }
 
@@ -85,9 +87,11 @@ impl Log {
         let watermark = Watermark::open(&data.join(WATERMARK_FILE), identity.partitions)?;
         let mut groups = Vec::with_capacity(usize::from(identity.partitions));
         let mut chains = Vec::with_capacity(usize::from(identity.partitions));
+        let mut found_bytes = Vec::new();
         for number in 0..identity.partitions {
             let partition = Partition(number);
             let recovered = recover::group(&db, partition, watermark.read(partition)?)?;
+            found_bytes.push(recovered.bytes);
             chains.push(recovered.chain);
             groups.push(Arc::new(Group::new(partition, recovered.state)));
         }
@@ -102,7 +106,7 @@ impl Log {
         let writer = Writer::new(shared.clone(), watermark, chains);
         let writer =
             std::thread::Builder::new().name("log-writer".into()).spawn(move || writer.run())?;
-        Ok(Self { shared, writer: Some(writer) })
+        Ok(Self { shared, found_bytes, writer: Some(writer) })
     }
 
     /// Writes what is queued and stops the writer. Later writes are refused.

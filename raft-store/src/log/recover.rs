@@ -21,6 +21,8 @@ pub(super) struct Recovered {
     pub(super) state: GroupState,
     /// Checksum that the next entry builds on.
     pub(super) chain: u32,
+    /// Bytes of its entries.
+    pub(super) bytes: u64,
 }
 
 /// The row of a purge: the last entry purged, and its checksum.
@@ -40,6 +42,7 @@ pub(super) fn group(
     let mut scan = Scan {
         partition,
         last: purged,
+        bytes: 0,
         chain: purged_row.map_or(0, |row| row.1),
         mark,
         seen: mark.is_none_or(|mark| purged.is_some_and(|purged| mark.index <= purged.index)),
@@ -60,7 +63,7 @@ pub(super) fn group(
     state.last = scan.last;
     state.flushed_end = state.end();
     state.newest = cut.max(scan.last);
-    Ok(Recovered { state, chain: scan.chain })
+    Ok(Recovered { state, chain: scan.chain, bytes: scan.bytes })
 }
 
 struct Scan {
@@ -69,6 +72,7 @@ struct Scan {
     chain: u32,
     mark: Option<Mark>,
     seen: bool,
+    bytes: u64,
 }
 
 impl Scan {
@@ -105,6 +109,7 @@ impl Scan {
             self.seen = true;
         }
         self.chain = stored.checksum;
+        self.bytes += value.len() as u64;
         self.last = Some(stored.entry.log_id);
         Ok(())
     }

@@ -33,6 +33,8 @@ pub(super) struct Memory {
     /// The steps of the current entry.
     pub(super) feed: Vec<FeedFacts>,
     pub(super) counts: Counts,
+    /// Bytes of history that were removed since the last write.
+    pub(super) removed_bytes: u64,
     next_sequence: u64,
     pub(super) requests: Remembered,
 }
@@ -48,6 +50,7 @@ impl Memory {
             cache,
             used: BTreeMap::new(),
             feed: Vec::new(),
+            removed_bytes: 0,
             counts: counts::counts(db, partition)?,
             next_sequence: meta::next_sequence(db, partition)?,
             requests: Remembered::load(db, partition)?,

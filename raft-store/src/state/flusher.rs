@@ -4,6 +4,7 @@
 //! was flushed.
 
 use std::io;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Condvar, Mutex};
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -76,27 +77,48 @@ impl Pending {
 /// The thread that flushes.
 pub(super) struct Flusher {
     shared: Arc<StateShared>,
-    thread: Option<JoinHandle<()>>,
+    /// It ends with the newest compaction that it began.
+    thread: Option<JoinHandle<Option<JoinHandle<()>>>>,
 }
 
 impl Flusher {
     pub(super) fn start(shared: Arc<StateShared>) -> io::Result<Self> {
         let for_thread = shared.clone();
         let thread = std::thread::Builder::new().name("state-flusher".into()).spawn(move || {
+            let mut compaction = None;
             // A failed flush has stopped the node; there is nothing left to do here.
-            while for_thread.pending.wait() && for_thread.flush().is_ok() {}
+            while for_thread.pending.wait() && for_thread.flush().is_ok() {
+                if compaction.as_ref().is_none_or(JoinHandle::is_finished) {
+                    compaction = compact_if_due(&for_thread);
+                }
+            }
+            compaction
         })?;
         Ok(Self { shared, thread: Some(thread) })
     }
 
-    pub(super) fn stop(&mut self) {
+    /// Ends the thread. Returns a compaction that may still run.
+    pub(super) fn stop(&mut self) -> Option<JoinHandle<()>> {
         self.shared.pending.stop();
-        if let Some(thread) = self.thread.take()
-            && thread.join().is_err()
-        {
+        self.thread.take()?.join().unwrap_or_else(|_| {
             self.shared.stop("the state flusher panicked");
-        }
+            None
+        })
     }
+}
+
+/// Begins to compact the whole state if much of it was removed. RocksDB counts only the removed rows, and
+/// does not know how large they were.
+fn compact_if_due(shared: &Arc<StateShared>) -> Option<JoinHandle<()>> {
+    let stored = shared.db.property_int_value(rocksdb::properties::LIVE_SST_FILES_SIZE).ok()??;
+    let removed = shared.removed_bytes.load(Ordering::Relaxed);
+    if removed <= stored / 4 {
+        return None;
+    }
+    shared.removed_bytes.fetch_sub(removed, Ordering::Relaxed);
+    let shared = shared.clone();
+    let compact = move || shared.db.compact_range::<&[u8], &[u8]>(None, None);
+    std::thread::Builder::new().name("state-compactor".into()).spawn(compact).ok()
 }
 
 impl Drop for Flusher {

@@ -67,6 +67,9 @@ impl StateMachine {
         shared.write(rows.batch())?;
         if let Some(memory) = &mut self.memory {
             memory.written();
+            shared
+                .removed_bytes
+                .fetch_add(std::mem::take(&mut memory.removed_bytes), Ordering::Relaxed);
         }
         shared.group(self.partition).open_lists.follow(&rows.changes);
         shared.group(self.partition).gaps.follow(&rows.changes);

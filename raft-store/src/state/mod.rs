@@ -50,7 +50,7 @@ const FOLDER: &str = "state";
 pub(crate) struct GroupState {
     /// Newest entry written to the database.
     pub(crate) applied: Mutex<Option<LogId>>,
-    /// Bytes of the entries that were applied since the store was opened.
+    /// Bytes of the entries that the log had when it was opened, and of those applied since.
     pub(crate) applied_bytes: AtomicU64,
     /// Newest entry known to be on disk.
     pub(crate) flushed: Mutex<Option<LogId>>,
@@ -81,6 +81,8 @@ pub(crate) struct StateShared {
     pub(crate) fatal: Arc<Fatal>,
     pub(crate) options: Options,
     pub(crate) figures: StateFigures,
+    /// Bytes of history that were removed since the last compaction for that reason.
+    removed_bytes: AtomicU64,
     without_wal: WriteOptions,
     flushing: Mutex<()>,
     pending: flusher::Pending,
@@ -187,6 +189,7 @@ impl State {
             fatal: fatal.clone(),
             options: options.clone(),
             figures: StateFigures::default(),
+            removed_bytes: AtomicU64::default(),
             without_wal,
             flushing: Mutex::new(()),
             pending: flusher::Pending::default(),
@@ -197,8 +200,13 @@ impl State {
 
     /// Stops the flusher and brings everything applied to disk.
     pub(crate) fn close(&mut self) -> io::Result<()> {
-        self.flusher.stop();
-        self.shared.flush()
+        let compaction = self.flusher.stop();
+        let flushed = self.shared.flush();
+        if let Some(compaction) = compaction {
+            self.shared.db.cancel_all_background_work(true);
+            compaction.join().map_err(|_| io::Error::other("a compaction panicked"))?;
+        }
+        flushed
     }
 }
 

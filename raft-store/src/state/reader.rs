@@ -93,7 +93,7 @@ impl StateReader {
         *lock(&self.shared.group(self.partition).applied)
     }
 
-    /// Bytes of the entries that were applied since the store was opened.
+    /// Bytes of the entries that the log had when it was opened, and of those applied since.
     #[must_use]
     pub fn applied_bytes(&self) -> u64 {
         self.shared.group(self.partition).applied_bytes.load(Ordering::Relaxed)

@@ -35,6 +35,7 @@ pub(super) fn apply(db: &mut Rows<'_>, memory: &mut Memory, listed: &Finished) -
         steps.push(step);
         if bytes < STEPS_BYTES_MAX { Then::GoOn } else { Then::Stop }
     })?;
+    memory.removed_bytes += bytes as u64;
     for step in &steps {
         step.events.iter().filter_map(|event| done::key(key, event)).for_each(|row| db.delete(row));
         feed::remove(db, step.index, key)?;
