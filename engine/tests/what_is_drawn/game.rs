@@ -425,6 +425,8 @@ impl<'n> Game<'n> {
         }
         self.cut(0, index.unwrap_or(before));
         self.tokens[0].refuses = false;
+        // Going straight back later restores what its return undid, and nothing that is undone by now.
+        self.tokens.iter_mut().for_each(|token| token.refuses &= !token.is_undone);
         self.enter(0, to);
         self.settle();
         self
