@@ -1,5 +1,7 @@
 //! Reads one partition's part of a person's lists and counts.
 
+use std::sync::Arc;
+
 use engine::{Instance, Key, Millis};
 use proto::v1;
 use raft_store::{DoneRow, ListPlace, TasksOf};
@@ -49,18 +51,27 @@ impl Reading<'_> {
         let after = query.behind.map(place);
         let rows =
             self.reader.done(&query.user, after, query.items_max as usize).map_err(unreadable)?;
-        let found =
-            part(query, rows, |(place, _)| rank(place), |(place, row)| self.done_view(place, row))?;
-        Ok(Found::Done(found))
+        // A person often decides several times in one instance, and then it is read once.
+        let mut last: Option<Arc<Instance>> = None;
+        let item = |(place, row): (ListPlace, DoneRow)| {
+            if last.as_ref().is_none_or(|last| last.key() != place.key.instance()) {
+                last = self.reader.instance(place.key).map_err(unreadable)?;
+            }
+            last.as_ref().map(|instance| self.done_view(instance, place, row)).transpose()
+        };
+        Ok(Found::Done(part(query, rows, |(place, _)| rank(place), item)?))
     }
 
-    fn done_view(&self, place: ListPlace, row: DoneRow) -> Answered<Option<v1::DoneItem>> {
-        let instance = self.reader.instance(place.key).map_err(unreadable)?;
-        let Some(instance) = instance else { return Ok(None) };
+    fn done_view(
+        &self,
+        instance: &Instance,
+        place: ListPlace,
+        row: DoneRow,
+    ) -> Answered<v1::DoneItem> {
         let model = self.model(&row.definition)?;
         let element = model.definition().element(row.element);
-        let (outcome_class, outcome_code) = outcome(&instance);
-        Ok(Some(v1::DoneItem {
+        let (outcome_class, outcome_code) = outcome(instance);
+        Ok(v1::DoneItem {
             key: convert::key(place.key),
             instance_key: convert::key(place.key.instance()),
             definition_key: row.definition.key.as_ref().to_owned(),
@@ -75,7 +86,7 @@ impl Reading<'_> {
             at_ms: convert::millis(place.at),
             outcome_class,
             outcome_code,
-        }))
+        })
     }
 
     /// Instances that a person started.
