@@ -235,14 +235,9 @@ impl State {
         loop {
             let proposed = self.context.ports.log.propose(Record::Remove(finished.clone())).await;
             let Committed { applied, position } = proposed.map_err(failure::not_proposed)?;
-            let is_removed = match applied {
-                Applied::Done { revision } if revision < finished.revision => continue,
-                other => matches!(other, Applied::Done { .. }),
-            };
-            return Ok(Answered {
-                position: Some(position),
-                body: AnswerBody::Removed(is_removed),
-            });
+            if !matches!(applied, Applied::Done { revision } if revision < finished.revision) {
+                return Ok(Answered { position: Some(position), body: AnswerBody::RemovalEnded });
+            }
         }
     }
 

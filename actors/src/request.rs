@@ -244,8 +244,8 @@ pub enum AnswerBody {
     Jobs(Vec<LeasedJob>),
     /// To a deployment: keys and versions, and whether each version is new.
     Deployed(Vec<Deployed>),
-    /// To a removal: false if the instance has changed, and stays.
-    Removed(bool),
+    /// To a removal: the instance is gone, or it has changed and stays.
+    RemovalEnded,
     /// To an installation.
     Installed,
     /// To a request that the mailbox accepted and will carry out.
