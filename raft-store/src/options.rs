@@ -9,7 +9,7 @@ const MIB: usize = 1024 * 1024;
 pub enum FaultPoint {
     /// The synced write of a batch of log entries and votes.
     LogWrite,
-    /// The write of one applied entry to the state.
+    /// The write of applied entries to the state.
     StateWrite,
     /// The flush of the state to disk.
     StateFlush,

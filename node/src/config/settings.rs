@@ -45,8 +45,16 @@ const SETTINGS: &[Setting] = &[
     of("raft.heartbeat_ms", "at least 10", "time between two heartbeats of a leader"),
     of("raft.election_min_ms", "at least three heartbeats", "shortest silence before an election"),
     of("raft.election_max_ms", "more than `raft.election_min_ms`", "longest such silence"),
-    of("raft.snapshot_entries", "at least 1", "entries after which a partition makes a snapshot"),
-    of("raft.keep_entries", NUMBER, "entries kept behind a snapshot for followers that lag"),
+    of(
+        "raft.snapshot_entries",
+        "at least 1",
+        "entries after which a partition makes a snapshot; it also makes one after 16 MiB",
+    ),
+    of(
+        "raft.keep_entries",
+        NUMBER,
+        "entries kept behind a snapshot for followers that lag, but no more than about 16 MiB",
+    ),
     of("raft.snapshot_chunk_timeout_ms", NUMBER, "longest wait for one chunk of a snapshot"),
     of(
         "raft.balance_ms",

@@ -99,7 +99,8 @@ impl Sweep {
                 self.after = Some(next_version);
                 break;
             }
-            // A caller that goes back needs the instances that it called, and those that run need their root.
+            // A caller that goes back needs the instances that it called.
+            // Called instances that still run need their root.
             let is_needed = match row.root {
                 Some(root) => reader.runs(root).map_err(unreadable)?.is_some(),
                 None => reader.family(row.instance).map_err(unreadable)? > 0,

@@ -69,10 +69,10 @@ impl Router {
 
     /// One page over all partitions.
     async fn read_all(&self, read: &Read, until: Instant) -> Result<ReadAnswer, Failure> {
-        // Items that need their instance are dear, and most often they are spread evenly. So each partition is
-        // first asked for a little more than its share.
+        // An item that needs its instance is costly. Items are usually spread evenly, so each
+        // partition is first asked for a little more than its share.
         let mut small = read.clone();
-        if let Some(items_max) = dear_items_max(&mut small.query) {
+        if let Some(items_max) = costly_items_max(&mut small.query) {
             let (wanted, share) = (*items_max, items_max.div_ceil(self.partitions().into()));
             *items_max = share + 2 * share.isqrt();
             if *items_max < wanted {
@@ -198,7 +198,7 @@ impl Router {
 }
 
 /// The size of the page, if each of its items needs its instance.
-fn dear_items_max(query: &mut Query) -> Option<&mut u32> {
+fn costly_items_max(query: &mut Query) -> Option<&mut u32> {
     match query {
         Query::Instances(InstancesQuery { page, .. }) | Query::Unacknowledged(page) => {
             Some(&mut page.items_max)
