@@ -51,10 +51,10 @@ said() {
     check "$what, exit code" "$found" "$expected"
 }
 
-# Nine ports that nobody listens on.
+# Ten ports that nobody listens on.
 choose_ports() {
     local port found=()
-    while [[ ${#found[@]} -lt 9 ]]; do
+    while [[ ${#found[@]} -lt 10 ]]; do
         port=$((20000 + RANDOM % 10000))
         if [[ " ${found[*]} " != *" $port "* ]] && ! (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then
             found+=("$port")
@@ -63,6 +63,7 @@ choose_ports() {
     client_port=(0 "${found[@]:0:3}")
     peer_port=(0 "${found[@]:3:3}")
     admin_port=(0 "${found[@]:6:3}")
+    erp_port=${found[9]}
 }
 
 write_config() {
@@ -84,6 +85,12 @@ peers = [
 client = "127.0.0.1:${client_port[$1]}"
 peer = "127.0.0.1:${peer_port[$1]}"
 admin = "127.0.0.1:${admin_port[$1]}"
+
+[outbound]
+allow_networks = ["127.0.0.1"]
+
+[endpoints.erp]
+url = "http://127.0.0.1:$erp_port"
 CONFIG
 }
 
@@ -91,6 +98,24 @@ start_node() {
     say "quorate server --config $folder/node-$1.toml &"
     "$program" server --config "$folder/node-$1.toml" >>"$folder/node-$1.log" 2>&1 &
     pids[$1]=$!
+}
+
+# The handler of docs/handlers/handler.rs. It is process 0.
+start_erp() {
+    say "example-handler $erp_port $folder/books &"
+    "${program%/*}/example-handler" "$erp_port" "$folder/books" &
+    pids[0]=$!
+    soon "the ERP answers" 200 curl --silent --output /dev/null --write-out '%{http_code}' "127.0.0.1:$erp_port"
+}
+
+books() { curl --silent "127.0.0.1:$erp_port"; }
+
+# soon WHAT EXPECTED COMMAND...: the command must print this within 20 s.
+soon() {
+    local what=$1 expected=$2 found end=$((SECONDS + 20))
+    shift 2
+    while found=$("$@" || true) && [[ $found != "$expected" && $SECONDS -lt $end ]]; do sleep 0.1; done
+    check "$what" "$found" "$expected"
 }
 
 kill_node() {
@@ -116,7 +141,7 @@ stop_node() {
 clean_up() {
     local status=$? node
     trap - EXIT
-    for node in 1 2 3; do
+    for node in 0 1 2 3; do
         [[ ${pids[node]} == 0 ]] || kill -KILL "${pids[node]}" 2>/dev/null || true
         [[ ${pids[node]} == 0 ]] || wait "${pids[node]}" 2>/dev/null || true
     done
@@ -210,7 +235,13 @@ drive_task() {
     local who=(--user "${2:-${3%%,*}}") code=0
     [[ -n ${who[1]} ]] || who[1]=demo
     [[ -z $4 ]] || who+=(--group "${4%%,*}")
-    run quorate task complete "$1" "${who[@]}" --decision approve --get standing.version >"$folder/out" || code=$?
+    run quorate task complete "$1" "${who[@]}" --decision approve --get standing.version >"$folder/out" &
+    local completion=$! job_type
+    # A listener that can deny the completion is a job that the completion waits for.
+    while kill -0 "$completion" 2>/dev/null; do
+        for job_type in $(quorate dispatch list --state calling --get dispatches.\*.receiver | sort -u); do drive_job "$job_type"; done
+    done
+    wait "$completion" || code=$?
     # In conflict: a timer or another branch was quicker, which is fine.
     [[ $code -eq 0 || $code -eq 4 ]] || give_up "task $1 could not be completed; see above"
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Three nodes on this machine: an expense approval by several people, a killed leader, and a contract that
-# goes back, is taken back, gets one more approver and is corrected.
+# goes back, is taken back, gets one more approver and is corrected. Then a purchase, for which the engine calls an ERP.
 #
 #   demo/run.sh              the demo
 #   demo/run.sh MODEL        the same, and drives the processes of this BPMN file to their ends
@@ -170,6 +170,37 @@ quorate instance trace "$contract" --get entries.\*.kind >"$folder/contract"
 for kind in task.returned task.retracted task.approver_added process.corrected join.fired; do
     check "$kind in its trace" "$(grep -c "^$kind" "$folder/contract")" 1
 done
+
+step "a purchase: the ERP is asked before mia approves. A strong block refuses"
+start_erp
+run quorate deploy demo/purchase.bpmn
+purchase=$(quorate start purchase --business-key p-1 --initiator ann -v amount=50000 --get instance_key)
+approve=(quorate task complete --instance "$purchase" --node approve --user mia --decision approve)
+said "there is no budget" 4 "${approve[@]}"
+
+step "a weak block warns; mia gives up, and what the ERP has reserved is cancelled"
+said "the ERP warns" 4 "${approve[@]}" -v amount=4000
+soon "its books" '{"reserved":4000}' books
+run quorate dispatch give-up "$purchase" --user mia
+soon "its books" '{}' books
+
+step "she goes on after another warning, and the engine calls the service task itself"
+token=$({ "${approve[@]}" -v amount=2000 2>&1 || true; } | sed -n 's/.*--ack-token //p')
+run "${approve[@]}" -v amount=2000 --ack-token "$token"
+soon "what is open after the payment" receive quorate instance current "$purchase" --get nodes.\*
+soon "dispatches that are open" 0 quorate dispatch list --receiver erp --get dispatches.#
+soon "its books" '{"booked":2000,"paid":2000}' books
+
+step "the ERP is down when the purchase ends; the post-event waits, and arrives once"
+say "kill -KILL ${pids[0]}"
+kill_node 0
+run quorate task complete --instance "$purchase" --node receive --user ann
+soon "the post-event" paused quorate dispatch list --receiver erp --get dispatches.\*.state
+run quorate dispatch list --receiver erp
+start_erp
+soon "dispatches that are open" 0 quorate dispatch list --receiver erp --get dispatches.#
+soon "its books" '{"booked":2000,"noted":2000,"paid":2000}' books
+run quorate dispatch list --instance "$purchase"
 
 step "stopping the nodes"
 for node in 1 2 3; do stop_node "$node"; done

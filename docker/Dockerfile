@@ -18,6 +18,8 @@ FROM debian:bookworm-slim
 RUN groupadd --gid 10001 quorate \
     && useradd --uid 10001 --gid 10001 --no-create-home --home-dir /var/lib/quorate --shell /usr/sbin/nologin quorate \
     && install --directory --owner=10001 --group=10001 --mode=0700 /var/lib/quorate
+# For endpoints with TLS.
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build /out/quorate /usr/local/bin/quorate
 USER 10001:10001
 WORKDIR /var/lib/quorate

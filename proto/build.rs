@@ -25,6 +25,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     // Nodes hand replies on to each other in an encoding of their own.
     config.type_attribute(".quorate", "#[derive(serde::Serialize, serde::Deserialize)]");
     config.compile_fds(compiler.file_descriptor_set())?;
+    // Others serve this one, so it is no part of the API.
+    prost_build::compile_fds(protox::compile(["quorate/handler/v1/handler.proto"], ["."])?)?;
     Ok(())
 }
 
@@ -52,6 +54,7 @@ fn call(code: &mut String, method: &MethodDescriptor) -> std::fmt::Result {
             code,
             "    fn request_id(&mut self) -> Option<&mut Option<String>> {{ \
                 Some(&mut self.act.get_or_insert_default().request_id) }}
+    fn asked_ack_token(&self) -> Option<String> {{ self.act.as_ref()?.ack_token.clone() }}
     fn known_version(&self) -> Option<u64> {{ self.act.as_ref()?.known_version }}
     fn asked_view(&self) -> i32 {{ self.act.as_ref().map_or(0, |act| act.view) }}"
         )?;
@@ -70,6 +73,12 @@ fn call(code: &mut String, method: &MethodDescriptor) -> std::fmt::Result {
     }
     if has(&input, "view") {
         writeln!(code, "    fn asked_view(&self) -> i32 {{ self.view }}")?;
+    }
+    if has(&input, "ack_token") {
+        writeln!(
+            code,
+            "    fn asked_ack_token(&self) -> Option<String> {{ self.ack_token.clone() }}"
+        )?;
     }
     if has(&input, "wait_ms") {
         writeln!(code, "    fn wait_ms(&self) -> u64 {{ self.wait_ms }}")?;

@@ -2,6 +2,7 @@
 //!
 //! Locks here protect plain values for a moment and are never held across an await.
 
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use engine::{
@@ -17,7 +18,9 @@ use crate::encoding;
 use crate::failure;
 use crate::figures::Counters;
 use crate::mailbox::MailMsg;
-use crate::messages::{DeployMsg, DistributeMsg, DueMsg, OfferMsg, PostMsg, SupervisorMsg};
+use crate::messages::{
+    DeployMsg, DispatchMsg, DistributeMsg, DueMsg, OfferMsg, PostMsg, SupervisorMsg,
+};
 use crate::options::Options;
 use crate::payload;
 use crate::ports::Ports;
@@ -44,10 +47,15 @@ pub(crate) struct Work {
 
 /// The work that an instance actor can do.
 pub(crate) enum Task {
-    /// Start the instance.
-    Start(Box<Beginning>),
+    /// Start the instance. It exists already if an earlier attempt has proposed the start.
+    Start { start: Box<Beginning>, is_proposed: bool },
     /// Run a command.
-    Command { command: Box<engine::Command>, request: Option<(Uuid, Digest)>, view: View },
+    Command {
+        command: Box<engine::Command>,
+        request: Option<(Uuid, Digest)>,
+        view: View,
+        ack_token: Option<String>,
+    },
     /// Remove the finished instance.
     Remove(Finished),
     /// Find out what would follow, after this completion or after everything that is open.
@@ -81,6 +89,11 @@ pub(crate) struct Beginning {
     /// The root of its family, if another instance calls it.
     pub(crate) root_caller: Option<Key>,
     pub(crate) view: View,
+    /// Number of all starts under the business key, this one included.
+    pub(crate) generation: u32,
+    /// The id that all attempts at this start share.
+    pub(crate) proposal: Uuid,
+    pub(crate) ack_token: Option<String>,
 }
 
 /// Shared by all actors of a partition as long as this node leads it.
@@ -98,6 +111,8 @@ pub(crate) struct Context {
     pub(crate) distribute: Slot<DistributeMsg>,
     pub(crate) post: Slot<PostMsg>,
     pub(crate) mail: Slot<MailMsg>,
+    pub(crate) dispatch: Slot<DispatchMsg>,
+    pub(crate) parked: Parking,
     /// Keys of parcels whose delivery was confirmed. Only a hint.
     pub(crate) arrived: broadcast::Sender<Key>,
 }
@@ -122,6 +137,7 @@ impl Context {
         for effect in effects {
             match effect {
                 Effect::OfferJobs { job_type } => self.offer.send(OfferMsg::Offered { job_type }),
+                Effect::Dispatch(lane, key) => self.dispatch.send(DispatchMsg::Calling(lane, key)),
                 Effect::WakeAt { due } => self.due.send(DueMsg::WakeAt(due)),
                 Effect::Post { instance, family } => {
                     self.post.send(PostMsg::Posted { instance, family });
@@ -139,7 +155,12 @@ impl Context {
     ) -> Outcome {
         let request = request_id.map(|id| (id, payload::digest_of(instance, &command)));
         let (reply, answer) = oneshot::channel();
-        let task = Task::Command { command: Box::new(command), request, view: View::None };
+        let task = Task::Command {
+            command: Box::new(command),
+            request,
+            view: View::None,
+            ack_token: None,
+        };
         self.deliver(instance, Work { task, reply, permit: None });
         answer.await.unwrap_or_else(|_| Err(failure::lost()))
     }
@@ -191,6 +212,40 @@ impl<M: Message> Slot<M> {
             && actor.send_message(message).is_err()
         {
             tracing::debug!("a message came for a child actor that is ending");
+        }
+    }
+}
+
+/// Work, and the tries whose answers it has waited for. It waits for the last one.
+pub(crate) struct Parked {
+    pub(crate) work: Work,
+    pub(crate) awaited: Vec<LocalId>,
+}
+
+/// The work that waits for pre-events, by instance and oldest first. It is not with the actor of the
+/// instance, so that this takes other work meanwhile, and may leave memory.
+pub(crate) struct Parking(Mutex<Option<HashMap<Key, Vec<Parked>>>>);
+
+impl Parking {
+    pub(crate) fn open() -> Self {
+        Self(Mutex::new(Some(HashMap::new())))
+    }
+
+    /// Drops all work, now and later. Its waiters see that.
+    pub(crate) fn close(&self) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = None;
+    }
+
+    pub(crate) fn take(&self, instance: Key) -> Vec<Parked> {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        all.as_mut().and_then(|all| all.remove(&instance)).unwrap_or_default()
+    }
+
+    pub(crate) fn put(&self, instance: Key, parked: Vec<Parked>) {
+        if !parked.is_empty()
+            && let Some(all) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        {
+            all.insert(instance, parked);
         }
     }
 }

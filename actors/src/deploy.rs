@@ -8,6 +8,7 @@
 
 mod check;
 mod directory;
+mod receivers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -27,20 +27,25 @@ pub(crate) fn rejected(rejection: &Rejection, on: Option<(&Model, &Instance, Vie
             | Rejection::NotYourTurn(_)
             | Rejection::InstanceSuspended { .. }
             | Rejection::RemindedAlready { .. }
+            | Rejection::PreEventFailed(_)
     );
     let correctable = matches!(
         rejection,
         Rejection::NodeMismatch { known: true, .. } | Rejection::VoteClosed { .. }
     );
+    let mut remedy = remedy(rejection);
+    if let Some((_, instance, _)) = on.filter(|(_, instance, _)| instance.proposal().is_some()) {
+        remedy.get_or_insert_default().proposed = Some(instance.key());
+    }
     Failure::Rejected {
         code: rejection.code().to_owned(),
         message: rejection.to_string(),
         retryable,
         correctable,
         standing: on
-            .filter(|(_, instance, _)| instance.revision() > 0)
+            .filter(|(_, instance, _)| instance.has_started())
             .map(|(model, instance, view)| Box::new(Standing::in_view(model, instance, view))),
-        remedy: remedy(rejection).map(Box::new),
+        remedy: remedy.map(Box::new),
     }
 }
 
@@ -48,7 +53,10 @@ pub(crate) fn rejected(rejection: &Rejection, on: Option<(&Model, &Instance, Vie
 fn remedy(rejection: &Rejection) -> Option<Remedy> {
     match rejection {
         Rejection::ReturnTargetNotAllowed { allowed, refused, .. } => {
-            Some(Remedy { allowed: allowed.clone(), refused: refused.clone(), missing: Vec::new() })
+            Some(Remedy { allowed: allowed.clone(), refused: refused.clone(), ..Remedy::default() })
+        }
+        Rejection::WeakBlocked { ack_token, .. } => {
+            Some(Remedy { ack_token: Some(ack_token.clone()), ..Remedy::default() })
         }
         Rejection::MissingTargetData { missing, .. }
         | Rejection::FieldRequired { fields: missing, .. } => {
@@ -75,6 +83,21 @@ pub(crate) fn removed(key: Key) -> Failure {
          started"
     );
     not_written("ALREADY_STARTED", message)
+}
+
+/// An instance can't run again, because it gave its business key back and another one took it.
+pub(crate) fn replaced(by: Key) -> Failure {
+    let message =
+        format!("reopen is not possible: instance {by} has the business key now; use that one");
+    not_written("OPERATION_NOT_POSSIBLE", message)
+}
+
+/// Something else was written between a decision and its record.
+pub(crate) fn overtaken() -> Failure {
+    Failure::Unavailable {
+        message: "another decision about the instance came first, nothing was done; try again"
+            .to_owned(),
+    }
 }
 
 /// A request id was used again with another command.

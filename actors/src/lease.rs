@@ -1,6 +1,9 @@
 //! Collects what a worker needs to know about the job that it leases.
 
-use engine::{ActivityState, Instance, LocalId, Model};
+use std::sync::Arc;
+
+use engine::{ActivityState, Instance, LocalId, Model, Variables};
+use expr::Value;
 
 use crate::encoding;
 use crate::request::LeasedJob;
@@ -33,5 +36,38 @@ pub(crate) fn leased_job(model: &Model, instance: &Instance, id: LocalId) -> Opt
             activity.visit,
             id,
         )),
+    })
+}
+
+/// The leased dispatch as a job. The worker gets the variables of the event, and the rest of its request
+/// in the variable `event`.
+pub(crate) fn leased_dispatch(
+    instance: &Instance,
+    id: LocalId,
+    request: &str,
+) -> Option<LeasedJob> {
+    let dispatch = instance.dispatches().get(&id)?;
+    let Ok(Value::Context(event)) = Value::parse_json(request) else { return None };
+    let mut event = Arc::unwrap_or_clone(event);
+    let mut variables = match event.remove("variables") {
+        Some(Value::Context(variables)) => Arc::unwrap_or_clone(variables),
+        _ => Variables::new(),
+    };
+    variables.insert("event".into(), Value::Context(event.into()));
+    let (progress, definition) = (&dispatch.progress, instance.definition());
+    Some(LeasedJob {
+        key: instance.key().with_local(id),
+        job_type: dispatch.receiver.name().to_owned(),
+        attempt: progress.attempts,
+        attempts_left: dispatch.retries().saturating_sub(progress.failures) + 1,
+        worker: progress.owner.clone()?,
+        deadline: progress.until?,
+        variables,
+        headers: dispatch.options.headers.clone(),
+        node: dispatch.node.clone().unwrap_or_default(),
+        definition: definition.key.to_string(),
+        version: definition.version,
+        business_key: instance.business_key().map(str::to_owned),
+        idempotency_key: dispatch.key,
     })
 }

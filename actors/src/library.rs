@@ -9,13 +9,14 @@ use engine::{DefinitionRef, DefinitionRow, DeployedDecision, Directory, Library,
 
 use crate::failure;
 use crate::models::Models;
-use crate::ports::{Store, StoreError};
+use crate::ports::{Outside, Ports, Store, StoreError};
 use crate::request::Failure;
 
 /// The library for one step, or for one question about an instance.
 pub struct Deployed<'a> {
     store: &'a dyn Store,
     models: &'a Models,
+    outside: Option<&'a dyn Outside>,
     failed: RefCell<Option<Failure>>,
 }
 
@@ -23,7 +24,15 @@ impl<'a> Deployed<'a> {
     /// The library of a partition.
     #[must_use]
     pub fn new(store: &'a dyn Store, models: &'a Models) -> Self {
-        Self { store, models, failed: RefCell::new(None) }
+        Self { store, models, outside: None, failed: RefCell::new(None) }
+    }
+
+    /// The library for a step, which also knows the endpoints.
+    pub(crate) fn of(ports: &'a Ports) -> Self {
+        Self {
+            outside: Some(ports.outside.as_ref()),
+            ..Self::new(ports.store.as_ref(), &ports.models)
+        }
     }
 
     /// Whether all reads succeeded.
@@ -81,6 +90,10 @@ impl Library for Deployed<'_> {
                 None
             }
         }
+    }
+
+    fn has_endpoint(&self, name: &str) -> bool {
+        self.outside.is_some_and(|it| it.endpoints().contains_key(name))
     }
 
     fn directory(&self) -> Arc<Directory> {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Weak};
 
-use engine::{Key, Millis};
+use engine::{DispatchLane, Key, Millis};
 use ractor::{ActorId, MessagingErr};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 use tokio::task::JoinHandle;
@@ -39,6 +39,7 @@ pub(crate) enum Child {
     Distribute,
     Post,
     Mail,
+    Dispatch,
 }
 
 /// To the actor that deploys.
@@ -72,6 +73,14 @@ pub(crate) enum PostMsg {
     Tick,
     /// The deliveries of an instance have ended: it has no parcels left, or one failed.
     Settled { instance: Key, family: Key, done: bool },
+}
+
+/// To the dispatcher.
+pub(crate) enum DispatchMsg {
+    /// A dispatch can be called. Only a hint.
+    Calling(DispatchLane, Key),
+    /// Look for dispatches without a hint.
+    Tick,
 }
 
 /// To the actor that wakes what is due.

@@ -91,6 +91,10 @@ pub struct Options {
     pub post_answer_ms: u64,
     /// Pause between looks for parcels when no hint comes.
     pub post_tick_ms: u64,
+    /// Most dispatches of one lane that wait in memory, and most tries of one lane that are under way.
+    pub lane_dispatches_max: usize,
+    /// Pause between looks for dispatches when no hint comes.
+    pub dispatch_tick_ms: u64,
     /// Most requests in one record of the mailbox.
     pub mail_batch_max: usize,
     /// Bytes of variables after which a record of the mailbox takes no further request.
@@ -176,6 +180,8 @@ impl Default for Options {
             post_retry_ms_max: 10_000,
             post_answer_ms: 30_000,
             post_tick_ms: 10_000,
+            lane_dispatches_max: 1_000,
+            dispatch_tick_ms: 1_000,
             mail_batch_max: 256,
             mail_batch_bytes_max: 4 * 1024 * 1024,
             mails_max: 10_000,

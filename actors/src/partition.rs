@@ -6,10 +6,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use engine::{Command, Key, Partition, View};
+use engine::{Command, DispatchAction, Key, Partition};
 use ractor::{ActorRef, ActorRuntime};
 use tokio::sync::{oneshot, watch};
-use uuid::Uuid;
 
 use crate::admission::{Admission, Class, Permit};
 use crate::context::{Answered, Context, Outcome, Task, Work};
@@ -113,8 +112,25 @@ impl PartitionHandle {
                 let answered = start::start(context, start, permit).await?;
                 family::told(context, answered, request_id).await
             }
-            Ask::Command { instance, command, request_id, view } => {
-                self.command(context, instance, command, request_id, view, permit).await
+            Ask::Command { instance, command, request_id, view, ack_token } => {
+                if let Some(what) = not_for_callers(&command) {
+                    return Err(Failure::Invalid {
+                        message: format!("{what} is not a caller's command"),
+                    });
+                }
+                // A dry run writes nothing. Its reply is not stored, so the same id can be used for the
+                // real request.
+                let request_id = request_id.filter(|_| !command.is_dry_run());
+                let request =
+                    request_id.map(|id| (id, payload::digest_of(instance.instance(), &command)));
+                let has_caller = command.has_caller();
+                let task = Task::Command { command: Box::new(command), request, view, ack_token };
+                let answered = self.deliver(context, instance, task, permit).await?;
+                if has_caller {
+                    family::told(context, answered, request_id).await
+                } else {
+                    Ok(answered)
+                }
             }
             Ask::Ahead { instance, tried } => {
                 self.deliver(context, instance, Task::Ahead(tried), permit).await
@@ -139,29 +155,6 @@ impl PartitionHandle {
                 outcome
             }
         }
-    }
-
-    async fn command(
-        &self,
-        context: &Arc<Context>,
-        instance: Key,
-        command: Command,
-        request_id: Option<Uuid>,
-        view: View,
-        permit: Option<Permit>,
-    ) -> Outcome {
-        let instance = instance.instance();
-        if let Some(what) = not_for_callers(&command) {
-            return Err(Failure::Invalid { message: format!("{what} is not a caller's command") });
-        }
-        // A dry run writes nothing. Its reply is not stored, so the same id can be used for the
-        // real request.
-        let request_id = request_id.filter(|_| !command.is_dry_run());
-        let request = request_id.map(|id| (id, payload::digest_of(instance, &command)));
-        let has_caller = command.has_caller();
-        let task = Task::Command { command: Box::new(command), request, view };
-        let answered = self.deliver(context, instance, task, permit).await?;
-        if has_caller { family::told(context, answered, request_id).await } else { Ok(answered) }
     }
 
     /// Sends work to an instance, if the key belongs to this partition.
@@ -306,6 +299,7 @@ fn not_for_callers(command: &Command) -> Option<&'static str> {
         Command::FireTimer { .. } => Some("FireTimer"),
         Command::ParcelDelivered { .. } => Some("ParcelDelivered"),
         Command::ContinueLoop { .. } => Some("ContinueLoop"),
+        Command::Dispatch(_, DispatchAction::Answer(_)) => Some("Answer"),
         // Actors of other partitions send these.
         Command::CatchMessage { .. }
         | Command::CatchSignal { .. }
@@ -324,6 +318,7 @@ fn not_for_callers(command: &Command) -> Option<&'static str> {
         | Command::ActivateAdHoc { .. }
         | Command::CompleteAdHoc { .. }
         | Command::Work(_)
+        | Command::Dispatch(..)
         | Command::Govern(_)
         | Command::ResolveIncident { .. } => None,
     }

@@ -10,6 +10,7 @@ use engine::{
     ThrowEscalation, Variables, WorkAction,
 };
 use expr::Value;
+use uuid::Uuid;
 
 use crate::encoding;
 
@@ -27,6 +28,18 @@ pub(crate) fn digest_of(instance: Key, command: &Command) -> Digest {
 /// take no room on disk.
 pub(crate) fn stored_digest(payload: &impl serde::Serialize) -> Digest {
     Digest::from_u64_pair(0, encoding::digest_of(payload).as_u64_pair().1)
+}
+
+/// The digest that is kept with a business key: that of the payload, and a mark of the request id.
+pub(crate) fn start_digest(payload: Digest, request_id: Option<Uuid>) -> Digest {
+    let mark =
+        request_id.map_or(0, |id| encoding::digest_of(&id).as_u64_pair().1 & u64::from(u32::MAX));
+    Digest::from_u64_pair(mark, payload.as_u64_pair().1)
+}
+
+/// True if two starts have the same payload, whatever their request ids are.
+pub(crate) fn is_same_payload(one: Digest, other: Digest) -> bool {
+    one.as_u64_pair().1 == other.as_u64_pair().1
 }
 
 /// A command without differences that have no meaning.
@@ -84,6 +97,7 @@ fn parts(command: &mut Command) -> (Option<&mut Operator>, Option<&mut Variables
         | Command::ResolveIncident { variables, .. } => (None, Some(variables)),
         Command::ActivateJob { .. }
         | Command::FailJob(_)
+        | Command::Dispatch(..)
         | Command::ReleaseJob { .. }
         | Command::FireTimer { .. }
         | Command::ParcelDelivered { .. }

@@ -1,11 +1,13 @@
 //! The world as the actors see it. `node` implements these traits; tests have fakes.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use bpmn::Receiver;
 use engine::mailbox::{Address, ScheduleRow, Shelf, SignalRow};
 use engine::{
-    Applied, Batch, DefinitionRow, Digest, Directory, DirectoryChange, FirstReply, Instance, Key,
-    Millis, Partition, Record, Request, Variables,
+    Applied, Attempted, Batch, DefinitionRow, Digest, Directory, DirectoryChange, Dispatch,
+    DispatchLane, FirstReply, Instance, Key, Millis, Partition, Record, Request, Variables,
 };
 use futures::future::BoxFuture;
 
@@ -83,13 +85,18 @@ pub trait Store: Send + Sync + 'static {
     fn undistributed(&self) -> Result<Vec<Shared>, StoreError>;
     /// A change of the directory that some partitions may not have yet.
     fn directory_change(&self, revision: u64) -> Result<Option<DirectoryChange>, StoreError>;
-    /// The instance that was started with a business key, and the digest of its payload. None if
-    /// that instance ended because nobody acknowledged its start: the key is free then.
-    fn business_key(
-        &self,
-        definition: &str,
-        key: &str,
-    ) -> Result<Option<(Key, Digest)>, StoreError>;
+    /// The newest instance that was started with a business key.
+    fn business_key(&self, definition: &str, key: &str) -> Result<Option<KeyHolder>, StoreError>;
+
+    /// The instance of a start that waits for its pre-events.
+    fn proposed(&self, proposal: uuid::Uuid) -> Result<Option<Key>, StoreError>;
+
+    /// A dispatch, and its request. The request is not older than the dispatch.
+    fn dispatch(&self, key: Key) -> Result<Option<(Dispatch, String)>, StoreError>;
+
+    /// The first dispatches of every lane that can be called.
+    fn calling(&self, count_max: usize) -> Result<Vec<(DispatchLane, Vec<Key>)>, StoreError>;
+
     /// A request that was carried out.
     fn request(&self, id: uuid::Uuid) -> Result<Option<FirstReply>, StoreError>;
     /// Highest instance sequence number in use; 0 if none.
@@ -144,6 +151,34 @@ pub trait Store: Send + Sync + 'static {
         after: Option<&str>,
         count_max: usize,
     ) -> Result<Vec<ScheduleRow>, StoreError>;
+}
+
+/// The newest instance of a business key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct KeyHolder {
+    /// The instance.
+    pub instance: Key,
+    /// Digest of its start.
+    pub digest: Digest,
+    /// Its last generation, if it has given the key back.
+    pub freed: Option<u32>,
+}
+
+/// The endpoints of this node.
+pub trait Outside: Send + Sync + 'static {
+    /// The names of all endpoints, each with whether it can answer. A broker can't.
+    fn endpoints(&self) -> BTreeMap<String, bool>;
+
+    /// Most calls that may be under way to a receiver.
+    fn calls_max(&self, receiver: &Receiver) -> usize;
+
+    /// Makes one attempt at the dispatch with this key. It always ends.
+    fn call<'a>(
+        &'a self,
+        key: Key,
+        dispatch: &'a Dispatch,
+        request: String,
+    ) -> BoxFuture<'a, Attempted>;
 }
 
 /// Something that every partition has a copy of. The order is the order in which a partition gets
@@ -227,6 +262,8 @@ pub struct Ports {
     pub clock: Arc<dyn Clock>,
     /// Other partitions.
     pub peers: Arc<dyn Peers>,
+    /// Endpoints.
+    pub outside: Arc<dyn Outside>,
     /// Compiled files. All partitions of a node share them, because they have the same files.
     pub models: Arc<Models>,
 }

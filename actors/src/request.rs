@@ -24,6 +24,8 @@ pub enum Ask {
         request_id: Option<Uuid>,
         /// How much of the standing the caller reads.
         view: View,
+        /// The token of a weak block that the person has read.
+        ack_token: Option<String>,
     },
     /// Remove a finished instance, unless it has changed since.
     Remove(Finished),
@@ -209,7 +211,7 @@ pub struct Start {
     /// Version. None means the latest.
     pub version: Option<u32>,
     /// Business key. The same key and payload always give the same instance. Only an instance that
-    /// ended because nobody acknowledged its start makes room for another.
+    /// was withdrawn, or whose start nobody acknowledged, makes room for another.
     pub business_key: Option<String>,
     /// User name of the person who starts it.
     pub initiator: Option<String>,
@@ -222,6 +224,8 @@ pub struct Start {
     pub at: Option<String>,
     /// How much of the standing the caller reads.
     pub view: View,
+    /// The token of a weak block that the person has read.
+    pub ack_token: Option<String>,
 }
 
 /// An answer, with the log position at which it is true.
@@ -363,6 +367,10 @@ pub struct Remedy {
     pub refused: Vec<(String, String)>,
     /// Names of the variables that are missing.
     pub missing: Vec<String>,
+    /// The token with which the command goes on after a weak block.
+    pub ack_token: Option<String>,
+    /// The instance of a start that was blocked.
+    pub proposed: Option<Key>,
 }
 
 /// Why there is no answer. Nothing was changed, except with `Unavailable`: then the outcome is

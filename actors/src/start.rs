@@ -4,7 +4,10 @@
 //! The reads here only save work. The log makes sure that a start happens once: if two batches have
 //! the same business key, it refuses the second one and names the instance of the first.
 
-use engine::{CallerPath, DefinitionRef, Digest, Key, Parent, Reply, Standing, Variables, View};
+use engine::{
+    ACK_ALL, CallerPath, DefinitionRef, Digest, Key, Parent, Reply, Standing, Variables, View,
+    instance_of_token,
+};
 use serde::Serialize;
 use tokio::sync::oneshot;
 use uuid::Uuid;
@@ -12,6 +15,7 @@ use uuid::Uuid;
 use crate::admission::Permit;
 use crate::context::{Beginning, Context, Outcome, Task, Work, replied};
 use crate::messages::SupervisorMsg;
+use crate::ports::KeyHolder;
 use crate::request::{Failure, Start};
 use crate::{decisions, encoding, failure, family, payload};
 
@@ -28,17 +32,21 @@ struct Payload<'a> {
 
 /// Starts an instance, or answers with the one that the business key or request id belongs to.
 pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit>) -> Outcome {
-    let digest = digest_of(&start);
+    let mut digest = digest_of(&start);
     let store = context.ports.store.as_ref();
-    let mut request_id = start.request_id;
+    let (mut request_id, mut generation) = (start.request_id, 1);
     if let Some(business_key) = &start.business_key {
-        // With a business key, the request id does not matter. The key is kept longer, and a caller
-        // that never got an answer may start again once the key is free.
-        request_id = None;
+        // A business key is kept longer than a request id, so it takes its place.
+        digest = payload::start_digest(digest, request_id.take());
         let found =
             store.business_key(&start.definition, business_key).map_err(failure::unreadable)?;
-        if let Some((instance, stored)) = found {
-            return existing(context, instance, stored, digest, start.view);
+        if let Some(holder) = found {
+            match holder.freed {
+                Some(last) if !is_late_repeat(context, &start, digest, holder)? => {
+                    generation = last + 1
+                }
+                _ => return existing(context, holder.instance, holder.digest, digest, start.view),
+            }
         }
     }
     if let Some(id) = request_id
@@ -47,6 +55,7 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
         return Ok(answer);
     }
     let version = version(context, &start)?;
+    let proposal = proposal(context, &start, generation)?;
     let beginning = Beginning {
         definition: DefinitionRef { key: start.definition.into(), version },
         business_key: start.business_key,
@@ -59,8 +68,44 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
         caller_path: None,
         root_caller: None,
         view: start.view,
+        generation,
+        proposal,
+        ack_token: start.ack_token,
     };
     begin(context, beginning, permit).await
+}
+
+/// True if the very request that started a withdrawn instance comes again. The caller of an abandoned
+/// instance never got its answer, and may start anew with the same request.
+fn is_late_repeat(
+    context: &Context,
+    start: &Start,
+    digest: Digest,
+    holder: KeyHolder,
+) -> Result<bool, Failure> {
+    if start.request_id.is_none() || holder.digest != digest {
+        return Ok(false);
+    }
+    let instance = context.ports.store.instance(holder.instance).map_err(failure::unreadable)?;
+    Ok(instance.is_some_and(|it| !it.is_abandoned()))
+}
+
+/// The id that all attempts at one start share, so that its pre-events act once.
+fn proposal(context: &Context, start: &Start, generation: u32) -> Result<Uuid, Failure> {
+    if let Some(key) = &start.business_key {
+        return Ok(encoding::digest_of(&(&start.definition, key, generation)));
+    }
+    let warned = start
+        .ack_token
+        .as_deref()
+        .and_then(instance_of_token)
+        .map(|key| context.ports.store.instance(key));
+    let warned = warned.transpose().map_err(failure::unreadable)?.flatten();
+    let warned =
+        warned.filter(|it| *it.definition().key == start.definition && it.business_key().is_none());
+    let own =
+        || encoding::digest_of(&(&start.definition, start.request_id.unwrap_or_else(Uuid::new_v4)));
+    Ok(warned.and_then(|it| it.proposal()).unwrap_or_else(own))
 }
 
 /// The start of a child by a call activity.
@@ -113,15 +158,28 @@ pub(crate) async fn start_child(context: &Context, child: Child, request_id: Uui
         caller_path: Some(caller_path),
         root_caller: Some(family),
         view: View::None,
+        generation: 1,
+        proposal: request_id,
+        ack_token: Some(ACK_ALL.to_owned()),
     };
     begin(context, beginning, None).await
 }
 
 async fn begin(context: &Context, beginning: Beginning, permit: Option<Permit>) -> Outcome {
     let (reply, answer) = oneshot::channel();
-    let work = Work { task: Task::Start(Box::new(beginning)), reply, permit };
-    // If sending fails, the reply channel is dropped, which is noticed below.
-    let _ended = context.supervisor.send_message(SupervisorMsg::Start { work: Box::new(work) });
+    let proposed = context.ports.store.proposed(beginning.proposal).map_err(failure::unreadable)?;
+    let work = Work {
+        task: Task::Start { start: Box::new(beginning), is_proposed: proposed.is_some() },
+        reply,
+        permit,
+    };
+    match proposed {
+        Some(key) => context.deliver(key, work),
+        // If sending fails, the reply channel is dropped, which is noticed below.
+        None => {
+            drop(context.supervisor.send_message(SupervisorMsg::Start { work: Box::new(work) }))
+        }
+    }
     answer.await.unwrap_or_else(|_| Err(failure::lost()))
 }
 
@@ -133,7 +191,7 @@ pub(crate) fn existing(
     digest: Digest,
     view: View,
 ) -> Outcome {
-    if stored != digest {
+    if !payload::is_same_payload(stored, digest) {
         return Err(Failure::IdempotencyConflict {
             message: format!(
                 "the business key belongs to instance {key}, which was started with another \

@@ -15,8 +15,9 @@ use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef, MessagingErr, Supervi
 use tokio::sync::{Semaphore, broadcast, oneshot, watch};
 use tokio::time::Instant;
 
-use crate::context::{Context, Outcome, Slot, Work};
+use crate::context::{Context, Outcome, Parking, Slot, Work};
 use crate::deploy::Deployer;
+use crate::effect::dispatcher::Dispatcher;
 use crate::effect::distribute::Distributor;
 use crate::effect::due_times::DueActor;
 use crate::effect::job_offers::OfferActor;
@@ -36,8 +37,15 @@ const IDLE_SEARCH_MAX: usize = 64;
 const ARRIVALS_MAX: usize = 1_024;
 
 impl Child {
-    const ALL: [Self; 6] =
-        [Self::Offer, Self::Due, Self::Deploy, Self::Distribute, Self::Post, Self::Mail];
+    const ALL: [Self; 7] = [
+        Self::Offer,
+        Self::Due,
+        Self::Deploy,
+        Self::Distribute,
+        Self::Post,
+        Self::Mail,
+        Self::Dispatch,
+    ];
 }
 
 pub(crate) struct Supervisor;
@@ -67,6 +75,12 @@ pub(crate) struct State {
     /// Work that waits until an instance has left.
     waiting: VecDeque<(Key, Box<Work>)>,
     quarantine: Quarantine,
+}
+
+impl Drop for State {
+    fn drop(&mut self) {
+        self.context.parked.close();
+    }
 }
 
 struct Live {
@@ -182,6 +196,8 @@ fn context_of(
         distribute: Slot::default(),
         post: Slot::default(),
         mail: Slot::default(),
+        dispatch: Slot::default(),
+        parked: Parking::open(),
         arrived: broadcast::Sender::new(ARRIVALS_MAX),
         ports,
         options,
@@ -358,48 +374,32 @@ impl State {
     }
 
     async fn spawn_child(&mut self, child: Child) -> Result<(), ActorProcessingErr> {
-        let context = self.context.clone();
-        let cell = self.myself.get_cell();
+        let context = &self.context;
         let id = match child {
-            Child::Due => {
-                let (actor, _) = Actor::spawn_linked(None, DueActor, context.clone(), cell).await?;
-                context.due.set(Some(actor.clone()));
-                actor.get_id()
-            }
-            Child::Offer => {
-                let (actor, _) =
-                    Actor::spawn_linked(None, OfferActor, context.clone(), cell).await?;
-                context.offer.set(Some(actor.clone()));
-                actor.get_id()
-            }
-            Child::Deploy => {
-                let (actor, _) = Actor::spawn_linked(None, Deployer, context.clone(), cell).await?;
-                context.deploy.set(Some(actor.clone()));
-                actor.get_id()
-            }
+            Child::Due => self.fill(&context.due, DueActor).await?,
+            Child::Offer => self.fill(&context.offer, OfferActor).await?,
+            Child::Deploy => self.fill(&context.deploy, Deployer).await?,
             // Partition 0 decides versions and distributes them.
             Child::Distribute if context.partition != Partition(0) => return Ok(()),
-            Child::Distribute => {
-                let (actor, _) =
-                    Actor::spawn_linked(None, Distributor, context.clone(), cell).await?;
-                context.distribute.set(Some(actor.clone()));
-                actor.get_id()
-            }
-            Child::Post => {
-                let (actor, _) =
-                    Actor::spawn_linked(None, PostActor, context.clone(), cell).await?;
-                context.post.set(Some(actor.clone()));
-                actor.get_id()
-            }
-            Child::Mail => {
-                let (actor, _) =
-                    Actor::spawn_linked(None, MailActor, context.clone(), cell).await?;
-                context.mail.set(Some(actor.clone()));
-                actor.get_id()
-            }
+            Child::Distribute => self.fill(&context.distribute, Distributor).await?,
+            Child::Post => self.fill(&context.post, PostActor).await?,
+            Child::Mail => self.fill(&context.mail, MailActor).await?,
+            Child::Dispatch => self.fill(&context.dispatch, Dispatcher).await?,
         };
         self.children.insert(id, child);
         Ok(())
+    }
+
+    /// Starts a child actor, and puts its address into its slot.
+    async fn fill<A: Actor<Arguments = Arc<Context>>>(
+        &self,
+        slot: &Slot<A::Msg>,
+        child: A,
+    ) -> Result<ActorId, ActorProcessingErr> {
+        let (actor, _) =
+            Actor::spawn_linked(None, child, self.context.clone(), self.myself.get_cell()).await?;
+        slot.set(Some(actor.clone()));
+        Ok(actor.get_id())
     }
 
     fn clear_slot(&self, child: Child) {
@@ -410,6 +410,7 @@ impl State {
             Child::Distribute => self.context.distribute.set(None),
             Child::Post => self.context.post.set(None),
             Child::Mail => self.context.mail.set(None),
+            Child::Dispatch => self.context.dispatch.set(None),
         }
     }
 }

@@ -7,6 +7,7 @@
 mod approval;
 mod commit;
 mod disk;
+mod dispatch;
 mod figure;
 mod idle;
 mod inbox;
@@ -89,6 +90,8 @@ enum What {
     Inbox3n,
     /// One completion among 10,000 runs, and among 100.
     Multi,
+    /// Post-events over HTTP, a receiver that hangs, and the time that a pre-event adds.
+    Dispatch,
     /// Approvals and a restart beside a million waiting instances.
     Waiting,
     /// Room of finished approvals on disk.
@@ -144,6 +147,7 @@ fn measure(what: What, options: &Options) -> Result<(), String> {
             What::Commit3n => commit::measure(3, options).await,
             What::Inbox1n => inbox::measure(1, options).await,
             What::Inbox3n => inbox::measure(3, options).await,
+            What::Dispatch => dispatch::measure(options).await,
             What::Multi => multi::measure(options).await,
             What::Waiting => waiting::measure(options).await,
             What::Disk => disk::measure(options).await,

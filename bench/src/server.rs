@@ -28,6 +28,15 @@ pub(crate) struct Servers {
 impl Servers {
     /// Starts a cluster of `count` nodes and waits until each serves.
     pub(crate) async fn start(count: usize, options: &Options) -> Result<Self, String> {
+        Self::start_with(count, options, "").await
+    }
+
+    /// The same with more sections in the configuration.
+    pub(crate) async fn start_with(
+        count: usize,
+        options: &Options,
+        more: &str,
+    ) -> Result<Self, String> {
         let folder = new_folder(options)?;
         let ports = free_ports(count * 3)?;
         let mut servers =
@@ -53,7 +62,7 @@ impl Servers {
                 of[2],
             );
             let config = data.with_extension("toml");
-            std::fs::write(&config, text)
+            std::fs::write(&config, text + more)
                 .map_err(|error| format!("{}: {error}", config.display()))?;
             let arguments = ["server", "--config", &config.to_string_lossy()];
             servers.children.push(spawn(options, &arguments, &data.with_extension("log"))?);

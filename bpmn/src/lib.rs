@@ -10,7 +10,7 @@
 //!
 //! | on | attribute |
 //! |---|---|
-//! | a task, throwing event or its definition | `jobType`, `attempts`, `expression` |
+//! | a task, throwing event or its definition | `jobType`, `endpoint`, `attempts`, `expression` |
 //! | `endEvent` | `outcome`, `outcomeClass` |
 //! | `message`, its event, definition or task | `correlationKey`, `timeToLive` |
 //! | `businessRuleTask` | `decision` |

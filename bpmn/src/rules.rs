@@ -34,6 +34,7 @@ xml::rules! {
     EXTENSION_NOT_EXECUTED Notice "extension-not-executed" "An attribute or element of another engine's namespace has no effect here."
     ATTRIBUTE_WITHOUT_PREFIX Notice "attribute-without-prefix" "An engine attribute without a namespace prefix has no effect."
 
+    HANDLER_INVALID Error "handler-invalid" "A handler has an unknown event, no receiver, or an option that is out of range or has no effect."
     LISTENER_NOT_EXECUTED Notice "listener-not-executed" "No handler can run for the element or event of a listener."
     DATA_FLOW_NOT_EXECUTED Notice "data-flow-not-executed" "An input-output specification or data association moves no data."
     LANE_NODE_UNKNOWN Notice "lane-node-unknown" "A lane names something that is no flow node of its process."

@@ -29,7 +29,7 @@ impl Repair {
         match code {
             "UNAVAILABLE" | "NOT_LEADER" | "NODE_NOT_READY" | "OVERLOADED" | "DISK_FULL"
             | "INSTANCE_SUSPENDED" | "NOT_YOUR_TURN" | "EXCLUSIVE_BUSY" | "JOB_NOT_AVAILABLE"
-            | "REMINDED_ALREADY" | "MAILBOX_FULL" => Self::Repeat,
+            | "REMINDED_ALREADY" | "MAILBOX_FULL" | "PRE_EVENT_FAILED" => Self::Repeat,
             "NODE_MISMATCH"
             | "TASK_NOT_OPEN"
             | "VOTE_CLOSED"
@@ -48,6 +48,7 @@ impl Repair {
             | "DUPLICATE_APPROVER"
             | "MESSAGE_ALREADY_PUBLISHED"
             | "JOB_NOT_OPEN"
+            | "DISPATCH_NOT_OPEN"
             | "LEASE_LOST" => Self::GiveUp,
             _ => Self::Ask,
         }

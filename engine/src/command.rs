@@ -1,11 +1,14 @@
 //! The commands that an instance can carry out.
 
+mod dispatch;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use expr::Value;
 use serde::{Deserialize, Serialize};
 
+pub use self::dispatch::*;
 use crate::event::{Attachment, BackTo, CallerPath, ChildNews, Parent, SiblingPolicy, Signature};
 use crate::key::{Key, LocalId, Millis};
 
@@ -167,6 +170,8 @@ pub enum Command {
     /// A person does something with the whole instance, or something that concerns no open work
     /// item.
     Govern(ActOnInstance),
+    /// Something happens to the dispatch with this id.
+    Dispatch(LocalId, DispatchAction),
     /// Tries again what led to an incident.
     ResolveIncident {
         /// The incident.
@@ -192,6 +197,7 @@ impl Command {
                 | Self::Cancel
                 | Self::Undo { .. }
                 | Self::Redo
+                | Self::Dispatch(_, DispatchAction::Answer(_))
                 | Self::ContinueLoop { .. }
         )
     }
@@ -230,6 +236,8 @@ pub struct StartInstance {
     pub caller_path: Option<CallerPath>,
     /// The root of its family, if another instance calls it.
     pub root_caller: Option<Key>,
+    /// Number of all starts under the business key, this one included.
+    pub generation: u32,
 }
 
 /// Completes a task, and the instance goes on.

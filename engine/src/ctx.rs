@@ -1,6 +1,6 @@
 //! The working state of one step: the instance so far, the facts so far, and the moves still to do.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, FlowIndex};
@@ -66,7 +66,22 @@ impl Move {
     }
 }
 
+/// Something that the engine does without a person, and that a pre-event can stop.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Automatism {
+    /// It passes this manual node.
+    Pass(ElementIndex),
+    /// A deadline decides a task.
+    Deadline,
+    /// The move with this number, from 1, finishes the instance.
+    Finish(usize),
+}
+
 pub(crate) struct Ctx<'a> {
+    /// What this step must leave to people, each with the reason.
+    pub(crate) stopped: BTreeMap<Automatism, String>,
+    /// Moves so far.
+    pub(crate) moves: usize,
     pub(crate) model: &'a Model,
     pub(crate) library: &'a dyn Library,
     pub(crate) limits: &'a Limits,
@@ -131,6 +146,8 @@ impl<'a> Ctx<'a> {
             now,
             has_caller: command.has_caller(),
             held: None,
+            stopped: BTreeMap::new(),
+            moves: 0,
             after: before.clone(),
             events: Vec::new(),
             bytes: 0,
@@ -149,6 +166,16 @@ impl<'a> Ctx<'a> {
         &self.events
     }
 
+    /// Why a manual node may not be passed without a person in this step. None if it may.
+    pub(crate) fn why_not_passed(&self, element: ElementIndex) -> Option<&String> {
+        self.stopped.get(&Automatism::Pass(element))
+    }
+
+    /// True if the facts so far are as large as those of a step may be.
+    pub(crate) fn is_full(&self) -> bool {
+        self.bytes > self.limits.step_bytes_max
+    }
+
     pub(crate) fn warn(&mut self, code: &str, node: Option<ElementIndex>, message: String) {
         let node = node.map(|node| self.element(node).id.clone());
         self.warnings.push(Warning { code: code.to_owned(), message, node });
@@ -165,6 +192,7 @@ impl<'a> Ctx<'a> {
             after: self.after,
             warnings: self.warnings,
             missing: self.missing,
+            awaits: None,
         }
     }
 
@@ -233,7 +261,7 @@ impl<'a> Ctx<'a> {
         if let Some(why) = self.held {
             return Some((IncidentCode::LimitExceeded, why.to_owned()));
         }
-        if self.bytes > limits.step_bytes_max {
+        if self.is_full() {
             let message = format!(
                 "one command made more than {} bytes of facts; look for large variables that many \
                  elements copy",

@@ -58,12 +58,13 @@ pub use key::{Key, LocalId, Millis, Partition};
 pub use library::{Decision as DeployedDecision, Library, NoLibrary, Pick};
 pub use limits::Limits;
 pub use model::{Model, ModelProblem};
+pub use operation::dispatch::{ACK_ALL, instance_of_token, verdict};
 pub use record::{
     Applied, Batch, DefinitionRow, Deploy, Digest, Finished, FirstReply, INSTANCE_BYTES_MAX,
     RECORD_BYTES_MAX, Record, Replied, Request, stored_bytes,
 };
 pub use rejection::Rejection;
-pub use step::{Effect, Step, step, step_held};
+pub use step::{Effect, Step, Terms, step, step_with};
 pub use time::retention::Retention;
 pub use view::ahead::{Tried, Way, WayKind, WayStep, WayStop, ahead};
 pub use view::check::check;

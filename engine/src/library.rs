@@ -16,6 +16,11 @@ pub trait Library {
 
     /// Who people are.
     fn directory(&self) -> Arc<Directory>;
+
+    /// True if the configuration has an endpoint of this name.
+    fn has_endpoint(&self, _name: &str) -> bool {
+        false
+    }
 }
 
 /// Which version is wanted.

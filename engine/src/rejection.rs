@@ -291,6 +291,26 @@ pub enum Rejection {
     /// There is no such temporary step, or a branch has already taken it.
     #[error("there is no such temporary step any more, or never was")]
     StepNotOpen(LocalId),
+    /// Handlers warn. The same command goes on if it comes with the token.
+    #[error("{message}")]
+    WeakBlocked {
+        /// The messages of the handlers, one in each line.
+        message: String,
+        /// The token that says that the person has read them.
+        ack_token: String,
+    },
+    /// A handler forbids the operation, with this message.
+    #[error("{0}")]
+    StrongBlocked(String),
+    /// A handler gave no usable answer.
+    #[error("{0}")]
+    PreEventFailed(String),
+    /// A person has to choose the way or the next people.
+    #[error("a person has to choose how it goes on: {0}")]
+    NeedsHumanChoice(String),
+    /// The dispatch is closed, or the answer belongs to an earlier attempt.
+    #[error("the dispatch is not open any more, or never was")]
+    DispatchNotOpen(LocalId),
     /// Something is larger than its limit.
     #[error("{what} has {bytes} bytes, the limit is {bytes_max}")]
     TooLarge {
@@ -304,6 +324,11 @@ pub enum Rejection {
 }
 
 impl Rejection {
+    /// Its code and its message, for places that have one text only.
+    pub(crate) fn with_code(&self) -> String {
+        format!("{}: {self}", self.code())
+    }
+
     /// The stable code for clients.
     #[must_use]
     pub fn code(&self) -> &'static str {
@@ -359,6 +384,11 @@ impl Rejection {
             Self::InstanceSuspended { .. } => "INSTANCE_SUSPENDED",
             Self::RemindedAlready { .. } => "REMINDED_ALREADY",
             Self::StepNotOpen(_) => "STEP_NOT_OPEN",
+            Self::WeakBlocked { .. } => "WEAK_BLOCKED",
+            Self::StrongBlocked(_) => "STRONG_BLOCKED",
+            Self::PreEventFailed(_) => "PRE_EVENT_FAILED",
+            Self::NeedsHumanChoice(_) => "NEEDS_HUMAN_CHOICE",
+            Self::DispatchNotOpen(_) => "DISPATCH_NOT_OPEN",
         }
     }
 }

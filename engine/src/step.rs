@@ -3,8 +3,15 @@
 //! Refusals come first, on the state before the command. After the first event nothing is refused.
 //! There is one exception: if a synchronous service fails inside a caller's command, the whole
 //! command is refused, so that the user task before it stays open.
+//!
+//! Handlers come last: the facts of the step say which events happen. If a pre-event has no answer
+//! yet, these facts are dropped, and the step only asks for it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use bpmn::Receiver;
+use uuid::Uuid;
 
 use crate::approval;
 use crate::approval::valid_decisions;
@@ -12,13 +19,15 @@ use crate::command::Command;
 use crate::ctx::{Ctx, Warning};
 use crate::data::divergence;
 use crate::event::{
-    ActivityEvent, CallEvent, Event, InstanceEvent, JobEvent, JobReleased, JobRetried, WaitEvent,
+    ActivityEvent, CallEvent, DispatchLane, Event, InstanceEvent, JobEvent, JobReleased,
+    JobRetried, WaitEvent,
 };
 use crate::instance::{ActivityState, Instance, Measure, Status};
 use crate::key::{Key, LocalId, Millis};
 use crate::library::Library;
 use crate::limits::Limits;
 use crate::model::Model;
+use crate::operation::dispatch::{self, Next};
 use crate::operation::{
     ad_hoc, call, claim_task, complete_task, event, govern, incident, job, repeat, start, throw,
     timer, variables, work,
@@ -45,6 +54,26 @@ pub struct Step {
     pub warnings: Vec<Warning>,
     /// For a plan: variables that the target lacks.
     pub missing: Vec<String>,
+    /// Set if the command was not carried out, because it needs the answer to this try. The facts only
+    /// ask for that answer. Once it is there, the same command has to be decided again.
+    pub awaits: Option<LocalId>,
+}
+
+/// The circumstances of a command.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Terms<'a> {
+    /// Why the instance can't go on. The command takes effect, but every branch that would move after
+    /// that is parked with an incident that says this.
+    pub held: Option<&'a str>,
+    /// The tries that the command has waited for so far, in order. Their blocks count; older blocks are
+    /// asked again.
+    pub awaited: &'a [LocalId],
+    /// The token of a weak block that the person has read.
+    pub ack_token: Option<&'a str>,
+    /// For a start: the id by which another attempt finds it while it waits for pre-events.
+    pub proposal: Uuid,
+    /// True if the step is only tried out.
+    pub calls_nobody: bool,
 }
 
 /// A hint for a child actor. Only the durable rows count; if a hint is lost, only time is lost.
@@ -55,6 +84,8 @@ pub enum Effect {
         /// The type.
         job_type: Arc<str>,
     },
+    /// This dispatch can be called.
+    Dispatch(DispatchLane, Key),
     /// The instance has parcels to deliver.
     Post {
         /// The instance.
@@ -82,29 +113,75 @@ pub fn step(
     now: Millis,
     limits: &Limits,
 ) -> Result<Step, Rejection> {
-    decide(Ctx::new(model, library, before, now, limits, command), before, command)
+    step_with(model, library, before, command, now, limits, &Terms::default())
 }
 
-/// Does the same as [`step`] for an instance that can't go on. The command takes effect, but every
-/// branch that would move after that is parked with an incident that says `why`.
+/// Does the same as [`step`] under these terms.
 ///
 /// # Errors
 /// As [`step`].
-pub fn step_held(
+pub fn step_with(
     model: &Model,
     library: &dyn Library,
     before: &Instance,
     command: &Command,
     now: Millis,
     limits: &Limits,
-    why: &str,
+    terms: &Terms<'_>,
 ) -> Result<Step, Rejection> {
-    let mut ctx = Ctx::new(model, library, before, now, limits, command);
-    ctx.held = Some(why);
-    decide(ctx, before, command)
+    let begin = || Ctx::new(model, library, before, now, limits, command);
+    let mut stopped = BTreeMap::new();
+    // Each round stops one more automatism, and a step has only so many.
+    let (ctx, awaits) = loop {
+        let mut ctx = begin();
+        (ctx.held, ctx.stopped) = (terms.held, stopped);
+        decide(&mut ctx, before, command)?;
+        match dispatch::follow(&mut ctx, before, command, terms)? {
+            Next::Commit => break (ctx, None),
+            Next::Stop(automatism, why) => {
+                stopped = ctx.stopped;
+                stopped.insert(automatism, why);
+            }
+            Next::Await(id) => break (begin(), Some(id)),
+            Next::Ask(question) => {
+                let mut ctx = begin();
+                let id = question.ask(&mut ctx, command, terms)?;
+                break (ctx, Some(id));
+            }
+        }
+    };
+    let effects = effects(ctx.events(), ctx.state(), now);
+    Ok(Step { awaits, ..ctx.into_step(before, effects) })
 }
 
-fn decide(mut ctx: Ctx<'_>, before: &Instance, command: &Command) -> Result<Step, Rejection> {
+fn decide(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) -> Result<(), Rejection> {
+    match dispatch::as_job_or_timer(ctx, command) {
+        Some(done) => done?,
+        None => carry_out(ctx, before, command)?,
+    }
+    // Most answers move nothing.
+    let is_dispatch = |event: &Event| matches!(event, Event::Dispatch(_));
+    if !ctx.state().has_started()
+        || (!ctx.events().is_empty() && ctx.events().iter().all(is_dispatch))
+    {
+        return Ok(());
+    }
+    walk::run(ctx)?;
+    approval::ask_all_again(ctx);
+    approval::acknowledge_by_deciding(ctx, command);
+    call::tell_work(ctx);
+    valid_decisions::tell(ctx, before);
+    call::tell_of_moves(ctx, before);
+    divergence::warn(ctx, before, command);
+    Ok(())
+}
+
+fn carry_out(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) -> Result<(), Rejection> {
+    if before.proposal().is_some() && !matches!(command, Command::Start(_) | Command::Dispatch(..))
+    {
+        let reason = "the instance has not started, because a pre-event has not passed".to_owned();
+        return Err(Rejection::OperationNotPossible { operation: "the command", reason });
+    }
     // A finished instance still accepts confirmations for its parcels.
     if let (Status::Finished, Some(outcome)) = (before.status(), before.outcome())
         && !govern::may_follow_the_end(command)
@@ -117,53 +194,46 @@ fn decide(mut ctx: Ctx<'_>, before: &Instance, command: &Command) -> Result<Step
         return Err(Rejection::InstanceSuspended { by: suspension.by.clone() });
     }
     match command {
-        Command::Start(command) => start::start(&mut ctx, command)?,
-        Command::ClaimTask { task, operator } => claim_task::claim(&mut ctx, task, operator)?,
-        Command::UnclaimTask { task, operator } => claim_task::unclaim(&mut ctx, task, operator)?,
-        Command::CompleteTask(command) => complete_task::complete(&mut ctx, command)?,
+        Command::Start(command) => start::start(ctx, command)?,
+        Command::ClaimTask { task, operator } => claim_task::claim(ctx, task, operator)?,
+        Command::UnclaimTask { task, operator } => claim_task::unclaim(ctx, task, operator)?,
+        Command::CompleteTask(command) => complete_task::complete(ctx, command)?,
         Command::ActivateJob { job, worker, deadline } => {
-            job::activate(&mut ctx, *job, worker, *deadline)?;
+            job::activate(ctx, *job, worker, *deadline)?;
         }
         Command::CompleteJob { job, attempt, variables } => {
-            job::complete(&mut ctx, *job, *attempt, variables)?;
+            job::complete(ctx, *job, *attempt, variables)?;
         }
-        Command::FailJob(command) => job::fail(&mut ctx, command)?,
-        Command::ReleaseJob { job, due } => job::release(&mut ctx, *job, *due)?,
-        Command::FireTimer { timer, due } => timer::fire(&mut ctx, *timer, *due)?,
+        Command::FailJob(command) => job::fail(ctx, command)?,
+        Command::ReleaseJob { job, due } => job::release(ctx, *job, *due)?,
+        Command::FireTimer { timer, due } => timer::fire(ctx, *timer, *due)?,
         Command::ResolveIncident { incident, variables } => {
-            incident::resolve(&mut ctx, *incident, variables)?;
+            incident::resolve(ctx, *incident, variables)?;
         }
         Command::CatchMessage { subscription, name, variables } => {
-            event::message(&mut ctx, *subscription, name, variables)?;
+            event::message(ctx, *subscription, name, variables)?;
         }
-        Command::CatchSignal { name, variables } => event::signal(&mut ctx, name, variables)?,
-        Command::ParcelDelivered { parcel, child } => call::delivered(&mut ctx, *parcel, *child)?,
-        Command::ChildNews(command) => call::news(&mut ctx, command)?,
-        Command::Cancel => call::cancel(&mut ctx),
-        Command::Undo { operator, reason } => call::undo(&mut ctx, operator, reason.as_deref()),
-        Command::Redo => call::redo(&mut ctx),
-        Command::ContinueLoop { activity, due } => repeat::go_on(&mut ctx, *activity, *due)?,
-        Command::ThrowError(command) => throw::error(&mut ctx, command)?,
-        Command::ThrowEscalation(command) => throw::escalation(&mut ctx, command)?,
-        Command::SetVariables(command) => variables::set(&mut ctx, command)?,
+        Command::CatchSignal { name, variables } => event::signal(ctx, name, variables)?,
+        Command::ParcelDelivered { parcel, child } => call::delivered(ctx, *parcel, *child)?,
+        Command::ChildNews(command) => call::news(ctx, command)?,
+        Command::Cancel => call::cancel(ctx),
+        Command::Undo { operator, reason } => call::undo(ctx, operator, reason.as_deref()),
+        Command::Redo => call::redo(ctx),
+        Command::ContinueLoop { activity, due } => repeat::go_on(ctx, *activity, *due)?,
+        Command::ThrowError(command) => throw::error(ctx, command)?,
+        Command::ThrowEscalation(command) => throw::escalation(ctx, command)?,
+        Command::SetVariables(command) => variables::set(ctx, command)?,
         Command::ActivateAdHoc { activity, elements, variables } => {
-            ad_hoc::activate(&mut ctx, *activity, elements, variables)?;
+            ad_hoc::activate(ctx, *activity, elements, variables)?;
         }
         Command::CompleteAdHoc { activity, cancel_remaining } => {
-            ad_hoc::complete(&mut ctx, *activity, *cancel_remaining)?;
+            ad_hoc::complete(ctx, *activity, *cancel_remaining)?;
         }
-        Command::Work(command) => work::work(&mut ctx, command)?,
-        Command::Govern(command) => govern::govern(&mut ctx, command)?,
+        Command::Dispatch(id, action) => dispatch::act(ctx, *id, action)?,
+        Command::Work(command) => work::work(ctx, command)?,
+        Command::Govern(command) => govern::govern(ctx, command)?,
     }
-    walk::run(&mut ctx)?;
-    approval::ask_all_again(&mut ctx);
-    approval::acknowledge_by_deciding(&mut ctx, command);
-    call::tell_work(&mut ctx);
-    valid_decisions::tell(&mut ctx, before);
-    call::tell_of_moves(&mut ctx, before);
-    divergence::warn(&mut ctx, before, command);
-    let effects = effects(ctx.events(), ctx.state(), ctx.now);
-    Ok(ctx.into_step(before, effects))
+    Ok(())
 }
 
 /// The hints for the facts of a step, each once.
@@ -176,6 +246,9 @@ fn effects(events: &[Event], after: &Instance, now: Millis) -> Vec<Effect> {
     };
     for event in events {
         match event {
+            Event::Dispatch(_) => {
+                event.touches().into_iter().for_each(|id| of_dispatch(id, after, &mut hint))
+            }
             Event::Job(event) => of_job(event, after, now, &mut hint),
             Event::Wait(WaitEvent::TimerArmed(armed)) => hint(Effect::WakeAt { due: armed.due }),
             Event::Activity(ActivityEvent::LoopPaused(pause)) => {
@@ -189,6 +262,18 @@ fn effects(events: &[Event], after: &Instance, now: Millis) -> Vec<Effect> {
         }
     }
     effects
+}
+
+fn of_dispatch(id: LocalId, after: &Instance, mut hint: impl FnMut(Effect)) {
+    if let Some(due) = after.dispatches().get(&id).and_then(|it| it.progress.until) {
+        hint(Effect::WakeAt { due });
+    }
+    if let Some(dispatch) = after.calling(id) {
+        hint(match &dispatch.receiver {
+            Receiver::Worker(job_type) => Effect::OfferJobs { job_type: job_type.as_str().into() },
+            _ => Effect::Dispatch(dispatch.lane(), after.key().with_local(id)),
+        });
+    }
 }
 
 fn of_job(event: &JobEvent, after: &Instance, now: Millis, mut hint: impl FnMut(Effect)) {

@@ -1,7 +1,7 @@
 //! Moves the tokens: does all moves on the work list until nothing moves.
 
 use crate::back;
-use crate::ctx::{Ctx, Move};
+use crate::ctx::{Automatism, Ctx, Move};
 use crate::element;
 use crate::event::{FlowTaken, IncidentCode, NodeEntered};
 use crate::flow::{check_joins, route};
@@ -15,7 +15,14 @@ pub(crate) fn run(ctx: &mut Ctx<'_>) -> Result<(), Rejection> {
         while let Some(next) = ctx.next_move() {
             // Every way around a cycle enters an element, so only these moves are counted.
             moves += usize::from(matches!(next, Move::Take { .. } | Move::Enter { .. }));
-            match ctx.exhausted(moves) {
+            ctx.moves += 1;
+            let stopped = ctx.stopped.get(&Automatism::Finish(ctx.moves)).map(|why| {
+                let message = format!(
+                    "the instance may not finish: {why}; resolve this incident to ask again"
+                );
+                (IncidentCode::PreEventBlocked, message)
+            });
+            match stopped.or_else(|| ctx.exhausted(moves)) {
                 Some((code, message)) => park(ctx, next, code, message),
                 None => carry_out(ctx, next)?,
             }

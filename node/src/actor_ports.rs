@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use actors::PartitionHandle;
-use actors::ports::{Committed, Log, Peers, Ports, ProposeError};
+use actors::ports::{Committed, Log, Outside, Peers, Ports, ProposeError};
 use actors::request::{Answer, Ask, Failure, Install};
 use engine::{Partition, RECORD_BYTES_MAX, Record};
 use futures::future::BoxFuture;
@@ -26,6 +26,7 @@ pub(crate) fn spawn_actors(
     router: &Arc<Router>,
     metrics: &Arc<Metrics>,
     config: &Config,
+    outside: Arc<dyn Outside>,
 ) -> Result<PartitionHandle, actors::SpawnError> {
     let leader = group.raft.server_metrics().borrow_watched().vote.leader_id;
     let ports = Ports {
@@ -38,6 +39,7 @@ pub(crate) fn spawn_actors(
         store: Arc::new(GroupStore(group.reader.clone())),
         clock: router.accounts.clock.clone(),
         peers: Arc::new(Cluster(router.clone())),
+        outside,
         models: router.reads.models.clone(),
     };
     let options = actors::Options {

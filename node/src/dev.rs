@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use actors::request::{AnswerBody, Ask};
 use raft_store::FatalHook;
 
-use crate::config::Config;
+use crate::config::{Config, Source, load};
 use crate::exit_error::Coded;
 use crate::server::{Listeners, Server, ServerHandle};
 
@@ -34,6 +34,23 @@ pub fn config(data: PathBuf, port: u16) -> Result<Config, Coded> {
     config.raft.election_max_ms = 300;
     config.raft.balance_ms = 0;
     Ok(config)
+}
+
+/// The same with the endpoints of a file.
+///
+/// # Errors
+/// If the file can't be read or has other settings.
+pub fn with_endpoints(config: Config, file: Option<PathBuf>) -> Result<Config, Coded> {
+    let read = load(&Source { file, ..Source::default() })?;
+    let onto = |config| {
+        let Config { endpoints, outbound, source, .. } = read.clone();
+        Config { endpoints, outbound, source, ..config }
+    };
+    if onto(Config::default()) != read {
+        let message = "quorate dev takes only [endpoints] and [outbound] from a file; use quorate server for other settings";
+        return Err(Coded::config("CONFIG_INVALID", message));
+    }
+    Ok(onto(config))
 }
 
 /// Starts the node, waits until it is ready and deploys the demo.

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use clap::{Args, Parser, Subcommand};
 use node::config::{Config, Source, dump, load};
 use node::exit_error::{Coded, EXIT_FATAL};
+use node::handler_check::HandlerCheck;
 use node::server::{FatalHook, Listeners, Server, ServerHandle};
 use node::{dev, logging};
 use tokio::signal::unix::{Signal, SignalKind, signal};
@@ -31,6 +32,9 @@ enum Command {
     /// Look at the configuration of a node without starting it
     #[command(subcommand)]
     Config(ConfigCommand),
+    /// Test a handler of events, without a cluster
+    #[command(subcommand)]
+    Handler(HandlerCommand),
     #[command(flatten)]
     Client(Box<quorate_client::cli::Command>),
 }
@@ -43,6 +47,9 @@ struct Dev {
     /// Port for clients; metrics are two ports above; 0 uses free ports
     #[arg(long, default_value_t = 7400)]
     port: u16,
+    /// File with the sections `endpoints` and `outbound` (TOML)
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
@@ -82,6 +89,12 @@ enum ConfigCommand {
     Dump(SourceArguments),
 }
 
+#[derive(Debug, Subcommand)]
+enum HandlerCommand {
+    /// Call it twice with one key, late, out of order and after a cancel, and say what it does wrong
+    Check(HandlerCheck),
+}
+
 /// Most tasks that a busy thread runs before it looks at its sockets again. With more of them, more
 /// commands share one entry of the log and more replies share one write.
 const TASKS_BETWEEN_POLLS: u32 = 256;
@@ -101,6 +114,11 @@ fn main() -> ExitCode {
     let outcome = runtime.block_on(async {
         let outcome = match cli.command {
             Command::Client(command) => return Ok(quorate_client::cli::run(*command).await),
+            Command::Handler(HandlerCommand::Check(check)) => {
+                let (report, has_passed) = Box::pin(check.run()).await?;
+                logging::print(std::io::stdout(), report);
+                return Ok(if has_passed { ExitCode::SUCCESS } else { ExitCode::FAILURE });
+            }
             Command::Dev(arguments) => tokio::spawn(run_dev(arguments)).await,
             Command::Server(arguments) => tokio::spawn(run_server(arguments)).await,
             Command::Config(command) => Ok(config(command)),
@@ -187,7 +205,10 @@ async fn run_server(arguments: StartArguments) -> Result<(), Coded> {
 }
 
 async fn run_dev(arguments: Dev) -> Result<(), Coded> {
-    let config = dev::config(arguments.data.clone(), arguments.port)?;
+    let config = dev::with_endpoints(
+        dev::config(arguments.data.clone(), arguments.port)?,
+        arguments.config,
+    )?;
     std::fs::create_dir_all(&arguments.data).map_err(|error| {
         let message = format!("{} can't be made: {error}", arguments.data.display());
         Coded::data("DATA_FOLDER_UNREADABLE", message)

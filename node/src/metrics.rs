@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use endpoints::EndpointFigures;
 use openraft::ServerState;
 use openraft::async_runtime::WatchReceiver;
 use prometheus_client::collector::Collector;
@@ -17,6 +18,7 @@ use raft_store::Store;
 
 use crate::clock::ClusterClock;
 use crate::logging::lines_dropped;
+use crate::outside::NodeOutside;
 use crate::raft::{Group, Groups, Voter};
 
 /// Labels of a request.
@@ -69,13 +71,14 @@ impl Metrics {
         store: Arc<Store>,
         clock: Arc<ClusterClock>,
         voter: Arc<Voter>,
+        outside: Arc<NodeOutside>,
     ) -> Registry {
         let mut registry = Registry::with_prefix("quorate");
         registry.register("requests", "Requests by operation and code", self.requests.clone());
         registry.register("request_seconds", "Time to answer", self.request_seconds.clone());
         let commits = self.commit_seconds.clone();
         registry.register("commit_seconds", "Time to commit and apply", commits);
-        registry.register_collector(Box::new(NodeState { groups, store, clock, voter }));
+        registry.register_collector(Box::new(NodeState { groups, store, clock, voter, outside }));
         registry
     }
 }
@@ -86,6 +89,7 @@ struct NodeState {
     store: Arc<Store>,
     clock: Arc<ClusterClock>,
     voter: Arc<Voter>,
+    outside: Arc<NodeOutside>,
 }
 
 impl std::fmt::Debug for NodeState {
@@ -128,7 +132,7 @@ impl Sample {
     }
 }
 
-const GAUGES: [(&str, &str, Value); 20] = [
+const GAUGES: [(&str, &str, Value); 22] = [
     ("partition_term", "Term of the group", |s| s.term),
     ("partition_is_leader", "1 if this node leads the group", |s| s.leads.into()),
     ("partition_has_leader", "1 if a leader is at work", |s| s.has_leader.into()),
@@ -143,6 +147,8 @@ const GAUGES: [(&str, &str, Value); 20] = [
     ("subscriptions_open", "Open subscriptions", |s| s.counts.subscriptions),
     ("calls_open", "Open call activities", |s| s.counts.calls),
     ("parcels_open", "Parcels that are not delivered", |s| s.counts.parcels),
+    ("dispatches_open", "Dispatches that are not closed", |s| s.counts.dispatches),
+    ("dispatches_dead", "Dispatches without attempts left", |s| s.counts.dead_letters),
     ("instances_live", "Instances in memory", |s| s.actors.live_instances),
     ("instances_quarantined", "Instances in quarantine", |s| s.actors.quarantined),
     ("requests_in_flight", "Requests in flight", |s| s.actors.inflight_requests),
@@ -159,6 +165,40 @@ const COUNTERS: [(&str, &str, Value); 6] = [
     ("wakeups", "Due timers and leases carried out", |s| s.actors.fired),
     ("jobs_leased", "Jobs leased", |s| s.actors.leases),
 ];
+
+type OfEndpoint = fn(&EndpointFigures) -> f64;
+
+const ENDPOINTS: [(&str, &str, MetricType, OfEndpoint); 6] = [
+    ("endpoint_answers", "Calls that were answered", MetricType::Counter, |it| it.answered as f64),
+    ("endpoint_failures", "Calls that failed", MetricType::Counter, |it| it.failed as f64),
+    ("endpoint_turned_away", "Calls that were not made", MetricType::Counter, |it| {
+        it.turned_away as f64
+    }),
+    ("endpoint_seconds", "Time of all calls", MetricType::Counter, |it| it.seconds),
+    ("endpoint_calls_under_way", "Calls under way", MetricType::Gauge, |it| it.under_way as f64),
+    ("endpoint_breaker_open", "1 if the breaker is open", MetricType::Gauge, |it| {
+        it.open_breakers as f64
+    }),
+];
+
+fn encode_endpoints(
+    encoder: &mut DescriptorEncoder,
+    all: &[(String, EndpointFigures)],
+) -> std::fmt::Result {
+    for (name, help, kind, value) in ENDPOINTS {
+        let mut family = encoder.encode_descriptor(name, help, None, kind)?;
+        for (endpoint, figures) in all {
+            let labels = [("endpoint", endpoint.as_str())];
+            match kind {
+                MetricType::Counter => {
+                    ConstCounter::new(value(figures)).encode(family.encode_family(&labels)?)?
+                }
+                _ => ConstGauge::new(value(figures)).encode(family.encode_family(&labels)?)?,
+            }
+        }
+    }
+    Ok(())
+}
 
 impl Collector for NodeState {
     fn encode(&self, mut encoder: DescriptorEncoder) -> Result<(), std::fmt::Error> {
@@ -177,6 +217,7 @@ impl Collector for NodeState {
                 ConstCounter::new(value(sample)).encode(family.encode_family(&labels)?)?;
             }
         }
+        encode_endpoints(&mut encoder, &self.outside.connections.figures())?;
         let store = self.store.figures();
         let (queued, dropped) = (store.log_queue_depth as u64, lines_dropped());
         let totals = [

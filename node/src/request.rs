@@ -170,6 +170,12 @@ pub enum Query {
     Instances(InstancesQuery),
     /// Open incidents.
     Incidents(IncidentsQuery),
+    /// Dispatches.
+    Dispatches(DispatchesQuery),
+    /// A dispatch, or `DISPATCH_NOT_FOUND`.
+    Dispatch(Key),
+    /// The handlers that the API has set for a definition key. Those for all have the empty key.
+    Handlers(String),
     /// Nodes and partitions, as the node that receives the query sees them.
     Status,
     /// People and departments.
@@ -227,6 +233,19 @@ pub enum DefinitionName {
     },
     /// The version that an instance is pinned to, or `INSTANCE_NOT_FOUND`.
     OfInstance(Key),
+}
+
+/// Which dispatches to return.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DispatchesQuery {
+    /// Only of this instance.
+    pub instance: Option<Key>,
+    /// Only in this state.
+    pub state: Option<engine::DispatchState>,
+    /// Only for this endpoint, job type or host.
+    pub receiver: Option<String>,
+    /// The page to return.
+    pub page: Page,
 }
 
 /// Which instances to return.
@@ -326,6 +345,12 @@ pub enum Found {
     Instances(Paged<v1::InstanceSummary>),
     /// Open incidents, each with the start time of its instance. Pages are merged by this time.
     Incidents(Paged<(i64, v1::IncidentItem)>),
+    /// Dispatches.
+    Dispatches(Paged<v1::Dispatch>),
+    /// A dispatch with its request.
+    Dispatch(Box<v1::GetDispatchReply>),
+    /// Handlers.
+    Handlers(Vec<bpmn::Handler>),
     /// The cluster.
     Status(v1::GetStatusReply),
     /// Entries of the directory.

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use actors::ports::{Due, DueKind, Shared, Store, StoreError};
+use actors::ports::{Due, DueKind, KeyHolder, Shared, Store, StoreError};
 use engine::mailbox::{Address, ScheduleRow, Shelf, SignalRow};
 use engine::{
-    DefinitionRow, Digest, Directory, DirectoryChange, FirstReply, Instance, Key, Millis, Variables,
+    DefinitionRow, Digest, Directory, DirectoryChange, Dispatch, DispatchLane, FirstReply,
+    Instance, Key, Millis, Variables,
 };
 use raft_store::{ReadError, StateReader};
 use uuid::Uuid;
@@ -53,9 +54,26 @@ impl Store for GroupStore {
         self.0.directory_change(revision).map_err(store_error)
     }
 
-    fn business_key(&self, definition: &str, key: &str) -> Answered<Option<(Key, Digest)>> {
-        let row = self.0.holder(definition, key).map_err(store_error)?;
-        Ok(row.map(|row| (row.instance, row.digest)))
+    fn business_key(&self, definition: &str, key: &str) -> Answered<Option<KeyHolder>> {
+        let row = self.0.business_key(definition, key).map_err(store_error)?;
+        Ok(row.map(|row| KeyHolder {
+            instance: row.instance,
+            digest: row.digest,
+            freed: row.freed,
+        }))
+    }
+
+    fn proposed(&self, proposal: Uuid) -> Answered<Option<Key>> {
+        self.0.proposed(proposal).map_err(store_error)
+    }
+
+    fn dispatch(&self, key: Key) -> Answered<Option<(Dispatch, String)>> {
+        let dispatch = self.0.dispatch(key).map_err(store_error)?;
+        Ok(dispatch.zip(self.0.dispatch_request(key).map_err(store_error)?))
+    }
+
+    fn calling(&self, count_max: usize) -> Answered<Vec<(DispatchLane, Vec<Key>)>> {
+        self.0.calling(count_max).map_err(store_error)
     }
 
     fn request(&self, id: Uuid) -> Answered<Option<FirstReply>> {

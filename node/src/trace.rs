@@ -3,17 +3,19 @@
 //! Facts name things by number. A `Tracer` reads them from the first one on and adds the names from
 //! the definition. It must never decide anything or leave out a fact.
 
+mod dispatch;
 mod flow;
 mod people;
 
 pub(crate) use people::origin_word;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use bpmn::{Definition, ElementIndex, FlowIndex};
 use engine::{
-    ActivityEvent, CallEvent, Event, IncidentEvent, JobEvent, Key, LocalId, Millis, TaskEvent,
-    TaskNamed, ThrowEvent, TokenEvent, WaitEvent, stored_bytes,
+    ActivityEvent, CallEvent, Dispatch, DispatchEvent, Event, IncidentEvent, JobEvent, Key,
+    LocalId, Millis, TaskEvent, TaskNamed, ThrowEvent, TokenEvent, WaitEvent, stored_bytes,
 };
 use proto::v1::TraceEntry;
 
@@ -71,6 +73,7 @@ struct Tracer<'a> {
     regions: BTreeMap<LocalId, ElementIndex>,
     visits: BTreeMap<ElementIndex, u32>,
     flows_taken: u64,
+    dispatches: BTreeMap<LocalId, Arc<Dispatch>>,
 }
 
 impl<'a> Tracer<'a> {
@@ -83,6 +86,7 @@ impl<'a> Tracer<'a> {
             regions: BTreeMap::new(),
             visits: BTreeMap::new(),
             flows_taken: 0,
+            dispatches: BTreeMap::new(),
         }
     }
 
@@ -115,6 +119,9 @@ impl<'a> Tracer<'a> {
             }
             Event::Task(TaskEvent::StepInserted(it)) => {
                 self.places.insert(it.step, (it.inserted.element, 0));
+            }
+            Event::Dispatch(DispatchEvent::Opened(it)) => {
+                self.dispatches.insert(it.id, it.dispatch.clone());
             }
             Event::Job(JobEvent::Created(it)) => self.place(it.job, it.element),
             Event::Wait(WaitEvent::TimerArmed(it)) => self.place(it.timer, it.element),
@@ -167,6 +174,7 @@ impl<'a> Tracer<'a> {
             Event::Incident(event) => self.incident_entry(event),
             Event::Back(event) => self.back_entry(event),
             Event::Note(event) => self.note_entry(event),
+            Event::Dispatch(event) => self.dispatch_entry(event),
         }
     }
 

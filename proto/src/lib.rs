@@ -23,5 +23,13 @@ pub mod v1 {
     include!(concat!(env!("OUT_DIR"), "/quorate.v1.rs"));
 }
 
+/// The service that gRPC endpoints offer.
+pub mod handler {
+    /// Path of its method.
+    pub const HANDLE: &str = "/quorate.handler.v1.EventHandler/Handle";
+
+    include!(concat!(env!("OUT_DIR"), "/quorate.handler.v1.rs"));
+}
+
 /// The encoded descriptors of every `.proto` file, for server reflection.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));

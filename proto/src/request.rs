@@ -22,6 +22,11 @@ pub trait ApiRequest: prost::Message + prost::Name + Clone + Default + 'static {
         None
     }
 
+    /// The token of a weak block that the person has read.
+    fn asked_ack_token(&self) -> Option<String> {
+        None
+    }
+
     /// The number of the [`v1::View`] that the caller wants.
     fn asked_view(&self) -> i32 {
         0

@@ -144,6 +144,19 @@ pub(crate) mod table {
     pub(crate) const SIGNAL: u8 = 0x46;
     /// Definition key: when its timer start events fire.
     pub(crate) const SCHEDULE: u8 = 0x47;
+
+    /// Dispatch key: the dispatch, as long as its instance is kept.
+    pub(crate) const DISPATCH: u8 = 0x50;
+    /// Dispatch key: its request.
+    pub(crate) const DISPATCH_REQUEST: u8 = 0x51;
+    /// Dispatch key: a dispatch that is not closed.
+    pub(crate) const DISPATCH_OPEN: u8 = 0x52;
+    /// Lane, dispatch key: the lane of a dispatch that can be called now.
+    pub(crate) const DISPATCH_CALLING: u8 = 0x53;
+    /// Id of a proposed start: its instance.
+    pub(crate) const PROPOSAL: u8 = 0x54;
+    /// Definition key: the handlers that the API has set.
+    pub(crate) const HANDLERS: u8 = 0x55;
 }
 
 fn of_group(kind: u8, partition: Partition) -> [u8; 3] {

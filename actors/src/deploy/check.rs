@@ -8,6 +8,7 @@ use bpmn::{Problem, Severity, SourcePosition};
 use engine::mailbox::{StartRow, starts_of, timers_of};
 use engine::{Digest, Millis, Model, ModelProblem};
 
+use super::receivers;
 use crate::context::Context;
 use crate::request::{Failure, Finding};
 use crate::{decisions, encoding};
@@ -151,6 +152,11 @@ impl File<'_> {
             let version_tag = definition.version_tag.clone();
             let model = Model::new(definition, &options.limits);
             let starts = model.and_then(|model| {
+                let wrong = receivers::of_model(&self.context.ports.outside.endpoints(), &model)
+                    .into_iter();
+                checked
+                    .findings
+                    .extend(wrong.map(|it| Finding { is_notice: false, ..self.misread(it) }));
                 let timers = timers_of(&model, &options.limits, self.now);
                 let starts = match (timers, starts_of(&model, &options.limits)) {
                     (Err(timers), Err(starts)) => Err([timers, starts].concat()),

@@ -6,6 +6,7 @@ use engine::{
     Record, TooMany,
 };
 
+use super::receivers;
 use crate::context::{Answered, Context, Outcome};
 use crate::failure;
 use crate::ports::Committed;
@@ -30,6 +31,7 @@ pub(super) async fn change(context: &Context, asked: DirectoryAsk) -> Outcome {
             DirectoryEdit { people: vec![(person, changed)], ..DirectoryEdit::default() }
         }
     };
+    check_handlers(context, &edit)?;
     let decided = directory.change(&edit, context.now()).map_err(too_much)?;
     let Some(change) = decided else {
         return Ok(answered(None, &directory, 0, 0));
@@ -43,6 +45,26 @@ pub(super) async fn change(context: &Context, asked: DirectoryAsk) -> Outcome {
     let position = propose(context, change).await?;
     let directory = context.ports.store.directory().map_err(failure::unreadable)?;
     Ok(answered(Some(position), &directory, written, removed))
+}
+
+fn check_handlers(context: &Context, edit: &DirectoryEdit) -> Result<(), Failure> {
+    for (key, handlers) in &edit.handlers {
+        if !key.is_empty()
+            && context.ports.store.latest(key).map_err(failure::unreadable)?.is_none()
+        {
+            let message = format!("there is no definition {key}; deploy it first");
+            return Err(Failure::NotFound { code: "DEFINITION_NOT_FOUND".to_owned(), message });
+        }
+        let known = context.ports.outside.endpoints();
+        for (index, handler) in handlers.iter().enumerate() {
+            if let Some((_, message, hint)) = receivers::of_handler(&known, handler) {
+                return Err(Failure::Invalid {
+                    message: format!("handlers[{index}]: {message} {hint}"),
+                });
+            }
+        }
+    }
+    Ok(())
 }
 
 fn of<'d>(directory: &'d Directory, person: &str) -> Result<&'d Person, Failure> {

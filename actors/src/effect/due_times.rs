@@ -165,7 +165,12 @@ impl State {
             DueKind::Loop => Command::ContinueLoop { activity: local, due: due.at },
         };
         let (reply, answer) = oneshot::channel();
-        let task = Task::Command { command: Box::new(command), request: None, view: View::None };
+        let task = Task::Command {
+            command: Box::new(command),
+            request: None,
+            view: View::None,
+            ack_token: None,
+        };
         self.context.deliver(due.key.instance(), Work { task, reply, permit: None });
         let limit = Duration::from_millis(self.context.options.due_answer_ms);
         let myself = self.myself.clone();

@@ -348,7 +348,10 @@ impl Delivery<'_> {
                 AnswerBody::Reply(reply) => Ok(Some(reply.standing.instance)),
                 other => Err(format!("a start was answered by {other:?}")),
             },
-            Err(failure) if retry::is_final(&failure) => {
+            // A pre-event that failed gives an incident too, so that it holds up no other parcel.
+            Err(failure)
+                if retry::is_final(&failure) || matches!(failure, Failure::Rejected { .. }) =>
+            {
                 let news = ChildNews::NotStarted { message: retry::text_of(&failure) };
                 let command =
                     Command::ChildNews(HearChild { call, child: None, news, decided: false });
@@ -363,7 +366,7 @@ impl Delivery<'_> {
     async fn tell(&self, instance: Key, command: Command) -> Result<(), String> {
         let instance = instance.instance();
         let request_id = Some(self.request_id());
-        let ask = Ask::Command { instance, command, request_id, view: View::None };
+        let ask = Ask::Command { instance, command, request_id, view: View::None, ack_token: None };
         let answer = self.context.ports.peers.ask(instance.partition(), ask).await;
         heard(answer)
     }

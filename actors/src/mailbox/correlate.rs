@@ -56,6 +56,7 @@ pub(crate) async fn correlate_to(
         command: Box::new(command),
         request: Some((request_id, digest)),
         view: View::None,
+        ack_token: None,
     };
     context.deliver(key, Work { task, reply, permit });
     answer.await.unwrap_or_else(|_| Err(failure::lost()))

@@ -223,7 +223,7 @@ impl Delivery {
             variables,
         };
         let request_id = Some(self.request_id(&instance.0.to_be_bytes()));
-        let ask = Ask::Command { instance, command, request_id, view: View::None };
+        let ask = Ask::Command { instance, command, request_id, view: View::None, ack_token: None };
         match self.context.ports.peers.ask(instance.partition(), ask).await {
             Ok(answer) => match answer.body {
                 AnswerBody::Reply(reply) => {
@@ -261,6 +261,7 @@ impl Delivery {
             request_id: Some(self.request_id(self.id.1.as_bytes())),
             at: Some(element.to_owned()),
             view: View::None,
+            ack_token: Some(engine::ACK_ALL.to_owned()),
         };
         match Box::pin(start::start(&self.context, start, None)).await {
             Ok(answered) => match answered.body {

@@ -177,6 +177,7 @@ async fn start_by(context: &Arc<Context>, firing: &Firing) -> bool {
         request_id: Some(Uuid::new_v5(&FIRINGS, name.as_bytes())),
         at: Some(element.clone()),
         view: View::None,
+        ack_token: Some(engine::ACK_ALL.to_owned()),
     };
     match Box::pin(start::start(context, start, None)).await {
         Ok(_) => true,

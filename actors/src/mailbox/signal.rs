@@ -155,6 +155,7 @@ impl Pass {
             request_id: Some(self.request_id(definition.as_bytes())),
             at: Some(element.clone()),
             view: View::None,
+            ack_token: Some(engine::ACK_ALL.to_owned()),
         };
         let started = Box::pin(start::start(&self.context, start, None)).await;
         if let Err(failure) = &started

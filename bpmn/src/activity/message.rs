@@ -13,6 +13,7 @@ pub(crate) const SEND: Understood = Understood {
         "correlationKey",
         "timeToLive",
         "jobType",
+        "endpoint",
         "attempts",
         "type",
         "topic",

@@ -22,6 +22,7 @@ pub(crate) const UNDERSTOOD: Understood = Understood {
         "ruleVariablesInput",
         "exclude",
         "jobType",
+        "endpoint",
         "attempts",
         "type",
         "topic",

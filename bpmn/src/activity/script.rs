@@ -13,6 +13,7 @@ use crate::uel::is_plain_value;
 pub(crate) const UNDERSTOOD: Understood = Understood {
     attributes: &[
         "jobType",
+        "endpoint",
         "attempts",
         "expression",
         "resultVariable",

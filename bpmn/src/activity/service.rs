@@ -4,7 +4,7 @@ use roxmltree::Node;
 
 use super::way::{Way, evaluated, java_job, ways};
 use super::{job, rule};
-use crate::definition::{ElementKind, JobTask, ServiceTask};
+use crate::definition::{ENDPOINT_JOB, ElementKind, JobTask, ServiceTask, Text};
 use crate::dialect::{At, Context, Spot, attribute, shown, zeebe};
 use crate::extension::Understood;
 use crate::rules;
@@ -14,6 +14,7 @@ use crate::text::text;
 pub(crate) const UNDERSTOOD: Understood = Understood {
     attributes: &[
         "jobType",
+        "endpoint",
         "attempts",
         "type",
         "topic",
@@ -37,6 +38,7 @@ pub(crate) const MESSAGE: Understood = Understood {
         "correlationKey",
         "timeToLive",
         "jobType",
+        "endpoint",
         "attempts",
         "type",
         "topic",
@@ -49,7 +51,7 @@ pub(crate) const MESSAGE: Understood = Understood {
     elements: &["taskDefinition", "taskHeaders", "in", "field"],
 };
 
-const WAYS_HINT: &str = "Add quorate:jobType or quorate:expression, a zeebe:taskDefinition with a type, or type=\"external\" with a topic.";
+const WAYS_HINT: &str = "Add quorate:endpoint, quorate:jobType or quorate:expression, a zeebe:taskDefinition with a type, or type=\"external\" with a topic.";
 
 /// Reads a `serviceTask`. One that cannot be executed is reported and gives `None`.
 pub(crate) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Option<ElementKind> {
@@ -80,6 +82,7 @@ pub(super) fn work<'a>(
             }
             Way::Java(prefix, found) => java_job(context, spot, prefix, found),
             Way::Job(found) => text(found),
+            Way::Endpoint(found) => Text::Literal([ENDPOINT_JOB, found.value].concat()),
         };
         job::read(context, &[node], spot, job_type).map(ServiceTask::Job)
     }))
@@ -98,6 +101,7 @@ pub(crate) fn message_job<'a>(
             Way::Expression(found) => java_job(context, spot, "expression", found),
             Way::Java(prefix, found) => java_job(context, spot, prefix, found),
             Way::Job(found) => text(found),
+            Way::Endpoint(found) => Text::Literal([ENDPOINT_JOB, found.value].concat()),
         };
         job::read(context, carriers, spot, job_type)
     }))

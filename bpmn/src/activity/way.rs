@@ -5,7 +5,7 @@
 
 use roxmltree::Node;
 
-use crate::definition::{Expression, ExpressionLanguage, Text};
+use crate::definition::{Expression, ExpressionLanguage, HttpDialect, Text};
 use crate::dialect::{
     ACTIVITI, CAMUNDA, Context, FLOWABLE, Found, QUORATE, Spot, ZEEBE, elements, extension,
     extensions, shown,
@@ -18,6 +18,8 @@ use crate::uel::is_plain_value;
 pub(super) enum Way<'a> {
     /// A job of this type.
     Job(Found<'a>),
+    /// A job that the engine does itself, by calling the endpoint of this name.
+    Endpoint(Found<'a>),
     /// A job that stands for Java code: prefix of the job type, and what names the code.
     Java(&'static str, Found<'a>),
     /// `quorate:expression`, or `expression` of a Java engine.
@@ -55,7 +57,10 @@ fn ways_of<'a>(context: &Context<'a>, node: Node<'a, '_>, engine: &str) -> Vec<W
     match engine {
         QUORATE => {
             let job = given("jobType").map(Way::Job);
-            job.into_iter().chain(given("expression").map(Way::Expression)).collect()
+            job.into_iter()
+                .chain(given("endpoint").map(Way::Endpoint))
+                .chain(given("expression").map(Way::Expression))
+                .collect()
         }
         ZEEBE => {
             let definitions =
@@ -121,6 +126,10 @@ pub(super) fn java_job(
     found: Found<'_>,
 ) -> Text {
     let job_type = format!("{prefix}:{}", found.value);
+    // The engine does HTTP tasks itself.
+    if HttpDialect::of(&job_type).is_some() {
+        return Text::Literal(job_type);
+    }
     let message = format!("The Java engine's {prefix} became a job of type {}.", shown(&job_type));
     let hint = "Run a worker for this job type, or name another one with quorate:jobType.";
     context.report(rules::JAVA_REFERENCE_BECOMES_JOB, spot.at(found.position), message, hint);

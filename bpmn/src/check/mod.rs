@@ -72,6 +72,7 @@ pub(crate) fn compile<'a>(
         lanes,
         data_objects: process.data_objects,
         policies,
+        handlers: process.handlers,
     };
     flow::drop_ignored_conditions(context, &mut definition);
     // After an error, notices about missing connections would only distract.

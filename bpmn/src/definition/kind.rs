@@ -256,3 +256,27 @@ pub struct CallActivity {
     /// Mappings from and to the call's own variables.
     pub own: OwnMappings,
 }
+
+/// The tools whose HTTP tasks the engine does itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum HttpDialect {
+    /// The REST connector of Camunda 8.
+    Camunda8,
+    /// The `http-connector` of Camunda 7.
+    Camunda7,
+    /// The HTTP task of Flowable.
+    Flowable,
+}
+
+impl HttpDialect {
+    /// The tool whose HTTP tasks have this job type.
+    #[must_use]
+    pub fn of(job_type: &str) -> Option<Self> {
+        match job_type {
+            "io.camunda:http-json:1" => Some(Self::Camunda8),
+            "connector:http-connector" => Some(Self::Camunda7),
+            "type:http" => Some(Self::Flowable),
+            _ => None,
+        }
+    }
+}

@@ -5,10 +5,12 @@
 
 mod approval;
 mod event;
+mod handler;
 mod kind;
 
 pub use approval::*;
 pub use event::*;
+pub use handler::*;
 pub use kind::*;
 
 use serde::{Deserialize, Serialize};
@@ -48,6 +50,8 @@ pub struct Definition {
     pub data_objects: Vec<DataObject>,
     /// Rules for the whole process.
     pub policies: Policies,
+    /// Handlers of the process, its elements and its flows, in document order.
+    pub handlers: Vec<PlacedHandler>,
 }
 
 /// Who may start an instance of a definition.
@@ -147,8 +151,8 @@ pub struct Extras {
     /// True if the results of a worker, person or message stay local, and only `outputs` leave the
     /// element. Camunda 8 does this for elements with output mappings.
     pub results_stay_local: bool,
-    /// Event handlers (listeners in the file), in this order.
-    pub handlers: Vec<Handler>,
+    /// Listeners that the element waits for, in this order.
+    pub handlers: Vec<Listener>,
     /// Transaction boundaries of the file. Jobs follow them.
     pub continuation: Continuation,
     /// The element is skipped if this is true. It is the skip expression of Flowable and Activiti,
@@ -220,10 +224,9 @@ pub enum MappingSource {
     Map(Vec<(String, MappingSource)>),
 }
 
-/// An event handler (a listener in the file): a job that runs at a certain moment of its element.
-/// The element waits for it.
+/// A listener that its element waits for: a job that runs at a certain moment of the element.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Handler {
+pub struct Listener {
     /// When it runs.
     pub moment: Moment,
     /// The job.

@@ -42,6 +42,7 @@ pub(crate) const END: Understood = Understood {
         "correlationKey",
         "timeToLive",
         "jobType",
+        "endpoint",
         "attempts",
         "exclusive",
     ],

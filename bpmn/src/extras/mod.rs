@@ -31,11 +31,8 @@ pub(crate) struct ReadExtras {
 /// Reads everything that is common to elements.
 pub(crate) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>, tag: &str) -> ReadExtras {
     let errors = context.errors;
-    let mut extras = Extras {
-        handlers: handler::read(context, (node, spot), tag),
-        continuation: continuation::read(context, (node, spot)),
-        ..Extras::default()
-    };
+    let mut extras =
+        Extras { continuation: continuation::read(context, (node, spot)), ..Extras::default() };
     mapping::read(context, (node, spot), tag, &mut extras);
     if is_activity(tag) {
         extras.repeat = repeat::read(context, (node, spot));

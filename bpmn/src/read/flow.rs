@@ -8,7 +8,6 @@ use crate::condition;
 use crate::definition::Expression;
 use crate::dialect::{Context, QUORATE, Spot, attribute, bpmn_name, elements};
 use crate::extension::{self, Understood};
-use crate::extras::handler;
 use crate::rules;
 
 /// What a sequence flow understands of the dialects.
@@ -29,7 +28,7 @@ pub(super) fn read<'a>(context: &mut Context<'a>, node: Node<'a, 'a>) -> FlowDra
     let spot = context.spot(node);
     context.checked_id(node);
     extension::notices(context, (node, spot), &[&FLOW]);
-    handler::refuse_all(context, (node, spot));
+
     let mut conditions = Vec::new();
     for child in elements(node) {
         match bpmn_name(child) {

@@ -19,10 +19,11 @@ use roxmltree::Node;
 use crate::activity::approval::Named;
 use crate::data;
 use crate::definition::{
-    DataObject, Element, ElementIndex, ElementKind, ServiceTask, Starters, SubProcessKind, Text,
-    Throw,
+    DataObject, Element, ElementIndex, ElementKind, Listener, PlacedHandler, ServiceTask, Starters,
+    SubProcessKind, Text, Throw,
 };
 use crate::dialect::{Context, Spot, attribute, bpmn_name};
+use crate::extras::handler;
 use crate::lane::{self, LaneDraft};
 use known_elements::{is_beside_the_flow, is_marker, is_sub_process, unknown};
 
@@ -43,6 +44,9 @@ pub(crate) struct Process<'a> {
     pub(crate) policies: policies::ReadPolicies<'a>,
     pub(crate) data_names: data::DataNames<'a>,
     pub(crate) initiator_variable: Option<String>,
+    pub(crate) handlers: Vec<PlacedHandler>,
+    /// Listeners of the start of the process. Its start events wait for them.
+    pub(crate) on_start: Vec<Listener>,
 }
 
 /// An element as read.
@@ -140,7 +144,10 @@ fn read_child<'a>(
     parent: Option<ElementIndex>,
 ) -> Option<ElementIndex> {
     match tag {
-        "sequenceFlow" => process.flows.push(flow::read(context, child)),
+        "sequenceFlow" => {
+            process.flows.push(flow::read(context, child));
+            process.handlers.extend(handler::read(context, child).handlers);
+        }
         "association" => process.associations.push(Association {
             source: attribute(child, "sourceRef").unwrap_or_default(),
             target: attribute(child, "targetRef").unwrap_or_default(),
@@ -175,6 +182,14 @@ fn read_flow_node<'a>(
     let mut draft = node::read(context, child, tag, parent, scope);
     if let Some(priority) = &process.priority {
         inherit_priority(&mut draft.element, priority);
+    }
+    let handler::Read { mut listeners, handlers } = handler::read(context, child);
+    process.handlers.extend(handlers);
+    if tag == "startEvent" && parent.is_none() {
+        listeners.splice(..0, process.on_start.clone());
+    }
+    if !listeners.is_empty() {
+        draft.element.extras.get_or_insert_default().handlers = listeners;
     }
     process.elements.push(draft);
     if tag == "startEvent"

@@ -27,7 +27,7 @@ pub(super) fn read<'a>(context: &mut Context<'a>, node: Node<'a, 'a>) -> Process
     let spot = context.spot(node);
     let key = context.required_id(node).unwrap_or_default();
     extension::notices(context, (node, spot), &[&UNDERSTOOD]);
-    handler::refuse_all(context, (node, spot));
+    let handler::Read { listeners: on_start, handlers } = handler::read(context, node);
     let tag = context.dialect(node, "versionTag");
     let tag = tag.or_else(|| context.plain(zeebe(node, "versionTag")?, "value"));
     Process {
@@ -45,6 +45,8 @@ pub(super) fn read<'a>(context: &mut Context<'a>, node: Node<'a, 'a>) -> Process
         policies: policies::read(context, (node, spot)),
         data_names: data::DataNames::new(),
         initiator_variable: None,
+        handlers,
+        on_start,
     }
 }
 

@@ -85,6 +85,14 @@ fn say_error(error: &Error) {
     if let Some(standing) = &error.standing {
         talk(&format!("  state: {}", visible(&state(&json::value(standing)))));
     }
+    if let Some(token) = &error.ack_token {
+        talk(&format!("  hint: to go on, send the same command with --ack-token {token}"));
+    }
+    if let Some(key) = error.instance_key.filter(|_| error.code != "IDEMPOTENCY_CONFLICT") {
+        talk(&format!(
+            "  hint: nothing has started; its calls: quorate dispatch list --instance {key}"
+        ));
+    }
     if let Some(hint) = hint(error) {
         talk(&format!("  hint: {hint}"));
     }

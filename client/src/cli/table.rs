@@ -74,6 +74,8 @@ const JOBS: &str = "key, attempt, attempts_left as left, node, instance_key as i
 const INCIDENTS: &str = "key, code, definition_key as definition, node, business_key, instance_key as instance, \
     raised_at as raised, message";
 
+const DISPATCHES: &str = "key, instance_key as instance, event, phase, node, handler, state, attempts, \
+                          due_at as due, message";
 const LINES: &str =
     "id as line, target as to, name, condition, is_default as default, taken, problem";
 
@@ -156,6 +158,15 @@ pub(super) const TABLE: &[Entry] = &[
     act("job fail", "FailJob").defaults(&[("message", "failed by hand")]),
     entry("incident list", "ListIncidents", |it| table(&it["incidents"], INCIDENTS)),
     act("incident resolve", "ResolveIncident"),
+    entry("dispatch list", "ListDispatches", |it| table(&it["dispatches"], DISPATCHES)),
+    entry("dispatch get", "GetDispatch", |it| {
+        format!("{}\nrequest\n{}", views::dispatch(it), pretty(&it["request"]))
+    }),
+    entry("dispatch retry", "RetryDispatch", views::dispatch),
+    entry("dispatch skip", "SkipDispatch", views::dispatch),
+    entry("dispatch cancel", "CancelDispatch", views::dispatch),
+    act("dispatch give-up", "GiveUp"),
+    entry("dispatch handlers", "GetHandlers", |it| pretty(&it["handlers"])),
     act("activity error", "ThrowError").places(&["activity_key", "code"]),
     act("activity escalation", "ThrowEscalation").places(&["activity_key", "code"]),
     act("activity set-variables", "SetVariables").places(&["activity_key"]),

@@ -131,6 +131,14 @@ pub(super) fn instance(reply: &Value) -> String {
     said + &table_below(standing, "incidents", incidents)
 }
 
+/// A dispatch, and what its state means.
+pub(super) fn dispatch(reply: &Value) -> String {
+    let fields = "key, instance_key as instance, event, phase, node, handler, receiver, idempotency_key, state, \
+                  explanation, message, answer, attempts, retries, owner, took_ms, opened_at as opened, \
+                  changed_at as changed, due_at as due";
+    list(&reply["dispatch"], fields)
+}
+
 /// Variables by name.
 pub(super) fn variables(variables: &Value) -> String {
     let rows = variables.as_object().into_iter().flatten();
@@ -143,7 +151,8 @@ pub(super) fn task(reply: &Value) -> String {
     let fields = "task.key, task.node, task.name, task.instance_key as instance, \
         task.definition_key as definition, task.business_key, task.initiator, task.assignee, \
         task.candidate_users, task.candidate_groups, task.form_key as form, fields, draft, \
-        task.opened_at as opened, task.due_at as due, task.priority, task.instance_version";
+        task.opened_at as opened, task.due_at as due, task.priority, task.auto_skip_failed, \
+                  task.instance_version";
     format!("{}\nvariables\n{}", list(reply, fields), pretty(&reply["variables"]))
 }
 

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use bpmn::Handler;
 use serde::{Deserialize, Serialize};
 
 use super::{Absence, Calendar, Department, Directory, Person};
@@ -51,6 +52,8 @@ pub struct DirectoryEdit {
     pub removed_departments: Vec<String>,
     /// The new calendar. None keeps the old one, even if everything else is replaced.
     pub calendar: Option<Calendar>,
+    /// New handlers by definition key. An empty list removes them.
+    pub handlers: Vec<(String, Vec<Handler>)>,
 }
 
 /// A decided change, as it is written to the log of every partition: changed rows and removed rows.
@@ -72,6 +75,8 @@ pub struct DirectoryChange {
     pub removed_departments: Vec<String>,
     /// The calendar, if it changed.
     pub calendar: Option<Calendar>,
+    /// New handlers by definition key. An empty list removes them.
+    pub handlers: Vec<(String, Vec<Handler>)>,
 }
 
 impl DirectoryChange {
@@ -81,6 +86,7 @@ impl DirectoryChange {
         self.people.len()
             + self.departments.len()
             + self.removed_people.len()
+            + self.handlers.len()
             + self.removed_departments.len()
             + usize::from(self.calendar.is_some())
     }
@@ -118,6 +124,7 @@ impl Directory {
             forgotten_people,
             removed_departments,
             calendar,
+            handlers: difference(&self.handlers, &edit.handlers, &[], false).0,
         };
         if change.rows() == 0 {
             return Ok(None);
@@ -200,6 +207,7 @@ impl Directory {
         if let Some(calendar) = &change.calendar {
             self.calendar.clone_from(calendar);
         }
+        self.handlers.extend(change.handlers.iter().cloned());
         self.revision = change.revision;
     }
 

@@ -7,6 +7,7 @@ mod change;
 
 use std::collections::BTreeMap;
 
+use bpmn::Handler;
 use serde::{Deserialize, Serialize};
 
 pub use self::calendar::{CALENDAR_DATES_MAX, Calendar, WEEKDAYS, problems_of_calendar, weekday};
@@ -30,6 +31,9 @@ pub struct Directory {
     pub departments: BTreeMap<String, Department>,
     /// The working days.
     pub calendar: Calendar,
+    /// Handlers that the API has set, by definition key. Those for all definitions have the empty key.
+    /// They stand here because every partition needs them, as it needs the people.
+    pub handlers: BTreeMap<String, Vec<Handler>>,
 }
 
 /// A person.

@@ -6,7 +6,9 @@ use super::boundary_event;
 use crate::approval;
 use crate::ctx::Ctx;
 use crate::data::evaluate::{self, name, names, number, optional, text};
-use crate::event::{IncidentCode, TaskData, TaskFollowUp, TaskNamed, TaskOpened, VotePart};
+use crate::event::{
+    IncidentCode, SkipFailed, TaskData, TaskFollowUp, TaskNamed, TaskOpened, VotePart,
+};
 use crate::instance::Place;
 use crate::key::{LocalId, Millis};
 use crate::people::{self, Opening};
@@ -22,6 +24,7 @@ pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, ta
     let follow_up = moment(ctx, branch, task.follow_up.as_ref());
     match task_data(ctx, branch, task).and_then(|data| Ok((data, follow_up?))) {
         Ok((task_data, follow_up)) => {
+            let not_skipped = people::why_not_skipped(ctx, branch, element, task.rules());
             let is_plain = task.approval.is_none()
                 && ctx.state().branch(branch).readmission.is_none()
                 && (!task_data.is_open_to_all() || !task.names_people())
@@ -46,6 +49,9 @@ pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, ta
                 ctx.emit(TaskFollowUp { task: opened, follow_up });
             }
             give_name(ctx, opened, branch, element);
+            if let Some(reason) = not_skipped {
+                ctx.emit(SkipFailed { task: opened, reason });
+            }
             boundary_event::arm_all(ctx, opened, branch, element);
             deadline::arm(ctx, opened, branch, element, task.rules());
             approval::copies_at(ctx, branch, element, CopyMoment::Opened);

@@ -92,6 +92,8 @@ pub enum IncidentCode {
     NoParticipant,
     /// The flow went back to a node that needs variables which are not set.
     TargetDataMissing,
+    /// A pre-event stopped something that the engine does by itself.
+    PreEventBlocked,
 }
 
 impl IncidentCode {
@@ -111,6 +113,7 @@ impl IncidentCode {
             Self::DecisionFailed => "DECISION_FAILED",
             Self::NoParticipant => "NO_PARTICIPANT",
             Self::TargetDataMissing => "MISSING_TARGET_DATA",
+            Self::PreEventBlocked => "PRE_EVENT_BLOCKED",
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use bpmn::ElementIndex;
 use serde::{Deserialize, Serialize};
+use uuid::Uuid;
 
 use super::Event;
 use crate::command::DefinitionRef;
@@ -19,6 +20,8 @@ facts! {
         StartAcknowledged(StartAcknowledged),
         CallerPath(CallerPath),
         RootCaller(RootCaller),
+        Proposed(StartProposed),
+        Restarted(InstanceRestarted),
     }
 }
 
@@ -38,6 +41,27 @@ pub struct InstanceStarted {
     pub parent: Option<Parent>,
     /// When it happened.
     pub at: Millis,
+}
+
+/// A start waits for its pre-events. The instance has its key and can have dispatches, but no list shows
+/// it until it has started.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct StartProposed {
+    /// The id by which another attempt at the same start finds this instance.
+    pub proposal: Uuid,
+    /// The definition and version of the first attempt.
+    pub definition: DefinitionRef,
+    /// Business key.
+    pub business_key: Option<String>,
+    /// When it happened.
+    pub at: Millis,
+}
+
+/// Earlier instances had the same business key.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct InstanceRestarted {
+    /// Number of all starts under the key, this one included.
+    pub generation: u32,
 }
 
 /// The instance finished, or a finished instance got another outcome.

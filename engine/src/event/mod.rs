@@ -49,10 +49,12 @@ mod throw;
 mod incident;
 mod back;
 mod note;
+mod dispatch;
 mod seen;
 pub use activity::*;
 pub use back::*;
 pub use call::*;
+pub use dispatch::*;
 pub use incident::*;
 pub use instance::*;
 pub use item::*;
@@ -91,10 +93,12 @@ pub enum Event {
     Back(BackEvent),
     /// About copies and comments.
     Note(NoteEvent),
+    /// About calls to the outside.
+    Dispatch(DispatchEvent),
 }
 
 impl Event {
-    /// The activity or work item whose index rows the event may change. For incidents, see
+    /// The activity, work item or dispatch whose index rows the event may change. For incidents, see
     /// [`Event::touches_incident`].
     #[must_use]
     pub fn touches(&self) -> Option<LocalId> {
@@ -111,6 +115,7 @@ impl Event {
             Self::Incident(event) => event.touches(),
             Self::Back(event) => event.touches(),
             Self::Note(event) => event.touches(),
+            Self::Dispatch(event) => event.touches(),
         }
     }
 

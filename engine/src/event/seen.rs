@@ -37,6 +37,7 @@ impl Event {
                 !matches!(event, BackEvent::StraightBackPlanned(_) | BackEvent::Readmitted(_))
             }
             Self::Note(event) => !matches!(event, NoteEvent::CopyRead(_)),
+            Self::Dispatch(_) => false,
             Self::Token(_)
             | Self::Task(_)
             | Self::Job(_)

@@ -22,6 +22,7 @@ facts! {
         StepInserted(StepInserted),
         StepRemoved(StepRemoved),
         StepTaken(StepTaken),
+        SkipFailed(SkipFailed at task),
     }
 }
 
@@ -105,6 +106,15 @@ pub struct TaskNamed {
     pub task: LocalId,
     /// The name that people see.
     pub name: String,
+}
+
+/// A task opened though its rules would have passed the node without a person.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SkipFailed {
+    /// The task.
+    pub task: LocalId,
+    /// A code, and the reason in words.
+    pub reason: String,
 }
 
 /// Approvers were added to an open task.

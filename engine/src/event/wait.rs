@@ -143,4 +143,6 @@ pub enum Purpose {
     Deadline(u32),
     /// It limits the time in which the start must be acknowledged.
     Acknowledge,
+    /// It is the time of a timeout listener. The number is its index in the handlers of the definition.
+    Timeout(usize),
 }

@@ -11,6 +11,7 @@ mod token;
 mod task;
 mod activity;
 mod back;
+mod dispatch;
 
 use std::sync::Arc;
 
@@ -68,6 +69,9 @@ impl Instance {
             changed: Default::default(),
             writes: Vec::new(),
             writes_made: 0,
+            dispatches: Default::default(),
+            notified: Default::default(),
+            proposal: None,
         }
     }
 
@@ -93,6 +97,7 @@ impl Instance {
             Event::Incident(event) => self.apply_incident(event),
             Event::Back(event) => self.apply_back(event),
             Event::Note(event) => self.apply_note(event),
+            Event::Dispatch(event) => self.apply_dispatch(event),
         }
     }
 
@@ -115,8 +120,17 @@ impl Instance {
         }
         let visit = self.visits.get(&element).copied().unwrap_or(0);
         let (revision, follow_up, name) = (self.revision, None, None);
-        let activity =
-            Activity { element, branch, visit, opened_at, revision, state, follow_up, name };
+        let activity = Activity {
+            element,
+            branch,
+            visit,
+            opened_at,
+            revision,
+            state,
+            follow_up,
+            name,
+            skip_failed: None,
+        };
         self.activities.insert(id, Arc::new(activity));
     }
 

@@ -22,14 +22,15 @@ pub use variables::Holder;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, FlowIndex};
+use bpmn::{ElementIndex, FlowIndex, Receiver};
 use expr::Value;
 use serde::{Deserialize, Serialize};
+use uuid::Uuid;
 
 use crate::command::{DefinitionRef, Variables};
 use crate::event::{
-    CallerPath, Conclusion, Done, IncidentCode, InsertedStep, LoopPlan, NewCopy, Outcome, Parcel,
-    Parent, Purpose, Readmission, StraightBack, Suspension, UndoneBy, Wait,
+    CallerPath, Conclusion, Dispatch, Done, IncidentCode, InsertedStep, LoopPlan, NewCopy, Outcome,
+    Parcel, Parent, Purpose, Readmission, StraightBack, Suspension, UndoneBy, Wait,
 };
 use crate::key::{Key, LocalId, Millis};
 
@@ -90,6 +91,12 @@ pub struct Instance {
     writes: Vec<Arc<Write>>,
     /// Number of the newest write.
     writes_made: u32,
+    /// Dispatches that are not closed.
+    dispatches: BTreeMap<LocalId, Arc<Dispatch>>,
+    /// Number of post-events so far, by handler and receiver.
+    notified: BTreeMap<(String, Receiver), u32>,
+    /// Set while its start is only proposed.
+    proposal: Option<Uuid>,
 }
 
 /// One variable that was set, with its value before.
@@ -298,6 +305,8 @@ pub struct Activity {
     pub follow_up: Option<Millis>,
     /// For a user task whose name the file computes: that name.
     pub name: Option<Box<str>>,
+    /// For a task that should have been passed without a person: why it was not.
+    pub skip_failed: Option<Box<str>>,
 }
 
 impl Activity {
@@ -422,6 +431,8 @@ pub struct Job {
     pub error: Option<String>,
     /// Index in the element's handlers, if it is one of these and not the element's own work.
     pub handler: Option<u32>,
+    /// The dispatch that does it. Then no worker gets it.
+    pub dispatch: Option<LocalId>,
 }
 
 /// The right of a worker to do a job until a certain time.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use bpmn::ElementIndex;
+use uuid::Uuid;
 
 use super::{
     Acknowledge, Activity, ActivityState, Branch, Copy, Incident, Instance, Job, Kept, PastOutcome,
@@ -11,7 +12,8 @@ use super::{
 };
 use crate::command::DefinitionRef;
 use crate::event::{
-    CallerPath, Conclusion, InsertedStep, Outcome, OutcomeClass, Parcel, Parent, Suspension,
+    CallerPath, Conclusion, Dispatch, DispatchKind, DispatchState, InsertedStep, Outcome,
+    OutcomeClass, Parcel, Parent, Suspension,
 };
 use crate::key::{Key, LocalId, Millis};
 
@@ -109,10 +111,50 @@ impl Instance {
         if self.outcome.is_some() { Status::Finished } else { Status::Running }
     }
 
-    /// True if it has finished and has nothing left to deliver.
+    /// True if it does not run and has nothing left to deliver.
     #[must_use]
     pub fn is_over(&self) -> bool {
-        self.outcome.is_some() && self.parcels.is_empty()
+        let rests = self.outcome.is_some() || self.proposal.is_some();
+        rests && self.parcels.is_empty() && self.dispatches.is_empty()
+    }
+
+    /// The id of its start, while that waits for pre-events.
+    #[must_use]
+    pub fn proposal(&self) -> Option<Uuid> {
+        self.proposal
+    }
+
+    /// True once its start is committed.
+    #[must_use]
+    pub fn has_started(&self) -> bool {
+        self.revision > 0 && self.proposal.is_none()
+    }
+
+    /// True if another instance may start under its business key.
+    #[must_use]
+    pub fn gives_key_back(&self) -> bool {
+        self.is_abandoned()
+            || self.outcome.as_ref().is_some_and(|it| it.class == OutcomeClass::Withdrawn)
+    }
+
+    /// Dispatches that are not closed.
+    #[must_use]
+    pub fn dispatches(&self) -> &BTreeMap<LocalId, Arc<Dispatch>> {
+        &self.dispatches
+    }
+
+    /// A dispatch that can be called now. The jobs of a suspended instance wait; its events do not.
+    #[must_use]
+    pub fn calling(&self, id: LocalId) -> Option<&Dispatch> {
+        let dispatch = self.dispatches.get(&id)?;
+        let waits = self.suspension.is_some() && matches!(dispatch.kind, DispatchKind::Call(_));
+        (dispatch.progress.state == DispatchState::Calling && !waits).then_some(dispatch)
+    }
+
+    /// Number of post-events in the queue of a dispatch so far.
+    pub(crate) fn notified(&self, dispatch: &Dispatch) -> u32 {
+        let queue = (dispatch.handler.clone(), dispatch.receiver.clone());
+        self.notified.get(&queue).copied().unwrap_or(0)
     }
 
     /// The newest decision of a person that still counts.

@@ -117,7 +117,8 @@ impl Model {
     }
 
     /// The settings of a job in the file: of the element's own work, or of one of its handlers.
-    pub(crate) fn job_of(&self, element: ElementIndex, handler: Option<u32>) -> Option<&JobTask> {
+    #[must_use]
+    pub fn job_of(&self, element: ElementIndex, handler: Option<u32>) -> Option<&JobTask> {
         let element = self.definition.element(element);
         if let Some(handler) = handler {
             return element.extras().handlers.get(handler as usize).map(|handler| &handler.job);

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::time::timer::source_of;
 use bpmn::{
     Approval, Binding, CallActivity, Catch, Continuation, CopyRule, DeadlineAction, Definition,
     Element, ElementIndex, ElementKind, EndEvent, Expression, Extras, JobTask, Mapping,
@@ -21,6 +22,8 @@ pub(super) fn expressions(definition: &Definition) -> Vec<(String, Expression)> 
     }
     let mut of_process = Found::default();
     definition.policies.copies.iter().for_each(|copy| of_process.copy(copy));
+    let timers = definition.handlers.iter().filter_map(|it| it.timer.as_ref());
+    timers.for_each(|timer| of_process.text(source_of(timer)));
     let named = of_process.expressions.into_iter();
     found.extend(named.map(|it| (definition.key.clone(), it.clone())));
     for flow in &definition.flows {

@@ -12,7 +12,10 @@ use crate::{approval, back};
 pub(crate) fn may_follow_the_end(command: &Command) -> bool {
     match command {
         // It still hears that what it sent has arrived, and what becomes of its call.
-        Command::ParcelDelivered { .. } | Command::Undo { .. } | Command::Redo => true,
+        Command::ParcelDelivered { .. }
+        | Command::Undo { .. }
+        | Command::Redo
+        | Command::Dispatch(..) => true,
         Command::Govern(ActOnInstance { action, .. }) => matches!(
             action,
             InstanceAction::Void
@@ -37,7 +40,8 @@ pub(crate) fn may_run_suspended(command: &Command, suspension: &Suspension) -> b
         | Command::ChildNews(HearChild { news: ChildNews::Worked, .. })
         | Command::Cancel
         | Command::Undo { .. }
-        | Command::Redo => true,
+        | Command::Redo
+        | Command::Dispatch(..) => true,
         Command::FireTimer { .. } => suspension.timers_run,
         Command::Govern(ActOnInstance { action, .. }) => matches!(
             action,

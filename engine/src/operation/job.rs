@@ -24,7 +24,7 @@ pub(crate) fn activate(
 ) -> Result<(), Rejection> {
     let job = open_job(ctx, id)?;
     let waits = job.retry_at.is_some_and(|retry_at| retry_at > ctx.now);
-    if job.attempts_left == 0 || job.lease.is_some() || waits {
+    if job.attempts_left == 0 || job.lease.is_some() || job.dispatch.is_some() || waits {
         return Err(Rejection::JobNotAvailable(id));
     }
     if job.exclusive && ctx.state().activities().sum(Measure::ExclusiveLeased) > 0 {

@@ -5,6 +5,7 @@ pub(crate) mod ad_hoc;
 pub(crate) mod call;
 pub(crate) mod claim_task;
 pub(crate) mod complete_task;
+pub(crate) mod dispatch;
 pub(crate) mod event;
 pub(crate) mod govern;
 pub(crate) mod incident;

@@ -9,7 +9,9 @@ use crate::command::{StartInstance, Variables};
 use crate::ctx::{Ctx, Move};
 use crate::data::data_object;
 use crate::element::event_sub_process;
-use crate::event::{InstanceStarted, LocalsSet, NodeEntered, RootCaller, VariablesSet};
+use crate::event::{
+    InstanceRestarted, InstanceStarted, LocalsSet, NodeEntered, RootCaller, VariablesSet,
+};
 use crate::instance::Instance;
 use crate::rejection::Rejection;
 
@@ -24,8 +26,9 @@ pub(crate) fn start(ctx: &mut Ctx<'_>, command: &StartInstance) -> Result<(), Re
         parent,
         caller_path,
         root_caller,
+        generation,
     } = command;
-    if ctx.state().revision() != 0 {
+    if ctx.state().has_started() {
         return Err(Rejection::AlreadyStarted);
     }
     let id_bytes_max = ctx.limits.id_bytes_max;
@@ -49,6 +52,9 @@ pub(crate) fn start(ctx: &mut Ctx<'_>, command: &StartInstance) -> Result<(), Re
     }
     let (parent, at) = (*parent, ctx.now);
     ctx.emit(InstanceStarted { key, definition, business_key, initiator, parent, at });
+    if *generation > 1 {
+        ctx.emit(InstanceRestarted { generation: *generation });
+    }
     if let Some(path) = caller_path {
         ctx.emit(path.clone());
     }

@@ -3,7 +3,7 @@
 use crate::approval;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::event::Purpose;
+use crate::event::{Purpose, TimerFired};
 use crate::flow::catch;
 use crate::instance::ActivityState;
 use crate::key::{LocalId, Millis};
@@ -21,6 +21,7 @@ pub(crate) fn fire(ctx: &mut Ctx<'_>, id: LocalId, due: Millis) -> Result<(), Re
     match state.purpose {
         Purpose::Event => catch::happened(ctx, id, &Variables::new()),
         Purpose::Deadline(index) => deadline::passed(ctx, id, index),
+        Purpose::Timeout(_) => ctx.emit(TimerFired { timer: id, at: ctx.now }),
         Purpose::Acknowledge => approval::acknowledge_overdue(ctx, id),
     }
     Ok(())

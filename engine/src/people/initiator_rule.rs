@@ -3,7 +3,6 @@
 use bpmn::OnSelf;
 
 use super::{Desk, UnitSpec};
-use crate::data::form::lacks_fields;
 use crate::event::Automatic;
 
 /// Applies the rule. If a superior should decide but the initiator has none, the initiator is left
@@ -13,7 +12,7 @@ pub(super) fn apply(desk: &Desk<'_, '_>, on_self: OnSelf, units: &mut Vec<UnitSp
     if on_self == OnSelf::Approve {
         return;
     }
-    let lacks = lacks_fields(desk.ctx, desk.branch, desk.element);
+    let lacks = desk.needs_person();
     units.retain_mut(|unit| {
         // This comes before anybody is removed, because a unit that becomes empty is not open to
         // everybody.

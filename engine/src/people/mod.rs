@@ -20,9 +20,11 @@ use bpmn::{Approval, ElementIndex, Mode, ParticipantPart};
 
 use crate::APPROVE;
 use crate::ctx::Ctx;
+use crate::data::form::lacks_fields;
 use crate::directory::Directory;
 use crate::event::{Automatic, IncidentCode};
 use crate::key::LocalId;
+use crate::rejection::Rejection;
 
 pub(crate) use eligibility::{Opening, Seat, check_active, has_part};
 pub(crate) use named_people::{leaders_above, people_of};
@@ -90,6 +92,36 @@ struct Desk<'c, 'a> {
     branch: LocalId,
     element: ElementIndex,
     directory: Arc<Directory>,
+}
+
+impl Desk<'_, '_> {
+    /// True if no rule may approve in the place of a person.
+    fn needs_person(&self) -> bool {
+        self.ctx.why_not_passed(self.element).is_some()
+            || lacks_fields(self.ctx, self.branch, self.element)
+    }
+}
+
+/// Why a node that is about to open a task was not passed without one. None if no rule wanted that.
+pub(crate) fn why_not_skipped(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    rules: &Approval,
+) -> Option<String> {
+    if let Some(why) = ctx.why_not_passed(element) {
+        return Some(why.clone());
+    }
+    rules.auto_skip.as_ref()?;
+    let desk = Desk { ctx, branch, element, directory: ctx.library.directory() };
+    let why = if desk.needs_person() {
+        "a required field is empty"
+    } else {
+        "the next task has no participants"
+    };
+    skip_rule::is_wanted(&desk, rules)
+        .ok()?
+        .then(|| Rejection::NeedsHumanChoice(why.to_owned()).with_code())
 }
 
 /// Finds the people for a task that a branch is about to open.

@@ -47,8 +47,8 @@ pub(super) fn fill(
                 );
                 return Err((IncidentCode::TargetDataMissing, message));
             }
-            OnEmpty::Pass => return Ok(outright(APPROVE)),
-            OnEmpty::Reject => return Ok(outright(REJECT)),
+            OnEmpty::Pass => return outright(desk, APPROVE),
+            OnEmpty::Reject => return outright(desk, REJECT),
             OnEmpty::Incident => break,
         };
         if !found.is_empty() {
@@ -72,9 +72,15 @@ fn may_decide(desk: &Desk<'_, '_>, rules: &Approval, units: &[UnitSpec], user: &
         && units.iter().all(|unit| unit.person() != Some(user))
 }
 
-fn outright(decision: &str) -> Filled {
+fn outright(desk: &Desk<'_, '_>, decision: &str) -> Result<Filled, CantFind> {
+    if let Some(why) = desk.ctx.why_not_passed(desk.element) {
+        let message = format!(
+            "nobody takes part, and onEmpty may not decide: {why}; resolve this incident to ask again"
+        );
+        return Err((IncidentCode::PreEventBlocked, message));
+    }
     let decision = Some(decision.to_owned());
-    Filled::Outright(Outright { why: Automatic::Nobody, decision, by: None })
+    Ok(Filled::Outright(Outright { why: Automatic::Nobody, decision, by: None }))
 }
 
 fn stand_in(users: Vec<String>, groups: Vec<String>) -> UnitSpec {

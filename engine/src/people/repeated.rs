@@ -11,7 +11,6 @@ use super::{Desk, UnitSpec};
 use crate::REJECT;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::data::form::lacks_fields;
 use crate::event::{Automatic, GuardedKept};
 use crate::key::LocalId;
 
@@ -22,7 +21,7 @@ pub(super) fn apply(desk: &Desk<'_, '_>, rules: &Approval, units: &mut [UnitSpec
     let state = desk.ctx.state();
     if rules.dedupe == Dedupe::None
         || state.branch(desk.branch).readmission.is_some()
-        || lacks_fields(desk.ctx, desk.branch, desk.element)
+        || desk.needs_person()
     {
         return;
     }

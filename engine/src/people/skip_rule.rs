@@ -6,19 +6,22 @@ use bpmn::{Approval, ElementIndex, ElementKind, UserTask};
 
 use super::{CantFind, Desk, named_people};
 use crate::data::evaluate;
-use crate::data::form::lacks_fields;
 use crate::event::IncidentCode;
 
 /// Whether the node is skipped. It is not if somebody came back to it, if a person has to fill in a
 /// required field, or if a person has to choose who acts at the next node.
 pub(super) fn skips(desk: &Desk<'_, '_>, rules: &Approval) -> Result<bool, CantFind> {
+    Ok(is_wanted(desk, rules)? && !desk.needs_person() && !needs_choice(desk))
+}
+
+/// Whether the file wants the node to be skipped now.
+pub(super) fn is_wanted(desk: &Desk<'_, '_>, rules: &Approval) -> Result<bool, CantFind> {
     let Some(condition) = &rules.auto_skip else { return Ok(false) };
     if desk.ctx.state().branch(desk.branch).readmission.is_some() {
         return Ok(false);
     }
-    let is_true = evaluate::condition(desk.ctx, desk.branch, condition)
-        .map_err(|message| (IncidentCode::ExpressionFailed, message))?;
-    Ok(is_true && !lacks_fields(desk.ctx, desk.branch, desk.element) && !needs_choice(desk))
+    evaluate::condition(desk.ctx, desk.branch, condition)
+        .map_err(|message| (IncidentCode::ExpressionFailed, message))
 }
 
 /// True if a following task has no participant yet. Then somebody has to choose one here.

@@ -3,7 +3,7 @@
 
 use bpmn::{Approval, Deadline, DeadlineAction, ElementIndex, ElementKind};
 
-use crate::ctx::Ctx;
+use crate::ctx::{Automatism, Ctx};
 use crate::data::evaluate::{name, text};
 use crate::data::form;
 use crate::event::{
@@ -23,8 +23,17 @@ pub(crate) fn arm(
     element: ElementIndex,
     rules: &Approval,
 ) {
-    for (index, deadline) in (0u32..).zip(&rules.deadlines) {
-        match due(ctx, branch, deadline) {
+    let deadlines = (0u32..)
+        .zip(&rules.deadlines)
+        .map(|(index, it)| (Purpose::Deadline(index), due(ctx, branch, it)));
+    let here = Some(ctx.element(element).position);
+    let timeouts = ctx.model.definition().handlers.iter().enumerate().filter_map(|(index, it)| {
+        let schedule =
+            timer::schedule_of(ctx, branch, it.timer.as_ref().filter(|_| it.owner == here)?);
+        Some((Purpose::Timeout(index), schedule.map(|it| it.due)))
+    });
+    for (purpose, due) in deadlines.chain(timeouts).collect::<Vec<_>>() {
+        match due {
             Ok(due) => {
                 let (timer, at) = (ctx.next_id(), ctx.now);
                 ctx.emit(TimerArmed {
@@ -35,7 +44,7 @@ pub(crate) fn arm(
                     due,
                     repeats_left: Some(0),
                     every: None,
-                    purpose: Purpose::Deadline(index),
+                    purpose,
                     at,
                 });
             }
@@ -71,6 +80,10 @@ pub(crate) fn passed(ctx: &mut Ctx<'_>, timer: LocalId, index: u32) {
     let Some(task) = host.filter(|host| ctx.state().task(*host).is_some()) else { return };
     let ElementKind::UserTask(source) = &ctx.element(element).kind else { return };
     let Some(deadline) = source.rules().deadlines.get(index as usize) else { return };
+    if let Some(why) = ctx.stopped.get(&Automatism::Deadline) {
+        let why = format!("its deadline may not decide it: {why}");
+        return trouble(ctx, task, IncidentCode::PreEventBlocked, &why);
+    }
     let ended = |ctx: &mut Ctx<'_>, decision: &str| {
         approval::conclude(ctx, task, Some(decision.to_owned()), None, Some(Automatic::Deadline));
     };

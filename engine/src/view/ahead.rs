@@ -19,7 +19,7 @@ use crate::library::Library;
 use crate::limits::Limits;
 use crate::model::Model;
 use crate::rejection::Rejection;
-use crate::step::{Step, step};
+use crate::step::{Step, Terms, step_with};
 use crate::view::standing::{Ending, Reply, Standing};
 
 /// The completion of a task that a way ahead begins with.
@@ -211,7 +211,16 @@ impl Walk<'_> {
     }
 
     fn carry_out(&mut self, command: &Command, doubt: Option<String>) -> Result<Step, Rejection> {
-        let decided = step(self.model, self.library, &self.state, command, self.now, self.limits)?;
+        let terms = Terms { calls_nobody: true, ..Terms::default() };
+        let decided = step_with(
+            self.model,
+            self.library,
+            &self.state,
+            command,
+            self.now,
+            self.limits,
+            &terms,
+        )?;
         self.note(&decided, doubt);
         Ok(decided)
     }

@@ -219,9 +219,10 @@ fn watchers(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
         let fits = match (&element.kind, watched) {
             (ElementKind::UserTask(task), Some(open)) => {
                 let deadline = deadline_of(&activity.state);
+                let is_timeout = matches!(&activity.state, ActivityState::Timer(timer) if matches!(timer.purpose, Purpose::Timeout(_)));
                 open.element == activity.element
                     && matches!(open.state, ActivityState::Task(_))
-                    && deadline.is_some_and(|it| it < task.rules().deadlines.len())
+                    && (is_timeout || deadline.is_some_and(|it| it < task.rules().deadlines.len()))
             }
             (ElementKind::BoundaryEvent { host, .. }, Some(open)) => open.element == *host,
             (ElementKind::StartEvent(_), None) => {
@@ -256,7 +257,7 @@ fn deadline_of(state: &ActivityState) -> Option<usize> {
     match state {
         ActivityState::Timer(timer) => match timer.purpose {
             Purpose::Deadline(index) => usize::try_from(index).ok(),
-            Purpose::Event | Purpose::Acknowledge => None,
+            Purpose::Event | Purpose::Acknowledge | Purpose::Timeout(_) => None,
         },
         _ => None,
     }

@@ -356,7 +356,7 @@ impl Reply {
             _ => None,
         });
         Self {
-            created: step.base_revision == 0,
+            created: !before.has_started() && step.after.has_started(),
             closed: closed.into_iter().map(|id| key.with_local(id)).collect(),
             opened: opened.into_iter().map(|id| key.with_local(id)).collect(),
             standing: Standing::in_view(model, &step.after, view),

@@ -145,6 +145,8 @@ impl From<Failure> for ApiError {
                     allowed: remedy.allowed,
                     refused: remedy.refused.into_iter().map(convert::refused).collect(),
                     missing: remedy.missing,
+                    ack_token: remedy.ack_token,
+                    instance_key: remedy.proposed.map(convert::key),
                     ..v1::ErrorDetail::default()
                 }))
             }

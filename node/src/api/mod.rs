@@ -42,6 +42,14 @@ type Replied = (Option<v1::Position>, AnswerBody);
 
 type CountFn = dyn Fn(&'static str, &str, Duration) + Send + Sync;
 
+/// A command with the token of a weak block that the person has read.
+fn with_ack_token(mut ask: Ask, token: Option<String>) -> Answered<Ask> {
+    if let Ask::Command { ack_token, .. } | Ask::Start(Start { ack_token, .. }) = &mut ask {
+        *ack_token = check::optional_id("ack_token", token)?;
+    }
+    Ok(ask)
+}
+
 /// The base of both APIs: the two functions of the router, and whether the node serves requests.
 #[derive(Clone)]
 pub struct Api {

@@ -4,18 +4,14 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 
+use endpoints::Connections;
 use engine::{Partition, Retention};
 
 use super::{Addresses, Config, PeerConfig, RaftConfig, log_filter};
 use crate::exit_error::Coded;
-use crate::http::Target;
 
 /// Most nodes of a cluster.
 const PEERS_MAX: usize = 9;
-/// Most resolvers of a node.
-const RESOLVERS_MAX: usize = 16;
-/// Allowed times for the answer of a resolver.
-const RESOLVER_TIMEOUT_MS: RangeInclusive<u64> = 100..=60_000;
 /// Allowed times for which repeats of requests are noticed: up to a year.
 const REQUESTS_KEPT_HOURS: RangeInclusive<u64> = 1..=366 * 24;
 /// Longest cluster id.
@@ -27,9 +23,10 @@ impl Config {
     /// # Errors
     /// The first thing that is wrong, with its code.
     pub fn check(&self, insecure: bool) -> Result<Addresses, Coded> {
-        for check in [node, cluster, peers, raft, limits, retention, log, resolvers] {
+        for check in [node, cluster, peers, raft, limits, retention, log] {
             check(self)?;
         }
+        self.connections()?;
         let addresses = Addresses {
             client: address("listen.client", &self.listen.client)?,
             peer: address("listen.peer", &self.listen.peer)?,
@@ -40,6 +37,15 @@ impl Config {
             loopback(&addresses)?;
         }
         Ok(addresses)
+    }
+
+    /// The endpoints, with their secrets. None of them is connected yet.
+    pub(crate) fn connections(&self) -> Result<Connections, Coded> {
+        let connections = Connections::default();
+        connections
+            .configure(&self.endpoints, &self.outbound)
+            .map_err(|why| Coded::config("CONFIG_ENDPOINT", why))?;
+        Ok(connections)
     }
 }
 
@@ -53,21 +59,6 @@ fn node(config: &Config) -> Result<(), Coded> {
     need(config.node.id != 0, "CONFIG_NODE_ID", id)?;
     let data = "node.data is empty; name the data folder";
     need(!config.node.data.as_os_str().is_empty(), "CONFIG_DATA", data)
-}
-
-fn resolvers(config: &Config) -> Result<(), Coded> {
-    let count = config.resolvers.len();
-    let message = format!("there are {count} resolvers; at most {RESOLVERS_MAX} are supported");
-    need(count <= RESOLVERS_MAX, "CONFIG_RESOLVER", message)?;
-    for (name, resolver) in &config.resolvers {
-        if let Err(message) = Target::parse(&resolver.url) {
-            let message = format!("resolvers.{name}.url: {message}");
-            return Err(Coded::config("CONFIG_RESOLVER", message));
-        }
-        let key = format!("resolvers.{name}.timeout_ms");
-        within("CONFIG_RESOLVER", &key, resolver.timeout_ms, &RESOLVER_TIMEOUT_MS)?;
-    }
-    Ok(())
 }
 
 /// Refuses a number that is not within its bounds.

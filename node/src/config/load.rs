@@ -12,13 +12,13 @@ use crate::exit_error::Coded;
 
 /// Environment variables with this prefix and a double underscore are settings.
 const ENV_PREFIX: &str = "QUORATE_";
-/// The section of resolvers. Its keys are the names that models use.
-const RESOLVERS: &str = "resolvers";
+/// The section of endpoints. Its keys are the names that models use.
+const ENDPOINTS: &str = "endpoints";
 /// Largest configuration file.
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
 /// The sources of a configuration.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Source {
     /// TOML file.
     pub file: Option<PathBuf>,
@@ -55,7 +55,21 @@ pub fn load(source: &Source) -> Result<Config, Coded> {
         })?;
         set(&schema, &mut table, section, key, text, "--set")?;
     }
-    Ok(table.try_into().expect("each value was checked"))
+    let config: Config = table.try_into().expect("each value was checked");
+    if let Some((name, _)) = config.endpoints.iter().find(|(_, it)| it.has_password_in_url()) {
+        let message = format!(
+            "endpoints.{name}.url has a password; write password = {{ file = \"PATH\" }} instead"
+        );
+        return Err(Coded::config("CONFIG_ENDPOINT", message));
+    }
+    // The rest of the environment may have secrets.
+    let env = source
+        .env
+        .iter()
+        .filter(|(name, _)| name.starts_with(ENV_PREFIX) && name.contains("__"))
+        .cloned()
+        .collect();
+    Ok(Config { source: Source { env, ..source.clone() }, ..config })
 }
 
 fn schema() -> Table {
@@ -85,8 +99,8 @@ fn check_file(schema: &Table, table: &Table, place: &str) -> Result<(), Coded> {
             return Err(Coded::config("CONFIG_INVALID", message));
         };
         for (key, value) in keys {
-            // The user chooses the names of resolvers.
-            if section != RESOLVERS {
+            // The user chooses the names of endpoints.
+            if section != ENDPOINTS {
                 value_of(known, section, key, place)?;
             }
             check_value(section, key, value, place)?;
@@ -100,6 +114,13 @@ fn check_value(section: &str, key: &str, value: &Value, place: &str) -> Result<(
     let keys = Table::from_iter([(key.to_owned(), value.clone())]);
     let alone = Table::from_iter([(section.to_owned(), Value::Table(keys))]);
     let Err(error) = alone.try_into::<Config>() else { return Ok(()) };
+    // Somebody may have written a secret here, so the value is not repeated.
+    if section == ENDPOINTS {
+        return Err(Coded::config(
+            "CONFIG_INVALID",
+            format!("`{section}.{key}` in {place}: {}", error.message()),
+        ));
+    }
     let mut wrong = wrong(section, key, &value.to_string(), place);
     if value.is_array() || value.is_table() {
         wrong.message.push_str(&format!(" ({})", error.message()));
@@ -151,12 +172,12 @@ fn set(
     text: &str,
     place: &str,
 ) -> Result<(), Coded> {
-    if section == RESOLVERS {
-        let message = format!("{place}: resolvers are set in the file only");
+    if section == ENDPOINTS {
+        let message = format!("{place}: endpoints are set in the file only");
         return Err(Coded::config("CONFIG_UNKNOWN_KEY", message));
     }
     let pattern = value_of(section_of(schema, section, place)?, section, key, place)?;
-    let value = parse(pattern, text).ok_or_else(|| wrong(section, key, text, place))?;
+    let value = parse(pattern, key, text).ok_or_else(|| wrong(section, key, text, place))?;
     check_value(section, key, &value, place)?;
     let entry = table.entry(section).or_insert_with(|| Value::Table(Table::new()));
     entry.as_table_mut().expect("sections were checked").insert(key.into(), value);
@@ -164,9 +185,12 @@ fn set(
 }
 
 /// Reads a text as a value of the default's type. Peers are written `1=host:port,2=host:port`.
-fn parse(pattern: &Value, text: &str) -> Option<Value> {
+fn parse(pattern: &Value, key: &str, text: &str) -> Option<Value> {
     match pattern {
         Value::Integer(_) => text.trim().parse().ok().map(Value::Integer),
+        Value::Array(_) if key != "peers" => Some(Value::Array(
+            text.split(',').map(str::trim).filter(|it| !it.is_empty()).map(Value::from).collect(),
+        )),
         Value::Array(_) => {
             let peers = text.split(',').filter(|part| !part.trim().is_empty()).map(|part| {
                 let (id, address) = part.trim().split_once('=')?;
@@ -228,14 +252,14 @@ mod tests {
     }
 
     #[test]
-    fn resolvers_are_named_in_the_file() {
-        let file = "[resolvers.hr]\nurl = \"http://hr/who\"\n[resolvers.crm]\nurl = \"http://crm\"\n\
+    fn endpoints_are_named_in_the_file() {
+        let file = "[endpoints.hr]\nurl = \"http://hr/who\"\n[endpoints.crm]\nurl = \"http://crm\"\n\
                     timeout_ms = 900\n";
         let config = from(file, &[], &[]).unwrap();
-        let timeouts = ["hr", "crm"].map(|name| config.resolvers[name].timeout_ms);
+        let timeouts = ["hr", "crm"].map(|name| config.endpoints[name].timeout_ms);
         assert_eq!(timeouts, [5_000, 900]);
         assert_eq!(from(&settings::dump(&config), &[], &[]).unwrap(), config);
-        let error = from("", &[("QUORATE_RESOLVERS__HR", "http://hr")], &[]).unwrap_err();
+        let error = from("", &[("QUORATE_ENDPOINTS__HR", "http://hr")], &[]).unwrap_err();
         assert!(error.message.contains("in the file only"), "{error}");
     }
 
@@ -258,8 +282,8 @@ mod tests {
         says(error, &["`cluster.partitions`", "/", "`70000`", "1 to 256"]);
         let peer = "[cluster]\npeers = [{ id = 1, adress = \"a:1\" }]\n";
         says(from(peer, &[], &[]).unwrap_err(), &["`cluster.peers`", "adress", "host:port"]);
-        let error = from("[resolvers.hr]\nurll = \"http://hr\"\n", &[], &[]).unwrap_err();
-        says(error, &["`resolvers.hr`", "`urll`", "`url`"]);
+        let error = from("[endpoints.hr]\nurll = \"http://hr\"\n", &[], &[]).unwrap_err();
+        says(error, &["`endpoints.hr`", "`urll`", "`url`"]);
         says(from("node = 1\n", &[], &[]).unwrap_err(), &["`node`", "/", "`1`", "a section"]);
     }
 

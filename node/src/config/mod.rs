@@ -16,6 +16,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use endpoints::{EndpointConfig, OutboundConfig};
 use serde::{Deserialize, Serialize};
 
 /// The whole configuration of a node.
@@ -36,29 +37,17 @@ pub struct Config {
     pub retention: RetentionConfig,
     /// Logging.
     pub log: LogConfig,
-    /// Services that find the participants of a task, by the name that models use.
-    pub resolvers: BTreeMap<String, ResolverConfig>,
+    /// What may be called.
+    pub outbound: OutboundConfig,
+    /// Systems that are called, by the name that models use.
+    pub endpoints: BTreeMap<String, EndpointConfig>,
+    /// Where all this comes from, so that the endpoints can be read again.
+    #[serde(skip)]
+    pub source: Source,
     /// Vote with the present data folder, though it may lack acknowledged work. This holds for one
     /// start only, so no source of settings contains it.
     #[serde(skip)]
     pub accepts_loss: bool,
-}
-
-/// `[resolvers.NAME]`
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct ResolverConfig {
-    /// Address of the service: `http://host:port/path`.
-    pub url: String,
-    /// How long the service may take to answer.
-    #[serde(default = "ResolverConfig::default_timeout_ms")]
-    pub timeout_ms: u64,
-}
-
-impl ResolverConfig {
-    fn default_timeout_ms() -> u64 {
-        5_000
-    }
 }
 
 /// `[node]`

@@ -95,19 +95,25 @@ const SETTINGS: &[Setting] = &[
         "how it is logged; `auto` is JSON unless on a terminal",
     ),
     of(
-        "resolvers.NAME.url",
-        "`http://host:port/path`",
-        "the service that answers for `resolver=\"NAME\"`; in the file only, at most 16 of them",
+        "outbound.allow_networks",
+        "a list of networks such as `10.1.0.0/16`",
+        "private, loopback and link-local addresses that may be called",
     ),
-    of("resolvers.NAME.timeout_ms", "100 to 60000", "how long it may take to answer"),
+    of(
+        "outbound.http_task_hosts",
+        "a list of `host`, `host:port` or `*.domain`",
+        "hosts that the HTTP tasks of models may call",
+    ),
+    of(
+        "outbound.http_task_secrets",
+        "a path",
+        "folder with one file for each `{{secrets.NAME}}` of HTTP tasks",
+    ),
 ];
-
-/// Allowed values of a resolver. The user chooses its name.
-const RESOLVER: &str = "a table with `url`, and `timeout_ms` if it needs another time";
 
 /// Allowed values of a key in a section.
 pub(super) fn allowed(section: &str, key: &str) -> &'static str {
-    setting(section, key).map_or(RESOLVER, |setting| setting.allowed)
+    setting(section, key).expect("every setting is described").allowed
 }
 
 /// The effective configuration as TOML, with an explanation of each setting.
@@ -141,18 +147,19 @@ mod tests {
     use toml::{Table, Value};
 
     use super::*;
-    use crate::config::ResolverConfig;
 
     /// The default value of a setting.
     fn default_of(defaults: &Table, setting: &Setting) -> String {
         let (section, key) = setting.key.split_once('.').unwrap();
         match (setting.key, &defaults[section].get(key)) {
             (
-                "node.id" | "cluster.id" | "cluster.peers" | "retention.export"
-                | "resolvers.NAME.url",
+                "node.id"
+                | "cluster.id"
+                | "cluster.peers"
+                | "retention.export"
+                | "outbound.http_task_secrets",
                 _,
             ) => "none".into(),
-            ("resolvers.NAME.timeout_ms", _) => ResolverConfig::default_timeout_ms().to_string(),
             (_, Some(Value::String(text))) => format!("`{text}`"),
             (_, Some(value)) => value.to_string(),
             (key, None) => panic!("{key} is no setting"),
@@ -180,7 +187,6 @@ mod tests {
             keys.map(move |key| format!("{section}.{key}"))
         });
         let described = SETTINGS.iter().map(|setting| setting.key.to_owned());
-        let described = described.filter(|key| !key.starts_with("resolvers."));
         assert_eq!(keys.collect::<BTreeSet<_>>(), described.collect::<BTreeSet<_>>());
     }
 }

@@ -225,6 +225,7 @@ pub(super) fn task_of(model: &Model, key: Key, row: ItemRow) -> v1::Task {
         read_at_ms: row.read_at.map(convert::millis),
         reminded_at_ms: row.reminded_at.map(convert::millis),
         suspended: row.suspended,
+        auto_skip_failed: row.skip_failed,
         votes: row.votes.map(|[decided, rejected, pending]| v1::Votes {
             decided,
             rejected,

@@ -72,7 +72,8 @@ impl Reading<'_> {
         }
         let instance = self.reader.instance(key).map_err(unreadable)?;
         let is_wanted = |instance: &Arc<Instance>| {
-            running.is_none_or(|running| running == (instance.status() == Status::Running))
+            instance.has_started()
+                && running.is_none_or(|running| running == (instance.status() == Status::Running))
         };
         let Some(instance) = instance.filter(is_wanted) else { return Ok(None) };
         let model = self.model(instance.definition())?;
@@ -120,7 +121,7 @@ fn incident(
 }
 
 /// One partition's part of a list: reads rows until there are enough items.
-fn filtered<T>(
+pub(super) fn filtered<T>(
     partition: Partition,
     page: &Page,
     rows: impl Fn(Option<Key>, usize) -> Result<raft_store::Page, ReadError>,

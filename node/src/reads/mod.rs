@@ -4,6 +4,7 @@
 mod decisions;
 mod definitions;
 mod directory;
+mod dispatches;
 mod feed;
 mod form;
 mod inbox;
@@ -44,7 +45,11 @@ pub(crate) struct Reads {
 
 /// Finds an instance, or fails if there is none.
 fn instance_of(reader: &StateReader, key: Key) -> Answered<Arc<Instance>> {
-    reader.instance(key).map_err(unreadable)?.ok_or_else(|| no_instance(key))
+    reader
+        .instance(key)
+        .map_err(unreadable)?
+        .filter(|it| it.has_started())
+        .ok_or_else(|| no_instance(key))
 }
 
 fn no_instance(key: Key) -> Failure {
@@ -157,6 +162,9 @@ impl Reading<'_> {
             Query::Feed(feed) => self.feed(feed),
             Query::Instances(instances) => self.instances(instances),
             Query::Incidents(incidents) => self.incidents(incidents),
+            Query::Dispatches(query) => dispatches::list(reader, query),
+            Query::Dispatch(key) => dispatches::one(reader, *key),
+            Query::Handlers(key) => dispatches::handlers(reader, key),
             Query::Status => {
                 Err(Failure::Invalid { message: "a status is of no partition".into() })
             }

@@ -51,7 +51,10 @@ pub(super) fn write(
 fn line(router: &Router, reader: &StateReader, key: Key) -> Result<Option<String>, Failure> {
     // In this order, a removal can't cut the history of an instance that is found.
     let facts = reader.history(key, 0, usize::MAX).map_err(unreadable)?;
-    let Some(instance) = reader.instance(key).map_err(unreadable)? else { return Ok(None) };
+    let Some(instance) = reader.instance(key).map_err(unreadable)?.filter(|it| it.has_started())
+    else {
+        return Ok(None);
+    };
     let model = router.reads.models.get(&GroupStore(reader.clone()), instance.definition())?;
     let facts = facts.into_iter().map(|row| (row.revision, row.at, row.event));
     let (entries, _) = trace(model.definition(), key, facts, 0, usize::MAX, usize::MAX);

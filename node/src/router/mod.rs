@@ -126,7 +126,11 @@ impl Router {
         let partition = match &ask {
             Ask::Start(start) => match &start.business_key {
                 Some(key) => partition_of(&start.definition, key, self.partitions()),
-                None => self.any_partition(start.request_id),
+                // A start that goes on after a weak block has its instance already.
+                None => match start.ack_token.as_deref().and_then(engine::instance_of_token) {
+                    Some(warned) => warned.partition(),
+                    None => self.any_partition(start.request_id),
+                },
             },
             Ask::Command { instance, .. } | Ask::Ahead { instance, .. } => instance.partition(),
             Ask::Deploy { .. } | Ask::Directory(_) => Partition(0),

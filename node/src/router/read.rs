@@ -15,8 +15,8 @@ use crate::peer::Kind;
 use crate::raft::Group;
 use crate::reads::{merge, merge_ranked};
 use crate::request::{
-    Consistency, CountsView, DefinitionName, Found, Freshness, InstancesQuery, LinesOf, Paged,
-    Query, Ranked, Read, ReadAnswer,
+    Consistency, CountsView, DefinitionName, DispatchesQuery, Found, Freshness, InstancesQuery,
+    LinesOf, Paged, Query, Ranked, Read, ReadAnswer,
 };
 
 /// The result of one partition, with its log position.
@@ -34,6 +34,8 @@ impl Router {
             Query::Instance { instance, .. }
             | Query::Trace { instance, .. }
             | Query::Graph { instance }
+            | Query::Dispatch(instance)
+            | Query::Dispatches(DispatchesQuery { instance: Some(instance), .. })
             | Query::RouteCheck { instance, .. } => instance.partition(),
             Query::Task { task, .. }
             | Query::Form { task, .. }
@@ -46,7 +48,8 @@ impl Router {
             | Query::Decision { .. }
             | Query::Decisions { .. }
             | Query::Evaluate { .. }
-            | Query::Directory(_) => Partition(0),
+            | Query::Directory(_)
+            | Query::Handlers(_) => Partition(0),
             Query::Instances(query) => match (&query.definition, &query.business_key) {
                 (Some(definition), Some(key)) => partition_of(definition, key, self.partitions()),
                 _ => return self.read_all(&read, until).await,
@@ -57,6 +60,7 @@ impl Router {
             | Query::Initiated(_)
             | Query::Copies(..)
             | Query::Unacknowledged(_)
+            | Query::Dispatches(_)
             | Query::Incidents(_) => return self.read_all(&read, until).await,
             Query::Feed(query) => {
                 let query = query.clone();
@@ -257,6 +261,11 @@ fn merged(query: &Query, all: Vec<(Partition, Found)>) -> Result<Found, Failure>
                 (*started_at_ms, key(it.incident.as_ref().map_or(0, |incident| incident.key)))
             };
             Found::Incidents(merge(&query.page, parts!(Incidents), started))
+        }
+        Query::Dispatches(query) => {
+            Found::Dispatches(merge(&query.page, parts!(Dispatches), |it| {
+                (it.opened_at_ms, key(it.key))
+            }))
         }
         Query::Done(query) => ranked!(Done, query.items_max),
         Query::Initiated(query) => ranked!(Initiated, query.items_max),

@@ -33,10 +33,10 @@ use crate::config::{Addresses, Config};
 use crate::disk::Disk;
 use crate::exit_error::Coded;
 use crate::metrics::Metrics;
+use crate::outside::NodeOutside;
 use crate::peer::{self, Greeter, Guests, Hello, Link, Links, PROTOCOL, Serve};
 use crate::raft::{self, Founding, Group, Groups, Memory, Voter, open_groups};
 use crate::request::{Read, ReadAnswer};
-use crate::resolver::Resolver;
 use crate::router::Router;
 use crate::{actor_ports, retention};
 
@@ -54,6 +54,7 @@ pub struct ServerHandle {
     node: NodeId,
     addresses: Addresses,
     router: Arc<Router>,
+    outside: Arc<NodeOutside>,
     store: Arc<Store>,
     memory: Arc<Memory>,
     readiness: Arc<Readiness>,
@@ -80,6 +81,7 @@ impl Server {
     ) -> Result<ServerHandle, Coded> {
         let addresses = listeners.addresses()?;
         let config = Arc::new(config);
+        let outside = Arc::new(NodeOutside::new(config.clone())?);
         let store = Arc::new(open_store(&config, fatal)?);
         let voter = Arc::new(Voter::open(&config.node.data));
         if config.accepts_loss {
@@ -130,6 +132,7 @@ impl Server {
             node: config.node.id,
             addresses,
             router,
+            outside,
             store,
             memory,
             readiness: Arc::new(Readiness::new(groups, links.clone(), disk, voter.clone())),
@@ -226,15 +229,17 @@ impl ServerHandle {
         for group in groups.iter() {
             self.serving.spawn(retention::run(self.router.clone(), group.clone(), stop.clone()));
         }
-        for (name, resolver) in &config.resolvers {
-            if let Some(resolver) = Resolver::of(&self.router, name, resolver) {
-                self.serving.spawn(resolver.run(stop.clone()));
-            }
-        }
+        self.serving.spawn(self.outside.clone().reload(stop.clone()));
         let api = api(&self.router, &metrics, self.readiness.serves());
         self.serving.spawn(client_port::serve(client, api, stop.clone()));
         let clock = self.router.accounts.clock.clone();
-        let registry = Arc::new(metrics.registry(groups, self.store.clone(), clock, voter));
+        let registry = Arc::new(metrics.registry(
+            groups,
+            self.store.clone(),
+            clock,
+            voter,
+            self.outside.clone(),
+        ));
         let routes = admin::router(Admin { readiness: self.readiness.clone(), registry });
         let stop = self.stop_peers.clone();
         self.peers.spawn(async move {
@@ -250,8 +255,9 @@ impl ServerHandle {
     fn lead(&mut self, config: &Arc<Config>, groups: &Arc<Groups>, metrics: &Arc<Metrics>) {
         for group in groups.iter() {
             let (router, metrics, config) = (self.router.clone(), metrics.clone(), config.clone());
+            let outside = self.outside.clone();
             let spawn = Arc::new(move |group: &Arc<Group>| {
-                actor_ports::spawn_actors(group, &router, &metrics, &config)
+                actor_ports::spawn_actors(group, &router, &metrics, &config, outside.clone())
             });
             let stop = self.stop_leading.clone();
             let (node, group) = (self.node, group.clone());

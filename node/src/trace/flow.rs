@@ -119,7 +119,9 @@ impl Tracer<'_> {
             WaitEvent::TimerArmed(it) => {
                 let kind = match it.purpose {
                     Purpose::Event => "timer.armed",
-                    Purpose::Deadline(_) | Purpose::Acknowledge => "deadline.armed",
+                    Purpose::Deadline(_) | Purpose::Acknowledge | Purpose::Timeout(_) => {
+                        "deadline.armed"
+                    }
                 };
                 let (branch, due_at_ms) = (Some(it.branch.0), Some(millis(it.due)));
                 TraceEntry { branch, due_at_ms, ..self.at_place(it.timer, kind) }

@@ -31,6 +31,8 @@ impl Tracer<'_> {
             InstanceEvent::StartAcknowledged(_) => of("process.acknowledged"),
             InstanceEvent::CallerPath(_) => of("process.caller_path"),
             InstanceEvent::RootCaller(_) => of("process.root_caller"),
+            InstanceEvent::Proposed(_) => of("process.proposed"),
+            InstanceEvent::Restarted(_) => of("process.restarted"),
         }
     }
 
@@ -60,6 +62,10 @@ impl Tracer<'_> {
                 ..self.at_place(it.task, "task.follow_up_set")
             },
             TaskEvent::Named(it) => self.at_place(it.task, "task.named"),
+            TaskEvent::SkipFailed(it) => TraceEntry {
+                message: Some(it.reason.clone()),
+                ..self.at_place(it.task, "task.auto_skip_failed")
+            },
             TaskEvent::ItemsAdded(it) => TraceEntry {
                 operator: Some(it.by.clone()),
                 people: people(&it.items),

@@ -26,8 +26,11 @@ pub(crate) struct Gaps(Mutex<Ranges>);
 
 /// True for a key of a table whose gaps are remembered.
 pub(super) fn is_queue(key: &[u8]) -> bool {
-    use table::{DUE, FINISHED, MAIL_DEADLINE, MAIL_OPEN, PARCEL, SIGNAL};
-    matches!(key[2], DUE | PARCEL | FINISHED | MAIL_DEADLINE | MAIL_OPEN | SIGNAL)
+    use table::{DISPATCH_CALLING, DUE, FINISHED, MAIL_DEADLINE, MAIL_OPEN, PARCEL, SIGNAL};
+    matches!(
+        key[2],
+        DUE | PARCEL | FINISHED | MAIL_DEADLINE | MAIL_OPEN | SIGNAL | DISPATCH_CALLING
+    )
 }
 
 impl Gaps {

@@ -20,7 +20,7 @@ use crate::tables::feed::{self, FeedFacts};
 use crate::tables::index::{self, Touched};
 use crate::tables::instance::{self, Folded};
 use crate::tables::request::{self, Remembered};
-use crate::tables::{business_key, definition, directory, done, family, history, meta};
+use crate::tables::{business_key, definition, directory, dispatch, done, family, history, meta};
 
 /// The partition that decides the versions of definitions and the changes of the directory.
 pub(crate) const DEPLOYING_PARTITION: Partition = Partition(0);
@@ -191,11 +191,15 @@ fn apply_step(
         Some((definition, key)) => business_key::find(db, partition, definition, key)?,
         None => None,
     };
-    if let Some(row) = holder.as_ref().filter(|row| !row.is_free) {
+    if let Some(row) = holder.as_ref().filter(|row| row.freed.is_none()) {
         return Ok(Applied::KeyTaken { instance: row.instance, digest: row.digest });
     }
     let key = step.instance;
     let before = memory.take(db, key)?;
+    if let Some(refusal) = has_a_rival(db, step, before.as_ref())? {
+        memory.used.extend(before.map(|before| (key, before)));
+        return Ok(refusal);
+    }
     let found = before.as_ref().map_or(0, |before| before.instance.revision());
     // If nothing happened in a step, only its reply is remembered.
     let writes = found == step.base_revision && !step.events.is_empty();
@@ -212,12 +216,35 @@ fn apply_step(
     Ok(Applied::Done { revision: found + step.events.len() as u64 })
 }
 
+fn reopens(step: &Batch) -> bool {
+    step.events.iter().any(|event| matches!(event, Event::Instance(InstanceEvent::Reopened(_))))
+}
+
+/// The refusal of a step if another instance has proposed the same start, or has taken the business key
+/// of an instance that wants to run again.
+fn has_a_rival(db: &Rows<'_>, step: &Batch, before: Option<&Folded>) -> Result<Option<Applied>> {
+    let partition = step.instance.partition();
+    if let Some(Event::Instance(InstanceEvent::Proposed(it))) = step.events.first() {
+        return Ok(
+            dispatch::proposed(db, partition, it.proposal)?.map(|_| Applied::Stale { revision: 0 })
+        );
+    }
+    let reopened =
+        before.map(|it| &it.instance).filter(|it| it.outcome().is_some() && reopens(step));
+    let Some((instance, key)) = reopened.and_then(|it| Some((it, it.business_key()?))) else {
+        return Ok(None);
+    };
+    let row = business_key::find(db, partition, &instance.definition().key, key)?;
+    Ok(row
+        .filter(|row| row.instance != step.instance)
+        .map(|row| Applied::KeyTaken { instance: row.instance, digest: row.digest }))
+}
+
 /// Definition and business key of a start, if no other instance may have both. A called instance may
 /// have the business key of others, because the key belongs to its caller.
 fn unique_key(step: &Batch) -> Option<(&str, &str)> {
-    let Event::Instance(InstanceEvent::Started(started)) = step.events.first()? else {
-        return None;
-    };
+    let first = step.events.iter().find(|event| !matches!(event, Event::Dispatch(_)))?;
+    let Event::Instance(InstanceEvent::Started(started)) = first else { return None };
     let InstanceStarted { definition, business_key, parent, .. } = started;
     Some((&definition.key, business_key.as_deref().filter(|_| parent.is_none())?))
 }
@@ -243,23 +270,24 @@ fn write_step(
         if let Some((row, value)) = done::row(instance, event) {
             db.put(row, value);
         }
+        dispatch::put(db, instance, event);
         instance.apply(event);
     }
     index::write(db, rows_before, touched.rows(instance));
     family::put(db, instance, in_family)?;
-    if instance.is_abandoned() {
-        business_key::free(db, instance)?;
+    if instance.gives_key_back() || reopens(step) {
+        business_key::set_free(db, instance, instance.gives_key_back())?;
     }
     let bytes = history::put(db, index, step);
     memory.counts = memory.counts.changed(&counted_before, &Counts::of(instance));
     memory.next_sequence = memory.next_sequence.max(key.sequence() + 1);
-    memory.feed.push(FeedFacts {
+    memory.feed.extend(instance.has_started().then(|| FeedFacts {
         instance: key,
         definition: instance.definition().key.as_ref().to_owned(),
         first: step.base_revision + 1,
         last: instance.revision(),
         bytes: bytes as u64,
-    });
+    }));
     folded.grow(db, bytes);
     Ok(folded)
 }

@@ -8,8 +8,8 @@ use std::sync::atomic::Ordering;
 
 use engine::mailbox::{Address, ScheduleRow, Shelf, SignalRow};
 use engine::{
-    DefinitionRow, Digest, Directory, DirectoryChange, Finished, FirstReply, Instance, Key, Millis,
-    Partition, Variables,
+    DefinitionRow, Digest, Directory, DirectoryChange, Dispatch, DispatchLane, Finished,
+    FirstReply, Instance, Key, Millis, Partition, Variables,
 };
 use uuid::Uuid;
 
@@ -29,9 +29,9 @@ use crate::tables::mailbox::MailboxRow;
 use crate::tables::newest::ListPlace;
 use crate::tables::work_item::{self, ItemRow, ListedItem, TasksOf};
 use crate::tables::{
-    PAGE_ROWS_MAX, Page, business_key, copy, counts, definition, directory, done, due, family,
-    feed, finished, history, incident, initiated, instance, job_offer, mail, mailbox, meta, parcel,
-    request, schedule, signal, signal_subscription, unacknowledged, waiting,
+    PAGE_ROWS_MAX, Page, business_key, copy, counts, definition, directory, dispatch, done, due,
+    family, feed, finished, history, incident, initiated, instance, job_offer, mail, mailbox, meta,
+    parcel, request, schedule, signal, signal_subscription, unacknowledged, waiting,
 };
 use crate::types::{LogId, StoredMembership};
 
@@ -155,9 +155,29 @@ impl StateReader {
         self.read(|db, partition| business_key::find(db, partition, definition, business_key))
     }
 
-    /// The instance that prevents another start under a business key.
-    pub fn holder(&self, definition: &str, business_key: &str) -> Result<Option<BusinessKeyRow>> {
-        Ok(self.business_key(definition, business_key)?.filter(|row| !row.is_free))
+    /// The instance of a start that waits for its pre-events.
+    pub fn proposed(&self, proposal: Uuid) -> Result<Option<Key>> {
+        self.read(|db, partition| dispatch::proposed(db, partition, proposal))
+    }
+
+    /// A dispatch.
+    pub fn dispatch(&self, key: Key) -> Result<Option<Dispatch>> {
+        self.read(|db, _| dispatch::find(db, key))
+    }
+
+    /// The request of a dispatch.
+    pub fn dispatch_request(&self, key: Key) -> Result<Option<String>> {
+        self.read(|db, _| dispatch::request(db, key))
+    }
+
+    /// Dispatches in the order of their keys.
+    pub fn dispatches(&self, only_open: bool, after: Option<Key>, limit: usize) -> Result<Page> {
+        self.read(|db, partition| dispatch::list(db, partition, only_open, after, limit))
+    }
+
+    /// The first dispatches of every lane that can be called.
+    pub fn calling(&self, limit: usize) -> Result<Vec<(DispatchLane, Vec<Key>)>> {
+        self.read(|db, partition| dispatch::calling(db, partition, limit))
     }
 
     /// Time of the newest record of an instance or of the mailbox; 0 if there is none.

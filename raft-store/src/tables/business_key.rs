@@ -1,5 +1,5 @@
 //! The instance of each business key. Rows are kept for ever, because each key has one start. Only
-//! an instance whose start nobody acknowledged in time makes room for another.
+//! an instance that was withdrawn, or whose start nobody acknowledged in time, makes room for another.
 
 use engine::{Digest, Instance, Key, Partition};
 use serde::{Deserialize, Serialize};
@@ -20,9 +20,8 @@ pub struct BusinessKeyRow {
     /// Instances that had the key before and gave it back, oldest first. Only the newest of them
     /// are kept.
     pub before: Vec<Key>,
-    /// True if the instance ended because nobody acknowledged its start. Its caller never knew of it,
-    /// and starts again.
-    pub is_free: bool,
+    /// The last generation of the instance, if it has given the key back.
+    pub freed: Option<u32>,
 }
 
 /// Most instances that are kept in such a list.
@@ -42,14 +41,17 @@ pub(crate) fn find(
     get(db, &key(partition, definition, business_key))
 }
 
-/// Frees the business key of an instance that was abandoned.
-pub(crate) fn free(db: &mut Rows<'_>, instance: &Instance) -> Result<()> {
+/// Frees the business key of an instance, or gives it back to an instance that runs again.
+pub(crate) fn set_free(db: &mut Rows<'_>, instance: &Instance, is_free: bool) -> Result<()> {
     let Some(business_key) = instance.business_key() else { return Ok(()) };
     let key = key(instance.key().partition(), &instance.definition().key, business_key);
     if let Some(row) = get::<BusinessKeyRow>(db, &key)?
         && row.instance == instance.key()
     {
-        db.put(key, codec::encode(&BusinessKeyRow { is_free: true, ..row }));
+        db.put(
+            key,
+            codec::encode(&BusinessKeyRow { freed: is_free.then(|| instance.generation()), ..row }),
+        );
     }
     Ok(())
 }
@@ -68,6 +70,6 @@ pub(crate) fn give(
         before.push(old.instance);
         before.drain(..before.len().saturating_sub(BEFORE_MAX));
     }
-    let row = BusinessKeyRow { instance, digest, before, is_free: false };
+    let row = BusinessKeyRow { instance, digest, before, freed: None };
     db.put(key(instance.partition(), definition, business_key), codec::encode(&row));
 }

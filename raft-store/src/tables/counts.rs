@@ -1,6 +1,6 @@
 //! Counts of what a partition holds. Each applied step updates them.
 
-use engine::{Instance, Measure, Partition};
+use engine::{DispatchState, Instance, Measure, Partition};
 use serde::{Deserialize, Serialize};
 
 use super::get;
@@ -30,6 +30,10 @@ pub struct Counts {
     pub calls: u64,
     /// Parcels that are not delivered.
     pub parcels: u64,
+    /// Dispatches that are not closed.
+    pub dispatches: u64,
+    /// Those of them that have no attempts left.
+    pub dead_letters: u64,
 }
 
 impl Counts {
@@ -38,9 +42,11 @@ impl Counts {
         let finished = u64::from(instance.outcome().is_some());
         let incidents = instance.incidents().len() as u64;
         let parcels = instance.parcels().len() as u64;
+        let dead =
+            instance.dispatches().values().filter(|it| it.progress.state == DispatchState::Dead);
         let open = |measure| instance.activities().sum(measure) as u64;
         Self {
-            running: 1 - finished,
+            running: u64::from(instance.has_started()) - finished,
             finished,
             tasks: open(Measure::Tasks),
             jobs: open(Measure::Jobs),
@@ -49,6 +55,8 @@ impl Counts {
             subscriptions: open(Measure::Subscriptions),
             calls: open(Measure::Calls),
             parcels,
+            dispatches: instance.dispatches().len() as u64,
+            dead_letters: dead.count() as u64,
         }
     }
 
@@ -65,6 +73,8 @@ impl Counts {
             subscriptions: change(self.subscriptions, before.subscriptions, after.subscriptions),
             calls: change(self.calls, before.calls, after.calls),
             parcels: change(self.parcels, before.parcels, after.parcels),
+            dispatches: change(self.dispatches, before.dispatches, after.dispatches),
+            dead_letters: change(self.dead_letters, before.dead_letters, after.dead_letters),
         }
     }
 }

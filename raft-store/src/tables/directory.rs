@@ -33,7 +33,8 @@ pub(crate) fn directory(db: &Rows<'_>, partition: Partition) -> Result<Directory
         None => Calendar::default(),
         Some(bytes) => codec::decode(&bytes)?,
     };
-    Ok(Directory { revision, people, removed, departments, calendar })
+    let handlers = rows(&moment, partition, table::HANDLERS)?;
+    Ok(Directory { revision, people, removed, departments, calendar, handlers })
 }
 
 /// Rows of a table whose keys are texts.
@@ -76,6 +77,9 @@ pub(crate) fn put(db: &mut Rows<'_>, partition: Partition, change: &DirectoryCha
     }
     for row in &change.departments {
         db.put(department(&row.0), codec::encode(row));
+    }
+    for row in &change.handlers {
+        db.put(RowKey::new(partition, table::HANDLERS).text(&row.0), codec::encode(row));
     }
     if let Some(calendar) = &change.calendar {
         db.put(RowKey::new(partition, table::CALENDAR), codec::encode(calendar));

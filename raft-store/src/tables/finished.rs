@@ -9,10 +9,10 @@ use crate::rows::Rows;
 
 /// What is listed of an instance. None while it runs or has something to deliver.
 pub(crate) fn of(instance: &Instance) -> Option<Finished> {
-    let outcome = instance.outcome().filter(|_| instance.is_over())?;
-    Some(Finished {
+    instance.is_over().then(|| Finished {
         definition: instance.definition().clone(),
-        at: outcome.at,
+        // A start that never passed its pre-events has no outcome.
+        at: instance.outcome().map_or(instance.started_at(), |outcome| outcome.at),
         instance: instance.key(),
         revision: instance.revision(),
         root: instance.parent().map(|_| instance.family()),

@@ -9,8 +9,8 @@ use engine::{ActivityState, Event, Instance, InstanceEvent, LocalId, NoteEvent, 
 
 use super::due::DueKind;
 use super::{
-    copy, due, finished, incident, initiated, instance, job_offer, parcel, signal_subscription,
-    unacknowledged, work_item,
+    copy, dispatch, due, finished, incident, initiated, instance, job_offer, parcel,
+    signal_subscription, unacknowledged, work_item,
 };
 use crate::keys::RowKey;
 use crate::rows::Rows;
@@ -52,10 +52,11 @@ impl Touched {
         let mut rows = IndexRows::new();
         let mut ids = self.activities.clone();
         if self.all {
-            ids.extend(instance.activities().keys());
+            ids.extend(instance.activities().keys().chain(instance.dispatches().keys()));
         }
         for id in ids {
             rows_of_activity(instance, id, &mut rows);
+            put_all(&mut rows, dispatch::index_rows(instance, id));
         }
         put_all(&mut rows, finished::of(instance).as_ref().map(finished::row));
         for id in &self.incidents {
@@ -67,6 +68,7 @@ impl Touched {
         }
         if self.whole {
             put_all(&mut rows, instance::rows(instance));
+            put_all(&mut rows, dispatch::proposal_row(instance));
             let own = initiated::row(instance).into_iter().chain(unacknowledged::row(instance));
             let whole = own.chain(copy::rows(instance));
             rows.extend(whole.map(|row| (row.into(), Vec::new())));
@@ -81,6 +83,7 @@ fn touches_whole(event: &Event) -> bool {
         event,
         Event::Instance(
             InstanceEvent::Started(_)
+                | InstanceEvent::Proposed(_)
                 | InstanceEvent::Finished(_)
                 | InstanceEvent::Reopened(_)
                 | InstanceEvent::AcknowledgeAwaited(_)
@@ -135,6 +138,7 @@ fn rows_of_activity(instance: &Instance, id: LocalId, rows: &mut IndexRows) {
         ActivityState::Timer(_) if suspended.is_some_and(|it| !it.timers_run) => {}
         ActivityState::Job(_) | ActivityState::Loop(_) if suspended.is_some() => {}
         ActivityState::Timer(timer) => put_all(rows, [due::row(key, timer.due, DueKind::Timer)]),
+        ActivityState::Job(job) if job.dispatch.is_some() => {}
         ActivityState::Job(job) => {
             if let Some(lease) = &job.lease {
                 put_all(rows, [due::row(key, lease.deadline, DueKind::JobLease)]);

@@ -9,6 +9,7 @@ pub(crate) mod counts;
 pub(crate) mod definition;
 pub(crate) mod done;
 pub(crate) mod directory;
+pub(crate) mod dispatch;
 pub(crate) mod due;
 pub(crate) mod family;
 pub(crate) mod feed;

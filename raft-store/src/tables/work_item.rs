@@ -58,6 +58,8 @@ pub struct ItemRow {
     pub reminded_at: Option<Millis>,
     /// True while its instance is suspended.
     pub suspended: bool,
+    /// Why its node was not passed without a person, if it should have been.
+    pub skip_failed: Option<String>,
 }
 
 impl ItemRow {
@@ -86,6 +88,7 @@ impl ItemRow {
             read_at: item.read_at,
             reminded_at: item.reminded_at,
             suspended: instance.suspension().is_some(),
+            skip_failed: activity.skip_failed.as_deref().map(str::to_owned),
         })
     }
 }

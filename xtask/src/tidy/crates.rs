@@ -29,9 +29,20 @@ const ALLOWED: &[Allowed] = &[
     Allowed { name: "actors", uses: &["engine", "bpmn", "expr", "dmn"], tests_use: &[] },
     Allowed { name: "proto", uses: &[], tests_use: &[] },
     Allowed { name: "quorate-client", uses: &["proto"], tests_use: &[] },
+    Allowed { name: "endpoints", uses: &["proto"], tests_use: &[] },
     Allowed {
         name: "node",
-        uses: &["bpmn", "expr", "dmn", "engine", "raft-store", "actors", "proto", "quorate-client"],
+        uses: &[
+            "bpmn",
+            "expr",
+            "dmn",
+            "engine",
+            "raft-store",
+            "actors",
+            "proto",
+            "quorate-client",
+            "endpoints",
+        ],
         tests_use: &[],
     },
     Allowed {

@@ -8,8 +8,19 @@ use crate::rust;
 use crate::tree::File;
 
 /// Crates of the program.
-const CRATES: [&str; 10] =
-    ["xml", "bpmn", "expr", "dmn", "engine", "raft-store", "actors", "proto", "client", "node"];
+const CRATES: [&str; 11] = [
+    "xml",
+    "bpmn",
+    "expr",
+    "dmn",
+    "engine",
+    "raft-store",
+    "actors",
+    "proto",
+    "client",
+    "endpoints",
+    "node",
+];
 
 /// Names of public types that may be in several crates, because they mean the same there: the
 /// limits and options of each crate, and the types that `actors` and `raft-store` both need without

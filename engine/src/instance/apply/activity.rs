@@ -54,6 +54,7 @@ impl Instance {
             lease: None,
             retry_at: None,
             error: None,
+            dispatch: None,
             handler: created.handler,
         });
         self.open(created.job, created.branch, created.element, created.at, state);
@@ -246,7 +247,7 @@ impl Instance {
         }
     }
 
-    fn job_mut(&mut self, id: LocalId) -> &mut Job {
+    pub(super) fn job_mut(&mut self, id: LocalId) -> &mut Job {
         match &mut self.activity_mut(id).state {
             ActivityState::Job(job) => job,
             other => unreachable!("activity {id} is not a job: {other:?}"),

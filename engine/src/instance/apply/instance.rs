@@ -16,6 +16,14 @@ impl Instance {
                 self.region_mut(Self::ROOT_REGION).open = true;
             }
             InstanceEvent::Suspended(suspension) => self.suspension = Some(suspension.clone()),
+            InstanceEvent::Proposed(proposed) => {
+                self.proposal = Some(proposed.proposal);
+                self.definition = proposed.definition.clone();
+                self.business_key.clone_from(&proposed.business_key);
+                self.started_at = proposed.at;
+                self.open_root();
+            }
+            InstanceEvent::Restarted(restarted) => self.generation = restarted.generation,
             InstanceEvent::Resumed(_) => self.suspension = None,
             InstanceEvent::AcknowledgeAwaited(awaited) => {
                 self.acknowledge = Some(Acknowledge { cancels: awaited.cancels });
@@ -27,13 +35,19 @@ impl Instance {
     }
 
     fn start(&mut self, started: &InstanceStarted) {
-        assert_eq!(self.last_id, 0, "an instance starts once");
+        if self.proposal.take().is_none() {
+            self.open_root();
+        }
         self.key = started.key;
         self.definition = started.definition.clone();
         self.business_key = started.business_key.clone();
         self.initiator = started.initiator.clone();
         self.parent = started.parent;
         self.started_at = started.at;
+    }
+
+    fn open_root(&mut self) {
+        assert_eq!(self.last_id, 0, "an instance starts once");
         self.open_region(Self::ROOT_REGION, None, None, None, &[Self::ROOT_BRANCH]);
     }
 

@@ -24,6 +24,9 @@ impl Instance {
             TaskEvent::FollowUp(set) => {
                 self.activity_mut(set.task).follow_up = Some(set.follow_up);
             }
+            TaskEvent::SkipFailed(failed) => {
+                self.activity_mut(failed.task).skip_failed = Some(failed.reason.as_str().into());
+            }
             TaskEvent::Named(named) => {
                 self.activity_mut(named.task).name = Some(named.name.as_str().into());
             }

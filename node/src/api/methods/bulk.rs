@@ -17,7 +17,7 @@ use uuid::Uuid;
 
 use super::{Answered, Methods, command_of, found, inner, operator, page, view};
 use crate::api::error::ApiError;
-use crate::api::{Api, check, cursor, reply};
+use crate::api::{Api, check, cursor, reply, with_ack_token};
 use crate::codec;
 use crate::convert;
 use crate::request::{Found, InboxFilter, InboxNarrow, InboxQuery, Page, Query};
@@ -136,7 +136,7 @@ fn completion(operator: &Operator, batch: Option<Uuid>, item: v1::BatchItem) -> 
     });
     let of_batch = || Some(Uuid::new_v5(&batch?, &item.task_key.to_be_bytes()).to_string());
     let own = item.request_id.filter(|id| !id.is_empty());
-    command_of(instance, command, own.or_else(of_batch).as_deref())
+    with_ack_token(command_of(instance, command, own.or_else(of_batch).as_deref())?, item.ack_token)
 }
 
 fn result(outcome: Outcome) -> v1::ItemResult {
@@ -150,8 +150,15 @@ fn result(outcome: Outcome) -> v1::ItemResult {
         },
         Err(error) => {
             let refusal = error.refusal().clone();
-            let v1::ErrorDetail { code, message, retryable, standing, .. } = refusal;
-            v1::ItemResult { code, message, retryable, standing, ..v1::ItemResult::default() }
+            let v1::ErrorDetail { code, message, retryable, standing, ack_token, .. } = refusal;
+            v1::ItemResult {
+                code,
+                message,
+                retryable,
+                standing,
+                ack_token,
+                ..v1::ItemResult::default()
+            }
         }
     }
 }
@@ -264,6 +271,7 @@ fn ask_of(asked: &Handover, instance: Key, tasks: &[Key]) -> Ask {
         dry_run: false,
     });
     Ask::Command {
+        ack_token: None,
         instance,
         command,
         request_id: Some(Uuid::new_v5(&HANDOVERS, &name)),

@@ -28,6 +28,7 @@ pub(super) fn start_instance(request: v1::StartInstanceRequest) -> Answered<Ask>
         request_id: check::request_id(request.request_id.as_deref())?,
         at: check::optional_id("start_at", request.start_at)?,
         view: engine::View::Full,
+        ack_token: None,
     }))
 }
 

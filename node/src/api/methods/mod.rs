@@ -7,6 +7,7 @@ mod bulk;
 mod decision;
 mod definition;
 mod directory;
+mod dispatch;
 mod feed;
 mod govern;
 mod incident;
@@ -44,7 +45,7 @@ use tower::service_fn;
 
 use crate::api::error::{Answered, ApiError, INTERNAL};
 use crate::api::rest::file_bytes_max;
-use crate::api::{Api, CountFn, check, cursor};
+use crate::api::{Api, CountFn, check, cursor, with_ack_token};
 use crate::request::Page;
 
 /// Largest message that is decoded, in bytes. It is more than any request may have, so that a
@@ -72,7 +73,8 @@ impl Methods {
         self.method(move |api, request: R| async move {
             let known = request.known_version();
             let view = view(request.asked_view())?;
-            api.command(ask(request)?, view, known).await
+            let token = request.asked_ack_token();
+            api.command(with_ack_token(ask(request)?, token)?, view, known).await
         })
     }
 
@@ -136,6 +138,7 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
         decision::methods,
         definition::methods,
         directory::methods,
+        dispatch::methods,
         feed::methods,
         govern::methods,
         incident::methods,
@@ -307,7 +310,13 @@ fn command_of(instance: Key, command: Command, request_id: Option<&str>) -> Answ
         Command::CompleteTask(task) if task.batch => View::Brief,
         _ => View::Full,
     };
-    Ok(Ask::Command { instance, command, request_id: check::request_id(request_id)?, view })
+    Ok(Ask::Command {
+        instance,
+        command,
+        request_id: check::request_id(request_id)?,
+        view,
+        ack_token: None,
+    })
 }
 
 /// The view that a request names, if it names one.

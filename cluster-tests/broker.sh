@@ -1,0 +1,62 @@
+#!/usr/bin/env bash
+# Runs a real broker on loopback until its standard input ends.
+#
+#   broker.sh rabbitmq|kafka FOLDER PORT PORT PORT    clients use the first port
+#   broker.sh has-rabbitmq|has-kafka                  fails if it is not installed
+#   broker.sh fetch-kafka                             gets Kafka with Maven, unless it is there
+set -euo pipefail
+
+kafka_version=4.1.1
+jars=${QUORATE_CACHE:-$HOME/.cache/quorate}/kafka-$kafka_version
+rabbitmq=/usr/lib/rabbitmq/bin/rabbitmq-server
+folder=${2:-}
+
+fetch_kafka() {
+    mkdir -p "$jars.new"
+    cat >"$jars.new/pom.xml" <<POM
+<project><modelVersion>4.0.0</modelVersion><groupId>quorate</groupId><artifactId>kafka</artifactId><version>1</version>
+<dependencies><dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>$kafka_version</version></dependency></dependencies></project>
+POM
+    mvn --batch-mode --quiet --file "$jars.new/pom.xml" -DoutputDirectory=. org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies
+    mv "$jars.new" "$jars"
+}
+
+run_rabbitmq() {
+    export HOME=$folder ERL_EPMD_PORT=$3 ERL_EPMD_ADDRESS=127.0.0.1
+    export RABBITMQ_NODENAME=test@localhost RABBITMQ_NODE_IP_ADDRESS=127.0.0.1 RABBITMQ_NODE_PORT=$1 RABBITMQ_DIST_PORT=$2
+    export RABBITMQ_MNESIA_BASE=$folder RABBITMQ_LOG_BASE=$folder RABBITMQ_CONFIG_FILE=$folder/none RABBITMQ_ENABLED_PLUGINS_FILE=$folder/plugins
+    export RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='-start_epmd false -kernel inet_dist_use_interface {127,0,0,1}'
+    epmd &
+    "$rabbitmq"
+}
+
+run_kafka() {
+    cat >"$folder/kafka.properties" <<PROPERTIES
+node.id=1
+process.roles=broker,controller
+listeners=PLAINTEXT://127.0.0.1:$1,CONTROLLER://127.0.0.1:$2
+controller.listener.names=CONTROLLER
+controller.quorum.voters=1@127.0.0.1:$2
+log.dirs=$folder/data
+num.partitions=3
+offsets.topic.replication.factor=1
+offsets.topic.num.partitions=1
+PROPERTIES
+    local java=(java -Xmx512m -XX:TieredStopAtLevel=1 -cp "$jars/*")
+    "${java[@]}" kafka.tools.StorageTool format --ignore-formatted --cluster-id quorate-tests-0000000A --config "$folder/kafka.properties"
+    "${java[@]}" kafka.Kafka "$folder/kafka.properties"
+}
+
+case $1 in
+has-rabbitmq) [[ -x $rabbitmq ]] ;;
+has-kafka) [[ -d $jars ]] && command -v java >/dev/null ;;
+fetch-kafka) [[ -d $jars ]] || fetch_kafka ;;
+rabbitmq | kafka)
+    # The broker and its children get a process group of their own, which is killed as a whole.
+    set -m
+    "run_$1" "${@:3}" >>"$folder/broker.log" 2>&1 </dev/null &
+    trap 'kill -KILL -- "-$!"' EXIT
+    cat >/dev/null
+    ;;
+*) echo "broker.sh: unknown command $1" >&2; exit 2 ;;
+esac

@@ -1,0 +1,222 @@
+//! The sections `[endpoints.NAME]` and `[outbound]` of a configuration.
+
+use std::path::PathBuf;
+
+use serde::{Deserialize, Serialize};
+use url::Url;
+
+use crate::network::Network;
+use crate::secret::{Secret, SecretSource};
+
+/// `[endpoints.NAME]`
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct EndpointConfig {
+    /// Where it is. The scheme chooses the protocol.
+    pub url: String,
+    /// How long one attempt may take, unless its handler says otherwise.
+    pub timeout_ms: u64,
+    /// Most calls that this node has under way to it.
+    pub calls_max: u64,
+    /// Largest answer.
+    pub answer_bytes_max: u64,
+    /// True if the attributes of an event go into headers, and the body is its data alone.
+    pub binary: bool,
+    /// The key of the signature.
+    pub secret: Option<SecretSource>,
+    /// The bearer token.
+    pub token: Option<SecretSource>,
+    /// The password of the user in the URL.
+    pub password: Option<SecretSource>,
+    /// Certificates to trust instead of those of the system.
+    pub ca_file: Option<PathBuf>,
+    /// The exchange of RabbitMQ.
+    pub exchange: Option<String>,
+    /// The routing key, if it is not the type of the event.
+    pub routing_key: Option<String>,
+}
+
+impl Default for EndpointConfig {
+    fn default() -> Self {
+        Self {
+            url: String::new(),
+            timeout_ms: 5_000,
+            calls_max: 64,
+            answer_bytes_max: 1024 * 1024,
+            binary: false,
+            secret: None,
+            token: None,
+            password: None,
+            ca_file: None,
+            exchange: None,
+            routing_key: None,
+        }
+    }
+}
+
+/// `[outbound]`
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct OutboundConfig {
+    /// Networks that may be called though they are not public.
+    pub allow_networks: Vec<String>,
+    /// Hosts that HTTP tasks may call.
+    pub http_task_hosts: Vec<String>,
+    /// Folder with one file for each secret of HTTP tasks.
+    pub http_task_secrets: PathBuf,
+}
+
+/// Longest name of an exchange, routing key or topic.
+const BROKER_NAME_BYTES_MAX: usize = 249;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kind {
+    Http,
+    Grpc,
+    Amqp,
+    Kafka,
+}
+
+/// A checked endpoint, with the content of its files.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Checked {
+    pub(crate) config: EndpointConfig,
+    pub(crate) kind: Kind,
+    /// For gRPC, the scheme is that of HTTP here.
+    pub(crate) url: Url,
+    pub(crate) network: Network,
+    pub(crate) secret: Option<Secret>,
+    pub(crate) token: Option<Secret>,
+    pub(crate) password: Option<Secret>,
+    pub(crate) certificates: Option<Vec<u8>>,
+}
+
+impl Checked {
+    /// The user in the URL.
+    pub(crate) fn user(&self) -> String {
+        percent_encoding::percent_decode_str(self.url.username()).decode_utf8_lossy().into_owned()
+    }
+}
+
+impl EndpointConfig {
+    /// Checks the settings and reads the secrets. An error begins with the name of the setting.
+    pub(crate) fn checked(&self, network: &Network) -> Result<Checked, String> {
+        let (kind, url) = parse(&self.url).map_err(|why| format!("url {why}"))?;
+        network.check_literal(&url).map_err(|why| format!("url: {why}"))?;
+        for (key, found, min, max) in [
+            ("timeout_ms", self.timeout_ms, 10, 300_000),
+            ("calls_max", self.calls_max, 1, 512),
+            ("answer_bytes_max", self.answer_bytes_max, 1, 4 * 1024 * 1024),
+        ] {
+            if !(min..=max).contains(&found) {
+                return Err(format!("{key} is {found}; it must be {min} to {max}"));
+            }
+        }
+        let is_name = |name: &Option<String>| {
+            kind == Kind::Amqp && name.iter().all(|it| it.len() <= BROKER_NAME_BYTES_MAX)
+        };
+        for (key, is_set, fits, rule) in [
+            ("binary", self.binary, kind == Kind::Http, "is only for HTTP"),
+            (
+                "token",
+                self.token.is_some(),
+                matches!(kind, Kind::Http | Kind::Grpc),
+                "is only for HTTP and gRPC",
+            ),
+            (
+                "token",
+                self.token.is_some(),
+                self.password.is_none(),
+                "and password are both set; keep one",
+            ),
+            (
+                "password",
+                self.password.is_some(),
+                !url.username().is_empty(),
+                "needs a user in the url, as in amqp://user@host",
+            ),
+            (
+                "password",
+                !url.username().is_empty(),
+                self.password.is_some(),
+                "is missing for the user in the url",
+            ),
+            (
+                "ca_file",
+                self.ca_file.is_some(),
+                url.scheme() == "https",
+                "is only for https:// and grpcs://",
+            ),
+            (
+                "exchange",
+                self.exchange.is_some(),
+                is_name(&self.exchange),
+                "is a short name, and only for amqp://",
+            ),
+            (
+                "routing_key",
+                self.routing_key.is_some(),
+                is_name(&self.routing_key),
+                "is a short name, and only for amqp://",
+            ),
+        ] {
+            if is_set && !fits {
+                return Err(format!("{key} {rule}"));
+            }
+        }
+        let read = |key, source: &Option<SecretSource>| {
+            source
+                .as_ref()
+                .map(SecretSource::read)
+                .transpose()
+                .map_err(|why| format!("{key}: {why}"))
+        };
+        let certificates = self.ca_file.as_ref().map(std::fs::read).transpose();
+        Ok(Checked {
+            config: self.clone(),
+            kind,
+            url,
+            network: network.clone(),
+            secret: read("secret", &self.secret)?,
+            token: read("token", &self.token)?,
+            password: read("password", &self.password)?,
+            certificates: certificates
+                .map_err(|error| format!("ca_file can't be read: {error}"))?,
+        })
+    }
+
+    /// True if the URL has a password, which no configuration may.
+    #[must_use]
+    pub fn has_password_in_url(&self) -> bool {
+        Url::parse(&self.url).is_ok_and(|url| url.password().is_some())
+    }
+}
+
+/// Reads the URL of an endpoint. An error does not repeat it, because it may have a secret.
+fn parse(text: &str) -> Result<(Kind, Url), String> {
+    let (kind, text) = match text.split_once("://") {
+        Some(("http" | "https", _)) => (Kind::Http, text.to_owned()),
+        Some(("grpc" | "grpcs", _)) => (Kind::Grpc, text.replacen("grpc", "http", 1)),
+        Some(("amqp", _)) => (Kind::Amqp, text.to_owned()),
+        Some(("kafka", _)) => (Kind::Kafka, text.to_owned()),
+        _ => {
+            return Err(
+                "must begin with http://, https://, grpc://, grpcs://, amqp:// or kafka://".into(),
+            );
+        }
+    };
+    let url = Url::parse(&text).map_err(|error| format!("is not valid: {error}"))?;
+    let path = url.path().trim_start_matches('/');
+    let is_topic = (1..=BROKER_NAME_BYTES_MAX).contains(&path.len())
+        && path.chars().all(|it| it.is_ascii_alphanumeric() || "._-".contains(it));
+    match kind {
+        _ if url.host_str().is_none_or(str::is_empty) => Err("has no host".into()),
+        Kind::Grpc if !path.is_empty() || url.query().is_some() => {
+            Err("must be like grpc://host:port".into())
+        }
+        Kind::Kafka if !is_topic || url.query().is_some() => {
+            Err("must be like kafka://host:port/topic".into())
+        }
+        _ => Ok((kind, url)),
+    }
+}

@@ -1,0 +1,97 @@
+//! An event in the form of CloudEvents 1.0, and the headers that every protocol sends with it.
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use ring::hmac;
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::secret::Secret;
+
+/// Media type of an event with its attributes.
+pub(crate) const STRUCTURED: &str = "application/cloudevents+json";
+
+/// Names and values.
+pub(crate) type Headers = Vec<(&'static str, String)>;
+
+/// What is sent to an endpoint.
+#[derive(Debug, Clone)]
+pub struct CloudEvent {
+    /// The idempotency key.
+    pub id: Uuid,
+    /// Its type, such as `quorate.task.submitted`.
+    pub kind: String,
+    /// Name of the cluster.
+    pub cluster: String,
+    /// Key of the instance.
+    pub subject: String,
+    /// When it happened.
+    pub time: jiff::Timestamp,
+    /// A JSON object.
+    pub data: String,
+}
+
+impl CloudEvent {
+    /// The type of an event in one of its phases.
+    #[must_use]
+    pub fn kind_of(event: &str, phase: &str) -> String {
+        match phase {
+            "confirm" | "cancel" => format!("quorate.{event}.{phase}"),
+            _ => format!("quorate.{event}"),
+        }
+    }
+
+    pub(crate) fn source(&self) -> String {
+        std::iter::once("/quorate/")
+            .chain(url::form_urlencoded::byte_serialize(self.cluster.as_bytes()))
+            .collect()
+    }
+
+    /// The attributes, under their names as headers of HTTP.
+    pub(crate) fn attributes(&self) -> Headers {
+        vec![
+            ("ce-specversion", "1.0".to_owned()),
+            ("ce-id", self.id.to_string()),
+            ("ce-source", self.source()),
+            ("ce-type", self.kind.clone()),
+            ("ce-subject", self.subject.clone()),
+            ("ce-time", self.time.to_string()),
+        ]
+    }
+
+    /// Attributes and data in one JSON object.
+    pub(crate) fn structured(&self) -> String {
+        let mut all: Value = self
+            .attributes()
+            .into_iter()
+            .map(|(name, value)| (&name["ce-".len()..], value))
+            .collect();
+        all["datacontenttype"] = json!("application/json");
+        format!("{},\"data\":{}}}", all.to_string().trim_end_matches('}'), self.data)
+    }
+
+    /// The key, the trace, and the signature of `body` as Standard Webhooks defines it. All calls of an
+    /// instance are in one trace.
+    pub(crate) fn headers(&self, body: &str, secret: Option<&Secret>) -> Headers {
+        let trace = Uuid::new_v5(
+            &Uuid::NAMESPACE_URL,
+            format!("{}/{}", self.cluster, self.subject).as_bytes(),
+        );
+        let traceparent = format!("00-{}-{:016x}-01", trace.simple(), self.id.as_u64_pair().1);
+        let mut headers =
+            vec![("idempotency-key", self.id.to_string()), ("traceparent", traceparent)];
+        if let Some(Secret(secret)) = secret {
+            let now = jiff::Timestamp::now().as_second();
+            let decoded =
+                secret.strip_prefix("whsec_").and_then(|key| BASE64_STANDARD.decode(key).ok());
+            let key =
+                hmac::Key::new(hmac::HMAC_SHA256, decoded.as_deref().unwrap_or(secret.as_bytes()));
+            let signature = hmac::sign(&key, format!("{}.{now}.{body}", self.id).as_bytes());
+            headers.extend([
+                ("webhook-id", self.id.to_string()),
+                ("webhook-timestamp", now.to_string()),
+                ("webhook-signature", format!("v1,{}", BASE64_STANDARD.encode(signature))),
+            ]);
+        }
+        headers
+    }
+}

@@ -1,0 +1,215 @@
+//! What every call to one receiver passes: its limit, its circuit breaker, and the timeout.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, timeout_at};
+
+/// Calls in a row that do not reach the receiver, after which the breaker opens.
+const FAILURES_MAX: u32 = 5;
+
+/// How long an open breaker lets no call through. Then it lets one try.
+const OPEN: Duration = Duration::from_secs(1);
+
+/// Why a call has no answer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CallFailed {
+    /// The reason.
+    pub message: String,
+    /// True if the same call would fail again.
+    pub is_final: bool,
+    /// True if the receiver seems to be down for all calls.
+    pub(crate) is_down: bool,
+}
+
+impl CallFailed {
+    /// This call failed, and the next one may not.
+    pub(crate) fn once(message: impl Into<String>) -> Self {
+        Self { message: message.into(), is_final: false, is_down: false }
+    }
+
+    pub(crate) fn down(message: impl Into<String>) -> Self {
+        Self { is_down: true, ..Self::once(message) }
+    }
+
+    pub(crate) fn for_good(message: impl Into<String>) -> Self {
+        Self { is_final: true, ..Self::once(message) }
+    }
+
+    /// The connection failed. The innermost error says best why.
+    pub(crate) fn unreachable(error: &(dyn std::error::Error + 'static)) -> Self {
+        let cause = std::iter::successors(Some(error), |it| it.source()).last().unwrap_or(error);
+        Self::down(format!("no connection: {cause}"))
+    }
+}
+
+/// How long a call may take.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Patience {
+    /// Its time, if that is not the time of its endpoint.
+    pub timeout_ms: Option<u64>,
+    /// True if the wait for room counts too, because a person waits.
+    pub is_urgent: bool,
+}
+
+/// Counts of one endpoint on this node.
+#[derive(Debug, Clone, Copy, Default, PartialEq)]
+pub struct EndpointFigures {
+    /// Calls that were answered.
+    pub answered: u64,
+    /// Calls that were made and failed.
+    pub failed: u64,
+    /// Calls that were not made, because the breaker was open or there was no room in time.
+    pub turned_away: u64,
+    /// Time of all calls that were made.
+    pub seconds: f64,
+    /// Calls under way.
+    pub under_way: u64,
+    /// Open breakers.
+    pub open_breakers: u64,
+}
+
+pub(crate) struct Gate {
+    timeout_ms: u64,
+    pub(crate) calls_max: usize,
+    room: Semaphore,
+    /// While the breaker is open, only the call that holds this may try.
+    probe: tokio::sync::Mutex<()>,
+    outage: Mutex<Option<Outage>>,
+    pub(crate) counts: Arc<Mutex<EndpointFigures>>,
+}
+
+/// Calls in a row that did not reach the receiver.
+#[derive(Clone)]
+struct Outage {
+    failures: u32,
+    last_at: Instant,
+    last_message: String,
+}
+
+pub(crate) fn lock<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
+    value.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Gate {
+    pub(crate) fn new(
+        config: &crate::config::EndpointConfig,
+        counts: Arc<Mutex<EndpointFigures>>,
+    ) -> Self {
+        let (timeout_ms, calls_max) = (config.timeout_ms, config.calls_max as usize);
+        Self {
+            timeout_ms,
+            calls_max,
+            room: Semaphore::new(calls_max),
+            probe: Default::default(),
+            outage: Mutex::default(),
+            counts,
+        }
+    }
+
+    /// Adds what is true of this gate now.
+    pub(crate) fn add_to(&self, mut figures: EndpointFigures) -> EndpointFigures {
+        figures.under_way += (self.calls_max - self.room.available_permits()) as u64;
+        figures.open_breakers += u64::from(self.broken().is_some());
+        figures
+    }
+
+    fn broken(&self) -> Option<Outage> {
+        lock(&self.outage).clone().filter(|it| it.failures >= FAILURES_MAX)
+    }
+
+    fn turn_away(&self, message: String) -> CallFailed {
+        lock(&self.counts).turned_away += 1;
+        CallFailed::once(message)
+    }
+
+    pub(crate) async fn pass(
+        &self,
+        patience: Patience,
+        call: impl Future<Output = Result<String, CallFailed>>,
+    ) -> Result<String, CallFailed> {
+        let timeout_ms = patience.timeout_ms.unwrap_or(self.timeout_ms);
+        let deadline = || Instant::now() + Duration::from_millis(timeout_ms);
+        let entry = async {
+            let place = self.room.acquire().await;
+            let probe = if self.broken().is_some() { Some(self.probe.lock().await) } else { None };
+            (place, probe.filter(|_| self.broken().is_some()))
+        };
+        let until = patience.is_urgent.then(deadline);
+        let _entered = match until {
+            Some(until) => timeout_at(until, entry).await.map_err(|_| {
+                self.turn_away(format!(
+                    "not called, because other calls left no room within {timeout_ms} ms"
+                ))
+            })?,
+            None => entry.await,
+        };
+        if let Some(outage) = self.broken().filter(|it| it.last_at.elapsed() < OPEN) {
+            return Err(self.turn_away(format!(
+                "not called, because the circuit breaker is open after: {}",
+                outage.last_message
+            )));
+        }
+        let since = Instant::now();
+        let answer = timeout_at(until.unwrap_or_else(deadline), call).await;
+        let answer = answer
+            .unwrap_or_else(|_| Err(CallFailed::down(format!("no answer within {timeout_ms} ms"))));
+        let (mut counts, mut outage) = (lock(&self.counts), lock(&self.outage));
+        counts.seconds += since.elapsed().as_secs_f64();
+        counts.answered += u64::from(answer.is_ok());
+        counts.failed += u64::from(answer.is_err());
+        let failures = outage.as_ref().map_or(1, |it| it.failures + 1);
+        let down = answer.as_ref().err().filter(|it| it.is_down);
+        *outage = down.map(|it| Outage {
+            failures,
+            last_at: Instant::now(),
+            last_message: it.message.clone(),
+        });
+        answer
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::future::{join_all, pending};
+
+    use super::*;
+    use crate::config::EndpointConfig;
+
+    fn gate(calls_max: u64) -> Gate {
+        Gate::new(&EndpointConfig { calls_max, ..Default::default() }, Arc::default())
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_open_breaker_lets_one_call_try_and_closes_after_its_answer() {
+        let gate = gate(10);
+        let hang = |count| join_all((0..count).map(|_| gate.pass(Patience::default(), pending())));
+        hang(5).await;
+        tokio::time::sleep(OPEN).await;
+        hang(10).await;
+        let counts = gate.add_to(*lock(&gate.counts));
+        assert_eq!((counts.failed, counts.turned_away, counts.open_breakers), (6, 9, 1));
+        tokio::time::sleep(OPEN).await;
+        let answers =
+            join_all((0..10).map(|_| gate.pass(Patience::default(), async { Ok(String::new()) })))
+                .await;
+        assert!(answers.iter().all(Result::is_ok) && gate.broken().is_none());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_an_urgent_call_loses_time_while_it_waits_for_room() {
+        let gate = gate(1);
+        let call = |is_urgent| {
+            gate.pass(Patience { timeout_ms: None, is_urgent }, async {
+                tokio::time::sleep(Duration::from_secs(3)).await;
+                Ok(String::new())
+            })
+        };
+        let answers = join_all([false, false, true, false].map(call)).await;
+        assert_eq!(
+            answers.iter().map(Result::is_ok).collect::<Vec<_>>(),
+            [true, true, false, true]
+        );
+    }
+}

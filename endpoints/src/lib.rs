@@ -1,0 +1,19 @@
+//! The only way out of a node: calls to endpoints, and the requests of HTTP tasks.
+//!
+//! One call here is one attempt. This crate keeps nothing durable and never retries; it knows neither
+//! instances nor dispatches. Modules stand in reading order.
+
+mod config;
+mod secret;
+mod network;
+mod event;
+mod protocol;
+mod gate;
+mod http_task;
+mod registry;
+
+pub use config::{EndpointConfig, OutboundConfig};
+pub use event::CloudEvent;
+pub use gate::{CallFailed, EndpointFigures, Patience};
+pub use registry::Connections;
+pub use secret::SecretSource;

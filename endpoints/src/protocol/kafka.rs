@@ -1,0 +1,86 @@
+//! Kafka. The producer is idempotent, and the key is the instance, so its events stay in order.
+//!
+//! Only the first broker's address is checked. The brokers that it names are trusted.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use rdkafka::ClientConfig;
+use rdkafka::message::{Header, OwnedHeaders};
+use rdkafka::producer::{FutureProducer, FutureRecord, Producer};
+use tokio::sync::Mutex;
+
+use super::Protocol;
+use crate::config::Checked;
+use crate::event::{CloudEvent, STRUCTURED};
+use crate::gate::CallFailed;
+use crate::network::host;
+
+const PORT_DEFAULT: u16 = 9092;
+
+pub(super) struct Kafka {
+    to: Arc<Checked>,
+    producer: Mutex<Option<FutureProducer>>,
+}
+
+impl Kafka {
+    pub(super) fn new(to: Arc<Checked>) -> Self {
+        Self { to, producer: Mutex::default() }
+    }
+
+    async fn producer(&self) -> Result<FutureProducer, CallFailed> {
+        let mut kept = self.producer.lock().await;
+        if let Some(producer) = kept.as_ref().filter(|it| it.client().fatal_error().is_none()) {
+            return Ok(producer.clone());
+        }
+        let Checked { url, network, password, config, .. } = &*self.to;
+        let addresses = network
+            .resolve(host(url), url.port().unwrap_or(PORT_DEFAULT))
+            .await
+            .map_err(CallFailed::down)?;
+        let addresses: Vec<String> = addresses.iter().map(ToString::to_string).collect();
+        let mut settings = ClientConfig::new();
+        settings
+            .set("bootstrap.servers", addresses.join(","))
+            .set("client.id", "quorate")
+            .set("enable.idempotence", "true")
+            .set("partitioner", "murmur2_random")
+            .set("linger.ms", "1")
+            .set("reconnect.backoff.max.ms", "1000")
+            .set("message.timeout.ms", config.timeout_ms.to_string());
+        if let Some(password) = password {
+            settings
+                .set("security.protocol", "sasl_plaintext")
+                .set("sasl.mechanism", "PLAIN")
+                .set("sasl.username", self.to.user())
+                .set("sasl.password", &password.0);
+        }
+        Ok(kept.insert(settings.create().map_err(|error| CallFailed::unreachable(&error))?).clone())
+    }
+
+    async fn produce(&self, event: &CloudEvent) -> Result<String, CallFailed> {
+        let body = event.structured();
+        let mut headers =
+            OwnedHeaders::new().insert(Header { key: "content-type", value: Some(STRUCTURED) });
+        for (key, value) in event.headers(&body, self.to.secret.as_ref()) {
+            headers = headers.insert(Header { key, value: Some(&value) });
+        }
+        let record = FutureRecord::to(self.to.url.path().trim_start_matches('/'))
+            .key(&event.subject)
+            .payload(&body)
+            .headers(headers);
+        match self.producer().await?.send(record, Duration::ZERO).await {
+            Ok(_) => Ok(String::new()),
+            Err((error, _)) => {
+                Err(CallFailed::down(format!("the broker did not take it: {error}")))
+            }
+        }
+    }
+}
+
+impl Protocol for Kafka {
+    fn send<'a>(&'a self, event: &'a CloudEvent) -> BoxFuture<'a, Result<String, CallFailed>> {
+        Box::pin(self.produce(event))
+    }
+}

@@ -1,0 +1,31 @@
+//! The protocols of endpoints, one file each.
+
+pub(crate) mod http;
+mod grpc;
+mod amqp;
+mod kafka;
+
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+
+use crate::config::{Checked, Kind};
+use crate::event::CloudEvent;
+use crate::gate::CallFailed;
+
+/// A way to reach an endpoint.
+pub(crate) trait Protocol: Send + Sync {
+    /// Sends an event, and returns the answer as JSON text. That of a broker is empty, and comes once the
+    /// broker has stored the event. The caller limits the time.
+    fn send<'a>(&'a self, event: &'a CloudEvent) -> BoxFuture<'a, Result<String, CallFailed>>;
+}
+
+/// The protocol of an endpoint. Nothing connects before the first call.
+pub(crate) fn of(to: Arc<Checked>) -> Result<Box<dyn Protocol>, String> {
+    Ok(match to.kind {
+        Kind::Http => Box::new(http::Http::new(to)?),
+        Kind::Grpc => Box::new(grpc::Grpc(http::Http::new(to)?)),
+        Kind::Amqp => Box::new(amqp::Amqp::new(to)?),
+        Kind::Kafka => Box::new(kafka::Kafka::new(to)),
+    })
+}

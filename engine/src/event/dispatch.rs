@@ -1,0 +1,258 @@
+//! Facts about dispatches: the durable records of calls to the outside.
+
+use std::sync::Arc;
+
+use bpmn::{ElementIndex, EventName, HandlerOptions, Receiver};
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+use super::Event;
+use crate::key::{LocalId, Millis};
+
+facts! {
+    /// Facts about dispatches.
+    Dispatch(DispatchEvent) {
+        Opened(DispatchOpened at id),
+        Changed(DispatchChanged at id),
+    }
+}
+
+/// A call is to be made. If the dispatch exists, it is made again with a new request.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct DispatchOpened {
+    /// Its id.
+    pub id: LocalId,
+    /// The dispatch.
+    pub dispatch: Arc<Dispatch>,
+    /// What is sent, a JSON object. The store keeps it; the instance does not.
+    pub request: String,
+}
+
+/// A dispatch made progress.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct DispatchChanged {
+    /// Its id.
+    pub id: LocalId,
+    /// Where it stands now.
+    pub progress: Progress,
+}
+
+/// One call to the outside, with all its attempts.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Dispatch {
+    /// The idempotency key. Every attempt has the same one.
+    pub key: Uuid,
+    /// Name of the event.
+    pub event: String,
+    /// Id of the node.
+    pub node: Option<String>,
+    /// Name of the handler.
+    pub handler: String,
+    /// Who is called.
+    pub receiver: Receiver,
+    /// The options of the handler at the time of the event.
+    pub options: HandlerOptions,
+    /// What the call is for.
+    pub kind: DispatchKind,
+    /// A dispatch of any queue whose first attempt comes before this one.
+    pub after: Option<LocalId>,
+    /// When it was made.
+    pub opened_at: Millis,
+    /// Where it stands.
+    pub progress: Progress,
+}
+
+/// What a call is for.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub enum DispatchKind {
+    /// A pre-event. Its answer can block.
+    Try(Arc<Reservation>),
+    /// The operation of a try was committed.
+    Confirm,
+    /// The operation of a try will not come.
+    Cancel,
+    /// A post-event.
+    Notify,
+    /// The work of this job.
+    Call(LocalId),
+}
+
+/// What a try asks about. A later attempt at the same operation finds its answer by this.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Reservation {
+    /// The pre-event.
+    pub event: EventName,
+    /// How many earlier handlers of the event have the same name.
+    pub twin: usize,
+    /// The node and its visit, for an event of a task.
+    pub visit: Option<(ElementIndex, u32)>,
+    /// The work item, if it existed when the handler was asked.
+    pub item: Option<LocalId>,
+    /// The person in whose name the operation is done.
+    pub person: Option<String>,
+    /// The person whose command led to the try.
+    pub asked_by: Option<String>,
+    /// The open work item that this command was for.
+    pub asked_at: Option<LocalId>,
+    /// Digest of that command.
+    pub intent: Uuid,
+    /// Names of the variables that the answer rests on.
+    pub names: Vec<Arc<str>>,
+    /// Digest of their values, and of the decision or target.
+    pub data: Uuid,
+    /// The ids in the request, a JSON object. A cancel repeats them.
+    pub identity: String,
+}
+
+/// The part of a dispatch that changes.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub struct Progress {
+    /// Its state.
+    pub state: DispatchState,
+    /// When the state ends by itself.
+    pub until: Option<Millis>,
+    /// Every change raises it. An answer counts only if the fence is still that of its attempt.
+    pub fence: u32,
+    /// Attempts that were recorded.
+    pub attempts: u32,
+    /// Failed attempts since it was opened or sent again.
+    pub failures: u32,
+    /// True once an attempt has ended in another way than a strong block.
+    pub may_have_acted: bool,
+    /// The node or worker of the newest attempt, or the person who stepped in.
+    pub owner: Option<String>,
+    /// The beginning of the newest answer.
+    pub answer: Option<String>,
+    /// The message of a block, or why it failed or ended.
+    pub message: Option<String>,
+    /// Length of the newest attempt.
+    pub took_ms: u64,
+    /// When it changed.
+    pub at: Millis,
+}
+
+/// States of a dispatch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub enum DispatchState {
+    /// It waits for an earlier dispatch.
+    #[default]
+    Queued,
+    /// It is being called, or is offered to workers.
+    Calling,
+    /// A worker has it.
+    Leased,
+    /// An attempt failed, and it waits for the next one.
+    Paused,
+    /// No attempts are left. It waits for a person.
+    Dead,
+    /// A try succeeded, and its operation is not committed yet.
+    Reserved,
+    /// A try was answered with a weak block.
+    WeakBlocked,
+    /// A try was answered with a strong block.
+    StrongBlocked,
+    /// A try got no usable answer.
+    Failed,
+    /// An administrator lets the operation of a try go on.
+    Waived,
+    /// The receiver has it.
+    Delivered,
+    /// The operation of a try was committed.
+    Confirmed,
+    /// It is not wanted any more.
+    Cancelled,
+    /// An administrator counts it as delivered.
+    Skipped,
+}
+
+impl DispatchState {
+    /// All states in their order, with their names.
+    pub const ALL: [(Self, &str); 14] = [
+        (Self::Queued, "queued"),
+        (Self::Calling, "calling"),
+        (Self::Leased, "leased"),
+        (Self::Paused, "paused"),
+        (Self::Dead, "dead"),
+        (Self::Reserved, "reserved"),
+        (Self::WeakBlocked, "weak_blocked"),
+        (Self::StrongBlocked, "strong_blocked"),
+        (Self::Failed, "failed"),
+        (Self::Waived, "waived"),
+        (Self::Delivered, "delivered"),
+        (Self::Confirmed, "confirmed"),
+        (Self::Cancelled, "cancelled"),
+        (Self::Skipped, "skipped"),
+    ];
+
+    /// Its name for clients.
+    #[must_use]
+    pub fn as_str(self) -> &'static str {
+        Self::ALL[self as usize].1
+    }
+
+    /// True while an answer can come without anybody's help.
+    #[must_use]
+    pub fn is_under_way(self) -> bool {
+        matches!(self, Self::Queued | Self::Calling | Self::Leased | Self::Paused)
+    }
+
+    /// True if it never changes again. The instance forgets it then; the store does not.
+    #[must_use]
+    pub fn is_closed(self) -> bool {
+        matches!(self, Self::Delivered | Self::Confirmed | Self::Cancelled | Self::Skipped)
+    }
+}
+
+/// The dispatches of a partition that wait for the same receiver. Tries have a lane of their own,
+/// because people wait for them.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct DispatchLane {
+    /// The receiver.
+    pub receiver: Receiver,
+    /// True for the lane of tries.
+    pub is_urgent: bool,
+}
+
+impl Dispatch {
+    /// What it asks about, if it is a try.
+    #[must_use]
+    pub fn reservation(&self) -> Option<&Reservation> {
+        match &self.kind {
+            DispatchKind::Try(reservation) => Some(reservation),
+            _ => None,
+        }
+    }
+
+    /// The name of its kind for clients and handlers.
+    #[must_use]
+    pub fn phase(&self) -> &'static str {
+        match self.kind {
+            DispatchKind::Try(_) => "try",
+            DispatchKind::Confirm => "confirm",
+            DispatchKind::Cancel => "cancel",
+            DispatchKind::Notify => "notify",
+            DispatchKind::Call(_) => "call",
+        }
+    }
+
+    /// True if the body of the answer counts.
+    #[must_use]
+    pub fn needs_answer(&self) -> bool {
+        matches!(self.kind, DispatchKind::Try(_) | DispatchKind::Call(_))
+    }
+
+    /// Attempts after the first one.
+    #[must_use]
+    pub fn retries(&self) -> u32 {
+        self.options.retries.unwrap_or(if self.needs_answer() { 0 } else { RETRIES_DEFAULT })
+    }
+
+    /// Its lane.
+    #[must_use]
+    pub fn lane(&self) -> DispatchLane {
+        DispatchLane { receiver: self.receiver.clone(), is_urgent: self.reservation().is_some() }
+    }
+}
+
+/// Retries of a post-event, confirm or cancel. With the default pauses they take three and a half days.
+const RETRIES_DEFAULT: u32 = 16;

@@ -1,0 +1,222 @@
+//! The HTTP tasks of Camunda 8, Camunda 7 and Flowable. Their inputs become one kind of request, and the
+//! answer becomes the variables that each tool would set.
+
+use bpmn::{HandlerOptions, HttpDialect, Receiver};
+use expr::{Language, Value};
+use serde_json::{Value as Json, json};
+
+use super::request::{self, Data};
+use super::service::{Served, value};
+use crate::command::{AttemptFailed, Variables};
+use crate::ctx::Ctx;
+use crate::data::evaluate;
+use crate::event::LocalsSet;
+use crate::key::LocalId;
+
+/// Longest time that a task may give its host.
+const TIMEOUT_MS_MAX: u64 = 300_000;
+
+/// Most characters of a host and port.
+const HOST_CHARS_MAX: usize = 260;
+
+/// An input as text. None if it is missing or empty.
+fn text(inputs: &Variables, name: &str) -> Option<String> {
+    let found = inputs.get(name).filter(|it| **it != Value::Null)?.to_text();
+    Some(found.trim().to_owned()).filter(|it| !it.is_empty())
+}
+
+/// The host and the request of a task with these inputs. Its timeout goes to `options`.
+pub(super) fn request(
+    dialect: HttpDialect,
+    inputs: &Variables,
+    options: &mut HandlerOptions,
+) -> (Receiver, Data) {
+    let json = |name: &str| inputs.get(name).map_or(Json::Null, Value::to_json);
+    let number = |name| text(inputs, name)?.parse::<u64>().ok().filter(|it| *it > 0);
+    let (sent, timeout_ms) = match dialect {
+        HttpDialect::Camunda8 => {
+            let sent = json!({
+                "method": json("method"),
+                "url": text(inputs, "url"),
+                "headers": json("headers"),
+                "query": json("queryParameters"),
+                "authentication": json("authentication"),
+                "body": json("body"),
+            });
+            (sent, number("readTimeoutInSeconds").map(|seconds| seconds.saturating_mul(1_000)))
+        }
+        HttpDialect::Camunda7 => {
+            let (method, url) = (text(inputs, "method"), text(inputs, "url"));
+            (
+                json!({"method": method, "url": url, "headers": json("headers"), "body": json("payload")}),
+                None,
+            )
+        }
+        HttpDialect::Flowable => {
+            let lines = text(inputs, "requestHeaders").unwrap_or_default();
+            let headers: Json = lines
+                .lines()
+                .filter_map(|line| line.split_once(':'))
+                .map(|(name, value)| (name.trim(), value.trim()))
+                .collect();
+            let (method, url) = (text(inputs, "requestMethod"), text(inputs, "requestUrl"));
+            (
+                json!({"method": method, "url": url, "headers": headers, "body": json("requestBody")}),
+                number("requestTimeout"),
+            )
+        }
+    };
+    options.timeout_ms = timeout_ms.map(|ms| ms.min(TIMEOUT_MS_MAX));
+    // This name only chooses the lane. Whoever calls reads the URL properly.
+    let authority =
+        sent["url"].as_str().and_then(|url| url.split(['/', '?']).nth(2)?.rsplit('@').next());
+    let host = authority.unwrap_or_default().chars().take(HOST_CHARS_MAX).collect();
+    (Receiver::Host(host), request::object(sent))
+}
+
+/// What the answer `{status, reason, headers, body}` means for a job.
+pub(super) fn answered(
+    ctx: &mut Ctx<'_>,
+    dialect: HttpDialect,
+    job: LocalId,
+    answer: &Result<String, AttemptFailed>,
+) -> Result<Served, AttemptFailed> {
+    let activity = ctx.state().activity(job).expect("a call ends with its job");
+    let (branch, element) = (activity.branch, activity.element);
+    let answer = answer.clone().map(|text| serde_json::from_str::<Json>(&text).unwrap_or_default());
+    match dialect {
+        HttpDialect::Camunda8 => {
+            Ok(camunda_8(ctx, branch, ctx.model.headers_of(element, None), &answer?)?)
+        }
+        HttpDialect::Flowable => {
+            flowable(&ctx.element(element).id, &ctx.state().branch(branch).locals, answer)
+        }
+        HttpDialect::Camunda7 => {
+            // Only the output parameters see the answer, whatever its status is.
+            let (answer, mut variables) = (answer?, Variables::new());
+            for (name, member) in
+                [("statusCode", "status"), ("headers", "headers"), ("response", "body")]
+            {
+                variables.insert(name.into(), value(&answer[member])?);
+            }
+            ctx.emit(LocalsSet { branch, variables });
+            Ok(Served::default())
+        }
+    }
+}
+
+/// The body as JSON if it is JSON, else as text.
+fn parsed(answer: &Json) -> Json {
+    let body = &answer["body"];
+    body.as_str().and_then(|text| serde_json::from_str(text).ok()).unwrap_or_else(|| body.clone())
+}
+
+fn camunda_8(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    headers: &[(String, String)],
+    answer: &Json,
+) -> Result<Served, String> {
+    let header = |name: &str| {
+        headers.iter().find(|it| it.0 == name && !it.1.trim().is_empty()).map(|it| it.1.trim())
+    };
+    let evaluated = |name: &str, seen: &Variables| {
+        let Some(source) = header(name) else { return Ok(Value::Null) };
+        let functions = "bpmnError: function(code, message) {code: code, message: message}";
+        let source = format!("{{{functions}, found: ({})}}.found", source.trim_start_matches('='));
+        let program = expr::parse(Language::Feel, &source, &ctx.limits.expr)
+            .map_err(|error| format!("{name}: {error}"))?;
+        let found =
+            expr::evaluate(&program, &evaluate::scope_with(ctx, branch, seen), &ctx.limits.expr);
+        found.map(Value::without_functions).map_err(|error| format!("{name}: {error}"))
+    };
+    let status = &answer["status"];
+    let response = json!({"status": status, "headers": answer["headers"], "body": parsed(answer)});
+    let failure =
+        (status.as_u64() >= Some(300)).then(|| format!("the host answered with status {status}"));
+    let error = failure.as_ref().map(|message| json!({"code": status.to_string(), "message": message, "variables": {"response": response}}));
+    let mut seen = Variables::from([
+        ("response".into(), value(&response)?),
+        ("error".into(), value(&json!(error))?),
+    ]);
+    for name in ["status", "headers", "body"] {
+        seen.insert(name.into(), value(&response[name])?);
+    }
+    let mut variables = Variables::new();
+    if failure.is_none() {
+        variables
+            .extend(header("resultVariable").map(|name| (name.into(), seen["response"].clone())));
+        match evaluated("resultExpression", &seen)? {
+            Value::Context(results) => variables.extend(results.as_ref().clone()),
+            Value::Null => {}
+            other => {
+                return Err(format!(
+                    "resultExpression gives a {}; it must give a context",
+                    other.type_name()
+                ));
+            }
+        }
+    }
+    seen.extend(variables.clone());
+    let thrown = evaluated("errorExpression", &seen)?.to_json();
+    let error = thrown["code"]
+        .as_str()
+        .map(|code| (code.to_owned(), thrown["message"].as_str().unwrap_or_default().to_owned()));
+    failure.filter(|_| error.is_none()).map_or(Ok(Served { variables, error }), Err)
+}
+
+fn flowable(
+    node: &str,
+    inputs: &Variables,
+    answer: Result<Json, AttemptFailed>,
+) -> Result<Served, AttemptFailed> {
+    let is_on = |name| text(inputs, name).is_some_and(|it| it == "true");
+    let prefix = text(inputs, "resultVariablePrefix").unwrap_or_else(|| node.to_owned());
+    let named = |name: &str| format!("{prefix}{name}").into();
+    let has_status = |name, answer: &Json| {
+        let status = answer["status"].to_string();
+        let is_it = |code: &str| {
+            code == status || code.strip_suffix("XX").is_some_and(|class| status.starts_with(class))
+        };
+        text(inputs, name)
+            .is_some_and(|codes| codes.to_uppercase().split(',').map(str::trim).any(is_it))
+    };
+    let answer = answer.and_then(|answer| {
+        match has_status("failStatusCodes", &answer) && !has_status("handleStatusCodes", &answer) {
+            true => Err(format!("the host answered with status {}", answer["status"]).into()),
+            false => Ok(answer),
+        }
+    });
+    let mut variables = Variables::new();
+    if is_on("saveRequestVariables") {
+        let sent =
+            inputs.iter().filter_map(|(name, value)| Some((name.strip_prefix("request")?, value)));
+        variables
+            .extend(sent.map(|(name, value)| (named(&format!("Request{name}")), value.clone())));
+    }
+    let answer = match answer {
+        // A host that is not allowed is a fault of the configuration, which nobody should miss.
+        Err(failure) if is_on("ignoreException") && !failure.is_final => {
+            variables.insert(named("ErrorMessage"), failure.message.as_str().into());
+            return Ok(Served { variables, error: None });
+        }
+        other => other?,
+    };
+    let body =
+        if is_on("saveResponseVariableAsJson") { parsed(&answer) } else { answer["body"].clone() };
+    let name =
+        text(inputs, "responseVariableName").map_or_else(|| named("ResponseBody"), Into::into);
+    variables.insert(name, value(&body)?);
+    if is_on("saveResponseParameters") {
+        for (name, member) in [
+            ("ResponseStatusCode", "status"),
+            ("ResponseReason", "reason"),
+            ("ResponseHeaders", "headers"),
+        ] {
+            variables.insert(named(name), value(&answer[member])?);
+        }
+    }
+    let error = has_status("handleStatusCodes", &answer)
+        .then(|| (format!("HTTP{}", answer["status"]), String::new()));
+    Ok(Served { variables, error })
+}

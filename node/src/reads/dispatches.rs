@@ -1,0 +1,132 @@
+//! Reads dispatches and explains their states.
+
+use actors::request::Failure;
+use bpmn::Receiver;
+use engine::{Dispatch, DispatchKind, DispatchState, Key};
+use proto::v1;
+use raft_store::StateReader;
+
+use super::lists::filtered;
+use super::{Answered, no_instance, unreadable};
+use crate::convert;
+use crate::request::{DispatchesQuery, Found};
+
+pub(super) fn list(reader: &StateReader, query: &DispatchesQuery) -> Answered<Found> {
+    let DispatchesQuery { instance, state, receiver, page } = query;
+    if let Some(key) = *instance
+        && reader.runs(key).map_err(unreadable)?.is_none()
+    {
+        return Err(no_instance(key));
+    }
+    let only_open = state.map_or(instance.is_none(), |state| !state.is_closed());
+    let is_of_it = |key: &Key| instance.is_none_or(|it| it == key.instance());
+    let rows = |after: Option<Key>, count_max| {
+        let mut found = reader.dispatches(only_open, after.max(*instance), count_max)?;
+        found.keys.retain(is_of_it);
+        Ok(raft_store::Page { next: found.next.filter(is_of_it), ..found })
+    };
+    let is_wanted = |it: &Dispatch| {
+        state.is_none_or(|state| state == it.progress.state)
+            && receiver.as_ref().is_none_or(|name| name == it.receiver.name())
+    };
+    let item = |key| {
+        Ok(reader.dispatch(key).map_err(unreadable)?.filter(is_wanted).map(|it| view(key, it)))
+    };
+    Ok(Found::Dispatches(filtered(reader.partition(), page, rows, item)?))
+}
+
+pub(super) fn one(reader: &StateReader, key: Key) -> Answered<Found> {
+    let found = reader
+        .dispatch(key)
+        .map_err(unreadable)?
+        .zip(reader.dispatch_request(key).map_err(unreadable)?);
+    let (dispatch, request_json) = found.ok_or_else(|| Failure::NotFound {
+        code: "DISPATCH_NOT_FOUND".into(),
+        message: format!("there is no dispatch {key}; take a key from the list of dispatches"),
+    })?;
+    Ok(Found::Dispatch(Box::new(v1::GetDispatchReply {
+        dispatch: Some(view(key, dispatch)),
+        request_json,
+        position: None,
+    })))
+}
+
+pub(super) fn handlers(reader: &StateReader, definition: &str) -> Answered<Found> {
+    Ok(Found::Handlers(
+        reader
+            .directory()
+            .map_err(unreadable)?
+            .handlers
+            .get(definition)
+            .cloned()
+            .unwrap_or_default(),
+    ))
+}
+
+fn view(key: Key, it: Dispatch) -> v1::Dispatch {
+    v1::Dispatch {
+        key: convert::key(key),
+        instance_key: convert::key(key.instance()),
+        idempotency_key: it.key.to_string(),
+        phase: it.phase().to_owned(),
+        receiver: it.receiver.name().to_owned(),
+        state: it.progress.state.as_str().to_owned(),
+        explanation: explanation(&it).to_owned(),
+        retries: it.retries(),
+        event: it.event,
+        node: it.node,
+        handler: it.handler,
+        attempts: it.progress.attempts,
+        owner: it.progress.owner,
+        fence: it.progress.fence,
+        answer: it.progress.answer,
+        message: it.progress.message,
+        took_ms: it.progress.took_ms,
+        opened_at_ms: convert::millis(it.opened_at),
+        changed_at_ms: convert::millis(it.progress.at),
+        due_at_ms: it.progress.until.map(convert::millis),
+    }
+}
+
+fn explanation(it: &Dispatch) -> &'static str {
+    let is_job = matches!(it.kind, DispatchKind::Call(_));
+    match it.progress.state {
+        DispatchState::Queued => {
+            "It waits for an earlier dispatch of its instance. Mend or skip that one."
+        }
+        DispatchState::Calling if matches!(it.receiver, Receiver::Worker(_)) => {
+            "It waits for a worker. Run one for its job type."
+        }
+        DispatchState::Calling if is_job => "It is being called, unless its instance is suspended.",
+        DispatchState::Calling => "It is being called, or waits for room at its endpoint.",
+        DispatchState::Leased => "A worker has it.",
+        DispatchState::Paused => {
+            "An attempt failed. The next one comes when it is due; retry makes it now."
+        }
+        DispatchState::Dead if is_job => {
+            "No attempts are left, and its job has an incident. Retry it, or skip it to go on without an answer."
+        }
+        DispatchState::Dead => {
+            "No attempts are left, and its queue has gone on. Retry it once the receiver works, or cancel it."
+        }
+        DispatchState::Reserved => {
+            "The handler agreed, but the operation is not committed. The next attempt uses this answer."
+        }
+        DispatchState::WeakBlocked => {
+            "The handler warned. The person can go on with the token, or give up."
+        }
+        DispatchState::StrongBlocked => {
+            "The handler forbade the operation. The next attempt asks again; skip lets it pass."
+        }
+        DispatchState::Failed => {
+            "The handler gave no usable answer. The next attempt asks again; skip lets it pass."
+        }
+        DispatchState::Waived => {
+            "An administrator lets the next attempt at the same operation pass."
+        }
+        DispatchState::Delivered => "The receiver has it.",
+        DispatchState::Confirmed => "Its operation was committed.",
+        DispatchState::Cancelled => "It is not wanted any more.",
+        DispatchState::Skipped => "An administrator counted it as delivered.",
+    }
+}
