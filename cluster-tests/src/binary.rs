@@ -1,5 +1,6 @@
 //! Finds the program under test: the one built into the same target folder as this test.
 
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::OnceLock;
@@ -15,6 +16,24 @@ const OVERRIDE: &str = "QUORATE_BIN";
 pub fn server_binary() -> &'static Path {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
     BINARY.get_or_init(find)
+}
+
+/// True if a shell command succeeds that shows that `what` is installed. If not, the test has to end, and
+/// this says "skipped".
+///
+/// # Panics
+/// If it is missing though `QUORATE_SKIP_NOTHING` is set.
+#[must_use]
+pub fn is_installed(what: &str, command: &str) -> bool {
+    let is_there =
+        Command::new("sh").args(["-c", command]).output().is_ok_and(|it| it.status.success());
+    if !is_there {
+        let why = format!("{what} is not installed; `.ci/setup --all` installs it");
+        assert!(std::env::var_os("QUORATE_SKIP_NOTHING").is_none(), "{why}");
+        // The test harness would hide what `eprintln` prints.
+        let _gone = writeln!(std::io::stderr(), "skipped: {why}");
+    }
+    is_there
 }
 
 fn find() -> PathBuf {

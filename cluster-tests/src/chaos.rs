@@ -14,11 +14,12 @@ use tokio::task::JoinSet;
 use crate::checker::{Violation, check};
 use crate::cluster::Cluster;
 use crate::history::{Kind, Line, Recorder};
-use crate::models;
 use crate::replicas;
 use crate::requests::{deployment, first, instances_of};
+use crate::third_party::ThirdParty;
 use crate::wait::within;
 use crate::workload::{Shop, Worker};
+use crate::{ledger, models};
 
 /// Definition key of the model that the clients use.
 const DEFINITION: &str = "chaos";
@@ -68,12 +69,12 @@ impl Report {
     }
 }
 
-/// Runs the plan on a cluster that is up.
+/// Runs the plan on a cluster that is up and has the endpoint `erp`.
 ///
 /// # Panics
 /// If the cluster does not come back when all nodes are up again.
-pub async fn run(cluster: &Cluster, plan: &Plan) -> Report {
-    let file = models::chaos(DEFINITION).file();
+pub async fn run(cluster: &Cluster, erp: &ThirdParty, plan: &Plan) -> Report {
+    let file = models::chaos(DEFINITION).node(&handlers()).file();
     let deploy = deployment(vec![file.clone()]);
     cluster.client().await.call(deploy).await.expect("the model is valid");
     let history = cluster.folder().join("history.jsonl");
@@ -95,10 +96,39 @@ pub async fn run(cluster: &Cluster, plan: &Plan) -> Report {
     let held = replicas::read_all(cluster, DEFINITION).await;
     let definition = bpmn::import(&file.1, &bpmn::Limits::default());
     let definition = definition.expect("the model is valid").definitions.remove(0);
-    let violations = check(&shop.recorder.lines(), &held, &definition, true);
+    let mut violations = check(&shop.recorder.lines(), &held, &definition, true);
+    let calls = erp.calls(DEFINITION);
+    let mut wrong = ledger::violations(&calls, |_| true);
+    for (fact, event) in [
+        ("process.started", "process.started"),
+        ("task.completed", "task.submitted"),
+        ("process.finished", "process.finished"),
+    ] {
+        let happened = held[0]
+            .instances
+            .values()
+            .flat_map(|it| &it.facts)
+            .filter(|it| it.kind == fact)
+            .count();
+        let told = ledger::effects(&calls).iter().filter(|it| it.text("event") == event).count();
+        wrong.extend(
+            (told != happened)
+                .then(|| format!("{event} happened {happened} times and was told {told} times")),
+        );
+    }
+    violations.extend(wrong.into_iter().map(|what| Violation { rule: "acts-once", what }));
     let history = if violations.is_empty() { history } else { kept(&history, plan.seed) };
     let instances = held.first().map_or(0, |replica| replica.instances.len());
     Report { leader_kills, under_faults, acknowledged, instances, violations, history }
+}
+
+/// A handler of all pre-events and their post-events. A start whose client has given up expires.
+fn handlers() -> String {
+    let events = ledger::EVENTS.map(|(pre, post)| format!("{pre}, {post}")).join(", ");
+    let options = r#"confirm="true" cancel="true" expires="PT20S" timeout="PT1M" retries="3""#;
+    format!(
+        r#"<extensionElements><quorate:handler endpoint="erp" events="{events}" {options}/></extensionElements>"#
+    )
 }
 
 /// Starts the clients.
@@ -181,7 +211,8 @@ async fn nothing_runs(client: &Client) -> Option<()> {
     running.set_status(proto::v1::InstanceStatus::Running);
     running.page = first(1);
     let list = client.call(running).await.ok()?;
-    (list.instances.is_empty() && !list.truncated).then_some(())
+    let open = client.call(proto::v1::ListDispatchesRequest::default()).await.ok()?;
+    (list.instances.is_empty() && !list.truncated && open.dispatches.is_empty()).then_some(())
 }
 
 /// A copy of the history that stays when the folder of the cluster is removed.

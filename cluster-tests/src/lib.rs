@@ -7,20 +7,22 @@
 mod binary;
 mod process;
 mod clock;
-mod ports;
+pub mod ports;
 mod settings;
 mod cluster;
 mod wait;
 pub mod requests;
 pub mod models;
 pub mod rest;
+pub mod third_party;
+pub mod ledger;
 pub mod history;
 pub mod replicas;
 pub mod workload;
 pub mod chaos;
 pub mod checker;
 
-pub use binary::server_binary;
+pub use binary::{is_installed, server_binary};
 pub use clock::Clock;
 pub use cluster::{Cluster, Shared};
 pub use process::Server;

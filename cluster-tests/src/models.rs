@@ -110,6 +110,8 @@ impl Draft {
     pub fn file(&self) -> (String, Vec<u8>) {
         let text = format!(
             "<definitions xmlns=\"http://www.omg.org/spec/BPMN/20100524/MODEL\" \
+             xmlns:zeebe=\"http://camunda.org/schema/zeebe/1.0\" xmlns:flowable=\"http://flowable.org/bpmn\" \
+             xmlns:camunda=\"http://camunda.org/schema/1.0/bpmn\" \
              xmlns:quorate=\"https://quorate.dev/bpmn\" targetNamespace=\"https://quorate.dev/tests\">\n\
              <process id=\"{}\" isExecutable=\"true\">\n{}{}\n</process></definitions>",
             self.id, self.nodes, self.lines

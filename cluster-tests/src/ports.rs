@@ -10,7 +10,11 @@ const HIGHEST: u16 = 32_000;
 const TRIES_MAX: usize = 10_000;
 
 /// `count` ports that nobody listens on.
-pub(crate) fn free(count: usize) -> Vec<u16> {
+///
+/// # Panics
+/// If there are not so many.
+#[must_use]
+pub fn free(count: usize) -> Vec<u16> {
     let mut random = rand::rng();
     let mut held = Vec::with_capacity(count);
     for _ in 0..TRIES_MAX {

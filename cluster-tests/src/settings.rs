@@ -35,6 +35,16 @@ impl Settings {
         self
     }
 
+    /// The same with an endpoint on loopback. `section` is like `endpoints.erp`.
+    #[must_use]
+    pub fn endpoint(self, section: &'static str, url: &str) -> Self {
+        self.with("outbound", "allow_networks", r#"["127.0.0.1"]"#).with(
+            section,
+            "url",
+            format!("{url:?}"),
+        )
+    }
+
     /// The same with another number of partitions.
     #[must_use]
     pub fn partitions(mut self, partitions: u16) -> Self {

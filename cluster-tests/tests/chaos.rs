@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use cluster_tests::chaos::{Plan, run};
+use cluster_tests::third_party::ThirdParty;
 use cluster_tests::{Cluster, Settings};
 
 /// Another number of kills than the usual one.
@@ -37,8 +38,9 @@ async fn nothing_is_lost_or_done_twice_though_leaders_are_killed_a_hundred_times
     let settings = Settings::quick(3).with("raft", "balance_ms", 1_000);
     let settings =
         settings.with("raft", "snapshot_entries", 2_000).with("raft", "keep_entries", 200);
-    let cluster = Cluster::start_with(settings);
-    let report = run(&cluster, &plan).await;
+    let erp = ThirdParty::start();
+    let cluster = Cluster::start_with(settings.endpoint("endpoints.erp", &erp.url()));
+    let report = run(&cluster, &erp, &plan).await;
     println!(
         "{} kills of a leader in {:.0} s; {} instances; {:.0} operations/s acknowledged: {:?}; history {}",
         report.leader_kills,

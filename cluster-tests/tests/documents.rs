@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use cluster_tests::{Cluster, Settings, rest, server_binary};
+use cluster_tests::{Cluster, Settings, is_installed, ports, rest, server_binary};
 
 /// Begins the first line of a block that is run.
 const MARK: &str = "# test: ";
@@ -44,11 +44,16 @@ fn script(page: &str) -> String {
 }
 
 fn examples_run(page: &str, blocks_min: usize) {
+    examples_run_after("", Settings::quick(1), page, blocks_min);
+}
+
+/// The same after the lines `before`.
+fn examples_run_after(before: &str, settings: Settings, page: &str, blocks_min: usize) {
     let text = std::fs::read_to_string(root().join(page)).expect("the page is there");
-    let script = script(&text);
+    let script = before.to_owned() + &script(&text);
     let blocks = script.matches(MARK).count();
     assert!(blocks >= blocks_min, "{page} has {blocks} marked blocks");
-    let cluster = Cluster::start_with(Settings::quick(1));
+    let cluster = Cluster::start_with(settings);
     let binary = server_binary();
     let folder = binary.parent().expect("the program is in a folder").to_owned();
     let path = std::env::var_os("PATH").unwrap_or_default();
@@ -115,4 +120,43 @@ fn examples_for_integrators_are_true() {
 #[test]
 fn examples_of_approvals_are_true() {
     examples_run("docs/approvals.md", 20);
+}
+
+/// Runs the page about events against one of its handlers, with signatures.
+fn events_run_with(handler: &str) {
+    let (folder, port) = (tempfile::tempdir().expect("a folder"), ports::free(1)[0]);
+    let (secret, books) = (folder.path().join("secret"), folder.path().join("books"));
+    std::fs::write(&secret, "a secret of both").expect("it can be written");
+    let settings = Settings::quick(1)
+        .endpoint("endpoints.erp", &format!("http://127.0.0.1:{port}"))
+        .with("endpoints.erp", "secret", format!("{{ file = {secret:?} }}"));
+    let before = format!(
+        r#"export ERP=http://127.0.0.1:{port} HANDLER_SECRET='a secret of both'
+        {handler} {port} {books:?} >/dev/null &
+        trap "kill $!" EXIT
+        curl --silent --retry 60 --retry-delay 1 --retry-connrefused "$ERP"
+        [[ $(quorate handler check "$ERP") == WRONG*401* ]] || exit 1
+        quorate() {{ [[ $1 != handler ]] || set -- "$@" --secret-env HANDLER_SECRET; command quorate "$@"; }}
+        "#
+    );
+    examples_run_after(&before, settings, "docs/events.md", 6);
+}
+
+#[test]
+fn events_are_true_with_the_handler_in_rust() {
+    events_run_with(env!("CARGO_BIN_EXE_example-handler"));
+}
+
+#[test]
+fn events_are_true_with_the_handler_in_python() {
+    if is_installed("Python", "python3 -c 'import sqlite3'") {
+        events_run_with("python3 docs/handlers/handler.py");
+    }
+}
+
+#[test]
+fn events_are_true_with_the_handler_in_java() {
+    if is_installed("Java with Gson", "command -v javac && test -f /usr/share/java/gson.jar") {
+        events_run_with("java -cp /usr/share/java/gson.jar docs/handlers/Handler.java");
+    }
 }

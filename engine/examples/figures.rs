@@ -66,6 +66,7 @@ impl Run {
 
     fn start(&mut self, variables: Variables) -> Duration {
         self.carry_out(&Command::Start(StartInstance {
+            generation: 1,
             key: self.instance.key(),
             definition: DefinitionRef { key: "test".into(), version: 1 },
             business_key: None,

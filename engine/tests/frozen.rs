@@ -14,8 +14,8 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use engine::{
-    ActivityState, Command, CompleteTask, Event, FailJob, Instance, Key, Millis, Operator,
-    Partition, Step, TaskRef,
+    ActivityState, Attempted, Command, CompleteTask, DispatchAction, Event, FailJob, Instance, Key,
+    Millis, Operator, Partition, StartInstance, Step, TaskRef,
 };
 use support::{Driver, variables};
 
@@ -74,7 +74,7 @@ const SCRIPTS: &[&str] = &[
 /// Until 0.1.0 is released the recording may be thrown away and made anew: delete the file and run the test.
 #[test]
 fn recorded_histories_lead_to_the_recorded_states() {
-    let seen = replay("events.txt", || {
+    let mut seen = replay("events.txt", || {
         let mut out = record(SCRIPTS);
         people(&mut out);
         workers(&mut out);
@@ -82,6 +82,7 @@ fn recorded_histories_lead_to_the_recorded_states() {
         troubles(&mut out);
         out
     });
+    seen.extend(replay("dispatches.txt", dispatches));
     let missing: Vec<String> = facts().into_iter().filter(|name| !seen.contains(name)).collect();
     assert!(missing.is_empty(), "every fact is recorded, but for {missing:?}");
 }
@@ -168,6 +169,27 @@ fn record(scripts: &[&str]) -> String {
         let _ = writeln!(out, "= {}", hex(&encode(&driver.instance)));
     }
     out
+}
+
+/// A second start under one key that waits for its pre-event, and a skip that finds no way.
+fn dispatches() -> String {
+    let file = r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="https://quorate.dev/bpmn">
+      <process id="test" isExecutable="true"><extensionElements>
+        <q:handler endpoint="erp" events="process.before_start, process.started" confirm="true"/></extensionElements>
+      <startEvent id="s"/><endEvent id="e"/><sequenceFlow sourceRef="s" targetRef="a"/>
+      <userTask id="a" q:assignee="anna"><extensionElements><q:approval autoSkip="= true"/></extensionElements></userTask>
+      <sequenceFlow sourceRef="a" targetRef="e"><conditionExpression>= way = 1</conditionExpression></sequenceFlow>
+      </process></definitions>"#;
+    let mut driver = Driver::new(support::model_of_file(file));
+    let start = Command::Start(StartInstance { generation: 2, ..driver.start_of(&["way=0"]) });
+    let id = driver.command(&start).expect("it asks").awaits.expect("it waits");
+    let answer =
+        Attempted { fence: 1, owner: "node 1".into(), took_ms: 3, answer: Ok("{}".into()) };
+    driver.command(&Command::Dispatch(id, DispatchAction::Answer(answer))).expect("it is answered");
+    driver.command(&start).expect("it starts");
+    let events =
+        driver.events.iter().map(|event| format!("{} {}\n", variant(event), hex(&encode(event))));
+    events.chain([format!("= {}\n", hex(&encode(&driver.instance)))]).collect()
 }
 
 struct Recorder<'a> {

@@ -104,6 +104,7 @@ fn start(driver: &mut Driver) {
     let first = definition.elements.iter().find(|it| is_start(&it.kind)).expect("a start event");
     let at = definition.start.is_none().then(|| first.id.clone());
     let command = Command::Start(StartInstance {
+        generation: 1,
         key: driver.instance.key(),
         definition: DefinitionRef { key: definition.key.as_str().into(), version: 1 },
         business_key: None,

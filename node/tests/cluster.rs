@@ -22,6 +22,7 @@ fn start(business_key: &str) -> Ask {
         request_id: Some(Uuid::new_v4()),
         at: None,
         view: engine::View::Full,
+        ack_token: None,
     })
 }
 
@@ -57,6 +58,7 @@ fn complete(task: i64, user: &str) -> Ask {
         }),
         request_id: Some(Uuid::new_v4()),
         view: engine::View::Full,
+        ack_token: None,
     }
 }
 

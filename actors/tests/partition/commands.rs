@@ -32,6 +32,7 @@ async fn an_instance_starts_is_claimed_and_completed() {
             command: complete_of("a"),
             request_id: None,
             view: engine::View::Full,
+            ack_token: None,
         })
         .await
         .unwrap();
@@ -151,6 +152,7 @@ async fn a_request_id_gets_its_first_reply_for_ever() {
         command: complete_of("a"),
         request_id: Some(for_complete),
         view: engine::View::Full,
+        ack_token: None,
     };
     let once = partition.ask(ask()).await.unwrap();
     complete(&partition, instance, "b").await.unwrap();

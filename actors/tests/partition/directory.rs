@@ -158,6 +158,7 @@ async fn another_partition_stores_what_follows_and_nothing_else() {
             forgotten_people: Vec::new(),
             removed_departments: Vec::new(),
             calendar: None,
+            handlers: Vec::new(),
         }))
     };
     let failure = partition.ask(change(2)).await.unwrap_err();

@@ -7,6 +7,7 @@ mod world;
 mod commands;
 mod deployments;
 mod directory;
+mod dispatches;
 mod events;
 mod families;
 mod jobs;

@@ -5,17 +5,20 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 mod mail;
+mod outside;
 
 use actors::ports::{
-    Clock, Committed, Due, DueKind, Log, Peers, Ports, ProposeError, Shared, Store, StoreError,
+    Clock, Committed, Due, DueKind, KeyHolder, Log, Peers, Ports, ProposeError, Shared, Store,
+    StoreError,
 };
 use actors::request::{Answer, AnswerBody, Ask, Failure, Install, LeasedJob, Start};
 use actors::{Models, Options, PartitionHandle};
 use engine::mailbox::{Address, ScheduleRow, Shelf, SignalRow};
 use engine::{
     ActivityState, Applied, Batch, Command, CompleteTask, DefinitionRow, Digest, Directory,
-    DirectoryChange, Event, FirstReply, Instance, InstanceEvent, Key, Millis, Operator, Partition,
-    Record, Reply, Request, TaskRef, Variables, WaitsFor, stored_bytes,
+    DirectoryChange, Dispatch, DispatchLane, Event, FirstReply, Instance, InstanceEvent, Key,
+    Millis, Operator, Partition, Record, Reply, Request, TaskRef, Variables, WaitsFor,
+    stored_bytes,
 };
 use futures::future::BoxFuture;
 use tokio::time::Instant;
@@ -48,6 +51,7 @@ pub(crate) struct Data {
     due: BTreeMap<(Millis, Key), DueKind>,
     offered: BTreeSet<(String, Key)>,
     last_sequence: u64,
+    proposals: BTreeMap<Uuid, Key>,
     pub(crate) mail: mail::Rows,
     /// What other partitions were asked, in order.
     pub(crate) asked: Vec<(Partition, Ask)>,
@@ -71,6 +75,13 @@ pub(crate) struct Data {
     /// Reads of the next due time that panic.
     pub(crate) due_panics: u32,
     pub(crate) barriers: u64,
+    /// Idempotency keys of the calls to the endpoint.
+    pub(crate) calls: Vec<Uuid>,
+    /// Calls that panic.
+    pub(crate) call_panics: u32,
+    /// How long a call takes.
+    pub(crate) call_ms: u64,
+    pub(crate) is_endpoint_down: bool,
     pub(crate) barriers_failing: u64,
     pub(crate) loads: u64,
     pub(crate) files_read: u64,
@@ -121,6 +132,7 @@ impl World {
             store: self.clone(),
             clock: self.clone(),
             peers: self.clone(),
+            outside: self.clone(),
             models: Arc::new(Models::new(&options)),
         };
         let handle = PartitionHandle::spawn(self.partition, ports, options).unwrap();
@@ -265,11 +277,18 @@ impl Data {
         }
         self.due.extend(due_rows(instance).into_iter().map(|(at, key, kind)| ((at, key), kind)));
         self.offered.extend(offer_rows(instance));
+        self.proposals.retain(|_, it| *it != key);
+        self.proposals.extend(instance.proposal().map(|id| (id, key)));
     }
 }
 
 fn due_rows(instance: &Instance) -> Vec<(Millis, Key, DueKind)> {
     let mut rows = Vec::new();
+    for (id, it) in instance.dispatches() {
+        rows.extend(
+            it.progress.until.map(|at| (at, instance.key().with_local(*id), DueKind::Timer)),
+        );
+    }
     for (id, activity) in instance.activities().iter() {
         let key = instance.key().with_local(*id);
         match &activity.state {
@@ -392,14 +411,26 @@ impl Store for World {
         Ok(self.data().changes.get(&revision).cloned())
     }
 
-    fn business_key(
-        &self,
-        definition: &str,
-        key: &str,
-    ) -> Result<Option<(Key, Digest)>, StoreError> {
-        let id = (definition.to_owned(), key.to_owned());
+    fn business_key(&self, definition: &str, key: &str) -> Result<Option<KeyHolder>, StoreError> {
         let data = self.data();
-        Ok(data.business_keys.get(&id).copied().filter(|(key, _)| !data.is_abandoned(*key)))
+        let found = data.business_keys.get(&(definition.to_owned(), key.to_owned())).copied();
+        Ok(found.map(|(instance, digest)| KeyHolder {
+            instance,
+            digest,
+            freed: data.is_abandoned(instance).then_some(1),
+        }))
+    }
+
+    fn proposed(&self, proposal: Uuid) -> Result<Option<Key>, StoreError> {
+        Ok(self.data().proposals.get(&proposal).copied())
+    }
+
+    fn dispatch(&self, key: Key) -> Result<Option<(Dispatch, String)>, StoreError> {
+        Ok(self.data().dispatch(key))
+    }
+
+    fn calling(&self, count_max: usize) -> Result<Vec<(DispatchLane, Vec<Key>)>, StoreError> {
+        Ok(self.data().calling(count_max))
     }
 
     fn request(&self, id: Uuid) -> Result<Option<FirstReply>, StoreError> {
@@ -649,6 +680,7 @@ pub(crate) fn start_of(definition: &str, business_key: Option<&str>) -> Start {
         at: None,
         request_id: None,
         view: engine::View::Full,
+        ack_token: None,
     }
 }
 
@@ -684,7 +716,13 @@ pub(crate) async fn command(
     request_id: Option<Uuid>,
 ) -> Result<Reply, Failure> {
     partition
-        .ask(Ask::Command { instance, command, request_id, view: engine::View::Full })
+        .ask(Ask::Command {
+            instance,
+            command,
+            request_id,
+            view: engine::View::Full,
+            ack_token: None,
+        })
         .await
         .map(reply)
 }

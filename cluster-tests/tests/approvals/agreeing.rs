@@ -8,9 +8,8 @@ use serde_json::{Value, json};
 use super::case::*;
 use super::returning::parallel;
 
-/// Jobs of a type, leased.
 /// A person, a call of the business, a person.
-fn both_modes(id: &str, connector: &str) -> Draft {
+pub(crate) fn both_modes(id: &str, connector: &str) -> Draft {
     Draft::new(id)
         .node(&person("n1", "ann", ""))
         .node(&format!(r#"<serviceTask id="check" {connector}/>"#))
@@ -25,7 +24,7 @@ fn both_modes(id: &str, connector: &str) -> Draft {
 }
 
 #[test]
-fn s0_01_s0_05_the_engine_drives_a_service_and_the_business_drives_people() {
+fn a_worker_does_a_service_and_the_business_drives_people() {
     let draft = both_modes("s0-01", r#"quorate:jobType="s0-01""#);
     let case = Case::start(&draft);
     assert_eq!(case.nodes(), ["n1"], "the business drives this node");
@@ -38,7 +37,7 @@ fn s0_01_s0_05_the_engine_drives_a_service_and_the_business_drives_people() {
 }
 
 #[test]
-fn s0_02_the_connector_changes_neither_route_nor_history() {
+fn a_worker_and_an_expression_give_the_same_route_and_history() {
     let kinds = |case: &Case| -> Vec<String> {
         let url = format!("/v1/instances/{}/trace?page_size=1000", case.instance);
         let entries = good(get(&url))["entries"].as_array().expect("a list").clone();

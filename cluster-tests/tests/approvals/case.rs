@@ -1,19 +1,29 @@
 //! One process, one instance, and short words for what people do with it over REST.
 
 use std::cell::Cell;
+use std::sync::LazyLock;
 
 use cluster_tests::models::Draft;
 use cluster_tests::rest::{self, Answer};
+use cluster_tests::third_party::ThirdParty;
 use cluster_tests::{Cluster, Settings, Shared};
 use serde_json::{Value, json};
 
-static CLUSTER: Shared = Shared::new(|| Settings::quick(1));
+/// The third party behind the endpoints `erp` and, over gRPC, `rpc`.
+pub(crate) static ERP: LazyLock<ThirdParty> = LazyLock::new(ThirdParty::start);
+
+static CLUSTER: Shared = Shared::new(|| {
+    Settings::quick(1)
+        .endpoint("endpoints.erp", &ERP.url())
+        .endpoint("endpoints.rpc", &format!("grpc://{}", ERP.address()))
+});
 /// The cluster of tests that import a directory: in the other one nobody is known, so that every
 /// name may act.
 static WITH_DIRECTORY: Shared = Shared::new(|| Settings::quick(1));
 
 thread_local! {
     static IMPORTS: Cell<bool> = const { Cell::new(false) };
+    static OWN: Cell<Option<&'static Cluster>> = const { Cell::new(None) };
 }
 
 /// Lives as long as a test that imports a directory.
@@ -31,8 +41,25 @@ impl Drop for Imports {
     }
 }
 
+/// Lives as long as a test that has a cluster for itself.
+pub(crate) struct Own;
+
+/// Starts a cluster for this test alone.
+pub(crate) fn own_cluster(settings: Settings) -> Own {
+    OWN.set(Some(Box::leak(Box::new(Cluster::start_with(settings)))));
+    Own
+}
+
+impl Drop for Own {
+    fn drop(&mut self) {
+        if let Some(cluster) = OWN.take() {
+            cluster.ids().for_each(|node| cluster.kill(node));
+        }
+    }
+}
+
 pub(crate) fn cluster() -> &'static Cluster {
-    if IMPORTS.get() { WITH_DIRECTORY.get() } else { CLUSTER.get() }
+    OWN.get().unwrap_or_else(|| if IMPORTS.get() { WITH_DIRECTORY.get() } else { CLUSTER.get() })
 }
 
 /// Where the server is reached.

@@ -141,7 +141,7 @@ fn s0_22_what_was_decided_anew_or_corrected_is_no_difference() {
 }
 
 #[test]
-fn x_02_who_reads_or_drafts_makes_no_new_version_for_others() {
+fn who_reads_or_drafts_makes_no_new_version_for_others() {
     let case = Case::start(&serial("x-02-version", &["n1", "n2"]));
     let version = case.version();
     let key = case.key("n1", "ann");
@@ -156,7 +156,7 @@ fn x_02_who_reads_or_drafts_makes_no_new_version_for_others() {
 }
 
 #[test]
-fn x_03_a_vote_that_is_closed_says_whose_it_was() {
+fn a_vote_that_is_closed_says_whose_it_was() {
     let draft = Draft::new("x-03-closed")
         .node(&people("n1", "ann,bob", r#"mode="all""#, ""))
         .end("done")
@@ -176,7 +176,7 @@ fn x_03_a_vote_that_is_closed_says_whose_it_was() {
 }
 
 #[test]
-fn x_04_tasks_of_called_processes_carry_the_business_key_of_the_root() {
+fn tasks_of_called_processes_carry_the_business_key_of_the_root() {
     let inner = serial("x-04-inner", &["n1"]);
     let call = |id: &str, called: &str, more: &str| {
         Draft::new(id)

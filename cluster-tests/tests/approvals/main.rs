@@ -1,4 +1,4 @@
-//! Approvals as a client sees them: every row of the first and third part of the requirements,
+//! Approvals as a client sees them: every row of the first three parts of the requirements,
 //! through REST of a running server.
 
 mod agreeing;
@@ -12,6 +12,7 @@ mod form;
 mod going_back;
 mod rerouting;
 mod graph;
+mod handlers;
 mod people_once_more;
 mod people_outside;
 mod people_rules;

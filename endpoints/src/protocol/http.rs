@@ -44,6 +44,7 @@ pub(crate) fn client(network: &Network, roots: Arc<RootCertStore>, kind: Kind) -
     let mut tcp = HttpConnector::new_with_resolver(network.clone());
     tcp.enforce_http(false);
     tcp.set_nodelay(true);
+    #[expect(deprecated, reason = "ring has no post-quantum key exchange; see ADR 0021")]
     let tls =
         ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
     let tls = tls

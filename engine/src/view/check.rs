@@ -16,6 +16,10 @@ use crate::view::standing;
 #[must_use]
 pub fn check(model: &Model, state: &Instance) -> Vec<String> {
     let mut wrong = Vec::new();
+    // A start that is only proposed has nothing but dispatches.
+    if state.proposal().is_some() {
+        return wrong;
+    }
     ids(state, &mut wrong);
     tokens(model, state, &mut wrong);
     regions(model, state, &mut wrong);

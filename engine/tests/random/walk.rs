@@ -89,6 +89,7 @@ impl Walk {
         pairs.extend((0..3).map(|at| format!("v{at}={}", truths[at])));
         let pairs: Vec<&str> = pairs.iter().map(String::as_str).collect();
         let start = Command::Start(StartInstance {
+            generation: 1,
             key: walk.driver.instance.key(),
             definition: DefinitionRef { key: "test".into(), version: 1 },
             business_key: None,

@@ -21,6 +21,12 @@ pub fn text(driver: &Driver, event: &Event) -> String {
         Event::Incident(event) => incident(driver, event),
         Event::Back(event) => back(driver, event),
         Event::Note(event) => note(event),
+        Event::Dispatch(DispatchEvent::Opened(DispatchOpened { id, dispatch: it, .. })) => {
+            format!("dispatch {id} {} {} to {}", it.phase(), it.event, it.handler)
+        }
+        Event::Dispatch(DispatchEvent::Changed(it)) => {
+            format!("dispatch {} {}", it.id, it.progress.state.as_str())
+        }
     }
 }
 
@@ -44,6 +50,8 @@ fn instance(event: &InstanceEvent) -> String {
         InstanceEvent::Reopened(InstanceReopened { generation, by, .. }) => {
             format!("reopened by {by}, round {generation}")
         }
+        InstanceEvent::Proposed(_) => "start proposed".to_owned(),
+        InstanceEvent::Restarted(it) => format!("round {}", it.generation),
         InstanceEvent::Suspended(suspension) => format!("suspended by {}", suspension.by),
         InstanceEvent::Resumed(InstanceResumed { by, .. }) => format!("resumed by {by}"),
         InstanceEvent::AcknowledgeAwaited(_) => "start to be acknowledged".to_owned(),
@@ -133,6 +141,7 @@ fn task(driver: &Driver, event: &TaskEvent) -> String {
         TaskEvent::FollowUp(TaskFollowUp { task, follow_up }) => {
             format!("task #{task} follow-up at {}", since(*follow_up))
         }
+        TaskEvent::SkipFailed(it) => format!("task {} not skipped: {}", it.task, it.reason),
         TaskEvent::Named(TaskNamed { task, name }) => format!("task #{task} is called {name:?}"),
         TaskEvent::ItemsAdded(ItemsAdded { task, items, by, .. }) => {
             let items: Vec<String> = items.iter().map(item_text).collect();

@@ -26,7 +26,11 @@ pub const EPOCH: Millis = Millis(1_769_853_600_000);
 
 /// A model from the short notation.
 pub fn model(text: &str) -> Arc<Model> {
-    let xml = notation::to_xml(text);
+    model_of_file(&notation::to_xml(text))
+}
+
+/// A model from a BPMN file.
+pub fn model_of_file(xml: &str) -> Arc<Model> {
     let import = bpmn::import(xml.as_bytes(), &bpmn::Limits::default())
         .unwrap_or_else(|problems| panic!("import: {problems:#?}\n{xml}"));
     let definition = import.definitions.into_iter().next().expect("one process");
@@ -72,7 +76,12 @@ impl Driver {
     }
 
     pub fn start(&mut self, pairs: &[&str]) -> Result<Step, Rejection> {
-        self.command(&Command::Start(StartInstance {
+        self.command(&Command::Start(self.start_of(pairs)))
+    }
+
+    pub fn start_of(&self, pairs: &[&str]) -> StartInstance {
+        StartInstance {
+            generation: 1,
             key: self.instance.key(),
             definition: DefinitionRef { key: "test".into(), version: 1 },
             business_key: None,
@@ -82,7 +91,7 @@ impl Driver {
             parent: None,
             caller_path: None,
             root_caller: None,
-        }))
+        }
     }
 
     /// Carries a command out, and checks all that is always true.

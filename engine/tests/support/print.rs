@@ -31,6 +31,7 @@ pub fn print(driver: &mut Driver, command: &Command) -> String {
                     Effect::OfferJobs { job_type } => writeln!(out, "> offer jobs {job_type}"),
                     Effect::WakeAt { due } => writeln!(out, "> wake at {}", since(*due)),
                     Effect::Post { .. } => writeln!(out, "> post"),
+                    Effect::Dispatch(lane, _) => writeln!(out, "> call {}", lane.receiver.name()),
                 };
             }
             let _ = writeln!(out, "= {}", standing(driver));

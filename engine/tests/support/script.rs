@@ -184,6 +184,7 @@ pub fn command(driver: &Driver, words: &[&str]) -> Result<Command, String> {
 fn of_work(w: &Words<'_>) -> Result<Option<Command>, String> {
     Ok(Some(match w.words[0] {
         "start" => Command::Start(StartInstance {
+            generation: 1,
             key: w.driver.instance.key(),
             definition: engine::DefinitionRef { key: "test".into(), version: 1 },
             business_key: w.get("key").map(str::to_owned),

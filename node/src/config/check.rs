@@ -210,7 +210,7 @@ fn loopback(addresses: &Addresses) -> Result<(), Coded> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::ResolverConfig;
+    
 
     fn valid() -> Config {
         Config::single("data".into(), "127.0.0.1:7400", "127.0.0.1:7402")
@@ -258,14 +258,13 @@ mod tests {
             assert_eq!(code(&config), "CONFIG_LOG", "{level}");
         }
 
-        for (url, timeout_ms) in [("https://hr", 5_000), ("http://hr", 1), ("hr", 5_000)] {
-            let mut config = valid();
-            let resolver = ResolverConfig { url: url.into(), timeout_ms };
-            config.resolvers.insert("hr".into(), resolver);
-            assert_eq!(code(&config), "CONFIG_RESOLVER", "{url}");
-        }
+        for endpoint in ["url = 'ftp://hr'", "url = 'http://hr'\ntimeout_ms = 0", "url = 'hr'"] {
+let mut config = valid();
+config.endpoints.insert("hr".into(), toml::from_str(endpoint).unwrap());
+assert_eq!(code(&config), "CONFIG_ENDPOINT", "{endpoint}");
+}
 
-        for hours in [0, 9_000] {
+for hours in [0, 9_000] {
             let mut config = valid();
             config.limits.requests_kept_hours = hours;
             assert_eq!(code(&config), "CONFIG_LIMITS");

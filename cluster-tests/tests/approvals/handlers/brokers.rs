@@ -1,0 +1,164 @@
+//! Real brokers get the events of an instance in order, also after they were killed.
+
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+use cluster_tests::{is_installed, ports, within};
+use lapin::options::{BasicGetOptions, QueueDeclareOptions};
+use rdkafka::consumer::{BaseConsumer, Consumer};
+use rdkafka::{ClientConfig, Message, Offset, TopicPartitionList};
+
+use super::*;
+
+const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/broker.sh");
+
+/// Time for a broker to start on a busy machine.
+const PATIENCE: Duration = Duration::from_secs(180);
+
+const EVENTS: [&str; 3] = ["process.started", "task.submitted", "process.finished"];
+
+struct Broker {
+    kind: &'static str,
+    ports: Vec<u16>,
+    folder: tempfile::TempDir,
+    script: Option<Child>,
+}
+
+impl Broker {
+    fn installed(kind: &'static str) -> Option<Self> {
+        is_installed(kind, &format!("'{SCRIPT}' has-{kind}")).then(|| Self {
+            kind,
+            ports: ports::free(3),
+            folder: tempfile::tempdir().unwrap(),
+            script: None,
+        })
+    }
+
+    fn start(&mut self) {
+        let ports = self.ports.iter().map(u16::to_string);
+        self.script = Some(
+            Command::new(SCRIPT)
+                .arg(self.kind)
+                .arg(self.folder.path())
+                .args(ports)
+                .stdin(Stdio::piped())
+                .spawn()
+                .unwrap(),
+        );
+    }
+
+    fn kill(&mut self) {
+        if let Some(mut script) = self.script.take() {
+            script.wait().unwrap();
+        }
+    }
+
+    /// The first event is confirmed, then the broker is killed, and the others wait for it.
+    async fn dies_between_the_events(&mut self, case: &Case) {
+        delivered(case).await;
+        self.kill();
+        case.walk(&["n1"]);
+        case.dispatch("paused");
+        self.start();
+        delivered(case).await;
+    }
+}
+
+impl Drop for Broker {
+    fn drop(&mut self) {
+        self.kill();
+        if std::thread::panicking() {
+            eprintln!(
+                "{}",
+                std::fs::read_to_string(self.folder.path().join("broker.log")).unwrap_or_default()
+            );
+        }
+    }
+}
+
+fn start() -> Case {
+    Case::start(&having(serial("broker", &["n1"]), &handler(&EVENTS.join(","), "")))
+}
+
+async fn delivered(case: &Case) {
+    within(PATIENCE, "the broker has all", async || {
+        each(&case.dispatches(), "state").iter().all(|it| it == "delivered").then_some(())
+    })
+    .await;
+}
+
+/// An attempt that timed out may have arrived too, so equal ids count once.
+fn are_the_events_of(case: &Case, mut events: Vec<Value>) {
+    events.dedup_by_key(|it| it["id"].clone());
+    assert_eq!(each(&json!(events), "type"), EVENTS.map(|it| format!("quorate.{it}")));
+    assert_eq!(each(&json!(events), "id"), each(&case.dispatches(), "idempotency_key"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn rabbitmq_has_every_event_that_it_confirmed() {
+    let Some(mut broker) = Broker::installed("rabbitmq") else { return };
+    broker.start();
+    let url = format!("amqp://127.0.0.1:{}", broker.ports[0]);
+    let connect = async || {
+        within(PATIENCE, "it starts", async || {
+            lapin::Connection::connect(&url, Default::default()).await.ok()
+        })
+        .await
+    };
+    let connection = connect().await;
+    let _own = own_cluster(Settings::quick(1).endpoint("endpoints.erp", &url).with(
+        "endpoints.erp",
+        "routing_key",
+        r#""events""#,
+    ));
+    let case = start();
+    wait_for("a message without a queue is a failure", || {
+        text(&case.dispatch("paused")["message"]).contains("no queue takes").then_some(())
+    });
+    let durable = QueueDeclareOptions { durable: true, ..Default::default() };
+    connection
+        .create_channel()
+        .await
+        .unwrap()
+        .queue_declare("events".into(), durable, Default::default())
+        .await
+        .unwrap();
+    broker.dies_between_the_events(&case).await;
+    let (connection, mut events) = (connect().await, Vec::new());
+    let channel = connection.create_channel().await.unwrap();
+    while let Some(message) =
+        channel.basic_get("events".into(), BasicGetOptions { no_ack: true }).await.unwrap()
+    {
+        events.push(serde_json::from_slice(&message.data).unwrap());
+    }
+    are_the_events_of(&case, events);
+}
+
+#[tokio::test]
+async fn kafka_has_the_events_of_an_instance_under_its_key() {
+    let Some(mut broker) = Broker::installed("kafka") else { return };
+    broker.start();
+    let address = format!("127.0.0.1:{}", broker.ports[0]);
+    let _own = own_cluster(
+        Settings::quick(1).endpoint("endpoints.erp", &format!("kafka://{address}/events")),
+    );
+    let case = start();
+    broker.dies_between_the_events(&case).await;
+    let consumer: BaseConsumer = ClientConfig::new()
+        .set("bootstrap.servers", &address)
+        .set("group.id", "test")
+        .set("enable.auto.commit", "false")
+        .create()
+        .unwrap();
+    let (mut partitions, mut events) = (TopicPartitionList::new(), Vec::<Value>::new());
+    (0..3).for_each(|number| {
+        partitions.add_partition_offset("events", number, Offset::Beginning).unwrap()
+    });
+    consumer.assign(&partitions).unwrap();
+    while events.last().is_none_or(|it| it["data"]["sequence"] != 3) {
+        let message = consumer.poll(PATIENCE).expect("a message comes").unwrap();
+        assert_eq!(message.key(), Some(case.instance.as_bytes()));
+        events.push(serde_json::from_slice(message.payload().unwrap()).unwrap());
+    }
+    are_the_events_of(&case, events);
+}
