@@ -154,7 +154,7 @@ pub trait Store: Send + Sync + 'static {
 }
 
 /// The newest instance of a business key.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyHolder {
     /// The instance.
     pub instance: Key,
@@ -162,6 +162,8 @@ pub struct KeyHolder {
     pub digest: Digest,
     /// Its last generation, if it has given the key back.
     pub freed: Option<u32>,
+    /// Instances of the key that were withdrawn, with the digests of their starts.
+    pub withdrawn: Vec<(Key, Digest)>,
 }
 
 /// The endpoints of this node.

@@ -15,7 +15,6 @@ use uuid::Uuid;
 use crate::admission::Permit;
 use crate::context::{Beginning, Context, Outcome, Task, Work, replied};
 use crate::messages::SupervisorMsg;
-use crate::ports::KeyHolder;
 use crate::request::{Failure, Start};
 use crate::{decisions, encoding, failure, family, payload};
 
@@ -41,10 +40,12 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
         let found =
             store.business_key(&start.definition, business_key).map_err(failure::unreadable)?;
         if let Some(holder) = found {
-            match holder.freed {
-                Some(last) if !is_late_repeat(context, &start, digest, holder)? => {
-                    generation = last + 1
-                }
+            // The very request that started a withdrawn instance may come again, late.
+            let repeated =
+                holder.withdrawn.iter().find(|it| start.request_id.is_some() && it.1 == digest);
+            match (repeated, holder.freed) {
+                (Some((key, _)), _) => return existing(context, *key, digest, digest, start.view),
+                (None, Some(last)) => generation = last + 1,
                 _ => return existing(context, holder.instance, holder.digest, digest, start.view),
             }
         }
@@ -73,21 +74,6 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
         ack_token: start.ack_token,
     };
     begin(context, beginning, permit).await
-}
-
-/// True if the very request that started a withdrawn instance comes again. The caller of an abandoned
-/// instance never got its answer, and may start anew with the same request.
-fn is_late_repeat(
-    context: &Context,
-    start: &Start,
-    digest: Digest,
-    holder: KeyHolder,
-) -> Result<bool, Failure> {
-    if start.request_id.is_none() || holder.digest != digest {
-        return Ok(false);
-    }
-    let instance = context.ports.store.instance(holder.instance).map_err(failure::unreadable)?;
-    Ok(instance.is_some_and(|it| !it.is_abandoned()))
 }
 
 /// The id that all attempts at one start share, so that its pre-events act once.
@@ -128,7 +114,12 @@ pub(crate) struct Child {
 /// Starts the child of a call activity. A repeat under the same request id returns the same child.
 /// It is refused if the family has reached its limit. Only applied starts are counted, so the
 /// family may get a little larger.
-pub(crate) async fn start_child(context: &Context, child: Child, request_id: Uuid) -> Outcome {
+pub(crate) async fn start_child(
+    context: &Context,
+    child: Child,
+    request_id: Uuid,
+    proposal: Uuid,
+) -> Outcome {
     let digest = encoding::digest_of(&child);
     if let Some(answer) = context.replayed(request_id, digest)? {
         return Ok(answer);
@@ -159,7 +150,7 @@ pub(crate) async fn start_child(context: &Context, child: Child, request_id: Uui
         root_caller: Some(family),
         view: View::None,
         generation: 1,
-        proposal: request_id,
+        proposal,
         ack_token: Some(ACK_ALL.to_owned()),
     };
     begin(context, beginning, None).await

@@ -153,11 +153,11 @@ fn listeners_are_jobs() {
             (Moment::Start, "feel:before".into()),
             (Moment::End, "after".into()),
             (Moment::Assignment, "a".into()),
-            (Moment::Complete, "c".into()),
             (Moment::Create, "b".into())
         ]
     );
     assert_eq!(of(&handlers[0].job.attempts_max), "4");
+    assert_eq!(model.handlers[1].handler.events, [bpmn::EventName::BeforeSubmit]);
     assert_eq!(notices(&xml), [""; 0]);
 }
 

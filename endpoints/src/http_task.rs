@@ -44,6 +44,13 @@ impl HttpTasks {
                 "outbound.http_task_hosts has `{wrong}`; write host, host:port or *.domain"
             ));
         }
+        let folder = &config.http_task_secrets;
+        if !folder.as_os_str().is_empty() && !folder.is_dir() {
+            return Err(format!(
+                "outbound.http_task_secrets is {}, which is no folder",
+                folder.display()
+            ));
+        }
         let limits = EndpointConfig { timeout_ms: TIMEOUT_MS, ..EndpointConfig::default() };
         let gates =
             config.http_task_hosts.iter().map(|_| Gate::new(&limits, counts.clone())).collect();
@@ -56,7 +63,8 @@ impl HttpTasks {
         })
     }
 
-    /// Makes the request `{method, url, headers, query, authentication, body}`.
+    /// Makes the request `{method, url, headers, query, authentication, body}`. Its member `secrets` names
+    /// the secrets that the model has written, and `wrong` says why it must not be made.
     pub(crate) async fn call(
         &self,
         key: Uuid,
@@ -65,8 +73,9 @@ impl HttpTasks {
     ) -> Result<String, CallFailed> {
         let (mut asked, mut secrets) =
             (serde_json::from_str::<Value>(request).unwrap_or_default(), Vec::new());
-        let prepared =
-            self.fill(&mut asked, &mut secrets).and_then(|()| prepare(key, &asked, &mut secrets));
+        let prepared = allowed_secrets(&asked)
+            .and_then(|allowed| self.fill(&mut asked, &allowed, &mut secrets))
+            .and_then(|()| prepare(key, &asked, &mut secrets));
         let prepared = prepared.and_then(|(url, request)| Ok((self.gate(&url)?, request)));
         let (gate, request) =
             prepared.map_err(|why| CallFailed::for_good(hidden(why, &secrets)))?;
@@ -111,19 +120,27 @@ impl HttpTasks {
     }
 
     /// Puts secrets in the place of `{{secrets.NAME}}`.
-    fn fill(&self, asked: &mut Value, used: &mut Vec<Secret>) -> Result<(), String> {
+    fn fill(
+        &self,
+        asked: &mut Value,
+        allowed: &[String],
+        used: &mut Vec<Secret>,
+    ) -> Result<(), String> {
         let text = match asked {
-            Value::Array(items) => return items.iter_mut().try_for_each(|it| self.fill(it, used)),
+            Value::Array(items) => {
+                return items.iter_mut().try_for_each(|it| self.fill(it, allowed, used));
+            }
             Value::Object(members) => {
-                return members.values_mut().try_for_each(|it| self.fill(it, used));
+                return members.values_mut().try_for_each(|it| self.fill(it, allowed, used));
             }
             Value::String(text) => text,
             _ => return Ok(()),
         };
         let folder = &self.config.http_task_secrets;
-        for (name, _) in
-            text.clone().split("{{secrets.").skip(1).filter_map(|rest| rest.split_once("}}"))
-        {
+        for name in allowed {
+            if !text.contains(&placeholder(name)) {
+                continue;
+            }
             let is_name = !folder.as_os_str().is_empty()
                 && name.chars().all(|it| it.is_alphanumeric() || "_-".contains(it));
             let secret = is_name
@@ -132,10 +149,30 @@ impl HttpTasks {
             let secret = secret.ok_or_else(|| {
                 format!("the folder outbound.http_task_secrets has no secret {name}")
             })?;
-            *text = text.replace(&format!("{{{{secrets.{name}}}}}"), &secret.0);
+            *text = text.replace(&placeholder(name), &secret.0);
             used.push(secret);
         }
         Ok(())
+    }
+}
+
+fn placeholder(secret: &str) -> String {
+    format!("{{{{secrets.{secret}}}}}")
+}
+
+/// The secrets of a request that may be made. It has none of them more often than its model.
+fn allowed_secrets(asked: &Value) -> Result<Vec<String>, String> {
+    let names: Vec<String> = asked["secrets"].as_array().into_iter().flatten().map(text).collect();
+    let whole = asked.to_string();
+    let is_smuggled = |name: &&String| {
+        whole.matches(&placeholder(name)).count() > names.iter().filter(|it| it == name).count()
+    };
+    match (asked["wrong"].as_str(), names.iter().find(is_smuggled)) {
+        (Some(wrong), _) => Err(wrong.to_owned()),
+        (_, Some(name)) => {
+            Err(format!("a variable asks for the secret {name}; only the model may do that"))
+        }
+        _ => Ok(names),
     }
 }
 

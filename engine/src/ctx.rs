@@ -73,15 +73,17 @@ pub(crate) enum Automatism {
     Pass(ElementIndex),
     /// A deadline decides a task.
     Deadline,
-    /// The move with this number, from 1, finishes the instance.
-    Finish(usize),
+    /// The move with this number, from 1, finishes the instance or goes back.
+    Move(usize),
+    /// The end of a called instance does that.
+    News,
 }
 
 pub(crate) struct Ctx<'a> {
     /// What this step must leave to people, each with the reason.
     pub(crate) stopped: BTreeMap<Automatism, String>,
-    /// Moves so far.
-    pub(crate) moves: usize,
+    /// For each move so far, the number of facts before it.
+    pub(crate) moves: Vec<usize>,
     pub(crate) model: &'a Model,
     pub(crate) library: &'a dyn Library,
     pub(crate) limits: &'a Limits,
@@ -147,7 +149,7 @@ impl<'a> Ctx<'a> {
             has_caller: command.has_caller(),
             held: None,
             stopped: BTreeMap::new(),
-            moves: 0,
+            moves: Vec::new(),
             after: before.clone(),
             events: Vec::new(),
             bytes: 0,

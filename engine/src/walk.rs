@@ -15,10 +15,10 @@ pub(crate) fn run(ctx: &mut Ctx<'_>) -> Result<(), Rejection> {
         while let Some(next) = ctx.next_move() {
             // Every way around a cycle enters an element, so only these moves are counted.
             moves += usize::from(matches!(next, Move::Take { .. } | Move::Enter { .. }));
-            ctx.moves += 1;
-            let stopped = ctx.stopped.get(&Automatism::Finish(ctx.moves)).map(|why| {
+            ctx.moves.push(ctx.events().len());
+            let stopped = ctx.stopped.get(&Automatism::Move(ctx.moves.len())).map(|why| {
                 let message = format!(
-                    "the instance may not finish: {why}; resolve this incident to ask again"
+                    "the instance may not finish or go back: {why}; resolve this incident to ask again"
                 );
                 (IncidentCode::PreEventBlocked, message)
             });

@@ -29,7 +29,7 @@ pub struct HandlerCheck {
     #[arg(long, default_value = "approve")]
     node: String,
     /// Check only these parts, if the handler does not have the others
-    #[arg(long, value_delimiter = ',', default_value = "try,confirm,cancel,notify", value_parser = ["try", "confirm", "cancel", "notify"])]
+    #[arg(long, value_delimiter = ',', default_value = "try,confirm,cancel,notify,call", value_parser = ["try", "confirm", "cancel", "notify", "call"])]
     phases: Vec<String>,
     /// Sign the calls with the secret in this variable of the environment
     #[arg(long, value_name = "NAME")]
@@ -64,6 +64,7 @@ impl HandlerCheck {
         let case =
             || Case { arguments: &self, connections: &connections, business: Uuid::new_v4() };
         let has = |phase: &str| self.phases.iter().any(|it| it == phase);
+        case().state().await.map_err(|why| Coded::config("USAGE", why))?;
         let mut results = Vec::new();
         if has("try") {
             results.push(("a try comes twice with one key", case().try_twice().await));
@@ -77,6 +78,7 @@ impl HandlerCheck {
                 "a confirm comes twice, and its try once more, late",
                 case().confirm_twice().await,
             ));
+            results.push(("a confirm comes without its try", case().confirm_alone().await));
         }
         if has("cancel") {
             results.push((
@@ -87,6 +89,17 @@ impl HandlerCheck {
         }
         if has("notify") {
             results.push(("post-events come out of order, and again", case().out_of_order().await));
+        }
+        if has("call") {
+            results.push(("a service call comes twice with one key", case().call_twice().await));
+        }
+        if let Some((_, Err(why))) = results.first()
+            && why.contains("failed: no connection")
+        {
+            return Err(Coded::config(
+                "USAGE",
+                format!("nothing was checked, because {why}; is the handler running?"),
+            ));
         }
         let line = |(name, result): &(&str, Checked)| match result {
             Ok(()) => format!("ok     {name}\n"),
@@ -139,10 +152,10 @@ impl Case<'_> {
     async fn call(&self, phase: &str, generation: u64) -> Checked<String> {
         let key =
             |phase: &str| Uuid::new_v5(&self.business, format!("{phase} {generation}").as_bytes());
-        let (event, event_key) = if phase == "notify" {
-            ("task.submitted", key(phase))
-        } else {
-            ("task.before_submit", key("try"))
+        let (event, event_key) = match phase {
+            "notify" => ("task.submitted", key(phase)),
+            "call" => ("service.call", key(phase)),
+            _ => ("task.before_submit", key("try")),
         };
         let instance = self.business.as_u64_pair().0 >> 2;
         let mut data = json!({
@@ -254,6 +267,29 @@ impl Case<'_> {
         )
         .await
         .map(drop)
+    }
+
+    async fn confirm_alone(&self) -> Checked {
+        let before = self.state().await?;
+        self.reserve().await?;
+        self.call("confirm", 1).await?;
+        let first = self.state().await?;
+        self.call("confirm", 2).await?;
+        need(
+            before == first || first != self.state().await?,
+            "it was dropped; book it from its own data",
+        )
+    }
+
+    async fn call_twice(&self) -> Checked {
+        let first = self.call("call", 1).await?;
+        let again = self
+            .without_effect(
+                self.call("call", 1),
+                "it acted again; store event_key with the booking",
+            )
+            .await?;
+        need(first == again, "the answer changed; a repeat must get the first answer")
     }
 
     async fn cancel(&self, has_tried: bool) -> Checked {

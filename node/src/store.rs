@@ -60,6 +60,7 @@ impl Store for GroupStore {
             instance: row.instance,
             digest: row.digest,
             freed: row.freed,
+            withdrawn: row.withdrawn,
         }))
     }
 

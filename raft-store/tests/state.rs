@@ -212,7 +212,13 @@ async fn a_business_key_is_free_once_nobody_acknowledged_its_start() {
         let outcome = Outcome { class, code: "ended".into(), end_node: None, at: Millis(1_100) };
         Event::from(InstanceFinished { outcome, conclusion: None })
     };
-    let holder = || reader.business_key("leave", "B-1").unwrap().filter(|row| row.freed.is_none()).map(|row| row.instance);
+    let holder = || {
+        reader
+            .business_key("leave", "B-1")
+            .unwrap()
+            .filter(|row| row.freed.is_none())
+            .map(|row| row.instance)
+    };
     apply(&mut machine, 1, &begin(1)).await;
     apply(&mut machine, 2, &begin(2)).await;
     assert_eq!((holder(), reader.instance(key(2)).unwrap()), (Some(key(1)), None));

@@ -330,6 +330,11 @@ impl Delivery<'_> {
         let DefinitionRef { key: called, version } = &definition;
         let unknown = format!("there is no definition {called} version {version}");
         let started = if stored.map_err(|error| error.to_string())?.is_some() {
+            // After a block, the same visit calls again and finds the answers that it has got.
+            let visit =
+                self.sender.activity(call).map(|it| (key, it.branch, it.element, it.visit, called));
+            let proposal =
+                visit.map_or_else(|| self.request_id(), |it| crate::encoding::digest_of(&it));
             let child = Child {
                 parent: Parent { instance: key, call, depth },
                 family: self.sender.family(),
@@ -339,7 +344,7 @@ impl Delivery<'_> {
                 variables,
                 caller_path,
             };
-            start::start_child(self.context, child, self.request_id()).await
+            start::start_child(self.context, child, self.request_id(), proposal).await
         } else {
             Err(Failure::NotFound { code: "DEFINITION_NOT_FOUND".to_owned(), message: unknown })
         };

@@ -418,6 +418,7 @@ impl Store for World {
             instance,
             digest,
             freed: data.is_abandoned(instance).then_some(1),
+            withdrawn: Vec::new(),
         }))
     }
 

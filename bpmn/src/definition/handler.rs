@@ -17,6 +17,7 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 const NAME_BYTES: RangeInclusive<u64> = 1..=256;
 const TIMEOUT_MS: RangeInclusive<u64> = 10..=300_000;
 const PAUSE_MS: RangeInclusive<u64> = 1..=DAY_MS;
+const PRE_EVENT_PAUSE_MS: RangeInclusive<u64> = 1..=1_000;
 const EXPIRES_MS: RangeInclusive<u64> = 1_000..=366 * DAY_MS;
 const RETRIES_MAX: u64 = 100;
 /// A person waits for a pre-event.
@@ -246,7 +247,7 @@ impl Handler {
             ("endpoint", Some(bytes(self.receiver.name())), NAME_BYTES, " bytes long"),
             ("name", it.name.as_deref().map(bytes), NAME_BYTES, " bytes long"),
             ("timeout", it.timeout_ms, TIMEOUT_MS, " ms"),
-            ("pause", it.pause_ms, PAUSE_MS, " ms"),
+            ("pause", it.pause_ms, if asks { PRE_EVENT_PAUSE_MS } else { PAUSE_MS }, " ms"),
             ("expires", it.expires_ms, EXPIRES_MS, " ms"),
             ("retries", it.retries.map(u64::from), 0..=retries_max, ""),
         ] {
@@ -262,6 +263,11 @@ impl Handler {
         if self.events.is_empty() {
             let hint = "Name at least one, such as task.submitted.";
             return Err(HandlerFault::new("events", "The handler has no events.", hint));
+        }
+        let mut names = it.variables.iter().map(String::as_str).chain([self.receiver.name()]);
+        if let Some(name) = names.find(|name| name.is_empty() || name.starts_with(['=', '$'])) {
+            let hint = "A handler takes plain names and no expressions.";
+            return Err(HandlerFault::new("variables", format!("`{name}` is no name."), hint));
         }
         let is_worker = matches!(self.receiver, Receiver::Worker(_));
         for (option, is_useless, needs) in [

@@ -66,6 +66,11 @@ fn listeners<'a>(node: Node<'a, 'a>) -> Vec<Node<'a, 'a>> {
 /// Reads the handlers and listeners of a process, element or flow.
 pub(crate) fn read<'a>(context: &mut Context<'a>, node: Node<'a, 'a>) -> Read {
     let (mut read, tag) = (Read::default(), node.tag_name().name());
+    for stray in node.children().filter(|it| it.has_tag_name((QUORATE, "handler"))) {
+        let at = context.spot(node).at(context.position(stray));
+        let message = "The handler stands outside of extensionElements.";
+        context.report(rules::HANDLER_INVALID, at, message, "Put it into extensionElements.");
+    }
     for listener in listeners(node) {
         let (spot, position) = (context.spot(node), context.position(listener));
         let at = (listener, spot.at(position));

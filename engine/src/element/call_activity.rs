@@ -8,7 +8,7 @@ use expr::Value;
 use super::{boundary_event, compensation, io_mapping, repetition};
 use crate::back;
 use crate::command::{DefinitionRef, Variables};
-use crate::ctx::{Ctx, Move};
+use crate::ctx::{Automatism, Ctx, Move};
 use crate::data::evaluate::{self, optional, text};
 use crate::event::{
     CallCompleted, CallOpened, Cause, ChildNews, ChildWorked, IncidentCode, LocalsSet, Outcome,
@@ -102,6 +102,13 @@ pub(crate) fn pick(ctx: &Ctx<'_>, branch: LocalId, binding: &Binding) -> Result<
 pub(crate) fn news(ctx: &mut Ctx<'_>, id: LocalId, call: &Call, news: &ChildNews) {
     let activity = ctx.state().activity(id).expect("the caller has seen that it is open");
     let (branch, element) = (activity.branch, activity.element);
+    if let Some(why) = ctx.stopped.get(&Automatism::News) {
+        let text = format!(
+            "the called process may not end this one or send it back: {why}; resolve this incident to call it again"
+        );
+        close(ctx, id);
+        return ctx.park(branch, element, IncidentCode::PreEventBlocked, text);
+    }
     match news {
         ChildNews::Returned { to, operator, reason } => {
             back::child_returned(ctx, id, to, operator, reason.as_deref());

@@ -100,6 +100,8 @@ pub struct Reservation {
     pub names: Vec<Arc<str>>,
     /// Digest of their values, and of the decision or target.
     pub data: Uuid,
+    /// Digest of the command and the variables from which the step computed those values.
+    pub origin: Uuid,
     /// The ids in the request, a JSON object. A cancel repeats them.
     pub identity: String,
 }

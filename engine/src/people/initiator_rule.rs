@@ -2,15 +2,28 @@
 
 use bpmn::OnSelf;
 
-use super::{Desk, UnitSpec};
-use crate::event::Automatic;
+use super::{CantFind, Desk, UnitSpec};
+use crate::event::{Automatic, IncidentCode};
 
 /// Applies the rule. If a superior should decide but the initiator has none, the initiator is left
 /// out. If nobody else takes part, the rules for an empty task follow.
-pub(super) fn apply(desk: &Desk<'_, '_>, on_self: OnSelf, units: &mut Vec<UnitSpec>) {
-    let Some(initiator) = desk.ctx.state().initiator() else { return };
+pub(super) fn apply(
+    desk: &Desk<'_, '_>,
+    on_self: OnSelf,
+    units: &mut Vec<UnitSpec>,
+) -> Result<(), CantFind> {
+    let Some(initiator) = desk.ctx.state().initiator() else { return Ok(()) };
     if on_self == OnSelf::Approve {
-        return;
+        return Ok(());
+    }
+    // The initiator may not vote in person, and the vote must not get lost.
+    let is_skipped =
+        on_self == OnSelf::Skip && units.iter().any(|it| it.person() == Some(initiator));
+    if let Some(why) = desk.ctx.why_not_passed(desk.element).filter(|_| is_skipped) {
+        let message = format!(
+            "onSelf may not approve for {initiator}: {why}; resolve this incident to ask again"
+        );
+        return Err((IncidentCode::PreEventBlocked, message));
     }
     let lacks = desk.needs_person();
     units.retain_mut(|unit| {
@@ -32,6 +45,7 @@ pub(super) fn apply(desk: &Desk<'_, '_>, on_self: OnSelf, units: &mut Vec<UnitSp
         }
         !unit.is_everybody()
     });
+    Ok(())
 }
 
 /// If several people could act, the initiator is left out.

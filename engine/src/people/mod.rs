@@ -139,7 +139,7 @@ pub(crate) fn participants(
         return Ok(outright(skipped));
     }
     let mut units = named_people::units(&desk, rules)?;
-    initiator_rule::apply(&desk, rules.on_self, &mut units);
+    initiator_rule::apply(&desk, rules.on_self, &mut units)?;
     let one_each = one_unit_each(units);
     let mut units = match nobody_left::fill(&desk, rules, one_each)? {
         nobody_left::Filled::Units(units) => units,

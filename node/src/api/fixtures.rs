@@ -251,7 +251,8 @@ pub(crate) fn api(ready: bool) -> Api {
             standing: Some(Box::new(standing())),
             remedy: Some(Box::new(Remedy {
                 allowed: vec!["b".into(), "a".into()],
-                refused: vec![("c".into(), "it was never visited".into())], ..Remedy::default()
+                refused: vec![("c".into(), "it was never visited".into())],
+                ..Remedy::default()
             })),
         }),
         _ => Err(Failure::Rejected {

@@ -210,7 +210,6 @@ fn loopback(addresses: &Addresses) -> Result<(), Coded> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    
 
     fn valid() -> Config {
         Config::single("data".into(), "127.0.0.1:7400", "127.0.0.1:7402")
@@ -259,12 +258,12 @@ mod tests {
         }
 
         for endpoint in ["url = 'ftp://hr'", "url = 'http://hr'\ntimeout_ms = 0", "url = 'hr'"] {
-let mut config = valid();
-config.endpoints.insert("hr".into(), toml::from_str(endpoint).unwrap());
-assert_eq!(code(&config), "CONFIG_ENDPOINT", "{endpoint}");
-}
+            let mut config = valid();
+            config.endpoints.insert("hr".into(), toml::from_str(endpoint).unwrap());
+            assert_eq!(code(&config), "CONFIG_ENDPOINT", "{endpoint}");
+        }
 
-for hours in [0, 9_000] {
+        for hours in [0, 9_000] {
             let mut config = valid();
             config.limits.requests_kept_hours = hours;
             assert_eq!(code(&config), "CONFIG_LIMITS");

@@ -87,7 +87,13 @@ fn read(path: &PathBuf) -> Result<Table, Coded> {
     }
     let text = std::fs::read_to_string(path).map_err(|error| unreadable(&error))?;
     text.parse().map_err(|error: toml::de::Error| {
-        Coded::config("CONFIG_INVALID", format!("{} is not valid TOML: {error}", path.display()))
+        // The line itself is not shown, because it may have a secret.
+        let before = text.bytes().take(error.span().map_or(0, |it| it.start));
+        let line = before.filter(|it| *it == b'\n').count() + 1;
+        Coded::config(
+            "CONFIG_INVALID",
+            format!("{} is not valid TOML at line {line}: {}", path.display(), error.message()),
+        )
     })
 }
 

@@ -393,7 +393,8 @@ mod tests {
                 variables: engine::Variables::new(),
                 request_id,
                 at: None,
-                view: engine::View::Full, ack_token: None,
+                view: engine::View::Full,
+                ack_token: None,
             })
         };
         assert!(!is_idempotent(&start(None, None)));

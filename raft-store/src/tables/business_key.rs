@@ -22,6 +22,8 @@ pub struct BusinessKeyRow {
     pub before: Vec<Key>,
     /// The last generation of the instance, if it has given the key back.
     pub freed: Option<u32>,
+    /// The newest instances that were withdrawn, with their digests.
+    pub withdrawn: Vec<(Key, Digest)>,
 }
 
 /// Most instances that are kept in such a list.
@@ -45,9 +47,13 @@ pub(crate) fn find(
 pub(crate) fn set_free(db: &mut Rows<'_>, instance: &Instance, is_free: bool) -> Result<()> {
     let Some(business_key) = instance.business_key() else { return Ok(()) };
     let key = key(instance.key().partition(), &instance.definition().key, business_key);
-    if let Some(row) = get::<BusinessKeyRow>(db, &key)?
+    if let Some(mut row) = get::<BusinessKeyRow>(db, &key)?
         && row.instance == instance.key()
     {
+        if is_free && row.freed.is_none() && !instance.is_abandoned() {
+            row.withdrawn.push((row.instance, row.digest));
+            row.withdrawn.drain(..row.withdrawn.len().saturating_sub(BEFORE_MAX));
+        }
         db.put(
             key,
             codec::encode(&BusinessKeyRow { freed: is_free.then(|| instance.generation()), ..row }),
@@ -64,12 +70,12 @@ pub(crate) fn give(
     (instance, digest): (Key, Digest),
     old: Option<BusinessKeyRow>,
 ) {
-    let mut before = Vec::new();
+    let (mut before, mut withdrawn) = (Vec::new(), Vec::new());
     if let Some(old) = old {
-        before = old.before;
+        (before, withdrawn) = (old.before, old.withdrawn);
         before.push(old.instance);
         before.drain(..before.len().saturating_sub(BEFORE_MAX));
     }
-    let row = BusinessKeyRow { instance, digest, before, freed: None };
+    let row = BusinessKeyRow { instance, digest, before, freed: None, withdrawn };
     db.put(key(instance.partition(), definition, business_key), codec::encode(&row));
 }

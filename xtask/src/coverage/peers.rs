@@ -257,10 +257,10 @@ pub(super) const DIALECTS: &[[&str; 5]] = &[
     ],
     [
         "listeners",
-        "those of the others",
+        "`handler`, and those of the others",
         "`executionListener`, `taskListener`",
-        "`start`, `end`, `create`, `assignment`, `complete`",
-        "`start`, `end`, `create`, `assignment`, `complete`, `all`",
+        "`start`, `end`, `create`, `assignment`, `complete`, `take`, `update`, `delete`, `timeout`",
+        "`start`, `end`, `create`, `assignment`, `complete`, `take`, `update`, `delete`, `timeout`, `all`",
     ],
     ["message key", "`correlationKey`", "`subscription`", "own business key", "own business key"],
     ["skip", "-", "-", "-", "`skipExpression`"],

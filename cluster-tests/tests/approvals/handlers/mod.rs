@@ -9,6 +9,7 @@ mod listeners;
 mod endpoints;
 mod brokers;
 mod failover;
+mod combined;
 mod walk;
 
 use std::sync::{Mutex, mpsc};

@@ -266,8 +266,5 @@ fn s1_27_the_check_finds_what_a_handler_does_wrong() {
         assert!(!has_passed && said.contains(wrong), "{wrong}: {said}");
     }
     let (_, said) = cli(&["handler", "check", &party.url(), "--state", &party.url()]);
-    assert!(
-        said.contains("it acted again") && said.lines().all(|line| line.starts_with("WRONG")),
-        "{said}"
-    );
+    assert!(said.contains("it acted again") && said.matches("WRONG").count() == 7, "{said}");
 }

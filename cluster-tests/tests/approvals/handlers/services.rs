@@ -30,27 +30,25 @@ fn s0_01_s0_05_the_engine_calls_a_service_between_two_people_and_takes_its_line(
 
 #[test]
 fn s0_02_http_and_grpc_give_the_same_route_and_history() {
-    let [http, grpc] =
-        ["erp", "rpc"].map(|endpoint| {
-            let id = format!("s0-02-{endpoint}");
-            ERP.on(&id, |call| match (call.text("phase"), call.data["attempt"] == 1) {
-                ("try", _) => weak(),
-                (_, true) => broken(),
-                _ => Reaction::Answer(json!({"outcome": "approve", "variables": {"receipt": 17}})),
-            });
-            let case = Case::start(&having(
-                both_modes(&id, &format!(r#"quorate:endpoint="{endpoint}""#)),
-                &handler(SUBMIT, "").replace("erp", endpoint),
-            ));
-            good(case.work("n1", "ann", "complete", json!({"ack_token": "*"})));
-            case.reaches("n2");
-            assert!(case.told().iter().all(|it| (it.headers["content-type"]
+    let [http, grpc] = ["erp", "rpc"].map(|endpoint| {
+        let id = format!("s0-02-{endpoint}");
+        ERP.on(&id, |call| match (call.text("phase"), call.data["attempt"] == 1) {
+            ("try", _) => weak(),
+            (_, true) => broken(),
+            _ => Reaction::Answer(json!({"outcome": "approve", "variables": {"receipt": 17}})),
+        });
+        let case = Case::start(&having(
+            both_modes(&id, &format!(r#"quorate:endpoint="{endpoint}""#)),
+            &handler(SUBMIT, "").replace("erp", endpoint),
+        ));
+        good(case.work("n1", "ann", "complete", json!({"ack_token": "*"})));
+        case.reaches("n2");
+        assert!(case.told().iter().all(|it| (it.headers["content-type"]
                 == "application/grpc")
                 == (endpoint == "rpc")));
-            let trace =
-                good(get(&format!("/v1/instances/{}/trace", case.instance)))["entries"].take();
-            (each(&trace, "kind"), each(&trace, "node"), case.variables())
-        });
+        let trace = good(get(&format!("/v1/instances/{}/trace", case.instance)))["entries"].take();
+        (each(&trace, "kind"), each(&trace, "node"), case.variables())
+    });
     assert_eq!(http, grpc);
 }
 
@@ -135,4 +133,17 @@ fn the_http_tasks_of_three_tools_run_as_they_are() {
         assert!(text(&at(&ERP.url()).incident()["message"]).contains("outbound.http_task_hosts"));
     }
     assert_eq!(host.calls("")[0].headers["authorization"], "Bearer top-secret");
+
+    let noting = |model: &str| {
+        let smuggled = r#"={note: &quot;{{sec&quot; + &quot;rets.KEY}}&quot;}"#;
+        service("http", "", &model.replace("URL", &host.url()).replace("={a: amount}", smuggled))
+    };
+    assert!(text(&noting(zeebe).incident()["message"]).contains("only the model may"));
+    noting(&zeebe.replace("{{secrets.KEY}}", "plain")).reaches("n3");
+    assert_eq!(host.calls("").pop().unwrap().body, r#"{"note":"{{secrets.KEY}}"}"#);
+
+    let case = service("http", "", zeebe);
+    let resolve = format!("/v1/incidents/{}/resolve", text(&case.incident()["key"]));
+    good(post(&resolve, &json!({"variables": {"url": host.url()}})));
+    case.reaches("n3");
 }

@@ -11,9 +11,9 @@ use crate::command::{
 use crate::ctx::Ctx;
 use crate::directory::Directory;
 use crate::event::{
-    ActivityEvent, AssignedHow, Automatic, BackEvent, BackKind, Cause, ClosedHow, Dispatch,
-    DispatchKind, Event, IncidentEvent, InstanceEvent, InstanceFinished, ItemChange, ItemChanged,
-    NewItem, Purpose, TaskEvent, TokenEvent, Undone, WaitEvent, WentBack,
+    ActivityEvent, AssignedHow, Automatic, BackEvent, BackKind, Cause, ChildNews, ClosedHow,
+    Dispatch, DispatchKind, Event, IncidentEvent, InstanceEvent, InstanceFinished, ItemChange,
+    ItemChanged, NewItem, Parcel, Purpose, TaskEvent, TokenEvent, Undone, WaitEvent, WentBack,
 };
 use crate::instance::{ActivityState, Instance};
 use crate::key::LocalId;
@@ -23,6 +23,8 @@ use crate::key::LocalId;
 pub(super) struct Happening {
     /// The post-event.
     pub(super) event: EventName,
+    /// Index of its fact in the step.
+    pub(super) fact: usize,
     pub(super) branch: LocalId,
     /// The node and its visit.
     pub(super) visit: Option<(ElementIndex, u32)>,
@@ -79,6 +81,7 @@ impl Happening {
         Self {
             event,
             branch: Instance::ROOT_BRANCH,
+            fact: 0,
             visit: None,
             item: None,
             flow: None,
@@ -127,21 +130,26 @@ pub(super) fn own(command: &Command) -> Option<(EventName, Option<&Variables>)> 
     })
 }
 
-/// The events of a step that have handlers, and the command's own event, in order.
+/// The events of a step that have handlers or a pre-event, in order.
 pub(super) fn of(ctx: &Ctx<'_>, before: &Instance, command: &Command) -> Vec<Happening> {
     if !ctx.events().iter().any(Event::is_seen) {
         return Vec::new();
     }
     let (definition, directory) = (ctx.model.definition(), ctx.library.directory());
     let is_set = |key: &str| directory.handlers.get(key).is_some_and(|it| !it.is_empty());
-    if definition.handlers.is_empty() && !is_set(&definition.key) && !is_set("") {
+    if definition.handlers.is_empty()
+        && !is_set(&definition.key)
+        && !is_set("")
+        && before.dispatches().is_empty()
+    {
         return Vec::new();
     }
     let (state, own, found) = (before.clone(), own(command), Vec::new());
-    let mut reader = Reader { ctx, before, directory: &directory, state, own, found };
+    let mut reader = Reader { ctx, before, directory: &directory, state, fact: 0, own, found };
     for fact in ctx.events() {
         reader.read(fact);
         reader.state.apply(fact);
+        reader.fact += 1;
     }
     if let Command::SetVariables(SetVariables { activity: Some(id), .. }) = command {
         let task = before.item(*id).map_or(*id, |(task, _)| task);
@@ -157,6 +165,8 @@ struct Reader<'a> {
     directory: &'a Directory,
     /// The instance before the fact that is read.
     state: Instance,
+    /// Index of that fact.
+    fact: usize,
     /// The command's own event, until it is found.
     own: Option<(EventName, Option<&'a Variables>)>,
     found: Vec<Happening>,
@@ -165,10 +175,10 @@ struct Reader<'a> {
 impl Reader<'_> {
     fn add(&mut self, mut it: Happening) {
         let own = self.own.take_if(|(event, _)| *event == it.event);
-        it.is_own = own.is_some();
+        (it.fact, it.is_own) = (self.fact, own.is_some());
         it.told = self.handlers(&it, it.event);
         it.asked = it.event.pre_event().map(|event| self.handlers(&it, event)).unwrap_or_default();
-        if it.told.is_empty() && it.asked.is_empty() && !it.is_own {
+        if it.told.is_empty() && it.asked.is_empty() && it.event.pre_event().is_none() {
             return;
         }
         let named = if self.state.has_started() { &self.state } else { self.ctx.state() };
@@ -358,7 +368,11 @@ impl Reader<'_> {
         let id = |element| &self.ctx.element(element).id;
         let undone = |it: &Undone| json!({"node_id": id(it.element), "visit": it.visit, "operators": it.operators, "decision": it.decision});
         let undone: Vec<Json> = went.path.iter().map(undone).collect();
-        let to = (went.kind != BackKind::ToCaller).then(|| id(went.to));
+        let of_caller = self.ctx.state().parcels().values().find_map(|parcel| match parcel {
+            Parcel::ToParent { news: ChildNews::Returned { to, .. }, .. } => Some(to),
+            _ => None,
+        });
+        let to = if went.kind == BackKind::ToCaller { of_caller } else { Some(id(went.to)) };
         let details = json!({"to": to, "reason": went.reason, "undone": undone});
         self.add(it.by(Some(&went.operator).filter(|it| !it.is_empty())).with(details));
     }

@@ -1,7 +1,7 @@
 //! The HTTP tasks of Camunda 8, Camunda 7 and Flowable. Their inputs become one kind of request, and the
 //! answer becomes the variables that each tool would set.
 
-use bpmn::{HandlerOptions, HttpDialect, Receiver};
+use bpmn::{HandlerOptions, HttpDialect, Mapping, MappingSource, Receiver, Text};
 use expr::{Language, Value};
 use serde_json::{Value as Json, json};
 
@@ -19,21 +19,72 @@ const TIMEOUT_MS_MAX: u64 = 300_000;
 /// Most characters of a host and port.
 const HOST_CHARS_MAX: usize = 260;
 
+/// The two forms of `bpmnError`. A FEEL function has a fixed number of parameters.
+const ERROR: &str = "bpmnError: function(a, b) {code: a, message: b},";
+const ERROR_WITH_VARIABLES: &str =
+    "bpmnError: function(a, b, c) {code: a, message: b, variables: c},";
+
 /// An input as text. None if it is missing or empty.
 fn text(inputs: &Variables, name: &str) -> Option<String> {
     let found = inputs.get(name).filter(|it| **it != Value::Null)?.to_text();
     Some(found.trim().to_owned()).filter(|it| !it.is_empty())
 }
 
+/// An input as the model has it.
+fn source(written: &MappingSource) -> String {
+    match written {
+        MappingSource::Text(Text::Literal(text)) => text.clone(),
+        MappingSource::Text(Text::Expression(it)) => it.source.clone(),
+        MappingSource::List(items) => items.iter().map(source).collect(),
+        MappingSource::Map(entries) => entries.iter().map(|(_, it)| source(it)).collect(),
+    }
+}
+
+/// Why an input can't be obeyed.
+fn wrong(written: &Mapping, inputs: &Variables) -> Option<String> {
+    let (name, source) = (written.target.first()?, source(&written.source));
+    let found = text(inputs, name)?.to_uppercase();
+    let is_status =
+        |it: &str| it.len() == 3 && it.strip_suffix("XX").unwrap_or(it).parse::<u16>().is_ok();
+    let (is_right, hint) = match name.as_str() {
+        _ if source.starts_with("secrets.") => (false, "write a secret as {{secrets.NAME}}"),
+        "failStatusCodes" | "handleStatusCodes" => {
+            (found.split(',').map(str::trim).all(is_status), "write codes such as 404, 5XX")
+        }
+        "requestTimeout" | "readTimeoutInSeconds" => {
+            (found.parse::<u64>().is_ok(), "write a whole number")
+        }
+        "requestHeaders"
+            if source.contains(':') && found.lines().count() > source.lines().count() =>
+        {
+            (false, "a variable in a header may have no line break")
+        }
+        "requestHeaders" => (
+            found.lines().all(|it| it.contains(':') || it.trim().is_empty()),
+            "write one `name: value` in each line",
+        ),
+        _ => return None,
+    };
+    (!is_right).then(|| format!("the input {name} is not usable; {hint}"))
+}
+
+fn drop_nulls(body: &mut Json) {
+    if let Json::Object(members) = body {
+        members.retain(|_, it| !it.is_null());
+        members.values_mut().for_each(drop_nulls);
+    }
+}
+
 /// The host and the request of a task with these inputs. Its timeout goes to `options`.
 pub(super) fn request(
     dialect: HttpDialect,
+    written: &[Mapping],
     inputs: &Variables,
     options: &mut HandlerOptions,
 ) -> (Receiver, Data) {
     let json = |name: &str| inputs.get(name).map_or(Json::Null, Value::to_json);
     let number = |name| text(inputs, name)?.parse::<u64>().ok().filter(|it| *it > 0);
-    let (sent, timeout_ms) = match dialect {
+    let (mut sent, timeout_ms) = match dialect {
         HttpDialect::Camunda8 => {
             let sent = json!({
                 "method": json("method"),
@@ -66,6 +117,17 @@ pub(super) fn request(
             )
         }
     };
+    if text(inputs, "ignoreNullValues").is_some_and(|it| it == "true") {
+        drop_nulls(&mut sent["body"]);
+    }
+    // Only the model may ask for a secret. Variables come from anybody.
+    let sources: String = written.iter().map(|it| source(&it.source)).collect();
+    sent["secrets"] = sources
+        .split("{{secrets.")
+        .skip(1)
+        .filter_map(|rest| Some(rest.split_once("}}")?.0))
+        .collect();
+    sent["wrong"] = json!(written.iter().find_map(|it| wrong(it, inputs)));
     options.timeout_ms = timeout_ms.map(|ms| ms.min(TIMEOUT_MS_MAX));
     // This name only chooses the lane. Whoever calls reads the URL properly.
     let authority =
@@ -120,10 +182,9 @@ fn camunda_8(
     let header = |name: &str| {
         headers.iter().find(|it| it.0 == name && !it.1.trim().is_empty()).map(|it| it.1.trim())
     };
-    let evaluated = |name: &str, seen: &Variables| {
+    let evaluated = |name: &str, functions: &str, seen: &Variables| {
         let Some(source) = header(name) else { return Ok(Value::Null) };
-        let functions = "bpmnError: function(code, message) {code: code, message: message}";
-        let source = format!("{{{functions}, found: ({})}}.found", source.trim_start_matches('='));
+        let source = format!("{{{functions} found: ({})}}.found", source.trim_start_matches('='));
         let program = expr::parse(Language::Feel, &source, &ctx.limits.expr)
             .map_err(|error| format!("{name}: {error}"))?;
         let found =
@@ -146,7 +207,7 @@ fn camunda_8(
     if failure.is_none() {
         variables
             .extend(header("resultVariable").map(|name| (name.into(), seen["response"].clone())));
-        match evaluated("resultExpression", &seen)? {
+        match evaluated("resultExpression", "", &seen)? {
             Value::Context(results) => variables.extend(results.as_ref().clone()),
             Value::Null => {}
             other => {
@@ -158,7 +219,13 @@ fn camunda_8(
         }
     }
     seen.extend(variables.clone());
-    let thrown = evaluated("errorExpression", &seen)?.to_json();
+    let thrown = match evaluated("errorExpression", ERROR_WITH_VARIABLES, &seen) {
+        Ok(Value::Null) | Err(_) => evaluated("errorExpression", ERROR, &seen)?.to_json(),
+        Ok(thrown) => thrown.to_json(),
+    };
+    if let Value::Context(more) = value(&thrown["variables"])? {
+        variables.extend(more.as_ref().clone());
+    }
     let error = thrown["code"]
         .as_str()
         .map(|code| (code.to_owned(), thrown["message"].as_str().unwrap_or_default().to_owned()));

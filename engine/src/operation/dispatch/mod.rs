@@ -59,6 +59,7 @@ pub(crate) fn follow(
     for (id, happening) in passed {
         reservation::confirm(ctx, id, happening);
     }
+    happenings.iter().for_each(|it| reservation::confirm_removed(ctx, it));
     reservation::cancel_outdated(ctx);
     for happening in &happenings {
         for handler in &happening.told {

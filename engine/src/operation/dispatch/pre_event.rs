@@ -120,7 +120,7 @@ struct Asking<'a> {
     terms: &'a Terms<'a>,
     /// The event that the command asks for.
     own: Option<&'a Happening>,
-    brought: Variables,
+    command: &'a Command,
     /// Digest of what the command wants. It is the same alone and in a batch.
     intent: Uuid,
     /// The token for the answers that this intent has got so far.
@@ -148,8 +148,9 @@ pub(super) fn check<'h>(
 ) -> Result<Verdict<'h>, Rejection> {
     let own = happenings.iter().find(|it| it.is_own);
     let asked = happenings.iter().filter(|it| !it.asked.is_empty());
-    let asked: Vec<_> =
-        asked.filter_map(|it| Some((it, what_a_block_stops(ctx, it, own.is_some())?))).collect();
+    let asked: Vec<_> = asked
+        .filter_map(|it| Some((it, what_a_block_stops(ctx, command, it, own.is_some())?)))
+        .collect();
     if asked.is_empty() {
         return Ok(Verdict::Passed(Vec::new()));
     }
@@ -195,8 +196,14 @@ pub(super) fn check<'h>(
 
 /// The automatism that a block of this event stops, or `Some(None)` if it refuses the command. None if
 /// nothing can stop the event, as with a correction. Then nobody is asked.
-fn what_a_block_stops(ctx: &Ctx<'_>, it: &Happening, has_own: bool) -> Option<Option<Automatism>> {
+fn what_a_block_stops(
+    ctx: &Ctx<'_>,
+    command: &Command,
+    it: &Happening,
+    has_own: bool,
+) -> Option<Option<Automatism>> {
     let times_out = |fact: &Event| matches!(fact, Event::Task(TaskEvent::Decided(it)) if it.automatic == Some(Automatic::Deadline));
+    let moves = ctx.moves.partition_point(|before| *before <= it.fact);
     let automatism = match (it.event, &it.automatic) {
         _ if it.is_own => return Some(None),
         (_, Some(Automatic::Deadline)) => Automatism::Deadline,
@@ -206,7 +213,12 @@ fn what_a_block_stops(ctx: &Ctx<'_>, it: &Happening, has_own: bool) -> Option<Op
         (EventName::Finished | EventName::Returned, _) if ctx.events().iter().any(times_out) => {
             Automatism::Deadline
         }
-        (EventName::Finished, _) if ctx.moves > 0 => Automatism::Finish(ctx.moves),
+        (EventName::Finished | EventName::Returned, _) => match command {
+            _ if moves > 0 => Automatism::Move(moves),
+            Command::ChildNews(_) => Automatism::News,
+            Command::Work(_) | Command::Govern(_) => return Some(None),
+            _ => return None,
+        },
         _ => return None,
     };
     (!ctx.stopped.contains_key(&automatism)).then_some(Some(automatism))
@@ -217,10 +229,36 @@ fn choice(it: &Happening) -> Json {
     json!([it.detail("decision").unwrap_or(APPROVE), it.detail("to"), it.detail("outcome")])
 }
 
+/// The variables that an answer may rest on.
+fn basis(variables: &Variables) -> Variables {
+    let mut basis = expr::canonical_entries(variables);
+    basis.remove(DECISION);
+    basis
+}
+
+/// Digest of the choice of an event, and of its variables with these names.
+fn data(it: &Happening, names: &[Arc<str>]) -> Uuid {
+    let basis = basis(&it.variables);
+    let values: Vec<_> =
+        names.iter().map(|name| basis.get(name).map(expr::Value::to_json)).collect();
+    request::digest(&json!([choice(it), values]))
+}
+
+/// True if the answer to an earlier try does not hold for this event.
+fn has_changed(it: &Happening, old: &Reservation, new: &Reservation) -> bool {
+    let is_other_person = old.person.is_some() && new.person.is_some() && old.person != new.person;
+    // A person who takes over from an automatism brings the variables that it lacked.
+    let takes_over = it.is_own
+        && old.event == EventName::BeforeSubmit
+        && (old.item.is_none() || old.person.is_none());
+    let is_other_data = old.data != data(it, &old.names) || (old.names != new.names && !takes_over);
+    is_other_person || (is_other_data && old.origin != new.origin)
+}
+
 impl<'a> Asking<'a> {
     fn new(
         before: &'a Instance,
-        command: &Command,
+        command: &'a Command,
         terms: &'a Terms<'a>,
         own: Option<&'a Happening>,
     ) -> Self {
@@ -241,7 +279,7 @@ impl<'a> Asking<'a> {
             before.key(),
             request::digest(&json!([intent, warnings])).as_u64_pair().1
         );
-        Self { before, terms, own, brought, intent, ack_token }
+        Self { before, terms, own, command, intent, ack_token }
     }
 
     fn has_token(&self) -> bool {
@@ -249,7 +287,7 @@ impl<'a> Asking<'a> {
     }
 
     fn has_read(&self) -> bool {
-        self.has_token() || self.terms.ack_token == Some(ACK_ALL)
+        self.own.is_none() || self.has_token() || self.terms.ack_token == Some(ACK_ALL)
     }
 
     /// True if the command should ask no more: somebody cancelled its try, or its answers keep getting old.
@@ -263,33 +301,19 @@ impl<'a> Asking<'a> {
         awaited.last().is_some_and(is_gone) || wasted.count() > WASTED_MAX
     }
 
-    /// The variables that an answer rests on. Those that the step computes are left out where that is
-    /// possible, because they may differ each time.
-    fn basis(&self, it: &Happening) -> Variables {
-        let mut variables = match it.automatic {
-            None if !it.is_own => self
-                .before
-                .variables_seen(it.branch)
-                .into_iter()
-                .chain(self.brought.clone())
-                .collect(),
-            _ => it.variables.clone(),
-        };
-        variables.remove(DECISION);
-        expr::canonical_entries(&variables)
-    }
-
-    fn data(&self, it: &Happening, names: &[Arc<str>]) -> Uuid {
-        let basis = self.basis(it);
-        let values: Vec<_> =
-            names.iter().map(|name| basis.get(name).map(expr::Value::to_json)).collect();
-        request::digest(&json!([choice(it), values]))
+    /// Digest of what the variables of an event were computed from. A value such as `now()` differs in
+    /// each run of a command, and must not make it ask forever.
+    fn origin(&self, it: &Happening) -> Uuid {
+        let branch = Some(it.branch).filter(|id| *id < self.before.next_id());
+        let seen = basis(&self.before.variables_seen(branch.unwrap_or(Instance::ROOT_BRANCH)));
+        let command = self.own.is_none().then(|| format!("{:?}", self.command));
+        request::digest(&json!([self.intent, command, choice(it), request::variables(&seen, &[])]))
     }
 
     fn reservation(&self, it: &Happening, event: EventName, index: usize) -> Reservation {
         let Named { name, handler } = &it.asked[index];
         let names: Vec<Arc<str>> = match handler.options.variables.as_slice() {
-            [] => self.basis(it).into_keys().collect(),
+            [] => basis(&it.variables).into_keys().collect(),
             named => named.iter().map(|name| name.as_str().into()).collect(),
         };
         let is_pending =
@@ -313,7 +337,8 @@ impl<'a> Asking<'a> {
             asked_by: self.own.and_then(|own| own.person.clone()),
             asked_at: self.own.unwrap_or(it).item.filter(is_pending),
             intent: self.intent,
-            data: self.data(it, &names),
+            data: data(it, &names),
+            origin: self.origin(it),
             names,
             identity: Json::Object(identity).to_string(),
         }
@@ -358,13 +383,7 @@ impl<'a> Asking<'a> {
         let mut earlier = None;
         if let Some((id, dispatch, old)) = self.earlier(named, &new, used) {
             let is_awaited = old.intent == new.intent && self.terms.awaited.contains(&id);
-            // While a command waits, other branches may set variables all the time. Only those that the
-            // handler names make it ask again.
-            let is_trusted = is_awaited && (options.variables.is_empty() || it.automatic.is_some());
-            let is_other_person =
-                old.person.is_some() && new.person.is_some() && old.person != new.person;
-            let has_changed =
-                !is_trusted && (is_other_person || old.data != self.data(it, &old.names));
+            let has_changed = has_changed(it, old, &new);
             let is_fresh = is_awaited || (old.intent == new.intent && self.has_token());
             let message = dispatch.progress.message.clone().unwrap_or_default();
             let is_unattended = self.own.is_none() && !options.repeatable;

@@ -31,6 +31,18 @@ pub(super) fn confirm(ctx: &mut Ctx<'_>, id: LocalId, happening: &Happening) {
     }
 }
 
+/// Confirms what was reserved for an event by handlers that have been removed since.
+pub(super) fn confirm_removed(ctx: &mut Ctx<'_>, happening: &Happening) {
+    let event = (happening.event.pre_event(), happening.visit);
+    let removed = tries(ctx.state(), |tried, it| {
+        matches!(tried.progress.state, DispatchState::Reserved | DispatchState::WeakBlocked)
+            && (Some(it.event), it.visit) == event
+            && (it.item.is_none() || it.item == happening.item)
+            && happening.asked.iter().all(|named| named.name != tried.handler)
+    });
+    removed.into_iter().for_each(|id| confirm(ctx, id, happening));
+}
+
 /// True if the handler of a try wants a cancel, and may have something to give back.
 pub(super) fn is_owed_a_cancel(tried: &Dispatch) -> bool {
     tried.options.cancel && (tried.progress.may_have_acted || tried.progress.state.is_under_way())
@@ -83,7 +95,7 @@ pub(super) fn cancel_outdated(ctx: &mut Ctx<'_>) {
     if ctx.state().dispatches().is_empty() || !ctx.events().iter().any(Event::is_seen) {
         return;
     }
-    let closed = tries(ctx.state(), |_, it| !can_come(ctx, it));
+    let closed = tries(ctx.state(), |tried, it| !can_come(ctx, tried, it));
     cancel(ctx, &closed, "closed");
     let given_away = |item| ctx.events().iter().any(|fact| gives_away(fact) == Some(item));
     let moved =
@@ -106,7 +118,9 @@ fn gives_away(fact: &Event) -> Option<LocalId> {
     }
 }
 
-fn can_come(ctx: &Ctx<'_>, it: &Reservation) -> bool {
+/// True if the operation of a try is still expected. In doubt, a try stays if its handler can't give
+/// anything back, because that handler would act again under a new key.
+fn can_come(ctx: &Ctx<'_>, tried: &Dispatch, it: &Reservation) -> bool {
     let state = ctx.state();
     let is_pending = |item| state.item(item).is_some_and(|(_, it)| it.is_pending());
     let went_back =
@@ -114,20 +128,21 @@ fn can_come(ctx: &Ctx<'_>, it: &Reservation) -> bool {
     match (it.event, it.visit, it.item) {
         _ if state.status() == Status::Finished => false,
         (EventName::BeforeStart, ..) => false,
-        (EventName::BeforeTerminate | EventName::BeforeWithdraw, ..) => true,
+        (EventName::BeforeTerminate | EventName::BeforeWithdraw, ..) => {
+            identity(it)["generation"] == state.generation()
+        }
         (EventName::BeforeRetract, ..) => {
+            let went_on =
+                ctx.events().iter().any(|fact| matches!(fact, Event::Task(TaskEvent::Decided(_))));
             !went_back()
-                && !ctx
-                    .events()
-                    .iter()
-                    .any(|fact| matches!(fact, Event::Task(TaskEvent::Decided(_))))
+                && (!went_on || !tried.options.cancel || tried.progress.state.is_under_way())
         }
         (_, _, Some(item)) => is_pending(item),
         // A skip failed, and the node waits for a person.
         (_, Some((element, visit)), None) if state.visits(element) >= visit => {
             state.activities().values().any(|open| (open.element, open.visit) == (element, visit))
         }
-        _ => it.asked_at.map_or_else(|| !went_back(), is_pending),
+        _ => it.asked_at.filter(|_| tried.options.cancel).map_or_else(|| !went_back(), is_pending),
     }
 }
 

@@ -69,7 +69,13 @@ fn open(ctx: &mut Ctx<'_>, id: LocalId) -> Option<LocalId> {
         HandlerOptions { retries: Some(job.attempts_max - 1), ..HandlerOptions::default() };
     let (receiver, data) = match http {
         Some(dialect) => {
-            http_task::request(dialect, &state.branch(activity.branch).locals, &mut options)
+            let written = &ctx.element(activity.element).extras().inputs;
+            http_task::request(
+                dialect,
+                written,
+                &state.branch(activity.branch).locals,
+                &mut options,
+            )
         }
         None => {
             let mut data = identity.clone();
