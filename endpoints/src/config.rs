@@ -112,6 +112,30 @@ impl EndpointConfig {
                 return Err(format!("{key} is {found}; it must be {min} to {max}"));
             }
         }
+        self.check_fit(kind, &url)?;
+        let read = |key, source: &Option<SecretSource>| {
+            source
+                .as_ref()
+                .map(SecretSource::read)
+                .transpose()
+                .map_err(|why| format!("{key}: {why}"))
+        };
+        let certificates = self.ca_file.as_ref().map(std::fs::read).transpose();
+        Ok(Checked {
+            config: self.clone(),
+            kind,
+            url,
+            network: network.clone(),
+            secret: read("secret", &self.secret)?,
+            token: read("token", &self.token)?,
+            password: read("password", &self.password)?,
+            certificates: certificates
+                .map_err(|error| format!("ca_file can't be read: {error}"))?,
+        })
+    }
+
+    /// Refuses settings that mean nothing for this URL.
+    fn check_fit(&self, kind: Kind, url: &Url) -> Result<(), String> {
         let is_name = |name: &Option<String>| {
             kind == Kind::Amqp && name.iter().all(|it| it.len() <= BROKER_NAME_BYTES_MAX)
         };
@@ -164,25 +188,7 @@ impl EndpointConfig {
                 return Err(format!("{key} {rule}"));
             }
         }
-        let read = |key, source: &Option<SecretSource>| {
-            source
-                .as_ref()
-                .map(SecretSource::read)
-                .transpose()
-                .map_err(|why| format!("{key}: {why}"))
-        };
-        let certificates = self.ca_file.as_ref().map(std::fs::read).transpose();
-        Ok(Checked {
-            config: self.clone(),
-            kind,
-            url,
-            network: network.clone(),
-            secret: read("secret", &self.secret)?,
-            token: read("token", &self.token)?,
-            password: read("password", &self.password)?,
-            certificates: certificates
-                .map_err(|error| format!("ca_file can't be read: {error}"))?,
-        })
+        Ok(())
     }
 
     /// True if the URL has a password, which no configuration may.

@@ -137,7 +137,7 @@ impl Gate {
             (place, probe.filter(|_| self.broken().is_some()))
         };
         let until = patience.is_urgent.then(deadline);
-        let _entered = match until {
+        let entered = match until {
             Some(until) => timeout_at(until, entry).await.map_err(|_| {
                 self.turn_away(format!(
                     "not called, because other calls left no room within {timeout_ms} ms"
@@ -146,6 +146,11 @@ impl Gate {
             None => entry.await,
         };
         if let Some(outage) = self.broken().filter(|it| it.last_at.elapsed() < OPEN) {
+            drop(entered);
+            // Each failure is written to the log. A backlog that fails at full speed would slow all others.
+            if !patience.is_urgent {
+                tokio::time::sleep(OPEN).await;
+            }
             return Err(self.turn_away(format!(
                 "not called, because the circuit breaker is open after: {}",
                 outage.last_message
@@ -153,8 +158,14 @@ impl Gate {
         }
         let since = Instant::now();
         let answer = timeout_at(until.unwrap_or_else(deadline), call).await;
-        let answer = answer
-            .unwrap_or_else(|_| Err(CallFailed::down(format!("no answer within {timeout_ms} ms"))));
+        let answer = answer.unwrap_or_else(|_| {
+            // One impatient handler must not open the breaker for all others.
+            let is_down = timeout_ms >= self.timeout_ms;
+            Err(CallFailed {
+                is_down,
+                ..CallFailed::once(format!("no answer within {timeout_ms} ms"))
+            })
+        });
         let (mut counts, mut outage) = (lock(&self.counts), lock(&self.outage));
         counts.seconds += since.elapsed().as_secs_f64();
         counts.answered += u64::from(answer.is_ok());

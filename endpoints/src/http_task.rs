@@ -73,10 +73,17 @@ impl HttpTasks {
     ) -> Result<String, CallFailed> {
         let (mut asked, mut secrets) =
             (serde_json::from_str::<Value>(request).unwrap_or_default(), Vec::new());
+        let has_secret_url = text(&asked["url"]).contains("{{secrets.");
         let prepared = allowed_secrets(&asked)
             .and_then(|allowed| self.fill(&mut asked, &allowed, &mut secrets))
             .and_then(|()| prepare(key, &asked, &mut secrets));
-        let prepared = prepared.and_then(|(url, request)| Ok((self.gate(&url)?, request)));
+        let prepared = prepared.and_then(|(url, request)| match self.gate(&url) {
+            Err(_) if has_secret_url => Err(
+                "the host is not allowed by outbound.http_task_hosts or outbound.allow_networks"
+                    .to_owned(),
+            ),
+            gate => Ok((gate?, request)),
+        });
         let (gate, request) =
             prepared.map_err(|why| CallFailed::for_good(hidden(why, &secrets)))?;
         let client = self
@@ -84,7 +91,8 @@ impl HttpTasks {
             .get_or_init(|| http::client(&self.network, SYSTEM_ROOTS.clone(), Kind::Http));
         let call = async {
             let (head, body) = http::exchange(client, request, ANSWER_BYTES_MAX).await?;
-            let body = hidden(body.ok_or_else(|| http::too_large(ANSWER_BYTES_MAX))?, &secrets);
+            let body =
+                without_secrets(body.ok_or_else(|| http::too_large(ANSWER_BYTES_MAX))?, &secrets);
             let shown =
                 |value: &[u8]| hidden(String::from_utf8_lossy(value).into_owned(), &secrets);
             let headers: Value = head
@@ -150,6 +158,8 @@ impl HttpTasks {
                 format!("the folder outbound.http_task_secrets has no secret {name}")
             })?;
             *text = text.replace(&placeholder(name), &secret.0);
+            used.push(Secret(url::form_urlencoded::byte_serialize(secret.0.as_bytes()).collect()));
+            used.push(Secret(secret.0.escape_debug().collect()));
             used.push(secret);
         }
         Ok(())
@@ -160,20 +170,17 @@ fn placeholder(secret: &str) -> String {
     format!("{{{{secrets.{secret}}}}}")
 }
 
-/// The secrets of a request that may be made. It has none of them more often than its model.
+/// The secrets of a request, if it may be made.
 fn allowed_secrets(asked: &Value) -> Result<Vec<String>, String> {
-    let names: Vec<String> = asked["secrets"].as_array().into_iter().flatten().map(text).collect();
-    let whole = asked.to_string();
-    let is_smuggled = |name: &&String| {
-        whole.matches(&placeholder(name)).count() > names.iter().filter(|it| it == name).count()
-    };
-    match (asked["wrong"].as_str(), names.iter().find(is_smuggled)) {
-        (Some(wrong), _) => Err(wrong.to_owned()),
-        (_, Some(name)) => {
-            Err(format!("a variable asks for the secret {name}; only the model may do that"))
-        }
-        _ => Ok(names),
-    }
+    let names = asked["secrets"].as_array().into_iter().flatten().map(text);
+    asked["wrong"].as_str().map_or_else(|| Ok(names.collect()), |wrong| Err(wrong.to_owned()))
+}
+
+/// A body without the secrets that it echoes. JSON has many ways to write one letter.
+fn without_secrets(body: String, secrets: &[Secret]) -> String {
+    let plain = secrets.first().and_then(|_| body.parse::<Value>().ok()).map(|it| it.to_string());
+    let echoes = |plain: &String| secrets.iter().any(|it| plain.contains(&it.0));
+    hidden(plain.filter(echoes).unwrap_or(body), secrets)
 }
 
 fn text(value: &Value) -> String {

@@ -23,7 +23,7 @@ pub struct HandlerCheck {
     #[arg(long, value_name = "URL")]
     state: Option<String>,
     /// Variables with which the handler lets a submit pass, as a JSON object
-    #[arg(long, value_name = "JSON", default_value = "{}", value_parser = |text: &str| text.parse::<Value>())]
+    #[arg(long, default_value = "{}", value_parser = |text: &str| text.parse::<Value>())]
     variables: Value,
     /// The node that the events name
     #[arg(long, default_value = "approve")]
@@ -32,10 +32,10 @@ pub struct HandlerCheck {
     #[arg(long, value_delimiter = ',', default_value = "try,confirm,cancel,notify,call", value_parser = ["try", "confirm", "cancel", "notify", "call"])]
     phases: Vec<String>,
     /// Sign the calls with the secret in this variable of the environment
-    #[arg(long, value_name = "NAME")]
+    #[arg(long)]
     secret_env: Option<String>,
     /// Send the bearer token in this variable of the environment
-    #[arg(long, value_name = "NAME")]
+    #[arg(long)]
     token_env: Option<String>,
     /// Trust the certificates in this file
     #[arg(long, value_name = "FILE")]

@@ -330,11 +330,10 @@ impl Delivery<'_> {
         let DefinitionRef { key: called, version } = &definition;
         let unknown = format!("there is no definition {called} version {version}");
         let started = if stored.map_err(|error| error.to_string())?.is_some() {
-            // After a block, the same visit calls again and finds the answers that it has got.
-            let visit =
-                self.sender.activity(call).map(|it| (key, it.branch, it.element, it.visit, called));
+            // After a block, the same branch calls again and finds the answers that it has got.
+            let place = self.sender.activity(call).map(|it| (key, it.branch, it.element, called));
             let proposal =
-                visit.map_or_else(|| self.request_id(), |it| crate::encoding::digest_of(&it));
+                place.map_or_else(|| self.request_id(), |it| crate::encoding::digest_of(&it));
             let child = Child {
                 parent: Parent { instance: key, call, depth },
                 family: self.sender.family(),

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use engine::mailbox::{
-    Address, Asker, Delivered, Heard, MailAnswer, MailFact, MailboxBatch, Mailed, Posted, Receiver,
-    ScheduleRow, Shelf, SignalRow, Turn, Unposted, next_firing,
+    Address, Addressee, Asker, Delivered, Heard, MailAnswer, MailFact, MailboxBatch, Mailed,
+    Posted, ScheduleRow, Shelf, SignalRow, Turn, Unposted, next_firing,
 };
 use engine::{Digest, Key, Millis, Request, Variables};
 use serde::Serialize;
@@ -326,13 +326,13 @@ impl Deciding<'_> {
         at: &Address,
         number: u64,
         definition: &Arc<str>,
-        receiver: &Receiver,
+        receiver: &Addressee,
         delivered: Delivered,
     ) -> Result<(), StoreError> {
         let told_before = self.draft.told.len();
         self.turn(at, |turn| turn.settle(number, definition, receiver, delivered))?;
         // The new entries belong to this delivery.
-        let started = matches!(receiver, Receiver::Start { .. });
+        let started = matches!(receiver, Addressee::Start { .. });
         let mut taken = Vec::new();
         for told in &mut self.draft.told[told_before..] {
             if let Ok(correlated) = &mut told.outcome {

@@ -10,7 +10,7 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::mailbox::{Address, Delivered, Mail, Receiver};
+use engine::mailbox::{Address, Addressee, Delivered, Mail};
 use engine::{Command, Key, Variables, View};
 use futures::FutureExt;
 use ractor::ActorRef;
@@ -43,7 +43,7 @@ pub(super) struct Deliveries {
 
 struct Open {
     at: Address,
-    receiver: Receiver,
+    receiver: Addressee,
     /// True if a caller waits to hear who takes the message.
     is_asked: bool,
     failures: u32,
@@ -165,7 +165,7 @@ impl Deliveries {
     pub(super) fn answered(
         &mut self,
         id: DeliveryId,
-        receiver: Receiver,
+        receiver: Addressee,
         outcome: Result<Delivered, String>,
     ) -> Option<Input> {
         self.in_flight -= 1;
@@ -199,7 +199,7 @@ struct Delivery {
     context: Arc<Context>,
     id: DeliveryId,
     name: Arc<str>,
-    receiver: Receiver,
+    receiver: Addressee,
     is_asked: bool,
 }
 
@@ -210,8 +210,8 @@ impl Delivery {
         // Without variables the message is no longer kept, and the result does not matter.
         let Some(variables) = carried else { return Ok(Delivered::Refused) };
         match &self.receiver {
-            Receiver::Subscription(subscription) => self.give(*subscription, variables).await,
-            Receiver::Start { version, element } => self.start(*version, element, variables).await,
+            Addressee::Subscription(subscription) => self.give(*subscription, variables).await,
+            Addressee::Start { version, element } => self.start(*version, element, variables).await,
         }
     }
 

@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::mailbox::{Address, Delivered, MailFact, Receiver, ScheduleRow};
+use engine::mailbox::{Address, Addressee, Delivered, MailFact, ScheduleRow};
 use engine::{Applied, Millis, Partition, Record};
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tokio::sync::oneshot;
@@ -44,7 +44,7 @@ pub(crate) enum MailMsg {
     /// Something was deployed here. Only a hint.
     Deployed,
     /// A delivery has succeeded or failed.
-    Delivered { id: DeliveryId, receiver: Receiver, outcome: Result<Delivered, String> },
+    Delivered { id: DeliveryId, receiver: Addressee, outcome: Result<Delivered, String> },
     /// A failed delivery has to be tried again.
     Redeliver(DeliveryId),
     /// A signal has reached every instance, or not all.
@@ -82,7 +82,7 @@ pub(crate) enum Input {
         at: Address,
         number: u64,
         definition: Arc<str>,
-        receiver: Receiver,
+        receiver: Addressee,
         delivered: Delivered,
     },
     /// Deadlines at this address have passed.

@@ -271,6 +271,7 @@ fn draft(book: &mut Book<'_>) {
     book.reassign("tom", "eve");
     book.govern("root", "handover", json!({ "from": "eve", "to": "ann", "reason": "why" }));
     book.govern("ines", "remind", json!({}));
+    book.act(&format!("/v1/reservations/{}/give-up", book.instance()), by(json!({}), "ann"));
     book.govern("ann", "comments", json!({ "text": "see the offer" }));
     book.govern("ann", "copies", json!({ "users": ["kim"], "circulate": true }));
     book.govern("kim", "copies/read", json!({ "opinion": "noted" }));

@@ -86,6 +86,8 @@ pub struct Reservation {
     pub twin: usize,
     /// The node and its visit, for an event of a task.
     pub visit: Option<(ElementIndex, u32)>,
+    /// The branch of the event. For a new branch, the nearest one around it that existed.
+    pub branch: LocalId,
     /// The work item, if it existed when the handler was asked.
     pub item: Option<LocalId>,
     /// The person in whose name the operation is done.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::facts::{Address, Asker, Mail, MailFact, Receiver, Waiting};
+use super::facts::{Address, Addressee, Asker, Mail, MailFact, Waiting};
 use crate::command::Variables;
 use crate::key::{Key, Millis};
 
@@ -218,7 +218,7 @@ impl<'a> Turn<'a> {
         let mut given = Vec::new();
         for waiting in self.shelf.waiting.values() {
             if waiting.busy.is_none() && self.may_have(&mail, waiting) {
-                let receiver = Receiver::Subscription(waiting.subscription);
+                let receiver = Addressee::Subscription(waiting.subscription);
                 mail.open.insert(waiting.definition.clone(), receiver);
                 given.push(Waiting { busy: Some(number), ..waiting.clone() });
             }
@@ -226,7 +226,7 @@ impl<'a> Turn<'a> {
         for (definition, version, element) in starts {
             let is_full = mail.asker.is_some() && !mail.open.is_empty();
             if !is_full && !mail.open.contains_key(&definition) {
-                mail.open.insert(definition, Receiver::Start { version, element });
+                mail.open.insert(definition, Addressee::Start { version, element });
             }
         }
         if !self.is_wanted(&mail) {
@@ -243,7 +243,7 @@ impl<'a> Turn<'a> {
         &mut self,
         number: u64,
         definition: &Arc<str>,
-        receiver: &Receiver,
+        receiver: &Addressee,
         delivered: Delivered,
     ) {
         let Some(mail) = self.shelf.mails.get(&number) else { return };
@@ -253,10 +253,10 @@ impl<'a> Turn<'a> {
         let mut mail = mail.clone();
         mail.open.remove(definition);
         let waiting = match receiver {
-            Receiver::Subscription(key) => {
+            Addressee::Subscription(key) => {
                 self.shelf.waiting.values().find(|row| row.subscription == *key).cloned()
             }
-            Receiver::Start { .. } => None,
+            Addressee::Start { .. } => None,
         };
         let freed = match delivered {
             Delivered::Taken { instance, stays } => {
@@ -334,7 +334,7 @@ impl<'a> Turn<'a> {
     }
 
     fn give(&mut self, mut mail: Mail, waiting: Waiting) {
-        let receiver = Receiver::Subscription(waiting.subscription);
+        let receiver = Addressee::Subscription(waiting.subscription);
         mail.open.insert(waiting.definition.clone(), receiver);
         let busy = Some(mail.number);
         self.changed(mail);

@@ -46,7 +46,7 @@ pub struct Mail {
     /// Definitions that have already had it.
     pub taken: BTreeSet<Arc<str>>,
     /// Running deliveries, by definition.
-    pub open: BTreeMap<Arc<str>, Receiver>,
+    pub open: BTreeMap<Arc<str>, Addressee>,
 }
 
 /// A caller that waits to hear who took a message.
@@ -60,7 +60,7 @@ pub struct Asker {
 
 /// The receiver of a message.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Receiver {
+pub enum Addressee {
     /// A subscription of an instance.
     Subscription(Key),
     /// A new instance.

@@ -23,7 +23,7 @@ mod schedule;
 
 pub use address::{Delivered, Heard, MailAnswer, Mailed, Posted, Shelf, Turn, Unposted};
 pub use facts::{
-    Address, Asker, Mail, MailFact, MailboxBatch, Receiver, ScheduleRow, SignalRow, StartRow,
+    Address, Addressee, Asker, Mail, MailFact, MailboxBatch, ScheduleRow, SignalRow, StartRow,
     StartTimer, Waiting,
 };
 pub use schedule::{next_firing, timers_of};

@@ -264,7 +264,8 @@ mod tests {
         let config = from(file, &[], &[]).unwrap();
         let timeouts = ["hr", "crm"].map(|name| config.endpoints[name].timeout_ms);
         assert_eq!(timeouts, [5_000, 900]);
-        assert_eq!(from(&settings::dump(&config), &[], &[]).unwrap(), config);
+        let read = from(&settings::dump(&config), &[], &[]).unwrap();
+        assert_eq!(Config { source: config.source.clone(), ..read }, config);
         let error = from("", &[("QUORATE_ENDPOINTS__HR", "http://hr")], &[]).unwrap_err();
         assert!(error.message.contains("in the file only"), "{error}");
     }
@@ -297,6 +298,7 @@ mod tests {
     fn a_dump_reads_back_as_the_same() {
         let mut config = from("", &[], &[("node.id", "3")]).unwrap();
         config.cluster.peers = vec![super::super::PeerConfig { id: 3, address: "a:1".into() }];
-        assert_eq!(from(&settings::dump(&config), &[], &[]).unwrap(), config);
+        let read = from(&settings::dump(&config), &[], &[]).unwrap();
+        assert_eq!(Config { source: config.source.clone(), ..read }, config);
     }
 }

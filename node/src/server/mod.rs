@@ -79,8 +79,7 @@ impl Server {
         listeners: Listeners,
         fatal: FatalHook,
     ) -> Result<ServerHandle, Coded> {
-        let addresses = listeners.addresses()?;
-        let config = Arc::new(config);
+        let (addresses, config) = (listeners.addresses()?, Arc::new(config));
         let outside = Arc::new(NodeOutside::new(config.clone())?);
         let store = Arc::new(open_store(&config, fatal)?);
         let voter = Arc::new(Voter::open(&config.node.data));
@@ -91,8 +90,7 @@ impl Server {
         let links = Arc::new(links(&config));
         let memory = Arc::new(Memory::new(&config, store.clone(), voter.clone()));
         let greeter = greeter(&config, boot, &memory);
-        let stop_peers = CancellationToken::new();
-        let mut peers = JoinSet::new();
+        let (stop_peers, mut peers) = (CancellationToken::new(), JoinSet::new());
         for link in links.values() {
             peers.spawn(link.clone().run(greeter.clone(), stop_peers.clone()));
         }

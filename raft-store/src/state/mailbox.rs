@@ -73,7 +73,7 @@ fn end_deadline(db: &mut Rows<'_>, partition: Partition, at: &Address, number: u
 mod tests {
     use std::sync::Arc;
 
-    use engine::mailbox::{Delivered, Posted, Receiver, Shelf, Turn};
+    use engine::mailbox::{Addressee, Delivered, Posted, Shelf, Turn};
     use engine::{Key, LocalId, Millis, Variables};
     use rand::rngs::StdRng;
     use rand::{Rng, SeedableRng};
@@ -87,7 +87,7 @@ mod tests {
 
     /// One random change of what is at an address. New entries get the number `now`.
     fn turn(at: &Address, shelf: &mut Shelf, random: &mut StdRng, now: u64) -> Vec<MailFact> {
-        let open: Vec<(u64, Arc<str>, Receiver)> = shelf
+        let open: Vec<(u64, Arc<str>, Addressee)> = shelf
             .mails()
             .flat_map(|mail| {
                 mail.open.iter().map(|(key, to)| (mail.number, key.clone(), to.clone()))

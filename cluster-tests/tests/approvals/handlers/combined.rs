@@ -122,3 +122,19 @@ fn a_handler_that_was_removed_still_gets_its_confirm() {
     good(case.submit(json!({})));
     assert_eq!(words(&case.told(), "phase"), ["try", "confirm"]);
 }
+
+#[test]
+fn each_run_of_a_sub_process_has_a_try_of_its_own_for_a_skip() {
+    let gate = hold(&ERP, "runs", "try");
+    let skipped = people("x", "bob", r#"autoSkip="= true""#, &handler(SUBMIT, RESERVES));
+    let runs = format!(
+        r#"<subProcess id="n2"><multiInstanceLoopCharacteristics><loopCardinality>3</loopCardinality></multiInstanceLoopCharacteristics>
+        <startEvent id="s"/><sequenceFlow id="a" sourceRef="s" targetRef="t"/><sequenceFlow id="b" sourceRef="t" targetRef="x"/>{skipped}
+        <intermediateCatchEvent id="t"><timerEventDefinition><timeDuration>PT0.1S</timeDuration></timerEventDefinition></intermediateCatchEvent></subProcess>"#
+    );
+    let case = Case::start(&alone("runs", &runs, ""));
+    arrived(&ERP, "runs", 3);
+    drop(gate);
+    wait_for("the end", || (!case.outcome().is_null()).then_some(()));
+    assert_eq!(words(&case.told(), "phase"), [["try"; 3], ["confirm"; 3]].concat());
+}

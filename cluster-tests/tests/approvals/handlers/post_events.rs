@@ -166,8 +166,9 @@ fn s1_39_a_receiver_that_is_down_holds_up_its_own_queue_and_gets_all_once_in_ord
     let _own = own_cluster(settings.with("retention", "keep_finished", r#""PT0.001S""#));
     crm.go_down();
     let to_erp = handler("process.started, task.submitted, process.finished", r#"pause="PT0.05S""#);
-    let case =
-        Case::start(&having(serial("s1-39", &["n1"]), &(to_erp.replace("erp", "crm") + &to_erp)));
+    let both =
+        format!("<extensionElements>{}{to_erp}</extensionElements>", to_erp.replace("erp", "crm"));
+    let case = Case::start(&serial("s1-39", &["n1"]).node(&both));
     case.walk(&["n1"]);
     arrived(&ERP, "s1-39", 3);
     let metrics =

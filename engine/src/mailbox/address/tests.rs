@@ -56,7 +56,7 @@ impl Desk {
     }
 
     /// Open deliveries: message, definition, receiver.
-    fn open(&self) -> Vec<(u64, Arc<str>, Receiver)> {
+    fn open(&self) -> Vec<(u64, Arc<str>, Addressee)> {
         let mails = self.shelf.mails();
         mails
             .flat_map(|mail| {
@@ -91,8 +91,8 @@ fn the_oldest_subscription_of_each_definition_takes_a_message_once() {
     desk.subscribe(subscription(2), "a");
     desk.subscribe(subscription(3), "b");
     assert_eq!(desk.post(message(0)), Ok(true));
-    let given: Vec<Receiver> = desk.open().into_iter().map(|(_, _, to)| to).collect();
-    let expected = [subscription(1), subscription(3)].map(Receiver::Subscription);
+    let given: Vec<Addressee> = desk.open().into_iter().map(|(_, _, to)| to).collect();
+    let expected = [subscription(1), subscription(3)].map(Addressee::Subscription);
     assert_eq!(given, expected);
     desk.settle(4, "a", taken(subscription(1), false));
     desk.settle(4, "b", taken(subscription(3), false));
@@ -107,7 +107,7 @@ fn a_buffered_message_is_taken_by_what_opens_later_oldest_first() {
     assert_eq!(desk.post(message(500)), Ok(true));
     assert_eq!(desk.post(message(500)), Ok(true));
     desk.subscribe(subscription(1), "a");
-    let to = Receiver::Subscription(subscription(1));
+    let to = Addressee::Subscription(subscription(1));
     assert_eq!(desk.open(), [(1, "a".into(), to)]);
     desk.settle(1, "a", taken(subscription(1), false));
     desk.subscribe(subscription(2), "a");
@@ -147,7 +147,7 @@ fn what_is_refused_goes_to_the_next_and_is_kept_no_longer_than_wanted() {
     desk.subscribe(subscription(2), "a");
     assert_eq!(desk.post(message(0)), Ok(true));
     desk.settle(3, "a", Delivered::Refused);
-    assert_eq!(desk.open(), [(3, "a".into(), Receiver::Subscription(subscription(2)))]);
+    assert_eq!(desk.open(), [(3, "a".into(), Addressee::Subscription(subscription(2)))]);
     desk.settle(3, "a", Delivered::Refused);
     assert_eq!(desk.shelf.rows(), 0);
 }
@@ -159,9 +159,9 @@ fn a_definition_is_started_or_continued_never_both() {
     let starts = vec![("a".into(), 2, "s".to_owned()), ("b".into(), 7, "s".to_owned())];
     assert_eq!(desk.post(Posted { starts, ..message(100) }), Ok(true));
     let given: Vec<_> = desk.open().into_iter().map(|(_, key, to)| (key, to)).collect();
-    let start = Receiver::Start { version: 7, element: "s".to_owned() };
+    let start = Addressee::Start { version: 7, element: "s".to_owned() };
     let expected =
-        [("a".into(), Receiver::Subscription(subscription(1))), ("b".into(), start.clone())];
+        [("a".into(), Addressee::Subscription(subscription(1))), ("b".into(), start.clone())];
     assert_eq!(given, expected);
     desk.settle(2, "b", Delivered::Declined);
     assert!(desk.shelf.mail(2).is_some_and(|mail| mail.taken.contains("b")), "it had its chance");
@@ -174,7 +174,7 @@ fn what_does_not_fit_is_not_offered_to_the_definition_again_and_the_subscription
     assert_eq!(desk.post(message(100)), Ok(true));
     assert_eq!(desk.post(message(100)), Ok(true));
     desk.settle(2, "a", Delivered::Declined);
-    let to = Receiver::Subscription(subscription(1));
+    let to = Addressee::Subscription(subscription(1));
     assert_eq!(desk.open(), [(3, "a".into(), to)], "it gets the next one");
 }
 
@@ -265,7 +265,7 @@ fn op() -> impl Strategy<Value = Op> {
 struct Truth {
     open: BTreeMap<Key, bool>,
     had: BTreeSet<(u64, Arc<str>)>,
-    settled: Vec<(u64, Arc<str>, Receiver)>,
+    settled: Vec<(u64, Arc<str>, Addressee)>,
 }
 
 fn definition_of(sequence: u64) -> &'static str {
@@ -296,8 +296,8 @@ fn run(desk: &mut Desk, truth: &mut Truth, op: Op) {
             }
             let (number, definition, to) = open[index % open.len()].clone();
             let delivered = match &to {
-                Receiver::Start { .. } => taken(subscription(99), false),
-                Receiver::Subscription(key) => match truth.open.get(key).copied() {
+                Addressee::Start { .. } => taken(subscription(99), false),
+                Addressee::Subscription(key) => match truth.open.get(key).copied() {
                     None => Delivered::Refused,
                     Some(stays) => {
                         if !stays {
@@ -332,7 +332,7 @@ fn run(desk: &mut Desk, truth: &mut Truth, op: Op) {
 
 fn check(desk: &Desk) {
     for waiting in desk.shelf.waiting() {
-        let receiver = Receiver::Subscription(waiting.subscription);
+        let receiver = Addressee::Subscription(waiting.subscription);
         if let Some(number) = waiting.busy {
             let mail = desk.shelf.mail(number).expect("what is being delivered is kept");
             assert_eq!(mail.open.get(&waiting.definition), Some(&receiver));

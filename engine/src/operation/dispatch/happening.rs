@@ -26,6 +26,8 @@ pub(super) struct Happening {
     /// Index of its fact in the step.
     pub(super) fact: usize,
     pub(super) branch: LocalId,
+    /// That branch and those around it, innermost first.
+    pub(super) branches: Vec<LocalId>,
     /// The node and its visit.
     pub(super) visit: Option<(ElementIndex, u32)>,
     pub(super) item: Option<LocalId>,
@@ -81,6 +83,7 @@ impl Happening {
         Self {
             event,
             branch: Instance::ROOT_BRANCH,
+            branches: Vec::new(),
             fact: 0,
             visit: None,
             item: None,
@@ -183,6 +186,9 @@ impl Reader<'_> {
         }
         let named = if self.state.has_started() { &self.state } else { self.ctx.state() };
         it.identity = request::identity(self.ctx, named, it.visit, it.item);
+        let around =
+            |id: &LocalId| self.state.regions().get(&self.state.branches().get(id)?.region)?.parent;
+        it.branches = std::iter::successors(Some(it.branch), around).collect();
         it.variables = self.state.variables_seen(it.branch);
         it.variables.extend(own.and_then(|(_, brought)| brought.cloned()).unwrap_or_default());
         self.found.push(it);

@@ -40,6 +40,18 @@ fn source(written: &MappingSource) -> String {
     }
 }
 
+/// Finds a variable or input that asks for a secret more often than the model has written it there.
+fn smuggled(secret: &str, written: &[Mapping], seen: &Variables) -> Option<String> {
+    let count = |text: String| text.matches(&format!("{{{{secrets.{secret}}}}}")).count();
+    let (name, _) = seen.iter().find(|(name, value)| {
+        let own = written.iter().filter(|it| it.target.first().is_some_and(|it| **it == ***name));
+        count(value.to_json().to_string()) > own.map(|it| count(source(&it.source))).sum::<usize>()
+    })?;
+    Some(format!(
+        "{name} asks for the secret {secret}; only the model may do that, in each input that sends it and once for each use"
+    ))
+}
+
 /// Why an input can't be obeyed.
 fn wrong(written: &Mapping, inputs: &Variables) -> Option<String> {
     let (name, source) = (written.target.first()?, source(&written.source));
@@ -80,6 +92,7 @@ pub(super) fn request(
     dialect: HttpDialect,
     written: &[Mapping],
     inputs: &Variables,
+    seen: &Variables,
     options: &mut HandlerOptions,
 ) -> (Receiver, Data) {
     let json = |name: &str| inputs.get(name).map_or(Json::Null, Value::to_json);
@@ -122,12 +135,14 @@ pub(super) fn request(
     }
     // Only the model may ask for a secret. Variables come from anybody.
     let sources: String = written.iter().map(|it| source(&it.source)).collect();
-    sent["secrets"] = sources
+    let secrets: Vec<&str> = sources
         .split("{{secrets.")
         .skip(1)
         .filter_map(|rest| Some(rest.split_once("}}")?.0))
         .collect();
-    sent["wrong"] = json!(written.iter().find_map(|it| wrong(it, inputs)));
+    let smuggled = secrets.iter().find_map(|secret| smuggled(secret, written, seen));
+    sent["wrong"] = json!(smuggled.or_else(|| written.iter().find_map(|it| wrong(it, inputs))));
+    sent["secrets"] = json!(secrets);
     options.timeout_ms = timeout_ms.map(|ms| ms.min(TIMEOUT_MS_MAX));
     // This name only chooses the lane. Whoever calls reads the URL properly.
     let authority =

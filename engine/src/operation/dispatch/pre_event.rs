@@ -244,6 +244,18 @@ fn data(it: &Happening, names: &[Arc<str>]) -> Uuid {
     request::digest(&json!([choice(it), values]))
 }
 
+/// The try of a skip comes before its visit, whose number another run of a sub-process may take
+/// meanwhile. So its branch counts.
+fn is_same_visit(it: &Happening, old: &Reservation, new: &Reservation) -> bool {
+    match (old.event, old.item, old.visit.zip(new.visit)) {
+        (EventName::BeforeSubmit, None, Some((then, now))) => {
+            then.0 == now.0
+                && (old.branch == new.branch || (then == now && it.branches.contains(&old.branch)))
+        }
+        _ => old.visit == new.visit,
+    }
+}
+
 /// True if the answer to an earlier try does not hold for this event.
 fn has_changed(it: &Happening, old: &Reservation, new: &Reservation) -> bool {
     let is_other_person = old.person.is_some() && new.person.is_some() && old.person != new.person;
@@ -304,10 +316,18 @@ impl<'a> Asking<'a> {
     /// Digest of what the variables of an event were computed from. A value such as `now()` differs in
     /// each run of a command, and must not make it ask forever.
     fn origin(&self, it: &Happening) -> Uuid {
-        let branch = Some(it.branch).filter(|id| *id < self.before.next_id());
-        let seen = basis(&self.before.variables_seen(branch.unwrap_or(Instance::ROOT_BRANCH)));
+        let locals = self.before.branches().values().map(|it| &it.locals);
+        let all = locals.chain(self.before.regions().values().map(|it| &it.variables));
+        let all: Json =
+            all.filter(|it| !it.is_empty()).map(|it| request::variables(&basis(it), &[])).collect();
         let command = self.own.is_none().then(|| format!("{:?}", self.command));
-        request::digest(&json!([self.intent, command, choice(it), request::variables(&seen, &[])]))
+        request::digest(&json!([
+            self.intent,
+            command,
+            choice(it),
+            it.identity["definition_version"],
+            all
+        ]))
     }
 
     fn reservation(&self, it: &Happening, event: EventName, index: usize) -> Reservation {
@@ -332,6 +352,12 @@ impl<'a> Asking<'a> {
             event,
             twin: it.asked[..index].iter().filter(|other| other.name == *name).count(),
             visit: it.visit,
+            branch: it
+                .branches
+                .iter()
+                .copied()
+                .find(|id| *id < self.before.next_id())
+                .unwrap_or(Instance::ROOT_BRANCH),
             item,
             person: it.person.clone(),
             asked_by: self.own.and_then(|own| own.person.clone()),
@@ -347,6 +373,7 @@ impl<'a> Asking<'a> {
     /// The earlier try of a handler for the same event. A person takes over the try of a skip that failed.
     fn earlier(
         &self,
+        happening: &Happening,
         named: &Named,
         new: &Reservation,
         used: &[(LocalId, &Happening)],
@@ -361,12 +388,13 @@ impl<'a> Asking<'a> {
                 || old.person.is_none()
                 || old.person == new.person
                 || new.person.is_none();
-            (old.event, old.twin, old.visit) == (new.event, new.twin, new.visit)
+            (old.event, old.twin) == (new.event, new.twin)
+                && is_same_visit(happening, old, new)
                 && (&it.handler, &it.receiver) == (&named.name, &named.handler.receiver)
                 && old.item.map_or(is_free, |item| Some(item) == new.item)
                 && used.iter().all(|(other, _)| other != id)
         });
-        same.max_by_key(|(_, _, old)| old.item)
+        same.max_by_key(|(id, _, old)| (old.item, old.visit == new.visit, std::cmp::Reverse(*id)))
     }
 
     fn reply(
@@ -381,7 +409,7 @@ impl<'a> Asking<'a> {
         let failed =
             |why: &str| format!("the handler {} of {} failed: {why}", named.name, event.as_str());
         let mut earlier = None;
-        if let Some((id, dispatch, old)) = self.earlier(named, &new, used) {
+        if let Some((id, dispatch, old)) = self.earlier(it, named, &new, used) {
             let is_awaited = old.intent == new.intent && self.terms.awaited.contains(&id);
             let has_changed = has_changed(it, old, &new);
             let is_fresh = is_awaited || (old.intent == new.intent && self.has_token());

@@ -9,7 +9,7 @@ use crate::command::Operator;
 use crate::ctx::Ctx;
 use crate::event::{
     AssignedHow, BackEvent, Dispatch, DispatchKind, DispatchState, Event, ItemChange, ItemChanged,
-    Progress, Reservation, TaskEvent,
+    Progress, Reservation, TaskEvent, TokenEvent,
 };
 use crate::instance::{Instance, Status};
 use crate::key::LocalId;
@@ -138,9 +138,13 @@ fn can_come(ctx: &Ctx<'_>, tried: &Dispatch, it: &Reservation) -> bool {
                 && (!went_on || !tried.options.cancel || tried.progress.state.is_under_way())
         }
         (_, _, Some(item)) => is_pending(item),
-        // A skip failed, and the node waits for a person.
+        // A skip failed, and the node waits for a person. Or another branch has made that visit.
         (_, Some((element, visit)), None) if state.visits(element) >= visit => {
-            state.activities().values().any(|open| (open.element, open.visit) == (element, visit))
+            let moves = |fact: &Event| matches!(fact, Event::Token(TokenEvent::FlowTaken(taken)) if taken.branch == it.branch);
+            let is_alive = state.branches().get(&it.branch).is_some_and(|it| !it.at.is_over());
+            let mut open = state.activities().values().filter(|open| open.element == element);
+            open.any(|open| open.visit == visit || open.branch == it.branch)
+                || (is_alive && !went_back() && !ctx.events().iter().any(moves))
         }
         _ => it.asked_at.filter(|_| tried.options.cancel).map_or_else(|| !went_back(), is_pending),
     }

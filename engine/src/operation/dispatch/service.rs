@@ -74,6 +74,7 @@ fn open(ctx: &mut Ctx<'_>, id: LocalId) -> Option<LocalId> {
                 dialect,
                 written,
                 &state.branch(activity.branch).locals,
+                &state.variables_seen(activity.branch),
                 &mut options,
             )
         }
