@@ -1,5 +1,8 @@
 //! Pre-events together with older features: no way leads past a handler.
 
+use std::sync::Barrier;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
 use super::*;
 
 const FINISH: &str = "process.before_finish";
@@ -123,18 +126,43 @@ fn a_handler_that_was_removed_still_gets_its_confirm() {
     assert_eq!(words(&case.told(), "phase"), ["try", "confirm"]);
 }
 
-#[test]
-fn each_run_of_a_sub_process_has_a_try_of_its_own_for_a_skip() {
-    let gate = hold(&ERP, "runs", "try");
+/// Three runs come to a fork at once. Behind it, `x` is skipped. Their tries are answered together.
+fn three_runs(id: &str, answer: Reaction) -> Case {
+    let (all, count) = (Barrier::new(3), AtomicUsize::new(0));
+    ERP.on(id, move |_| {
+        if count.fetch_add(1, Ordering::Relaxed) >= 3 {
+            return PASS;
+        }
+        all.wait();
+        answer.clone()
+    });
     let skipped = people("x", "bob", r#"autoSkip="= true""#, &handler(SUBMIT, RESERVES));
+    let lines = [("s", "t"), ("t", "f"), ("f", "x"), ("f", "y")]
+        .map(|(from, to)| {
+            format!(r#"<sequenceFlow id="{from}{to}" sourceRef="{from}" targetRef="{to}"/>"#)
+        })
+        .concat();
     let runs = format!(
         r#"<subProcess id="n2"><multiInstanceLoopCharacteristics><loopCardinality>3</loopCardinality></multiInstanceLoopCharacteristics>
-        <startEvent id="s"/><sequenceFlow id="a" sourceRef="s" targetRef="t"/><sequenceFlow id="b" sourceRef="t" targetRef="x"/>{skipped}
+        <startEvent id="s"/><parallelGateway id="f"/><task id="y"/>{lines}{skipped}
         <intermediateCatchEvent id="t"><timerEventDefinition><timeDuration>PT0.1S</timeDuration></timerEventDefinition></intermediateCatchEvent></subProcess>"#
     );
-    let case = Case::start(&alone("runs", &runs, ""));
-    arrived(&ERP, "runs", 3);
-    drop(gate);
+    Case::start(&alone(id, &runs, ""))
+}
+
+#[test]
+fn each_run_of_a_sub_process_has_a_try_of_its_own_for_a_skip() {
+    let case = three_runs("runs", PASS);
     wait_for("the end", || (!case.outcome().is_null()).then_some(()));
     assert_eq!(words(&case.told(), "phase"), [["try"; 3], ["confirm"; 3]].concat());
+}
+
+#[test]
+fn a_person_takes_over_the_try_of_the_same_run() {
+    let case = three_runs("failed-runs", broken());
+    wait_for("three tasks", || (case.open().len() == 3).then_some(()));
+    for _ in 0..3 {
+        case.approve("x", "bob");
+    }
+    assert_eq!(case.rest(), [["confirmed"; 3], ["delivered"; 3]].concat());
 }

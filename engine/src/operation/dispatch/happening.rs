@@ -115,6 +115,13 @@ impl Happening {
     }
 }
 
+/// A branch and those around it, innermost first.
+pub(super) fn branches_around(state: &Instance, branch: LocalId) -> impl Iterator<Item = LocalId> {
+    std::iter::successors(Some(branch), |id| {
+        state.regions().get(&state.branches().get(id)?.region)?.parent
+    })
+}
+
 /// The event that a command asks for, and the variables that it brings.
 pub(super) fn own(command: &Command) -> Option<(EventName, Option<&Variables>)> {
     Some(match command {
@@ -186,9 +193,7 @@ impl Reader<'_> {
         }
         let named = if self.state.has_started() { &self.state } else { self.ctx.state() };
         it.identity = request::identity(self.ctx, named, it.visit, it.item);
-        let around =
-            |id: &LocalId| self.state.regions().get(&self.state.branches().get(id)?.region)?.parent;
-        it.branches = std::iter::successors(Some(it.branch), around).collect();
+        it.branches = branches_around(&self.state, it.branch).collect();
         it.variables = self.state.variables_seen(it.branch);
         it.variables.extend(own.and_then(|(_, brought)| brought.cloned()).unwrap_or_default());
         self.found.push(it);

@@ -60,7 +60,7 @@ pub(crate) fn follow(
         reservation::confirm(ctx, id, happening);
     }
     happenings.iter().for_each(|it| reservation::confirm_removed(ctx, it));
-    reservation::cancel_outdated(ctx);
+    reservation::cancel_outdated(ctx, before);
     for happening in &happenings {
         for handler in &happening.told {
             let dispatch = handler.dispatch(happening, happening.event, DispatchKind::Notify);

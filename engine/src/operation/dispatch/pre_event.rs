@@ -246,11 +246,13 @@ fn data(it: &Happening, names: &[Arc<str>]) -> Uuid {
 
 /// The try of a skip comes before its visit, whose number another run of a sub-process may take
 /// meanwhile. So its branch counts.
-fn is_same_visit(it: &Happening, old: &Reservation, new: &Reservation) -> bool {
+fn is_same_visit(before: &Instance, it: &Happening, old: &Reservation, new: &Reservation) -> bool {
     match (old.event, old.item, old.visit.zip(new.visit)) {
         (EventName::BeforeSubmit, None, Some((then, now))) => {
+            let is_its_own = then == now
+                || (new.item.is_some() && !reservation::open_visits(before, old).contains(&then.1));
             then.0 == now.0
-                && (old.branch == new.branch || (then == now && it.branches.contains(&old.branch)))
+                && (old.branch == new.branch || (is_its_own && it.branches.contains(&old.branch)))
         }
         _ => old.visit == new.visit,
     }
@@ -389,7 +391,7 @@ impl<'a> Asking<'a> {
                 || old.person == new.person
                 || new.person.is_none();
             (old.event, old.twin) == (new.event, new.twin)
-                && is_same_visit(happening, old, new)
+                && is_same_visit(self.before, happening, old, new)
                 && (&it.handler, &it.receiver) == (&named.name, &named.handler.receiver)
                 && old.item.map_or(is_free, |item| Some(item) == new.item)
                 && used.iter().all(|(other, _)| other != id)

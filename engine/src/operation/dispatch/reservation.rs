@@ -2,7 +2,7 @@
 
 use bpmn::{EventName, HandlerOptions};
 
-use super::happening::Happening;
+use super::happening::{Happening, branches_around};
 use super::record;
 use super::request::{self, Data};
 use crate::command::Operator;
@@ -91,16 +91,25 @@ fn tries(state: &Instance, is_wanted: impl Fn(&Dispatch, &Reservation) -> bool) 
 }
 
 /// Cancels the tries whose operation can't come any more after this step.
-pub(super) fn cancel_outdated(ctx: &mut Ctx<'_>) {
+pub(super) fn cancel_outdated(ctx: &mut Ctx<'_>, before: &Instance) {
     if ctx.state().dispatches().is_empty() || !ctx.events().iter().any(Event::is_seen) {
         return;
     }
-    let closed = tries(ctx.state(), |tried, it| !can_come(ctx, tried, it));
+    let closed = tries(ctx.state(), |tried, it| !can_come(ctx, before, tried, it));
     cancel(ctx, &closed, "closed");
     let given_away = |item| ctx.events().iter().any(|fact| gives_away(fact) == Some(item));
     let moved =
         tries(ctx.state(), |tried, it| tried.options.cancel && it.asked_at.is_some_and(given_away));
     cancel(ctx, &moved, "transferred");
+}
+
+/// The open visits that the try of a skip may have been for: those of its node, within its branch.
+pub(super) fn open_visits(state: &Instance, it: &Reservation) -> Vec<u32> {
+    let open = state.activities().values().filter(|open| {
+        it.visit.is_some_and(|(element, _)| element == open.element)
+            && branches_around(state, open.branch).any(|id| id == it.branch)
+    });
+    open.map(|open| open.visit).collect()
 }
 
 /// The work item that a fact takes from its holder for good.
@@ -120,7 +129,7 @@ fn gives_away(fact: &Event) -> Option<LocalId> {
 
 /// True if the operation of a try is still expected. In doubt, a try stays if its handler can't give
 /// anything back, because that handler would act again under a new key.
-fn can_come(ctx: &Ctx<'_>, tried: &Dispatch, it: &Reservation) -> bool {
+fn can_come(ctx: &Ctx<'_>, before: &Instance, tried: &Dispatch, it: &Reservation) -> bool {
     let state = ctx.state();
     let is_pending = |item| state.item(item).is_some_and(|(_, it)| it.is_pending());
     let went_back =
@@ -142,9 +151,11 @@ fn can_come(ctx: &Ctx<'_>, tried: &Dispatch, it: &Reservation) -> bool {
         (_, Some((element, visit)), None) if state.visits(element) >= visit => {
             let moves = |fact: &Event| matches!(fact, Event::Token(TokenEvent::FlowTaken(taken)) if taken.branch == it.branch);
             let is_alive = state.branches().get(&it.branch).is_some_and(|it| !it.at.is_over());
-            let mut open = state.activities().values().filter(|open| open.element == element);
-            open.any(|open| open.visit == visit || open.branch == it.branch)
-                || (is_alive && !went_back() && !ctx.events().iter().any(moves))
+            !open_visits(state, it).is_empty()
+                || (open_visits(before, it).is_empty()
+                    && is_alive
+                    && !went_back()
+                    && !ctx.events().iter().any(moves))
         }
         _ => it.asked_at.filter(|_| tried.options.cancel).map_or_else(|| !went_back(), is_pending),
     }
