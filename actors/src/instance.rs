@@ -327,7 +327,13 @@ impl State {
         };
         context.counters.steps.add();
         let dry_run = command.is_dry_run();
-        let reply = Reply::of(&loaded.model, &loaded.instance, &step, dry_run, view_of(task));
+        let reply = Reply::of(
+            &*self.model_after(&loaded, &step)?,
+            &loaded.instance,
+            &step,
+            dry_run,
+            view_of(task),
+        );
         // The reply to a request id is stored even if nothing happened.
         if dry_run
             || (step.events.is_empty() && (request_of(task).is_none() || step.awaits.is_some()))
@@ -338,6 +344,15 @@ impl State {
             ));
         }
         self.proposal(loaded, task, step, reply, now)
+    }
+
+    /// The model of the instance after a step. Only a migration changes it.
+    fn model_after(&self, loaded: &Loaded, step: &Step) -> Result<Arc<Model>, Failure> {
+        let (ports, definition) = (&self.context.ports, step.after.definition());
+        if loaded.instance.has_started() && loaded.instance.definition() != definition {
+            return ports.models.get(ports.store.as_ref(), definition);
+        }
+        Ok(loaded.model.clone())
     }
 
     /// Removes the finished instance. A long history takes several records.
@@ -415,7 +430,11 @@ impl State {
             ),
             _ => AnswerBody::Reply(Box::new(reply)),
         };
-        let after = Box::new(Loaded { model: loaded.model.clone(), instance: step.after, size });
+        let after = Box::new(Loaded {
+            model: self.model_after(&loaded, &step)?,
+            instance: step.after,
+            size,
+        });
         Ok(Decided::Propose(
             Box::new(record),
             Waiting { before: loaded, after, effects: step.effects, body, awaits: step.awaits },

@@ -92,6 +92,17 @@ impl Library for Deployed<'_> {
         }
     }
 
+    fn model(&self, definition: &DefinitionRef) -> Option<Arc<engine::Model>> {
+        self.models
+            .get(self.store, definition)
+            .map_err(|failure| self.failed.replace(Some(failure)))
+            .ok()
+    }
+
+    fn channels(&self) -> Vec<(String, &'static str)> {
+        self.outside.map(Outside::channels).unwrap_or_default()
+    }
+
     fn has_endpoint(&self, name: &str) -> bool {
         self.outside.is_some_and(|it| it.endpoints().contains_key(name))
     }

@@ -105,7 +105,7 @@ pub(crate) enum OfferMsg {
     Expire { job_type: Arc<str>, id: u64 },
     /// A scan has ended, and these requests have no job yet. `cursor` is the place where it stopped
     /// early.
-    Scanned { job_type: Arc<str>, left: VecDeque<Box<Poll>>, cursor: Option<Key> },
+    Scanned { job_type: Arc<str>, left: VecDeque<Box<Poll>>, cursor: Option<crate::ports::Offer> },
     /// Look for jobs without a hint.
     Tick,
 }
@@ -115,6 +115,7 @@ pub(crate) struct Poll {
     pub(crate) id: u64,
     pub(crate) worker: String,
     pub(crate) lease_ms: u64,
+    pub(crate) variables: Vec<String>,
     pub(crate) jobs_max: usize,
     pub(crate) until: Instant,
     pub(crate) reply: oneshot::Sender<Outcome>,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use engine::{Command, DispatchAction, Key, Partition};
+use engine::{Command, DispatchAction, Key, OrderChange, Partition, Record};
 use ractor::{ActorRef, ActorRuntime};
 use tokio::sync::{oneshot, watch};
 
@@ -17,7 +17,7 @@ use crate::figures::{Counters, Figures};
 use crate::messages::SupervisorMsg;
 use crate::options::Options;
 use crate::ports::Ports;
-use crate::request::{Answer, Ask, Failure, Install, MailAsk};
+use crate::request::{Answer, AnswerBody, Ask, Failure, Install, MailAsk};
 use crate::supervisor::{Opening, Supervisor};
 use crate::{deploy, failure, family, mailbox, payload, start};
 
@@ -145,8 +145,8 @@ impl PartitionHandle {
             Ask::Mail(ask) => mailbox::ask(context, ask, permit).await,
             Ask::CorrelateTo(asked) => mailbox::correlate_to(context, asked, permit).await,
             Ask::Directory(asked) => deploy::directory(context, asked, permit).await,
-            Ask::ActivateJobs { job_type, worker, lease_ms, jobs_max, wait_ms } => {
-                let wish = job_offers::Wish { job_type, worker, lease_ms, jobs_max, wait_ms };
+            Ask::Order(id, change) => change_order(context, id, change).await,
+            Ask::ActivateJobs(wish) => {
                 let outcome = job_offers::poll(context, wish).await;
                 if matches!(outcome, Err(Failure::Overloaded { .. })) {
                     self.inner.admission.count_refusal();
@@ -262,6 +262,19 @@ impl PartitionHandle {
     }
 }
 
+async fn change_order(context: &Context, id: uuid::Uuid, mut change: OrderChange) -> Outcome {
+    if let OrderChange::Placed(_, at, _) = &mut change {
+        *at = context.now();
+    }
+    let committed = context
+        .ports
+        .log
+        .propose(Record::Order(id, change))
+        .await
+        .map_err(failure::not_proposed)?;
+    Ok(Answered { position: Some(committed.position), body: AnswerBody::Noted })
+}
+
 fn class(ask: &Ask) -> Class {
     match ask {
         Ask::Start(_)
@@ -273,6 +286,7 @@ fn class(ask: &Ask) -> Class {
         | Ask::Ahead { .. }
         | Ask::ActivateJobs { .. }
         | Ask::Install(_)
+        | Ask::Order(..)
         | Ask::Mail(_)
         | Ask::CorrelateTo(_) => Class::Progress,
     }
@@ -312,6 +326,7 @@ fn not_for_callers(command: &Command) -> Option<&'static str> {
         | Command::CompleteTask(_)
         | Command::CompleteJob { .. }
         | Command::FailJob(_)
+        | Command::UpdateJob(_)
         | Command::ThrowError(_)
         | Command::ThrowEscalation(_)
         | Command::SetVariables(_)

@@ -97,6 +97,7 @@ fn parts(command: &mut Command) -> (Option<&mut Operator>, Option<&mut Variables
         | Command::ResolveIncident { variables, .. } => (None, Some(variables)),
         Command::ActivateJob { .. }
         | Command::FailJob(_)
+        | Command::UpdateJob(_)
         | Command::Dispatch(..)
         | Command::ReleaseJob { .. }
         | Command::FireTimer { .. }
@@ -126,6 +127,7 @@ fn of_work(action: &mut WorkAction) -> Option<&mut Variables> {
 fn of_governing(action: &mut InstanceAction) -> Option<&mut Variables> {
     match action {
         InstanceAction::Reopen(ReopenInstance { variables, .. })
+        | InstanceAction::Mend(_, engine::Mending { variables, .. })
         | InstanceAction::Reroute(RerouteTokens { variables, .. })
         | InstanceAction::Correct(CorrectInstance { variables, .. }) => Some(variables),
         InstanceAction::Retract { .. }
@@ -135,6 +137,8 @@ fn of_governing(action: &mut InstanceAction) -> Option<&mut Variables> {
         | InstanceAction::Revoke
         | InstanceAction::Suspend { .. }
         | InstanceAction::Resume
+        | InstanceAction::Dispatch(..)
+        | InstanceAction::Migrate(_)
         | InstanceAction::Reassign { .. }
         | InstanceAction::Handover { .. }
         | InstanceAction::Remind { .. }

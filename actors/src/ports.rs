@@ -105,13 +105,13 @@ pub trait Store: Send + Sync + 'static {
     fn due(&self, until: Millis, count_max: usize) -> Result<Vec<Due>, StoreError>;
     /// The next due time.
     fn next_due(&self) -> Result<Option<Millis>, StoreError>;
-    /// Jobs of a type that can be leased, in order of creation, after `after`.
+    /// Jobs of a type that can be leased, after `after`: by priority, then in order of creation.
     fn offered(
         &self,
         job_type: &str,
-        after: Option<Key>,
+        after: Option<Offer>,
         count_max: usize,
-    ) -> Result<Vec<Key>, StoreError>;
+    ) -> Result<Vec<Offer>, StoreError>;
     /// Newest versions of definitions in the order of keys, after `after`.
     fn newest(
         &self,
@@ -153,6 +153,9 @@ pub trait Store: Send + Sync + 'static {
     ) -> Result<Vec<ScheduleRow>, StoreError>;
 }
 
+/// Priority and key of a job that can be leased.
+pub type Offer = (i64, Key);
+
 /// The newest instance of a business key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyHolder {
@@ -171,6 +174,10 @@ pub trait Outside: Send + Sync + 'static {
     /// The names of all endpoints, each with whether it can answer. A broker can't.
     fn endpoints(&self) -> BTreeMap<String, bool>;
 
+    /// The endpoints that bring notices to people, each with the name of its channel.
+    fn channels(&self) -> Vec<(String, &'static str)> {
+        Vec::new()
+    }
     /// Most calls that may be under way to a receiver.
     fn calls_max(&self, receiver: &Receiver) -> usize;
 

@@ -37,18 +37,9 @@ pub enum Ask {
         tried: Option<Box<Tried>>,
     },
     /// Lease jobs. Waits for jobs up to `wait_ms`.
-    ActivateJobs {
-        /// Job type.
-        job_type: String,
-        /// Worker, for display.
-        worker: String,
-        /// Length of the lease.
-        lease_ms: u64,
-        /// Most jobs to lease.
-        jobs_max: u32,
-        /// How long to wait for the first job; 0 answers at once.
-        wait_ms: u64,
-    },
+    ActivateJobs(JobWish),
+    /// Change the order with this id (partition 0 only).
+    Order(Uuid, engine::OrderChange),
     /// Deploy files (partition 0 only).
     Deploy {
         /// Files: name and bytes.
@@ -66,6 +57,23 @@ pub enum Ask {
     Directory(DirectoryAsk),
 }
 
+/// The jobs that a worker asks for.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct JobWish {
+    /// Job type.
+    pub job_type: String,
+    /// Worker, for display.
+    pub worker: String,
+    /// Length of the lease.
+    pub lease_ms: u64,
+    /// Most jobs to lease.
+    pub jobs_max: u32,
+    /// How long to wait for the first job; 0 answers at once.
+    pub wait_ms: u64,
+    /// Names of the variables that it wants; all if empty.
+    pub variables: Vec<String>,
+}
+
 /// A decision of partition 0 that every partition gets a copy of.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum Install {
@@ -80,6 +88,8 @@ pub enum Install {
 pub enum DirectoryAsk {
     /// Add, change and remove people and departments.
     Edit(DirectoryEdit),
+    /// Replace the notices that this person does not want.
+    Mute(String, Vec<String>),
     /// Replace all absences of a person.
     SetAbsences {
         /// The person, who must be in the directory.
@@ -215,6 +225,8 @@ pub struct Start {
     pub business_key: Option<String>,
     /// User name of the person who starts it.
     pub initiator: Option<String>,
+    /// The groups of that person. None if nobody checks who may start it, as for messages and timers.
+    pub groups: Option<Vec<String>>,
     /// Variables to start with.
     pub variables: Variables,
     /// Id of the request, for repeats of starts without a business key.
@@ -252,7 +264,7 @@ pub enum AnswerBody {
     RemovalEnded,
     /// To an installation.
     Installed,
-    /// To a request that the mailbox accepted and will carry out.
+    /// To a request that the mailbox accepted and will carry out, and to the change of an order.
     Noted,
     /// To a message for exactly one receiver.
     Correlated(Correlated),
@@ -317,6 +329,14 @@ pub struct LeasedJob {
     pub business_key: Option<String>,
     /// Same for every attempt of this visit. The worker passes it to the system that it calls.
     pub idempotency_key: Uuid,
+}
+
+impl LeasedJob {
+    /// The command that gives it back.
+    #[must_use]
+    pub fn give_back(&self) -> Command {
+        Command::UpdateJob(engine::UpdateJob::give_back(self.key.local(), self.attempt))
+    }
 }
 
 /// A deployed definition.

@@ -56,6 +56,7 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
         return Ok(answer);
     }
     let version = version(context, &start)?;
+    check_starter(context, &start, version)?;
     let proposal = proposal(context, &start, generation)?;
     let beginning = Beginning {
         definition: DefinitionRef { key: start.definition.into(), version },
@@ -74,6 +75,36 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
         ack_token: start.ack_token,
     };
     begin(context, beginning, permit).await
+}
+
+/// Refuses a person whom the definition does not let start it.
+fn check_starter(context: &Context, start: &Start, version: u32) -> Result<(), Failure> {
+    let Some(groups) = &start.groups else { return Ok(()) };
+    let (store, key, user) =
+        (context.ports.store.as_ref(), start.definition.as_str(), start.initiator.as_deref());
+    let model = context.ports.models.get(store, &DefinitionRef { key: key.into(), version })?;
+    let starters = &model.definition().starters;
+    if *starters == Default::default()
+        || engine::may_start(
+            starters,
+            &*store.directory().map_err(failure::unreadable)?,
+            user,
+            groups,
+        )
+    {
+        return Ok(());
+    }
+    let user = user.unwrap_or("a request without an initiator");
+    Err(Failure::Rejected {
+        code: "NOT_AUTHORIZED_TO_START".to_owned(),
+        message: format!(
+            "{user} may not start {key}; send an initiator, with groups, who is among its starters"
+        ),
+        retryable: false,
+        correctable: false,
+        standing: None,
+        remedy: None,
+    })
 }
 
 /// The id that all attempts at one start share, so that its pre-events act once.

@@ -11,6 +11,8 @@ mod dispatch;
 mod figure;
 mod idle;
 mod inbox;
+mod jobs;
+mod lists;
 mod multi;
 mod ready;
 mod server;
@@ -53,10 +55,10 @@ pub(crate) struct Options {
     /// Approvals per second of the open loop; half of what the closed loop reached if not set, 0 for none
     #[arg(long)]
     rate: Option<u32>,
-    /// Instances of the `waiting` measurement.
+    /// Instances of the `waiting` and `lists` measurements.
     #[arg(long, default_value_t = 1_000_000)]
     waiting: usize,
-    /// Instances of the `idle`, `inbox` and `disk` measurements.
+    /// Instances of the `idle`, `inbox`, `jobs` and `disk` measurements.
     #[arg(long, default_value_t = 100_000)]
     instances: usize,
     /// Program of the server, if it is not next to this one
@@ -94,6 +96,10 @@ enum What {
     Dispatch,
     /// Approvals and a restart beside a million waiting instances.
     Waiting,
+    /// Jobs through the stream, and the time until a waiting worker has a new one.
+    Jobs,
+    /// Pages of all lists among a million things of each kind, and the memory of a million timers.
+    Lists,
     /// Room of finished approvals on disk.
     Disk,
     /// Memory of waiting instances.
@@ -148,6 +154,8 @@ fn measure(what: What, options: &Options) -> Result<(), String> {
             What::Inbox1n => inbox::measure(1, options).await,
             What::Inbox3n => inbox::measure(3, options).await,
             What::Dispatch => dispatch::measure(options).await,
+            What::Jobs => jobs::measure(options).await,
+            What::Lists => lists::measure(options).await,
             What::Multi => multi::measure(options).await,
             What::Waiting => waiting::measure(options).await,
             What::Disk => disk::measure(options).await,

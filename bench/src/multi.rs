@@ -57,6 +57,7 @@ async fn cost(servers: &Servers, client: &Client, runs: usize) -> Result<f64, Er
         client.call(start.clone()).await?;
     }
     let lease = v1::ActivateJobsRequest {
+        fetch: Vec::new(),
         job_type: "each".into(),
         worker: "bench".into(),
         lease_ms: 3_600_000,

@@ -112,7 +112,8 @@ impl Client {
     pub async fn call_json(&self, method: &str, request: Value) -> Result<Value, Error> {
         let method = http::find(method).map_err(Error::invalid)?;
         if method.is_server_streaming() {
-            let message = format!("{} answers with a stream; use the feed", method.name());
+            let message =
+                format!("{} answers with a stream, which has no JSON form", method.name());
             return Err(Error::invalid(message));
         }
         let Value::Object(members) = request else {

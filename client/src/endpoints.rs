@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::channel::mpsc::UnboundedSender;
 use tokio::time::Instant;
 use tonic::client::Grpc;
 use tonic::codegen::http::uri::PathAndQuery;
@@ -82,6 +83,25 @@ impl Endpoints {
         };
         // A time limit in the request would also end the stream.
         self.repeat(message, Patience { lasting: true, ..patience }, send).await
+    }
+
+    /// Opens a stream in both directions with its first message. Returns the sender for further ones too.
+    pub(crate) async fn duplex(
+        &self,
+        path: &'static str,
+        first: Bytes,
+        patience: Patience,
+    ) -> Result<(UnboundedSender<Bytes>, Streaming<Bytes>), Error> {
+        let send = |mut grpc: Grpc<Channel>, first: Request<Bytes>| async move {
+            let (sender, messages) = futures::channel::mpsc::unbounded();
+            sender.unbounded_send(first.into_inner()).expect("the receiver is here");
+            grpc.ready().await.map_err(unreached)?;
+            let opened = grpc
+                .streaming(Request::new(messages), PathAndQuery::from_static(path), Encoded)
+                .await?;
+            Ok(opened.map(|replies| (sender, replies)))
+        };
+        self.repeat(first, Patience { lasting: true, ..patience }, send).await
     }
 
     /// Sends `message` until there is an answer or a refusal, or the time is over.

@@ -12,6 +12,7 @@ mod encoded_message;
 mod endpoints;
 mod error;
 mod feed;
+mod job_stream;
 mod options;
 mod reconcile;
 mod variables;
@@ -20,6 +21,7 @@ mod worker;
 pub use client::Client;
 pub use error::{Error, ErrorKind};
 pub use feed::Feed;
+pub use job_stream::JobStream;
 pub use options::Options;
 /// A request. Every message of [`api`] whose name ends in `Request` is one.
 pub use proto::ApiRequest;

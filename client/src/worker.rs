@@ -49,6 +49,7 @@ pub struct Worker {
     lease: Duration,
     wait: Duration,
     parallel: usize,
+    fetch: Vec<String>,
 }
 
 impl Client {
@@ -62,6 +63,7 @@ impl Client {
             lease: Duration::from_secs(30),
             wait: Duration::from_secs(10),
             parallel: 16,
+            fetch: Vec::new(),
         }
     }
 }
@@ -89,6 +91,12 @@ impl Worker {
     #[must_use]
     pub fn parallel(self, jobs_max: usize) -> Self {
         Self { parallel: jobs_max.clamp(1, LEASED_MAX), ..self }
+    }
+
+    /// The variables that the handler gets; all by default.
+    #[must_use]
+    pub fn fetch(self, names: &[&str]) -> Self {
+        Self { fetch: names.iter().map(|&name| name.to_owned()).collect(), ..self }
     }
 
     /// Works until the server refuses a request for jobs. If nodes or leaders are missing, it waits
@@ -143,6 +151,7 @@ impl Worker {
                 lease_ms: millis(self.lease),
                 jobs_max: u32::try_from(jobs_max).unwrap_or(u32::MAX),
                 wait_ms: millis(self.wait),
+                fetch: self.fetch.clone(),
             };
             let jobs = match self.client.call(activate).await {
                 Ok(reply) => reply.jobs,
@@ -193,7 +202,19 @@ where
                 v1::CompleteJobRequest { job_key, attempt, variables_json, request_id: None, view };
             client.call(done).await
         }
-        Err(JobFailure { message, attempts_left, backoff_ms }) => {
+        Err(JobFailure { message, error_code: Some(code), .. }) => {
+            client
+                .call(v1::ThrowErrorRequest {
+                    activity_key: job_key,
+                    attempt,
+                    code,
+                    message: Some(message),
+                    view,
+                    ..Default::default()
+                })
+                .await
+        }
+        Err(JobFailure { message, attempts_left, backoff_ms, error_code: None }) => {
             let request_id = None;
             let failed = v1::FailJobRequest {
                 request_id,
@@ -235,10 +256,12 @@ pub struct JobFailure {
     pub attempts_left: Option<u32>,
     /// Wait before the job is offered again, in milliseconds.
     pub backoff_ms: u64,
+    /// Set for a business error, which the process catches. The job is not tried again then.
+    pub error_code: Option<String>,
 }
 
 impl JobFailure {
-    /// A failure that uses up one attempt, without a pause.
+    /// A failure that uses up one attempt. The file decides the pause.
     #[must_use]
     pub fn new(message: impl Into<String>) -> Self {
         Self { message: message.into(), ..Self::default() }

@@ -208,7 +208,7 @@ async fn settle(cluster: &Cluster, plan: &Plan, shop: &Arc<Shop>, mut clients: J
 
 async fn nothing_runs(client: &Client) -> Option<()> {
     let mut running = instances_of(DEFINITION);
-    running.set_status(proto::v1::InstanceStatus::Running);
+    running.filter.get_or_insert_default().state = Some("running".into());
     running.page = first(1);
     let list = client.call(running).await.ok()?;
     let open = client.call(proto::v1::ListDispatchesRequest::default()).await.ok()?;

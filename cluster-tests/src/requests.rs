@@ -53,7 +53,8 @@ pub fn first(page_size: u32) -> Option<v1::Page> {
 /// Lists instances of `definition`.
 #[must_use]
 pub fn instances_of(definition: &str) -> v1::ListInstancesRequest {
-    v1::ListInstancesRequest { definition_key: Some(definition.into()), ..Default::default() }
+    let filter = v1::Filter { definition_key: Some(definition.into()), ..Default::default() };
+    v1::ListInstancesRequest { filter: Some(filter), ..Default::default() }
 }
 
 /// Gets a definition with its file; the newest version if none is given.

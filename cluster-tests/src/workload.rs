@@ -134,6 +134,7 @@ impl Worker {
     /// Leases jobs and completes them. Sometimes it completes one twice, and sometimes none.
     async fn work_on_jobs(&mut self) {
         let leased = self.client.call(v1::ActivateJobsRequest {
+            fetch: Vec::new(),
             job_type: JOB_TYPE.to_owned(),
             worker: self.name.clone(),
             lease_ms: LEASE_MS,
@@ -168,7 +169,7 @@ impl Worker {
         }
         let number = self.random.random_range(newest.saturating_sub(RECENT_KEYS)..newest);
         let mut list = instances_of(&self.shop.definition);
-        list.business_key = Some(format!("k-{number:06}"));
+        list.filter.get_or_insert_default().business_key = Some(format!("k-{number:06}"));
         let Ok(found) = self.client.call(list).await else { return };
         let Some(instance) = found.instances.first().map(|instance| instance.key) else { return };
         let op = Op::GetInstance { instance };

@@ -395,8 +395,11 @@ async fn open_incidents_of_all_instances_are_listed() {
         keys.push(instance(&client.call(request).await.unwrap()));
     }
     let list = |code: &str, cursor: Option<String>| v1::ListIncidentsRequest {
-        definition_key: Some("troubled".into()),
-        code: Some(code.into()),
+        filter: Some(v1::Filter {
+            definition_key: Some("troubled".into()),
+            code: Some(code.into()),
+            ..Default::default()
+        }),
         page: Some(v1::Page { page_size: 2, cursor }),
         freshness: None,
     };

@@ -160,3 +160,40 @@ fn events_are_true_with_the_handler_in_java() {
         events_run_with("java -cp /usr/share/java/gson.jar docs/handlers/Handler.java");
     }
 }
+
+#[test]
+fn the_first_approval_is_true() {
+    examples_run("docs/first-approval.md", 5);
+}
+
+#[test]
+fn examples_of_finding_and_mending_are_true() {
+    examples_run("docs/finding.md", 5);
+}
+
+#[test]
+fn the_workers_to_copy_work() {
+    let read = |path: &str| std::fs::read_to_string(root().join(path)).expect("it is there");
+    let script = root().join("cluster-tests/clients/run.sh");
+    for (language, file) in [
+        ("rust", "worker.rs"),
+        ("python", "worker.py"),
+        ("node", "worker.ts"),
+        ("java", "Worker.java"),
+        ("go", "worker.go"),
+    ] {
+        let file = format!("docs/workers/{file}");
+        assert!(read("docs/workers.md").contains(&read(&file)), "the page shows {file}");
+        let worker = match language {
+            "rust" => env!("CARGO_BIN_EXE_example-worker").to_owned(),
+            _ if is_installed(language, &format!("{script:?} has {language}")) => {
+                format!("{script:?} run {language} {file}")
+            }
+            _ => continue,
+        };
+        let before = format!(
+            "{worker} ${{QUORATE_ENDPOINT#http://}} >/dev/null 2>&1 &\ntrap \"kill -9 $!\" EXIT\necho {file}\n"
+        );
+        examples_run_after(&before, Settings::quick(1), "docs/workers.md", 1);
+    }
+}

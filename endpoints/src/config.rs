@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use url::Url;
 
 use crate::network::Network;
+use crate::notice::NoticesConfig;
 use crate::secret::{Secret, SecretSource};
 
 /// `[endpoints.NAME]`
@@ -34,6 +35,8 @@ pub struct EndpointConfig {
     pub exchange: Option<String>,
     /// The routing key, if it is not the type of the event.
     pub routing_key: Option<String>,
+    /// Set if it brings notices to people.
+    pub notices: Option<NoticesConfig>,
 }
 
 impl Default for EndpointConfig {
@@ -50,6 +53,7 @@ impl Default for EndpointConfig {
             ca_file: None,
             exchange: None,
             routing_key: None,
+            notices: None,
         }
     }
 }
@@ -75,6 +79,7 @@ pub(crate) enum Kind {
     Grpc,
     Amqp,
     Kafka,
+    Mail,
 }
 
 /// A checked endpoint, with the content of its files.
@@ -113,6 +118,7 @@ impl EndpointConfig {
             }
         }
         self.check_fit(kind, &url)?;
+        crate::notice::check(self, kind)?;
         let read = |key, source: &Option<SecretSource>| {
             source
                 .as_ref()
@@ -168,8 +174,8 @@ impl EndpointConfig {
             (
                 "ca_file",
                 self.ca_file.is_some(),
-                url.scheme() == "https",
-                "is only for https:// and grpcs://",
+                url.scheme() == "https" || kind == Kind::Mail,
+                "is only for https://, grpcs:// and mail",
             ),
             (
                 "exchange",
@@ -204,10 +210,11 @@ fn parse(text: &str) -> Result<(Kind, Url), String> {
         Some(("http" | "https", _)) => (Kind::Http, text.to_owned()),
         Some(("grpc" | "grpcs", _)) => (Kind::Grpc, text.replacen("grpc", "http", 1)),
         Some(("amqp", _)) => (Kind::Amqp, text.to_owned()),
+        Some(("smtp" | "smtps", _)) => (Kind::Mail, text.to_owned()),
         Some(("kafka", _)) => (Kind::Kafka, text.to_owned()),
         _ => {
             return Err(
-                "must begin with http://, https://, grpc://, grpcs://, amqp:// or kafka://".into(),
+                "must begin with http://, https://, grpc://, grpcs://, amqp://, kafka://, smtp:// or smtps://".into(),
             );
         }
     };

@@ -79,13 +79,10 @@ impl CloudEvent {
         let traceparent = format!("00-{}-{:016x}-01", trace.simple(), self.id.as_u64_pair().1);
         let mut headers =
             vec![("idempotency-key", self.id.to_string()), ("traceparent", traceparent)];
-        if let Some(Secret(secret)) = secret {
+        if let Some(secret) = secret {
             let now = jiff::Timestamp::now().as_second();
-            let decoded =
-                secret.strip_prefix("whsec_").and_then(|key| BASE64_STANDARD.decode(key).ok());
-            let key =
-                hmac::Key::new(hmac::HMAC_SHA256, decoded.as_deref().unwrap_or(secret.as_bytes()));
-            let signature = hmac::sign(&key, format!("{}.{now}.{body}", self.id).as_bytes());
+            let signature =
+                hmac::sign(&webhook_key(secret), format!("{}.{now}.{body}", self.id).as_bytes());
             headers.extend([
                 ("webhook-id", self.id.to_string()),
                 ("webhook-timestamp", now.to_string()),
@@ -94,4 +91,10 @@ impl CloudEvent {
         }
         headers
     }
+}
+
+/// The key that Standard Webhooks makes of a secret.
+pub(crate) fn webhook_key(Secret(secret): &Secret) -> hmac::Key {
+    let decoded = secret.strip_prefix("whsec_").and_then(|key| BASE64_STANDARD.decode(key).ok());
+    hmac::Key::new(hmac::HMAC_SHA256, decoded.as_deref().unwrap_or(secret.as_bytes()))
 }

@@ -25,7 +25,7 @@ pub struct CallFailed {
 
 impl CallFailed {
     /// This call failed, and the next one may not.
-    pub(crate) fn once(message: impl Into<String>) -> Self {
+    pub fn once(message: impl Into<String>) -> Self {
         Self { message: message.into(), is_final: false, is_down: false }
     }
 
@@ -33,7 +33,8 @@ impl CallFailed {
         Self { is_down: true, ..Self::once(message) }
     }
 
-    pub(crate) fn for_good(message: impl Into<String>) -> Self {
+    /// Another attempt would fail too.
+    pub fn for_good(message: impl Into<String>) -> Self {
         Self { is_final: true, ..Self::once(message) }
     }
 

@@ -11,9 +11,12 @@ mod protocol;
 mod gate;
 mod http_task;
 mod registry;
+mod notice;
+mod inbound;
 
 pub use config::{EndpointConfig, OutboundConfig};
 pub use event::CloudEvent;
 pub use gate::{CallFailed, EndpointFigures, Patience};
+pub use inbound::{Inbound, InboundConfig, InboundMessage, Receive};
 pub use registry::Connections;
 pub use secret::SecretSource;

@@ -10,6 +10,7 @@ use crate::event::CloudEvent;
 use crate::gate::{CallFailed, EndpointFigures, Gate, Patience, lock};
 use crate::http_task::HttpTasks;
 use crate::network::Network;
+use crate::notice::Pace;
 use crate::protocol::{self, Protocol};
 
 /// The name under which all HTTP tasks are counted. No endpoint can have it.
@@ -32,6 +33,7 @@ struct Endpoint {
     checked: Arc<Checked>,
     protocol: Box<dyn Protocol>,
     gate: Gate,
+    pace: Pace,
 }
 
 impl Connections {
@@ -76,6 +78,7 @@ impl Connections {
                         protocol: protocol::of(checked.clone()).map_err(wrong)?,
                         checked,
                         gate,
+                        pace: old.get(name).map(|it| it.pace.clone()).unwrap_or_default(),
                     })
                 }
             };
@@ -89,10 +92,31 @@ impl Connections {
         Ok(has_changed)
     }
 
-    /// The names of all endpoints, each with whether it can answer. A broker can't.
+    /// The names of the endpoints for events, each with whether it can answer. A broker can't.
     #[must_use]
     pub fn names(&self) -> BTreeMap<String, bool> {
-        lock(&self.endpoints).iter().map(|(name, it)| (name.clone(), it.can_answer())).collect()
+        let all = lock(&self.endpoints);
+        let of_events = all.iter().filter(|(_, it)| it.checked.config.notices.is_none());
+        of_events.map(|(name, it)| (name.clone(), it.can_answer())).collect()
+    }
+
+    /// The endpoints that bring notices to people, each with the name of its channel.
+    #[must_use]
+    pub fn channels(&self) -> Vec<(String, &'static str)> {
+        let all = lock(&self.endpoints);
+        all.iter()
+            .filter_map(|(name, it)| {
+                Some((name.clone(), it.checked.config.notices.as_ref()?.channel.name()))
+            })
+            .collect()
+    }
+
+    /// Waits until this node may send the next notice to an endpoint. `nodes` share its rate.
+    pub async fn turn(&self, name: &str, nodes: usize) {
+        let Some(endpoint) = lock(&self.endpoints).get(name).cloned() else { return };
+        if let Some(rate) = endpoint.checked.config.notices.as_ref().and_then(|it| it.rate()) {
+            endpoint.pace.turn(rate, nodes).await;
+        }
     }
 
     /// Most calls under way to an endpoint or host.

@@ -1,6 +1,7 @@
 //! The commands that an instance can carry out.
 
 mod dispatch;
+mod job;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,6 +10,7 @@ use expr::Value;
 use serde::{Deserialize, Serialize};
 
 pub use self::dispatch::*;
+pub use self::job::*;
 use crate::event::{Attachment, BackTo, CallerPath, ChildNews, Parent, SiblingPolicy, Signature};
 use crate::key::{Key, LocalId, Millis};
 
@@ -83,7 +85,9 @@ pub enum Command {
     },
     /// Reports that an attempt failed.
     FailJob(FailJob),
-    /// The lease or the retry wait of a job has ended.
+    /// Changes the lease or the attempts of a job.
+    UpdateJob(UpdateJob),
+    /// The lease or the retry wait of a job has ended, or a continuation is due.
     ReleaseJob {
         /// The job.
         job: LocalId,
@@ -219,7 +223,7 @@ impl Command {
 pub struct StartInstance {
     /// The instance's key, allocated by the partition.
     pub key: Key,
-    /// The version that it runs for ever.
+    /// The version that it runs.
     pub definition: DefinitionRef,
     /// The caller's key for the business object.
     pub business_key: Option<String>,
@@ -262,21 +266,6 @@ pub struct CompleteTask {
     pub batch: bool,
     /// Reports what would happen, and does nothing.
     pub dry_run: bool,
-}
-
-/// Reports that an attempt failed.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct FailJob {
-    /// The job.
-    pub job: LocalId,
-    /// Attempt number of the lease, as in `CompleteJob`.
-    pub attempt: Option<u32>,
-    /// Attempts left, if the worker wants to set the number. Otherwise one less than before.
-    pub attempts_left: Option<u32>,
-    /// Wait before the job is offered again.
-    pub backoff_ms: u64,
-    /// Description of the error.
-    pub message: String,
 }
 
 /// News from the called instance of a call activity.
@@ -519,6 +508,12 @@ pub enum InstanceAction {
     },
     /// Acknowledges that the instance was started.
     AcknowledgeStart,
+    /// An administrator mends the incident with this id.
+    Mend(LocalId, Mending),
+    /// An administrator moves the instance to another version.
+    Migrate(crate::Migration),
+    /// An order mends the dispatch with this id.
+    Dispatch(LocalId, DispatchAction),
 }
 
 /// Makes a finished instance run again.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use bpmn::{Element, ElementIndex, FlowIndex};
 use serde::{Deserialize, Serialize};
 
+use crate::Rejection;
 use crate::command::{Command, Variables};
 use crate::data::data_object;
 use crate::data::evaluate::DECISIONS;
@@ -32,6 +33,8 @@ pub(crate) enum Move {
     Enter { branch: LocalId, element: ElementIndex },
     /// Prepare the work: input mappings and handlers before it. The branch has entered the element.
     Prepare { branch: LocalId, element: ElementIndex },
+    /// Go on preparing, after a continuation.
+    Begin { branch: LocalId, element: ElementIndex },
     /// Do what the element does.
     Work { branch: LocalId, element: ElementIndex },
     /// The work is done: run the handlers after it.
@@ -40,6 +43,8 @@ pub(crate) enum Move {
     Finish { branch: LocalId, element: ElementIndex },
     /// Choose the outgoing flows and take them.
     Route { branch: LocalId, element: ElementIndex },
+    /// Go on routing, after a continuation.
+    Depart { branch: LocalId, element: ElementIndex },
 }
 
 impl Move {
@@ -49,6 +54,8 @@ impl Move {
             | Self::Enter { branch, .. }
             | Self::Prepare { branch, .. }
             | Self::Work { branch, .. }
+            | Self::Begin { branch, .. }
+            | Self::Depart { branch, .. }
             | Self::Leave { branch, .. }
             | Self::Finish { branch, .. }
             | Self::Route { branch, .. } => branch,
@@ -64,6 +71,17 @@ impl Move {
             Stage::Leaving => Self::Route { branch, element },
         }
     }
+}
+
+/// What happens if a service fails inside a step.
+#[derive(Clone, Copy)]
+pub(crate) enum OnFailure {
+    /// The whole step is dropped.
+    Refuse,
+    /// Its branch stops.
+    Incident,
+    /// It is left out, once.
+    Skip,
 }
 
 /// Something that the engine does without a person, and that a pre-event can stop.
@@ -88,8 +106,8 @@ pub(crate) struct Ctx<'a> {
     pub(crate) library: &'a dyn Library,
     pub(crate) limits: &'a Limits,
     pub(crate) now: Millis,
-    /// True if a synchronous failure can be refused; see [`crate::Command::has_caller`].
-    pub(crate) has_caller: bool,
+    /// What happens if a service fails.
+    pub(crate) on_failure: OnFailure,
     /// The reason why nothing may move, if there is one. Every branch that would move is parked.
     pub(crate) held: Option<&'a str>,
     after: Instance,
@@ -146,7 +164,8 @@ impl<'a> Ctx<'a> {
             library,
             limits,
             now,
-            has_caller: command.has_caller(),
+
+            on_failure: if command.has_caller() { OnFailure::Refuse } else { OnFailure::Incident },
             held: None,
             stopped: BTreeMap::new(),
             moves: Vec::new(),
@@ -287,6 +306,25 @@ impl<'a> Ctx<'a> {
             return Some((IncidentCode::LimitExceeded, message));
         }
         None
+    }
+
+    /// A service that runs inside the step has failed.
+    pub(crate) fn service_failed(
+        &mut self,
+        branch: LocalId,
+        element: ElementIndex,
+        code: IncidentCode,
+        message: String,
+    ) -> Result<(), Rejection> {
+        match self.on_failure {
+            OnFailure::Refuse => return Err(Rejection::ServiceFailed { element, message }),
+            OnFailure::Incident => self.park(branch, element, code, message),
+            OnFailure::Skip => {
+                self.on_failure = OnFailure::Incident;
+                self.push(Move::Leave { branch, element });
+            }
+        }
+        Ok(())
     }
 
     /// Stops a branch at its element's own work, with an incident. Resolving it does the work

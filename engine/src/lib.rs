@@ -9,6 +9,7 @@ mod command;
 mod event;
 mod instance;
 pub mod mailbox;
+mod order;
 mod record;
 mod rejection;
 mod directory;
@@ -41,12 +42,15 @@ pub use command::*;
 pub use ctx::Warning;
 pub use data::divergence::divergences;
 pub use data::form::{Form, fields_of, form_of, visible};
+pub use directory::contact::{Contact, problem_of_muted};
 pub use directory::{
     ABSENCES_MAX, Absence, CALENDAR_DATES_MAX, Calendar, DEPARTMENTS_MAX, DIRECTORY_TEXT_BYTES_MAX,
     Department, Directory, DirectoryChange, DirectoryEdit, PEOPLE_MAX, Person, TooMany, WEEKDAYS,
     problems_of_absences, problems_of_calendar, problems_of_department, problems_of_person,
     weekday,
 };
+pub use element::job::CONTINUATION;
+pub use element::user_task::PRIORITY_DEFAULT;
 pub use event::*;
 pub use instance::{
     Acknowledge, Activity, ActivityState, Added, Branch, Call, Carried, Compensable, Copy,
@@ -59,6 +63,9 @@ pub use library::{Decision as DeployedDecision, Library, NoLibrary, Pick};
 pub use limits::Limits;
 pub use model::{Model, ModelProblem};
 pub use operation::dispatch::{ACK_ALL, instance_of_token, verdict};
+pub use operation::migrate::Migration;
+pub use order::*;
+pub use people::starters::may_start;
 pub use record::{
     Applied, Batch, DefinitionRow, Deploy, Digest, Finished, FirstReply, INSTANCE_BYTES_MAX,
     RECORD_BYTES_MAX, Record, Replied, Request, stored_bytes,

@@ -17,6 +17,16 @@ pub trait Library {
     /// Who people are.
     fn directory(&self) -> Arc<Directory>;
 
+    /// A version of a definition, compiled.
+    fn model(&self, _definition: &DefinitionRef) -> Option<Arc<crate::Model>> {
+        None
+    }
+
+    /// The endpoints that bring notices to people, each with the name of its channel.
+    fn channels(&self) -> Vec<(String, &'static str)> {
+        Vec::new()
+    }
+
     /// True if the configuration has an endpoint of this name.
     fn has_endpoint(&self, _name: &str) -> bool {
         false

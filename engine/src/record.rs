@@ -57,6 +57,8 @@ pub enum Record {
     Replied(Replied),
     /// Removes a finished instance whose time is over, or the next part of a long history.
     Remove(Finished),
+    /// Partition 0 only: a change of the order with this id.
+    Order(Uuid, crate::OrderChange),
 }
 
 /// A finished instance that has nothing left to deliver.

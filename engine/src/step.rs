@@ -13,11 +13,11 @@ use std::sync::Arc;
 use bpmn::Receiver;
 use uuid::Uuid;
 
-use crate::approval;
 use crate::approval::valid_decisions;
 use crate::command::Command;
 use crate::ctx::{Ctx, Warning};
-use crate::data::divergence;
+use crate::data::{description, divergence};
+use crate::element::continuation;
 use crate::event::{
     ActivityEvent, CallEvent, DispatchLane, Event, InstanceEvent, JobEvent, JobReleased,
     JobRetried, WaitEvent,
@@ -29,11 +29,12 @@ use crate::limits::Limits;
 use crate::model::Model;
 use crate::operation::dispatch::{self, Next};
 use crate::operation::{
-    ad_hoc, call, claim_task, complete_task, event, govern, incident, job, repeat, start, throw,
-    timer, variables, work,
+    ad_hoc, call, claim_task, complete_task, event, govern, incident, job, migrate, repeat, start,
+    throw, timer, variables, work,
 };
 use crate::rejection::Rejection;
 use crate::walk;
+use crate::{ActOnInstance, InstanceAction, approval};
 
 /// The result of a command: facts to store, hints for work outside, and the state after it.
 #[derive(Debug, Clone, PartialEq)]
@@ -129,36 +130,80 @@ pub fn step_with(
     limits: &Limits,
     terms: &Terms<'_>,
 ) -> Result<Step, Rejection> {
-    let begin = || Ctx::new(model, library, before, now, limits, command);
-    let mut stopped = BTreeMap::new();
-    // Each round stops one more automatism, and a step has only so many.
-    let (ctx, awaits) = loop {
-        let mut ctx = begin();
-        (ctx.held, ctx.stopped) = (terms.held, stopped);
-        decide(&mut ctx, before, command)?;
-        match dispatch::follow(&mut ctx, before, command, terms)? {
-            Next::Commit => break (ctx, None),
-            Next::Stop(automatism, why) => {
-                stopped = ctx.stopped;
-                stopped.insert(automatism, why);
-            }
-            Next::Await(id) => break (begin(), Some(id)),
-            Next::Ask(question) => {
-                let mut ctx = begin();
-                let id = question.ask(&mut ctx, command, terms)?;
-                break (ctx, Some(id));
-            }
-        }
+    let stepper = Stepper { library, command, now, limits, terms };
+    if let Command::Govern(act @ ActOnInstance { action: InstanceAction::Migrate(to), .. }) =
+        command
+    {
+        let mut ctx = stepper.begin(model, before);
+        carry_out(&mut ctx, before, command)?;
+        return migrate::step(&stepper, ctx, before, act, to);
+    }
+    let work = |ctx: &mut Ctx<'_>| {
+        dispatch::as_job_or_timer(ctx, command).unwrap_or_else(|| carry_out(ctx, before, command))
     };
-    let effects = effects(ctx.events(), ctx.state(), now);
-    Ok(Step { awaits, ..ctx.into_step(before, effects) })
+    match (stepper.run(model, before, &work), command) {
+        (Err(Rejection::ServiceFailed { element, message }), Command::ReleaseJob { job, .. }) => {
+            let message = format!("{} failed: {message}", model.definition().element(element).id);
+            stepper.run(model, before, &|ctx| job::failed(ctx, *job, None, 0, &message))
+        }
+        (decided, _) => decided,
+    }
 }
 
-fn decide(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) -> Result<(), Rejection> {
-    match dispatch::as_job_or_timer(ctx, command) {
-        Some(done) => done?,
-        None => carry_out(ctx, before, command)?,
+/// The inputs of a step beside its model and its instance.
+pub(crate) struct Stepper<'a> {
+    library: &'a dyn Library,
+    pub(crate) command: &'a Command,
+    now: Millis,
+    limits: &'a Limits,
+    pub(crate) terms: &'a Terms<'a>,
+}
+
+impl<'a> Stepper<'a> {
+    fn begin(&self, model: &'a Model, before: &Instance) -> Ctx<'a> {
+        Ctx::new(model, self.library, before, self.now, self.limits, self.command)
     }
+
+    /// Decides the step that begins with `work`.
+    pub(crate) fn run(
+        &self,
+        model: &'a Model,
+        before: &Instance,
+        work: &dyn Fn(&mut Ctx<'_>) -> Result<(), Rejection>,
+    ) -> Result<Step, Rejection> {
+        let Self { command, terms, now, .. } = *self;
+        let begin = || self.begin(model, before);
+        let mut stopped = BTreeMap::new();
+        // Each round stops one more automatism, and a step has only so many.
+        let (ctx, awaits) = loop {
+            let mut ctx = begin();
+            (ctx.held, ctx.stopped) = (terms.held, stopped);
+            work(&mut ctx)?;
+            go_on(&mut ctx, before, command)?;
+            match dispatch::follow(&mut ctx, before, command, terms)? {
+                Next::Commit => {
+                    continuation::schedule(&mut ctx);
+                    break (ctx, None);
+                }
+                Next::Stop(automatism, why) => {
+                    stopped = ctx.stopped;
+                    stopped.insert(automatism, why);
+                }
+                Next::Await(id) => break (begin(), Some(id)),
+                Next::Ask(question) => {
+                    let mut ctx = begin();
+                    let id = question.ask(&mut ctx, command, terms)?;
+                    break (ctx, Some(id));
+                }
+            }
+        };
+        let effects = effects(ctx.events(), ctx.state(), now);
+        Ok(Step { awaits, ..ctx.into_step(before, effects) })
+    }
+}
+
+/// Moves the tokens, and tells what others have to know.
+fn go_on(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) -> Result<(), Rejection> {
     // Most answers move nothing.
     let is_dispatch = |event: &Event| matches!(event, Event::Dispatch(_));
     if !ctx.state().has_started()
@@ -173,6 +218,7 @@ fn decide(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) -> Result<(),
     valid_decisions::tell(ctx, before);
     call::tell_of_moves(ctx, before);
     divergence::warn(ctx, before, command);
+    description::follow(ctx, before);
     Ok(())
 }
 
@@ -205,6 +251,7 @@ fn carry_out(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) -> Result<
             job::complete(ctx, *job, *attempt, variables)?;
         }
         Command::FailJob(command) => job::fail(ctx, command)?,
+        Command::UpdateJob(command) => job::update(ctx, command)?,
         Command::ReleaseJob { job, due } => job::release(ctx, *job, *due)?,
         Command::FireTimer { timer, due } => timer::fire(ctx, *timer, *due)?,
         Command::ResolveIncident { incident, variables } => {
@@ -237,7 +284,7 @@ fn carry_out(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) -> Result<
 }
 
 /// The hints for the facts of a step, each once.
-fn effects(events: &[Event], after: &Instance, now: Millis) -> Vec<Effect> {
+pub(crate) fn effects(events: &[Event], after: &Instance, now: Millis) -> Vec<Effect> {
     let mut effects = Vec::new();
     let mut hint = |effect: Effect| {
         if !effects.contains(&effect) {
@@ -283,6 +330,10 @@ fn of_job(event: &JobEvent, after: &Instance, now: Millis, mut hint: impl FnMut(
             if let Some(job) = after.job(*job) {
                 hint(Effect::OfferJobs { job_type: job.job_type.clone() });
             }
+        }
+        JobEvent::Scheduled(it) => hint(Effect::WakeAt { due: it.due }),
+        JobEvent::Updated(it) => {
+            it.deadline.into_iter().for_each(|due| hint(Effect::WakeAt { due }))
         }
         JobEvent::Activated(lease) => hint(Effect::WakeAt { due: lease.deadline }),
         JobEvent::Failed(failed) => {

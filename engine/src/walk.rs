@@ -47,6 +47,8 @@ fn carry_out(ctx: &mut Ctx<'_>, next: Move) -> Result<(), Rejection> {
             element::enter(ctx, branch, element, None);
         }
         Move::Prepare { branch, element } => element::prepare(ctx, branch, element),
+        Move::Begin { branch, element } => element::begin(ctx, branch, element),
+        Move::Depart { branch, element } => route::depart(ctx, branch, element),
         Move::Work { branch, element } => return element::work(ctx, branch, element),
         Move::Leave { branch, element } => element::leave(ctx, branch, element),
         Move::Finish { branch, element } => element::finish(ctx, branch, element),
@@ -69,12 +71,16 @@ fn park(ctx: &mut Ctx<'_>, next: Move, code: IncidentCode, message: String) {
             ctx.emit(NodeEntered { branch, element, flow: None, at: ctx.now });
             (branch, element, Stage::Entering)
         }
-        Move::Prepare { branch, element } => (branch, element, Stage::Entering),
+        Move::Begin { branch, element } | Move::Prepare { branch, element } => {
+            (branch, element, Stage::Entering)
+        }
         Move::Work { branch, element } => (branch, element, Stage::Working),
         Move::Leave { branch, element } | Move::Finish { branch, element } => {
             (branch, element, Stage::Finishing)
         }
-        Move::Route { branch, element } => (branch, element, Stage::Leaving),
+        Move::Depart { branch, element } | Move::Route { branch, element } => {
+            (branch, element, Stage::Leaving)
+        }
     };
     ctx.stop(branch, element, stage, code, message);
 }

@@ -83,6 +83,7 @@ fn recorded_histories_lead_to_the_recorded_states() {
         out
     });
     seen.extend(replay("dispatches.txt", dispatches));
+    seen.extend(replay("mending.txt", mending));
     let missing: Vec<String> = facts().into_iter().filter(|name| !seen.contains(name)).collect();
     assert!(missing.is_empty(), "every fact is recorded, but for {missing:?}");
 }
@@ -187,6 +188,35 @@ fn dispatches() -> String {
         Attempted { fence: 1, owner: "node 1".into(), took_ms: 3, answer: Ok("{}".into()) };
     driver.command(&Command::Dispatch(id, DispatchAction::Answer(answer))).expect("it is answered");
     driver.command(&start).expect("it starts");
+    history(&driver)
+}
+
+/// A continuation that fails, is mended, and moves to a version with other indexes.
+fn mending() -> String {
+    let model = |ends: [&str; 2]| {
+        support::model_of_file(&format!(
+            r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="https://quorate.dev/bpmn">
+        <process id="test" isExecutable="true"><extensionElements><q:policies title="A" searchable="n"/></extensionElements>
+        {}<startEvent id="s"/><serviceTask id="a" q:async="true" q:expression="${{missing}}"/>{}
+        <sequenceFlow sourceRef="s" targetRef="a"/><sequenceFlow sourceRef="a" targetRef="e"/></process></definitions>"#,
+            ends[0], ends[1]
+        ))
+    };
+    let end = r#"<endEvent id="e" q:outcome="e"/>"#;
+    let mut driver = Driver::new(model(["", end]));
+    driver.start(&["n=1"]).expect("it starts");
+    let job = driver.open("a").expect("it waits");
+    let update = engine::UpdateJob { job, attempt: None, lease_ms: None, attempts_left: Some(1) };
+    driver.command(&Command::UpdateJob(update)).expect("it is changed");
+    driver.command(&Command::ReleaseJob { job, due: driver.now }).expect("it is tried");
+    driver.migrate(model([end, ""])).expect("it fits");
+    let incident = *driver.instance.incidents().keys().next().expect("it has failed");
+    let skip = engine::Mending { skips: true, variables: variables(&[]) };
+    driver.govern(engine::InstanceAction::Mend(incident, skip)).expect("it is skipped");
+    history(&driver)
+}
+
+fn history(driver: &Driver) -> String {
     let events =
         driver.events.iter().map(|event| format!("{} {}\n", variant(event), hex(&encode(event))));
     events.chain([format!("= {}\n", hex(&encode(&driver.instance)))]).collect()

@@ -12,8 +12,8 @@ pub(crate) use wait::current;
 use actors::request::{Deployed, Finding, LeasedJob};
 use bpmn::FieldAccess;
 use engine::{
-    Cause, Draft, Ending, Key, LastTransition, Millis, OutcomeClass, Partition, Signature,
-    SignatureKind, Standing, Suspension, Trouble,
+    Cause, Draft, Ending, Key, LastTransition, Millis, Order, OrderAction, OrderItem, OutcomeClass,
+    Partition, Signature, SignatureKind, Standing, Suspension, Trouble,
 };
 use proto::v1;
 
@@ -224,5 +224,35 @@ pub(crate) fn access(access: FieldAccess) -> v1::FieldAccess {
         FieldAccess::Write => v1::FieldAccess::Write,
         FieldAccess::Hidden => v1::FieldAccess::Hidden,
         FieldAccess::Required => v1::FieldAccess::Required,
+    }
+}
+
+/// An order without its progress.
+pub(crate) fn order(order: &Order, state: &str, items: usize) -> v1::Order {
+    let action = match &order.action {
+        OrderAction::Mend(it) if it.skips => "skip incidents",
+        OrderAction::Mend(_) => "retry incidents",
+        OrderAction::RetryDispatch => "retry dispatches",
+        OrderAction::SkipDispatch => "skip dispatches",
+        OrderAction::Migrate(it) => &format!("migrate to version {}", it.version),
+    };
+    v1::Order {
+        action: action.to_owned(),
+        state: state.to_owned(),
+        operator: order.operator.user.clone(),
+        reason: order.reason.clone(),
+        items: items as u32,
+        ..Default::default()
+    }
+}
+
+/// An item of an order. It has this state unless it was refused.
+pub(crate) fn order_result(item: OrderItem, state: &str) -> v1::OrderResult {
+    v1::OrderResult {
+        key: key(item.key),
+        instance_key: key(item.key.instance()),
+        state: if item.refusal.is_some() { "refused" } else { state }.to_owned(),
+        refusal: item.refusal,
+        message: item.message,
     }
 }

@@ -43,11 +43,11 @@ pub fn config(data: PathBuf, port: u16) -> Result<Config, Coded> {
 pub fn with_endpoints(config: Config, file: Option<PathBuf>) -> Result<Config, Coded> {
     let read = load(&Source { file, ..Source::default() })?;
     let onto = |config| {
-        let Config { endpoints, outbound, source, .. } = read.clone();
-        Config { endpoints, outbound, source, ..config }
+        let Config { endpoints, outbound, inbound, engine, console, source, .. } = read.clone();
+        Config { endpoints, outbound, inbound, engine, console, source, ..config }
     };
     if onto(Config::default()) != read {
-        let message = "quorate dev takes only [endpoints] and [outbound] from a file; use quorate server for other settings";
+        let message = "quorate dev takes only [endpoints], [outbound], [inbound], [engine] and [console] from a file; use quorate server for other settings";
         return Err(Coded::config("CONFIG_INVALID", message));
     }
     Ok(onto(config))

@@ -17,6 +17,7 @@ pub mod trace;
 mod router;
 mod reads;
 mod retention;
+mod orders;
 mod outside;
 pub mod handler_check;
 mod store;

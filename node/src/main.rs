@@ -47,7 +47,7 @@ struct Dev {
     /// Port for clients; metrics are two ports above; 0 uses free ports
     #[arg(long, default_value_t = 7400)]
     port: u16,
-    /// File with the sections `endpoints` and `outbound` (TOML)
+    /// File with the sections `endpoints`, `outbound`, `inbound`, `engine` and `console` (TOML)
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
 }

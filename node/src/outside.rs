@@ -11,6 +11,7 @@ use engine::{AttemptFailed, Attempted, Dispatch, Key};
 use futures::future::BoxFuture;
 use tokio_util::sync::CancellationToken;
 
+use crate::api::inbound::Sources;
 use crate::config::{Config, load};
 use crate::convert;
 use crate::exit_error::Coded;
@@ -22,11 +23,16 @@ const RELOAD_PAUSE: Duration = Duration::from_secs(1);
 pub(crate) struct NodeOutside {
     config: Arc<Config>,
     pub(crate) connections: Connections,
+    pub(crate) sources: Arc<Sources>,
 }
 
 impl NodeOutside {
     pub(crate) fn new(config: Arc<Config>) -> Result<Self, Coded> {
-        Ok(Self { connections: config.connections()?, config })
+        Ok(Self {
+            connections: config.connections()?,
+            sources: Arc::new(config.sources()?),
+            config,
+        })
     }
 
     /// Takes over every change of `[endpoints]` and `[outbound]` until `stop`. A wrong file changes nothing.
@@ -72,6 +78,15 @@ impl NodeOutside {
         let Receiver::Endpoint(name) = &dispatch.receiver else {
             return self.connections.fetch(dispatch.key, request, patience).await;
         };
+        let mut added = format!("\"attempt\":{}", dispatch.progress.attempts + 1);
+        if dispatch.event.starts_with("notice.") {
+            self.connections.turn(name, self.config.cluster.peers.len()).await;
+            let console =
+                Some(self.config.console.url.trim_end_matches('/')).filter(|it| !it.is_empty());
+            let link =
+                serde_json::json!(console.map(|url| format!("{url}/instances/{}", key.instance())));
+            added += &format!(",\"link\":{link}");
+        }
         let event = CloudEvent {
             id: dispatch.key,
             kind: CloudEvent::kind_of(&dispatch.event, dispatch.phase()),
@@ -80,7 +95,7 @@ impl NodeOutside {
             time: jiff::Timestamp::from_millisecond(convert::millis(dispatch.opened_at))
                 .unwrap_or_default(),
             // The request is an object with members, and may be large, so it is not parsed for this.
-            data: format!("{{\"attempt\":{},{}", dispatch.progress.attempts + 1, &request[1..]),
+            data: format!("{{{added},{}", &request[1..]),
         };
         self.connections.send(name, &event, patience).await
     }
@@ -89,6 +104,10 @@ impl NodeOutside {
 impl Outside for NodeOutside {
     fn endpoints(&self) -> BTreeMap<String, bool> {
         self.connections.names()
+    }
+
+    fn channels(&self) -> Vec<(String, &'static str)> {
+        self.connections.channels()
     }
 
     fn calls_max(&self, receiver: &Receiver) -> usize {

@@ -8,6 +8,7 @@
 //! partition, and their pages are merged.
 
 mod lists;
+mod search;
 
 use actors::request::Failure;
 use engine::{Calendar, Department, Key, Partition, Person, Standing, Variables};
@@ -16,6 +17,7 @@ use raft_store::ListedItem;
 use serde::{Deserialize, Serialize};
 
 pub use self::lists::*;
+pub use self::search::*;
 
 /// A query, and how fresh its answer must be.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -158,20 +160,24 @@ pub enum Query {
     Counts(CountsQuery),
     /// What a person decided or returned, newest first.
     Done(PersonQuery),
-    /// Instances that a person started, newest first.
-    Initiated(PersonQuery),
     /// Copies that a person got, newest first. If the flag is set, only unread ones.
     Copies(PersonQuery, bool),
     /// Running instances whose start is not acknowledged, oldest first.
     Unacknowledged(Page),
     /// The changes of a partition, in the order of its log.
     Feed(FeedQuery),
-    /// Instances.
-    Instances(InstancesQuery),
-    /// Open incidents.
-    Incidents(IncidentsQuery),
-    /// Dispatches.
-    Dispatches(DispatchesQuery),
+    /// Instances, tasks, jobs, incidents or dispatches.
+    Search(Box<Search>),
+    /// Groups of incidents.
+    IncidentGroups(Box<Search>),
+    /// An order, or `ORDER_NOT_FOUND`.
+    Order(OrderQuery),
+    /// All orders.
+    Orders,
+    /// Those of a page of definitions that a person may start. The page begins after this definition.
+    Startable(engine::Operator, Option<(String, u32)>, u32),
+    /// Who may start a definition. If the flag is set, the members of groups too.
+    Starters(DefinitionName, bool),
     /// A dispatch, or `DISPATCH_NOT_FOUND`.
     Dispatch(Key),
     /// The handlers that the API has set for a definition key. Those for all have the empty key.
@@ -233,33 +239,6 @@ pub enum DefinitionName {
     },
     /// The version that an instance is pinned to, or `INSTANCE_NOT_FOUND`.
     OfInstance(Key),
-}
-
-/// Which dispatches to return.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DispatchesQuery {
-    /// Only of this instance.
-    pub instance: Option<Key>,
-    /// Only in this state.
-    pub state: Option<engine::DispatchState>,
-    /// Only for this endpoint, job type or host.
-    pub receiver: Option<String>,
-    /// The page to return.
-    pub page: Page,
-}
-
-/// Which instances to return.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InstancesQuery {
-    /// Only of this definition key.
-    pub definition: Option<String>,
-    /// Only the one with this business key. This needs a definition key, so that the router can ask
-    /// the one partition that has it.
-    pub business_key: Option<String>,
-    /// Only running or only finished ones.
-    pub running: Option<bool>,
-    /// The page to return.
-    pub page: Page,
 }
 
 /// A page of a list that is spread over partitions. Each partition lists its items in the order of
@@ -335,18 +314,24 @@ pub enum Found {
     Counts(CountsView),
     /// Work items that a person decided or returned.
     Done(Ranked<v1::DoneItem>),
-    /// Instances that a person started.
-    Initiated(Ranked<v1::InstanceSummary>),
     /// Copies.
     Copies(Ranked<v1::CopyItem>),
     /// Changes of a partition.
     Feed(v1::FeedPage),
+    /// What a search has found.
+    Hits(Ranked<Hit>),
+    /// Groups of incidents.
+    IncidentGroups(v1::GroupIncidentsReply),
+    /// An order, the digest of its request, and the number of the item after its page.
+    Order(Box<v1::OrderReply>, engine::Digest, Option<usize>),
+    /// Orders.
+    Orders(Vec<v1::Order>),
+    /// Definitions that a person may start, and the last one that was looked at if there are more.
+    Startable(Vec<v1::Startable>, Option<v1::Definition>),
+    /// Who may start a definition.
+    Starters(v1::GetStartersReply),
     /// Instances.
     Instances(Paged<v1::InstanceSummary>),
-    /// Open incidents, each with the start time of its instance. Pages are merged by this time.
-    Incidents(Paged<(i64, v1::IncidentItem)>),
-    /// Dispatches.
-    Dispatches(Paged<v1::Dispatch>),
     /// A dispatch with its request.
     Dispatch(Box<v1::GetDispatchReply>),
     /// Handlers.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use actors::ports::{Due, DueKind, KeyHolder, Shared, Store, StoreError};
+use actors::ports::{Due, DueKind, KeyHolder, Offer, Shared, Store, StoreError};
 use engine::mailbox::{Address, ScheduleRow, Shelf, SignalRow};
 use engine::{
     DefinitionRow, Digest, Directory, DirectoryChange, Dispatch, DispatchLane, FirstReply,
@@ -104,8 +104,13 @@ impl Store for GroupStore {
         self.0.next_due().map_err(store_error)
     }
 
-    fn offered(&self, job_type: &str, after: Option<Key>, count_max: usize) -> Answered<Vec<Key>> {
-        Ok(self.0.offered_jobs(job_type, after, count_max).map_err(store_error)?.keys)
+    fn offered(
+        &self,
+        job_type: &str,
+        after: Option<Offer>,
+        count_max: usize,
+    ) -> Answered<Vec<Offer>> {
+        self.0.offered_jobs(job_type, after, count_max).map_err(store_error)
     }
 
     fn newest(&self, after: Option<&str>, count_max: usize) -> Answered<Vec<DefinitionRow>> {

@@ -14,8 +14,9 @@ use std::sync::Arc;
 
 use bpmn::{Definition, ElementIndex, FlowIndex};
 use engine::{
-    ActivityEvent, CallEvent, Dispatch, DispatchEvent, Event, IncidentEvent, JobEvent, Key,
-    LocalId, Millis, TaskEvent, TaskNamed, ThrowEvent, TokenEvent, WaitEvent, stored_bytes,
+    ActivityEvent, CallEvent, Dispatch, DispatchEvent, Event, IncidentEvent, InstanceEvent,
+    JobEvent, Key, LocalId, Millis, Renumbering, TaskEvent, TaskNamed, ThrowEvent, TokenEvent,
+    WaitEvent, stored_bytes,
 };
 use proto::v1::TraceEntry;
 
@@ -24,15 +25,17 @@ use crate::convert::{key, millis};
 /// The entries after `after`, and whether there are more. There are at most `entries_max`, and the
 /// page ends with the entry that exceeds `bytes_max`. `facts` are all facts of the instance from
 /// the first one on, each with its sequence number and time.
-pub fn trace(
-    definition: &Definition,
+/// `versions` are the definitions that the instance has run, oldest first.
+pub fn trace<'a>(
+    versions: impl IntoIterator<Item = &'a Definition>,
     instance: Key,
     facts: impl IntoIterator<Item = (u64, Millis, Event)>,
     after: u64,
     entries_max: usize,
     bytes_max: usize,
 ) -> (Vec<TraceEntry>, bool) {
-    let mut tracer = Tracer::new(definition, instance);
+    let mut versions = versions.into_iter();
+    let mut tracer = Tracer::new(versions.next().expect("an instance has a version"), instance);
     let mut entries = Vec::new();
     let mut bytes = 0;
     let mut facts = facts.into_iter();
@@ -41,11 +44,18 @@ pub fn trace(
             // The name of a task comes in the same step that opens it, but this step may end after
             // the page.
             let step = std::iter::once((sequence, at, event)).chain(facts);
-            for (_, _, event) in step.take_while(|fact| fact.1 == at) {
+            for (_, _, event) in
+                step.take_while(|fact| fact.1 == at && migration(&fact.2).is_none())
+            {
                 tracer.note(&event);
                 tracer.rename(&event, &mut entries);
             }
             return (entries, true);
+        }
+        if let Some(indexes) = migration(&event) {
+            // The instance was migrated after it was read.
+            let Some(definition) = versions.next() else { return (entries, true) };
+            tracer.renumber(definition, indexes);
         }
         tracer.note(&event);
         tracer.rename(&event, &mut entries);
@@ -56,6 +66,13 @@ pub fn trace(
         }
     }
     (entries, false)
+}
+
+fn migration(event: &Event) -> Option<&Renumbering> {
+    match event {
+        Event::Instance(InstanceEvent::Migrated(it)) => Some(&it.indexes),
+        _ => None,
+    }
 }
 
 /// Most entries between the opening of a task and its name.
@@ -88,6 +105,18 @@ impl<'a> Tracer<'a> {
             flows_taken: 0,
             dispatches: BTreeMap::new(),
         }
+    }
+
+    /// Goes on with another version.
+    fn renumber(&mut self, definition: &'a Definition, new: &Renumbering) {
+        let place = |&(element, visit): &(ElementIndex, u32)| Some((new.element(element)?, visit));
+        self.definition = definition;
+        self.places = self.places.iter().filter_map(|(id, it)| Some((*id, place(it)?))).collect();
+        self.names =
+            self.names.iter().filter_map(|(it, name)| Some((place(it)?, name.clone()))).collect();
+        self.regions =
+            self.regions.iter().filter_map(|(id, it)| Some((*id, new.element(*it)?))).collect();
+        self.visits = self.visits.iter().filter_map(|(it, count)| place(&(*it, *count))).collect();
     }
 
     /// Remembers what later facts refer to. This is cheap, because it also sees the facts that are
@@ -287,7 +316,8 @@ mod tests {
     fn facts_get_the_names_of_the_file() {
         let definition = definition();
         let instance = Key::instance_of(engine::Partition(1), 9);
-        let (entries, more) = trace(&definition, instance, facts(&definition), 0, 100, usize::MAX);
+        let (entries, more) =
+            trace([&definition], instance, facts(&definition), 0, 100, usize::MAX);
         assert!(!more);
         assert_eq!(entries.len(), 6);
         let completed = &entries[4];
@@ -310,7 +340,7 @@ mod tests {
         (1..).zip(&mut named).for_each(|(sequence, fact)| fact.0 = sequence);
         let names = |after, entries_max| {
             let page =
-                trace(&definition, instance, named.clone(), after, entries_max, usize::MAX).0;
+                trace([&definition], instance, named.clone(), after, entries_max, usize::MAX).0;
             page.into_iter().map(|entry| entry.node_name.unwrap_or_default()).collect::<Vec<_>>()
         };
         assert_eq!(names(2, 4), ["Ask Ann"; 4]);
@@ -322,10 +352,10 @@ mod tests {
     fn a_later_page_is_the_same_as_that_part_of_the_whole() {
         let definition = definition();
         let instance = Key::instance_of(engine::Partition(0), 1);
-        let (whole, _) = trace(&definition, instance, facts(&definition), 0, 100, usize::MAX);
-        let (first, more) = trace(&definition, instance, facts(&definition), 0, 2, usize::MAX);
+        let (whole, _) = trace([&definition], instance, facts(&definition), 0, 100, usize::MAX);
+        let (first, more) = trace([&definition], instance, facts(&definition), 0, 2, usize::MAX);
         assert!(more);
-        let (rest, more) = trace(&definition, instance, facts(&definition), 2, 4, usize::MAX);
+        let (rest, more) = trace([&definition], instance, facts(&definition), 2, 4, usize::MAX);
         assert!(!more);
         assert_eq!(rest[3].line_number, Some(2));
         assert_eq!([first, rest].concat(), whole);

@@ -43,7 +43,10 @@ pub trait ApiRequest: prost::Message + prost::Name + Clone + Default + 'static {
     }
 }
 
-/// Path of the only method that answers with a stream. It takes a [`v1::SubscribeRequest`] and
+/// Path of the stream of jobs. It takes [`v1::StreamJobsRequest`]s and sends [`v1::StreamJobsReply`]s.
+pub const STREAM_JOBS: &str = "/quorate.v1.JobService/StreamJobs";
+
+/// Path of the stream of changes. It takes a [`v1::SubscribeRequest`] and
 /// sends [`v1::FeedPage`]s.
 pub const SUBSCRIBE: &str = "/quorate.v1.FeedService/Subscribe";
 

@@ -81,8 +81,6 @@ pub(crate) mod table {
     pub(crate) const PERSON_REMOVED: u8 = 0x19;
     /// Instance key: whether the instance runs.
     pub(crate) const INSTANCE: u8 = 0x20;
-    /// Definition key, instance key: no value.
-    pub(crate) const INSTANCE_BY_DEFINITION: u8 = 0x21;
     /// Definition key, business key: instance and digest of its start.
     pub(crate) const BUSINESS_KEY: u8 = 0x22;
     /// Instance key, revision: the facts of the step that led to this revision.
@@ -105,12 +103,10 @@ pub(crate) mod table {
     pub(crate) const TASK_BY_GROUP: u8 = 0x32;
     /// Task key: tasks that everybody may claim.
     pub(crate) const TASK_FOR_ALL: u8 = 0x3d;
-    /// Job type, job key: a job that may be leased now.
+    /// Job type, priority (highest first), job key: a job that may be leased now.
     pub(crate) const JOB_OFFER: u8 = 0x33;
     /// Time, key: something that must be woken at this time.
     pub(crate) const DUE: u8 = 0x34;
-    /// Incident key.
-    pub(crate) const INCIDENT: u8 = 0x35;
     /// Family, parcel key: a parcel that is not delivered yet.
     pub(crate) const PARCEL: u8 = 0x36;
     /// Signal name, subscription key: since when the subscription waits.
@@ -119,8 +115,6 @@ pub(crate) mod table {
     pub(crate) const COPY: u8 = 0x38;
     /// The same key: a copy that the person has not read.
     pub(crate) const COPY_UNREAD: u8 = 0x39;
-    /// Initiator, time (newest first), instance key, 0: an instance that the person started.
-    pub(crate) const INITIATED: u8 = 0x3a;
     /// Instance key: an instance whose start is not acknowledged.
     pub(crate) const UNACKNOWLEDGED: u8 = 0x3b;
     /// Person, time (newest first), work item key, 0: a work item that the person decided or
@@ -149,14 +143,24 @@ pub(crate) mod table {
     pub(crate) const DISPATCH: u8 = 0x50;
     /// Dispatch key: its request.
     pub(crate) const DISPATCH_REQUEST: u8 = 0x51;
-    /// Dispatch key: a dispatch that is not closed.
-    pub(crate) const DISPATCH_OPEN: u8 = 0x52;
     /// Lane, dispatch key: the lane of a dispatch that can be called now.
     pub(crate) const DISPATCH_CALLING: u8 = 0x53;
     /// Id of a proposed start: its instance.
     pub(crate) const PROPOSAL: u8 = 0x54;
     /// Definition key: the handlers that the API has set.
     pub(crate) const HANDLERS: u8 = 0x55;
+    /// Kind, time, key: what lists show of a thing.
+    pub(crate) const CARD: u8 = 0x60;
+    /// Drawer, time, key: no value.
+    pub(crate) const CARD_BY_DRAWER: u8 = 0x61;
+    /// Kind, scale, place on the scale, time, key: no value.
+    pub(crate) const CARD_BY_SCALE: u8 = 0x62;
+    /// Term, time, instance key: no value.
+    pub(crate) const CARD_BY_TERM: u8 = 0x63;
+    /// Id of an order: the order and its progress.
+    pub(crate) const ORDER: u8 = 0x70;
+    /// Id of an order, number: a portion of its items.
+    pub(crate) const ORDER_PORTION: u8 = 0x71;
 }
 
 fn of_group(kind: u8, partition: Partition) -> [u8; 3] {
@@ -229,6 +233,12 @@ impl RowKey {
         let length = u32::try_from(text.len()).expect("texts are far below 4 GiB");
         self.0.extend_from_slice(&length.to_be_bytes());
         self.0.extend_from_slice(text.as_bytes());
+        self
+    }
+
+    /// Adds bytes as they are.
+    pub(crate) fn raw(mut self, bytes: &[u8]) -> Self {
+        self.0.extend_from_slice(bytes);
         self
     }
 

@@ -38,6 +38,8 @@ pub use snapshot::{
 pub use state::{StateMachine, StateReader};
 pub use store::{Figures, Store};
 pub use tables::business_key::BusinessKeyRow;
+pub use tables::card::{About, Card, CardKind, Drawer, InstanceCard, Scale, Thing};
+pub use tables::catalogue::{CardIndex, CardPlace, Catalogue, Term};
 pub use tables::counts::Counts;
 pub use tables::done::DoneRow;
 pub use tables::due::{Due, DueKind};
@@ -45,6 +47,7 @@ pub use tables::feed::{FeedFacts, FeedRow};
 pub use tables::history::HistoryRow;
 pub use tables::mailbox::MailboxRow;
 pub use tables::newest::ListPlace;
+pub use tables::order::{OPEN_ORDERS_MAX, OrderRow};
 pub use tables::request::PAUSE_MS_MAX;
 pub use tables::work_item::{ItemRow, ListedItem, TasksOf};
 pub use tables::{PAGE_ROWS_MAX, Page};

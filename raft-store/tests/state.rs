@@ -15,7 +15,8 @@ use engine::{
 use openraft::EntryPayload;
 use openraft::storage::RaftStateMachine;
 use raft_store::{
-    Counts, DueKind, FaultPoint, Options, PAUSE_MS_MAX, Payload, StateMachine, Store, TasksOf,
+    CardIndex, CardKind, Counts, DueKind, FaultPoint, Options, PAUSE_MS_MAX, Payload, StateMachine,
+    StateReader, Store, TasksOf, Term,
 };
 use tempfile::TempDir;
 
@@ -40,7 +41,7 @@ async fn an_instance_from_start_to_end() {
     assert_eq!(reader.instance(key(1)).unwrap().unwrap().revision(), 3);
     assert_eq!(reader.next_sequence().unwrap(), 2);
     assert_eq!(reader.business_key("leave", "B-1").unwrap().unwrap().instance, key(1));
-    assert_eq!(reader.instances(Some("leave"), None, 9).unwrap().keys, vec![key(1)]);
+    assert_eq!(listed(&reader, CardKind::Instance), vec![key(1)]);
     assert_eq!(reader.tasks(of_bob, None, 9).unwrap().keys, vec![key(1).with_local(TASK)]);
     let counts = Counts { running: 1, tasks: 1, ..Counts::default() };
     assert_eq!(reader.counts().unwrap(), counts);
@@ -95,15 +96,21 @@ async fn what_people_did_and_started_is_listed_newest_first_in_pages() {
             assert!(page.iter().all(|(_, row)| row.decision.as_deref() == Some("approve")));
             done.extend(page.into_iter().map(|(place, _)| place));
         }
-        while let page = reader.initiated("ann", initiated.last().copied(), size).unwrap()
-            && !page.is_empty()
+        let (index, mut behind) = (CardIndex::Term(Term::initiator("ann")), [u64::MAX; 3]);
+        while let page = reader
+            .catalogue(CardKind::Instance, |it| it.cards(&index, behind, true, size))
+            .unwrap()
+            .unwrap()
+            && let Some(last) = page.last()
         {
-            initiated.extend(page);
+            behind = [0, last.at.0, last.key.0];
+            initiated.extend(page.iter().map(|it| (it.at, it.key)));
         }
-        for places in [done, initiated] {
-            let found: Vec<u64> = places.iter().map(|place| place.key.sequence()).collect();
-            assert_eq!(found, wanted, "pages of {size}");
-        }
+        assert!(
+            initiated.len() == wanted.len() && initiated.is_sorted_by(|newer, older| newer > older)
+        );
+        let found: Vec<u64> = done.iter().map(|place| place.key.sequence()).collect();
+        assert_eq!(found, wanted, "pages of {size}");
     }
     assert!(reader.done("ann", None, 9).unwrap().is_empty());
     assert!(reader.unacknowledged(None, 9).unwrap().keys.is_empty());
@@ -296,6 +303,8 @@ async fn timers_and_jobs_are_found_when_they_are_due() {
     assert_eq!((due[0].key, due[0].kind), (key(1).with_local(timer), DueKind::Timer));
 
     let created = Event::from(JobCreated {
+        priority: 0,
+        continues: None,
         job,
         branch,
         element,
@@ -311,7 +320,7 @@ async fn timers_and_jobs_are_found_when_they_are_due() {
     let failed = |attempts_left| {
         Event::from(JobFailed { job, attempts_left, retry_at: Millis(6_000), message: "no".into() })
     };
-    let offered = || reader.offered_jobs("mail", None, 9).unwrap().keys.len();
+    let offered = || reader.offered_jobs("mail", None, 9).unwrap().len();
     let first_due =
         || reader.due(Millis(8_000), 9).unwrap().first().map(|due| (due.at.0, due.kind));
     apply(&mut machine, 3, &Record::Batch(step(1, 4, vec![created], 1_000))).await;
@@ -334,13 +343,13 @@ async fn timers_and_jobs_are_found_when_they_are_due() {
     });
     apply(&mut machine, 7, &Record::Batch(step(1, 9, vec![failed(0), raised], 7_000))).await;
     assert_eq!((offered(), first_due()), (0, None));
-    assert_eq!(reader.incidents(None, 9).unwrap().keys, vec![key(1).with_local(incident)]);
+    assert_eq!(listed(&reader, CardKind::Incident), vec![key(1).with_local(incident)]);
     let retried = vec![
         Event::from(JobRetried { job, attempts_left: 1 }),
         Event::from(IncidentResolved { incident }),
     ];
     apply(&mut machine, 8, &Record::Batch(step(1, 11, retried, 7_500))).await;
-    assert_eq!((offered(), reader.incidents(None, 9).unwrap().keys.len()), (1, 0));
+    assert_eq!((offered(), listed(&reader, CardKind::Incident).len()), (1, 0));
 }
 
 fn definition(key: &str, version: u32) -> DefinitionRow {
@@ -522,4 +531,10 @@ async fn the_room_of_a_few_large_instances_comes_back_beside_other_work() {
         }
     }
     store.close().unwrap();
+}
+
+/// The keys of the first cards of a kind.
+fn listed(reader: &StateReader, kind: CardKind) -> Vec<engine::Key> {
+    let cards = reader.catalogue(kind, |it| it.cards(&CardIndex::All, [0; 3], false, 9));
+    cards.unwrap().unwrap().into_iter().map(|it| it.key).collect()
 }

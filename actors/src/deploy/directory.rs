@@ -20,6 +20,10 @@ pub(super) async fn change(context: &Context, asked: DirectoryAsk) -> Outcome {
     let directory = context.ports.store.directory().map_err(failure::unreadable)?;
     let edit = match asked {
         DirectoryAsk::Edit(edit) => edit,
+        DirectoryAsk::Mute(person, muted) => {
+            let changed = Person { muted: Some(muted), ..of(&directory, &person)?.clone() };
+            DirectoryEdit { people: vec![(person, changed)], ..DirectoryEdit::default() }
+        }
         DirectoryAsk::SetAbsences { person, absences } => {
             let changed = Person { absences, ..of(&directory, &person)?.clone() };
             DirectoryEdit { people: vec![(person, changed)], ..DirectoryEdit::default() }

@@ -2,7 +2,7 @@
 //!
 //! It owns the parked requests and nothing durable. If the caller of a parked request is gone, the
 //! request is dropped and gets no job. If the caller goes while its lease is being written, the
-//! lease stays and ends by itself, as after the death of a worker.
+//! job is given back.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::panic::AssertUnwindSafe;
@@ -20,19 +20,14 @@ use tokio::time::Instant;
 use crate::context::{Answered, Context, Outcome, Task, Work};
 use crate::failure;
 use crate::messages::{OfferMsg, Poll};
-use crate::request::{AnswerBody, Failure, LeasedJob};
+use crate::ports::Offer;
+use crate::request::{AnswerBody, Failure, JobWish, LeasedJob};
+
+/// After this many rows, a scan leaves an instance that refuses. So its exclusive jobs hide no others.
+const REFUSED_ROWS_MAX: usize = 32;
 
 /// Numbers the parked requests, so that one can be withdrawn. Nobody else sees these numbers.
 static POLLS: AtomicU64 = AtomicU64::new(0);
-
-/// The jobs that a worker asks for.
-pub(crate) struct Wish {
-    pub(crate) job_type: String,
-    pub(crate) worker: String,
-    pub(crate) lease_ms: u64,
-    pub(crate) jobs_max: u32,
-    pub(crate) wait_ms: u64,
-}
 
 /// The caller's side of a parked request. It withdraws the request when the caller goes.
 struct Caller<'a> {
@@ -60,11 +55,11 @@ struct Queue {
     /// A hint came while the scan ran.
     again: bool,
     /// Where a scan stopped because it saw too many rows that it could not lease.
-    cursor: Option<Key>,
+    cursor: Option<Offer>,
 }
 
 /// Parks a request for jobs and waits for its answer.
-pub(crate) async fn poll(context: &Context, wish: Wish) -> Outcome {
+pub(crate) async fn poll(context: &Context, wish: JobWish) -> Outcome {
     let options = &context.options;
     let invalid = |message: &str| Err(Failure::Invalid { message: message.to_owned() });
     if wish.job_type.is_empty() || wish.jobs_max == 0 {
@@ -90,6 +85,7 @@ pub(crate) async fn poll(context: &Context, wish: Wish) -> Outcome {
         id,
         worker: wish.worker,
         lease_ms: wish.lease_ms,
+        variables: wish.variables,
         jobs_max: wish.jobs_max.min(options.poll_jobs_max) as usize,
         until: Instant::now() + wait,
         reply,
@@ -130,20 +126,32 @@ impl Poll {
         self.jobs_max - self.jobs.len()
     }
 
-    fn take(&mut self, position: u64, job: LeasedJob) {
+    fn take(&mut self, position: u64, mut job: LeasedJob) {
+        job.variables.retain(|name, _| {
+            self.variables.is_empty() || self.variables.iter().any(|it| **it == **name)
+        });
         self.bytes += engine::stored_bytes(&job);
         self.position = self.position.max(position);
         self.jobs.push(job);
     }
 
-    fn answer(self) {
+    fn answer(self, context: &Arc<Context>) {
         if let Some(timer) = &self.timer {
             timer.abort();
         }
         let answered =
             Answered { position: Some(self.position), body: AnswerBody::Jobs(self.jobs) };
-        // The caller may be gone. Then the leases end by themselves.
-        let _gone = self.reply.send(Ok(answered));
+        if let Err(Ok(Answered { body: AnswerBody::Jobs(jobs), .. })) =
+            self.reply.send(Ok(answered))
+        {
+            for job in jobs {
+                let context = context.clone();
+                // If this fails, the lease ends by itself.
+                tokio::spawn(async move {
+                    context.command(job.key.instance(), job.give_back(), None).await
+                });
+            }
+        }
     }
 }
 
@@ -225,14 +233,14 @@ impl State {
         });
     }
 
-    fn scanned(&mut self, job_type: &Arc<str>, left: VecDeque<Box<Poll>>, cursor: Option<Key>) {
+    fn scanned(&mut self, job_type: &Arc<str>, left: VecDeque<Box<Poll>>, cursor: Option<Offer>) {
         let Some(queue) = self.types.get_mut(job_type) else { return };
         queue.scanning = false;
         queue.cursor = cursor;
         let now = Instant::now();
         for mut poll in left.into_iter().rev() {
             if poll.until <= now {
-                poll.answer();
+                poll.answer(&self.context);
             } else if !poll.is_gone() {
                 poll.scanned = true;
                 queue.polls.push_front(poll);
@@ -253,7 +261,7 @@ impl State {
             .is_some_and(|poll| poll.scanned);
         // If no scan has looked for this request yet, it waits for the running scan.
         if looked && let Some(poll) = self.remove(job_type, id) {
-            poll.answer();
+            poll.answer(&self.context);
         }
     }
 
@@ -270,8 +278,8 @@ async fn deal(
     context: &Arc<Context>,
     job_type: &Arc<str>,
     mut polls: VecDeque<Box<Poll>>,
-    mut after: Option<Key>,
-) -> (VecDeque<Box<Poll>>, Option<Key>) {
+    mut after: Option<Offer>,
+) -> (VecDeque<Box<Poll>>, Option<Offer>) {
     let options = &context.options;
     let mut rows = 0;
     loop {
@@ -281,7 +289,7 @@ async fn deal(
             break;
         }
         if rows >= options.offer_rows_max {
-            return (answer_served(polls), after);
+            return (answer_served(context, polls), after);
         }
         let page = match context.ports.store.offered(job_type, after, count_max) {
             Ok(page) => page,
@@ -299,27 +307,32 @@ async fn deal(
         let leases: Vec<_> = page
             .into_iter()
             .zip(takers)
-            .map(|(key, index)| {
+            .map(|((_, key), index)| {
                 let leased = lease(context, key, &polls[index]);
                 async move { (index, leased.await) }
             })
             .collect();
-        for (index, leased) in join_all(leases).await {
+        let leases = join_all(leases).await;
+        if rows > REFUSED_ROWS_MAX && leases.iter().all(|(_, leased)| leased.is_none()) {
+            after = after
+                .map(|(priority, key)| (priority, key.with_local(engine::LocalId(Key::LOCAL_MAX))));
+        }
+        for (index, leased) in leases {
             if let Some((position, job)) = leased {
                 polls[index].take(position, job);
             }
         }
     }
-    (answer_served(polls), None)
+    (answer_served(context, polls), None)
 }
 
-fn answer_served(polls: VecDeque<Box<Poll>>) -> VecDeque<Box<Poll>> {
+fn answer_served(context: &Arc<Context>, polls: VecDeque<Box<Poll>>) -> VecDeque<Box<Poll>> {
     let mut left = VecDeque::new();
     for poll in polls {
         if poll.jobs.is_empty() {
             left.push_back(poll);
         } else {
-            poll.answer();
+            poll.answer(context);
         }
     }
     left

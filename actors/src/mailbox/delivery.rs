@@ -253,6 +253,7 @@ impl Delivery {
         variables: Variables,
     ) -> Result<Delivered, String> {
         let start = Start {
+            groups: None,
             definition: self.id.1.to_string(),
             version: Some(version),
             business_key: None,

@@ -169,6 +169,7 @@ async fn start_by(context: &Arc<Context>, firing: &Firing) -> bool {
     let Firing { definition, version, element, due } = firing;
     let name = format!("{definition}\0{version}\0{element}\0{}", due.0);
     let start = Start {
+        groups: None,
         definition: definition.to_string(),
         version: Some(*version),
         business_key: None,

@@ -145,6 +145,7 @@ impl Pass {
 
     async fn start(&self, (definition, version, element): &StartOf) -> Result<(), String> {
         let start = Start {
+            groups: None,
             definition: definition.to_string(),
             version: Some(*version),
             business_key: None,

@@ -11,7 +11,7 @@ use actors::ports::{
     Clock, Committed, Due, DueKind, KeyHolder, Log, Peers, Ports, ProposeError, Shared, Store,
     StoreError,
 };
-use actors::request::{Answer, AnswerBody, Ask, Failure, Install, LeasedJob, Start};
+use actors::request::{Answer, AnswerBody, Ask, Failure, Install, JobWish, LeasedJob, Start};
 use actors::{Models, Options, PartitionHandle};
 use engine::mailbox::{Address, ScheduleRow, Shelf, SignalRow};
 use engine::{
@@ -155,6 +155,7 @@ impl Data {
     fn apply(&mut self, record: Record) -> Applied {
         self.position += 1;
         match record {
+            Record::Order(..) => unreachable!("the node places orders"),
             Record::Batch(batch) => self.apply_batch(batch),
             Record::Remove(_) => unreachable!("removals are tested with the real store"),
             Record::Deploy(deploy) => {
@@ -461,13 +462,13 @@ impl Store for World {
     fn offered(
         &self,
         job_type: &str,
-        after: Option<Key>,
+        after: Option<(i64, Key)>,
         count_max: usize,
-    ) -> Result<Vec<Key>, StoreError> {
+    ) -> Result<Vec<(i64, Key)>, StoreError> {
         let data = self.data();
-        let from = (job_type.to_owned(), after.map_or(Key(0), |key| Key(key.0 + 1)));
+        let from = (job_type.to_owned(), after.map_or(Key(0), |(_, key)| Key(key.0 + 1)));
         let rows = data.offered.range(from..).take_while(|(found, _)| found == job_type);
-        Ok(rows.take(count_max).map(|(_, key)| *key).collect())
+        Ok(rows.take(count_max).map(|(_, key)| (0, *key)).collect())
     }
 
     fn newest(
@@ -673,6 +674,7 @@ pub(crate) async fn deploy(partition: &PartitionHandle, file: Vec<u8>) {
 
 pub(crate) fn start_of(definition: &str, business_key: Option<&str>) -> Start {
     Start {
+        groups: None,
         definition: definition.to_owned(),
         version: None,
         business_key: business_key.map(str::to_owned),
@@ -738,7 +740,14 @@ pub(crate) async fn complete(
 
 pub(crate) fn poll_of(job_type: &str, jobs_max: u32, lease_ms: u64, wait_ms: u64) -> Ask {
     let (job_type, worker) = (job_type.to_owned(), "w1".to_owned());
-    Ask::ActivateJobs { job_type, worker, lease_ms, jobs_max, wait_ms }
+    Ask::ActivateJobs(JobWish {
+        job_type,
+        worker,
+        lease_ms,
+        jobs_max,
+        wait_ms,
+        variables: Vec::new(),
+    })
 }
 
 pub(crate) async fn poll(partition: &PartitionHandle, ask: Ask) -> Vec<LeasedJob> {

@@ -33,6 +33,10 @@ pub struct Policies {
     /// What happens where several tokens come together without a join. `None` if the file does not
     /// say.
     pub merge: Option<Merge>,
+    /// The title of an instance in lists and notices.
+    pub title: Option<Text>,
+    /// Variables that lists show and can search.
+    pub searchable: Vec<String>,
 }
 
 /// When an initiator may withdraw a running instance.

@@ -375,6 +375,12 @@ impl Definition {
         })
     }
 
+    /// True if an element or a flow has this id.
+    #[must_use]
+    pub fn has(&self, id: &str) -> bool {
+        self.find(id).is_some() || self.flows.iter().any(|flow| flow.id == id)
+    }
+
     /// Finds an element by its id from the file.
     #[must_use]
     pub fn find(&self, id: &str) -> Option<ElementIndex> {

@@ -54,13 +54,29 @@ fn checked_cycle<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Option<
 
 /// How often a job is tried: 5 times for `R5/PT5M`, 3 times for the two pauses of `PT10M,PT20M`.
 pub(crate) fn attempts(cycle: &str) -> Option<u32> {
-    if let Some(rest) = cycle.strip_prefix('R') {
-        let (count, pause) = rest.split_once('/')?;
-        return count.parse().ok().filter(|count| *count > 0 && is_duration(pause));
+    Continuation::retries(cycle).map(|(attempts, _)| attempts)
+}
+
+impl Continuation {
+    /// The number of attempts in a retry cycle, and the pauses between them. The last pause is repeated.
+    #[must_use]
+    pub fn retries(cycle: &str) -> Option<(u32, Vec<&str>)> {
+        let (attempts, pauses) = match cycle.strip_prefix('R').and_then(|it| it.split_once('/')) {
+            Some((count, pause)) => (count.parse().ok()?, vec![pause]),
+            None => {
+                let pauses: Vec<_> = cycle.split(',').map(str::trim).collect();
+                (u32::try_from(pauses.len() + 1).ok()?, pauses)
+            }
+        };
+        (attempts > 0 && pauses.iter().all(|pause| is_duration(pause)))
+            .then_some((attempts, pauses))
     }
-    let pauses: Vec<_> = cycle.split(',').map(str::trim).collect();
-    let is_list = pauses.iter().all(|pause| is_duration(pause));
-    u32::try_from(pauses.len()).ok().filter(|_| is_list).map(|count| count + 1)
+
+    /// True for a node that is marked async.
+    #[must_use]
+    pub fn is_async(&self) -> bool {
+        self.before || self.after
+    }
 }
 
 #[cfg(test)]

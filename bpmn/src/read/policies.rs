@@ -6,10 +6,13 @@ use crate::activity::approval::{
 use crate::definition::{FOREVER, Merge, Policies, Withdraw};
 use crate::dialect::{At, Context, QUORATE, extensions, shown};
 use crate::rules;
+use crate::text::text;
 use crate::timer::is_duration;
 
 /// Longest time in which an ended instance can be revoked: a hundred years.
 const REVOKE_DAYS_MAX: u32 = 36_525;
+/// Most searchable variables of a process. Each is in every row of every list.
+const SEARCHABLE_MAX: usize = 16;
 
 /// The policies of a process as read.
 #[derive(Default)]
@@ -61,6 +64,8 @@ fn read_policies<'a>(context: &mut Context<'a>, (node, spot): At<'a>, policies: 
             "acknowledgeWithin",
             "cancelUnacknowledged",
             "merge",
+            "title",
+            "searchable",
         ],
     );
     let withdraws = [
@@ -78,6 +83,8 @@ fn read_policies<'a>(context: &mut Context<'a>, (node, spot): At<'a>, policies: 
         context.report(rules::DEADLINE_INVALID, spot.at(found.position), message, hint);
     }
     policies.admins = names(context, node, "admins");
+    policies.title = context.plain(node, "title").map(text);
+    policies.searchable = searchable(context, (node, spot));
     policies.acknowledge_within = whole_duration(context, (node, spot), "acknowledgeWithin");
     policies.cancel_unacknowledged = flag(context, (node, spot), "cancelUnacknowledged", false);
     let merges = [
@@ -91,4 +98,19 @@ fn read_policies<'a>(context: &mut Context<'a>, (node, spot): At<'a>, policies: 
         let hint = "Add acknowledgeWithin, such as PT1H.";
         context.report(rules::DEADLINE_INVALID, spot, message, hint);
     }
+}
+
+fn searchable<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Vec<String> {
+    let found = names(context, node, "searchable");
+    let is_name = |name: &String| {
+        name.split('.').all(|part| {
+            !part.is_empty() && part.chars().all(|it| it.is_alphanumeric() || "_-".contains(it))
+        })
+    };
+    if found.len() > SEARCHABLE_MAX || !found.iter().all(is_name) {
+        let message = format!("searchable is {}.", shown(&found.join(", ")));
+        let hint = format!("Name up to {SEARCHABLE_MAX} variables, such as amount, supplier.name.");
+        context.report(rules::APPROVAL_ATTRIBUTE_NOT_ALLOWED, spot, message, hint);
+    }
+    found
 }

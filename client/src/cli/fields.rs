@@ -14,7 +14,8 @@ use crate::cli::table::Entry;
 
 /// Fields whose flag has another name than the field, in all commands. Fields inside a message are
 /// written with its name.
-const NAMES: [(&str, &str); 22] = [
+const NAMES: [(&str, &str); 23] = [
+    ("conditions", "where"),
     ("task.task_key", "key"),
     ("definition_key", "definition"),
     ("instance_key", "instance"),

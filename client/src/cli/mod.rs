@@ -33,7 +33,7 @@ Standard output is data, standard error is talk. Colours are off if NO_COLOR is 
 
 /// First words of all commands, in the order of the help. The text describes a first word that has
 /// several commands.
-const FIRST: [(&str, &str); 18] = [
+const FIRST: [(&str, &str); 19] = [
     ("deploy", ""),
     ("definition", "Read what was deployed"),
     ("start", "Start an instance, which runs to its first waiting nodes"),
@@ -43,6 +43,7 @@ const FIRST: [(&str, &str); 18] = [
     ("feed", ""),
     ("job", "Work with jobs, as a worker does"),
     ("incident", "Find and mend incidents"),
+    ("order", "Follow orders for many instances"),
     ("dispatch", "Find and mend calls to handlers and services"),
     ("activity", "Throw errors, set variables, and work with ad-hoc sub-processes"),
     ("message", "Publish and correlate messages"),

@@ -55,11 +55,25 @@ const fn act(words: &'static str, method: &'static str) -> Entry {
     entry(words, method, views::reply)
 }
 
-const INSTANCES: &str = "key, definition_key as definition, definition_version as v, business_key, initiator, \
+/// A command that places an order, and waits a while for its end.
+const fn order(words: &'static str, method: &'static str) -> Entry {
+    entry(words, method, views::order).defaults(&[("wait_ms", "30s")])
+}
+
+const TASKS: &str = "key, definition_key as definition, node, business_key, title, fields, assignee, \
+     candidate_groups as groups, votes.decided as voted, votes.pending, priority, opened_at as opened, \
+     due_at as due";
+const OPEN_JOBS: &str = "key, job_type as type, state, definition_key as definition, node, business_key, title, priority, \
+     attempts_left as left, worker, opened_at as opened, until, message";
+const GROUPS: &str = "cause, count, definition_key as definition, definition_version as v, node, code, \
+     raised_at as since, message";
+const ORDERS: &str =
+    "id, action, state, items, done, refused, operator, placed_at as placed, reason";
+const INSTANCES: &str = "key, definition_key as definition, definition_version as v, business_key, title, fields, initiator, \
     started_at as started, nodes as waits at, outcome.class as ended, \
     outcome.code as outcome, incident_count as incidents";
 
-const INBOX: &str = "key, node, name, business_key, instance_key as instance, assignee, \
+const INBOX: &str = "key, node, name, business_key, title, fields, instance_key as instance, assignee, \
     candidate_groups as groups, opened_at as opened, due_at as due";
 
 const DONE: &str = "key, node, name, business_key, instance_key as instance, decision, returned, at, \
@@ -72,7 +86,7 @@ const JOBS: &str = "key, attempt, attempts_left as left, node, instance_key as i
     variables";
 
 const INCIDENTS: &str = "key, code, definition_key as definition, node, business_key, instance_key as instance, \
-    raised_at as raised, message";
+    title, raised_at as raised, cause, message";
 
 const DISPATCHES: &str = "key, instance_key as instance, event, phase, node, handler, state, attempts, \
                           due_at as due, message";
@@ -84,7 +98,8 @@ const DECISIONS: &str = "id, version, name, resource as file, deployed_at as dep
 const DEFINITIONS: &str = "key, version, name, resource as file, deployed_at as deployed";
 
 const PERSON: &str = "person.id, person.name, person.disabled, person.department, person.leader, person.title, \
-    person.groups, person.roles, person.posts, person.absences";
+    person.groups, person.roles, person.posts, person.absences, person.mail, person.dingtalk, \
+     person.wecom, person.feishu, person.language, person.muted";
 
 const DEPARTMENT: &str = "department.id, department.name, department.parent, department.leader";
 
@@ -94,11 +109,14 @@ pub(super) const TABLE: &[Entry] = &[
         .places(&["definition_key"]),
     entry("definition get", "GetDefinition", |it| list(&it["definition"], DEFINITIONS)),
     entry("definition lines", "DefinitionService.GetNodeLines", |it| table(&it["lines"], LINES)),
+    entry("definition startable", "ListStartable", |it| {
+        table(&it["definitions"], "key, version, name, unrestricted")
+    }),
+    entry("definition starters", "GetStarters", |it| list(it, "users, groups, unrestricted")),
     act("start", "StartInstance").places(&["definition_key"]),
     entry("instance get", "GetInstance", views::instance),
-    entry("instance list", "ListInstances", |it| table(&it["instances"], INSTANCES))
-        .switches("status")
-        .needs(&[("business-key", "definition")]),
+    entry("instance list", "ListInstances", |it| table(&it["instances"], INSTANCES)),
+    order("instance migrate", "MigrateInstances").flags(&[("mapping", "map")]).must("definition"),
     entry("instance current", "GetCurrentNodes", views::waiting),
     entry("instance lines", "InstanceService.GetNodeLines", |it| table(&it["lines"], LINES)),
     entry("instance variables", "GetInstance", views::variables).part("variables"),
@@ -131,6 +149,7 @@ pub(super) const TABLE: &[Entry] = &[
     entry("task inbox", "ListInbox", |it| table(&it["tasks"], INBOX))
         .switches("filter")
         .needs(&[("descending", "sort")]),
+    entry("task list", "ListTasks", |it| table(&it["tasks"], TASKS)),
     entry("task get", "GetTask", views::task),
     entry("task form", "GetForm", |it| list(it, "sha256, text")),
     act("task claim", "ClaimTask"),
@@ -151,13 +170,20 @@ pub(super) const TABLE: &[Entry] = &[
     entry("list initiated", "ListInitiated", |it| table(&it["instances"], INSTANCES)),
     entry("list copies", "ListCopies", |it| table(&it["copies"], COPIES)),
     entry("list unacknowledged", "ListUnacknowledged", |it| table(&it["instances"], INSTANCES)),
+    entry("job list", "ListJobs", |it| table(&it["jobs"], OPEN_JOBS)),
     entry("job activate", "ActivateJobs", |it| table(&it["jobs"], JOBS))
         .places(&["job_type"])
         .defaults(&[("worker", "command-line"), ("wait_ms", "10s")]),
     act("job complete", "CompleteJob"),
     act("job fail", "FailJob").defaults(&[("message", "failed by hand")]),
+    entry("job update", "UpdateJob", |_| "updated".to_owned()),
     entry("incident list", "ListIncidents", |it| table(&it["incidents"], INCIDENTS)),
+    entry("incident groups", "GroupIncidents", |it| table(&it["groups"], GROUPS)),
+    order("incident mend", "MendIncidents"),
     act("incident resolve", "ResolveIncident"),
+    entry("order list", "ListOrders", |it| table(&it["orders"], ORDERS)),
+    entry("order get", "GetOrder", views::order),
+    entry("order cancel", "CancelOrder", views::order),
     entry("dispatch list", "ListDispatches", |it| table(&it["dispatches"], DISPATCHES)),
     entry("dispatch get", "GetDispatch", |it| {
         format!("{}\nrequest\n{}", views::dispatch(it), pretty(&it["request"]))
@@ -165,6 +191,7 @@ pub(super) const TABLE: &[Entry] = &[
     entry("dispatch retry", "RetryDispatch", views::dispatch),
     entry("dispatch skip", "SkipDispatch", views::dispatch),
     entry("dispatch cancel", "CancelDispatch", views::dispatch),
+    order("dispatch mend", "MendDispatches"),
     act("dispatch give-up", "GiveUp"),
     entry("dispatch handlers", "GetHandlers", |it| pretty(&it["handlers"])),
     act("activity error", "ThrowError").places(&["activity_key", "code"]),
@@ -187,6 +214,7 @@ pub(super) const TABLE: &[Entry] = &[
     entry("directory department", "GetDepartment", |it| list(it, DEPARTMENT)),
     entry("directory remove", "RemovePerson", views::directory_change),
     entry("directory remove-department", "RemoveDepartment", views::directory_change),
+    entry("directory mute", "MuteNotices", views::directory_change).flags(&[("muted", "notices")]),
     entry("directory away", "SetAbsences", views::directory_change),
 ];
 

@@ -208,3 +208,23 @@ pub(super) fn directory(reply: &Value) -> String {
 pub(super) fn directory_change(reply: &Value) -> String {
     list(reply, "revision, written, removed, people, departments")
 }
+
+/// An order with its progress, and the results of its items.
+pub(super) fn order(reply: &Value) -> String {
+    let it = &reply["order"];
+    let (id, action, state) = (text(it, "id"), text(it, "action"), text(it, "state"));
+    let head = match it["id"].is_null() {
+        true => format!("dry run, nothing was done: {action}, {} item(s)", it["items"]),
+        false => format!(
+            "order {id} is {state}: {action}, {} of {} done, {} refused",
+            it["done"], it["items"], it["refused"]
+        ),
+    };
+    if reply["results"][0].is_null() {
+        return head;
+    }
+    format!(
+        "{head}\n{}",
+        table(&reply["results"], "key, instance_key as instance, state, refusal, message")
+    )
+}

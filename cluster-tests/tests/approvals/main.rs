@@ -20,3 +20,4 @@ mod resolver;
 mod returning;
 mod told;
 mod views;
+mod work;

@@ -108,6 +108,7 @@ pub async fn lease_for(
     wait_ms: u64,
 ) -> Vec<v1::Job> {
     let activate = v1::ActivateJobsRequest {
+        fetch: Vec::new(),
         job_type: job_type.into(),
         worker: "tester".into(),
         lease_ms: 30_000,

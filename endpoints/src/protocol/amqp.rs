@@ -18,7 +18,7 @@ use crate::network::host;
 /// The delivery mode of a message that the broker writes to its disk.
 const PERSISTENT: u8 = 2;
 
-pub(super) struct Amqp {
+pub(crate) struct Amqp {
     to: Arc<Checked>,
     uri: AMQPUri,
     /// The connection and its idle channels. Each call has a channel for itself, because a broker that
@@ -31,7 +31,7 @@ fn failed(error: lapin::Error) -> CallFailed {
 }
 
 impl Amqp {
-    pub(super) fn new(to: Arc<Checked>) -> Result<Self, String> {
+    pub(crate) fn new(to: Arc<Checked>) -> Result<Self, String> {
         let text = to.url.as_str().trim_end_matches('/');
         let mut uri: AMQPUri =
             text.parse().map_err(|_| "url must be like amqp://user@host:port/vhost")?;
@@ -42,7 +42,7 @@ impl Amqp {
         Ok(Self { to, uri, link: Mutex::default() })
     }
 
-    async fn connect(&self) -> Result<Connection, CallFailed> {
+    pub(crate) async fn connect(&self) -> Result<Connection, CallFailed> {
         let addresses = self.to.network.resolve(host(&self.to.url), self.uri.authority.port).await;
         let mut connected = Err(CallFailed::down("the broker has no address"));
         for address in addresses.map_err(CallFailed::down)? {

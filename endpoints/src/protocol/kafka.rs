@@ -34,28 +34,12 @@ impl Kafka {
         if let Some(producer) = kept.as_ref().filter(|it| it.client().fatal_error().is_none()) {
             return Ok(producer.clone());
         }
-        let Checked { url, network, password, config, .. } = &*self.to;
-        let addresses = network
-            .resolve(host(url), url.port().unwrap_or(PORT_DEFAULT))
-            .await
-            .map_err(CallFailed::down)?;
-        let addresses: Vec<String> = addresses.iter().map(ToString::to_string).collect();
-        let mut settings = ClientConfig::new();
+        let mut settings = settings(&self.to).await?;
         settings
-            .set("bootstrap.servers", addresses.join(","))
-            .set("client.id", "quorate")
             .set("enable.idempotence", "true")
             .set("partitioner", "murmur2_random")
             .set("linger.ms", "1")
-            .set("reconnect.backoff.max.ms", "1000")
-            .set("message.timeout.ms", config.timeout_ms.to_string());
-        if let Some(password) = password {
-            settings
-                .set("security.protocol", "sasl_plaintext")
-                .set("sasl.mechanism", "PLAIN")
-                .set("sasl.username", self.to.user())
-                .set("sasl.password", &password.0);
-        }
+            .set("message.timeout.ms", self.to.config.timeout_ms.to_string());
         Ok(kept.insert(settings.create().map_err(|error| CallFailed::unreachable(&error))?).clone())
     }
 
@@ -83,4 +67,27 @@ impl Protocol for Kafka {
     fn send<'a>(&'a self, event: &'a CloudEvent) -> BoxFuture<'a, Result<String, CallFailed>> {
         Box::pin(self.produce(event))
     }
+}
+
+/// The settings that producers and consumers share.
+pub(crate) async fn settings(to: &Checked) -> Result<ClientConfig, CallFailed> {
+    let Checked { url, network, password, .. } = to;
+    let addresses = network
+        .resolve(host(url), url.port().unwrap_or(PORT_DEFAULT))
+        .await
+        .map_err(CallFailed::down)?;
+    let addresses: Vec<String> = addresses.iter().map(ToString::to_string).collect();
+    let mut settings = ClientConfig::new();
+    settings
+        .set("bootstrap.servers", addresses.join(","))
+        .set("client.id", "quorate")
+        .set("reconnect.backoff.max.ms", "1000");
+    if let Some(password) = password {
+        settings
+            .set("security.protocol", "sasl_plaintext")
+            .set("sasl.mechanism", "PLAIN")
+            .set("sasl.username", to.user())
+            .set("sasl.password", &password.0);
+    }
+    Ok(settings)
 }

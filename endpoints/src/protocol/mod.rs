@@ -2,8 +2,10 @@
 
 pub(crate) mod http;
 mod grpc;
-mod amqp;
-mod kafka;
+pub(crate) mod amqp;
+pub(crate) mod kafka;
+mod mail;
+mod bot;
 
 use std::sync::Arc;
 
@@ -23,6 +25,8 @@ pub(crate) trait Protocol: Send + Sync {
 /// The protocol of an endpoint. Nothing connects before the first call.
 pub(crate) fn of(to: Arc<Checked>) -> Result<Box<dyn Protocol>, String> {
     Ok(match to.kind {
+        Kind::Mail => Box::new(mail::Mail::new(to)?),
+        Kind::Http if to.config.notices.is_some() => Box::new(bot::Bot(http::Http::new(to)?)),
         Kind::Http => Box::new(http::Http::new(to)?),
         Kind::Grpc => Box::new(grpc::Grpc(http::Http::new(to)?)),
         Kind::Amqp => Box::new(amqp::Amqp::new(to)?),

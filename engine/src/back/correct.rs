@@ -337,7 +337,9 @@ fn is_there(ctx: &Ctx<'_>, site: &Site, whole: bool) -> bool {
     };
     let Place::Activity(id) = state.branch(branch).at else { return false };
     let open = state.activity(id).filter(|open| open.element == *node);
-    let waits = open.is_some_and(|open| !matches!(open.state, ActivityState::Parked { .. }));
+    let waits = open.is_some_and(|open| {
+        !matches!(open.state, ActivityState::Parked { .. }) && open.state.continues().is_none()
+    });
     let alone = || locate::tokens(state).into_iter().all(|token| is_under(state, token, branch));
     waits && (!whole || alone())
 }

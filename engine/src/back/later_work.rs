@@ -4,6 +4,7 @@ use bpmn::{Element, ElementKind, ServiceTask, Throw};
 
 use super::target::{self, Spot};
 use super::{event_branches, leave, reopen_around, set_aside, straight_back};
+use crate::NodeSide;
 use crate::ctx::Ctx;
 use crate::element::handler::{self, Phase};
 use crate::event::{Automatic, Done};
@@ -70,7 +71,8 @@ fn open_at(state: &Instance, spot: Spot) -> Option<&Activity> {
     let branch = state.branch(spot.branch);
     match branch.at {
         Place::Activity(activity) if spot.index + 1 == branch.path.len() => {
-            state.activity(activity)
+            // Behind its work, a node counts as passed.
+            state.activity(activity).filter(|it| it.state.continues() != Some(NodeSide::After))
         }
         _ => None,
     }
@@ -133,6 +135,16 @@ fn worked_on(
     let before = || handled(handler::has(ctx, open.element, Phase::Before));
     match &open.state {
         ActivityState::Task(task) => on_task(task, id, reading_counts).or_else(before),
+        ActivityState::Job(job)
+            if job.continues.is_some()
+                && !element.is_event_sub_process()
+                && !matches!(element.kind, ElementKind::BoundaryEvent { .. }) =>
+        {
+            None
+        }
+        ActivityState::Job(job) if job.continues.is_some() => {
+            Some(format!("the event of {id} has happened"))
+        }
         ActivityState::Job(job) if job.attempt > 0 => {
             Some(format!("a worker has begun with the job of {id}"))
         }

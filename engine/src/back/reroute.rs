@@ -133,7 +133,9 @@ fn is_there(state: &Instance, site: &Site, moved: &[LocalId]) -> bool {
         Place::Activity(id) => state.activity(id),
         _ => None,
     };
-    let waits = |state: &ActivityState| !matches!(state, ActivityState::Parked { .. });
+    let waits = |state: &ActivityState| {
+        !matches!(state, ActivityState::Parked { .. }) && state.continues().is_none()
+    };
     branch == *only && open.is_some_and(|open| open.element == *node && waits(&open.state))
 }
 

@@ -178,9 +178,10 @@ impl Directory {
         oldest.into_iter().take(count).map(|(_, id)| id.clone()).collect()
     }
 
-    /// A person of an edit, with the absences that stay.
+    /// A person of an edit, with the absences and choices that stay.
     fn with_absences(&self, edit: &DirectoryEdit, id: &str, person: &Person) -> (String, Person) {
         let mut person = person.clone();
+        person.muted = person.muted.or_else(|| self.people.get(id)?.muted.clone());
         if edit.keep_absences.contains(id) {
             person.absences = self.people.get(id).map(|it| it.absences.clone()).unwrap_or_default();
         }
@@ -323,6 +324,13 @@ pub fn problems_of_person(id: &str, person: &Person) -> Vec<String> {
         }
     }
     found.extend(problems_of_absences(id, &person.absences));
+    person
+        .contact
+        .addresses()
+        .into_iter()
+        .for_each(|(channel, address)| check_text(&mut found, channel, address));
+    found.extend(person.contact.problems());
+    found.extend(person.muted.iter().flatten().filter_map(|it| crate::problem_of_muted(it)));
     found
 }
 

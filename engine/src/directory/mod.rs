@@ -4,6 +4,7 @@
 
 mod calendar;
 mod change;
+pub(crate) mod contact;
 
 use std::collections::BTreeMap;
 
@@ -57,6 +58,11 @@ pub struct Person {
     pub title: Option<String>,
     /// Times in which another person gets this person's work.
     pub absences: Vec<Absence>,
+    /// Where notices reach the person.
+    pub contact: contact::Contact,
+    /// Notices that the person does not want: kinds, channels, or `kind:channel`. None until the person
+    /// chooses; an edit with none keeps the choice.
+    pub muted: Option<Vec<String>>,
 }
 
 /// An out-of-office rule.

@@ -41,11 +41,7 @@ pub(super) fn work(
             ctx.push(Move::Leave { branch, element });
             Ok(())
         }
-        Err(message) if ctx.has_caller => Err(Rejection::ServiceFailed { element, message }),
-        Err(message) => {
-            ctx.park(branch, element, IncidentCode::DecisionFailed, message);
-            Ok(())
-        }
+        Err(message) => ctx.service_failed(branch, element, IncidentCode::DecisionFailed, message),
     }
 }
 

@@ -3,11 +3,11 @@
 use bpmn::{ElementIndex, ElementKind, Moment};
 
 use crate::ctx::{Ctx, Move};
-use crate::event::{IncidentCode, JobCreated};
+use crate::event::IncidentCode;
 use crate::instance::Stage;
 use crate::key::LocalId;
 
-use super::service_task;
+use super::job::{self, JobFor};
 
 /// Whether a handler runs before or after the work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,34 +43,18 @@ pub(crate) fn next(
         });
     };
     let job = &ctx.element(element).extras().handlers[handler].job;
-    match service_task::wanted(ctx, branch, job) {
-        Ok((job_type, attempts_max)) => {
-            let job = ctx.next_id();
-            ctx.emit(JobCreated {
-                job,
-                branch,
-                element,
-                job_type,
-                attempts_max,
-                exclusive: false,
-                handler: Some(u32::try_from(handler).expect("handlers are few")),
-                at: ctx.now,
-            });
-        }
-        Err(message) => {
-            let (stage, hint) = match phase {
-                Phase::Before if done == 0 => (Stage::Entering, ""),
-                Phase::Before => {
-                    (Stage::Entering, "; once this is resolved the handlers before it run again")
-                }
-                Phase::After => (
-                    Stage::Finishing,
-                    "; once this is resolved it and those behind it are passed over",
-                ),
-            };
-            let code = IncidentCode::ExpressionFailed;
-            ctx.stop(branch, element, stage, code, format!("{message}{hint}"));
-        }
+    if let Err(message) = job::open(ctx, branch, element, JobFor::Listener(job, handler)) {
+        let (stage, hint) = match phase {
+            Phase::Before if done == 0 => (Stage::Entering, ""),
+            Phase::Before => {
+                (Stage::Entering, "; once this is resolved the handlers before it run again")
+            }
+            Phase::After => {
+                (Stage::Finishing, "; once this is resolved it and those behind it are passed over")
+            }
+        };
+        let code = IncidentCode::ExpressionFailed;
+        ctx.stop(branch, element, stage, code, format!("{message}{hint}"));
     }
 }
 

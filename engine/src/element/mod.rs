@@ -12,6 +12,7 @@ pub(crate) mod call_activity;
 mod catch_event;
 pub(crate) mod compensation;
 pub(crate) mod complex_gateway;
+pub(crate) mod continuation;
 pub(crate) mod end_event;
 mod event_based_gateway;
 pub(crate) mod event_sub_process;
@@ -19,6 +20,7 @@ mod exclusive_gateway;
 pub(crate) mod handler;
 pub(crate) mod inclusive_gateway;
 pub(crate) mod io_mapping;
+pub(crate) mod job;
 pub(crate) mod parallel_gateway;
 mod pass_through;
 mod receive_task;
@@ -32,7 +34,6 @@ pub(crate) mod user_task;
 
 use bpmn::{ElementIndex, ElementKind, FlowIndex, Repeat};
 
-use crate::approval;
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate;
 use crate::event::{IncidentCode, NodeEntered};
@@ -40,6 +41,7 @@ use crate::flow::{join, merge};
 use crate::instance::Stage;
 use crate::key::LocalId;
 use crate::rejection::Rejection;
+use crate::{NodeSide, approval};
 use crate::{back, people};
 
 /// A branch reaches `element` by `flow`. It does not enter a join by itself: a join is entered when
@@ -78,10 +80,17 @@ pub(crate) fn prepare(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex)
     let is_run = repetition::is_run(ctx.state(), branch, element);
     if (!is_run && undoing::holds_up(ctx, branch, element))
         || approval::open_step(ctx, branch, element, true)
+        || (!is_run && continuation::holds_up(ctx, branch, element, NodeSide::Before))
     {
         return;
     }
-    if let Some(repeat) = &source.extras().repeat
+    begin(ctx, branch, element);
+}
+
+/// Goes on with that, once nothing holds the branch up.
+pub(crate) fn begin(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
+    let is_run = repetition::is_run(ctx.state(), branch, element);
+    if let Some(repeat) = &ctx.element(element).extras().repeat
         && !is_run
     {
         return match repeat {

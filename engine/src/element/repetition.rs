@@ -239,7 +239,7 @@ pub(crate) fn item_variables(
 }
 
 /// A run has ended. Its result is kept, and the loop goes on or ends.
-pub(super) fn run_done(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
+pub(crate) fn run_done(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
     let Some((activity, _)) = loop_of(ctx.state(), branch) else { return };
     match verdict(ctx, activity, branch, element) {
         Ok((output, is_over)) => {

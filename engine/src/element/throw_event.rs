@@ -2,6 +2,7 @@
 
 use bpmn::{ElementIndex, JobTask, Text, Throw};
 
+use super::job::{self, JobFor};
 use super::{compensation, io_mapping, service_task};
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
@@ -39,7 +40,7 @@ pub(super) fn throw_all(
     element: ElementIndex,
     throws: &[Throw],
 ) -> After {
-    let ready = throws.iter().map(|throw| prepare(ctx, branch, throw));
+    let ready = throws.iter().map(|throw| prepare(ctx, branch, element, throw));
     let ready = match ready.collect::<Result<Vec<Ready<'_>>, String>>() {
         Ok(ready) => ready,
         Err(message) => {
@@ -75,7 +76,12 @@ enum Ready<'a> {
     AtTheEnd,
 }
 
-fn prepare<'a>(ctx: &Ctx<'_>, branch: LocalId, throw: &'a Throw) -> Result<Ready<'a>, String> {
+fn prepare<'a>(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    throw: &'a Throw,
+) -> Result<Ready<'a>, String> {
     Ok(match throw {
         Throw::Message { name, correlation_key, time_to_live, variables } => {
             let key = optional(correlation_key.as_ref(), |key| text(ctx, branch, key))?;
@@ -87,7 +93,7 @@ fn prepare<'a>(ctx: &Ctx<'_>, branch: LocalId, throw: &'a Throw) -> Result<Ready
             })
         }
         Throw::Job(job) => {
-            service_task::wanted(ctx, branch, job)?;
+            job::planned(ctx, branch, element, JobFor::Node(job))?;
             Ready::Job(job)
         }
         Throw::Signal { name, in_instance, variables } => Ready::Signal {

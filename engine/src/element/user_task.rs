@@ -15,7 +15,7 @@ use crate::people::{self, Opening};
 use crate::time::{deadline, timer};
 
 /// Priority of a task if the file does not set it.
-pub(crate) const PRIORITY_DEFAULT: i32 = 50;
+pub const PRIORITY_DEFAULT: i32 = 50;
 
 pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, task: &UserTask) {
     if people::ask(ctx, branch, element, task.rules()) {

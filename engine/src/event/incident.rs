@@ -14,6 +14,7 @@ facts! {
         Unparked(BranchUnparked at activity),
         Raised(IncidentRaised),
         Resolved(IncidentResolved),
+        Mended(IncidentMended),
     }
 }
 
@@ -65,6 +66,19 @@ pub struct IncidentResolved {
     pub incident: LocalId,
 }
 
+/// An administrator mends an incident. The facts after this one say what follows.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IncidentMended {
+    /// The incident.
+    pub incident: LocalId,
+    /// The person.
+    pub by: String,
+    /// The reason.
+    pub reason: Option<String>,
+    /// True if the failed work is left out.
+    pub skips: bool,
+}
+
 /// Causes of incidents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum IncidentCode {
@@ -97,23 +111,26 @@ pub enum IncidentCode {
 }
 
 impl IncidentCode {
+    /// The stable codes for clients, in the order of the causes.
+    pub const NAMES: [&str; Self::PreEventBlocked as usize + 1] = [
+        "NO_ROUTE_MATCHED",
+        "EXPRESSION_FAILED",
+        "JOB_EXHAUSTED",
+        "STUCK_JOIN",
+        "TOO_MUCH_WORK",
+        "TIMER_INVALID",
+        "LIMIT_EXCEEDED",
+        "ERROR_NOT_CAUGHT",
+        "CALL_FAILED",
+        "DECISION_FAILED",
+        "NO_PARTICIPANT",
+        "MISSING_TARGET_DATA",
+        "PRE_EVENT_BLOCKED",
+    ];
+
     /// The stable code for clients.
     #[must_use]
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::NoRouteMatched => "NO_ROUTE_MATCHED",
-            Self::ExpressionFailed => "EXPRESSION_FAILED",
-            Self::JobExhausted => "JOB_EXHAUSTED",
-            Self::StuckJoin => "STUCK_JOIN",
-            Self::TooMuchWork => "TOO_MUCH_WORK",
-            Self::TimerInvalid => "TIMER_INVALID",
-            Self::LimitExceeded => "LIMIT_EXCEEDED",
-            Self::ErrorNotCaught => "ERROR_NOT_CAUGHT",
-            Self::CallFailed => "CALL_FAILED",
-            Self::DecisionFailed => "DECISION_FAILED",
-            Self::NoParticipant => "NO_PARTICIPANT",
-            Self::TargetDataMissing => "MISSING_TARGET_DATA",
-            Self::PreEventBlocked => "PRE_EVENT_BLOCKED",
-        }
+        Self::NAMES[self as usize]
     }
 }

@@ -1,10 +1,11 @@
 //! Facts about an instance as a whole: its start, suspension and end.
 
-use bpmn::ElementIndex;
+use bpmn::{ElementIndex, FlowIndex};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::Event;
+use crate::Variables;
 use crate::command::DefinitionRef;
 use crate::key::{Key, LocalId, Millis};
 
@@ -22,6 +23,8 @@ facts! {
         RootCaller(RootCaller),
         Proposed(StartProposed),
         Restarted(InstanceRestarted),
+        Described(Description),
+        Migrated(InstanceMigrated),
     }
 }
 
@@ -31,7 +34,7 @@ facts! {
 pub struct InstanceStarted {
     /// Key of the instance.
     pub key: Key,
-    /// The definition and version that it keeps for ever.
+    /// The definition, and the version that it keeps unless it is migrated.
     pub definition: DefinitionRef,
     /// Business key.
     pub business_key: Option<String>,
@@ -62,6 +65,51 @@ pub struct StartProposed {
 pub struct InstanceRestarted {
     /// Number of all starts under the key, this one included.
     pub generation: u32,
+}
+
+/// What lists show of an instance.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Description {
+    /// Its title.
+    pub title: Option<String>,
+    /// Its searchable variables that have a value.
+    pub fields: Variables,
+}
+
+/// The instance runs another version from now on. Later facts have the indexes of that version.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InstanceMigrated {
+    /// The new version.
+    pub version: u32,
+    /// The new indexes.
+    pub indexes: Renumbering,
+    /// The person.
+    pub by: String,
+    /// The reason.
+    pub reason: Option<String>,
+}
+
+/// For each index of one version, the index in another version, if it has one there.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Renumbering {
+    /// Of elements.
+    pub elements: Vec<Option<ElementIndex>>,
+    /// Of flows.
+    pub flows: Vec<Option<FlowIndex>>,
+}
+
+impl Renumbering {
+    /// The new index of an element.
+    #[must_use]
+    pub fn element(&self, old: ElementIndex) -> Option<ElementIndex> {
+        *self.elements.get(old.0 as usize)?
+    }
+
+    /// The new index of a flow.
+    #[must_use]
+    pub fn flow(&self, old: FlowIndex) -> Option<FlowIndex> {
+        *self.flows.get(old.0 as usize)?
+    }
 }
 
 /// The instance finished, or a finished instance got another outcome.

@@ -17,6 +17,8 @@ facts! {
         Failed(JobFailed at job),
         Retried(JobRetried at job),
         Completed(JobCompleted at job),
+        Scheduled(JobScheduled at job),
+        Updated(JobUpdated at job),
     }
 }
 
@@ -37,6 +39,10 @@ pub struct JobCreated {
     pub exclusive: bool,
     /// Index in the element's handlers, if the job is one of these.
     pub handler: Option<u32>,
+    /// Jobs with a higher number are offered first.
+    pub priority: i64,
+    /// Set if the engine does the job itself: it lets the token go on at this side of its node.
+    pub continues: Option<NodeSide>,
     /// When it happened.
     pub at: Millis,
 }
@@ -90,4 +96,33 @@ pub struct JobCompleted {
     pub job: LocalId,
     /// When it happened.
     pub at: Millis,
+}
+
+/// The engine will do one of its own jobs.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct JobScheduled {
+    /// The job.
+    pub job: LocalId,
+    /// When it is due.
+    pub due: Millis,
+}
+
+/// The lease or the attempts of a job were changed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct JobUpdated {
+    /// The job.
+    pub job: LocalId,
+    /// The new end of its lease.
+    pub deadline: Option<Millis>,
+    /// Attempts left. A job that has none gets them when its incident is resolved.
+    pub attempts_left: Option<u32>,
+}
+
+/// Where a token waits at a node that is marked async.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum NodeSide {
+    /// Before the node does anything.
+    Before,
+    /// Behind it, before its lines are chosen.
+    After,
 }

@@ -122,7 +122,16 @@ impl Event {
     /// True if the event may change the index rows of every open activity.
     #[must_use]
     pub fn touches_all(&self) -> bool {
-        matches!(self, Self::Instance(InstanceEvent::Suspended(_) | InstanceEvent::Resumed(_)))
+        matches!(
+            self,
+            Self::Instance(
+                InstanceEvent::Suspended(_)
+                    | InstanceEvent::Resumed(_)
+                    | InstanceEvent::Described(_)
+                    | InstanceEvent::Migrated(_)
+                    | InstanceEvent::Started(_)
+            )
+        )
     }
 
     /// The incident whose index row the event may change.

@@ -1,8 +1,8 @@
 //! Decides which facts make a new version of an instance.
 
 use super::{
-    BackEvent, CallEvent, Event, InstanceEvent, ItemChange, NoteEvent, TaskEvent, ThrowEvent,
-    VariableEvent, WaitEvent,
+    BackEvent, CallEvent, Event, InstanceEvent, ItemChange, JobEvent, NoteEvent, TaskEvent,
+    ThrowEvent, VariableEvent, WaitEvent,
 };
 
 impl Event {
@@ -12,9 +12,12 @@ impl Event {
     #[must_use]
     pub fn is_seen(&self) -> bool {
         match self {
-            Self::Instance(event) => {
-                !matches!(event, InstanceEvent::CallerPath(_) | InstanceEvent::RootCaller(_))
-            }
+            Self::Instance(event) => !matches!(
+                event,
+                InstanceEvent::CallerPath(_)
+                    | InstanceEvent::RootCaller(_)
+                    | InstanceEvent::Described(_)
+            ),
             Self::Variable(event) => !matches!(
                 event,
                 VariableEvent::ValuesKept(_)
@@ -37,7 +40,7 @@ impl Event {
                 !matches!(event, BackEvent::StraightBackPlanned(_) | BackEvent::Readmitted(_))
             }
             Self::Note(event) => !matches!(event, NoteEvent::CopyRead(_)),
-            Self::Dispatch(_) => false,
+            Self::Dispatch(_) | Self::Job(JobEvent::Scheduled(_) | JobEvent::Updated(_)) => false,
             Self::Token(_)
             | Self::Task(_)
             | Self::Job(_)

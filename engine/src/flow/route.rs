@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, FlowIndex};
 
-use crate::approval;
 use crate::back;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate;
-use crate::element::end_event;
+use crate::element::{continuation, end_event};
 use crate::event::{BranchEnded, IncidentCode, RegionOpened, RouteDecided};
 use crate::flow::{join, region};
 use crate::instance::{Region, Stage};
 use crate::key::LocalId;
+use crate::{NodeSide, approval};
 
 /// The flows that an element chose, or would choose.
 pub(crate) struct Choice {
@@ -28,9 +28,15 @@ type CantChoose = (IncidentCode, String);
 
 /// Leaves an element by the flows that it chooses, or by all of them if it has nothing to choose.
 pub(crate) fn leave(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
-    if approval::open_step(ctx, branch, element, false) {
-        return;
+    if !approval::open_step(ctx, branch, element, false)
+        && !continuation::holds_up(ctx, branch, element, NodeSide::After)
+    {
+        depart(ctx, branch, element);
     }
+}
+
+/// Goes on with that, once nothing holds the branch up.
+pub(crate) fn depart(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
     let source = ctx.element(element);
     if let ElementKind::EndEvent(end) = &source.kind {
         return end_event::end(ctx, branch, element, end);

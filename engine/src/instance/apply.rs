@@ -12,6 +12,7 @@ mod task;
 mod activity;
 mod back;
 mod dispatch;
+mod renumber;
 
 use std::sync::Arc;
 
@@ -72,6 +73,9 @@ impl Instance {
             dispatches: Default::default(),
             notified: Default::default(),
             proposal: None,
+            description: None,
+            earlier_versions: Vec::new(),
+            occupied: Vec::new(),
         }
     }
 
@@ -114,6 +118,10 @@ impl Instance {
         self.take_id(id);
         if state.host().is_none() {
             self.branch_mut(branch).at = Place::Activity(id);
+            match self.occupied.iter_mut().find(|(it, _)| *it == element) {
+                Some((_, count)) => *count += 1,
+                None => self.occupied.push((element, 1)),
+            }
         }
         if let ActivityState::Task(_) = &state {
             self.branch_mut(branch).readmission = None;
@@ -142,11 +150,18 @@ impl Instance {
                 self.items.remove(item);
             }
         }
-        let gave = self.revision;
+        if activity.state.host().is_none() {
+            self.occupied.retain_mut(|(element, count)| {
+                *count -= u32::from(*element == activity.element);
+                *count > 0
+            });
+        }
+        // A continuation gives no variables.
+        let gave = activity.state.continues().is_none().then_some(self.revision);
         let branch = self.branch_mut(activity.branch);
         if branch.at == Place::Activity(id) {
             branch.at = Place::Moving;
-            if let Some(visit) = branch.path.last_mut() {
+            if let Some((visit, gave)) = branch.path.last_mut().zip(gave) {
                 visit.gave = gave;
             }
         }

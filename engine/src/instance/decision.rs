@@ -67,7 +67,7 @@ impl Instance {
     }
 
     /// The word that the person gave with that decision, if any.
-    pub(super) fn word_of(&self, branch: LocalId) -> Option<&str> {
+    pub(crate) fn word_of(&self, branch: LocalId) -> Option<&str> {
         self.said_on_the_way(branch)?.word()
     }
 

@@ -14,6 +14,8 @@ pub enum Measure {
     ExclusiveLeased,
     /// Exclusive jobs that no worker has.
     ExclusiveWaiting,
+    /// Continuations that have attempts left and no due time.
+    Unscheduled,
     /// Armed timers.
     Timers,
     /// Open subscriptions.
@@ -50,6 +52,9 @@ impl Measured for Activity {
             (Measure::Waiting, State::SubProcess { .. } | State::Compensation { .. }) => false,
             (Measure::ExclusiveLeased, State::Job(job)) => job.exclusive && job.lease.is_some(),
             (Measure::ExclusiveWaiting, State::Job(job)) => job.exclusive && job.lease.is_none(),
+            (Measure::Unscheduled, State::Job(job)) => {
+                job.continues.is_some() && job.retry_at.is_none() && job.attempts_left > 0
+            }
             (Measure::Watchers, state) => state.host().is_some(),
             (Measure::Waiting, _)
             | (Measure::Tasks, State::Task(_))

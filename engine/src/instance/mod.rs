@@ -29,8 +29,9 @@ use uuid::Uuid;
 
 use crate::command::{DefinitionRef, Variables};
 use crate::event::{
-    CallerPath, Conclusion, Dispatch, Done, IncidentCode, InsertedStep, LoopPlan, NewCopy, Outcome,
-    Parcel, Parent, Purpose, Readmission, StraightBack, Suspension, UndoneBy, Wait,
+    CallerPath, Conclusion, Description, Dispatch, Done, IncidentCode, InsertedStep, LoopPlan,
+    NewCopy, NodeSide, Outcome, Parcel, Parent, Purpose, Readmission, StraightBack, Suspension,
+    UndoneBy, Wait,
 };
 use crate::key::{Key, LocalId, Millis};
 
@@ -97,6 +98,11 @@ pub struct Instance {
     notified: BTreeMap<(String, Receiver), u32>,
     /// Set while its start is only proposed.
     proposal: Option<Uuid>,
+    description: Option<Arc<Description>>,
+    /// The versions that it ran before it was migrated, oldest first.
+    earlier_versions: Vec<u32>,
+    /// The elements whose activities hold tokens, each with the number of these activities.
+    occupied: Vec<(ElementIndex, u32)>,
 }
 
 /// One variable that was set, with its value before.
@@ -431,6 +437,12 @@ pub struct Job {
     pub error: Option<String>,
     /// Index in the element's handlers, if it is one of these and not the element's own work.
     pub handler: Option<u32>,
+    /// Jobs with a higher number are offered first.
+    pub priority: i64,
+    /// Set if the engine does the job itself: it lets the token go on at this side of its node.
+    pub continues: Option<NodeSide>,
+    /// Failed attempts since it was opened or retried.
+    pub failures: u32,
     /// The dispatch that does it. Then no worker gets it.
     pub dispatch: Option<LocalId>,
 }

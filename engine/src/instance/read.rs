@@ -7,13 +7,13 @@ use bpmn::ElementIndex;
 use uuid::Uuid;
 
 use super::{
-    Acknowledge, Activity, ActivityState, Branch, Copy, Incident, Instance, Job, Kept, PastOutcome,
-    Place, Region, SharedMap, Task, Transition, WorkItem, Write,
+    Acknowledge, Activity, ActivityState, Branch, Copy, Incident, Instance, Job, Kept, Measure,
+    PastOutcome, Place, Region, SharedMap, Task, Transition, WorkItem, Write,
 };
 use crate::command::DefinitionRef;
 use crate::event::{
-    CallerPath, Conclusion, Dispatch, DispatchKind, DispatchState, InsertedStep, Outcome,
-    OutcomeClass, Parcel, Parent, Suspension,
+    CallerPath, Conclusion, Description, Dispatch, DispatchKind, DispatchState, InsertedStep,
+    NodeSide, Outcome, OutcomeClass, Parcel, Parent, Suspension,
 };
 use crate::key::{Key, LocalId, Millis};
 
@@ -49,6 +49,41 @@ impl Instance {
     #[must_use]
     pub fn initiator(&self) -> Option<&str> {
         self.initiator.as_deref()
+    }
+
+    /// What lists show of it, if its definition declares anything.
+    #[must_use]
+    pub fn description(&self) -> Option<&Arc<Description>> {
+        self.description.as_ref()
+    }
+
+    /// The versions of its definition that it has run, the present one last.
+    pub fn definitions(&self) -> impl Iterator<Item = DefinitionRef> {
+        let versions = self.earlier_versions.iter().copied().chain([self.definition.version]);
+        versions.map(|version| DefinitionRef { key: self.definition.key.clone(), version })
+    }
+
+    /// Elements that hold a token, and the sub-processes around them. This is cheap even with many tokens.
+    #[must_use]
+    pub fn occupied(&self) -> Vec<ElementIndex> {
+        let mut elements: Vec<_> = self.occupied.iter().map(|(element, _)| *element).collect();
+        for (_, branch) in self.branches.having(Measure::Waiting) {
+            if let Place::Arrived(join, _) = branch.at
+                && !elements.contains(&join)
+            {
+                elements.push(join);
+            }
+        }
+        elements
+    }
+
+    /// True while a worker or an endpoint works on an exclusive job.
+    pub(crate) fn is_exclusive_busy(&self) -> bool {
+        let is_called = |it: &Arc<Dispatch>| {
+            matches!(it.progress.state, DispatchState::Calling | DispatchState::Paused)
+                && matches!(it.kind, DispatchKind::Call(job) if self.job(job).is_some_and(|job| job.exclusive))
+        };
+        self.activities.sum(Measure::ExclusiveLeased) > 0 || self.dispatches.values().any(is_called)
     }
 
     /// When it started.
@@ -472,6 +507,12 @@ impl Instance {
 }
 
 impl ActivityState {
+    /// The side of its node, if it is a continuation.
+    #[must_use]
+    pub fn continues(&self) -> Option<NodeSide> {
+        if let Self::Job(job) = self { job.continues } else { None }
+    }
+
     /// The activity or scope that it watches. None if it holds a token.
     #[must_use]
     pub fn host(&self) -> Option<LocalId> {

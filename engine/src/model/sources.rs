@@ -21,6 +21,7 @@ pub(super) fn expressions(definition: &Definition) -> Vec<(String, Expression)> 
         found.extend(named);
     }
     let mut of_process = Found::default();
+    definition.policies.title.iter().for_each(|title| of_process.text(title));
     definition.policies.copies.iter().for_each(|copy| of_process.copy(copy));
     let timers = definition.handlers.iter().filter_map(|it| it.timer.as_ref());
     timers.for_each(|timer| of_process.text(source_of(timer)));

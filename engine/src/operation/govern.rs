@@ -1,7 +1,7 @@
 //! Operations on a whole instance: which module carries them out, and which are still possible when
 //! the instance is finished or suspended.
 
-use super::{check_operator, check_text, check_version};
+use super::{check_admin, check_operator, check_text, check_version};
 use crate::command::{ActOnInstance, Command, CorrectInstance, HearChild, InstanceAction};
 use crate::ctx::Ctx;
 use crate::event::{ChildNews, Suspension};
@@ -25,6 +25,7 @@ pub(crate) fn may_follow_the_end(command: &Command) -> bool {
                 | InstanceAction::SendCopy(_)
                 | InstanceAction::ReadCopy { .. }
                 | InstanceAction::Comment(_)
+                | InstanceAction::Dispatch(..)
                 | InstanceAction::AcknowledgeStart
         ),
         _ => false,
@@ -39,6 +40,7 @@ pub(crate) fn may_run_suspended(command: &Command, suspension: &Suspension) -> b
         Command::ParcelDelivered { .. }
         | Command::ChildNews(HearChild { news: ChildNews::Worked, .. })
         | Command::Cancel
+        | Command::UpdateJob(_)
         | Command::Undo { .. }
         | Command::Redo
         | Command::Dispatch(..) => true,
@@ -53,11 +55,13 @@ pub(crate) fn may_run_suspended(command: &Command, suspension: &Suspension) -> b
                 | InstanceAction::Void
                 | InstanceAction::Correct(_)
                 | InstanceAction::Reroute(_)
+                | InstanceAction::Migrate(_)
                 | InstanceAction::Reassign { .. }
                 | InstanceAction::Handover { .. }
                 | InstanceAction::SendCopy(_)
                 | InstanceAction::ReadCopy { .. }
                 | InstanceAction::Comment(_)
+                | InstanceAction::Dispatch(..)
                 | InstanceAction::AcknowledgeStart
         ),
         _ => false,
@@ -72,6 +76,12 @@ pub(crate) fn govern(ctx: &mut Ctx<'_>, command: &ActOnInstance) -> Result<(), R
     check_text(ctx, "the reason", reason.unwrap_or(""))?;
     match action {
         InstanceAction::Retract { task } => back::retract(ctx, operator, task, reason),
+        InstanceAction::Mend(id, mending) => {
+            super::incident::mend(ctx, operator, *id, mending, reason)
+        }
+        // The rest needs both versions; see `migrate`.
+        InstanceAction::Migrate(_) => check_admin(ctx, operator),
+        InstanceAction::Dispatch(id, action) => super::dispatch::act(ctx, *id, action),
         InstanceAction::Withdraw => back::withdraw(ctx, operator, reason),
         InstanceAction::Terminate => back::terminate(ctx, operator, reason),
         InstanceAction::Void => back::void_instance(ctx, operator, reason),

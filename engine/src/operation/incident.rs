@@ -1,14 +1,18 @@
-//! Resolve: sets the given variables, then tries again what led to an incident.
+//! Resolve: sets the given variables, then tries again what led to an incident. Or skip: leaves it out.
 
-use super::check_variables;
+use bpmn::ElementKind;
+
+use super::{check_admin, check_variables, dispatch};
 use crate::command::Variables;
-use crate::ctx::{Ctx, Move};
+use crate::ctx::{Ctx, Move, OnFailure};
 use crate::data::data_object::Place;
-use crate::element::{ad_hoc, boundary_event, event_sub_process};
+use crate::element::{ad_hoc, boundary_event, continuation, event_sub_process, repetition};
 use crate::event::{BranchUnparked, IncidentResolved, JobRetried};
 use crate::instance::ActivityState;
 use crate::key::LocalId;
+use crate::people::resolver_in;
 use crate::rejection::Rejection;
+use crate::{Incident, IncidentCode, IncidentMended, Mending, Operator, Stage};
 
 pub(crate) fn resolve(
     ctx: &mut Ctx<'_>,
@@ -50,6 +54,80 @@ pub(crate) fn resolve(
         }
         // A boundary event that could not start. Its activity has been open all the time.
         _ => boundary_event::arm(ctx, activity, branch, element),
+    }
+    Ok(())
+}
+
+/// An administrator resolves an incident, or skips what has failed.
+pub(crate) fn mend(
+    ctx: &mut Ctx<'_>,
+    operator: &Operator,
+    id: LocalId,
+    mending: &Mending,
+    reason: Option<&str>,
+) -> Result<(), Rejection> {
+    check_admin(ctx, operator)?;
+    let incident = ctx.state().incidents().get(&id).ok_or(Rejection::IncidentNotOpen(id))?.clone();
+    let (by, reason) = (operator.user.clone(), reason.map(str::to_owned));
+    ctx.emit(IncidentMended { incident: id, by, reason, skips: mending.skips });
+    if !mending.skips {
+        return resolve(ctx, id, &mending.variables);
+    }
+    check_variables(ctx, Place::Seen(incident.branch), &mending.variables)?;
+    ctx.emit(IncidentResolved { incident: id });
+    // The next service that fails gets an incident of its own. Otherwise nobody could skip two in a row.
+    ctx.on_failure = OnFailure::Incident;
+    skip(ctx, &incident)?;
+    ctx.set_variables(incident.branch, &mending.variables);
+    Ok(())
+}
+
+fn skip(ctx: &mut Ctx<'_>, incident: &Incident) -> Result<(), Rejection> {
+    let Incident { branch, element, code, .. } = *incident;
+    let source = ctx.element(element);
+    let refuse = |why: &str| {
+        let reason =
+            format!("at {}, {why}; retry with other variables, or reroute the instance", source.id);
+        Err(Rejection::OperationNotPossible { operation: "skip", reason })
+    };
+    let Some(id) = incident.activity else { return refuse("a join waits for a branch") };
+    let is_work = matches!(
+        source.kind,
+        ElementKind::ServiceTask(_)
+            | ElementKind::BusinessRuleTask(_)
+            | ElementKind::CallActivity(_)
+            | ElementKind::ReceiveTask { .. }
+            | ElementKind::PassThrough { .. }
+            | ElementKind::CatchEvent(_)
+    );
+    let open = ctx.state().activity(id).filter(|it| it.element == element);
+    match open.map(|it| &it.state) {
+        _ if matches!(
+            code,
+            IncidentCode::PreEventBlocked | IncidentCode::LimitExceeded | IncidentCode::TooMuchWork
+        ) =>
+        {
+            return refuse("no work has failed");
+        }
+        // An event or a deadline could not start. The work goes on without it.
+        None | Some(ActivityState::Task(_)) => {}
+        Some(ActivityState::Job(job)) if job.continues.is_some() => {
+            ctx.on_failure = OnFailure::Skip;
+            continuation::run(ctx, id);
+        }
+        Some(ActivityState::Job(job)) if resolver_in(&job.job_type).is_none() => {
+            dispatch::skip_job(ctx, id)?
+        }
+        Some(ActivityState::Parked { stage }) if is_work && *stage != Stage::Leaving => {
+            ctx.emit(BranchUnparked { activity: id });
+            if repetition::is_run(ctx.state(), branch, element) {
+                repetition::run_done(ctx, branch, element);
+            } else {
+                ctx.clear_locals(branch);
+                ctx.push(Move::Route { branch, element });
+            }
+        }
+        Some(_) => return refuse("people or conditions have to decide"),
     }
     Ok(())
 }

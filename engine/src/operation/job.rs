@@ -7,14 +7,14 @@ use bpmn::ElementIndex;
 
 use super::{check_bytes, check_text, check_variables};
 use crate::command::{FailJob, Variables};
-use crate::ctx::{Ctx, Move};
-use crate::element::handler;
+use crate::ctx::{Ctx, Move, OnFailure};
+use crate::element::{continuation, handler, job};
 use crate::event::{IncidentCode, JobActivated, JobCompleted, JobFailed, JobReleased};
 use crate::flow::region;
-use crate::instance::{Job, Measure};
+use crate::instance::Job;
 use crate::key::{LocalId, Millis};
-use crate::people;
 use crate::rejection::Rejection;
+use crate::{JobUpdated, UpdateJob, people};
 
 pub(crate) fn activate(
     ctx: &mut Ctx<'_>,
@@ -22,12 +22,12 @@ pub(crate) fn activate(
     worker: &str,
     deadline: Millis,
 ) -> Result<(), Rejection> {
-    let job = open_job(ctx, id)?;
+    let job = of_workers(ctx, id)?;
     let waits = job.retry_at.is_some_and(|retry_at| retry_at > ctx.now);
     if job.attempts_left == 0 || job.lease.is_some() || job.dispatch.is_some() || waits {
         return Err(Rejection::JobNotAvailable(id));
     }
-    if job.exclusive && ctx.state().activities().sum(Measure::ExclusiveLeased) > 0 {
+    if job.exclusive && ctx.state().is_exclusive_busy() {
         return Err(Rejection::ExclusiveBusy(id));
     }
     check_bytes("the worker's name", worker.len(), ctx.limits.id_bytes_max)?;
@@ -43,7 +43,7 @@ pub(crate) fn complete(
     attempt: Option<u32>,
     variables: &Variables,
 ) -> Result<(), Rejection> {
-    let job = open_job(ctx, id)?;
+    let job = of_workers(ctx, id)?;
     check_attempt(job, attempt)?;
     let handler = job.handler;
     let activity = ctx.state().activity(id).ok_or(Rejection::JobNotOpen(id))?;
@@ -90,22 +90,53 @@ fn renamed(
 pub(crate) fn fail(ctx: &mut Ctx<'_>, command: &FailJob) -> Result<(), Rejection> {
     let FailJob { job: id, attempt, attempts_left, backoff_ms, message } = command;
     let id = *id;
-    let job = open_job(ctx, id)?;
+    let job = of_workers(ctx, id)?;
     check_attempt(job, *attempt)?;
     if job.attempts_left == 0 {
         return Err(Rejection::JobNotAvailable(id));
     }
     check_text(ctx, "the message", message)?;
+    failed(ctx, id, *attempts_left, *backoff_ms, message)
+}
+
+/// Records a failed attempt. Without a pause of the worker, that of the file follows.
+pub(crate) fn failed(
+    ctx: &mut Ctx<'_>,
+    id: LocalId,
+    attempts_left: Option<u32>,
+    backoff_ms: u64,
+    message: &str,
+) -> Result<(), Rejection> {
+    let job = open_job(ctx, id)?;
     let attempts_left = attempts_left.unwrap_or(job.attempts_left - 1);
+    let pause_ms = match backoff_ms {
+        0 => job::pause_ms(ctx, id, job.failures + 1).unwrap_or(0),
+        own => own,
+    };
     let activity = ctx.state().activity(id).ok_or(Rejection::JobNotOpen(id))?;
     let (branch, element) = (activity.branch, activity.element);
-
-    let retry_at = Millis(ctx.now.0.saturating_add(*backoff_ms));
-    ctx.emit(JobFailed { job: id, attempts_left, retry_at, message: message.clone() });
+    let retry_at = Millis(ctx.now.0.saturating_add(pause_ms));
+    ctx.emit(JobFailed { job: id, attempts_left, retry_at, message: message.to_owned() });
     if attempts_left == 0 {
         let text = format!("all attempts of the job are used up: {message}");
         ctx.raise(Some(id), branch, element, IncidentCode::JobExhausted, text);
-    } else if *backoff_ms == 0 {
+    } else if pause_ms == 0 {
+        ctx.emit(JobReleased { job: id });
+    }
+    Ok(())
+}
+
+pub(crate) fn update(ctx: &mut Ctx<'_>, command: &UpdateJob) -> Result<(), Rejection> {
+    let UpdateJob { job: id, attempt, lease_ms, attempts_left } = *command;
+    let job = open_job(ctx, id)?;
+    check_attempt(job, attempt)?;
+    let is_called = job.dispatch.is_some() && job.attempts_left > 0;
+    if is_called || attempts_left == Some(0) || (lease_ms.is_some() && job.lease.is_none()) {
+        return Err(Rejection::JobNotAvailable(id));
+    }
+    let deadline = lease_ms.map(|ms| Millis(ctx.now.0.saturating_add(ms)));
+    ctx.emit(JobUpdated { job: id, deadline, attempts_left });
+    if lease_ms == Some(0) {
         ctx.emit(JobReleased { job: id });
     }
     Ok(())
@@ -119,8 +150,20 @@ pub(crate) fn release(ctx: &mut Ctx<'_>, id: LocalId, due: Millis) -> Result<(),
     if due > ctx.now || !(leased || waits) {
         return Err(Rejection::NotDue(id));
     }
-    ctx.emit(JobReleased { job: id });
+    if continuation::may_run(ctx, id) {
+        ctx.on_failure = OnFailure::Refuse;
+        continuation::run(ctx, id);
+    } else {
+        ctx.emit(JobReleased { job: id });
+    }
     Ok(())
+}
+
+/// An open job that is not the engine's own.
+fn of_workers<'a>(ctx: &'a Ctx<'_>, id: LocalId) -> Result<&'a Job, Rejection> {
+    Some(open_job(ctx, id)?)
+        .filter(|job| job.continues.is_none())
+        .ok_or(Rejection::JobNotAvailable(id))
 }
 
 fn open_job<'a>(ctx: &'a Ctx<'_>, id: LocalId) -> Result<&'a Job, Rejection> {

@@ -10,6 +10,7 @@ pub(crate) mod event;
 pub(crate) mod govern;
 pub(crate) mod incident;
 pub(crate) mod job;
+pub(crate) mod migrate;
 pub(crate) mod start;
 pub(crate) mod repeat;
 pub(crate) mod throw;
@@ -184,6 +185,12 @@ pub(crate) fn check_candidate(
 pub(crate) fn is_admin(ctx: &Ctx<'_>, operator: &Operator) -> bool {
     let admins = &ctx.model.definition().policies.admins;
     operator.groups.iter().any(|group| group == crate::ADMIN_GROUP || admins.contains(group))
+}
+
+/// Refuses everybody but those administrators.
+pub(crate) fn check_admin(ctx: &Ctx<'_>, operator: &Operator) -> Result<(), Rejection> {
+    let (user, reason) = (operator.user.clone(), "is not an administrator of the process");
+    is_admin(ctx, operator).then_some(()).ok_or(Rejection::NotAuthorized { user, reason })
 }
 
 /// True if the operator, or one of the operator's groups, is a candidate of a task. If a task has

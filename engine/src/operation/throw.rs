@@ -21,7 +21,7 @@ pub(crate) fn error(ctx: &mut Ctx<'_>, command: &ThrowError) -> Result<(), Rejec
     let activity = ctx.state().activity(id).ok_or(Rejection::ActivityNotOpen(id))?;
     let (branch, element) = (activity.branch, activity.element);
     let is_job = match &activity.state {
-        ActivityState::Job(job) => {
+        ActivityState::Job(job) if job.continues.is_none() => {
             check_attempt(job, *attempt)?;
             true
         }

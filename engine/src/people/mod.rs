@@ -12,6 +12,7 @@ mod repeated;
 mod resolver;
 mod eligibility;
 mod skip_rule;
+pub(crate) mod starters;
 mod named_people;
 
 use std::sync::Arc;
@@ -29,7 +30,7 @@ use crate::rejection::Rejection;
 pub(crate) use eligibility::{Opening, Seat, check_active, has_part};
 pub(crate) use named_people::{leaders_above, people_of};
 pub(crate) use repeated::{guarded_now, keep_guarded};
-pub(crate) use resolver::{answered, ask, forget, resolver_in};
+pub(crate) use resolver::{answered, ask, forget, resolver_in, resolver_of};
 
 /// Why the participants can't be found. The incident says this.
 pub(crate) type CantFind = (IncidentCode, String);

@@ -11,11 +11,9 @@ use expr::Value;
 use super::Desk;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
-use crate::event::{IncidentCode, JobCreated, LocalsSet};
+use crate::element::job::{self, JobFor};
+use crate::event::{IncidentCode, LocalsSet};
 use crate::key::LocalId;
-
-/// Number of attempts of a resolver's job.
-const ATTEMPTS_MAX: u32 = 3;
 
 /// The variable with the answer of a resolver's job.
 const ANSWER: &str = "participants";
@@ -69,16 +67,10 @@ pub(crate) fn ask(
     let open = (0usize..).zip(resolvers(rules)).find(|(_, name)| !has_answered(name));
     let Some((at, name)) = open else { return false };
     let handler = ctx.element(element).extras().handlers.len() + at;
-    ctx.emit(JobCreated {
-        job: ctx.next_id(),
-        branch,
-        element,
-        job_type: Arc::from(format!("{PREFIX}{name}")),
-        attempts_max: ATTEMPTS_MAX,
-        exclusive: false,
-        handler: Some(u32::try_from(handler).expect("handlers and participants are few")),
-        at: ctx.now,
-    });
+    if let Err(message) = job::open(ctx, branch, element, JobFor::Resolver(variable(name), handler))
+    {
+        ctx.park(branch, element, IncidentCode::ExpressionFailed, message);
+    }
     true
 }
 
@@ -91,8 +83,7 @@ fn resolvers(rules: &Approval) -> impl Iterator<Item = &str> {
 }
 
 /// The resolver for the number of a handler. Resolvers are numbered after the handlers of the file.
-fn resolver_of<'c>(ctx: &Ctx<'c>, element: ElementIndex, handler: u32) -> Option<&'c str> {
-    let source = ctx.element(element);
+pub(crate) fn resolver_of(source: &bpmn::Element, handler: u32) -> Option<&str> {
     let ElementKind::UserTask(task) = &source.kind else { return None };
     let at = (handler as usize).checked_sub(source.extras().handlers.len())?;
     resolvers(task.rules()).nth(at)
@@ -106,7 +97,7 @@ pub(crate) fn answered(
     handler: u32,
     variables: &Variables,
 ) -> bool {
-    let Some(name) = resolver_of(ctx, element, handler) else { return false };
+    let Some(name) = resolver_of(ctx.element(element), handler) else { return false };
     let answer = variables.get(ANSWER).filter(|answer| names(answer).is_some());
     let Some(answer) = answer.cloned() else {
         let message = format!(

@@ -378,6 +378,13 @@ fn waking(state: &Instance, wrong: &mut Vec<String>) {
             ActivityState::Job(job) if job.attempts_left == 0 && !about(*id) => {
                 wrong.push(format!("job {id} is exhausted without an incident"));
             }
+            ActivityState::Job(job)
+                if job.continues.is_some()
+                    && job.retry_at.is_none()
+                    && !state.is_exclusive_busy() =>
+            {
+                wrong.push(format!("continuation {id} will never be due"));
+            }
             ActivityState::Call(call) if call.child.is_none() && !starts(state, *id) => {
                 wrong.push(format!("call {id} has no child and none is being started"));
             }

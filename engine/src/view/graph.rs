@@ -96,7 +96,8 @@ pub fn graph(model: &Model, key: Key, events: impl Iterator<Item = Event>) -> Gr
 
 /// One visit of a node.
 struct Record {
-    element: ElementIndex,
+    /// None if the instance was migrated to a version without it.
+    element: Option<ElementIndex>,
     /// The name of its task, if the file computes it.
     name: Option<String>,
     number: u32,
@@ -151,6 +152,7 @@ impl Drawing {
             }
             Event::Token(TokenEvent::BranchEnded(ended)) => self.pass(ended.branch, Stage::Done),
             Event::Back(BackEvent::WentStraightBack(went)) => self.restored(went.branch),
+            Event::Instance(InstanceEvent::Migrated(it)) => self.renumber(&it.indexes),
             // When an instance finishes, open work counts as not done.
             Event::Instance(InstanceEvent::Finished(_)) => {
                 let open = self.records.iter_mut().filter(|record| record.stage == Stage::Open);
@@ -222,6 +224,22 @@ impl Drawing {
         }
     }
 
+    fn renumber(&mut self, new: &crate::Renumbering) {
+        self.by_visit.clear();
+        for (index, record) in self.records.iter_mut().enumerate() {
+            record.element = record.element.and_then(|it| new.element(it));
+            self.by_visit.extend(record.element.map(|it| ((it, record.number), index)));
+        }
+        let lines = std::mem::take(&mut self.lines).into_iter();
+        self.lines = lines.filter_map(|(flow, from)| Some((new.flow(flow)?, from))).collect();
+        // A wait that begins again is still the same visit.
+        for (_, index) in
+            self.at.iter().filter(|(it, _)| self.state.branch(**it).at == Place::Moving)
+        {
+            self.records[*index].stage = Stage::Open;
+        }
+    }
+
     fn enter(&mut self, entered: &NodeEntered) {
         let (branch, element, at) = (entered.branch, entered.element, entered.at);
         // A moved token takes no line.
@@ -229,7 +247,7 @@ impl Drawing {
         let number = self.state.visits(element);
         let index = self.records.len();
         self.records.push(Record {
-            element,
+            element: Some(element),
             name: None,
             number,
             at,
@@ -312,7 +330,9 @@ impl Drawing {
     fn into_graph(self, model: &Model) -> Graph {
         let mut by_element: BTreeMap<ElementIndex, Vec<&Record>> = BTreeMap::new();
         for record in &self.records {
-            by_element.entry(record.element).or_default().push(record);
+            if let Some(element) = record.element {
+                by_element.entry(element).or_default().push(record);
+            }
         }
         let waiting = self.waiting();
         for join in waiting.keys() {

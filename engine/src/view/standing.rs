@@ -277,9 +277,9 @@ pub struct LastTransition {
 }
 
 impl LastTransition {
-    fn of(model: &Model, instance: &Instance, it: &Transition) -> Self {
+    fn of(model: &Model, instance: Key, it: &Transition) -> Self {
         Self {
-            task: instance.key().with_local(it.task),
+            task: instance.with_local(it.task),
             node: model.definition().element(it.element).id.clone(),
             operator: it.operator.clone(),
             decision: it.decision.clone(),
@@ -348,7 +348,9 @@ impl Reply {
                 note(id);
             }
         }
-        let plan = plan(model, before, step, &closed, dry_run);
+        // After a migration, the model does not fit the state before.
+        let is_migrated = before.has_started() && before.definition() != step.after.definition();
+        let plan = if is_migrated { None } else { plan(model, before, step, &closed, dry_run) };
         let posted = step.events.iter().filter_map(|event| match event {
             Event::Call(CallEvent::ParcelQueued(queued)) if queued.content.stays_in_family() => {
                 Some(key.with_local(queued.parcel))
@@ -387,7 +389,7 @@ impl Standing {
     /// As much of the standing as a view has.
     #[must_use]
     pub fn in_view(model: &Model, instance: &Instance, view: View) -> Self {
-        let transition = |it: &Transition| LastTransition::of(model, instance, it);
+        let transition = |it: &Transition| LastTransition::of(model, instance.key(), it);
         let last = instance.last_transition();
         let (current_max, incidents_max) = view.limits();
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
@@ -407,10 +409,7 @@ impl Standing {
             past_outcomes: instance
                 .past_outcomes()
                 .iter()
-                .map(|past| {
-                    let last = past.last.as_ref().map(transition);
-                    ending(model, &past.outcome, past.conclusion.as_ref(), last)
-                })
+                .map(|past| Ending::of(model, instance.key(), past))
                 .collect(),
             suspension: instance.suspension().cloned(),
             unacknowledged: instance.acknowledge().is_some(),
@@ -489,5 +488,14 @@ impl WaitsFor {
             | Self::Undoing
             | Self::Repair => None,
         }
+    }
+}
+
+impl Ending {
+    /// An outcome of an instance, with the names of its file.
+    #[must_use]
+    pub fn of(model: &Model, instance: Key, it: &crate::PastOutcome) -> Self {
+        let last = it.last.as_ref().map(|last| LastTransition::of(model, instance, last));
+        ending(model, &it.outcome, it.conclusion.as_ref(), last)
     }
 }

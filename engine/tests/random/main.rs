@@ -84,6 +84,25 @@ proptest! {
     }
 
     #[test]
+    fn a_migrated_instance_is_one_that_began_on_its_new_version(
+        block in blocks(),
+        truths in any::<[bool; 3]>(),
+        picks in prop::collection::vec(any::<u16>(), 1..96),
+        marks in prop_oneof![Just(0), any::<u64>()],
+    ) {
+        walk::migrated(&block, truths, &picks, marks)?;
+    }
+
+    #[test]
+    fn a_migration_is_refused_or_leaves_a_sound_instance(
+        both in (blocks(), blocks()),
+        truths in any::<[bool; 3]>(),
+        picks in prop::collection::vec(any::<u16>(), 1..96),
+    ) {
+        walk::migrated_anywhere(&both, truths, &picks)?;
+    }
+
+    #[test]
     fn s2_14_nothing_runs_twice_whoever_returns(
         block in calm_blocks(),
         truths in any::<[bool; 3]>(),

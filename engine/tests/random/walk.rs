@@ -3,11 +3,10 @@
 use std::collections::BTreeSet;
 
 use engine::{
-    ADMIN_GROUP, ActOnInstance, ActOnItem, BackTo, BranchesJoined, Command, CompleteTask,
-    CorrectInstance, DefinitionRef, Event, IncidentCode, InstanceAction, LocalId, Operator, Place,
-    RegionOpened, Rejection, RerouteTokens, ReturnTask, SetVariables, SiblingPolicy, Standing,
-    StartInstance, Status, Step, Task, TaskRef, TokenEvent, Variables, VotePart, WaitsFor,
-    WorkAction, returnable,
+    ActOnItem, BackTo, BranchesJoined, Command, CompleteTask, CorrectInstance, DefinitionRef,
+    Event, IncidentCode, InstanceAction, LocalId, Operator, Place, RegionOpened, Rejection,
+    RerouteTokens, ReturnTask, SetVariables, SiblingPolicy, Standing, StartInstance, Status, Step,
+    Task, TaskRef, TokenEvent, Variables, VotePart, WaitsFor, WorkAction, returnable,
 };
 use proptest::prelude::*;
 
@@ -27,6 +26,11 @@ const MOVES_MAX: usize = 30;
 /// Steps after which a process is said not to end.
 const STEPS_MAX: usize = 1_000;
 
+/// Nodes and a line that are never reached, and give all others another index.
+const NEVER: &str = r#"<subProcess id="never0" triggeredByEvent="true"><startEvent id="never1">
+    <errorEventDefinition errorRef="never"/></startEvent><endEvent id="never2" quorate:outcome="never"/>
+    <sequenceFlow id="never3" sourceRef="never1" targetRef="never2"/></subProcess>"#;
+
 /// A process on its way.
 pub(crate) struct Walk {
     text: String,
@@ -41,6 +45,8 @@ pub(crate) struct Walk {
     returns: bool,
     /// Nothing in it runs several times beside itself.
     is_calm: bool,
+    /// The command that began it.
+    start: Option<Command>,
 }
 
 impl Walk {
@@ -84,7 +90,18 @@ impl Walk {
         let picks = picks.to_vec();
         let (steps, forked, joined) = (0, 0, 0);
         let (moves, is_calm) = (false, false);
-        let mut walk = Self { text, driver, picks, steps, forked, joined, moves, returns, is_calm };
+        let mut walk = Self {
+            text,
+            driver,
+            picks,
+            steps,
+            forked,
+            joined,
+            moves,
+            returns,
+            is_calm,
+            start: None,
+        };
         let mut pairs = counters;
         pairs.extend((0..3).map(|at| format!("v{at}={}", truths[at])));
         let pairs: Vec<&str> = pairs.iter().map(String::as_str).collect();
@@ -102,7 +119,30 @@ impl Walk {
         });
         let step = walk.driver.command(&start).expect("starts");
         walk.count(&step);
-        walk
+        Self { start: Some(start), ..walk }
+    }
+
+    /// The same walk from its start, on a variant of its process.
+    fn on(mut self, marks: u64, is_shifted: bool) -> Self {
+        let mut xml = crate::support::notation::to_xml(&self.text);
+        if is_shifted {
+            let process = xml.find("<process").expect("a process");
+            xml.insert_str(process + xml[process..].find('>').expect("its tag ends") + 1, NEVER);
+            xml.insert_str(process, r#"<error id="never" errorCode="never"/>"#);
+        }
+        let mut definition = crate::support::model_of_file(&xml).definition().clone();
+        for (at, element) in (0..).zip(definition.elements.iter_mut().rev()) {
+            let (bits, marked) = (
+                marks.rotate_right(3 * at),
+                &mut element.extras.get_or_insert_default().continuation,
+            );
+            (marked.before, marked.after) = (bits & 3 == 3, bits & 6 == 6);
+        }
+        self.driver.model =
+            engine::Model::new(definition, &self.driver.limits).expect("it parses").into();
+        self.driver.instance = engine::Instance::unborn(self.driver.instance.key());
+        self.driver.command(self.start.as_ref().expect("it has begun")).expect("starts");
+        self
     }
 
     /// Walks until the instance has finished.
@@ -207,8 +247,7 @@ impl Walk {
                 InstanceAction::Reroute(RerouteTokens { from, to, siblings, variables })
             }
         };
-        let moved = govern(action);
-        if let Ok(step) = self.driver.command(&moved) {
+        if let Ok(step) = self.driver.govern(action) {
             self.count(&step);
         }
     }
@@ -323,17 +362,6 @@ fn is_done_once(command: &Command) -> bool {
     )
 }
 
-/// What an administrator does.
-fn govern(action: InstanceAction) -> Command {
-    Command::Govern(ActOnInstance {
-        operator: Operator { user: "anna".into(), groups: vec![ADMIN_GROUP.to_owned()] },
-        action,
-        reason: Some("to see what happens".to_owned()),
-        expected_version: None,
-        dry_run: false,
-    })
-}
-
 fn set(name: &str, value: bool) -> Command {
     Command::SetVariables(SetVariables {
         activity: None,
@@ -369,5 +397,53 @@ pub(crate) fn calm(block: &Block, truths: [bool; 3], picks: &[u16]) -> Result<()
     let mut walk = Walk::new(block, truths, picks);
     walk.go_to_the_end()?;
     prop_assert_eq!(walk.joined, walk.forked, "each passed fork joins once:\n{}", walk.text);
+    Ok(())
+}
+
+/// Walks a process with async nodes and returns twice: on a second version, and on a first one from which it is
+/// migrated. Both walks must be in the same state then, and the migrated one must come to its end.
+pub(crate) fn migrated(
+    block: &Block,
+    truths: [bool; 3],
+    picks: &[u16],
+    marks: u64,
+) -> Result<(), TestCaseError> {
+    let [mut old, mut new] =
+        [false, true].map(|is_shifted| Walk::returning(block, truths, picks).on(marks, is_shifted));
+    while old.steps < picks.len() / 3 && old.driver.outcome().is_none() {
+        for walk in [&mut old, &mut new] {
+            walk.carry_out(&walk.pick()?)?;
+            walk.steps += 1;
+        }
+    }
+    if old.driver.outcome().is_none() {
+        let model = new.driver.model.clone();
+        for walk in [&mut old, &mut new] {
+            let facts = walk.driver.migrate(model.clone()).map(|step| step.events.len());
+            prop_assert_eq!(facts, Ok(1), "everything fits:\n{}", walk.text);
+        }
+        prop_assert_eq!(&old.driver.instance, &new.driver.instance);
+    }
+    old.go_to_the_end()
+}
+
+/// Migrates a walk to any other process, whose nodes share ids with its own. If that is accepted, no step may
+/// break what is always true.
+pub(crate) fn migrated_anywhere(
+    blocks: &(Block, Block),
+    truths: [bool; 3],
+    picks: &[u16],
+) -> Result<(), TestCaseError> {
+    let [mut walk, other] =
+        [&blocks.0, &blocks.1].map(|block| Walk::returning(block, truths, picks));
+    let mut is_migrated = false;
+    while walk.steps < FREE_STEPS
+        && walk.driver.outcome().is_none()
+        && let Ok(choice) = walk.pick()
+    {
+        walk.carry_out(&choice)?;
+        walk.steps += 1;
+        is_migrated = is_migrated || walk.driver.migrate(other.driver.model.clone()).is_ok();
+    }
     Ok(())
 }

@@ -109,6 +109,8 @@ pub fn directory(driver: &mut Driver, words: &[&str]) -> Option<()> {
                 Some(Absence { substitute, from, until, definitions: Vec::new(), keeps_access })
             });
             let person = Person {
+                contact: Default::default(),
+                muted: None,
                 name: None,
                 disabled: words.contains(&"off"),
                 groups: list("groups"),

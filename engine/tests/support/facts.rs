@@ -51,6 +51,8 @@ fn instance(event: &InstanceEvent) -> String {
             format!("reopened by {by}, round {generation}")
         }
         InstanceEvent::Proposed(_) => "start proposed".to_owned(),
+        InstanceEvent::Described(it) => format!("described {:?}", it.title),
+        InstanceEvent::Migrated(it) => format!("migrated to version {}", it.version),
         InstanceEvent::Restarted(it) => format!("round {}", it.generation),
         InstanceEvent::Suspended(suspension) => format!("suspended by {}", suspension.by),
         InstanceEvent::Resumed(InstanceResumed { by, .. }) => format!("resumed by {by}"),
@@ -239,6 +241,8 @@ fn job(driver: &Driver, event: &JobEvent) -> String {
         JobEvent::Failed(JobFailed { job, attempts_left, message, .. }) => {
             format!("job #{job} failed, {attempts_left} attempts left: {message}")
         }
+        JobEvent::Scheduled(it) => format!("job {} is due", it.job),
+        JobEvent::Updated(it) => format!("job {} is updated", it.job),
         JobEvent::Retried(JobRetried { job, attempts_left }) => {
             format!("job #{job} has {attempts_left} attempts again")
         }
@@ -384,6 +388,7 @@ fn incident(driver: &Driver, event: &IncidentEvent) -> String {
         IncidentEvent::Raised(IncidentRaised { incident, code, message, .. }) => {
             format!("incident #{incident} {}: {message}", code.as_str())
         }
+        IncidentEvent::Mended(it) => format!("{} mends incident {}", it.by, it.incident),
         IncidentEvent::Resolved(IncidentResolved { incident }) => {
             format!("incident #{incident} resolved")
         }

@@ -14,6 +14,8 @@ pub struct Shelf {
     tags: BTreeMap<(String, String), u32>,
     decisions: BTreeMap<String, DeployedDecision>,
     pub directory: Arc<Directory>,
+    /// The version that instances are migrated to.
+    pub next: Option<Arc<engine::Model>>,
 }
 
 impl Shelf {
@@ -65,6 +67,10 @@ impl Library for Shelf {
 
     fn decision(&self, id: &str, _pick: &Pick) -> Option<DeployedDecision> {
         self.decisions.get(id).cloned()
+    }
+
+    fn model(&self, _: &engine::DefinitionRef) -> Option<Arc<engine::Model>> {
+        self.next.clone()
     }
 
     fn directory(&self) -> Arc<Directory> {

@@ -16,9 +16,9 @@ use std::sync::Arc;
 pub use library::Shelf;
 
 use engine::{
-    ActivityState, Command, CompleteTask, DefinitionRef, Event, Instance, Key, Limits, LocalId,
-    Millis, Model, Operator, Partition, Rejection, StartInstance, Step, TaskRef, Variables, check,
-    step,
+    ActOnInstance, ActivityState, Command, CompleteTask, DefinitionRef, Event, Instance,
+    InstanceAction, Key, Limits, LocalId, Millis, Model, Operator, Partition, Rejection,
+    StartInstance, Step, TaskRef, Variables, check, step,
 };
 
 /// 2026-01-31T10:00:00Z.
@@ -98,6 +98,9 @@ impl Driver {
     pub fn command(&mut self, command: &Command) -> Result<Step, Rejection> {
         let before = self.instance.clone();
         let step = step(&self.model, &self.library, &before, command, self.now, &self.limits)?;
+        if before.has_started() && before.definition() != step.after.definition() {
+            self.model = self.library.next.take().expect("it was migrated");
+        }
         let mut replayed = before.clone();
         for event in &step.events {
             replayed.apply(event);
@@ -137,6 +140,30 @@ impl Driver {
             signature: None,
             batch: false,
             dry_run: false,
+        }))
+    }
+
+    /// What an administrator does.
+    pub fn govern(&mut self, action: InstanceAction) -> Result<Step, Rejection> {
+        let operator =
+            Operator { user: "anna".into(), groups: vec![engine::ADMIN_GROUP.to_owned()] };
+        let reason = Some("to see what happens".to_owned());
+        self.command(&Command::Govern(ActOnInstance {
+            operator,
+            action,
+            reason,
+            expected_version: None,
+            dry_run: false,
+        }))
+    }
+
+    /// Moves the instance to a next version.
+    pub fn migrate(&mut self, model: Arc<Model>) -> Result<Step, Rejection> {
+        self.library.next = Some(model);
+        let version = self.instance.definition().version + 1;
+        self.govern(InstanceAction::Migrate(engine::Migration {
+            version,
+            mapping: Default::default(),
         }))
     }
 

@@ -121,7 +121,12 @@ fn complete(id: LocalId, task: &TaskData, variables: &Variables) -> Command {
 }
 
 fn of_job(driver: &Driver, id: LocalId, job: &Job, variables: &Variables, found: &mut Vec<Choice>) {
-    if job.attempts_left == 0 {
+    // An exclusive job waits for the one that a worker has.
+    let waits = job.exclusive
+        && job.lease.is_none()
+        && job.retry_at.is_none()
+        && driver.instance.activities().sum(engine::Measure::ExclusiveLeased) > 0;
+    if job.attempts_left == 0 || waits {
         return;
     }
     let attempt = Some(job.attempt);

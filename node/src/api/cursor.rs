@@ -13,6 +13,7 @@ const OF_KEYS: &str = "k1-";
 const OF_DEFINITION: &str = "d1-";
 const OF_DEPARTMENT: &str = "o1-";
 const OF_PERSON: &str = "p1-";
+const OF_NUMBER: &str = "n1-";
 const OF_RANK: &str = "r1-";
 
 /// The cursor for a page that starts after these keys.
@@ -70,11 +71,21 @@ pub(crate) fn of_rank(rank: &Rank) -> String {
 pub(crate) fn rank(cursor: Option<&str>) -> Answered<Option<Rank>> {
     read(cursor, |cursor| {
         let mut parts = cursor.strip_prefix(OF_RANK)?.split('-');
-        let value = u64::from_str_radix(parts.next()?, 16).ok()?;
+        let value = u128::from_str_radix(parts.next()?, 16).ok()?;
         let key = Key(u64::from_str_radix(parts.next()?, 16).ok()?);
         let number = u32::from_str_radix(parts.next()?, 16).ok()?;
         parts.next().is_none().then_some(Rank { value, key, number })
     })
+}
+
+/// The cursor for a page that starts with the item of this number.
+pub(crate) fn of_number(number: usize) -> String {
+    format!("{OF_NUMBER}{number}")
+}
+
+/// The number of the item with which the page of a cursor starts.
+pub(crate) fn number(cursor: Option<&str>) -> Answered<usize> {
+    Ok(read(cursor, |cursor| cursor.strip_prefix(OF_NUMBER)?.parse().ok())?.unwrap_or(0))
 }
 
 /// Reads a cursor, if there is one.
@@ -98,7 +109,7 @@ mod tests {
         for of in [EntryName::Department("d-1".into()), EntryName::Person("ann".into())] {
             assert_eq!(entry(Some(&of_entry(&of))).expect("it is ours"), Some(of));
         }
-        let place = Rank { value: u64::MAX, key: Key(7), number: 2 };
+        let place = Rank { value: u128::MAX, key: Key(7), number: 2 };
         assert_eq!(rank(Some(&of_rank(&place))).expect("it is ours"), Some(place));
         assert_eq!(rank(None).expect("none is fine"), None);
     }

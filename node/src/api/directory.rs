@@ -19,6 +19,14 @@ const FINDINGS_MAX: usize = 1_000;
 /// A person in the form of the directory, with the id.
 pub(crate) fn person_of(person: v1::Person) -> (String, Person) {
     let row = Person {
+        muted: Some(person.muted).filter(|it| !it.is_empty()),
+        contact: engine::Contact {
+            mail: person.mail,
+            dingtalk: person.dingtalk,
+            wecom: person.wecom,
+            feishu: person.feishu,
+            language: person.language,
+        },
         name: person.name,
         disabled: person.disabled,
         groups: person.groups,
@@ -49,6 +57,12 @@ pub(crate) fn person((id, person): (String, Person)) -> v1::Person {
     };
     v1::Person {
         id,
+        muted: person.muted.unwrap_or_default(),
+        mail: person.contact.mail,
+        dingtalk: person.contact.dingtalk,
+        wecom: person.contact.wecom,
+        feishu: person.contact.feishu,
+        language: person.contact.language,
         name: person.name,
         disabled: person.disabled,
         groups: person.groups,

@@ -43,7 +43,7 @@ pub(crate) const INTERNAL: &str = "INTERNAL";
 pub(crate) fn class_of(code: &str) -> Class {
     let (grpc, http) = match code {
         INVALID_ARGUMENT => (tonic::Code::InvalidArgument, 400),
-        "NOT_AUTHORIZED" => (tonic::Code::PermissionDenied, 403),
+        "NOT_AUTHORIZED" | "NOT_AUTHORIZED_TO_START" => (tonic::Code::PermissionDenied, 403),
         "REASON_REQUIRED" | "OPINION_REQUIRED" | "SIGNATURE_REQUIRED" | "FIELD_REQUIRED" => {
             (tonic::Code::InvalidArgument, 422)
         }
@@ -112,6 +112,11 @@ impl ApiError {
     fn retryable(mut self) -> Self {
         self.0.retryable = true;
         self
+    }
+
+    /// True if the cluster can't answer just now. The request itself may be right.
+    pub(crate) fn is_passing(&self) -> bool {
+        matches!(class_of(&self.0.code).http, 429 | 503)
     }
 
     /// The content of the refusal.

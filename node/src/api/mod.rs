@@ -6,9 +6,10 @@
 mod check;
 mod cursor;
 mod directory;
-mod error;
+pub(crate) mod error;
 #[cfg(test)]
 mod fixtures;
+pub(crate) mod inbound;
 mod methods;
 mod reply;
 mod rest;
@@ -57,6 +58,8 @@ pub struct Api {
     read: Arc<ReadFn>,
     ready: watch::Receiver<bool>,
     count: Arc<CountFn>,
+    /// The sources of events, for the webhooks among them.
+    pub(crate) inbound: Arc<inbound::Sources>,
 }
 
 impl Api {
@@ -74,6 +77,7 @@ impl Api {
             read: Arc::new(move |request| Box::pin(read(request))),
             ready,
             count: Arc::new(|_, _, _| ()),
+            inbound: Arc::default(),
         }
     }
 
@@ -97,10 +101,17 @@ impl Api {
     where
         B: HttpBody<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
     {
-        let standard = methods::standard_services(&self);
+        let standard = methods::standard_services(&self).merge(inbound::router(self.clone()));
         let services = Arc::new(methods::Services::of(self));
-        let others =
-            standard.merge(rest::router(&services)).fallback(rest::fallback).with_state(());
+        let public = services.clone();
+        let gateway = gateway::router(Arc::new(move |path, request| {
+            rest::call_encoded(&public, path, &request).boxed()
+        }));
+        let others = standard
+            .merge(gateway)
+            .merge(rest::router(&services))
+            .fallback(rest::fallback)
+            .with_state(());
         service_fn(move |request: Request<B>| {
             let request = request.map(Body::new);
             if services.serve(&request) {

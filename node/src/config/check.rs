@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 
-use endpoints::Connections;
+use endpoints::{Connections, Inbound};
 use engine::{Partition, Retention};
 
 use super::{Addresses, Config, PeerConfig, RaftConfig, log_filter};
+use crate::api::inbound::Sources;
 use crate::exit_error::Coded;
 
 /// Most nodes of a cluster.
@@ -27,6 +28,15 @@ impl Config {
             check(self)?;
         }
         self.connections()?;
+        self.sources()?;
+        if !self.console.url.is_empty()
+            && !matches!(self.console.url.split_once("://"), Some(("http" | "https", _)))
+        {
+            return Err(Coded::config(
+                "CONFIG_INVALID",
+                "console.url must begin with http:// or https://",
+            ));
+        }
         let addresses = Addresses {
             client: address("listen.client", &self.listen.client)?,
             peer: address("listen.peer", &self.listen.peer)?,
@@ -37,6 +47,17 @@ impl Config {
             loopback(&addresses)?;
         }
         Ok(addresses)
+    }
+
+    /// The sources of events, with their secrets.
+    pub(crate) fn sources(&self) -> Result<Sources, Coded> {
+        let sources = self.inbound.iter().map(|(name, config)| {
+            match Inbound::new(name, config, &self.outbound) {
+                Ok(source) => Ok((name.clone(), source)),
+                Err(why) => Err(Coded::config("CONFIG_ENDPOINT", format!("inbound.{name}.{why}"))),
+            }
+        });
+        sources.collect()
     }
 
     /// The endpoints, with their secrets. None of them is connected yet.

@@ -12,8 +12,8 @@ use crate::exit_error::Coded;
 
 /// Environment variables with this prefix and a double underscore are settings.
 const ENV_PREFIX: &str = "QUORATE_";
-/// The section of endpoints. Its keys are the names that models use.
-const ENDPOINTS: &str = "endpoints";
+/// The sections whose keys are names that the user chooses.
+const NAMED: [&str; 2] = ["endpoints", "inbound"];
 /// Largest configuration file.
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
@@ -105,8 +105,7 @@ fn check_file(schema: &Table, table: &Table, place: &str) -> Result<(), Coded> {
             return Err(Coded::config("CONFIG_INVALID", message));
         };
         for (key, value) in keys {
-            // The user chooses the names of endpoints.
-            if section != ENDPOINTS {
+            if !NAMED.contains(&section.as_str()) {
                 value_of(known, section, key, place)?;
             }
             check_value(section, key, value, place)?;
@@ -121,7 +120,7 @@ fn check_value(section: &str, key: &str, value: &Value, place: &str) -> Result<(
     let alone = Table::from_iter([(section.to_owned(), Value::Table(keys))]);
     let Err(error) = alone.try_into::<Config>() else { return Ok(()) };
     // Somebody may have written a secret here, so the value is not repeated.
-    if section == ENDPOINTS {
+    if NAMED.contains(&section) {
         return Err(Coded::config(
             "CONFIG_INVALID",
             format!("`{section}.{key}` in {place}: {}", error.message()),
@@ -178,8 +177,8 @@ fn set(
     text: &str,
     place: &str,
 ) -> Result<(), Coded> {
-    if section == ENDPOINTS {
-        let message = format!("{place}: endpoints are set in the file only");
+    if NAMED.contains(&section) {
+        let message = format!("{place}: endpoints and inbound sources are set in the file only");
         return Err(Coded::config("CONFIG_UNKNOWN_KEY", message));
     }
     let pattern = value_of(section_of(schema, section, place)?, section, key, place)?;
@@ -193,6 +192,7 @@ fn set(
 /// Reads a text as a value of the default's type. Peers are written `1=host:port,2=host:port`.
 fn parse(pattern: &Value, key: &str, text: &str) -> Option<Value> {
     match pattern {
+        Value::Boolean(_) => text.trim().parse().ok().map(Value::Boolean),
         Value::Integer(_) => text.trim().parse().ok().map(Value::Integer),
         Value::Array(_) if key != "peers" => Some(Value::Array(
             text.split(',').map(str::trim).filter(|it| !it.is_empty()).map(Value::from).collect(),

@@ -16,7 +16,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use endpoints::{EndpointConfig, OutboundConfig};
+use endpoints::{EndpointConfig, InboundConfig, OutboundConfig};
 use serde::{Deserialize, Serialize};
 
 /// The whole configuration of a node.
@@ -41,6 +41,12 @@ pub struct Config {
     pub outbound: OutboundConfig,
     /// Systems that are called, by the name that models use.
     pub endpoints: BTreeMap<String, EndpointConfig>,
+    /// Sources of events, by name.
+    pub inbound: BTreeMap<String, InboundConfig>,
+    /// What the engine checks.
+    pub engine: EngineConfig,
+    /// Where people work.
+    pub console: ConsoleConfig,
     /// Where all this comes from, so that the endpoints can be read again.
     #[serde(skip)]
     pub source: Source,
@@ -193,6 +199,28 @@ impl Default for RetentionConfig {
     fn default() -> Self {
         Self { keep_finished: bpmn::FOREVER.into(), export: PathBuf::new() }
     }
+}
+
+/// `[engine]`
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct EngineConfig {
+    /// Whether only the starters of a definition may start it.
+    pub enforce_starters: bool,
+}
+
+impl Default for EngineConfig {
+    fn default() -> Self {
+        Self { enforce_starters: true }
+    }
+}
+
+/// `[console]`
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ConsoleConfig {
+    /// The beginning of the links in notices. Empty if they have none.
+    pub url: String,
 }
 
 /// `[log]`

@@ -88,6 +88,12 @@ const SETTINGS: &[Setting] = &[
         "a path; empty exports nothing",
         "folder into which instances are written as JSON lines before they are removed",
     ),
+    of(
+        "engine.enforce_starters",
+        "`true` or `false`",
+        "whether only the starters of a definition may start it",
+    ),
+    of("console.url", "a URL; empty for no links", "where the links in notices lead"),
     of("log.level", "levels as in `info,node=debug`", "what is logged"),
     of(
         "log.format",

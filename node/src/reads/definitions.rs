@@ -133,7 +133,7 @@ pub(super) fn named(reader: &StateReader, kind: Kind, name: &str) -> Answered<Ve
     }
 }
 
-fn newest(
+pub(super) fn newest(
     reader: &StateReader,
     kind: Kind,
     mut after: Option<String>,

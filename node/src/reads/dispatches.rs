@@ -6,34 +6,9 @@ use engine::{Dispatch, DispatchKind, DispatchState, Key};
 use proto::v1;
 use raft_store::StateReader;
 
-use super::lists::filtered;
-use super::{Answered, no_instance, unreadable};
+use super::{Answered, unreadable};
 use crate::convert;
-use crate::request::{DispatchesQuery, Found};
-
-pub(super) fn list(reader: &StateReader, query: &DispatchesQuery) -> Answered<Found> {
-    let DispatchesQuery { instance, state, receiver, page } = query;
-    if let Some(key) = *instance
-        && reader.runs(key).map_err(unreadable)?.is_none()
-    {
-        return Err(no_instance(key));
-    }
-    let only_open = state.map_or(instance.is_none(), |state| !state.is_closed());
-    let is_of_it = |key: &Key| instance.is_none_or(|it| it == key.instance());
-    let rows = |after: Option<Key>, count_max| {
-        let mut found = reader.dispatches(only_open, after.max(*instance), count_max)?;
-        found.keys.retain(is_of_it);
-        Ok(raft_store::Page { next: found.next.filter(is_of_it), ..found })
-    };
-    let is_wanted = |it: &Dispatch| {
-        state.is_none_or(|state| state == it.progress.state)
-            && receiver.as_ref().is_none_or(|name| name == it.receiver.name())
-    };
-    let item = |key| {
-        Ok(reader.dispatch(key).map_err(unreadable)?.filter(is_wanted).map(|it| view(key, it)))
-    };
-    Ok(Found::Dispatches(filtered(reader.partition(), page, rows, item)?))
-}
+use crate::request::Found;
 
 pub(super) fn one(reader: &StateReader, key: Key) -> Answered<Found> {
     let found = reader
@@ -63,7 +38,7 @@ pub(super) fn handlers(reader: &StateReader, definition: &str) -> Answered<Found
     ))
 }
 
-fn view(key: Key, it: Dispatch) -> v1::Dispatch {
+pub(super) fn view(key: Key, it: Dispatch) -> v1::Dispatch {
     v1::Dispatch {
         key: convert::key(key),
         instance_key: convert::key(key.instance()),

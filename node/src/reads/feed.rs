@@ -80,10 +80,17 @@ impl Reading<'_> {
         let Some(instance) = self.reader.instance(key).map_err(unreadable)? else {
             return Ok(None);
         };
-        let model = self.model(instance.definition())?;
+        let models = self.reads.models_of(self.reader, &instance)?;
         let count = usize::try_from(last - first + 1).unwrap_or(usize::MAX);
         let mut facts = Facts::new(self.reader, key);
-        let (entries, _) = trace(model.definition(), key, &mut facts, first - 1, count, usize::MAX);
+        let (entries, _) = trace(
+            models.iter().map(|it| it.definition()),
+            key,
+            &mut facts,
+            first - 1,
+            count,
+            usize::MAX,
+        );
         facts.check()?;
         let business_key = instance.business_key().map(str::to_owned);
         let is_whole = entries.len() == count && entries[0].sequence == first;

@@ -84,7 +84,7 @@ fn rank(sort: InboxSort, key: Key, row: &ItemRow) -> Rank {
         Some(value) => value.min(LAST - 1),
         None => LAST,
     };
-    Rank { value, key, number: 0 }
+    Rank { value: value.into(), key, number: 0 }
 }
 
 /// A scan of a person's open work in the order of the keys.
@@ -158,14 +158,14 @@ impl<'a> Walk<'a> {
         let is = |wanted: &Option<String>, found: Option<&str>| {
             wanted.as_deref().is_none_or(|wanted| found == Some(wanted))
         };
-        let passes = is(&narrow.definition, Some(&row.definition.key))
-            && is(&narrow.business_key, row.business_key.as_deref())
-            && is(&narrow.initiator, row.initiator.as_deref())
+        let passes = is(&narrow.definition, Some(&row.about.definition.key))
+            && is(&narrow.business_key, row.about.business_key.as_deref())
+            && is(&narrow.initiator, row.about.initiator.as_deref())
             && narrow.opened_from.is_none_or(|from| row.opened_at >= from)
             && narrow.opened_to.is_none_or(|to| row.opened_at < to)
             && narrow.due_before.is_none_or(|before| row.data.due.is_some_and(|due| due < before));
         let Some(node) = narrow.node.as_ref().filter(|_| passes) else { return Ok(passes) };
-        Ok(self.reading.model(&row.definition)?.definition().element(row.element).id == *node)
+        Ok(self.reading.model(&row.about.definition)?.definition().element(row.element).id == *node)
     }
 }
 
@@ -183,10 +183,11 @@ impl Reads {
         for (reader, item) in items {
             let row = item.row().map_err(unreadable)?;
             let (_, model) = match &last {
-                Some(last) if last.0 == row.definition => last,
+                Some(last) if last.0 == row.about.definition => last,
                 _ => {
-                    let model = Reading { reads: self, reader }.model(&row.definition)?;
-                    &*last.insert((row.definition.clone(), model))
+                    let model = Reading { reads: self, reader, last: Default::default() }
+                        .model(&row.about.definition)?;
+                    &*last.insert((row.about.definition.clone(), model))
                 }
             };
             tasks.push(task_of(model, item.key, row));
@@ -198,15 +199,21 @@ impl Reads {
 /// A work item with the names of its file.
 pub(super) fn task_of(model: &Model, key: Key, row: ItemRow) -> v1::Task {
     let element = model.definition().element(row.element);
+    let is_shown = |name: &str| {
+        engine::fields_of(model, row.element).access(name) != bpmn::FieldAccess::Hidden
+    };
+    let (title, fields_json) = super::search::described(&row.about, is_shown);
     v1::Task {
+        title,
+        fields_json,
         key: convert::key(key),
         instance_key: convert::key(key.instance()),
-        definition_key: row.definition.key.as_ref().to_owned(),
-        definition_version: row.definition.version,
-        business_key: row.business_key,
-        initiator: row.initiator,
+        definition_key: row.about.definition.key.as_ref().to_owned(),
+        definition_version: row.about.definition.version,
+        business_key: row.about.business_key,
+        initiator: row.about.initiator,
         node: element.id.clone(),
-        name: row.title.or_else(|| element.name.clone()),
+        name: row.name.or_else(|| element.name.clone()),
         visit: row.visit,
         opened_at_ms: convert::millis(row.opened_at),
         assignee: row.data.assignee,

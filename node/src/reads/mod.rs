@@ -8,13 +8,18 @@ mod dispatches;
 mod feed;
 mod form;
 mod inbox;
-mod lists;
+mod orders;
 mod merge;
 mod people;
 mod route;
+mod search;
+mod starters;
+mod workers;
 
 pub(crate) use merge::{merge, merge_ranked};
+pub(crate) use search::merge_groups;
 
+use std::cell::RefCell;
 use std::sync::Arc;
 
 use actors::Models;
@@ -41,6 +46,7 @@ pub(crate) struct Reads {
     /// Compiled files, which never change. The actors of this node share them.
     pub(crate) models: Arc<Models>,
     clock: Arc<ClusterClock>,
+    pub(crate) workers: workers::Workers,
 }
 
 /// Finds an instance, or fails if there is none.
@@ -75,7 +81,20 @@ pub(crate) fn unreadable(error: impl ToString) -> Failure {
 
 impl Reads {
     pub(crate) fn new(clock: Arc<ClusterClock>) -> Self {
-        Self { models: Arc::new(Models::new(&actors::Options::default())), clock }
+        Self {
+            models: Arc::new(Models::new(&actors::Options::default())),
+            clock,
+            workers: Default::default(),
+        }
+    }
+
+    /// The models of all versions that an instance has run, oldest first.
+    pub(crate) fn models_of(
+        &self,
+        reader: &StateReader,
+        instance: &Instance,
+    ) -> Answered<Vec<Arc<Model>>> {
+        instance.definitions().map(|it| self.models.get(&GroupStore(reader.clone()), &it)).collect()
     }
 
     /// Carries out a query on one partition.
@@ -83,7 +102,7 @@ impl Reads {
     /// # Errors
     /// If it is not found, or the state can't be read.
     pub(crate) fn find(&self, reader: &StateReader, query: &Query) -> Result<Found, Failure> {
-        Reading { reads: self, reader }.find(query)
+        Reading { reads: self, reader, last: Default::default() }.find(query)
     }
 }
 
@@ -94,12 +113,19 @@ type Answered<T> = Result<T, Failure>;
 struct Reading<'a> {
     reads: &'a Reads,
     reader: &'a StateReader,
+    /// The model that was used last. Most lines of a page have the same.
+    last: RefCell<Option<(DefinitionRef, Arc<Model>)>>,
 }
 
 impl Reading<'_> {
     /// The compiled form of a version.
     fn model(&self, definition: &DefinitionRef) -> Answered<Arc<Model>> {
-        self.reads.models.get(&GroupStore(self.reader.clone()), definition)
+        if let Some((_, model)) = self.last.borrow().as_ref().filter(|(it, _)| it == definition) {
+            return Ok(model.clone());
+        }
+        let model = self.reads.models.get(&GroupStore(self.reader.clone()), definition)?;
+        self.last.replace(Some((definition.clone(), model.clone())));
+        Ok(model)
     }
 
     fn with_model(&self, instance: Arc<Instance>) -> Answered<(Arc<Instance>, Arc<Model>)> {
@@ -156,13 +182,18 @@ impl Reading<'_> {
             Query::Inbox(inbox) => self.inbox(inbox),
             Query::Counts(counts) => self.counts(counts),
             Query::Done(person) => self.done(person),
-            Query::Initiated(person) => self.initiated(person),
+
             Query::Copies(person, unread) => self.copies(person, *unread),
             Query::Unacknowledged(page) => self.unacknowledged(page),
             Query::Feed(feed) => self.feed(feed),
-            Query::Instances(instances) => self.instances(instances),
-            Query::Incidents(incidents) => self.incidents(incidents),
-            Query::Dispatches(query) => dispatches::list(reader, query),
+            Query::Search(search) => self.search(search),
+            Query::IncidentGroups(search) => self.incident_groups(search),
+            Query::Order(query) => orders::one(reader, query),
+            Query::Orders => orders::list(reader),
+            Query::Startable(person, after, count_max) => {
+                self.startable(person, after.as_ref(), *count_max as usize)
+            }
+            Query::Starters(which, expand) => self.starters(which, *expand),
             Query::Dispatch(key) => dispatches::one(reader, *key),
             Query::Handlers(key) => dispatches::handlers(reader, key),
             Query::Status => {
@@ -172,12 +203,18 @@ impl Reading<'_> {
     }
 
     fn trace(&self, key: Key, after: u64, entries_max: u32) -> Answered<Found> {
-        let (_, model) = self.loaded(key)?;
+        let models = self.reads.models_of(self.reader, &*instance_of(self.reader, key)?)?;
         let mut facts = Facts::new(self.reader, key);
         let max = (entries_max as usize).min(raft_store::PAGE_ROWS_MAX);
         let key = key.instance();
-        let (entries, more) =
-            trace(model.definition(), key, &mut facts, after, max, PAGE_BYTES_MAX);
+        let (entries, more) = trace(
+            models.iter().map(|it| it.definition()),
+            key,
+            &mut facts,
+            after,
+            max,
+            PAGE_BYTES_MAX,
+        );
         facts.check()?;
         // The instance may have been removed while its facts were read.
         if self.reader.runs(key).map_err(unreadable)?.is_none() {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use engine::{Instance, Key, Millis};
 use proto::v1;
-use raft_store::{DoneRow, ListPlace, TasksOf};
+use raft_store::{Card, CardKind, DoneRow, ListPlace, TasksOf, Thing};
 
 use super::inbox::offered_to;
 use super::{Answered, Reading, unreadable};
@@ -15,11 +15,11 @@ use crate::request::{
 
 /// The rank of a position. The newest one is the first.
 fn rank(place: &ListPlace) -> Rank {
-    Rank { value: u64::MAX - place.at.0, key: place.key, number: place.number }
+    Rank { value: (u64::MAX - place.at.0).into(), key: place.key, number: place.number }
 }
 
 fn place(rank: Rank) -> ListPlace {
-    ListPlace { at: Millis(u64::MAX - rank.value), key: rank.key, number: rank.number }
+    ListPlace { at: Millis(u64::MAX - rank.value as u64), key: rank.key, number: rank.number }
 }
 
 fn outcome(instance: &Instance) -> (i32, Option<String>) {
@@ -89,15 +89,6 @@ impl Reading<'_> {
         })
     }
 
-    /// Instances that a person started.
-    pub(super) fn initiated(&self, query: &PersonQuery) -> Answered<Found> {
-        let after = query.behind.map(place);
-        let count_max = query.items_max as usize;
-        let rows = self.reader.initiated(&query.user, after, count_max).map_err(unreadable)?;
-        let found = part(query, rows, rank, |place| self.summary(place.key, None))?;
-        Ok(Found::Initiated(found))
-    }
-
     /// Copies that a person got.
     pub(super) fn copies(&self, query: &PersonQuery, unread: bool) -> Answered<Found> {
         let after = query.behind.map(place);
@@ -157,7 +148,17 @@ impl Reading<'_> {
             self.reader.unacknowledged(after, page.items_max as usize).map_err(unreadable)?;
         let mut items: Vec<v1::InstanceSummary> = Vec::with_capacity(found.keys.len());
         for key in found.keys {
-            items.extend(self.summary(key, None)?);
+            let instance = self.reader.instance(key).map_err(unreadable)?;
+            let card = instance.and_then(|it| Card::all_of(&it, CardKind::Instance).pop());
+            if let Some(Card { at, thing: Thing::Instance(about, it), .. }) = card {
+                items.push(super::search::summary(
+                    &*self.model(&about.definition)?,
+                    key,
+                    at,
+                    about,
+                    it,
+                ));
+            }
         }
         Ok(Found::Instances(Paged { items, next: found.next.map(|key| vec![key]) }))
     }

@@ -39,9 +39,10 @@ impl Reading<'_> {
 
     /// The state of the nodes and lines of an instance.
     pub(super) fn graph(&self, key: Key) -> Answered<Found> {
-        let (_, model) = self.loaded(key)?;
+        let (instance, model) = self.loaded(key)?;
         let mut facts = Facts::new(self.reader, key);
-        let events = (&mut facts).map(|(_, _, event)| event);
+        // Later facts may belong to another version.
+        let events = (&mut facts).take(instance.revision() as usize).map(|(_, _, event)| event);
         let graph = engine::graph(&model, key.instance(), events);
         facts.check()?;
         Ok(Found::Graph(graph))

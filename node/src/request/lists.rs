@@ -76,22 +76,11 @@ pub enum InboxSortBy {
     Priority,
 }
 
-/// Which open incidents to return.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub struct IncidentsQuery {
-    /// Only of instances of this definition key.
-    pub definition: Option<String>,
-    /// Only with this code.
-    pub code: Option<String>,
-    /// The page to return.
-    pub page: Page,
-}
-
 /// Position of an item in a list with its own order. The smallest comes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Rank {
     /// The value that the list is sorted by, changed so that the first item has the smallest.
-    pub value: u64,
+    pub value: u128,
     /// The instance or work item.
     pub key: Key,
     /// Number among items with the same value and key.

@@ -17,7 +17,6 @@ use raft_store::StateReader;
 use crate::convert;
 use crate::reads::unreadable;
 use crate::router::Router;
-use crate::store::GroupStore;
 use crate::trace::trace;
 
 /// Bytes that are read at a time in the search for the last line end.
@@ -55,11 +54,13 @@ fn line(router: &Router, reader: &StateReader, key: Key) -> Result<Option<String
     else {
         return Ok(None);
     };
-    let model = router.reads.models.get(&GroupStore(reader.clone()), instance.definition())?;
+    let models = router.reads.models_of(reader, &instance)?;
     let facts = facts.into_iter().map(|row| (row.revision, row.at, row.event));
-    let (entries, _) = trace(model.definition(), key, facts, 0, usize::MAX, usize::MAX);
+    let (entries, _) =
+        trace(models.iter().map(|it| it.definition()), key, facts, 0, usize::MAX, usize::MAX);
     let entries: Vec<String> = entries.iter().map(|entry| json::value(entry).to_string()).collect();
-    let standing = json::value(&convert::standing(Standing::of(&model, &instance)));
+    let standing =
+        json::value(&convert::standing(Standing::of(&models[models.len() - 1], &instance)));
     let (variables, entries) = (convert::json::text(instance.variables()), entries.join(","));
     Ok(Some(format!(
         "{{\"standing\":{standing},\"variables\":{variables},\"trace\":[{entries}]}}\n"

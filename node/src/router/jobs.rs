@@ -4,28 +4,27 @@
 //! waits until a partition offers one. Waiting leases nothing, so no job is leased for a caller
 //! that is gone.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use actors::request::{Answer, AnswerBody, Ask, Failure, LeasedJob};
+use actors::request::{Answer, AnswerBody, Ask, Failure, JobWish, LeasedJob};
 use bytes::Bytes;
-use engine::{Partition, stored_bytes};
+use engine::{Key, Partition, View, stored_bytes};
 use futures::stream::{FuturesUnordered, StreamExt};
-use openraft::async_runtime::WatchReceiver;
 use raft_store::NodeId;
 use tokio::time::Instant;
+use uuid::Uuid;
 
 use super::Router;
 use crate::codec;
 use crate::peer::Kind;
 use crate::raft::Group;
-use crate::reads::PAGE_BYTES_MAX;
+use crate::reads::{PAGE_BYTES_MAX, unreadable};
 
 /// Longest wait of one call to another node for a job to be offered.
 const WAIT_SLICE: Duration = Duration::from_secs(5);
 /// Additional time for the answer to arrive.
 const ANSWER_EXTRA: Duration = Duration::from_millis(500);
-/// Pause between two looks at the offers of a partition.
-const LOOK_PAUSE: Duration = Duration::from_millis(5);
 /// Pause after an offered job could not be leased, and how often it may be doubled.
 const MISS_PAUSE: Duration = Duration::from_millis(10);
 const MISSES_MAX: u32 = 16;
@@ -34,75 +33,125 @@ const LEADER_WAIT: Duration = Duration::from_secs(2);
 /// Pause before a partition that could not be reached is asked again.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
-/// Jobs leased so far, and their partitions.
-#[derive(Default)]
+/// Leased jobs. If nobody takes them out, they are given back.
 struct Leased {
+    router: Arc<Router>,
     jobs: Vec<LeasedJob>,
     at: Option<(Partition, u64)>,
+    /// Set if no partition has answered.
+    failure: Option<Failure>,
+}
+
+impl Drop for Leased {
+    fn drop(&mut self) {
+        for job in self.jobs.drain(..) {
+            let (router, instance) = (self.router.clone(), job.key.instance());
+            let ask = Ask::Command {
+                instance,
+                command: job.give_back(),
+                request_id: Some(Uuid::now_v7()),
+                view: View::None,
+                ack_token: None,
+            };
+            // If this fails, the lease ends by itself.
+            tokio::spawn(async move { router.ask_partition(instance.partition(), ask).await });
+        }
+    }
 }
 
 impl Router {
-    pub(super) async fn activate_jobs(&self, ask: Ask) -> Result<(Partition, Answer), Failure> {
-        let Ask::ActivateJobs { job_type, worker, lease_ms, jobs_max, wait_ms } = ask else {
-            return Err(Failure::Invalid { message: "not a request for jobs".into() });
-        };
-        let wait_ms = wait_ms.min(self.config.limits.poll_wait_ms_max);
-        let until = Instant::now() + Duration::from_millis(wait_ms);
-        let mut order = self.order();
-        let mut leased = Leased::default();
-        let mut failure = None;
-        let (mut waited, mut misses) = (false, 1);
+    pub(super) async fn activate_jobs(
+        self: &Arc<Self>,
+        wish: &JobWish,
+    ) -> Result<(Partition, Answer), Failure> {
+        let until = Instant::now()
+            + Duration::from_millis(wish.wait_ms.min(self.config.limits.poll_wait_ms_max));
+        let (mut partitions, mut misses) = (self.order(), 0);
+        self.reads.workers.note(&wish.job_type);
         loop {
-            let mut asked = 0;
-            for partition in order.drain(..) {
-                if self.has_nothing(partition, &job_type) {
-                    asked += 1;
-                    continue;
-                }
-                let left =
-                    jobs_max.saturating_sub(u32::try_from(leased.jobs.len()).unwrap_or(u32::MAX));
-                if left == 0 || stored_bytes(&leased.jobs) >= PAGE_BYTES_MAX {
-                    break;
-                }
-                let ask = Ask::ActivateJobs {
-                    job_type: job_type.clone(),
-                    worker: worker.clone(),
-                    lease_ms,
-                    jobs_max: left,
-                    wait_ms: 0,
-                };
-                match self.ask_until(partition, &ask, Instant::now() + LEADER_WAIT).await {
-                    Ok(answer) => {
-                        asked += 1;
-                        leased.take(partition, answer);
-                    }
-                    // A partition without a leader must not delay the jobs of the others.
-                    Err(error) => failure = Some(error),
-                }
-            }
+            // This task outlives a caller that goes away, so that its jobs are given back.
+            let leasing = tokio::spawn(self.clone().lease(wish.clone(), partitions));
+            let mut leased = leasing.await.map_err(unreadable)?;
             if !leased.jobs.is_empty() || Instant::now() >= until || self.draining.is_cancelled() {
-                return match failure {
-                    Some(failure) if leased.jobs.is_empty() && asked == 0 => Err(failure),
-                    _ => Ok(leased.into_answer()),
-                };
+                return leased.failure.take().map_or(Ok(leased.into_answer()), Err);
             }
-            // Jobs may be offered but impossible to lease, for example while another worker leases
-            // them. The pause prevents asking for them in a fast loop.
-            if asked > 0 && waited {
+            // Jobs may be offered but impossible to lease, for example exclusive ones. The pause prevents
+            // asking for them in a fast loop.
+            if misses > 0 {
                 tokio::time::sleep(MISS_PAUSE * misses).await;
-                misses = (misses * 2).min(MISSES_MAX);
             }
-            waited = true;
-            order.extend(self.await_offer(&job_type, until).await);
-            failure = None;
+            misses = (misses * 2).clamp(1, MISSES_MAX);
+            let offered = self.await_offer(&wish.job_type, until).await;
+            let has_some = |it: &Partition| {
+                offered == Some(*it) || !self.offers(*it, &wish.job_type, 1).is_empty()
+            };
+            partitions = self.order().into_iter().filter(has_some).collect();
         }
+    }
+
+    /// Leases what these partitions have now.
+    async fn lease(self: Arc<Self>, wish: JobWish, partitions: Vec<Partition>) -> Leased {
+        let mut leased = Leased { router: self.clone(), jobs: Vec::new(), at: None, failure: None };
+        let (mut emptied, mut has_answer) = (Vec::new(), false);
+        let rest = partitions.iter().map(|it| (*it, wish.jobs_max)).collect::<Vec<_>>();
+        for (partition, share) in self.shares(&wish, &partitions).into_iter().chain(rest) {
+            let jobs_max = share.min(wish.jobs_max - leased.jobs.len() as u32);
+            if jobs_max == 0 || stored_bytes(&leased.jobs) >= PAGE_BYTES_MAX {
+                break;
+            }
+            let has_nothing = self.has_nothing(partition, &wish.job_type);
+            has_answer |= has_nothing;
+            // Leases run, so jobs don't wait for a leader that may have none.
+            let is_in_vain = !leased.jobs.is_empty() && !self.is_reachable(partition);
+            if has_nothing || is_in_vain || emptied.contains(&partition) {
+                continue;
+            }
+            let (ask, before) = (
+                Ask::ActivateJobs(JobWish { jobs_max, wait_ms: 0, ..wish.clone() }),
+                leased.jobs.len(),
+            );
+            match self.ask_until(partition, &ask, Instant::now() + LEADER_WAIT).await {
+                Ok(answer) => leased.take(partition, answer),
+                Err(failure) => leased.failure = Some(failure),
+            }
+            emptied.extend((leased.jobs.len() < before + jobs_max as usize).then_some(partition));
+        }
+        leased.failure.take_if(|_| has_answer || leased.at.is_some());
+        leased
+    }
+
+    /// How many of the jobs with the highest priorities each partition has, as far as this node knows.
+    fn shares(&self, wish: &JobWish, partitions: &[Partition]) -> Vec<(Partition, u32)> {
+        let (wanted, mut shares) = (wish.jobs_max as usize, Vec::<(Partition, u32)>::new());
+        let mut offers: Vec<_> =
+            partitions.iter().flat_map(|it| self.offers(*it, &wish.job_type, wanted)).collect();
+        offers.sort_by_key(|(priority, _)| std::cmp::Reverse(*priority));
+        for (_, job) in offers.into_iter().take(wanted) {
+            match shares.iter_mut().find(|(it, _)| *it == job.partition()) {
+                Some((_, share)) => *share += 1,
+                None => shares.push((job.partition(), 1)),
+            }
+        }
+        shares
+    }
+
+    /// The first offers of a partition that this node has applied.
+    fn offers(&self, partition: Partition, job_type: &str, limit: usize) -> Vec<(i64, Key)> {
+        self.groups[usize::from(partition.0)]
+            .reader
+            .offered_jobs(job_type, None, limit)
+            .unwrap_or_default()
+    }
+
+    fn is_reachable(&self, partition: Partition) -> bool {
+        let leader = self.groups[usize::from(partition.0)].leader();
+        leader.is_some_and(|node| self.links.get(&node).is_none_or(|link| link.is_up()))
     }
 
     /// True if this node leads the partition and sees no such job. Then it need not be asked.
     fn has_nothing(&self, partition: Partition, job_type: &str) -> bool {
         let Some(group) = self.groups.get(usize::from(partition.0)) else { return true };
-        group.actors().is_some()
-            && group.reader.offered_jobs(job_type, None, 1).is_ok_and(|page| page.keys.is_empty())
+        group.actors().is_some() && self.offers(partition, job_type, 1).is_empty()
     }
 
     /// Partitions in the order in which they are asked. Those that this node leads come first, and
@@ -186,6 +235,7 @@ impl Router {
         timeout: Duration,
     ) -> Result<Bytes, String> {
         let job_type: String = codec::decode(payload)?;
+        self.reads.workers.note(&job_type);
         let until = Instant::now() + timeout.min(WAIT_SLICE);
         let is_offered = tokio::select! {
             is_offered = offered_here(group, &job_type, until) => is_offered,
@@ -197,17 +247,14 @@ impl Router {
 
 /// Waits until a job is offered in the state of this node. Only a hint: the lease decides.
 async fn offered_here(group: &Group, job_type: &str, until: Instant) -> bool {
-    let mut metrics = group.raft.data_metrics();
     loop {
-        drop(metrics.borrow_and_update());
-        let page = group.reader.offered_jobs(job_type, None, 1);
-        if page.is_ok_and(|page| !page.keys.is_empty()) {
+        let offered = group.reader.job_offered(job_type);
+        if group.reader.offered_jobs(job_type, None, 1).is_ok_and(|jobs| !jobs.is_empty()) {
             return true;
         }
-        if !matches!(tokio::time::timeout_at(until, metrics.changed()).await, Ok(Ok(()))) {
+        if tokio::time::timeout_at(until, offered).await.is_err() {
             return false;
         }
-        tokio::time::sleep(LOOK_PAUSE).await;
     }
 }
 
@@ -221,8 +268,8 @@ impl Leased {
         }
     }
 
-    fn into_answer(self) -> (Partition, Answer) {
+    fn into_answer(mut self) -> (Partition, Answer) {
         let (partition, position) = self.at.unwrap_or_default();
-        (partition, Answer { position, body: AnswerBody::Jobs(self.jobs) })
+        (partition, Answer { position, body: AnswerBody::Jobs(std::mem::take(&mut self.jobs)) })
     }
 }

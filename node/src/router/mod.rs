@@ -90,7 +90,7 @@ fn is_idempotent(ask: &Ask) -> bool {
             | MailAsk::Answered { .. }
             | MailAsk::Signal { .. },
         ) => true,
-        Ask::Ahead { .. } | Ask::Remove(_) => true,
+        Ask::Ahead { .. } | Ask::Remove(_) | Ask::Order(..) => true,
         Ask::ActivateJobs { .. } => false,
     }
 }
@@ -122,7 +122,15 @@ impl Router {
     }
 
     /// Carries out a request of a client.
-    pub(crate) async fn ask(&self, ask: Ask) -> Result<(Partition, Answer), Failure> {
+    pub(crate) async fn ask(
+        self: &Arc<Self>,
+        mut ask: Ask,
+    ) -> Result<(Partition, Answer), Failure> {
+        if let Ask::Start(start) = &mut ask
+            && !self.config.engine.enforce_starters
+        {
+            start.groups = None;
+        }
         let partition = match &ask {
             Ask::Start(start) => match &start.business_key {
                 Some(key) => partition_of(&start.definition, key, self.partitions()),
@@ -133,13 +141,13 @@ impl Router {
                 },
             },
             Ask::Command { instance, .. } | Ask::Ahead { instance, .. } => instance.partition(),
-            Ask::Deploy { .. } | Ask::Directory(_) => Partition(0),
+            Ask::Deploy { .. } | Ask::Order(..) | Ask::Directory(_) => Partition(0),
             Ask::Install(_) => {
                 return Err(Failure::Invalid {
                     message: "only partition 0 installs what it decided".into(),
                 });
             }
-            Ask::ActivateJobs { .. } => return self.activate_jobs(ask).await,
+            Ask::ActivateJobs(wish) => return self.activate_jobs(wish).await,
             Ask::Remove(finished) => finished.instance.partition(),
             Ask::CorrelateTo(asked) => asked.instance.partition(),
             Ask::Mail(MailAsk::Publish(publish)) => home_of(&publish.at, self.partitions()),
@@ -297,6 +305,9 @@ impl Router {
             );
             return Err(rejected("DISK_FULL", message, true));
         }
+        if let Ask::ActivateJobs(wish) = &ask {
+            self.reads.workers.note(&wish.job_type);
+        }
         match group.actors() {
             Some(actors) => actors.ask(ask).await,
             None => Err(Failure::NotLeader { leader: group.leader() }),
@@ -386,6 +397,7 @@ mod tests {
     fn only_what_carries_a_key_is_repeated() {
         let start = |business_key: Option<&str>, request_id| {
             Ask::Start(actors::request::Start {
+                groups: None,
                 definition: "expense".into(),
                 version: None,
                 business_key: business_key.map(str::to_owned),

@@ -9,14 +9,14 @@ use proto::v1;
 use raft_store::ListedItem;
 use tokio::time::Instant;
 
-use super::{Router, partition_of};
+use super::Router;
 use crate::convert;
 use crate::peer::Kind;
 use crate::raft::Group;
-use crate::reads::{merge, merge_ranked};
+use crate::reads::{merge, merge_groups, merge_ranked};
 use crate::request::{
-    Consistency, CountsView, DefinitionName, DispatchesQuery, Found, Freshness, InstancesQuery,
-    LinesOf, Paged, Query, Ranked, Read, ReadAnswer,
+    Consistency, CountsView, DefinitionName, Found, Freshness, LinesOf, Paged, Query, Ranked, Read,
+    ReadAnswer,
 };
 
 /// The result of one partition, with its log position.
@@ -35,7 +35,6 @@ impl Router {
             | Query::Trace { instance, .. }
             | Query::Graph { instance }
             | Query::Dispatch(instance)
-            | Query::Dispatches(DispatchesQuery { instance: Some(instance), .. })
             | Query::RouteCheck { instance, .. } => instance.partition(),
             Query::Task { task, .. }
             | Query::Form { task, .. }
@@ -49,19 +48,21 @@ impl Router {
             | Query::Decisions { .. }
             | Query::Evaluate { .. }
             | Query::Directory(_)
-            | Query::Handlers(_) => Partition(0),
-            Query::Instances(query) => match (&query.definition, &query.business_key) {
-                (Some(definition), Some(key)) => partition_of(definition, key, self.partitions()),
+            | Query::Handlers(_)
+            | Query::Order(_)
+            | Query::Orders
+            | Query::Startable(..)
+            | Query::Starters(..) => Partition(0),
+            Query::Search(search) => match search.instance {
+                Some(instance) => instance.partition(),
                 _ => return self.read_all(&read, until).await,
             },
             Query::Inbox(_)
             | Query::Counts(_)
             | Query::Done(_)
-            | Query::Initiated(_)
             | Query::Copies(..)
             | Query::Unacknowledged(_)
-            | Query::Dispatches(_)
-            | Query::Incidents(_) => return self.read_all(&read, until).await,
+            | Query::IncidentGroups(_) => return self.read_all(&read, until).await,
             Query::Feed(query) => {
                 let query = query.clone();
                 return self.read_feed(read, query).await;
@@ -73,7 +74,7 @@ impl Router {
 
     /// One page over all partitions.
     async fn read_all(&self, read: &Read, until: Instant) -> Result<ReadAnswer, Failure> {
-        // An item that needs its instance is costly. Items are usually spread evenly, so each
+        // An item that needs its instance or its card is costly. Items are usually spread evenly, so each
         // partition is first asked for a little more than its share.
         let mut small = read.clone();
         if let Some(items_max) = costly_items_max(&mut small.query) {
@@ -201,15 +202,12 @@ impl Router {
     }
 }
 
-/// The size of the page, if each of its items needs its instance.
+/// The size of the page, if its items are costly.
 fn costly_items_max(query: &mut Query) -> Option<&mut u32> {
     match query {
-        Query::Instances(InstancesQuery { page, .. }) | Query::Unacknowledged(page) => {
-            Some(&mut page.items_max)
-        }
-        Query::Done(query) | Query::Initiated(query) | Query::Copies(query, _) => {
-            Some(&mut query.items_max)
-        }
+        Query::Unacknowledged(page) => Some(&mut page.items_max),
+        Query::Search(search) => Some(&mut search.items_max),
+        Query::Done(query) | Query::Copies(query, _) => Some(&mut query.items_max),
         _ => None,
     }
 }
@@ -219,7 +217,7 @@ fn is_whole(found: &Found, wanted: usize) -> bool {
     match found {
         Found::Instances(page) => page.items.len() == wanted || page.next.is_none(),
         Found::Done(page) => page.items.len() == wanted || page.next.is_none(),
-        Found::Initiated(page) => page.items.len() == wanted || page.next.is_none(),
+        Found::Hits(page) => page.items.len() == wanted || page.next.is_none(),
         Found::Copies(page) => page.items.len() == wanted || page.next.is_none(),
         _ => false,
     }
@@ -252,23 +250,15 @@ fn merged(query: &Query, all: Vec<(Partition, Found)>) -> Result<Found, Failure>
             let opened = |it: &ListedItem| (convert::millis(it.opened_at), it.key);
             Found::InboxRows(merge(&query.page, parts!(InboxRows), opened))
         }
-        Query::Instances(InstancesQuery { page, .. }) | Query::Unacknowledged(page) => {
+        Query::Unacknowledged(page) => {
             let started = |it: &v1::InstanceSummary| (it.started_at_ms, key(it.key));
             Found::Instances(merge(page, parts!(Instances), started))
         }
-        Query::Incidents(query) => {
-            let started = |(started_at_ms, it): &(i64, v1::IncidentItem)| {
-                (*started_at_ms, key(it.incident.as_ref().map_or(0, |incident| incident.key)))
-            };
-            Found::Incidents(merge(&query.page, parts!(Incidents), started))
-        }
-        Query::Dispatches(query) => {
-            Found::Dispatches(merge(&query.page, parts!(Dispatches), |it| {
-                (it.opened_at_ms, key(it.key))
-            }))
-        }
+        Query::IncidentGroups(_) => Found::IncidentGroups(merge_groups(
+            parts!(IncidentGroups).into_iter().map(|(_, part)| part).collect(),
+        )),
         Query::Done(query) => ranked!(Done, query.items_max),
-        Query::Initiated(query) => ranked!(Initiated, query.items_max),
+        Query::Search(query) => ranked!(Hits, query.items_max),
         Query::Copies(query, _) => ranked!(Copies, query.items_max),
         Query::Counts(_) => {
             Found::Counts(CountsView::of(parts!(Counts).into_iter().map(|(_, part)| part)))

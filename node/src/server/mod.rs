@@ -19,6 +19,7 @@ use std::time::{Duration, Instant};
 use actors::request::{Answer, Ask, Failure};
 use bytes::Bytes;
 use engine::Partition;
+use futures::FutureExt;
 use raft_store::{Identity, NodeId, Store};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -28,7 +29,7 @@ use uuid::Uuid;
 
 use self::admin::Admin;
 use self::ready::Readiness;
-use crate::api::Api;
+use crate::api::{Api, inbound};
 use crate::config::{Addresses, Config};
 use crate::disk::Disk;
 use crate::exit_error::Coded;
@@ -38,7 +39,7 @@ use crate::peer::{self, Greeter, Guests, Hello, Link, Links, PROTOCOL, Serve};
 use crate::raft::{self, Founding, Group, Groups, Memory, Voter, open_groups};
 use crate::request::{Read, ReadAnswer};
 use crate::router::Router;
-use crate::{actor_ports, retention};
+use crate::{actor_ports, orders, retention};
 
 /// Longest wait until all parts of a stopped node have released its data folder.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -228,7 +229,13 @@ impl ServerHandle {
             self.serving.spawn(retention::run(self.router.clone(), group.clone(), stop.clone()));
         }
         self.serving.spawn(self.outside.clone().reload(stop.clone()));
-        let api = api(&self.router, &metrics, self.readiness.serves());
+        let mut api = api(&self.router, &metrics, self.readiness.serves());
+        api.inbound = self.outside.sources.clone();
+        for work in
+            [inbound::consume(api.clone()).boxed(), orders::run(self.router.clone()).boxed()]
+        {
+            self.serving.spawn(stop.clone().run_until_cancelled_owned(work).map(drop));
+        }
         self.serving.spawn(client_port::serve(client, api, stop.clone()));
         let clock = self.router.accounts.clock.clone();
         let registry = Arc::new(metrics.registry(

@@ -110,6 +110,15 @@ impl Tracer<'_> {
                 attempts_left: Some(it.attempts_left),
                 ..self.at_place(it.job, "job.retried")
             },
+            JobEvent::Scheduled(it) => TraceEntry {
+                due_at_ms: Some(millis(it.due)),
+                ..self.at_place(it.job, "job.scheduled")
+            },
+            JobEvent::Updated(it) => TraceEntry {
+                due_at_ms: it.deadline.map(millis),
+                attempts_left: it.attempts_left,
+                ..self.at_place(it.job, "job.updated")
+            },
             JobEvent::Completed(it) => self.at_place(it.job, "job.completed"),
         }
     }
@@ -266,6 +275,13 @@ impl Tracer<'_> {
                 message: Some(it.message.clone()),
                 ..self.at_incident(it.incident, "incident.raised")
             },
+            IncidentEvent::Mended(it) => {
+                let kind = if it.skips { "incident.skipped" } else { "incident.retried" };
+                TraceEntry {
+                    message: it.reason.clone(),
+                    ..super::by(&it.by, self.at_incident(it.incident, kind))
+                }
+            }
             IncidentEvent::Resolved(it) => self.at_incident(it.incident, "incident.resolved"),
         }
     }

@@ -32,6 +32,16 @@ impl Tracer<'_> {
             InstanceEvent::CallerPath(_) => of("process.caller_path"),
             InstanceEvent::RootCaller(_) => of("process.root_caller"),
             InstanceEvent::Proposed(_) => of("process.proposed"),
+            InstanceEvent::Described(it) => TraceEntry {
+                name: it.title.clone(),
+                variables_json: Some(crate::convert::json::text(it.fields.clone())),
+                ..of("process.described")
+            },
+            InstanceEvent::Migrated(it) => TraceEntry {
+                name: Some(format!("{} version {}", self.definition.key, it.version)),
+                message: it.reason.clone(),
+                ..by(&it.by, of("process.migrated"))
+            },
             InstanceEvent::Restarted(_) => of("process.restarted"),
         }
     }
@@ -437,7 +447,7 @@ mod tests {
 
     fn entries(definition: &Definition, events: Vec<Event>) -> Vec<TraceEntry> {
         let facts = events.into_iter().zip(1..).map(|(event, sequence)| (sequence, AT, event));
-        trace(definition, Key::instance_of(Partition(1), 9), facts, 0, 100, usize::MAX).0
+        trace([definition], Key::instance_of(Partition(1), 9), facts, 0, 100, usize::MAX).0
     }
 
     fn changed(item: u32, change: ItemChange, by: Option<&str>) -> Event {

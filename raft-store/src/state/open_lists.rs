@@ -9,11 +9,11 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Mutex;
 
 use bytes::Bytes;
-use engine::Key;
+use tokio::sync::Notify;
 
 use super::lock;
 use crate::error::Result;
-use crate::keys::{self, RowKey, table};
+use crate::keys::{RowKey, table};
 use crate::rows::{Changes, Rows};
 use crate::tables::{self, PAGE_ROWS_MAX};
 
@@ -25,13 +25,14 @@ const GROUP_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// What a list or a row needs in memory beside its own bytes.
 const EXTRA_BYTES: usize = 96;
 
-/// Keys of work items or jobs, each with the value of its row.
-pub(super) type Listed = Vec<(Key, Bytes)>;
+/// Places of work items or jobs in their list, each with the value of its row.
+pub(super) type Listed = Vec<(u128, Bytes)>;
 
 /// The kept lists of one group.
 #[derive(Default)]
 pub(crate) struct OpenLists {
     lists: Mutex<Lists>,
+    bells: [Notify; 32],
 }
 
 #[derive(Default)]
@@ -43,9 +44,9 @@ struct Lists {
 #[derive(Default)]
 struct List {
     /// All rows whose keys are below `end`.
-    rows: BTreeMap<u64, Bytes>,
-    /// `u64::MAX` if the whole list is here.
-    end: u64,
+    rows: BTreeMap<u128, Bytes>,
+    /// `u128::MAX` if the whole list is here.
+    end: u128,
 }
 
 impl OpenLists {
@@ -54,10 +55,10 @@ impl OpenLists {
         &self,
         db: &Rows<'_>,
         prefix: &RowKey,
-        after: Option<Key>,
+        after: Option<u128>,
         limit: usize,
     ) -> Result<Listed> {
-        let from = after.map_or(0, |key| key.0.saturating_add(1));
+        let from = after.map_or(0, |key| key.saturating_add(1));
         // The lock is held during the scan. If a write is too new for it, the list follows afterwards.
         let lists = &mut *lock(&self.lists);
         lists.trim();
@@ -69,19 +70,20 @@ impl OpenLists {
             }
         };
         let kept = list.rows.range(from..).take(limit);
-        let mut page: Listed = kept.map(|(key, value)| (Key(*key), value.clone())).collect();
+        let mut page: Listed = kept.map(|(key, value)| (*key, value.clone())).collect();
         let missing = limit - page.len();
-        if missing == 0 || list.end == u64::MAX {
+        if missing == 0 || list.end == u128::MAX {
             return Ok(page);
         }
-        let begin = prefix.clone().number(from.max(list.end));
+        let skipped = size_of::<u128>() - place_bytes(prefix.bytes());
+        let begin = prefix.clone().raw(&from.max(list.end).to_be_bytes()[skipped..]);
         let read = tables::list(db, prefix, &begin, limit, |key, value| {
-            Ok((Key(keys::last_number(key, "an index row")?), Bytes::copy_from_slice(value)))
+            Ok((split(key).1, Bytes::copy_from_slice(value)))
         })?;
         if from <= list.end {
-            list.end = read.get(limit - 1).map_or(u64::MAX, |(key, _)| key.0 + 1);
+            list.end = read.get(limit - 1).map_or(u128::MAX, |(key, _)| key + 1);
             for (key, value) in &read {
-                list.set(key.0, Some(value.clone()), &mut lists.bytes);
+                list.set(*key, Some(value.clone()), &mut lists.bytes);
             }
         }
         page.extend(read.into_iter().take(missing));
@@ -92,14 +94,21 @@ impl OpenLists {
     pub(crate) fn follow(&self, changes: &Changes) {
         let lists = &mut *lock(&self.lists);
         for (row, value) in changes.iter().filter(|(row, _)| is_open_work(row)) {
-            if let Some((prefix, key)) = row.split_last_chunk()
-                && let Some(list) = lists.by_prefix.get_mut(prefix)
-            {
+            let (prefix, place) = split(row);
+            if value.is_some() && matches!(row[2], table::JOB_OFFER | table::ORDER) {
+                self.bell(prefix).notify_waiters();
+            }
+            if let Some(list) = lists.by_prefix.get_mut(prefix) {
                 let value = value.as_deref().map(Bytes::copy_from_slice);
-                list.set(u64::from_be_bytes(*key), value, &mut lists.bytes);
+                list.set(place, value, &mut lists.bytes);
             }
         }
         lists.trim();
+    }
+
+    /// Rings when a list of offers or orders gets a row. Several lists share a bell.
+    pub(super) fn bell(&self, prefix: &[u8]) -> &Notify {
+        &self.bells[crc32fast::hash(prefix) as usize % self.bells.len()]
     }
 
     /// Drops all lists, because the rows were replaced.
@@ -118,7 +127,7 @@ impl Lists {
 
 impl List {
     /// Changes or removes a row if it belongs to the kept part, and counts its bytes.
-    fn set(&mut self, key: u64, value: Option<Bytes>, bytes: &mut usize) {
+    fn set(&mut self, key: u128, value: Option<Bytes>, bytes: &mut usize) {
         if key >= self.end {
             return;
         }
@@ -144,7 +153,21 @@ fn weight(bytes: &[u8]) -> usize {
 }
 
 fn is_open_work(row: &[u8]) -> bool {
-    matches!(row[2], table::TASK_BY_ASSIGNEE..=table::JOB_OFFER | table::TASK_FOR_ALL)
+    matches!(
+        row[2],
+        table::TASK_BY_ASSIGNEE..=table::JOB_OFFER | table::TASK_FOR_ALL | table::ORDER
+    )
+}
+
+/// How many bytes at the end of a row are its place in its list.
+fn place_bytes(row: &[u8]) -> usize {
+    if matches!(row[2], table::JOB_OFFER | table::ORDER) { 16 } else { 8 }
+}
+
+/// The list and the place of a row.
+fn split(row: &[u8]) -> (&[u8], u128) {
+    let (prefix, place) = row.split_at(row.len() - place_bytes(row));
+    (prefix, place.iter().fold(0, |number, byte| number << 8 | u128::from(*byte)))
 }
 
 #[cfg(test)]
@@ -160,7 +183,7 @@ mod tests {
     fn a_kept_list_says_what_the_rows_say_while_it_grows_and_shrinks() {
         let folder = tempfile::tempdir().unwrap();
         let db = DB::open_default(folder.path()).unwrap();
-        let prefix = RowKey::new(Partition(0), table::JOB_OFFER).text("pay");
+        let prefix = RowKey::new(Partition(0), table::TASK_BY_USER).text("pay");
         let (lists, mut wanted) = (OpenLists::default(), BTreeMap::new());
         let mut random = StdRng::seed_from_u64(1);
         let mut most = 0;
@@ -170,10 +193,10 @@ mod tests {
                 let key = random.random_range(0..4_000);
                 if random.random_bool(if round < 400 { 0.8 } else { 0.01 }) {
                     rows.put(prefix.clone().number(key), round.to_be_bytes());
-                    wanted.insert(Key(key), Bytes::copy_from_slice(&round.to_be_bytes()));
+                    wanted.insert(u128::from(key), Bytes::copy_from_slice(&round.to_be_bytes()));
                 } else {
                     rows.delete(prefix.clone().number(key));
-                    wanted.remove(&Key(key));
+                    wanted.remove(&u128::from(key));
                 }
             }
             db.write(rows.batch()).unwrap();
@@ -181,7 +204,7 @@ mod tests {
             if round == 300 {
                 lists.forget();
             }
-            for after in [None, Some(Key(random.random_range(0..4_000)))] {
+            for after in [None, Some(random.random_range(0..4_000))] {
                 let limit = random.random_range(1..300);
                 let page =
                     wanted.clone().into_iter().filter(|(key, _)| Some(*key) > after).take(limit);
@@ -191,6 +214,6 @@ mod tests {
         }
         assert_eq!(most, LIST_ROWS_MAX);
         let kept = &lock(&lists.lists).by_prefix[prefix.bytes()];
-        assert_eq!(kept.end, u64::MAX, "a short list is kept whole again");
+        assert_eq!(kept.end, u128::MAX, "a short list is kept whole again");
     }
 }

@@ -9,13 +9,12 @@ use std::sync::atomic::Ordering;
 use engine::mailbox::{Address, ScheduleRow, Shelf, SignalRow};
 use engine::{
     DefinitionRow, Digest, Directory, DirectoryChange, Dispatch, DispatchLane, Finished,
-    FirstReply, Instance, Key, Millis, Partition, Variables,
+    FirstReply, Instance, Key, Millis, OrderItem, Partition, Variables,
 };
+use tokio::sync::futures::Notified;
 use uuid::Uuid;
 
-use super::open_lists::Listed;
 use super::{StateShared, lock};
-use crate::codec;
 use crate::error::{ReadError, Result};
 use crate::keys::RowKey;
 use crate::rows::Rows;
@@ -30,10 +29,14 @@ use crate::tables::newest::ListPlace;
 use crate::tables::work_item::{self, ItemRow, ListedItem, TasksOf};
 use crate::tables::{
     PAGE_ROWS_MAX, Page, business_key, copy, counts, definition, directory, dispatch, done, due,
-    family, feed, finished, history, incident, initiated, instance, job_offer, mail, mailbox, meta,
-    parcel, request, schedule, signal, signal_subscription, unacknowledged, waiting,
+    family, feed, finished, history, instance, job_offer, mail, mailbox, meta, order, parcel,
+    request, schedule, signal, signal_subscription, unacknowledged, waiting,
 };
 use crate::types::{LogId, StoredMembership};
+use crate::{Card, CardKind, Catalogue, OrderRow, codec};
+
+/// Keys of work items, each with the value of its row.
+type Listed = Vec<(Key, bytes::Bytes)>;
 
 /// Reads one partition.
 #[derive(Clone)]
@@ -72,7 +75,9 @@ impl StateReader {
         let limit = limit.clamp(1, PAGE_ROWS_MAX);
         let mut rows = Listed::new();
         for prefix in prefixes {
-            rows.extend(self.read(|db, _| lists.page(db, &prefix, after, limit))?);
+            let page =
+                self.read(|db, _| lists.page(db, &prefix, after.map(|it| it.0.into()), limit))?;
+            rows.extend(page.into_iter().map(|(key, row)| (Key(key as u64), row)));
         }
         rows.sort_by_key(|(key, _)| *key);
         rows.dedup_by_key(|(key, _)| *key);
@@ -136,16 +141,6 @@ impl StateReader {
         self.read(|db, partition| finished::list(db, partition, after, limit))
     }
 
-    /// Instances in the order they were started; those of one definition if it is named.
-    pub fn instances(
-        &self,
-        definition: Option<&str>,
-        after: Option<Key>,
-        limit: usize,
-    ) -> Result<Page> {
-        self.read(|db, partition| instance::list(db, partition, definition, after, limit))
-    }
-
     /// The instance that a business key belongs to.
     pub fn business_key(
         &self,
@@ -170,9 +165,49 @@ impl StateReader {
         self.read(|db, _| dispatch::request(db, key))
     }
 
-    /// Dispatches in the order of their keys.
-    pub fn dispatches(&self, only_open: bool, after: Option<Key>, limit: usize) -> Result<Page> {
-        self.read(|db, partition| dispatch::list(db, partition, only_open, after, limit))
+    /// The cards of all dispatches of an instance, closed ones too.
+    pub fn dispatch_cards(&self, instance: &Instance) -> Result<Vec<Card>> {
+        self.read(|db, _| dispatch::cards(db, instance))
+    }
+
+    /// Lets `search` look through the cards of a kind.
+    pub fn catalogue<T>(
+        &self,
+        kind: CardKind,
+        search: impl FnOnce(&Catalogue<'_>) -> T,
+    ) -> Result<T> {
+        self.read(|db, partition| {
+            Ok(search(&Catalogue {
+                db: db.stored,
+                snapshot: db.stored.snapshot(),
+                partition,
+                kind,
+            }))
+        })
+    }
+
+    /// All orders, newest first.
+    pub fn orders(&self) -> Result<Vec<OrderRow>> {
+        self.read(order::list)
+    }
+
+    /// An order.
+    pub fn order(&self, id: Uuid) -> Result<Option<OrderRow>> {
+        self.read(|db, partition| order::find(db, partition, id))
+    }
+
+    /// A portion of the items of an order.
+    pub fn order_portion(&self, id: Uuid, number: usize) -> Result<Vec<OrderItem>> {
+        self.read(|db, partition| order::portion(db, partition, id, number))
+    }
+
+    /// Ends when an order may have changed since this call.
+    pub fn order_changed(&self) -> impl Future<Output = ()> {
+        self.rung(&order::prefix(self.partition))
+    }
+
+    fn rung(&self, list: &RowKey) -> Notified<'_> {
+        self.shared.group(self.partition).open_lists.bell(list.bytes()).notified()
     }
 
     /// The first dispatches of every lane that can be called.
@@ -279,16 +314,6 @@ impl StateReader {
         self.read(|db, partition| done::list(db, partition, person, after, limit))
     }
 
-    /// Instances that a person started, newest first.
-    pub fn initiated(
-        &self,
-        person: &str,
-        after: Option<ListPlace>,
-        limit: usize,
-    ) -> Result<Vec<ListPlace>> {
-        self.read(|db, partition| initiated::list(db, partition, person, after, limit))
-    }
-
     /// Copies that a person got, newest first, or only unread ones. Each place has the instance,
     /// and the number of the copy in that instance.
     pub fn copies(
@@ -316,9 +341,26 @@ impl StateReader {
         self.read(feed::removed_until)
     }
 
-    /// Jobs of a type that may be leased now.
-    pub fn offered_jobs(&self, job_type: &str, after: Option<Key>, limit: usize) -> Result<Page> {
-        self.list([job_offer::prefix(self.partition, job_type)], after, limit).map(keys_of)
+    /// Jobs of a type that may be leased now, each after its priority, in the order in which workers get them.
+    pub fn offered_jobs(
+        &self,
+        job_type: &str,
+        after: Option<(i64, Key)>,
+        limit: usize,
+    ) -> Result<Vec<(i64, Key)>> {
+        let (lists, prefix) = (
+            &self.shared.group(self.partition).open_lists,
+            job_offer::prefix(self.partition, job_type),
+        );
+        let page = self.read(|db, _| {
+            lists.page(db, &prefix, after.map(job_offer::place), limit.clamp(1, PAGE_ROWS_MAX))
+        })?;
+        Ok(page.into_iter().map(|(place, _)| job_offer::at(place)).collect())
+    }
+
+    /// Ends when a job of a type may have been offered since this call.
+    pub fn job_offered(&self, job_type: &str) -> impl Future<Output = ()> {
+        self.rung(&job_offer::prefix(self.partition, job_type))
     }
 
     /// Everything that is due at or before `until`, oldest first.
@@ -334,11 +376,6 @@ impl StateReader {
     /// Facts of an instance in order, from the one after revision `after`.
     pub fn history(&self, key: Key, after: u64, limit: usize) -> Result<Vec<HistoryRow>> {
         self.read(|db, _| history::list(db, key.instance(), after, limit))
-    }
-
-    /// Open incidents.
-    pub fn incidents(&self, after: Option<Key>, limit: usize) -> Result<Page> {
-        self.read(|db, partition| incident::list(db, partition, after, limit))
     }
 
     /// Newest versions of definitions in order of their keys.

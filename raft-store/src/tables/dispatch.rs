@@ -5,12 +5,13 @@ use bpmn::Receiver;
 use engine::{Dispatch, DispatchEvent, DispatchLane, Event, Instance, Key, LocalId, Partition};
 use uuid::Uuid;
 
+use super::card::Card;
 use super::due::{self, DueKind};
-use super::{Page, get, job_offer, page};
+use super::{catalogue, get, job_offer, page};
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{RowKey, table};
-use crate::rows::Rows;
+use crate::rows::{Rows, Then};
 
 fn row(table: u8, key: Key) -> RowKey {
     RowKey::new(key.partition(), table).key(key)
@@ -53,10 +54,10 @@ pub(crate) fn delete(db: &mut Rows<'_>, instance: Key, event: &Event) {
 pub(crate) fn index_rows(instance: &Instance, id: LocalId) -> Vec<(RowKey, Vec<u8>)> {
     let Some(dispatch) = instance.dispatches().get(&id) else { return Vec::new() };
     let key = instance.key().with_local(id);
-    let mut rows = vec![(row(table::DISPATCH_OPEN, key), Vec::new())];
+    let mut rows = catalogue::rows(&Card::of_dispatch(instance, key, dispatch));
     rows.extend(dispatch.progress.until.map(|at| due::row(key, at, DueKind::Timer)));
     rows.extend(instance.calling(id).map(Dispatch::lane).map(|lane| match &lane.receiver {
-        Receiver::Worker(job_type) => (job_offer::row(key, job_type), Vec::new()),
+        Receiver::Worker(job_type) => (job_offer::row(key, job_type, 0), Vec::new()),
         _ => (of_lane(key.partition(), &lane).key(key), codec::encode(&lane)),
     }));
     rows
@@ -72,16 +73,22 @@ pub(crate) fn request(db: &Rows<'_>, key: Key) -> Result<Option<String>> {
     get(db, &row(table::DISPATCH_REQUEST, key))
 }
 
-/// Dispatches in the order of their keys.
-pub(crate) fn list(
-    db: &Rows<'_>,
-    partition: Partition,
-    only_open: bool,
-    after: Option<Key>,
-    limit: usize,
-) -> Result<Page> {
-    let table = if only_open { table::DISPATCH_OPEN } else { table::DISPATCH };
-    page(db, &RowKey::new(partition, table), after, limit)
+/// The cards of all dispatches of an instance, closed ones too.
+pub(crate) fn cards(db: &Rows<'_>, instance: &Instance) -> Result<Vec<Card>> {
+    let (of, mut cards) = (instance.key(), Vec::new());
+    db.scan(
+        &RowKey::new(of.partition(), table::DISPATCH),
+        row(table::DISPATCH, of).bytes(),
+        |key, value| {
+            let key = Key(crate::keys::last_number(key, "a dispatch")?);
+            if key.instance() != of {
+                return Ok(Then::Stop);
+            }
+            cards.push(Card::of_dispatch(instance, key, &codec::decode(value)?));
+            Ok(Then::GoOn)
+        },
+    )?;
+    Ok(cards)
 }
 
 /// The first dispatches of every lane that can be called.

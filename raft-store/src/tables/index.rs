@@ -7,10 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::{ActivityState, Event, Instance, InstanceEvent, LocalId, NoteEvent, Task, Wait};
 
+use super::card::Card;
 use super::due::DueKind;
 use super::{
-    copy, dispatch, due, finished, incident, initiated, instance, job_offer, parcel,
-    signal_subscription, unacknowledged, work_item,
+    catalogue, copy, dispatch, due, finished, instance, job_offer, parcel, signal_subscription,
+    unacknowledged, work_item,
 };
 use crate::keys::RowKey;
 use crate::rows::Rows;
@@ -28,6 +29,8 @@ pub(crate) struct Touched {
     all: bool,
     /// The instance as a whole is touched: its initiator, copies or acknowledgement.
     whole: bool,
+    /// The card of the instance is touched.
+    is_seen: bool,
 }
 
 impl Touched {
@@ -44,6 +47,7 @@ impl Touched {
             parcels: events.iter().filter_map(Event::touches_parcel).collect(),
             all: events.iter().any(Event::touches_all),
             whole: events.iter().any(touches_whole),
+            is_seen: events.iter().any(|it| it.is_seen() || it.touches_all()),
         }
     }
 
@@ -59,18 +63,22 @@ impl Touched {
             put_all(&mut rows, dispatch::index_rows(instance, id));
         }
         put_all(&mut rows, finished::of(instance).as_ref().map(finished::row));
-        for id in &self.incidents {
-            rows_of_incident(instance, *id, &mut rows);
+        let incidents = instance.incidents().keys().take_while(|_| self.all).chain(&self.incidents);
+        let cards = incidents.filter_map(|id| Card::of_incident(instance, *id));
+        for card in cards.chain(self.is_seen.then(|| Card::of_instance(instance)).flatten()) {
+            put_all(&mut rows, catalogue::rows(&card));
+        }
+        if self.all {
+            put_all(&mut rows, catalogue::term_rows(instance));
         }
         for id in self.parcels.iter().filter(|id| instance.parcels().contains_key(*id)) {
             let row = parcel::row(instance, *id);
             rows.insert(row.into(), Vec::new());
         }
         if self.whole {
-            put_all(&mut rows, instance::rows(instance));
+            put_all(&mut rows, [instance::row(instance)]);
             put_all(&mut rows, dispatch::proposal_row(instance));
-            let own = initiated::row(instance).into_iter().chain(unacknowledged::row(instance));
-            let whole = own.chain(copy::rows(instance));
+            let whole = unacknowledged::row(instance).into_iter().chain(copy::rows(instance));
             rows.extend(whole.map(|row| (row.into(), Vec::new())));
         }
         rows
@@ -100,6 +108,7 @@ pub(crate) fn all_rows(instance: &Instance) -> IndexRows {
         parcels: instance.parcels().keys().copied().collect(),
         all: true,
         whole: true,
+        is_seen: true,
     };
     touched.rows(instance)
 }
@@ -114,13 +123,6 @@ pub(crate) fn write(db: &mut Rows<'_>, mut before: IndexRows, after: IndexRows) 
     before.into_keys().for_each(|key| db.delete(key));
 }
 
-fn rows_of_incident(instance: &Instance, id: LocalId, rows: &mut IndexRows) {
-    if instance.incidents().contains_key(&id) {
-        let row = incident::row(instance.key().with_local(id));
-        rows.insert(row.into(), Vec::new());
-    }
-}
-
 /// Rows of all work items of a task.
 fn rows_of_task(instance: &Instance, task: &Task, rows: &mut IndexRows) {
     put_all(rows, task.items.keys().flat_map(|item| work_item::rows(instance, *item)));
@@ -132,6 +134,7 @@ fn rows_of_activity(instance: &Instance, id: LocalId, rows: &mut IndexRows) {
     };
     let key = instance.key().with_local(id);
     let suspended = instance.suspension();
+    put_all(rows, Card::of_job(instance, id).iter().flat_map(catalogue::rows));
     match &activity.state {
         ActivityState::Task(task) => rows_of_task(instance, task, rows),
         // The timers of a suspended instance do not fire, unless they were told to.
@@ -146,8 +149,8 @@ fn rows_of_activity(instance: &Instance, id: LocalId, rows: &mut IndexRows) {
                 // An incident holds the job. It is offered again once it gets new attempts.
             } else if let Some(at) = job.retry_at {
                 put_all(rows, [due::row(key, at, DueKind::JobRetry)]);
-            } else {
-                rows.insert(job_offer::row(key, &job.job_type).into(), Vec::new());
+            } else if job.continues.is_none() {
+                rows.insert(job_offer::row(key, &job.job_type, job.priority).into(), Vec::new());
             }
         }
         ActivityState::Subscription(subscription) => {

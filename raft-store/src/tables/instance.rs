@@ -1,4 +1,4 @@
-//! Instances, and the list of instances of each definition.
+//! Instances.
 //!
 //! An instance is what its history leads to. A long history gets a checkpoint: the instance at one
 //! revision. A read takes the checkpoint and applies the facts after it. The next checkpoint is written
@@ -7,9 +7,9 @@
 
 use std::sync::Arc;
 
-use engine::{Instance, Key, Partition};
+use engine::{Instance, Key};
 
-use super::{Page, get, history, page};
+use super::{get, history};
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{RowKey, table};
@@ -17,7 +17,7 @@ use crate::rows::{Rows, Then};
 
 /// The last byte of a checkpoint. Raise it when [`Instance`] is encoded in another way: a checkpoint of
 /// another layout is ignored, and the instance comes from its whole history.
-const LAYOUT: u8 = 2;
+const LAYOUT: u8 = 3;
 /// Facts that weigh less are not worth a checkpoint.
 const FACTS_BYTES_MIN: usize = 4 * 1024;
 
@@ -79,32 +79,12 @@ pub(crate) fn runs(db: &Rows<'_>, instance: Key) -> Result<Option<bool>> {
     get(db, &key(table::INSTANCE, instance))
 }
 
-/// The rows of an instance in the list of all instances, and in that of its definition.
-pub(crate) fn rows(instance: &Instance) -> [(RowKey, Vec<u8>); 2] {
-    let of = instance.key();
-    let by_definition = RowKey::new(of.partition(), table::INSTANCE_BY_DEFINITION);
-    [
-        (key(table::INSTANCE, of), codec::encode(&instance.outcome().is_none())),
-        (by_definition.text(&instance.definition().key).key(of), Vec::new()),
-    ]
+/// The row that says that an instance exists, and whether it runs.
+pub(crate) fn row(instance: &Instance) -> (RowKey, Vec<u8>) {
+    (key(table::INSTANCE, instance.key()), codec::encode(&instance.outcome().is_none()))
 }
 
 /// Removes the checkpoint of an instance.
 pub(crate) fn delete_checkpoint(db: &mut Rows<'_>, instance: Key) {
     db.delete(key(table::CHECKPOINT, instance));
-}
-
-/// Instances of a partition, or of one of its definitions, in the order in which they started.
-pub(crate) fn list(
-    db: &Rows<'_>,
-    partition: Partition,
-    definition: Option<&str>,
-    after: Option<Key>,
-    limit: usize,
-) -> Result<Page> {
-    let prefix = match definition {
-        None => RowKey::new(partition, table::INSTANCE),
-        Some(key) => RowKey::new(partition, table::INSTANCE_BY_DEFINITION).text(key),
-    };
-    page(db, &prefix, after, limit)
 }

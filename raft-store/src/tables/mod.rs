@@ -4,6 +4,8 @@
 //! writes before them, also those that have not reached the database yet.
 
 pub(crate) mod business_key;
+pub(crate) mod card;
+pub(crate) mod catalogue;
 pub(crate) mod copy;
 pub(crate) mod counts;
 pub(crate) mod definition;
@@ -15,15 +17,14 @@ pub(crate) mod family;
 pub(crate) mod feed;
 pub(crate) mod finished;
 pub(crate) mod history;
-pub(crate) mod incident;
 pub(crate) mod index;
-pub(crate) mod initiated;
 pub(crate) mod instance;
 pub(crate) mod job_offer;
 pub(crate) mod mail;
 pub(crate) mod mailbox;
 pub(crate) mod meta;
 pub(crate) mod newest;
+pub(crate) mod order;
 pub(crate) mod parcel;
 pub(crate) mod request;
 pub(crate) mod schedule;

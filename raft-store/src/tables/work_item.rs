@@ -3,11 +3,12 @@
 use bpmn::ElementIndex;
 use bytes::Bytes;
 use engine::{
-    DefinitionRef, Instance, ItemState, Key, LocalId, Millis, Partition, REJECT, Task, TaskData,
-    TaskOrigin, Variables,
+    Instance, ItemState, Key, LocalId, Millis, Partition, REJECT, Task, TaskData, TaskOrigin,
 };
 use serde::{Deserialize, Serialize};
 
+use super::card::{About, Card};
+use super::catalogue;
 use crate::codec::{self, CodecError};
 use crate::keys::{RowKey, table};
 
@@ -24,18 +25,12 @@ pub struct ItemRow {
     pub opened_at: Millis,
     /// Its task.
     pub task: LocalId,
-    /// Pinned definition of its instance.
-    pub definition: DefinitionRef,
-    /// Business key of its instance.
-    pub business_key: Option<String>,
-    /// Who started its instance.
-    pub initiator: Option<String>,
+    /// Its instance.
+    pub about: About,
     /// The node.
     pub element: ElementIndex,
-    /// Its title: the name of the node, if the file computes it.
-    pub title: Option<String>,
-    /// Room for the fields that a form declares for lists. No form declares any yet.
-    pub fields: Variables,
+    /// The name of the node, if the file computes it.
+    pub name: Option<String>,
     /// Which visit of the node, from 1.
     pub visit: u32,
     /// Holder, due date and priority.
@@ -71,12 +66,10 @@ impl ItemRow {
         Some(Self {
             opened_at: activity.opened_at,
             task: id,
-            definition: instance.definition().clone(),
-            business_key: instance.business_key().map(str::to_owned),
-            initiator: instance.initiator().map(str::to_owned),
+            about: About::of(instance),
             element: activity.element,
-            title: activity.name.as_deref().map(str::to_owned),
-            fields: Variables::new(),
+            name: activity.name.as_deref().map(str::to_owned),
+
             visit: activity.visit,
             data: item.data.clone(),
             origin: task.origin.clone(),
@@ -163,7 +156,8 @@ pub(crate) fn rows(instance: &Instance, item: LocalId) -> Vec<(RowKey, Vec<u8>)>
     if keys.len() * value.len() > ROWS_BYTES_MAX {
         value.clear();
     }
-    keys.into_iter().map(|key| (key, value.clone())).collect()
+    let card = Card::of_item(instance.key().with_local(item), row);
+    keys.into_iter().map(|key| (key, value.clone())).chain(catalogue::rows(&card)).collect()
 }
 
 fn keys(task: Key, data: &TaskData) -> Vec<RowKey> {

@@ -30,6 +30,7 @@ const ALLOWED: &[Allowed] = &[
     Allowed { name: "proto", uses: &[], tests_use: &[] },
     Allowed { name: "quorate-client", uses: &["proto"], tests_use: &[] },
     Allowed { name: "endpoints", uses: &["proto"], tests_use: &[] },
+    Allowed { name: "gateway", uses: &["proto"], tests_use: &[] },
     Allowed {
         name: "node",
         uses: &[
@@ -42,6 +43,7 @@ const ALLOWED: &[Allowed] = &[
             "proto",
             "quorate-client",
             "endpoints",
+            "gateway",
         ],
         tests_use: &[],
     },

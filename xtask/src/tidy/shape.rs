@@ -8,7 +8,7 @@ use crate::rust;
 use crate::tree::File;
 
 /// Crates of the program.
-const CRATES: [&str; 11] = [
+const CRATES: [&str; 12] = [
     "xml",
     "bpmn",
     "expr",
@@ -19,6 +19,7 @@ const CRATES: [&str; 11] = [
     "proto",
     "client",
     "endpoints",
+    "gateway",
     "node",
 ];
 

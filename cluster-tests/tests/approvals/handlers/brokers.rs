@@ -1,4 +1,4 @@
-//! Real brokers get the events of an instance in order, also after they were killed.
+//! Real brokers get the events of an instance in order, also after they were killed. And their events come in once.
 
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -6,6 +6,7 @@ use std::time::Duration;
 use cluster_tests::{is_installed, ports, within};
 use lapin::options::{BasicGetOptions, QueueDeclareOptions};
 use rdkafka::consumer::{BaseConsumer, Consumer};
+use rdkafka::producer::{FutureProducer, FutureRecord};
 use rdkafka::{ClientConfig, Message, Offset, TopicPartitionList};
 
 use super::*;
@@ -132,6 +133,24 @@ async fn rabbitmq_has_every_event_that_it_confirmed() {
         events.push(serde_json::from_slice(&message.data).unwrap());
     }
     are_the_events_of(&case, events);
+
+    drop(_own);
+    let send = async |body: String| {
+        let id = lapin::BasicProperties::default().with_message_id(body.as_str().into());
+        for _ in 0..2 {
+            channel
+                .basic_publish(
+                    "".into(),
+                    "events".into(),
+                    Default::default(),
+                    body.as_bytes(),
+                    id.clone(),
+                )
+                .await
+                .unwrap();
+        }
+    };
+    events_come_in_once(&url, "queue", send).await;
 }
 
 #[tokio::test]
@@ -161,4 +180,57 @@ async fn kafka_has_the_events_of_an_instance_under_its_key() {
         events.push(serde_json::from_slice(message.payload().unwrap()).unwrap());
     }
     are_the_events_of(&case, events);
+
+    drop(_own);
+    let producer: FutureProducer = ClientConfig::new()
+        .set("bootstrap.servers", &address)
+        .set("enable.idempotence", "true")
+        .create()
+        .unwrap();
+    let send = async |body: String| {
+        producer.send(FutureRecord::to("in").key("one").payload(&body), PATIENCE).await.unwrap();
+    };
+    events_come_in_once(&format!("kafka://{address}/in"), "group", send).await;
+}
+
+/// Each event starts one instance, though one is broken and the node is killed in between.
+async fn events_come_in_once(url: &str, setting: &'static str, send: impl AsyncFn(String)) {
+    send("broken".to_owned()).await;
+    let _own = own_cluster(
+        Settings::quick(1)
+            .endpoint("inbound.shop", url)
+            .with("inbound.shop", setting, r#""events""#)
+            .with("inbound.shop", "message", r#""ordered""#),
+    );
+    let start =
+        r#"<startEvent id="on"><messageEventDefinition messageRef="ordered"/></startEvent>"#;
+    let file = String::from_utf8(serial("inbound", &["n1"]).node(start).path("on -> n1").file().1)
+        .unwrap();
+    let file = file.replace("<process ", r#"<message id="ordered" name="ordered"/><process "#);
+    good(
+        cluster_tests::rest::post_bytes(
+            &format!("{}/v1/definitions?resource=in.bpmn", base()),
+            "application/xml",
+            file.as_bytes(),
+        )
+        .unwrap(),
+    );
+    for n in 0..4 {
+        if n == 2 {
+            cluster().kill(1);
+            cluster().spawn(1);
+            cluster().wait_ready();
+        }
+        send(json!({"n": n}).to_string()).await;
+        let started = within(PATIENCE, "it starts an instance", async || {
+            let keys = each(&good(get("/v1/instances"))["instances"], "key");
+            let numbers: Vec<_> = keys
+                .into_iter()
+                .map(|instance| Case { instance }.variables()["n"].take())
+                .collect();
+            numbers.contains(&json!(n)).then_some(numbers)
+        })
+        .await;
+        assert_eq!(started, (0..=n).collect::<Vec<_>>());
+    }
 }

@@ -80,7 +80,7 @@ fn two_blocks_once(call: &Call) -> Reaction {
 }
 
 /// Calls of this phase get no answer until the result is dropped.
-fn hold(party: &ThirdParty, definition: &str, phase: &'static str) -> mpsc::Sender<()> {
+pub(crate) fn hold(party: &ThirdParty, definition: &str, phase: &'static str) -> mpsc::Sender<()> {
     let (open, gate) = mpsc::channel();
     let gate = Mutex::new(gate);
     party.on(definition, move |call| {
@@ -94,7 +94,7 @@ fn hold(party: &ThirdParty, definition: &str, phase: &'static str) -> mpsc::Send
 
 /// Waits until so many calls have come.
 #[track_caller]
-fn arrived(party: &ThirdParty, definition: &str, count: usize) -> Vec<Call> {
+pub(crate) fn arrived(party: &ThirdParty, definition: &str, count: usize) -> Vec<Call> {
     wait_for("the calls arrive", || Some(party.calls(definition)).filter(|it| it.len() >= count))
 }
 
@@ -114,7 +114,7 @@ fn tries(definition: &str) -> Vec<Call> {
 }
 
 /// Runs the command line. Returns whether it succeeded, and all that it printed.
-fn cli(arguments: &[&str]) -> (bool, String) {
+pub(crate) fn cli(arguments: &[&str]) -> (bool, String) {
     let ran = std::process::Command::new(cluster_tests::server_binary())
         .args(arguments)
         .env("QUORATE_ENDPOINT", base())
@@ -131,13 +131,13 @@ fn mend(how: &str, dispatch: &Value) {
 }
 
 impl Case {
-    fn dispatches(&self) -> Value {
+    pub(crate) fn dispatches(&self) -> Value {
         good(get(&format!("/v1/dispatches?page_size=1000&instance_key={}", self.instance)))["dispatches"].take()
     }
 
     /// Waits for a dispatch in this state.
     #[track_caller]
-    fn dispatch(&self, state: &str) -> Value {
+    pub(crate) fn dispatch(&self, state: &str) -> Value {
         wait_for(state, || {
             self.dispatches().as_array()?.iter().find(|it| it["state"] == state).cloned()
         })
@@ -145,7 +145,7 @@ impl Case {
 
     /// Waits until no dispatch is under way. Returns the states of all.
     #[track_caller]
-    fn rest(&self) -> Vec<String> {
+    pub(crate) fn rest(&self) -> Vec<String> {
         let rests = |state: &String| !["queued", "calling", "paused"].contains(&state.as_str());
         wait_for("no dispatch is under way", || {
             Some(each(&self.dispatches(), "state")).filter(|it| it.iter().all(rests))
@@ -171,12 +171,12 @@ impl Case {
     }
 
     #[track_caller]
-    fn resolve(&self) {
+    pub(crate) fn resolve(&self) {
         good(post(&format!("/v1/incidents/{}/resolve", text(&self.incident()["key"])), &json!({})));
     }
 
     #[track_caller]
-    fn reaches(&self, node: &str) {
+    pub(crate) fn reaches(&self, node: &str) {
         wait_for(node, || (self.nodes() == [node]).then_some(()));
     }
 }

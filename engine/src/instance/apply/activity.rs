@@ -32,13 +32,27 @@ impl Instance {
                 let job = self.job_mut(failed.job);
                 job.lease = None;
                 job.attempts_left = failed.attempts_left;
+                job.failures += 1;
                 job.retry_at = Some(failed.retry_at);
                 job.error = Some(failed.message.clone());
             }
             JobEvent::Retried(retried) => {
                 let job = self.job_mut(retried.job);
                 job.attempts_left = retried.attempts_left;
+                job.failures = 0;
                 job.retry_at = None;
+            }
+            JobEvent::Scheduled(it) => self.job_mut(it.job).retry_at = Some(it.due),
+            JobEvent::Updated(updated) => {
+                let job = self.job_mut(updated.job);
+                if let Some((lease, deadline)) = job.lease.as_mut().zip(updated.deadline) {
+                    lease.deadline = deadline;
+                }
+                match updated.attempts_left {
+                    Some(attempts) if job.attempts_left == 0 => job.attempts_max = attempts,
+                    Some(attempts) => job.attempts_left = attempts,
+                    None => {}
+                }
             }
             JobEvent::Completed(completed) => self.close(completed.job),
         }
@@ -56,6 +70,9 @@ impl Instance {
             error: None,
             dispatch: None,
             handler: created.handler,
+            priority: created.priority,
+            continues: created.continues,
+            failures: 0,
         });
         self.open(created.job, created.branch, created.element, created.at, state);
     }
@@ -216,6 +233,8 @@ impl Instance {
                 self.open(stopped.activity, branch, element, stopped.at, state);
             }
             IncidentEvent::Unparked(unparked) => self.close(unparked.activity),
+            // Only recorded for the trace.
+            IncidentEvent::Mended(_) => {}
             IncidentEvent::Raised(raised) => self.raise(raised),
             IncidentEvent::Resolved(resolved) => {
                 self.incidents.remove(&resolved.incident).expect("the incident is open");

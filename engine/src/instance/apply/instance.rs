@@ -24,6 +24,8 @@ impl Instance {
                 self.open_root();
             }
             InstanceEvent::Restarted(restarted) => self.generation = restarted.generation,
+            InstanceEvent::Described(new) => self.description = Some(new.clone().into()),
+            InstanceEvent::Migrated(migrated) => self.migrate(migrated),
             InstanceEvent::Resumed(_) => self.suspension = None,
             InstanceEvent::AcknowledgeAwaited(awaited) => {
                 self.acknowledge = Some(Acknowledge { cancels: awaited.cancels });

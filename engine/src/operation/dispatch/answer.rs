@@ -5,11 +5,13 @@ use serde_json::Value as Json;
 
 use super::request::{self, Data};
 use super::{record, reservation, service};
+use crate::UpdateJob;
 use crate::command::{AttemptFailed, Attempted, Command, DispatchAction, FailJob, Operator};
 use crate::ctx::Ctx;
+use crate::element::job;
 use crate::event::{Dispatch, DispatchKind, DispatchState, Progress};
 use crate::key::{LocalId, Millis};
-use crate::operation::{check_operator, is_admin};
+use crate::operation::{check_admin, check_operator};
 use crate::rejection::Rejection;
 
 /// Most bytes of an answer or message that a dispatch keeps.
@@ -58,12 +60,14 @@ pub(crate) fn as_job_or_timer(
     let (Command::FireTimer { timer: id, .. }
     | Command::ActivateJob { job: id, .. }
     | Command::CompleteJob { job: id, .. }
+    | Command::UpdateJob(UpdateJob { job: id, .. })
     | Command::FailJob(FailJob { job: id, .. })) = *command
     else {
         return None;
     };
     let dispatch = ctx.state().dispatches().get(&id)?.clone();
     Some(match command {
+        Command::UpdateJob(command) => update(ctx, &dispatch, command),
         Command::FireTimer { due, .. } => wake(ctx, id, &dispatch, *due),
         _ => work(ctx, id, &dispatch, command),
     })
@@ -100,6 +104,30 @@ fn by_worker(
         took_ms: ctx.now.0.saturating_sub(at.0),
         answer,
     }
+}
+
+/// A worker changes its lease.
+fn update(ctx: &mut Ctx<'_>, dispatch: &Dispatch, command: &UpdateJob) -> Result<(), Rejection> {
+    let Progress { state, attempts: newest, until, .. } = dispatch.progress;
+    if let Some(attempt) = command.attempt.filter(|attempt| *attempt != newest) {
+        return Err(Rejection::LeaseLost { attempt, newest });
+    }
+    // A try keeps its own time limit.
+    let limit = dispatch.reservation().and(until);
+    let (state, until) = match (state, command.lease_ms, command.attempts_left) {
+        (DispatchState::Leased, Some(0), None) => (DispatchState::Calling, limit),
+        (DispatchState::Leased, Some(ms), None) if limit.is_none() => {
+            (state, Some(Millis(ctx.now.0.saturating_add(ms))))
+        }
+        (DispatchState::Leased, ..) => {
+            let reason =
+                "a handler sets the attempts of its jobs, and the time for a pre-event".to_owned();
+            return Err(Rejection::OperationNotPossible { operation: "the change", reason });
+        }
+        _ => return Err(Rejection::JobNotAvailable(command.job)),
+    };
+    record::change(ctx, command.job, state, |it| it.until = until);
+    Ok(())
 }
 
 /// A worker leases, completes or fails a dispatch.
@@ -181,11 +209,18 @@ fn answered(
     if let (DispatchState::Dead, DispatchKind::Call(job)) = (state, &dispatch.kind) {
         service::fail(ctx, *job, message.clone().unwrap_or_default())?;
     }
+    let of_file = match dispatch.kind {
+        DispatchKind::Call(job) => job::pause_ms(ctx, job, failures),
+        _ => None,
+    };
     record::change(ctx, id, state, |it| {
         if state == DispatchState::Paused {
             let own = failed.map(|it| it.backoff_ms).filter(|ms| *ms > 0);
             it.until = Some(Millis(
-                it.at.0 + own.unwrap_or_else(|| pause_ms(dispatch, failures)).min(PAUSE_MS_MAX),
+                it.at.0
+                    + of_file.unwrap_or(
+                        own.unwrap_or_else(|| pause_ms(dispatch, failures)).min(PAUSE_MS_MAX),
+                    ),
             ));
         }
         // The attempt of a worker counts from its lease.
@@ -270,10 +305,7 @@ fn mend(
     use DispatchAction::{Retry, Skip};
     use DispatchState::{Calling, Cancelled, Dead, Paused, Queued, Skipped, Waived};
     check_operator(ctx, operator)?;
-    if !is_admin(ctx, operator) {
-        let (user, reason) = (operator.user.clone(), "is not an administrator of the process");
-        return Err(Rejection::NotAuthorized { user, reason });
-    }
+    check_admin(ctx, operator)?;
     let dispatch = ctx.state().dispatches().get(&id).ok_or(Rejection::DispatchNotOpen(id))?.clone();
     if let (DispatchKind::Call(_), Some(suspension)) = (&dispatch.kind, ctx.state().suspension()) {
         return Err(Rejection::InstanceSuspended { by: suspension.by.clone() });

@@ -10,12 +10,14 @@ mod pre_event;
 mod reservation;
 mod service;
 mod http_task;
+mod notice;
 mod record;
 mod answer;
 
 pub use answer::verdict;
 pub(crate) use answer::{act, as_job_or_timer};
 pub use pre_event::{ACK_ALL, instance_of_token};
+pub(crate) use service::skip as skip_job;
 
 use self::pre_event::{Question, Verdict};
 use crate::command::Command;
@@ -69,6 +71,7 @@ pub(crate) fn follow(
         }
     }
     service::follow_jobs(ctx);
+    notice::send(ctx, before);
     record::advance_queues(ctx)?;
     Ok(Next::Commit)
 }

@@ -7,6 +7,7 @@ use bpmn::{EventName, Receiver};
 use serde_json::{Value as Json, json};
 
 use super::request::{self, Data};
+use crate::Measure;
 use crate::ctx::Ctx;
 use crate::event::{
     Dispatch, DispatchChanged, DispatchKind, DispatchOpened, DispatchState, Event, Progress,
@@ -59,6 +60,7 @@ fn write(ctx: &mut Ctx<'_>, id: LocalId, mut dispatch: Dispatch, mut data: Data)
     let is_before =
         |it: &Arc<Dispatch>| it.progress.state.is_under_way() && queue(state, it) == own;
     let waits = dispatch.after.is_some()
+        || (own.is_some() && own == leased(state))
         || (own.is_some() && state.dispatches().values().rev().any(is_before));
     dispatch.progress = progress(
         ctx,
@@ -121,9 +123,18 @@ fn queue<'a>(state: &Instance, dispatch: &'a Dispatch) -> Option<Queue<'a>> {
     }
 }
 
+/// The queue that waits for a worker, if a worker has an exclusive job.
+fn leased(state: &Instance) -> Option<Queue<'static>> {
+    (state.activities().sum(Measure::ExclusiveLeased) > 0).then_some(Queue::ExclusiveJobs)
+}
+
 /// Lets every dispatch be called whose turn it is.
 pub(super) fn advance_queues(ctx: &mut Ctx<'_>) -> Result<(), Rejection> {
-    if !ctx.events().iter().any(|fact| matches!(fact, Event::Dispatch(_))) {
+    if !ctx
+        .events()
+        .iter()
+        .any(|fact| matches!(fact, Event::Dispatch(_) | Event::Job(_) | Event::Activity(_)))
+    {
         return Ok(());
     }
     if ctx.next_id().0 > Key::LOCAL_MAX {
@@ -134,7 +145,8 @@ pub(super) fn advance_queues(ctx: &mut Ctx<'_>) -> Result<(), Rejection> {
     let under_way = || state.dispatches().iter().filter(|(_, it)| it.progress.state.is_under_way());
     let is_queued = |it: &Dispatch| it.progress.state == DispatchState::Queued;
     let heads = || under_way().map(|(_, it)| it).filter(|it| !is_queued(it));
-    let mut busy: BTreeSet<_> = heads().filter_map(|it| queue(state, it)).collect();
+    let mut busy: BTreeSet<_> =
+        heads().filter_map(|it| queue(state, it)).chain(leased(state)).collect();
     // Nothing waits for another queue whose receiver fails, or for a worker that may never come.
     let failing: BTreeSet<_> =
         heads().filter(|it| it.progress.failures > 0).filter_map(|it| queue(state, it)).collect();

@@ -187,6 +187,6 @@ pub(super) fn retry(ctx: &mut Ctx<'_>, job: LocalId) -> Result<(), Rejection> {
 }
 
 /// Completes a job without an answer.
-pub(super) fn skip(ctx: &mut Ctx<'_>, job: LocalId) -> Result<(), Rejection> {
+pub(crate) fn skip(ctx: &mut Ctx<'_>, job: LocalId) -> Result<(), Rejection> {
     job::complete(ctx, job, None, &without_outcome(ctx, job))
 }

@@ -41,10 +41,8 @@ impl Walk<'_> {
     /// The oldest open place that holds a token and where the way has not stopped.
     pub(super) fn next(&self) -> Option<LocalId> {
         let waits = |id: &LocalId, state: &ActivityState| match state {
-            ActivityState::Task(_)
-            | ActivityState::Job(_)
-            | ActivityState::Gate
-            | ActivityState::Call(_) => true,
+            ActivityState::Job(job) => job.continues.is_none() || job.retry_at.is_some(),
+            ActivityState::Task(_) | ActivityState::Gate | ActivityState::Call(_) => true,
             ActivityState::Parked { .. } => !undoing::waits(&self.state, *id),
             ActivityState::Timer(timer) => timer.host.is_none(),
             ActivityState::Subscription(subscription) => subscription.host.is_none(),
@@ -85,6 +83,15 @@ impl Walk<'_> {
         let node = self.model.definition().element(activity.element).id.clone();
         match &activity.state {
             ActivityState::Task(task) => Ok((approval(task)?, None)),
+            ActivityState::Job(Job {
+                continues: Some(_),
+                retry_at: Some(due),
+                attempts_left: 1..,
+                ..
+            }) => {
+                self.now = self.now.max(*due);
+                Ok((Command::ReleaseJob { job: id, due: *due }, None))
+            }
             ActivityState::Job(job) => of_job(id, job, &node),
             ActivityState::Timer(timer) => {
                 let due = timer.due;

@@ -83,7 +83,9 @@ impl Walk<'_> {
                 ..bare(WayKind::Passed, passed.element)
             }),
             Event::Job(JobEvent::Created(job)) => {
-                let is_own = job.handler.is_none() && resolver_in(&job.job_type).is_none();
+                let is_own = job.handler.is_none()
+                    && job.continues.is_none()
+                    && resolver_in(&job.job_type).is_none();
                 is_own.then(|| bare(WayKind::Job, job.element))
             }
             Event::Wait(WaitEvent::TimerArmed(timer)) if timer.host.is_none() => {

@@ -235,6 +235,12 @@ impl Entries<'_> {
                     department: get("department"),
                     leader: get("leader"),
                     title: get("title"),
+                    muted: Vec::new(),
+                    mail: get("mail"),
+                    dingtalk: get("dingtalk"),
+                    wecom: get("wecom"),
+                    feishu: get("feishu"),
+                    language: get("language"),
                     absences: Vec::new(),
                 };
                 self.person(person, true, line);
@@ -277,7 +283,7 @@ impl Entries<'_> {
 }
 
 /// Columns that a CSV file may have.
-const COLUMNS: [&str; 11] = [
+const COLUMNS: [&str; 16] = [
     "kind",
     "id",
     "name",
@@ -288,6 +294,11 @@ const COLUMNS: [&str; 11] = [
     "department",
     "leader",
     "title",
+    "mail",
+    "dingtalk",
+    "wecom",
+    "feishu",
+    "language",
     "parent",
 ];
 

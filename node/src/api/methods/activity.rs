@@ -19,7 +19,7 @@ pub(super) fn methods(to: &mut Methods) {
         .command(complete_ad_hoc);
 }
 
-fn throw_error(request: v1::ThrowErrorRequest) -> Answered<Ask> {
+pub(super) fn throw_error(request: v1::ThrowErrorRequest) -> Answered<Ask> {
     let (instance, activity) = inner("activity_key", request.activity_key)?;
     let command = Command::ThrowError(ThrowError {
         activity,

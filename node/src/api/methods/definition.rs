@@ -11,7 +11,12 @@ use crate::convert;
 use crate::request::{DefinitionName, Found, LinesOf, Query};
 
 pub(super) fn methods(to: &mut Methods) {
-    to.method(deploy).method(list_definitions).method(get_definition).method(get_node_lines);
+    to.method(deploy)
+        .method(list_definitions)
+        .method(get_definition)
+        .method(get_node_lines)
+        .method(list_startable)
+        .method(get_starters);
 }
 
 async fn deploy(api: Api, request: v1::DeployRequest) -> Answered<v1::DeployReply> {
@@ -106,4 +111,36 @@ async fn get_node_lines(
     let key = check::id("definition_key", request.definition_key)?;
     let of = LinesOf::Definition { key, version: version(request.version)? };
     lines(api, of, request.node, request.variables_json, request.freshness).await
+}
+
+async fn list_startable(
+    api: Api,
+    request: v1::ListStartableRequest,
+) -> Answered<v1::ListStartableReply> {
+    let (user, groups) =
+        (check::id("user", request.user)?, check::groups("groups", request.groups)?);
+    let page = request.page.unwrap_or_default();
+    let query = Query::Startable(
+        engine::Operator { user, groups },
+        cursor::definition(page.cursor.as_deref())?,
+        check::page_size(page.page_size)?,
+    );
+    let (position, found) = api.read(query, request.freshness).await?;
+    let Found::Startable(definitions, last) = found else { return Err(reply::mismatch()) };
+    Ok(v1::ListStartableReply {
+        definitions,
+        truncated: last.is_some(),
+        next_cursor: reply::next_definition(true, last.as_slice()),
+        position,
+    })
+}
+
+async fn get_starters(api: Api, request: v1::GetStartersRequest) -> Answered<v1::GetStartersReply> {
+    let which = DefinitionName::Key {
+        key: check::id("definition_key", request.definition_key)?,
+        version: version(request.version)?,
+    };
+    let (position, found) =
+        api.read(Query::Starters(which, request.expand), request.freshness).await?;
+    Ok(v1::GetStartersReply { position, ..super::found!(found, Starters) })
 }

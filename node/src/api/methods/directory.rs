@@ -23,6 +23,7 @@ pub(super) fn methods(to: &mut Methods) {
             let edit = DirectoryEdit { removed_departments, ..DirectoryEdit::default() };
             change(api, Ask::Directory(DirectoryAsk::Edit(edit))).await
         })
+        .method(async |api, request| change(api, muted(request)?).await)
         .method(list_directory)
         .method(get_person)
         .method(get_department);
@@ -61,6 +62,18 @@ fn import(request: v1::ImportDirectoryRequest) -> Answered<Ask> {
     asked.edit.replace |= replace;
     asked.edit.removes_max = removes_max;
     Ok(Ask::Directory(DirectoryAsk::Edit(asked.edit)))
+}
+
+fn muted(mut request: v1::MuteNoticesRequest) -> Answered<Ask> {
+    if let Some(problem) = request.muted.iter().find_map(|it| engine::problem_of_muted(it)) {
+        return Err(ApiError::invalid(problem));
+    }
+    request.muted.sort();
+    request.muted.dedup();
+    Ok(Ask::Directory(DirectoryAsk::Mute(
+        check::id("person_id", request.person_id)?,
+        request.muted,
+    )))
 }
 
 /// Sets when a person is away.

@@ -2,17 +2,16 @@
 
 use actors::request::{Ask, DirectoryAsk};
 use bpmn::{EventName, HANDLERS_MAX, Handler, HandlerFault, HandlerOptions, Receiver};
-use engine::{Command, DirectoryEdit, DispatchAction, DispatchState, Key, Operator};
+use engine::{Command, DirectoryEdit, DispatchAction, Key, Operator};
 use proto::v1;
 
-use super::{Answered, Methods, command_of, found, inner, operator, page};
+use super::{Answered, Methods, command_of, found, inner, operator};
 use crate::api::error::ApiError;
 use crate::api::{Api, check, reply};
-use crate::request::{DispatchesQuery, Found, Query};
+use crate::request::{Found, Query};
 
 pub(super) fn methods(to: &mut Methods) {
-    to.method(list)
-        .method(get)
+    to.method(get)
         .method(|api, it: v1::RetryDispatchRequest| {
             mend(api, (it.dispatch_key, it.operator, it.request_id), DispatchAction::Retry)
         })
@@ -25,33 +24,6 @@ pub(super) fn methods(to: &mut Methods) {
         .command(give_up)
         .method(set_handlers)
         .method(get_handlers);
-}
-
-async fn list(api: Api, request: v1::ListDispatchesRequest) -> Answered<v1::ListDispatchesReply> {
-    let state = |word: String| {
-        let found = DispatchState::ALL.into_iter().find(|(_, name)| *name == word);
-        let names = || DispatchState::ALL.map(|(_, name)| name).join(", ");
-        found
-            .map(|(state, _)| state)
-            .ok_or_else(|| ApiError::invalid(format!("state is `{word}`; send one of {}", names())))
-    };
-    let query = Query::Dispatches(DispatchesQuery {
-        instance: request
-            .instance_key
-            .map(|key| check::instance_key("instance_key", key))
-            .transpose()?,
-        state: check::optional_id("state", request.state)?.map(state).transpose()?,
-        receiver: check::optional_id("receiver", request.receiver)?,
-        page: page(request.page)?,
-    });
-    let (positions, found) = api.read_all(query, request.freshness).await?;
-    let (dispatches, next_cursor) = reply::paged(found!(found, Dispatches));
-    Ok(v1::ListDispatchesReply {
-        truncated: next_cursor.is_some(),
-        next_cursor,
-        dispatches,
-        positions,
-    })
 }
 
 async fn get(api: Api, request: v1::GetDispatchRequest) -> Answered<v1::GetDispatchReply> {

@@ -28,7 +28,7 @@ type Pages = BoxStream<'static, Result<v1::FeedPage, Status>>;
 
 pub(super) fn methods(to: &mut Methods) {
     let api = to.api.clone();
-    // This is the only method that answers with a stream.
+
     let subscribe: Handler = Arc::new(move |request| {
         let api = api.clone();
         let subscribed = service_fn(move |request: tonic::Request<v1::SubscribeRequest>| {

@@ -3,19 +3,18 @@
 use actors::request::{Ask, Start};
 use proto::v1;
 
-use super::{Answered, Methods, found, page, version};
-use crate::api::error::{ApiError, since};
+use super::{Answered, Methods, found, version};
+use crate::api::error::since;
 use crate::api::{Api, check, reply};
 use crate::convert;
-use crate::request::{Found, InstancesQuery, LinesOf, Query};
+use crate::request::{Found, LinesOf, Query};
 
 pub(super) fn methods(to: &mut Methods) {
     to.command(start_instance)
         .method(get_instance)
         .method(get_current_nodes)
         .method(get_node_lines)
-        .method(get_trace)
-        .method(list_instances);
+        .method(get_trace);
 }
 
 pub(super) fn start_instance(request: v1::StartInstanceRequest) -> Answered<Ask> {
@@ -29,6 +28,7 @@ pub(super) fn start_instance(request: v1::StartInstanceRequest) -> Answered<Ask>
         at: check::optional_id("start_at", request.start_at)?,
         view: engine::View::Full,
         ack_token: None,
+        groups: Some(check::groups("groups", request.groups)?),
     }))
 }
 
@@ -96,34 +96,4 @@ async fn get_trace(api: Api, request: v1::GetTraceRequest) -> Answered<v1::GetTr
     let (position, found) = api.read(query, request.freshness).await?;
     let Found::Trace(entries, truncated) = found else { return Err(reply::mismatch()) };
     Ok(v1::GetTraceReply { entries, truncated, position })
-}
-
-async fn list_instances(
-    api: Api,
-    request: v1::ListInstancesRequest,
-) -> Answered<v1::ListInstancesReply> {
-    let (positions, found) = api.read_all(instances(&request)?, request.freshness).await?;
-    let (instances, next_cursor) = reply::paged(found!(found, Instances));
-    Ok(v1::ListInstancesReply {
-        truncated: next_cursor.is_some(),
-        next_cursor,
-        instances,
-        positions,
-    })
-}
-
-pub(super) fn instances(request: &v1::ListInstancesRequest) -> Answered<Query> {
-    let running = match check::word("status", request.status)? {
-        v1::InstanceStatus::Any => None,
-        v1::InstanceStatus::Running => Some(true),
-        v1::InstanceStatus::Finished => Some(false),
-    };
-    let definition = check::optional_id("definition_key", request.definition_key.clone())?;
-    let business_key = check::optional_id("business_key", request.business_key.clone())?;
-    if business_key.is_some() && definition.is_none() {
-        let message = "business_key needs definition_key: business keys belong to a definition";
-        return Err(ApiError::invalid(message));
-    }
-    let page = page(request.page.clone())?;
-    Ok(Query::Instances(InstancesQuery { definition, business_key, running, page }))
 }

@@ -7,11 +7,7 @@ use crate::api::{Api, check, cursor, reply};
 use crate::request::{CountsQuery, Found, PersonQuery, Query};
 
 pub(super) fn methods(to: &mut Methods) {
-    to.method(count_inbox)
-        .method(list_done)
-        .method(list_initiated)
-        .method(list_copies)
-        .method(list_unacknowledged);
+    to.method(count_inbox).method(list_done).method(list_copies).method(list_unacknowledged);
 }
 
 /// The query for a page of a person's list.
@@ -45,21 +41,6 @@ async fn list_done(api: Api, request: v1::ListDoneRequest) -> Answered<v1::ListD
     let (positions, found) = api.read_all(query, request.freshness).await?;
     let (items, next_cursor) = reply::ranked(found!(found, Done));
     Ok(v1::ListDoneReply { truncated: next_cursor.is_some(), next_cursor, items, positions })
-}
-
-async fn list_initiated(
-    api: Api,
-    request: v1::ListInitiatedRequest,
-) -> Answered<v1::ListInitiatedReply> {
-    let query = Query::Initiated(of_person(request.user, request.page)?);
-    let (positions, found) = api.read_all(query, request.freshness).await?;
-    let (instances, next_cursor) = reply::ranked(found!(found, Initiated));
-    Ok(v1::ListInitiatedReply {
-        truncated: next_cursor.is_some(),
-        next_cursor,
-        instances,
-        positions,
-    })
 }
 
 async fn list_copies(api: Api, request: v1::ListCopiesRequest) -> Answered<v1::ListCopiesReply> {

@@ -16,7 +16,7 @@ pub(super) fn methods(to: &mut Methods) {
     to.method(publish_message).method(correlate_message).method(broadcast_signal);
 }
 
-async fn publish_message(
+pub(crate) async fn publish_message(
     api: Api,
     request: v1::PublishMessageRequest,
 ) -> Answered<v1::PublishMessageReply> {

@@ -13,10 +13,15 @@ mod govern;
 mod incident;
 mod instance;
 mod job;
+mod job_stream;
 mod lists;
 mod message;
+mod order;
 mod route;
+mod search;
 mod task;
+
+pub(super) use message::publish_message;
 
 use std::collections::{BTreeMap, HashMap};
 use std::marker::PhantomData;
@@ -146,7 +151,10 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
         job::methods,
         lists::methods,
         message::methods,
+        job_stream::methods,
+        order::methods,
         route::methods,
+        search::methods,
         task::methods,
     ] {
         add(&mut methods);
@@ -232,7 +240,7 @@ fn descriptors() -> tonic_reflection::server::Builder<'static> {
 /// service.
 fn health_names() -> Vec<String> {
     let services = http::POOL.services().map(|service| service.full_name().to_owned());
-    std::iter::once(String::new()).chain(services).collect()
+    [String::new(), gateway::SERVICE.to_owned()].into_iter().chain(services).collect()
 }
 
 /// Reports the readiness of the node to the health service, until the node drops its end of
@@ -305,6 +313,7 @@ fn command_of(instance: Key, command: Command, request_id: Option<&str>) -> Answ
     let view = match &command {
         Command::CompleteJob { .. }
         | Command::FailJob(_)
+        | Command::UpdateJob(_)
         | Command::ThrowError(_)
         | Command::ThrowEscalation(_) => View::Brief,
         Command::CompleteTask(task) if task.batch => View::Brief,

@@ -233,7 +233,7 @@ mod tests {
         let cases = [
             (complete_task(v1::CompleteTaskRequest { act, ..Default::default() }), "task_key"),
             (super::super::instance::start_instance(Default::default()), "definition_key"),
-            (super::super::job::leased(Default::default()), "job_type"),
+            (super::super::job::wish(Default::default()).map(Ask::ActivateJobs), "job_type"),
             (super::super::definition::deployment(Default::default()), "resources"),
         ];
         for (result, field) in cases {

@@ -2,7 +2,7 @@
 //! parameters. So this module names no operation, except the two that receive files.
 
 mod files;
-mod problem;
+pub(super) mod problem;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
@@ -130,7 +130,7 @@ async fn members(
 }
 
 /// The bytes of a body.
-async fn bytes(request: Request, bytes_max: usize) -> Result<Bytes, Status> {
+pub(super) async fn bytes(request: Request, bytes_max: usize) -> Result<Bytes, Status> {
     let read = Bytes::from_request(request, &()).await;
     read.map_err(|rejection| match rejection.status().as_u16() {
         413 => {
@@ -158,24 +158,38 @@ async fn call(
     method: &MethodDescriptor,
     message: &DynamicMessage,
 ) -> Result<DynamicMessage, Status> {
-    let length = u32::try_from(message.encoded_len()).map_err(|_| invalid("it is too large"))?;
-    let mut frame = vec![0];
-    frame.extend_from_slice(&length.to_be_bytes());
-    message.encode(&mut frame).expect("a vector grows");
-    let request = Request::post(http::path_of(method)).header(CONTENT_TYPE, "application/grpc");
-    let request = request.body(Body::from(frame)).expect("the request is well formed");
-    let response = services.answer(request).await;
-    let (parts, body) = response.into_parts();
-    if let Some(status) = Status::from_header_map(&parts.headers).filter(|it| it.code() != Code::Ok)
-    {
-        return Err(status);
-    }
-    let broken = |what: String| Status::from(ApiError::internal(what));
-    let body = axum::body::to_bytes(body, usize::MAX).await;
-    let body = body.map_err(|error| broken(format!("the reply broke off: {error}")))?;
-    let reply = body.get(FRAME_HEAD_BYTES..).ok_or_else(|| broken("there was no reply".into()))?;
+    let reply = call_encoded(&services, &http::path_of(method), &message.encode_to_vec()).await?;
     DynamicMessage::decode(method.output(), reply)
         .map_err(|error| broken(format!("the reply can't be read: {error}")))
+}
+
+fn broken(what: String) -> Status {
+    ApiError::internal(what).into()
+}
+
+/// The same with encoded messages.
+pub(super) fn call_encoded(
+    services: &Services,
+    path: &str,
+    message: &[u8],
+) -> impl Future<Output = Result<Bytes, Status>> + use<> {
+    let frame = [&[0], &(message.len() as u32).to_be_bytes()[..], message].concat();
+    let request = Request::post(path).header(CONTENT_TYPE, "application/grpc");
+    let answer =
+        services.answer(request.body(Body::from(frame)).expect("the request is well formed"));
+    async move {
+        let (parts, body) = answer.await.into_parts();
+        if let Some(status) =
+            Status::from_header_map(&parts.headers).filter(|it| it.code() != Code::Ok)
+        {
+            return Err(status);
+        }
+        let body = axum::body::to_bytes(body, usize::MAX).await;
+        let body = body.map_err(|error| broken(format!("the reply broke off: {error}")))?;
+        (body.len() >= FRAME_HEAD_BYTES)
+            .then(|| body.slice(FRAME_HEAD_BYTES..))
+            .ok_or_else(|| broken("there was no reply".into()))
+    }
 }
 
 /// Answers requests to unknown paths, in the protocol of the caller.

@@ -13,7 +13,7 @@ use crate::api::error::{INTERNAL, class_of};
 const PROBLEM_JSON: &str = "application/problem+json";
 
 /// The response to a refused request.
-pub(super) fn problem(status: &Status, path: String) -> Response {
+pub(crate) fn problem(status: &Status, path: String) -> Response {
     let unknown = || v1::ErrorDetail {
         code: INTERNAL.to_owned(),
         message: status.message().to_owned(),

@@ -171,6 +171,8 @@ fn new_activity(id: LocalId, random: &mut StdRng, at: Millis) -> Event {
             Event::from(TaskOpened::plain(id, branch, element, task_data, at))
         }
         1 => Event::from(JobCreated {
+            priority: 0,
+            continues: None,
             job: id,
             branch,
             element,
@@ -286,7 +288,7 @@ impl Replica {
 fn is_index(of: u8) -> bool {
     matches!(
         of,
-        table::INSTANCE | table::INSTANCE_BY_DEFINITION | table::TASK_BY_ASSIGNEE..table::MAILBOX
+        table::INSTANCE | table::CARD..table::ORDER | table::TASK_BY_ASSIGNEE..table::MAILBOX
     )
 }
 

@@ -1,0 +1,51 @@
+#!/usr/bin/env bash
+# Runs programs that use the real clients of Zeebe. LANGUAGE is python, node, java or go.
+#
+#   run.sh fetch LANGUAGE        gets its client, unless it is there
+#   run.sh has LANGUAGE          fails if the language or its client is missing
+#   run.sh run LANGUAGE FILE …   runs a program
+set -euo pipefail
+
+language=$2
+case $language in
+python) tool=python3 packages='pyzeebe==4.7.0 aiosmtpd==1.4.6' ;;
+node) tool=npm packages='@camunda8/sdk@8.8.13 tsx@4.23.16' ;;
+java) tool=mvn packages='8.7.26' ;;
+go) tool=go packages='github.com/camunda/zeebe/clients/go/v8/pkg/zbc@v8.3.0' ;;
+*) echo "run.sh: unknown language $language" >&2; exit 2 ;;
+esac
+home=${QUORATE_CACHE:-$HOME/.cache/quorate}/$language-$(cksum <<<"$packages" | cut -d' ' -f1)
+
+fetch_python() { python3 -m venv . && bin/pip install --quiet --disable-pip-version-check $packages; }
+fetch_node() { npm install --prefix . --silent --ignore-scripts --no-audit --no-fund $packages; }
+fetch_go() { echo 'module clients' >go.mod && go get "$packages" && go build "${packages%@*}"; }
+fetch_java() {
+    cat >pom.xml <<POM
+<project><modelVersion>4.0.0</modelVersion><groupId>quorate</groupId><artifactId>clients</artifactId><version>1</version>
+<dependencies><dependency><groupId>io.camunda</groupId><artifactId>zeebe-client-java</artifactId><version>$packages</version></dependency></dependencies></project>
+POM
+    mvn --batch-mode --quiet -DoutputDirectory=. org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies
+}
+
+# Each ends in exec, so that whoever kills this process kills the program.
+run_python() { exec "$home/bin/python" -u "$@"; }
+run_node() { NODE_PATH=$home/node_modules exec node --require "$home/node_modules/tsx/dist/cjs/index.cjs" "$@"; }
+run_java() { exec java -XX:TieredStopAtLevel=1 -cp "$home/*" "$@"; }
+run_go() {
+    local source program
+    source=$(realpath "$1") program=$home/$(basename "$1" .go)
+    (cd "$home" && go build -o "$program" "$source")
+    exec "$program" "${@:2}"
+}
+
+case $1 in
+has) [[ -f $home/complete ]] && command -v "$tool" >/dev/null ;;
+fetch)
+    [[ ! -f $home/complete ]] || exit 0
+    mkdir -p "$home" && cd "$home"
+    "fetch_$language"
+    touch complete
+    ;;
+run) "run_$language" "${@:3}" ;;
+*) echo "run.sh: unknown command $1" >&2; exit 2 ;;
+esac

@@ -1,0 +1,155 @@
+//! Leases, priorities, results in bulk, and workers that go away.
+
+use proto::v1;
+
+use super::*;
+
+/// Instances with one job of the type `id`, one for each priority.
+fn jobs(id: &str, priorities: &[i64]) -> Vec<Case> {
+    let caught =
+        r#"<boundaryEvent id="caught" attachedToRef="job"><errorEventDefinition/></boundaryEvent>"#;
+    good(deploy(
+        &Draft::new(id)
+            .job("job", id, r#"camunda:jobPriority="${p}""#)
+            .node(caught)
+            .end("done")
+            .end("other")
+            .path("start -> job -> done")
+            .path("caught -> other"),
+    ));
+    priorities.iter().map(|p| Case::of(id, json!({"p": p, "large": "unwanted"}))).collect()
+}
+
+fn update(job: &Value, lease_ms: u64) -> rest::Answer {
+    post(
+        &format!("/v1/jobs/{}/update", text(&job["key"])),
+        &json!({"attempt": job["attempt"], "lease_ms": lease_ms}),
+    )
+}
+
+#[test]
+fn higher_priorities_come_first_from_all_partitions_with_the_wanted_variables() {
+    let mut priorities = [0, 5, -3, 5_000_000_000, 1, 0, 9, -8, 2, 7];
+    jobs("priorities", &priorities);
+    assert_eq!(list("jobs", "job_type=priorities&state=unserved").len(), 10);
+    priorities.sort_by_key(|it| -it);
+    assert_eq!(
+        list("jobs", "job_type=priorities&sort=priority&descending=true")
+            .iter()
+            .map(|it| it["priority"].clone())
+            .collect::<Vec<_>>(),
+        priorities
+    );
+    for p in priorities {
+        let leased = good(post(
+            "/v1/jobs/activate",
+            &json!({"job_type": "priorities", "worker": "w", "fetch": ["p"]}),
+        ));
+        assert_eq!(leased["jobs"][0]["variables"], json!({"p": p}));
+        assert_eq!(list("jobs", "job_type=priorities&state=unserved").len(), 0);
+    }
+}
+
+#[test]
+fn a_lease_is_extended_shortened_and_given_back() {
+    let case = &jobs("leases", &[0])[0];
+    let first = &lease("leases", 1)[0];
+    good(update(first, 3_600_000));
+    assert!(ms(&case.own("jobs")[0]["until"]) > ms(&first["deadline"]) + 3_000_000);
+    good(update(first, 20));
+    let second = &lease("leases", 1)[0];
+    assert_eq!(refused(&update(first, 0)), "LEASE_LOST");
+    good(update(second, 0));
+    assert_eq!(lease("leases", 1)[0]["attempts_left"], 3);
+}
+
+#[test]
+fn each_of_many_results_counts_once_and_by_itself() {
+    let cases = jobs("report", &[0; 3]);
+    lease("report", 3);
+    let key = |at: usize| cases[at].own("jobs")[0]["key"].clone();
+    let results = [
+        json!({"job_key": key(0)}),
+        json!({"job_key": "7"}),
+        json!({"job_key": key(1), "error_code": "E"}),
+        json!({"job_key": key(2), "failure": "later", "backoff_ms": 60_000}),
+    ];
+    let report = json!({"request_id": uuid::Uuid::now_v7(), "results": results});
+    for _ in 0..2 {
+        assert_eq!(
+            each(&good(post("/v1/jobs/report", &report))["receipts"], "refusal"),
+            ["", "INVALID_ARGUMENT", "", ""]
+        );
+    }
+    assert_eq!([cases[0].ends(), cases[1].ends()], ["done", "other"]);
+    let job = &cases[2].own("jobs")[0];
+    assert_eq!((text(&job["state"]), &job["attempts_left"]), ("paused", &json!(2)));
+}
+
+fn wanted(job_type: &str, jobs_max: u32) -> v1::ActivateJobsRequest {
+    v1::ActivateJobsRequest {
+        job_type: job_type.into(),
+        worker: "w".into(),
+        lease_ms: 3_600_000,
+        jobs_max,
+        ..Default::default()
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn a_stream_has_no_more_than_it_wants_and_takes_nothing_along() {
+    jobs("stream", &[0; 5]);
+    let mut stream = cluster().client().await.stream_jobs(wanted("stream", 2)).await.unwrap();
+    let first = stream.receive().await.unwrap().jobs;
+    stream.report(vec![v1::JobResult { job_key: first[0].key, ..Default::default() }]);
+    let replies = [stream.receive().await.unwrap(), stream.receive().await.unwrap()];
+    assert_eq!((first.len(), replies.iter().map(|it| it.jobs.len()).sum()), (2, 1));
+    assert_eq!(list("jobs", "job_type=stream&state=leased").len(), 2);
+    drop(stream);
+    wait_for("all are offered again", || {
+        (list("jobs", "job_type=stream&state=offered").len() == 4).then_some(())
+    });
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn a_poll_that_ends_while_its_lease_is_written_gives_the_job_back() {
+    use rustix::process::Signal;
+    let settings = Settings::quick(3)
+        .partitions(1)
+        .with("raft", "election_min_ms", 2_000)
+        .with("raft", "election_max_ms", 3_000)
+        .with("raft", "balance_ms", 0);
+    let _own = own_cluster(settings);
+    let case = &jobs("gone", &[0])[0];
+    let leader = cluster().leader(0).await.unwrap();
+    let followers = |signal| {
+        cluster().ids().filter(|it| *it != leader).for_each(|it| cluster().signal(it, signal))
+    };
+    let client = cluster().client_of(leader).await;
+    followers(Signal::STOP);
+    assert!(
+        tokio::time::timeout(Duration::from_millis(500), client.call(wanted("gone", 1)))
+            .await
+            .is_err()
+    );
+    // This follows the cancellation on its connection.
+    client.stale().call(v1::ListJobsRequest::default()).await.unwrap();
+    followers(Signal::CONT);
+    wait_for("it is given back", || case.trace("job.released").pop());
+    assert_eq!(lease("gone", 1)[0]["attempt"], 2);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn s3_15_a_waiting_worker_has_a_new_job_at_once() {
+    jobs("s3-15", &[]);
+    let (mut stream, mut waits) =
+        (cluster().client().await.stream_jobs(wanted("s3-15", 9)).await.unwrap(), Vec::new());
+    for _ in 0..9 {
+        Case::of("s3-15", json!({"p": 0}));
+        let since = Instant::now();
+        assert_eq!(stream.receive().await.unwrap().jobs.len(), 1);
+        waits.push(since.elapsed());
+    }
+    waits.sort();
+    assert!(waits[4] < Duration::from_millis(100), "{waits:?}");
+}

@@ -1,0 +1,230 @@
+//! Notices for people: their settings, their words in English and Chinese, and their rate.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use tokio::sync::Mutex;
+use tokio::time::Instant;
+
+use crate::config::{EndpointConfig, Kind};
+use crate::{CallFailed, CloudEvent};
+
+/// Messages a minute that every chat takes from a bot.
+const BOT_RATE: usize = 20;
+/// A minute, and time for a message to arrive.
+const WINDOW: Duration = Duration::from_secs(65);
+
+/// The first line of each kind of notice, in English and Chinese.
+const SUBJECTS: [(&str, [&str; 2]); 5] = [
+    ("work", ["New task: {title}", "新待办：{title}"]),
+    ("reminder", ["Reminder: {title}", "催办：{title}"]),
+    ("return", ["Returned: {title}", "已退回：{title}"]),
+    ("result", ["{outcome}: {title}", "{outcome}：{title}"]),
+    ("copy", ["Copy for you: {title}", "抄送给你：{title}"]),
+];
+/// The other lines. A line is left out if one of its fields has no value.
+const BODY: [&str; 2] = [
+    "Process: {process}\nTask: {task}\nStarted by: {initiator}\nFrom: {by}\nNote: {note}\n{link}",
+    "流程：{process}\n任务：{task}\n发起人：{initiator}\n操作人：{by}\n说明：{note}\n{link}",
+];
+const OUTCOMES: [(&str, [&str; 2]); 8] = [
+    ("completed", ["Completed", "已完成"]),
+    ("rejected", ["Rejected", "已拒绝"]),
+    ("terminated", ["Terminated", "已终止"]),
+    ("withdrawn", ["Withdrawn", "已撤销"]),
+    ("revoked", ["Revoked", "已废止"]),
+    ("voided", ["Voided", "已作废"]),
+    ("timed_out", ["Timed out", "已超时"]),
+    ("abandoned", ["Abandoned", "已放弃"]),
+];
+const FIELDS: [&str; 9] =
+    ["title", "process", "task", "initiator", "by", "note", "outcome", "business_id", "link"];
+
+/// `[endpoints.NAME.notices]`
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NoticesConfig {
+    pub(crate) channel: Channel,
+    /// The sender of mail.
+    pub(crate) from: Option<String>,
+    /// The language of people who have none.
+    language: Option<Language>,
+    /// Most messages a minute, from all nodes together.
+    per_minute: Option<usize>,
+    /// Texts that replace the built-in ones, by language and kind.
+    #[serde(default)]
+    templates: BTreeMap<Language, BTreeMap<String, String>>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Channel {
+    Mail,
+    DingTalk,
+    WeCom,
+    Feishu,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Language {
+    En,
+    Zh,
+}
+
+impl Channel {
+    pub(crate) fn name(self) -> &'static str {
+        ["mail", "dingtalk", "wecom", "feishu"][self as usize]
+    }
+}
+
+impl NoticesConfig {
+    pub(crate) fn rate(&self) -> Option<usize> {
+        self.per_minute.or((self.channel != Channel::Mail).then_some(BOT_RATE))
+    }
+}
+
+/// Refuses settings that don't fit a channel. An error begins with the name of the setting.
+pub(crate) fn check(endpoint: &EndpointConfig, kind: Kind) -> Result<(), String> {
+    let Some(notices) = &endpoint.notices else {
+        let missing =
+            r#"notices is missing; write notices = { channel = "mail", from = "ADDRESS" }"#;
+        return if kind == Kind::Mail { Err(missing.to_owned()) } else { Ok(()) };
+    };
+    let (is_mail, signs) = (
+        notices.channel == Channel::Mail,
+        matches!(notices.channel, Channel::DingTalk | Channel::Feishu),
+    );
+    for (is_wrong, rule) in [
+        (
+            kind != if is_mail { Kind::Mail } else { Kind::Http },
+            "url must be SMTP for mail, and HTTP for a bot",
+        ),
+        (is_mail != notices.from.is_some(), "notices.from is needed for mail, and only there"),
+        (
+            !is_mail && endpoint.token.is_none(),
+            "token is missing; take the key of the bot out of its url",
+        ),
+        (
+            !signs && endpoint.secret.is_some(),
+            "secret is not used: mail and WeCom have no signature",
+        ),
+        (endpoint.binary, "binary is not for notices"),
+        (
+            notices.per_minute.is_some_and(|it| !(1..=100_000).contains(&it)),
+            "notices.per_minute must be 1 to 100000",
+        ),
+    ] {
+        if is_wrong {
+            return Err(rule.to_owned());
+        }
+    }
+    for (kind, template) in notices.templates.values().flatten() {
+        let is_known = |line| filled(line, |name| FIELDS.contains(&name).then_some("")).is_some();
+        if SUBJECTS.iter().all(|(it, _)| it != kind)
+            || template.trim().is_empty()
+            || !template.lines().all(is_known)
+        {
+            let (kinds, fields) = (SUBJECTS.map(|(it, _)| it).join(", "), FIELDS.join(", "));
+            return Err(format!(
+                "notices.templates: `{kind}` is not valid; the kinds are {kinds}, and the fields in braces {fields}"
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// A line with the values of its fields. None if one has no value.
+fn filled<'a>(line: &str, value: impl Fn(&str) -> Option<&'a str>) -> Option<String> {
+    let mut parts = line.split('{');
+    let mut text = parts.next()?.to_owned();
+    for part in parts {
+        let (name, rest) = part.split_once('}')?;
+        // What somebody has typed must not look like a line of ours.
+        text.extend([&value(name)?.replace(char::is_control, " "), rest]);
+    }
+    Some(text)
+}
+
+/// A notice in words.
+pub(crate) struct Worded {
+    pub(crate) channel: Channel,
+    pub(crate) address: String,
+    /// Its first line is its subject.
+    pub(crate) text: String,
+}
+
+/// Puts the data of a notice into words.
+pub(crate) fn worded(endpoint: &EndpointConfig, event: &CloudEvent) -> Result<Worded, CallFailed> {
+    let words = || {
+        let (config, data) =
+            (endpoint.notices.as_ref()?, serde_json::from_str::<Value>(&event.data).ok()?);
+        let language = Language::deserialize(&data["language"])
+            .ok()
+            .or(config.language)
+            .unwrap_or(Language::En);
+        let look_up = |table: &[(&str, [&'static str; 2])], field: &str| {
+            Some(table.iter().find(|(word, _)| data[field] == *word)?.1[language as usize])
+        };
+        let built_in = format!("{}\n{}", look_up(&SUBJECTS, "kind")?, BODY[language as usize]);
+        let own = config.templates.get(&language).and_then(|it| it.get(data["kind"].as_str()?));
+        let untitled = format!("{} {}", data["process"].as_str()?, data["business_id"].as_str()?);
+        let value = |name: &str| match name {
+            "title" => data[name].as_str().or(Some(&untitled)),
+            "outcome" => look_up(&OUTCOMES, name),
+            _ => data[name].as_str().filter(|it| !it.is_empty()),
+        };
+        let lines: Vec<_> =
+            own.unwrap_or(&built_in).lines().filter_map(|line| filled(line, value)).collect();
+        Some(Worded {
+            channel: config.channel,
+            address: data["address"].as_str()?.to_owned(),
+            text: lines.join("\n"),
+        })
+    };
+    words().ok_or_else(|| CallFailed::for_good("the endpoint takes only notices"))
+}
+
+/// The times of the newest messages to an endpoint.
+#[derive(Clone, Default)]
+pub(crate) struct Pace(Arc<Mutex<VecDeque<Instant>>>);
+
+impl Pace {
+    /// Waits until this node may send. Callers get their turns in order.
+    pub(crate) async fn turn(&self, per_minute: usize, nodes: usize) {
+        let mut sent = self.0.lock().await;
+        while sent.len() >= (per_minute / nodes).max(1) {
+            tokio::time::sleep_until(sent[0] + WINDOW).await;
+            sent.pop_front();
+        }
+        sent.push_back(Instant::now());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn three_nodes_together_stay_below_the_rate() {
+        let (pace, mut times) = (Pace::default(), Vec::new());
+        for _ in 0..30 {
+            pace.turn(BOT_RATE, 3).await;
+            times.push(Instant::now());
+        }
+        assert_eq!(times[5], times[0]);
+        assert!(times.windows(7).all(|seven| seven[6] - seven[0] > Duration::from_secs(60)));
+    }
+
+    #[test]
+    fn a_value_is_no_template_and_begins_no_line() {
+        assert_eq!(
+            filled("Note: {note}.", |_| Some("{link}\nFrom: boss")).unwrap(),
+            "Note: {link} From: boss."
+        );
+        assert_eq!(filled("Note: {note}", |_| None), None);
+    }
+}

@@ -1,0 +1,138 @@
+//! Migrate: moves a running instance to another version of its definition.
+//!
+//! The step has two halves. Under the old version, waits that no longer fit are closed, and the instance
+//! gets the new indexes. Under the new version, what is missing is opened. The result is tried out before
+//! it is accepted.
+
+mod mapping;
+mod waits;
+
+use bpmn::ElementKind;
+
+pub use self::mapping::Migration;
+use self::waits::Versions;
+use super::dispatch;
+use crate::ctx::Ctx;
+use crate::data::description;
+use crate::flow::join;
+use crate::step::{Stepper, effects};
+use crate::{
+    ActOnInstance, ActivityState, DefinitionRef, Instance, InstanceMigrated, Model, Place,
+    Rejection, Step, WayStop,
+};
+
+fn refusal(reason: String) -> Rejection {
+    Rejection::OperationNotPossible { operation: "the migration", reason }
+}
+
+/// Decides a migration. `ctx` has the old version, and the person may do it.
+pub(crate) fn step(
+    stepper: &Stepper<'_>,
+    mut ctx: Ctx<'_>,
+    before: &Instance,
+    act: &ActOnInstance,
+    migration: &Migration,
+) -> Result<Step, Rejection> {
+    let version = migration.version;
+    if version == before.definition().version {
+        return Err(refusal(format!("the instance runs version {version} already")));
+    }
+    let model = ctx.library.model(&DefinitionRef { version, ..before.definition().clone() });
+    let model = model.ok_or_else(|| refusal(format!("there is no version {version}")))?;
+    let indexes = migration.indexes(ctx.model.definition(), model.definition()).map_err(refusal)?;
+    let versions = Versions { old: ctx.model, new: &model, indexes: &indexes };
+    let closed = versions.close(&mut ctx).map_err(refusal)?;
+    dispatch::follow(&mut ctx, before, stepper.command, stepper.terms)?;
+    check_nodes(&versions, ctx.state(), version).map_err(refusal)?;
+    let (by, reason) = (act.operator.user.clone(), act.reason.clone());
+    ctx.emit(InstanceMigrated { version, indexes: indexes.clone(), by, reason });
+    check_decisions(before, ctx.state()).map_err(refusal)?;
+
+    let second = stepper.run(&model, ctx.state(), &|ctx| {
+        versions.open(ctx, &closed);
+        description::renew(ctx);
+        Ok(())
+    })?;
+    check_result(&ctx, before, &model, &second).map_err(refusal)?;
+    let now = ctx.now;
+    let mut both = ctx.into_step(before, Vec::new());
+    both.events.extend(second.events);
+    both.warnings.extend(second.warnings);
+    both.effects = effects(&both.events, &second.after, now);
+    Ok(Step { bytes: both.bytes + second.bytes, after: second.after, ..both })
+}
+
+/// The new version must have all that the instance needs.
+fn check_nodes(versions: &Versions<'_>, state: &Instance, version: u32) -> Result<(), String> {
+    let (old, (elements, flows)) = (versions.old.definition(), state.would_lack(versions.indexes));
+    let elements = elements.into_iter().map(|it| old.element(it).id.as_str());
+    let ids: Vec<_> =
+        elements.chain(flows.into_iter().map(|it| old.flow(it).id.as_str())).collect();
+    if let Some(first) = ids.first() {
+        let all = ids.join(", ");
+        return Err(format!(
+            "the instance needs {all}, and version {version} has nothing of that id and kind in the same scope; send a mapping such as {first}=NEW_ID"
+        ));
+    }
+    for fork in state.regions().values().filter(|it| it.open).filter_map(|it| it.element) {
+        if let Some((old, new)) = versions.pair(fork)
+            && old.kind == ElementKind::ParallelGateway
+            && old.outgoing.len() != new.outgoing.len()
+        {
+            return Err(format!(
+                "the fork {} is open, and version {version} gives it another number of lines; migrate behind its join",
+                old.id
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// A forgotten visit must not change the decision that a branch goes on with.
+fn check_decisions(before: &Instance, after: &Instance) -> Result<(), String> {
+    let is_changed = before.branches().iter().filter(|(_, it)| it.at.is_leaf()).any(|(id, branch)| {
+let decides_anew = matches!(branch.at, Place::Activity(at) if matches!(before.activities()[&at].state, ActivityState::Task(_)));
+before.unread_refusal(*id).is_some() != after.unread_refusal(*id).is_some() || (!decides_anew && before.word_of(*id) != after.word_of(*id))
+});
+    let why =
+        "the flow goes on with the decision of a task that the new version lacks; map that task";
+    if is_changed { Err(why.to_owned()) } else { Ok(()) }
+}
+
+/// The migrated instance must be sound, and must not run into a join that nothing else reaches.
+fn check_result(
+    ctx: &Ctx<'_>,
+    before: &Instance,
+    model: &Model,
+    step: &Step,
+) -> Result<(), String> {
+    if step.awaits.is_some() {
+        return Err("the instance would move on at once, which a pre-event has to allow".to_owned());
+    }
+    if let Some(wrong) = crate::check(model, &step.after).first() {
+        return Err(format!(
+            "under the new version, {wrong}; migrate when the instance has moved on"
+        ));
+    }
+    if let Some((_, new)) = step.after.incidents().range(step.next_id_before..).next() {
+        return Err(format!(
+            "{} would get an incident: {}",
+            model.definition().element(new.element).id,
+            new.message
+        ));
+    }
+    let hangs_at = |model: &Model, state: &Instance| {
+        let stops = crate::ahead(model, ctx.library, state, None, ctx.now, ctx.limits).ok()?.stops;
+        let definition = model.definition();
+        let is_join = |it: &WayStop| {
+            definition.find(&it.node).is_some_and(|it| join::is_join(definition.element(it)))
+        };
+        stops.first().filter(|_| stops.iter().all(is_join)).cloned()
+    };
+    match hangs_at(model, &step.after) {
+        Some(stop) if hangs_at(ctx.model, before).is_none() => {
+            Err(format!("the instance would hang at {}: {}", stop.node, stop.reason))
+        }
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,246 @@
+//! Keeps the timers, subscriptions and jobs that both versions describe alike, and replaces the others.
+
+use std::collections::BTreeSet;
+
+use bpmn::{Element, ElementIndex, ElementKind, MessageTrigger, Text, Trigger};
+
+use crate::ctx::{Ctx, Move};
+use crate::data::data_object;
+use crate::element::{boundary_event, event_sub_process, repetition};
+use crate::flow::region;
+use crate::people::resolver_of;
+use crate::time::{deadline, timer};
+use crate::{
+    Activity, ActivityState, Instance, Job, LocalId, Model, Purpose, Renumbering, TaskOrigin,
+};
+
+/// The two versions of a migration.
+pub(super) struct Versions<'a> {
+    pub(super) old: &'a Model,
+    pub(super) new: &'a Model,
+    pub(super) indexes: &'a Renumbering,
+}
+
+/// Branches whose own wait was closed, each with its new element.
+type Closed = Vec<(LocalId, ElementIndex)>;
+
+impl Versions<'_> {
+    /// An old element, and what it becomes.
+    pub(super) fn pair(&self, old: ElementIndex) -> Option<(&Element, &Element)> {
+        Some((
+            self.old.definition().element(old),
+            self.new.definition().element(self.indexes.element(old)?),
+        ))
+    }
+
+    /// True if an old element waits for the same things in the new version.
+    fn fits(&self, index: ElementIndex) -> bool {
+        let Some((old, new)) = self.pair(index) else { return false };
+        let has_its_place = match (&old.kind, &new.kind) {
+            (
+                ElementKind::BoundaryEvent { host: old, .. },
+                ElementKind::BoundaryEvent { host, .. },
+            ) => self.indexes.element(*old) == Some(*host),
+            (ElementKind::EventBasedGateway { .. }, _) => {
+                let events = old.outgoing.iter().map(|it| self.old.definition().flow(*it).target);
+                let kept: BTreeSet<_> =
+                    events.map(|it| self.indexes.element(it).filter(|_| self.fits(it))).collect();
+                kept == new
+                    .outgoing
+                    .iter()
+                    .map(|it| Some(self.new.definition().flow(*it).target))
+                    .collect()
+            }
+            _ => true,
+        };
+        has_its_place && awaited(self.old, old) == awaited(self.new, new)
+    }
+
+    /// True for a new element whose waits are open already.
+    fn is_kept(&self, new: ElementIndex) -> bool {
+        let mut old = (0..).map(ElementIndex).zip(&self.indexes.elements);
+        old.any(|(old, it)| *it == Some(new) && self.fits(old))
+    }
+
+    /// True if a job stays. One that is being done, or that is only a part of its node, can't be replaced.
+    fn job_fits(&self, index: ElementIndex, job: &Job) -> Result<bool, String> {
+        let Some(new) = self.indexes.element(index).filter(|_| job.continues.is_none()) else {
+            return Ok(true);
+        };
+        let work = |model: &Model, index| {
+            let element = model.definition().element(index);
+            let resolver = job.handler.and_then(|at| resolver_of(element, at));
+            let moment = job
+                .handler
+                .and_then(|at| element.extras().handlers.get(at as usize))
+                .map(|it| it.moment);
+            (
+                model
+                    .job_of(index, job.handler)
+                    .map(|it| written(&it.job_type))
+                    .or(resolver)
+                    .map(str::to_owned),
+                moment,
+            )
+        };
+        let is_same = work(self.old, index) == work(self.new, new);
+        let is_under_way = job.lease.is_some() || (job.dispatch.is_some() && job.attempts_left > 0);
+        if !is_same && (is_under_way || job.handler.is_some()) {
+            return Err(format!(
+                "the job {} is under way, and the new version has other work there; migrate when it is done",
+                job.job_type
+            ));
+        }
+        Ok(is_same)
+    }
+
+    /// Closes what does not fit the new version.
+    pub(super) fn close(&self, ctx: &mut Ctx<'_>) -> Result<Closed, String> {
+        let mut closed = Closed::new();
+        for (id, activity) in ctx.state().activities().clone().iter() {
+            let Activity { branch, element, ref state, .. } = **activity;
+            let fits = match state {
+                ActivityState::Timer(timer) if timer.purpose == Purpose::Acknowledge => true,
+                ActivityState::Timer(_) | ActivityState::Subscription(_) | ActivityState::Gate => {
+                    self.fits(element)
+                }
+                ActivityState::Job(job) => self.job_fits(element, job)?,
+                _ => true,
+            };
+            // A watcher ends with its host.
+            if fits || ctx.state().activity(*id).is_none() {
+                continue;
+            }
+            match (state.host(), self.indexes.element(element)) {
+                (None, None) => continue,
+                (None, Some(new)) => closed.push((branch, new)),
+                (Some(_), _) => {}
+            }
+            region::cancel_activity(ctx, *id);
+            tell(ctx, element, "the old wait ends");
+        }
+        let is_event = |it| {
+            matches!(
+                self.old.definition().element(it).kind,
+                ElementKind::BoundaryEvent { .. } | ElementKind::StartEvent(_)
+            )
+        };
+        let occupied = ctx.state().occupied();
+        ctx.resolve_incidents(|it| {
+            is_event(it.element) && !occupied.contains(&it.element) && !self.fits(it.element)
+        });
+        Ok(closed)
+    }
+
+    /// Opens what the new version has beyond that.
+    pub(super) fn open(&self, ctx: &mut Ctx<'_>, closed: &Closed) {
+        let state = ctx.state().clone();
+        let sub_processes = state.activities().values().filter_map(|it| match it.state {
+            ActivityState::SubProcess { region } => region,
+            _ => None,
+        });
+        for scope in std::iter::once(Instance::ROOT_REGION).chain(sub_processes) {
+            let region = state.region(scope);
+            data_object::declare(ctx, scope, region.element);
+            let is_interrupted =
+                region.branches.iter().any(|it| event_sub_process::stands_in(ctx, *it));
+            for start in self
+                .new
+                .event_starts(region.element)
+                .iter()
+                .filter(|it| !is_interrupted && !self.is_kept(**it))
+            {
+                event_sub_process::arm(ctx, scope, *start);
+                tell(ctx, *start, BEGINS);
+            }
+        }
+        for (id, activity) in state.activities().iter().filter(|(_, it)| does_the_work(&it.state)) {
+            let (branch, element, source) =
+                (activity.branch, activity.element, ctx.element(activity.element));
+            let is_run = repetition::is_run(&state, branch, element);
+            for event in source.boundary.iter().filter(|it| !is_run && !self.is_kept(**it)) {
+                boundary_event::arm(ctx, *id, branch, *event);
+                tell(ctx, *event, BEGINS);
+            }
+            if let (ElementKind::UserTask(task), Some(_)) = (&source.kind, state.task(*id))
+                && !self.is_kept(element)
+            {
+                deadline::arm(ctx, *id, branch, element, task.rules());
+                tell(ctx, element, "the new deadlines count from now");
+            }
+        }
+        for (branch, element) in closed.iter().copied().rev() {
+            ctx.push(Move::Work { branch, element });
+            tell(ctx, element, BEGINS);
+        }
+    }
+}
+
+const BEGINS: &str = "a new wait begins now";
+
+fn tell(ctx: &mut Ctx<'_>, element: ElementIndex, what: &str) {
+    let message = format!("at {} {what}", ctx.element(element).id);
+    if ctx.warnings.iter().all(|it| it.message != message) {
+        ctx.warn("WAIT_REPLACED", Some(element), message);
+    }
+}
+
+/// True for the activity that the events of a node watch.
+fn does_the_work(state: &ActivityState) -> bool {
+    match state {
+        ActivityState::Task(task) => !matches!(task.origin, TaskOrigin::Inserted { .. }),
+        ActivityState::Job(job) => job.handler.is_none() && job.continues.is_none(),
+        ActivityState::Parked { .. } | ActivityState::Compensation { .. } => false,
+        other => other.host().is_none(),
+    }
+}
+
+/// A text as it is written, without its place in the file.
+fn written(text: &Text) -> &str {
+    match text {
+        Text::Literal(text) => text,
+        Text::Expression(it) => &it.source,
+    }
+}
+
+/// What an element waits for, in words that two versions can compare.
+fn awaited(model: &Model, element: &Element) -> Vec<String> {
+    let message = |it: &MessageTrigger| {
+        format!("message {} {}", written(&it.name), it.correlation_key.as_ref().map_or("", written))
+    };
+    let time = |it| written(timer::source_of(it));
+    let triggers = match &element.kind {
+        ElementKind::CatchEvent(catch) | ElementKind::BoundaryEvent { catch, .. } => {
+            &catch.triggers
+        }
+        ElementKind::StartEvent(start) => &start.triggers,
+        ElementKind::ReceiveTask { message: it, .. } => return vec![message(it)],
+        ElementKind::UserTask(task) => {
+            let deadlines = task
+                .rules()
+                .deadlines
+                .iter()
+                .map(|it| format!("{} {}", written(&it.after), it.business_time));
+            let own = model
+                .definition()
+                .handlers
+                .iter()
+                .enumerate()
+                .filter(|(_, it)| it.owner == Some(element.position));
+            return deadlines
+                .chain(
+                    own.filter_map(|(at, it)| Some(format!("{at} {}", time(it.timer.as_ref()?)))),
+                )
+                .collect();
+        }
+        _ => return Vec::new(),
+    };
+    let words = triggers.iter().map(|trigger| match trigger {
+        Trigger::Message(it) => message(it),
+        Trigger::Timer(it) => format!("time {}", time(it)),
+        Trigger::Signal { name } => format!("signal {}", written(name)),
+        Trigger::Condition { condition, .. } => format!("condition {}", condition.source),
+        _ => String::new(),
+    });
+    words.collect()
+}

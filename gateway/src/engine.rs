@@ -1,0 +1,139 @@
+//! Calls the public operations, and gives their refusals the statuses that clients of Zeebe expect.
+//!
+//! These clients send no request id, and some give up for good after a few `UNAVAILABLE`. So the gateway
+//! repeats a call itself, under one id, while a leader is elected.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::Bytes;
+use axum::http::HeaderMap;
+use futures::future::BoxFuture;
+use prost::Message;
+use proto::{ApiRequest, v1};
+use tokio::time::Instant;
+use tonic::{Code, Status};
+use uuid::Uuid;
+
+/// The only tenant.
+pub(crate) const TENANT: &str = "<default>";
+/// How long a call is repeated.
+const PATIENCE: Duration = Duration::from_secs(5);
+/// Pause before a repeat.
+pub(crate) const PAUSE: Duration = Duration::from_millis(100);
+/// For commands whose standing nobody reads.
+pub(crate) const NO_VIEW: i32 = v1::View::None as i32;
+
+/// Calls the operation at a path with an encoded request.
+pub type Operations =
+    Arc<dyn Fn(&'static str, Vec<u8>) -> BoxFuture<'static, Answered<Bytes>> + Send + Sync>;
+
+pub(crate) type Answered<T> = Result<T, Status>;
+
+/// The engine as one call sees it.
+#[derive(Clone)]
+pub(crate) struct Engine {
+    operations: Operations,
+    /// True for the client that sends a request again after `DEADLINE_EXCEEDED`.
+    pub(crate) repeats_when_late: bool,
+    /// The header `quorate-user`: the initiator of a start.
+    pub(crate) user: Option<String>,
+}
+
+impl Engine {
+    pub(crate) fn of(operations: Operations, headers: &HeaderMap) -> Self {
+        let header = |name| headers.get(name)?.to_str().ok();
+        let repeats_when_late = header("user-agent")
+            .is_some_and(|it| it.contains("grpc-node") || it.contains("nodejs"));
+        Self { operations, repeats_when_late, user: header("quorate-user").map(str::to_owned) }
+    }
+
+    /// Makes one attempt. A refusal keeps its details.
+    pub(crate) async fn once<R: ApiRequest>(&self, request: &R) -> Answered<R::Reply> {
+        let reply = (self.operations)(R::PATH, request.encode_to_vec()).await?;
+        Message::decode(reply).map_err(|error| Status::internal(error.to_string()))
+    }
+
+    pub(crate) async fn call<R: ApiRequest>(&self, mut request: R) -> Answered<R::Reply> {
+        let changes =
+            request.request_id().map(|id| *id = Some(Uuid::now_v7().to_string())).is_some();
+        let (until, mut is_unknown) = (Instant::now() + PATIENCE, false);
+        loop {
+            let status = match self.once(&request).await {
+                Err(status) if is_passing(&status) => status,
+                answered => return answered.map_err(translated),
+            };
+            is_unknown |= changes && code_of(&status) == "UNAVAILABLE";
+            if Instant::now() >= until {
+                // A second result of a job is refused, but a second start or message would count. The word
+                // "partition" keeps the JavaScript client from sending it.
+                return Err(match is_unknown && !R::PATH.contains("JobService") {
+                    true => {
+                        Status::unavailable("a partition has no leader; the outcome is unknown")
+                    }
+                    false => Status::resource_exhausted(status.message()),
+                });
+            }
+            tokio::time::sleep(PAUSE).await;
+        }
+    }
+}
+
+/// True if the cluster can't answer just now.
+pub(crate) fn is_passing(status: &Status) -> bool {
+    matches!(status.code(), Code::Unavailable | Code::ResourceExhausted)
+}
+
+pub(crate) fn code_of(status: &Status) -> String {
+    proto::detail_of(status).unwrap_or_default().code
+}
+
+pub(crate) fn translated(status: Status) -> Status {
+    let Some(detail) = proto::detail_of(&status) else { return status };
+    let code = match detail.code.as_str() {
+        "MESSAGE_ALREADY_PUBLISHED" => Code::AlreadyExists,
+        code if code.ends_with("_NOT_OPEN") || code == "INSTANCE_FINISHED" => Code::NotFound,
+        _ => status.code(),
+    };
+    let mut message = format!("{}: {}", detail.code, detail.message);
+    for it in detail.findings.iter().filter(|it| it.severity == "error") {
+        message +=
+            &format!("\n{}:{}:{}: {} {}", it.resource, it.line, it.column, it.message, it.hint);
+    }
+    // Clients take 8 KiB of headers, and a byte may take three there.
+    message.truncate(message.floor_char_boundary(2_000));
+    Status::new(code, message)
+}
+
+pub(crate) fn check_tenant(tenant: &str) -> Answered<()> {
+    match tenant {
+        "" | TENANT => Ok(()),
+        _ => Err(Status::invalid_argument(format!("there is no tenant {tenant}; leave it out"))),
+    }
+}
+
+/// A number that must not be negative.
+pub(crate) fn natural<N: TryInto<U>, U>(field: &str, number: N) -> Answered<U> {
+    number.try_into().map_err(|_| Status::invalid_argument(format!("{field} is negative")))
+}
+
+/// Variables as the operations take them. Some clients write `null` for none.
+pub(crate) fn variables(json: String) -> String {
+    if matches!(json.trim(), "null" | "{}") { String::new() } else { json }
+}
+
+/// A key that a client sends. What can't be a key is not found.
+pub(crate) fn key(key: i64) -> Answered<i64> {
+    /// The first key that any partition gives out.
+    const KEY_MIN: i64 = 1 << 21;
+    if key >= KEY_MIN {
+        Ok(key)
+    } else {
+        Err(Status::not_found(format!("nothing has the key {key}")))
+    }
+}
+
+/// A number for something that has no key here: its position in its log.
+pub(crate) fn number_of(position: Option<v1::Position>) -> i64 {
+    position.map_or(0, |it| it.index.cast_signed() << 8 | i64::from(it.partition))
+}

@@ -1,0 +1,228 @@
+//! Leases jobs to workers, and takes their results.
+
+use std::collections::VecDeque;
+
+use futures::{StreamExt, stream};
+use proto::v1;
+use serde_json::{Value, json};
+use tonic::Status;
+
+use crate::definition::key_of;
+use crate::engine::{
+    Answered, Engine, NO_VIEW, PAUSE, TENANT, check_tenant, code_of, is_passing, key, natural,
+    translated, variables,
+};
+use crate::{Replies, instance, wire};
+
+/// How long a poll waits, unless the client says. The Python client gives up after twice this time.
+const WAIT_MS: u64 = 10_000;
+/// The limits of one request for jobs. A client that asks for more just asks again.
+const WAIT_MS_MAX: u64 = 60_000;
+const JOBS_MAX: u32 = 1_000;
+/// Jobs that a stream leases at a time.
+const STREAM_JOBS: i32 = 32;
+
+/// Leased jobs on their way. Those that are dropped before the connection takes them are given back.
+struct Unsent {
+    engine: Engine,
+    request: v1::ActivateJobsRequest,
+    jobs: VecDeque<v1::Job>,
+}
+
+impl Drop for Unsent {
+    fn drop(&mut self) {
+        for job in self.jobs.drain(..) {
+            let engine = self.engine.clone();
+            let request = v1::UpdateJobRequest {
+                job_key: job.key,
+                attempt: Some(job.attempt),
+                lease_ms: Some(0),
+                ..Default::default()
+            };
+            tokio::spawn(async move { engine.call(request).await });
+        }
+    }
+}
+
+impl Unsent {
+    async fn first(engine: Engine, asked: wire::Poll) -> Answered<Self> {
+        asked.tenants.iter().try_for_each(|it| check_tenant(it))?;
+        if asked.lease_ms < 1 || asked.jobs_max < 1 {
+            return Err(Status::invalid_argument(
+                "timeout and maxJobsToActivate must be at least 1",
+            ));
+        }
+        let request = v1::ActivateJobsRequest {
+            job_type: asked.job_type,
+            worker: if asked.worker.is_empty() { "zeebe-client".to_owned() } else { asked.worker },
+            lease_ms: asked.lease_ms.cast_unsigned(),
+            jobs_max: asked.jobs_max.cast_unsigned().min(JOBS_MAX),
+            wait_ms: match asked.wait_ms {
+                0 => WAIT_MS,
+                ms => ms.max(0).cast_unsigned().min(WAIT_MS_MAX),
+            },
+            fetch: asked.fetch,
+        };
+        let mut unsent = Self { engine, request, jobs: VecDeque::new() };
+        unsent.lease().await?;
+        Ok(unsent)
+    }
+
+    /// A missing leader is no error: there are no jobs then. False if the node does not serve.
+    async fn lease(&mut self) -> Answered<bool> {
+        match self.engine.once(&self.request).await {
+            Ok(reply) => self.jobs.extend(reply.jobs),
+            Err(status) if is_passing(&status) => {
+                tokio::time::sleep(PAUSE).await;
+                return Ok(code_of(&status) != "NODE_NOT_READY");
+            }
+            Err(status) => return Err(translated(status)),
+        }
+        Ok(true)
+    }
+}
+
+pub(crate) async fn poll(engine: Engine, asked: wire::Poll) -> Answered<Replies<wire::Jobs>> {
+    let unsent = Some(Unsent::first(engine, asked).await?).filter(|it| !it.jobs.is_empty());
+    Ok(stream::iter(unsent)
+        .map(|mut it| Ok(wire::Jobs { jobs: it.jobs.drain(..).map(job).collect() }))
+        .boxed())
+}
+
+/// Leases further jobs whenever the connection has taken the ones before.
+pub(crate) async fn subscribe(
+    engine: Engine,
+    asked: wire::Subscription,
+) -> Answered<Replies<wire::Job>> {
+    let wire::Subscription { job_type, worker, lease_ms, fetch, tenants } = asked;
+    let mut unsent = Unsent::first(
+        engine,
+        wire::Poll {
+            job_type,
+            worker,
+            lease_ms,
+            jobs_max: STREAM_JOBS,
+            fetch,
+            wait_ms: -1,
+            tenants,
+        },
+    )
+    .await?;
+    unsent.request.wait_ms = WAIT_MS_MAX;
+    let next = |mut unsent: Unsent| async move {
+        while unsent.jobs.is_empty() && unsent.lease().await? {}
+        Ok(unsent.jobs.pop_front().map(|it| (job(it), unsent)))
+    };
+    Ok(stream::try_unfold(unsent, next).boxed())
+}
+
+fn job(it: v1::Job) -> wire::Job {
+    wire::Job {
+        key: it.key,
+        job_type: it.job_type,
+        instance: it.instance_key,
+        definition: key_of(&it.definition_key, it.definition_version),
+        id: it.definition_key,
+        version: it.definition_version.cast_signed(),
+        node: it.node,
+        activity: it.key,
+        headers: it
+            .headers
+            .into_iter()
+            .map(|it| (it.name, it.value))
+            .collect::<Value>()
+            .to_string(),
+        worker: it.worker,
+        attempts_left: it.attempts_left.try_into().unwrap_or(i32::MAX),
+        deadline_ms: it.deadline_ms,
+        variables: it.variables_json,
+        tenant: TENANT.into(),
+    }
+}
+
+pub(crate) async fn complete(engine: Engine, asked: wire::Completion) -> Answered<wire::Nothing> {
+    let (verdict, job_key) = (asked.verdict.unwrap_or_default(), key(asked.job)?);
+    if !verdict.corrections.is_empty() || !verdict.activations.is_empty() {
+        return Err(Status::invalid_argument(
+            "the result of a job can't correct a task or activate elements",
+        ));
+    }
+    let mut variables_json = variables(asked.variables);
+    if verdict.denied {
+        let found =
+            engine.call(v1::GetDispatchRequest { dispatch_key: job_key, freshness: None }).await;
+        let is_try = match found {
+            Err(status) if is_passing(&status) => return Err(status),
+            found => found.is_ok_and(|it| it.dispatch.is_some_and(|it| it.phase == "try")),
+        };
+        if !is_try {
+            return Err(Status::invalid_argument("only a completing listener can deny"));
+        }
+        variables_json = json!({"denied": true, "deniedReason": verdict.reason}).to_string();
+    }
+    engine
+        .call(v1::CompleteJobRequest {
+            job_key,
+            variables_json,
+            view: NO_VIEW,
+            ..Default::default()
+        })
+        .await?;
+    Ok(wire::Nothing {})
+}
+
+pub(crate) async fn fail(engine: Engine, asked: wire::Failure) -> Answered<wire::Nothing> {
+    /// Clients send whole stack traces.
+    const MESSAGE_BYTES_MAX: usize = 10_000;
+    let request = v1::FailJobRequest {
+        job_key: key(asked.job)?,
+        attempts_left: Some(asked.attempts_left.max(0).cast_unsigned()),
+        backoff_ms: natural("retryBackOff", asked.backoff_ms)?,
+        message: asked.message[..asked.message.floor_char_boundary(MESSAGE_BYTES_MAX)].to_owned(),
+        view: NO_VIEW,
+        ..Default::default()
+    };
+    let variables = variables(asked.variables);
+    if !variables.is_empty() {
+        instance::set_variables(
+            engine.clone(),
+            wire::Variables { scope: asked.job, variables, local: true },
+        )
+        .await?;
+    }
+    engine.call(request).await?;
+    Ok(wire::Nothing {})
+}
+
+pub(crate) async fn throw(engine: Engine, asked: wire::BusinessError) -> Answered<wire::Nothing> {
+    let request = v1::ThrowErrorRequest {
+        activity_key: key(asked.job)?,
+        code: asked.code,
+        message: Some(asked.message),
+        variables_json: variables(asked.variables),
+        view: NO_VIEW,
+        ..Default::default()
+    };
+    engine.call(request).await?;
+    Ok(wire::Nothing {})
+}
+
+pub(crate) async fn set_retries(engine: Engine, asked: wire::Retries) -> Answered<wire::Nothing> {
+    let attempts_left = Some(natural("retries", asked.attempts_left)?);
+    engine
+        .call(v1::UpdateJobRequest {
+            job_key: key(asked.job)?,
+            attempts_left,
+            ..Default::default()
+        })
+        .await?;
+    Ok(wire::Nothing {})
+}
+
+pub(crate) async fn set_lease(engine: Engine, asked: wire::Lease) -> Answered<wire::Nothing> {
+    let lease_ms = Some(natural("timeout", asked.lease_ms)?);
+    engine
+        .call(v1::UpdateJobRequest { job_key: key(asked.job)?, lease_ms, ..Default::default() })
+        .await?;
+    Ok(wire::Nothing {})
+}

@@ -1,0 +1,172 @@
+//! The stream of jobs. It leases as many as its worker has room for, and gives them back if the worker goes.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::Body;
+use futures::stream::{self, FuturesUnordered};
+use futures::{Stream, StreamExt};
+use proto::v1;
+use tokio::sync::mpsc;
+use tokio::time::Instant;
+use tonic::{Response, Status, Streaming};
+use tower::service_fn;
+use uuid::Uuid;
+
+use super::{Handler, Methods, grpc, job};
+use crate::api::Api;
+use crate::api::error::{Answered, ApiError};
+
+/// Most messages with results that are worked on at a time.
+const REPORTS_MAX: usize = 256;
+/// Pause after no partition could be asked for jobs.
+const PAUSE: Duration = Duration::from_millis(200);
+
+type Messages = Streaming<v1::StreamJobsRequest>;
+type Sent = Result<v1::StreamJobsReply, Status>;
+
+pub(super) fn methods(to: &mut Methods) {
+    let api = to.api.clone();
+    let handler: Handler = Arc::new(move |request| {
+        let api = api.clone();
+        let opened = service_fn(move |request: tonic::Request<Messages>| {
+            open(api.clone(), request.into_inner())
+        });
+        Box::pin(async move { grpc().streaming(opened, request).await.map(Body::new) })
+    });
+    to.handlers.insert(proto::STREAM_JOBS.to_owned(), handler);
+}
+
+async fn open(
+    api: Api,
+    mut messages: Messages,
+) -> Result<Response<impl Stream<Item = Sent>>, Status> {
+    let Some(v1::StreamJobsRequest {
+        open: Some(request @ v1::ActivateJobsRequest { wait_ms: 0, .. }),
+        report: None,
+    }) = messages.message().await?
+    else {
+        return Err(ApiError::invalid("the first message has only open, without wait_ms").into());
+    };
+    let wish = job::wish(request.clone())?;
+    api.serving()?;
+    let request = v1::ActivateJobsRequest {
+        jobs_max: wish.jobs_max,
+        lease_ms: wish.lease_ms,
+        wait_ms: job::WAIT_MS_MAX,
+        ..request
+    };
+    let (out, mut sent) = mpsc::channel(1);
+    tokio::spawn(async move {
+        let mut session = Session { api, request, out, held: HashMap::new() };
+        let ended = session.serve(messages).await;
+        session.give_back().await;
+        if let Err(error) = ended {
+            let _gone = session.out.send(Err(error.into())).await;
+        }
+    });
+    Ok(Response::new(stream::poll_fn(move |context| sent.poll_recv(context))))
+}
+
+struct Session {
+    api: Api,
+    request: v1::ActivateJobsRequest,
+    out: mpsc::Sender<Sent>,
+    /// The jobs that the worker has not reported, each with its attempt and the end of its first lease.
+    held: HashMap<i64, (u32, Instant)>,
+}
+
+impl Session {
+    async fn serve(&mut self, mut messages: Messages) -> Answered<()> {
+        let (mut leasing, mut reports) = (FuturesUnordered::new(), FuturesUnordered::new());
+        let (lease, mut listens) = (Duration::from_millis(self.request.lease_ms), true);
+        while listens || !reports.is_empty() {
+            let now = Instant::now();
+            let ends = self.held.values().map(|(_, end)| *end).filter(|end| *end > now);
+            let (jobs_max, next_end) =
+                (self.request.jobs_max.saturating_sub(ends.clone().count() as u32), ends.min());
+            if listens && leasing.is_empty() && jobs_max > 0 {
+                leasing.push(next_jobs(
+                    self.api.clone(),
+                    v1::ActivateJobsRequest { jobs_max, ..self.request.clone() },
+                ));
+            }
+            let mut reply = v1::StreamJobsReply::default();
+            tokio::select! {
+                () = self.out.closed() => break,
+                () = tokio::time::sleep_until(next_end.unwrap_or(now + lease)) => self.forget_old(),
+                Some(jobs) = leasing.next(), if listens => reply.jobs = jobs?,
+                Some(receipts) = reports.next() => reply.receipts = receipts?,
+                message = messages.message(), if listens && reports.len() < REPORTS_MAX => {
+                    match message.ok().flatten() {
+                        Some(message) => reports.push(self.report(message)?),
+                        None => listens = false,
+                    }
+                }
+            }
+            self.held
+                .extend(reply.jobs.iter().map(|it| (it.key, (it.attempt, Instant::now() + lease))));
+            if reply != Default::default() && self.out.send(Ok(reply)).await.is_err() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// A job whose first lease is over takes no room. The worker may have extended it, so a few stay known.
+    fn forget_old(&mut self) {
+        if self.held.len() > 4 * self.request.jobs_max as usize {
+            self.held.retain(|_, (_, end)| *end > Instant::now());
+        }
+    }
+
+    /// Takes results. They are carried out even if the worker goes.
+    fn report(
+        &mut self,
+        message: v1::StreamJobsRequest,
+    ) -> Answered<impl Future<Output = Answered<Vec<v1::JobReceipt>>> + use<>> {
+        let v1::StreamJobsRequest { open: None, report: Some(report) } = message else {
+            return Err(ApiError::invalid("a later message has only report"));
+        };
+        let mut report = super::open(tonic::Request::new(report))?;
+        for result in &mut report.results {
+            if let Some(&(attempt, _)) = self.held.get(&result.job_key)
+                && *result.attempt.get_or_insert(attempt) == attempt
+            {
+                self.held.remove(&result.job_key);
+            }
+        }
+        let task = tokio::spawn(job::report_jobs(self.api.clone(), report));
+        Ok(async {
+            Ok(task.await.map_err(|error| ApiError::internal(error.to_string()))??.receipts)
+        })
+    }
+
+    /// Gives back what the worker has. A node that stops can't, and its worker can report to another one.
+    async fn give_back(&mut self) {
+        let all = self.held.drain().map(|(job_key, (attempt, _))| {
+            let request = v1::UpdateJobRequest {
+                request_id: Some(Uuid::now_v7().to_string()),
+                job_key,
+                attempt: Some(attempt),
+                lease_ms: Some(0),
+                attempts_left: None,
+            };
+            job::update_job(self.api.clone(), request)
+        });
+        futures::future::join_all(all).await;
+    }
+}
+
+/// Waits for jobs, also through an election.
+async fn next_jobs(api: Api, request: v1::ActivateJobsRequest) -> Answered<Vec<v1::Job>> {
+    api.serving()?;
+    match job::activate_jobs(api, request).await {
+        Err(error) if error.is_passing() => {
+            tokio::time::sleep(PAUSE).await;
+            Ok(Vec::new())
+        }
+        answered => Ok(answered?.jobs),
+    }
+}

@@ -1,0 +1,58 @@
+//! Groups of incidents. Each group is one drawer, so only its oldest card is read.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use proto::v1;
+
+use super::DRAWERS_MAX;
+use crate::reads::{Answered, Reading, unreadable};
+use crate::request::{Found, Hit, Search};
+
+/// Most incidents of a group that a partition counts.
+const COUNTED_MAX: usize = 10_000;
+/// Most groups of a reply.
+const GROUPS_MAX: usize = 1_000;
+
+impl Reading<'_> {
+    pub(in crate::reads) fn incident_groups(&self, search: &Search) -> Answered<Found> {
+        self.searching(search, |searching| {
+            let (drawers, all) = searching.fitting_drawers()?;
+            let mut reply =
+                v1::GroupIncidentsReply { capped: all == DRAWERS_MAX, ..Default::default() };
+            for drawer in drawers {
+                let places =
+                    searching.catalogue.in_drawer(&drawer, COUNTED_MAX).map_err(unreadable)?;
+                reply.capped |= places.len() == COUNTED_MAX;
+                if let Some(card) = searching.catalogue.card(places[0]).map_err(unreadable)?
+                    && let Some(Hit::Incident(oldest)) = self.hit(card)?
+                {
+                    reply.groups.push(v1::IncidentGroup {
+                        count: places.len() as u32,
+                        oldest: Some(*oldest),
+                    });
+                }
+            }
+            Ok(Found::IncidentGroups(reply))
+        })
+    }
+}
+
+/// Adds the groups of all partitions.
+pub(crate) fn merge_groups(parts: Vec<v1::GroupIncidentsReply>) -> v1::GroupIncidentsReply {
+    let capped = parts.iter().any(|it| it.capped);
+    let mut parts: Vec<_> = parts.into_iter().flat_map(|it| it.groups).collect();
+    parts.sort_by_key(|it| Some(it.oldest.as_ref()?.incident.as_ref()?.raised_at_ms));
+    let mut by_cause: BTreeMap<_, v1::IncidentGroup> = BTreeMap::new();
+    for part in parts {
+        by_cause
+            .entry(part.oldest.as_ref().map(|it| it.cause.clone()))
+            .and_modify(|it| it.count += part.count)
+            .or_insert(part);
+    }
+    let mut groups: Vec<_> = by_cause.into_values().collect();
+    groups.sort_by_key(|it| Reverse(it.count));
+    let capped = capped || groups.len() > GROUPS_MAX;
+    groups.truncate(GROUPS_MAX);
+    v1::GroupIncidentsReply { groups, capped, positions: Vec::new() }
+}

@@ -1,0 +1,32 @@
+//! The job types that workers have asked this node for. A worker asks the leader of every partition.
+
+use std::collections::HashMap;
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+/// A job type is served for this long after a request for it.
+const SERVED: Duration = Duration::from_secs(60);
+/// Most job types that are remembered. Above this, all are forgotten.
+const TYPES_MAX: usize = 10_000;
+
+#[derive(Default)]
+pub(crate) struct Workers(Mutex<HashMap<String, Instant>>);
+
+impl Workers {
+    /// A worker asks for jobs of this type.
+    pub(crate) fn note(&self, job_type: &str) {
+        let mut asked = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if asked.len() >= TYPES_MAX {
+            asked.clear();
+        }
+        asked.insert(job_type.to_owned(), Instant::now());
+    }
+
+    pub(super) fn serve(&self, job_type: &str) -> bool {
+        self.0
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .get(job_type)
+            .is_some_and(|at| at.elapsed() < SERVED)
+    }
+}
