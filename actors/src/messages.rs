@@ -105,7 +105,11 @@ pub(crate) enum OfferMsg {
     Expire { job_type: Arc<str>, id: u64 },
     /// A scan has ended, and these requests have no job yet. `cursor` is the place where it stopped
     /// early.
-    Scanned { job_type: Arc<str>, left: VecDeque<Box<Poll>>, cursor: Option<crate::ports::Offer> },
+    Scanned {
+        job_type: Arc<str>,
+        left: VecDeque<Box<Poll>>,
+        cursor: Option<crate::ports::JobOffer>,
+    },
     /// Look for jobs without a hint.
     Tick,
 }

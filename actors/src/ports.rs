@@ -109,9 +109,9 @@ pub trait Store: Send + Sync + 'static {
     fn offered(
         &self,
         job_type: &str,
-        after: Option<Offer>,
+        after: Option<JobOffer>,
         count_max: usize,
-    ) -> Result<Vec<Offer>, StoreError>;
+    ) -> Result<Vec<JobOffer>, StoreError>;
     /// Newest versions of definitions in the order of keys, after `after`.
     fn newest(
         &self,
@@ -154,7 +154,7 @@ pub trait Store: Send + Sync + 'static {
 }
 
 /// Priority and key of a job that can be leased.
-pub type Offer = (i64, Key);
+pub type JobOffer = (i64, Key);
 
 /// The newest instance of a business key.
 #[derive(Debug, Clone, PartialEq, Eq)]

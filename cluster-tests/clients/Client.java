@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Scanner;
 
-/** Makes one call for each line of its input, and prints "= " and the answer. tests/approvals/work/zeebe.rs says which. */
+/** Makes one call for each line of its input, and prints "= " and the answer. The test is zeebe.rs. */
 public class Client {
     static Object call(ZeebeClient client, String verb, String a, String b) {
         switch (verb) {

@@ -1,4 +1,4 @@
-// Makes one call for each line of its input, and prints "= " and the answer. tests/approvals/work/zeebe.rs says which.
+// Makes one call for each line of its input, and prints "= " and the answer. The test is zeebe.rs.
 package main
 
 import (

@@ -1,4 +1,4 @@
-"""Makes one call for each line of its input, and prints "= " and the answer. tests/approvals/work/zeebe.rs says which."""
+"""Makes one call for each line of its input, and prints "= " and the answer. The test is zeebe.rs."""
 import asyncio
 import json
 import sys
@@ -28,7 +28,7 @@ async def main():
     async def call(verb, a="", b="{}"):
         match verb:
             case "topology":
-                assert (await client.healthcheck()).status.name == "SERVING"
+                assert (await client.healthcheck()).status == 1
                 return (await client.topology()).cluster_size
             case "deploy": return len((await client.deploy_resource(a)).deployments)
             case "start": return (await client.run_process(a, json.loads(b))).process_instance_key

@@ -1,4 +1,4 @@
-// Makes one call for each line of its input, and prints "= " and the answer. tests/approvals/work/zeebe.rs says which.
+// Makes one call for each line of its input, and prints "= " and the answer. The test is zeebe.rs.
 import { createInterface } from 'node:readline'
 import { Camunda8 } from '@camunda8/sdk'
 

@@ -395,6 +395,7 @@ async fn open_incidents_of_all_instances_are_listed() {
         keys.push(instance(&client.call(request).await.unwrap()));
     }
     let list = |code: &str, cursor: Option<String>| v1::ListIncidentsRequest {
+        sorting: None,
         filter: Some(v1::Filter {
             definition_key: Some("troubled".into()),
             code: Some(code.into()),

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use url::Url;
 
 use crate::network::Network;
-use crate::notice::NoticesConfig;
+use crate::notice::{Channel, NoticesConfig};
 use crate::secret::{Secret, SecretSource};
 
 /// `[endpoints.NAME]`
@@ -118,7 +118,7 @@ impl EndpointConfig {
             }
         }
         self.check_fit(kind, &url)?;
-        crate::notice::check(self, kind)?;
+        check_notices(self, kind)?;
         let read = |key, source: &Option<SecretSource>| {
             source
                 .as_ref()
@@ -232,4 +232,42 @@ fn parse(text: &str) -> Result<(Kind, Url), String> {
         }
         _ => Ok((kind, url)),
     }
+}
+
+/// Refuses settings that don't fit a channel. An error begins with the name of the setting.
+fn check_notices(endpoint: &EndpointConfig, kind: Kind) -> Result<(), String> {
+    let Some(notices) = &endpoint.notices else {
+        let missing =
+            r#"notices is missing; write notices = { channel = "mail", from = "ADDRESS" }"#;
+        return if kind == Kind::Mail { Err(missing.to_owned()) } else { Ok(()) };
+    };
+    let (is_mail, signs) = (
+        notices.channel == Channel::Mail,
+        matches!(notices.channel, Channel::DingTalk | Channel::Feishu),
+    );
+    for (is_wrong, rule) in [
+        (
+            kind != if is_mail { Kind::Mail } else { Kind::Http },
+            "url must be SMTP for mail, and HTTP for a bot",
+        ),
+        (is_mail != notices.from.is_some(), "notices.from is needed for mail, and only there"),
+        (
+            !is_mail && endpoint.token.is_none(),
+            "token is missing; take the key of the bot out of its url",
+        ),
+        (
+            !signs && endpoint.secret.is_some(),
+            "secret is not used: mail and WeCom have no signature",
+        ),
+        (endpoint.binary, "binary is not for notices"),
+        (
+            notices.per_minute.is_some_and(|it| !(1..=100_000).contains(&it)),
+            "notices.per_minute must be 1 to 100000",
+        ),
+    ] {
+        if is_wrong {
+            return Err(rule.to_owned());
+        }
+    }
+    crate::notice::check_templates(notices)
 }

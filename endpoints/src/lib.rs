@@ -17,6 +17,6 @@ mod inbound;
 pub use config::{EndpointConfig, OutboundConfig};
 pub use event::CloudEvent;
 pub use gate::{CallFailed, EndpointFigures, Patience};
-pub use inbound::{Inbound, InboundConfig, InboundMessage, Receive};
+pub use inbound::{Inbound, InboundConfig, InboundMessage, Receive, Sources};
 pub use registry::Connections;
 pub use secret::SecretSource;

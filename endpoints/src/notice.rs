@@ -9,8 +9,7 @@ use serde_json::Value;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-use crate::config::{EndpointConfig, Kind};
-use crate::{CallFailed, CloudEvent};
+use crate::CloudEvent;
 
 /// Messages a minute that every chat takes from a bot.
 const BOT_RATE: usize = 20;
@@ -53,7 +52,7 @@ pub struct NoticesConfig {
     /// The language of people who have none.
     language: Option<Language>,
     /// Most messages a minute, from all nodes together.
-    per_minute: Option<usize>,
+    pub(crate) per_minute: Option<usize>,
     /// Texts that replace the built-in ones, by language and kind.
     #[serde(default)]
     templates: BTreeMap<Language, BTreeMap<String, String>>,
@@ -87,41 +86,8 @@ impl NoticesConfig {
     }
 }
 
-/// Refuses settings that don't fit a channel. An error begins with the name of the setting.
-pub(crate) fn check(endpoint: &EndpointConfig, kind: Kind) -> Result<(), String> {
-    let Some(notices) = &endpoint.notices else {
-        let missing =
-            r#"notices is missing; write notices = { channel = "mail", from = "ADDRESS" }"#;
-        return if kind == Kind::Mail { Err(missing.to_owned()) } else { Ok(()) };
-    };
-    let (is_mail, signs) = (
-        notices.channel == Channel::Mail,
-        matches!(notices.channel, Channel::DingTalk | Channel::Feishu),
-    );
-    for (is_wrong, rule) in [
-        (
-            kind != if is_mail { Kind::Mail } else { Kind::Http },
-            "url must be SMTP for mail, and HTTP for a bot",
-        ),
-        (is_mail != notices.from.is_some(), "notices.from is needed for mail, and only there"),
-        (
-            !is_mail && endpoint.token.is_none(),
-            "token is missing; take the key of the bot out of its url",
-        ),
-        (
-            !signs && endpoint.secret.is_some(),
-            "secret is not used: mail and WeCom have no signature",
-        ),
-        (endpoint.binary, "binary is not for notices"),
-        (
-            notices.per_minute.is_some_and(|it| !(1..=100_000).contains(&it)),
-            "notices.per_minute must be 1 to 100000",
-        ),
-    ] {
-        if is_wrong {
-            return Err(rule.to_owned());
-        }
-    }
+/// Refuses templates with unknown kinds or fields.
+pub(crate) fn check_templates(notices: &NoticesConfig) -> Result<(), String> {
     for (kind, template) in notices.templates.values().flatten() {
         let is_known = |line| filled(line, |name| FIELDS.contains(&name).then_some("")).is_some();
         if SUBJECTS.iter().all(|(it, _)| it != kind)
@@ -157,35 +123,29 @@ pub(crate) struct Worded {
     pub(crate) text: String,
 }
 
-/// Puts the data of a notice into words.
-pub(crate) fn worded(endpoint: &EndpointConfig, event: &CloudEvent) -> Result<Worded, CallFailed> {
-    let words = || {
-        let (config, data) =
-            (endpoint.notices.as_ref()?, serde_json::from_str::<Value>(&event.data).ok()?);
-        let language = Language::deserialize(&data["language"])
-            .ok()
-            .or(config.language)
-            .unwrap_or(Language::En);
-        let look_up = |table: &[(&str, [&'static str; 2])], field: &str| {
-            Some(table.iter().find(|(word, _)| data[field] == *word)?.1[language as usize])
-        };
-        let built_in = format!("{}\n{}", look_up(&SUBJECTS, "kind")?, BODY[language as usize]);
-        let own = config.templates.get(&language).and_then(|it| it.get(data["kind"].as_str()?));
-        let untitled = format!("{} {}", data["process"].as_str()?, data["business_id"].as_str()?);
-        let value = |name: &str| match name {
-            "title" => data[name].as_str().or(Some(&untitled)),
-            "outcome" => look_up(&OUTCOMES, name),
-            _ => data[name].as_str().filter(|it| !it.is_empty()),
-        };
-        let lines: Vec<_> =
-            own.unwrap_or(&built_in).lines().filter_map(|line| filled(line, value)).collect();
-        Some(Worded {
-            channel: config.channel,
-            address: data["address"].as_str()?.to_owned(),
-            text: lines.join("\n"),
-        })
+/// Puts the data of a notice into words. None for any other event.
+pub(crate) fn worded(config: Option<&NoticesConfig>, event: &CloudEvent) -> Option<Worded> {
+    let (config, data) = (config?, serde_json::from_str::<Value>(&event.data).ok()?);
+    let language =
+        Language::deserialize(&data["language"]).ok().or(config.language).unwrap_or(Language::En);
+    let look_up = |table: &[(&str, [&'static str; 2])], field: &str| {
+        Some(table.iter().find(|(word, _)| data[field] == *word)?.1[language as usize])
     };
-    words().ok_or_else(|| CallFailed::for_good("the endpoint takes only notices"))
+    let built_in = format!("{}\n{}", look_up(&SUBJECTS, "kind")?, BODY[language as usize]);
+    let own = config.templates.get(&language).and_then(|it| it.get(data["kind"].as_str()?));
+    let untitled = format!("{} {}", data["process"].as_str()?, data["business_id"].as_str()?);
+    let value = |name: &str| match name {
+        "title" => data[name].as_str().or(Some(&untitled)),
+        "outcome" => look_up(&OUTCOMES, name),
+        _ => data[name].as_str().filter(|it| !it.is_empty()),
+    };
+    let lines: Vec<_> =
+        own.unwrap_or(&built_in).lines().filter_map(|line| filled(line, value)).collect();
+    Some(Worded {
+        channel: config.channel,
+        address: data["address"].as_str()?.to_owned(),
+        text: lines.join("\n"),
+    })
 }
 
 /// The times of the newest messages to an endpoint.

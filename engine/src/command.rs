@@ -2,6 +2,7 @@
 
 mod dispatch;
 mod job;
+mod order;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::dispatch::*;
 pub use self::job::*;
+pub use self::order::*;
 use crate::event::{Attachment, BackTo, CallerPath, ChildNews, Parent, SiblingPolicy, Signature};
 use crate::key::{Key, LocalId, Millis};
 

@@ -9,7 +9,6 @@ mod command;
 mod event;
 mod instance;
 pub mod mailbox;
-mod order;
 mod record;
 mod rejection;
 mod directory;
@@ -64,7 +63,6 @@ pub use limits::Limits;
 pub use model::{Model, ModelProblem};
 pub use operation::dispatch::{ACK_ALL, instance_of_token, verdict};
 pub use operation::migrate::Migration;
-pub use order::*;
 pub use people::starters::may_start;
 pub use record::{
     Applied, Batch, DefinitionRow, Deploy, Digest, Finished, FirstReply, INSTANCE_BYTES_MAX,

@@ -184,11 +184,12 @@ pub(crate) async fn fail(engine: Engine, asked: wire::Failure) -> Answered<wire:
     };
     let variables = variables(asked.variables);
     if !variables.is_empty() {
-        instance::set_variables(
-            engine.clone(),
-            wire::Variables { scope: asked.job, variables, local: true },
-        )
-        .await?;
+        let own = wire::Variables { scope: asked.job, variables, local: true };
+        match instance::set_variables(engine.clone(), own).await {
+            // The job of a handler has no variables of its own, and its failure still counts.
+            Err(status) if status.code() != tonic::Code::NotFound => return Err(status),
+            _ => {}
+        }
     }
     engine.call(request).await?;
     Ok(wire::Nothing {})

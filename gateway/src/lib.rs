@@ -18,7 +18,7 @@ use axum::extract::Request;
 use axum::response::Response;
 use futures::future::{BoxFuture, ready};
 use futures::stream::BoxStream;
-use futures::{Stream, StreamExt, TryFutureExt};
+use futures::{Stream, TryFutureExt};
 use prost::Message;
 use tonic::Status;
 use tonic::codec::CompressionEncoding;

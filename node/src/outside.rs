@@ -6,12 +6,11 @@ use std::time::{Duration, Instant};
 
 use actors::ports::Outside;
 use bpmn::Receiver;
-use endpoints::{CallFailed, CloudEvent, Connections, Patience};
+use endpoints::{CallFailed, CloudEvent, Connections, Patience, Sources};
 use engine::{AttemptFailed, Attempted, Dispatch, Key};
 use futures::future::BoxFuture;
 use tokio_util::sync::CancellationToken;
 
-use crate::api::inbound::Sources;
 use crate::config::{Config, load};
 use crate::convert;
 use crate::exit_error::Coded;

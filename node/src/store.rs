@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use actors::ports::{Due, DueKind, KeyHolder, Offer, Shared, Store, StoreError};
+use actors::ports::{Due, DueKind, JobOffer, KeyHolder, Shared, Store, StoreError};
 use engine::mailbox::{Address, ScheduleRow, Shelf, SignalRow};
 use engine::{
     DefinitionRow, Digest, Directory, DirectoryChange, Dispatch, DispatchLane, FirstReply,
@@ -107,9 +107,9 @@ impl Store for GroupStore {
     fn offered(
         &self,
         job_type: &str,
-        after: Option<Offer>,
+        after: Option<JobOffer>,
         count_max: usize,
-    ) -> Answered<Vec<Offer>> {
+    ) -> Answered<Vec<JobOffer>> {
         self.0.offered_jobs(job_type, after, count_max).map_err(store_error)
     }
 

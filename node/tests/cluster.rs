@@ -14,6 +14,7 @@ const MANAGERS: &str = "managers";
 
 fn start(business_key: &str) -> Ask {
     Ask::Start(Start {
+        groups: None,
         definition: PROCESS.into(),
         version: None,
         business_key: Some(business_key.into()),
@@ -187,12 +188,15 @@ async fn jobs_of_all_partitions_are_found_and_never_more_than_asked_for() {
     let mut cluster = Cluster::new(3).await;
     cluster.start_all().await;
     cluster.node(0).ask(support::job_deployment()).await.unwrap();
-    let activate = |jobs_max, wait_ms| Ask::ActivateJobs {
-        job_type: "book".into(),
-        worker: "worker".into(),
-        lease_ms: 60_000,
-        jobs_max,
-        wait_ms,
+    let activate = |jobs_max, wait_ms| {
+        Ask::ActivateJobs(actors::request::JobWish {
+            job_type: "book".into(),
+            worker: "worker".into(),
+            lease_ms: 60_000,
+            jobs_max,
+            wait_ms,
+            variables: Vec::new(),
+        })
     };
     let count = |answer: actors::request::Answer| match answer.body {
         AnswerBody::Jobs(jobs) => jobs.len(),

@@ -302,18 +302,7 @@ async fn timers_and_jobs_are_found_when_they_are_due() {
     let due = reader.due(Millis(9_000), 9).unwrap();
     assert_eq!((due[0].key, due[0].kind), (key(1).with_local(timer), DueKind::Timer));
 
-    let created = Event::from(JobCreated {
-        priority: 0,
-        continues: None,
-        job,
-        branch,
-        element,
-        job_type: "mail".into(),
-        attempts_max: 2,
-        exclusive: false,
-        handler: None,
-        at: Millis(1_000),
-    });
+    let created = mail_job(job, branch, element);
     let activated = |attempt| {
         Event::from(JobActivated { job, attempt, worker: "w".into(), deadline: Millis(5_000) })
     };
@@ -537,4 +526,19 @@ async fn the_room_of_a_few_large_instances_comes_back_beside_other_work() {
 fn listed(reader: &StateReader, kind: CardKind) -> Vec<engine::Key> {
     let cards = reader.catalogue(kind, |it| it.cards(&CardIndex::All, [0; 3], false, 9));
     cards.unwrap().unwrap().into_iter().map(|it| it.key).collect()
+}
+
+fn mail_job(job: LocalId, branch: LocalId, element: bpmn::ElementIndex) -> Event {
+    Event::from(JobCreated {
+        priority: 0,
+        continues: None,
+        job,
+        branch,
+        element,
+        job_type: "mail".into(),
+        attempts_max: 2,
+        exclusive: false,
+        handler: None,
+        at: Millis(1_000),
+    })
 }

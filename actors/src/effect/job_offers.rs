@@ -20,7 +20,7 @@ use tokio::time::Instant;
 use crate::context::{Answered, Context, Outcome, Task, Work};
 use crate::failure;
 use crate::messages::{OfferMsg, Poll};
-use crate::ports::Offer;
+use crate::ports::JobOffer;
 use crate::request::{AnswerBody, Failure, JobWish, LeasedJob};
 
 /// After this many rows, a scan leaves an instance that refuses. So its exclusive jobs hide no others.
@@ -55,7 +55,7 @@ struct Queue {
     /// A hint came while the scan ran.
     again: bool,
     /// Where a scan stopped because it saw too many rows that it could not lease.
-    cursor: Option<Offer>,
+    cursor: Option<JobOffer>,
 }
 
 /// Parks a request for jobs and waits for its answer.
@@ -233,7 +233,12 @@ impl State {
         });
     }
 
-    fn scanned(&mut self, job_type: &Arc<str>, left: VecDeque<Box<Poll>>, cursor: Option<Offer>) {
+    fn scanned(
+        &mut self,
+        job_type: &Arc<str>,
+        left: VecDeque<Box<Poll>>,
+        cursor: Option<JobOffer>,
+    ) {
         let Some(queue) = self.types.get_mut(job_type) else { return };
         queue.scanning = false;
         queue.cursor = cursor;
@@ -278,8 +283,8 @@ async fn deal(
     context: &Arc<Context>,
     job_type: &Arc<str>,
     mut polls: VecDeque<Box<Poll>>,
-    mut after: Option<Offer>,
-) -> (VecDeque<Box<Poll>>, Option<Offer>) {
+    mut after: Option<JobOffer>,
+) -> (VecDeque<Box<Poll>>, Option<JobOffer>) {
     let options = &context.options;
     let mut rows = 0;
     loop {

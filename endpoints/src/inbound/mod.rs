@@ -56,6 +56,9 @@ pub type InboundMessage = proto::v1::PublishMessageRequest;
 pub type Receive =
     dyn Fn(InboundMessage) -> BoxFuture<'static, Result<(), CallFailed>> + Send + Sync;
 
+/// The sources of events by name.
+pub type Sources = std::collections::BTreeMap<String, Inbound>;
+
 /// A source of events.
 pub struct Inbound {
     name: String,

@@ -9,7 +9,7 @@ use url::Url;
 
 use super::Protocol;
 use super::http::{Http, exchange};
-use crate::notice::{self, Channel, Worded};
+use crate::notice::{Channel, Worded};
 use crate::secret::Secret;
 use crate::{CallFailed, CloudEvent};
 
@@ -62,7 +62,7 @@ impl Bot {
 
     async fn post(&self, event: &CloudEvent) -> Result<String, CallFailed> {
         let Http { to, client, .. } = &self.0;
-        let (url, body) = self.request(notice::worded(&to.config, event)?);
+        let (url, body) = self.request(super::worded(to, event)?);
         let request = Request::post(url.as_str())
             .header("content-type", "application/json")
             .body(body.to_string());

@@ -13,7 +13,7 @@ use super::Protocol;
 use crate::config::Checked;
 use crate::network::host;
 use crate::secret::hidden;
-use crate::{CallFailed, CloudEvent, notice};
+use crate::{CallFailed, CloudEvent};
 
 pub(super) struct Mail {
     to: Arc<Checked>,
@@ -42,7 +42,7 @@ impl Mail {
     }
 
     async fn post(&self, event: &CloudEvent) -> Result<String, CallFailed> {
-        let notice = notice::worded(&self.to.config, event)?;
+        let notice = super::worded(&self.to, event)?;
         let receiver = notice
             .address
             .parse()

@@ -14,6 +14,7 @@ use futures::future::BoxFuture;
 use crate::config::{Checked, Kind};
 use crate::event::CloudEvent;
 use crate::gate::CallFailed;
+use crate::notice::{self, Worded};
 
 /// A way to reach an endpoint.
 pub(crate) trait Protocol: Send + Sync {
@@ -32,4 +33,9 @@ pub(crate) fn of(to: Arc<Checked>) -> Result<Box<dyn Protocol>, String> {
         Kind::Amqp => Box::new(amqp::Amqp::new(to)?),
         Kind::Kafka => Box::new(kafka::Kafka::new(to)),
     })
+}
+
+fn worded(to: &Checked, event: &CloudEvent) -> Result<Worded, CallFailed> {
+    notice::worded(to.config.notices.as_ref(), event)
+        .ok_or_else(|| CallFailed::for_good("the endpoint takes only notices"))
 }

@@ -1,10 +1,8 @@
 //! Publishes the events of webhooks and brokers as messages.
 
-use std::collections::BTreeMap;
-
 use axum::extract::{DefaultBodyLimit, Path, Request};
 use axum::http::StatusCode;
-use endpoints::{CallFailed, Inbound, InboundMessage};
+use endpoints::{CallFailed, InboundMessage};
 use futures::FutureExt;
 use futures::future::join_all;
 use tonic::Status;
@@ -14,9 +12,6 @@ use super::error::Answered;
 use super::methods::publish_message;
 use super::rest::{self, problem::problem};
 use super::{Api, ApiError};
-
-/// The sources of events by name.
-pub(crate) type Sources = BTreeMap<String, Inbound>;
 
 /// The route of all webhooks.
 pub(super) fn router(api: Api) -> axum::Router {

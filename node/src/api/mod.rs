@@ -11,6 +11,7 @@ pub(crate) mod error;
 mod fixtures;
 pub(crate) mod inbound;
 mod methods;
+pub(crate) mod order_item;
 mod reply;
 mod rest;
 
@@ -59,7 +60,7 @@ pub struct Api {
     ready: watch::Receiver<bool>,
     count: Arc<CountFn>,
     /// The sources of events, for the webhooks among them.
-    pub(crate) inbound: Arc<inbound::Sources>,
+    pub(crate) inbound: Arc<endpoints::Sources>,
 }
 
 impl Api {

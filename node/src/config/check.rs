@@ -4,11 +4,10 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 
-use endpoints::{Connections, Inbound};
+use endpoints::{Connections, Inbound, Sources};
 use engine::{Partition, Retention};
 
 use super::{Addresses, Config, PeerConfig, RaftConfig, log_filter};
-use crate::api::inbound::Sources;
 use crate::exit_error::Coded;
 
 /// Most nodes of a cluster.

@@ -12,7 +12,7 @@ use uuid::Uuid;
 use super::Rank;
 
 /// A search through the cards of one kind.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Default, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Search {
     /// The kind.
     pub kind: CardKind,

@@ -16,7 +16,7 @@ use crate::raft::Group;
 use crate::reads::{merge, merge_groups, merge_ranked};
 use crate::request::{
     Consistency, CountsView, DefinitionName, Found, Freshness, LinesOf, Paged, Query, Ranked, Read,
-    ReadAnswer,
+    ReadAnswer, Search,
 };
 
 /// The result of one partition, with its log position.
@@ -55,7 +55,7 @@ impl Router {
             | Query::Starters(..) => Partition(0),
             Query::Search(search) => match search.instance {
                 Some(instance) => instance.partition(),
-                _ => return self.read_all(&read, until).await,
+                None => return self.search(search.clone(), &read.freshness, until).await,
             },
             Query::Inbox(_)
             | Query::Counts(_)
@@ -74,12 +74,10 @@ impl Router {
 
     /// One page over all partitions.
     async fn read_all(&self, read: &Read, until: Instant) -> Result<ReadAnswer, Failure> {
-        // An item that needs its instance or its card is costly. Items are usually spread evenly, so each
-        // partition is first asked for a little more than its share.
+        // An item that needs its instance is costly.
         let mut small = read.clone();
         if let Some(items_max) = costly_items_max(&mut small.query) {
-            let (wanted, share) = (*items_max, items_max.div_ceil(self.partitions().into()));
-            *items_max = share + 2 * share.isqrt();
+            let wanted = std::mem::replace(items_max, self.share(*items_max));
             if *items_max < wanted {
                 let answer = self.read_parts(&small, &read.query, until).await?;
                 if is_whole(&answer.found, wanted as usize) {
@@ -88,6 +86,34 @@ impl Router {
             }
         }
         self.read_parts(read, &read.query, until).await
+    }
+
+    /// What each partition is asked for first. Items are usually spread evenly, so it is a little more than its part.
+    fn share(&self, wanted: u32) -> u32 {
+        let part = wanted.div_ceil(self.partitions().into());
+        wanted.min(part + 2 * part.isqrt())
+    }
+
+    /// One page of a search. If a share was too small, a second round gets the rest.
+    async fn search(
+        &self,
+        mut search: Box<Search>,
+        freshness: &Freshness,
+        until: Instant,
+    ) -> Result<ReadAnswer, Failure> {
+        let (mut items, mut share, mut is_last) = (Vec::new(), self.share(search.items_max), false);
+        loop {
+            let part = Query::Search(Box::new(Search { items_max: share, ..*search.clone() }));
+            let read = Read { query: part, freshness: freshness.clone() };
+            let answer = self.read_parts(&read, &Query::Search(search.clone()), until).await?;
+            let Found::Hits(page) = answer.found else { return Err(mismatch()) };
+            search.items_max -= page.items.len() as u32;
+            items.extend(page.items);
+            if is_last || search.items_max == 0 || page.next.is_none() {
+                return Ok(ReadAnswer { found: Found::Hits(Ranked { items, ..page }), ..answer });
+            }
+            (search.behind, share, is_last) = (page.next, search.items_max, true);
+        }
     }
 
     /// Sends a read to all partitions, and merges their parts into the page of `query`.
@@ -206,7 +232,7 @@ impl Router {
 fn costly_items_max(query: &mut Query) -> Option<&mut u32> {
     match query {
         Query::Unacknowledged(page) => Some(&mut page.items_max),
-        Query::Search(search) => Some(&mut search.items_max),
+
         Query::Done(query) | Query::Copies(query, _) => Some(&mut query.items_max),
         _ => None,
     }
@@ -217,7 +243,6 @@ fn is_whole(found: &Found, wanted: usize) -> bool {
     match found {
         Found::Instances(page) => page.items.len() == wanted || page.next.is_none(),
         Found::Done(page) => page.items.len() == wanted || page.next.is_none(),
-        Found::Hits(page) => page.items.len() == wanted || page.next.is_none(),
         Found::Copies(page) => page.items.len() == wanted || page.next.is_none(),
         _ => false,
     }

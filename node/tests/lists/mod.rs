@@ -79,8 +79,10 @@ async fn f_62_a_list_shows_what_a_reply_did_at_every_node() {
         assert_eq!(seen.len(), 6, "pages of {size}");
         assert!(seen.is_sorted_by(|a, b| a.0 > b.0 || (a.0 == b.0 && a.1 < b.1)), "{seen:?}");
     }
-    let found = cluster.node(1).read(read(Query::Initiated(person("ann", 4, None)))).await.unwrap();
-    let Found::Initiated(page) = found.found else { panic!("not what was started") };
+    let filter = proto::v1::Filter { initiator: Some("ann".into()), ..Default::default() };
+    let search = node::request::Search { filter, items_max: 4, ..Default::default() };
+    let found = cluster.node(1).read(read(Query::Search(Box::new(search)))).await.unwrap();
+    let Found::Hits(page) = found.found else { panic!("not what was started") };
     assert_eq!((page.items.len(), page.next.is_some()), (4, true));
     cluster.stop_all().await;
 }

@@ -17,9 +17,10 @@ use crate::codec;
 const TEXT_BYTES_MAX: usize = 2_000;
 
 /// The kinds of things that have cards.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum CardKind {
     /// Instances, running or finished.
+    #[default]
     Instance,
     /// Open work items.
     Task,

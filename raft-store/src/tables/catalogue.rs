@@ -182,8 +182,10 @@ impl Catalogue<'_> {
 
     /// The first drawers that are not empty, of one definition or of all.
     pub fn drawers(&self, definition: Option<&str>, limit: usize) -> Result<Vec<Drawer>> {
-        let prefix = of_drawer(self.partition, &self.kind)
-            .raw(&definition.map(codec::encode).unwrap_or_default());
+        let prefix = match definition {
+            Some(key) => of_drawer(self.partition, &(self.kind, key)),
+            None => of_drawer(self.partition, &self.kind),
+        };
         let (mut rows, mut found) = (self.between(&prefix, &prefix), Vec::new());
         rows.seek_to_first();
         while let Some(row) = rows.key().filter(|_| found.len() < limit) {

@@ -209,7 +209,7 @@ fn s3_14_s3_27_s3_28_s3_32_the_next_leader_does_the_stored_jobs_in_order_under_t
     let calls = ERP.calls("s3-14");
     assert_eq!(calls.iter().map(|it| it.text("node_id")).collect::<Vec<_>>(), ["a", "a", "b", "c"]);
     assert_eq!(calls[0].key(), calls[1].key());
-    let leader = format!("node {}", good(get("/v1/cluster"))["partitions"][0]["leader"]);
+    let leader = format!("node {}", good(get("/v1/cluster/status"))["partitions"][0]["leader"]);
     assert_eq!(each(&case.dispatches(), "owner"), [&*leader; 3]);
 }
 

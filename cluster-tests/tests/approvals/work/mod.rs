@@ -72,8 +72,9 @@ fn three_nodes(settings: Settings) -> Own {
 
 /// Kills the leader of partition 0. If a stall has made node 1 the leader, that starts again.
 fn kill_leader() {
-    let leader =
-        wait_for("a leader", || good(get("/v1/cluster"))["partitions"][0]["leader"].as_u64());
+    let leader = wait_for("a leader", || {
+        good(get("/v1/cluster/status"))["partitions"][0]["leader"].as_u64()
+    });
     cluster().kill(leader);
     if leader == 1 {
         cluster().spawn(1);

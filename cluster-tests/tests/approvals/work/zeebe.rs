@@ -57,7 +57,7 @@ fn scenario(language: &str, file: &str) {
         assert_eq!(case.ends(), "shipped");
         assert_eq!(
             case.variables(),
-            json!({"n": n, "order": format!("o{n}"), "paid": n, "total": format!("{} EUR", 2 * n)})
+            json!({"decision": "approve", "n": n, "order": format!("o{n}"), "paid": n, "total": format!("{} EUR", 2 * n)})
         );
     }
     assert_eq!(list("instances", "definition_key=order").len(), 14, "no start counts twice");

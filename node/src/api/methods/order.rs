@@ -16,9 +16,9 @@ use uuid::Uuid;
 use super::search::search;
 use super::{Methods, found, operator, version};
 use crate::api::error::{Answered, ApiError, TOO_LARGE};
-use crate::api::{Api, check, cursor, reply};
+use crate::api::{Api, check, cursor, order_item, reply};
 use crate::request::{DefinitionName, Found, OrderQuery, Query, Search};
-use crate::{codec, convert, orders};
+use crate::{codec, convert};
 
 /// Most items of an order.
 const ITEMS_MAX: usize = 100_000;
@@ -188,8 +188,10 @@ async fn try_out(
 ) -> Answered<v1::OrderReply> {
     let page: Vec<Key> = keys.iter().skip(query.from).take(query.items_max).copied().collect();
     let results = stream::iter(page).map(|key| async move {
-        let item =
-            orders::result(key, api.ask(orders::ask(order, None, key)).await.map(|(_, body)| body));
+        let item = order_item::result(
+            key,
+            api.ask(order_item::ask(order, None, key)).await.map(|(_, body)| body),
+        );
         item.map(|item: OrderItem| convert::order_result(item, "possible"))
     });
     let results = results.buffered(engine::PORTION_ITEMS).try_collect().await?;

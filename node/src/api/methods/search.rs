@@ -150,13 +150,12 @@ pub(super) fn search(
         comparisons: filter.conditions.iter().map(comparison).collect::<Answered<_>>()?,
         filter,
         instance,
-        ids: Vec::new(),
-        only_roots: false,
-        not_version: None,
+
         scale,
         backwards: sorting.descending != (scale == Some(Scale::Priority)),
         items_max: check::page_size(page.page_size)?,
         behind: cursor::rank(page.cursor.as_deref())?,
+        ..Search::default()
     }))
 }
 
