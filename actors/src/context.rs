@@ -63,8 +63,7 @@ pub(crate) enum Task {
     /// Lease a job and return what the worker needs to know.
     Lease {
         job: LocalId,
-        worker: String,
-        lease_ms: u64,
+        wish: Arc<crate::request::JobWish>,
         /// Alive as long as somebody waits for the job.
         caller: std::sync::Weak<()>,
     },

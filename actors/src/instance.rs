@@ -297,10 +297,11 @@ impl State {
             Task::Remove(finished) => return Ok(Decided::Remove(finished)),
             Task::Start { start, .. } => &Command::Start(start_of(start, self.key)),
             Task::Command { command, .. } => command.as_ref(),
-            Task::Lease { job, worker, lease_ms, .. } => &Command::ActivateJob {
+            Task::Lease { job, wish, .. } => &Command::ActivateJob {
                 job: *job,
-                worker: worker.clone(),
-                deadline: Millis(now.0.saturating_add(*lease_ms)),
+                worker: wish.worker.clone(),
+                ticket: wish.ticket,
+                deadline: Millis(now.0.saturating_add(wish.lease_ms)),
             },
         };
         let loaded = self.take(task)?;

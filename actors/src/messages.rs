@@ -117,9 +117,7 @@ pub(crate) enum OfferMsg {
 /// A parked request.
 pub(crate) struct Poll {
     pub(crate) id: u64,
-    pub(crate) worker: String,
-    pub(crate) lease_ms: u64,
-    pub(crate) variables: Vec<String>,
+    pub(crate) wish: Arc<crate::request::JobWish>,
     pub(crate) jobs_max: usize,
     pub(crate) until: Instant,
     pub(crate) reply: oneshot::Sender<Outcome>,
@@ -130,6 +128,8 @@ pub(crate) struct Poll {
     pub(crate) position: u64,
     /// True once a scan has looked for jobs for it.
     pub(crate) scanned: bool,
+    /// True if a lease may have been written that is not among its jobs.
+    pub(crate) is_unsure: bool,
     pub(crate) timer: Option<JoinHandle<Result<(), MessagingErr<OfferMsg>>>>,
     pub(crate) _place: OwnedSemaphorePermit,
 }

@@ -72,6 +72,8 @@ pub struct JobWish {
     pub wait_ms: u64,
     /// Names of the variables that it wants; all if empty.
     pub variables: Vec<String>,
+    /// See [`engine::Lease::ticket`].
+    pub ticket: u64,
 }
 
 /// A decision of partition 0 that every partition gets a copy of.
@@ -329,14 +331,6 @@ pub struct LeasedJob {
     pub business_key: Option<String>,
     /// Same for every attempt of this visit. The worker passes it to the system that it calls.
     pub idempotency_key: Uuid,
-}
-
-impl LeasedJob {
-    /// The command that gives it back.
-    #[must_use]
-    pub fn give_back(&self) -> Command {
-        Command::UpdateJob(engine::UpdateJob::give_back(self.key.local(), self.attempt))
-    }
 }
 
 /// A deployed definition.

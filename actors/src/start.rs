@@ -57,6 +57,13 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
     }
     let version = version(context, &start)?;
     check_starter(context, &start, version)?;
+    // An old version must not be a way round the starters of the newest one.
+    if start.version.is_some()
+        && let Some(newest) =
+            context.ports.store.latest(&start.definition).map_err(failure::unreadable)?
+    {
+        check_starter(context, &start, newest)?;
+    }
     let proposal = proposal(context, &start, generation)?;
     let beginning = Beginning {
         definition: DefinitionRef { key: start.definition.into(), version },

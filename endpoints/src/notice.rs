@@ -135,10 +135,12 @@ pub(crate) fn worded(config: Option<&NoticesConfig>, event: &CloudEvent) -> Opti
     let own = config.templates.get(&language).and_then(|it| it.get(data["kind"].as_str()?));
     let untitled = format!("{} {}", data["process"].as_str()?, data["business_id"].as_str()?);
     let value = |name: &str| match name {
-        "title" => data[name].as_str().or(Some(&untitled)),
+        "title" => data[name].as_str().filter(|it| !it.is_empty()).or(Some(&untitled)),
         "outcome" => look_up(&OUTCOMES, name),
         _ => data[name].as_str().filter(|it| !it.is_empty()),
     };
+    // The first line is the subject, so it must not be dropped.
+    let own = own.filter(|it| it.lines().next().and_then(|line| filled(line, value)).is_some());
     let lines: Vec<_> =
         own.unwrap_or(&built_in).lines().filter_map(|line| filled(line, value)).collect();
     Some(Worded {

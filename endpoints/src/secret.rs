@@ -50,5 +50,8 @@ impl SecretSource {
 /// A text from outside without the secrets that it repeats.
 pub(crate) fn hidden<'a>(text: String, secrets: impl IntoIterator<Item = &'a Secret>) -> String {
     let long = secrets.into_iter().filter(|secret| secret.0.len() >= HIDDEN_BYTES_MIN);
-    long.fold(text, |text, secret| text.replace(&secret.0, "***"))
+    long.fold(text, |text, secret| {
+        let in_url: String = url::form_urlencoded::byte_serialize(secret.0.as_bytes()).collect();
+        text.replace(&secret.0, "***").replace(&in_url, "***")
+    })
 }

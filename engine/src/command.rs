@@ -75,6 +75,8 @@ pub enum Command {
         worker: String,
         /// End of the lease.
         deadline: Millis,
+        /// See [`crate::Lease::ticket`].
+        ticket: u64,
     },
     /// Completes a job, and the instance goes on.
     CompleteJob {

@@ -244,8 +244,8 @@ fn carry_out(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) -> Result<
         Command::ClaimTask { task, operator } => claim_task::claim(ctx, task, operator)?,
         Command::UnclaimTask { task, operator } => claim_task::unclaim(ctx, task, operator)?,
         Command::CompleteTask(command) => complete_task::complete(ctx, command)?,
-        Command::ActivateJob { job, worker, deadline } => {
-            job::activate(ctx, *job, worker, *deadline)?;
+        Command::ActivateJob { job, worker, deadline, ticket } => {
+            job::activate(ctx, *job, worker, *deadline, *ticket)?;
         }
         Command::CompleteJob { job, attempt, variables } => {
             job::complete(ctx, *job, *attempt, variables)?;

@@ -302,7 +302,7 @@ fn workers(out: &mut String) {
     let job = recorder.driver.open("j").expect("a job");
     for attempt in 1..=2 {
         let (worker, deadline) = ("w".to_owned(), Millis(recorder.driver.now.0 + 1_000));
-        recorder.command(&Command::ActivateJob { job, worker, deadline });
+        recorder.command(&Command::ActivateJob { ticket: 0, job, worker, deadline });
         let message = "down".to_owned();
         let attempt = Some(attempt);
         let (attempts_left, backoff_ms) = (None, 0);

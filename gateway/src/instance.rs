@@ -9,7 +9,8 @@ use tonic::{Code, Status};
 
 use crate::definition::{key_of, named_by};
 use crate::engine::{
-    Answered, Engine, NO_VIEW, PAUSE, TENANT, check_tenant, is_passing, key, number_of, variables,
+    Answered, Engine, NO_VIEW, PAUSE, TENANT, check_tenant, code_of, is_passing, key, number_of,
+    translated, variables,
 };
 use crate::wire;
 
@@ -79,7 +80,7 @@ pub(crate) async fn start_and_wait(
 async fn result(engine: &Engine, instance_key: i64) -> Answered<String> {
     let mut pause = Duration::from_millis(2);
     loop {
-        match engine.call(v1::GetInstanceRequest { instance_key, ..Default::default() }).await {
+        match engine.once(&v1::GetInstanceRequest { instance_key, ..Default::default() }).await {
             Ok(reply) => match reply.standing.and_then(|it| it.outcome).map(|it| it.class()) {
                 Some(v1::OutcomeClass::Completed | v1::OutcomeClass::Rejected) => {
                     return Ok(reply.variables_json);
@@ -91,8 +92,14 @@ async fn result(engine: &Engine, instance_key: i64) -> Answered<String> {
                 }
                 None => {}
             },
+            // After a cut connection, a client would start a second instance.
+            Err(status) if code_of(&status) == "NODE_NOT_READY" => {
+                return Err(Status::aborted(format!(
+                    "instance {instance_key} goes on, but this node can't wait for it"
+                )));
+            }
             Err(status) if is_passing(&status) => {}
-            Err(status) => return Err(status),
+            Err(status) => return Err(translated(status)),
         }
         tokio::time::sleep(pause).await;
         pause = PAUSE.min(pause * 2);

@@ -19,6 +19,8 @@ const WAIT_MS: u64 = 10_000;
 /// The limits of one request for jobs. A client that asks for more just asks again.
 const WAIT_MS_MAX: u64 = 60_000;
 const JOBS_MAX: u32 = 1_000;
+/// A reply ends with the job that brings this many bytes. Clients take 4 MiB.
+const REPLY_BYTES: usize = 512 * 1024;
 /// Jobs that a stream leases at a time.
 const STREAM_JOBS: i32 = 32;
 
@@ -68,6 +70,17 @@ impl Unsent {
         Ok(unsent)
     }
 
+    fn next_reply(&mut self) -> Option<wire::Jobs> {
+        let (mut jobs, mut bytes) = (Vec::new(), 0);
+        while bytes < REPLY_BYTES
+            && let Some(next) = self.jobs.pop_front()
+        {
+            bytes += prost::Message::encoded_len(&next);
+            jobs.push(job(next));
+        }
+        (!jobs.is_empty()).then_some(wire::Jobs { jobs })
+    }
+
     /// A missing leader is no error: there are no jobs then. False if the node does not serve.
     async fn lease(&mut self) -> Answered<bool> {
         match self.engine.once(&self.request).await {
@@ -83,10 +96,8 @@ impl Unsent {
 }
 
 pub(crate) async fn poll(engine: Engine, asked: wire::Poll) -> Answered<Replies<wire::Jobs>> {
-    let unsent = Some(Unsent::first(engine, asked).await?).filter(|it| !it.jobs.is_empty());
-    Ok(stream::iter(unsent)
-        .map(|mut it| Ok(wire::Jobs { jobs: it.jobs.drain(..).map(job).collect() }))
-        .boxed())
+    let mut unsent = Unsent::first(engine, asked).await?;
+    Ok(stream::iter(std::iter::from_fn(move || unsent.next_reply()).map(Ok)).boxed())
 }
 
 /// Leases further jobs whenever the connection has taken the ones before.

@@ -190,6 +190,7 @@ async fn jobs_of_all_partitions_are_found_and_never_more_than_asked_for() {
     cluster.node(0).ask(support::job_deployment()).await.unwrap();
     let activate = |jobs_max, wait_ms| {
         Ask::ActivateJobs(actors::request::JobWish {
+            ticket: 0,
             job_type: "book".into(),
             worker: "worker".into(),
             lease_ms: 60_000,

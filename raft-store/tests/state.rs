@@ -304,7 +304,13 @@ async fn timers_and_jobs_are_found_when_they_are_due() {
 
     let created = mail_job(job, branch, element);
     let activated = |attempt| {
-        Event::from(JobActivated { job, attempt, worker: "w".into(), deadline: Millis(5_000) })
+        Event::from(JobActivated {
+            ticket: 0,
+            job,
+            attempt,
+            worker: "w".into(),
+            deadline: Millis(5_000),
+        })
     };
     let failed = |attempts_left| {
         Event::from(JobFailed { job, attempts_left, retry_at: Millis(6_000), message: "no".into() })

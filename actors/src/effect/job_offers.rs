@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use engine::Key;
+use engine::{Command, Key, UpdateJob};
 use futures::FutureExt;
 use futures::future::join_all;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
@@ -76,17 +76,16 @@ pub(crate) async fn poll(context: &Context, wish: JobWish) -> Outcome {
     let Ok(place) = context.polls.clone().try_acquire_owned() else {
         return Err(Failure::Overloaded { retry_after_ms: options.retry_after_ms });
     };
-    let job_type: Arc<str> = wish.job_type.into();
+    let job_type: Arc<str> = wish.job_type.as_str().into();
     let id = POLLS.fetch_add(1, Ordering::Relaxed);
     let alive = Arc::new(());
     let (reply, answer) = oneshot::channel();
     let wait = Duration::from_millis(wish.wait_ms.min(options.poll_wait_ms_max));
     let poll = Poll {
         id,
-        worker: wish.worker,
-        lease_ms: wish.lease_ms,
-        variables: wish.variables,
+
         jobs_max: wish.jobs_max.min(options.poll_jobs_max) as usize,
+        wish: Arc::new(wish),
         until: Instant::now() + wait,
         reply,
         caller: Arc::downgrade(&alive),
@@ -94,6 +93,7 @@ pub(crate) async fn poll(context: &Context, wish: JobWish) -> Outcome {
         bytes: 0,
         position: 0,
         scanned: false,
+        is_unsure: false,
         timer: None,
         _place: place,
     };
@@ -128,7 +128,7 @@ impl Poll {
 
     fn take(&mut self, position: u64, mut job: LeasedJob) {
         job.variables.retain(|name, _| {
-            self.variables.is_empty() || self.variables.iter().any(|it| **it == **name)
+            self.wish.variables.is_empty() || self.wish.variables.iter().any(|it| **it == **name)
         });
         self.bytes += engine::stored_bytes(&job);
         self.position = self.position.max(position);
@@ -139,6 +139,11 @@ impl Poll {
         if let Some(timer) = &self.timer {
             timer.abort();
         }
+        if self.is_unsure && !self.is_gone() {
+            // The caller finds all of its leases by their ticket, and gives them back.
+            let _gone = self.reply.send(Err(failure::lost()));
+            return;
+        }
         let answered =
             Answered { position: Some(self.position), body: AnswerBody::Jobs(self.jobs) };
         if let Err(Ok(Answered { body: AnswerBody::Jobs(jobs), .. })) =
@@ -148,7 +153,13 @@ impl Poll {
                 let context = context.clone();
                 // If this fails, the lease ends by itself.
                 tokio::spawn(async move {
-                    context.command(job.key.instance(), job.give_back(), None).await
+                    context
+                        .command(
+                            job.key.instance(),
+                            Command::UpdateJob(UpdateJob::give_back(job.key.local(), job.attempt)),
+                            None,
+                        )
+                        .await
                 });
             }
         }
@@ -318,13 +329,17 @@ async fn deal(
             })
             .collect();
         let leases = join_all(leases).await;
-        if rows > REFUSED_ROWS_MAX && leases.iter().all(|(_, leased)| leased.is_none()) {
+        if rows > REFUSED_ROWS_MAX && leases.iter().all(|(_, leased)| leased.is_err()) {
             after = after
                 .map(|(priority, key)| (priority, key.with_local(engine::LocalId(Key::LOCAL_MAX))));
         }
         for (index, leased) in leases {
-            if let Some((position, job)) = leased {
-                polls[index].take(position, job);
+            match leased {
+                Ok((position, job)) => polls[index].take(position, job),
+                Err(failure) => {
+                    polls[index].is_unsure |=
+                        matches!(failure, Failure::Unavailable { .. } | Failure::NotLeader { .. })
+                }
             }
         }
     }
@@ -343,28 +358,24 @@ fn answer_served(context: &Arc<Context>, polls: VecDeque<Box<Poll>>) -> VecDeque
     left
 }
 
-/// Leases one job for a request. None if the instance refuses, for instance because another
+/// Leases one job for a request. The instance may refuse, for instance because another
 /// exclusive job is being done.
 fn lease(
     context: &Arc<Context>,
     key: Key,
     poll: &Poll,
-) -> impl Future<Output = Option<(u64, LeasedJob)>> + use<> {
+) -> impl Future<Output = Result<(u64, LeasedJob), Failure>> + use<> {
     let (reply, answer) = oneshot::channel();
-    let task = Task::Lease {
-        job: key.local(),
-        worker: poll.worker.clone(),
-        lease_ms: poll.lease_ms,
-        caller: poll.caller.clone(),
-    };
+    let task =
+        Task::Lease { job: key.local(), wish: poll.wish.clone(), caller: poll.caller.clone() };
     context.deliver(key.instance(), Work { task, reply, permit: None });
     async move {
-        let answered = answer.await.ok()?.ok()?;
+        let answered = answer.await.map_err(|_| failure::lost())??;
         match answered {
             Answered { position: Some(position), body: AnswerBody::Jobs(jobs) } => {
-                jobs.into_iter().next().map(|job| (position, job))
+                jobs.into_iter().next().map(|job| (position, job)).ok_or_else(failure::lost)
             }
-            _ => None,
+            _ => Err(failure::lost()),
         }
     }
 }

@@ -741,6 +741,7 @@ pub(crate) async fn complete(
 pub(crate) fn poll_of(job_type: &str, jobs_max: u32, lease_ms: u64, wait_ms: u64) -> Ask {
     let (job_type, worker) = (job_type.to_owned(), "w1".to_owned());
     Ask::ActivateJobs(JobWish {
+        ticket: 0,
         job_type,
         worker,
         lease_ms,

@@ -289,6 +289,7 @@ fn argument(entry: &Entry, field: &Field, places: &[String]) -> Arg {
             // The reference of a file may have commas.
             Form::Files => arg.value_name("NAME=REFERENCE"),
             _ if has_place => arg.num_args(1..),
+            _ if field.name == "conditions" => arg,
             _ => arg.value_delimiter(','),
         };
     }

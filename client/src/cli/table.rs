@@ -178,7 +178,10 @@ pub(super) const TABLE: &[Entry] = &[
     act("job fail", "FailJob").defaults(&[("message", "failed by hand")]),
     entry("job update", "UpdateJob", |_| "updated".to_owned()),
     entry("incident list", "ListIncidents", |it| table(&it["incidents"], INCIDENTS)),
-    entry("incident groups", "GroupIncidents", |it| table(&it["groups"], GROUPS)),
+    entry("incident groups", "GroupIncidents", |it| {
+        table(&it["groups"], GROUPS)
+            + if it["capped"] == true { "\nthere are more than were counted" } else { "" }
+    }),
     order("incident mend", "MendIncidents"),
     act("incident resolve", "ResolveIncident"),
     entry("order list", "ListOrders", |it| table(&it["orders"], ORDERS)),

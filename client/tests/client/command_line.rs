@@ -33,7 +33,7 @@ fn the_command_line_is_well_formed() {
         "quorate task inbox",
         "quorate job activate t --wait 1",
         "quorate instance get x",
-        "quorate instance list --business-key k",
+        "quorate instance migrate --user root",
         "quorate instance list --limit 1001",
         "quorate start d --request-id 1",
         "quorate definition get",

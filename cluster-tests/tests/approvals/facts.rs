@@ -203,12 +203,12 @@ fn tasks_of_called_processes_carry_the_business_key_of_the_root() {
     let inbox = good(get(&format!("/v1/inbox?user=ann&business_key={}", text(&key))));
     assert_eq!(each(&inbox["tasks"], "instance_key"), [&*inner.instance]);
 
-    // The key is not taken by that: it stands for what was started under it.
+    // The key finds a called instance too, but is not taken by it.
     let list = |definition: &str| {
         let url = format!("/v1/instances?definition_key={definition}&business_key={}", text(&key));
         each(&good(get(&url))["instances"], "key")
     };
-    assert_eq!((list("x-04-root"), list("x-04-inner").len()), (vec![root.instance.clone()], 0));
+    assert_eq!([list("x-04-root"), list("x-04-inner")], [[&*root.instance], [&*inner.instance]]);
     let body = json!({ "definition_key": "x-04-inner", "business_key": key, "initiator": "ines" });
     assert_eq!(good(post("/v1/instances", &body))["created"], true);
 

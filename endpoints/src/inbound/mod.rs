@@ -49,6 +49,18 @@ pub struct InboundConfig {
     time_to_live_ms: Option<u64>,
 }
 
+impl InboundConfig {
+    /// The broker, as an endpoint.
+    #[must_use]
+    pub fn endpoint(&self) -> Option<EndpointConfig> {
+        Some(EndpointConfig {
+            url: self.url.clone()?,
+            password: self.password.clone(),
+            ..Default::default()
+        })
+    }
+}
+
 /// The message that an event becomes.
 pub type InboundMessage = proto::v1::PublishMessageRequest;
 
@@ -77,16 +89,8 @@ impl Inbound {
         config: &InboundConfig,
         outbound: &OutboundConfig,
     ) -> Result<Self, String> {
-        let endpoint = config.url.clone().map(|url| EndpointConfig {
-            url,
-            password: config.password.clone(),
-            ..Default::default()
-        });
-        if endpoint.as_ref().is_some_and(EndpointConfig::has_password_in_url) {
-            return Err("url has a password; move it to the setting password".to_owned());
-        }
         let network = Network::with(&outbound.allow_networks)?;
-        let broker = endpoint.map(|it| it.checked(&network).map(Arc::new)).transpose()?;
+        let broker = config.endpoint().map(|it| it.checked(&network).map(Arc::new)).transpose()?;
         let kind = broker.as_ref().map(|it| it.kind);
         let is_name = |it: &String| (1..250).contains(&it.len());
         let mut pointers =

@@ -18,7 +18,7 @@ mod runs;
 mod absent_holder;
 mod signature;
 mod steps;
-mod vote;
+pub(crate) mod vote;
 
 pub(crate) use absent_holder::{assigned, turn_comes};
 pub(crate) use acknowledge::{

@@ -106,7 +106,7 @@ pub(crate) fn verdict(rules: &Approval, task: &Task) -> Option<Verdict> {
 }
 
 /// The result if everybody who has not decided approves.
-pub(super) fn if_silence_approves(rules: &Approval, task: &Task) -> String {
+pub(crate) fn if_silence_approves(rules: &Approval, task: &Task) -> String {
     let mut task = task.clone();
     for item in task.items.values_mut().filter(|item| item.is_pending()) {
         let (by, at) = (String::new(), Millis(0));

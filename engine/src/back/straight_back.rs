@@ -30,13 +30,11 @@ pub(crate) fn plan(ctx: &Ctx<'_>, to: Spot, vote: Option<Arc<Task>>) -> Straight
     // Plans of these visits themselves are no longer valid.
     let bare = |visit: &Visit| Visit { straight_back: None, ..visit.clone() };
     let between = path[to.index..].iter().map(bare).collect();
-    let from = path.last().map(|visit| visit.element);
-    let names = from.map(|from| guarded(ctx, from)).unwrap_or_default();
     let seen = |name: &String| {
         let value = ctx.state().variable(to.branch, name)?;
         Some((name.as_str().into(), value.clone()))
     };
-    let guarded = names.iter().filter_map(seen).collect();
+    let guarded = ctx.model.guarded().iter().filter_map(seen).collect();
     StraightBack { between, vote, guarded }
 }
 
@@ -85,7 +83,9 @@ fn obstacle(
     plan: &StraightBack,
     target: ElementIndex,
 ) -> Option<String> {
-    for name in guarded(ctx, target) {
+    let passed = plan.between[1..].iter().flat_map(|visit| in_order(ctx.state(), branch, visit));
+    let nodes = passed.map(|(_, it)| it.element).chain([target]);
+    for name in nodes.flat_map(|it| guarded(ctx, it)) {
         if ctx.state().variable(branch, name) != plan.guarded.get(name.as_str()) {
             return Some(format!("the guarded variable {name} has changed"));
         }
@@ -226,7 +226,7 @@ fn diverges(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, said: &Variables) -> 
     }
 }
 
-/// Variables whose change prevents it, by the rules of the node that returned.
+/// Variables whose change prevents it, by the rules of a node on the way.
 fn guarded<'a>(ctx: &Ctx<'a>, element: ElementIndex) -> &'a [String] {
     match &ctx.element(element).kind {
         ElementKind::UserTask(task) => &task.rules().guarded,

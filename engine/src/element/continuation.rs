@@ -3,7 +3,7 @@
 //! That job takes the place of a caller. If a service fails on its way, all of its step is dropped, and the
 //! job loses an attempt.
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{Element, ElementIndex, ElementKind, Throw};
 
 use super::job::{self, JobFor};
 use crate::ctx::{Ctx, Move};
@@ -19,13 +19,37 @@ pub(crate) fn holds_up(
 ) -> bool {
     let marks = &ctx.element(element).extras().continuation;
     let (waits, stage) = match side {
-        NodeSide::Before => (marks.before && !waits_anyway(ctx, branch, element), Stage::Entering),
-        NodeSide::After => (marks.after, Stage::Leaving),
+        NodeSide::Before => {
+            let is_marked = marks.before || (marks.after && takes_no_line(ctx.element(element)));
+            (is_marked && !waits_anyway(ctx, branch, element), Stage::Entering)
+        }
+        NodeSide::After => (marks.after || is_marked_at_a_gate(ctx, element), Stage::Leaving),
     };
     if waits && let Err(message) = job::open(ctx, branch, element, JobFor::Continuation(side)) {
         ctx.stop(branch, element, stage, IncidentCode::ExpressionFailed, message);
     }
     waits
+}
+
+/// A link or an error is left by its work, so a token can only wait before it.
+fn takes_no_line(source: &Element) -> bool {
+    let throws = match &source.kind {
+        ElementKind::ThrowEvent(throws) => throws,
+        ElementKind::EndEvent(end) => &end.throws,
+        _ => return false,
+    };
+    throws.iter().any(|it| matches!(it, Throw::Link { .. } | Throw::Error { .. }))
+}
+
+/// No token stands between an event-based gateway and its event. So it waits behind the event.
+fn is_marked_at_a_gate(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    let event = ctx.element(element);
+    let mut sources =
+        event.incoming.iter().map(|it| ctx.element(ctx.model.definition().flow(*it).source));
+    sources.any(|it| {
+        matches!(it.kind, ElementKind::EventBasedGateway { .. })
+            && (it.extras().continuation.after || event.extras().continuation.before)
+    })
 }
 
 /// True if the step ends at this node in any case: it is a job itself, or a task that somebody went back to.

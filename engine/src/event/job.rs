@@ -58,6 +58,8 @@ pub struct JobActivated {
     pub worker: String,
     /// End of the lease.
     pub deadline: Millis,
+    /// See [`crate::Lease::ticket`].
+    pub ticket: u64,
 }
 
 /// The lease or the retry wait of a job has ended. It is offered again.

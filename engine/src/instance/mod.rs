@@ -454,6 +454,8 @@ pub struct Lease {
     pub worker: String,
     /// End of the lease.
     pub deadline: Millis,
+    /// The number of the request that leased it. If its answer is lost, the job is found by this.
+    pub ticket: u64,
 }
 
 /// An armed timer.

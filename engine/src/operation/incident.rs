@@ -32,24 +32,21 @@ pub(crate) fn resolve(
         event_sub_process::arm(ctx, activity, element);
         return Ok(());
     };
+    let is_own = ctx.state().activity(activity).is_some_and(|it| it.element == element);
     match state {
         ActivityState::Parked { stage } => {
             ctx.emit(BranchUnparked { activity });
             ctx.push(Move::at(stage, branch, element));
         }
-        ActivityState::Job(job) if job.attempts_left == 0 => {
+        ActivityState::Job(job) if job.attempts_left == 0 && is_own => {
             let attempts_left = job.attempts_max;
             ctx.emit(JobRetried { job: activity, attempts_left });
         }
         // A failed condition is checked again at the end of the step.
-        ActivityState::Subscription(_)
-            if ctx.state().activity(activity).is_some_and(|it| it.element == element) =>
-        {
+        ActivityState::Subscription(_) if is_own => {
             ctx.changes.opened.insert(activity);
         }
-        ActivityState::SubProcess { region: Some(scope) }
-            if ctx.state().activity(activity).is_some_and(|it| it.element == element) =>
-        {
+        ActivityState::SubProcess { region: Some(scope) } if is_own => {
             ad_hoc::try_again(ctx, scope, element);
         }
         // A boundary event that could not start. Its activity has been open all the time.
@@ -77,12 +74,12 @@ pub(crate) fn mend(
     ctx.emit(IncidentResolved { incident: id });
     // The next service that fails gets an incident of its own. Otherwise nobody could skip two in a row.
     ctx.on_failure = OnFailure::Incident;
-    skip(ctx, &incident)?;
+    skip(ctx, &incident, &mending.variables)?;
     ctx.set_variables(incident.branch, &mending.variables);
     Ok(())
 }
 
-fn skip(ctx: &mut Ctx<'_>, incident: &Incident) -> Result<(), Rejection> {
+fn skip(ctx: &mut Ctx<'_>, incident: &Incident, variables: &Variables) -> Result<(), Rejection> {
     let Incident { branch, element, code, .. } = *incident;
     let source = ctx.element(element);
     let refuse = |why: &str| {
@@ -111,6 +108,9 @@ fn skip(ctx: &mut Ctx<'_>, incident: &Incident) -> Result<(), Rejection> {
         }
         // An event or a deadline could not start. The work goes on without it.
         None | Some(ActivityState::Task(_)) => {}
+        _ if variables.is_empty() && ctx.state().unread_refusal(branch).is_some() => {
+            return refuse("a reject may depend on this work, so a skip needs its variables");
+        }
         Some(ActivityState::Job(job)) if job.continues.is_some() => {
             ctx.on_failure = OnFailure::Skip;
             continuation::run(ctx, id);
@@ -118,7 +118,9 @@ fn skip(ctx: &mut Ctx<'_>, incident: &Incident) -> Result<(), Rejection> {
         Some(ActivityState::Job(job)) if resolver_in(&job.job_type).is_none() => {
             dispatch::skip_job(ctx, id)?
         }
-        Some(ActivityState::Parked { stage }) if is_work && *stage != Stage::Leaving => {
+        Some(ActivityState::Parked { stage })
+            if is_work && *stage != Stage::Leaving && code != IncidentCode::NoParticipant =>
+        {
             ctx.emit(BranchUnparked { activity: id });
             if repetition::is_run(ctx.state(), branch, element) {
                 repetition::run_done(ctx, branch, element);

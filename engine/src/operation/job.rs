@@ -21,6 +21,7 @@ pub(crate) fn activate(
     id: LocalId,
     worker: &str,
     deadline: Millis,
+    ticket: u64,
 ) -> Result<(), Rejection> {
     let job = of_workers(ctx, id)?;
     let waits = job.retry_at.is_some_and(|retry_at| retry_at > ctx.now);
@@ -33,7 +34,7 @@ pub(crate) fn activate(
     check_bytes("the worker's name", worker.len(), ctx.limits.id_bytes_max)?;
 
     let attempt = job.attempt + 1;
-    ctx.emit(JobActivated { job: id, attempt, worker: worker.to_owned(), deadline });
+    ctx.emit(JobActivated { job: id, attempt, worker: worker.to_owned(), deadline, ticket });
     Ok(())
 }
 

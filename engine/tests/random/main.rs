@@ -111,3 +111,27 @@ proptest! {
         returning_calmly(&block, truths, &picks)?;
     }
 }
+
+#[test]
+fn no_join_hangs_after_a_return_beside_continuations() {
+    use blocks::Block::*;
+    use blocks::Event::Timer as Time;
+    let watched = WatchedSub(Watched(User.into(), Time, false).into(), Time, false);
+    let fork = Parallel(vec![
+        Call,
+        Parallel(vec![Terminate(1), User]),
+        Transaction(0, ThrowSignal(0).into()),
+    ]);
+    let picks = [
+        49264, 29210, 27675, 3901, 31, 14850, 388, 3631, 61, 16910, 52418, 22445, 125, 35320, 9898,
+        24748, 206, 30992, 45490, 2965, 47010, 30629, 5445, 14497, 31997, 40389, 1848, 7859, 4912,
+        10026, 34442, 55081,
+    ];
+    walk::migrated(
+        &Sequence(vec![watched, fork, Sub(Job.into())]),
+        [false; 3],
+        &picks,
+        3468958645503973376,
+    )
+    .unwrap();
+}

@@ -230,10 +230,8 @@ impl Race {
     fn submit(&mut self, amount: i64, set: &str) -> Result<(), String> {
         self.say(&format!("complete draft user=ines{set}"))?;
         self.amount = amount;
-        // Nothing goes straight back to a task whose guarded variable changed.
-        let back = self.straight.filter(|at| {
-            *at == At::Behind || !self.plan.is_guarded || amount == self.returned_with
-        });
+        // Nothing goes straight back to or past a task whose guarded variable changed (F-33).
+        let back = self.straight.filter(|_| !self.plan.is_guarded || amount == self.returned_with);
         match back {
             Some(at) => (self.vote, self.at) = (self.interrupted.clone(), at),
             None => (self.vote, self.at) = (self.plan.vote(amount), At::Vote),

@@ -141,6 +141,7 @@ fn of_job(driver: &Driver, id: LocalId, job: &Job, variables: &Variables, found:
         (None, None) => go_on(
             found,
             Command::ActivateJob {
+                ticket: 0,
                 job: id,
                 worker: "w".into(),
                 deadline: Millis(driver.now.0 + 1_000),

@@ -223,6 +223,7 @@ fn of_work(w: &Words<'_>) -> Result<Option<Command>, String> {
             dry_run: w.words.contains(&"dry"),
         }),
         "activate" => Command::ActivateJob {
+            ticket: 0,
             job: w.id(1)?,
             worker: w.get("worker").unwrap_or("w1").to_owned(),
             deadline: Millis(w.driver.now.0 + w.number("lease").unwrap_or(60_000)),

@@ -458,7 +458,7 @@ impl<'n> Walk<'n> {
 
     fn work(&mut self, job: LocalId, given: [bool; WAYS], found: bool, answers: bool) -> Step {
         let deadline = Millis(self.driver.now.0 + 1_000);
-        let activate = Command::ActivateJob { job, worker: "w".into(), deadline };
+        let activate = Command::ActivateJob { ticket: 0, job, worker: "w".into(), deadline };
         self.command(&activate).expect("it is offered");
         let attempt = self.driver.instance.job(job).map(|job| job.attempt);
         let mut variables = set(given);

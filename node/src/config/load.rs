@@ -56,10 +56,15 @@ pub fn load(source: &Source) -> Result<Config, Coded> {
         set(&schema, &mut table, section, key, text, "--set")?;
     }
     let config: Config = table.try_into().expect("each value was checked");
-    if let Some((name, _)) = config.endpoints.iter().find(|(_, it)| it.has_password_in_url()) {
-        let message = format!(
-            "endpoints.{name}.url has a password; write password = {{ file = \"PATH\" }} instead"
-        );
+    let endpoints =
+        config.endpoints.iter().map(|(name, it)| (format!("endpoints.{name}"), it.clone()));
+    let brokers = config
+        .inbound
+        .iter()
+        .filter_map(|(name, it)| Some((format!("inbound.{name}"), it.endpoint()?)));
+    if let Some((name, _)) = endpoints.chain(brokers).find(|(_, it)| it.has_password_in_url()) {
+        let message =
+            format!("{name}.url has a password; write password = {{ file = \"PATH\" }} instead");
         return Err(Coded::config("CONFIG_ENDPOINT", message));
     }
     // The rest of the environment may have secrets.

@@ -163,6 +163,7 @@ mod tests {
                 | "cluster.id"
                 | "cluster.peers"
                 | "retention.export"
+                | "console.url"
                 | "outbound.http_task_secrets",
                 _,
             ) => "none".into(),

@@ -24,6 +24,8 @@ pub struct Search {
     pub instance: Option<Key>,
     /// Ids that some version of the definition must have.
     pub ids: Vec<String>,
+    /// Only the jobs that were leased with this ticket.
+    pub ticket: Option<u64>,
     /// Leaves out called instances.
     pub only_roots: bool,
     /// Leaves out this version.
@@ -81,10 +83,15 @@ impl FieldComparison {
         let (name, rest) = text.split_at(text.find(signs)?);
         let value = rest.trim_start_matches(signs);
         let sign = &rest[..rest.len() - value.len()];
+        let value = match serde_json::from_str(value) {
+            Ok(quoted) => quoted,
+            Err(_) if value.contains(['<', '=', '>']) => return None,
+            Err(_) => value.trim().to_owned(),
+        };
         ["=", "<", "<=", ">", ">="].contains(&sign).then(|| Self {
             name: name.trim().to_owned(),
             sign: sign.to_owned(),
-            value: value.trim().to_owned(),
+            value,
         })
     }
 

@@ -9,9 +9,10 @@ use std::time::Duration;
 
 use actors::request::{Answer, AnswerBody, Ask, Failure, JobWish, LeasedJob};
 use bytes::Bytes;
-use engine::{Key, Partition, View, stored_bytes};
+use engine::{Command, Key, Partition, UpdateJob, View, stored_bytes};
 use futures::stream::{FuturesUnordered, StreamExt};
-use raft_store::NodeId;
+use proto::v1;
+use raft_store::{CardKind, NodeId};
 use tokio::time::Instant;
 use uuid::Uuid;
 
@@ -20,6 +21,7 @@ use crate::codec;
 use crate::peer::Kind;
 use crate::raft::Group;
 use crate::reads::{PAGE_BYTES_MAX, unreadable};
+use crate::request::{Found, Hit, Query, Read, Search};
 
 /// Longest wait of one call to another node for a job to be offered.
 const WAIT_SLICE: Duration = Duration::from_secs(5);
@@ -30,6 +32,8 @@ const MISS_PAUSE: Duration = Duration::from_millis(10);
 const MISSES_MAX: u32 = 16;
 /// Longest wait for the leader of one partition, so that it does not delay the others.
 const LEADER_WAIT: Duration = Duration::from_secs(2);
+/// Longest wait for a leader that knows the leases of a lost answer.
+const LOST_WAIT: Duration = Duration::from_secs(30);
 /// Pause before a partition that could not be reached is asked again.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
@@ -44,18 +48,7 @@ struct Leased {
 
 impl Drop for Leased {
     fn drop(&mut self) {
-        for job in self.jobs.drain(..) {
-            let (router, instance) = (self.router.clone(), job.key.instance());
-            let ask = Ask::Command {
-                instance,
-                command: job.give_back(),
-                request_id: Some(Uuid::now_v7()),
-                view: View::None,
-                ack_token: None,
-            };
-            // If this fails, the lease ends by itself.
-            tokio::spawn(async move { router.ask_partition(instance.partition(), ask).await });
-        }
+        self.jobs.iter().for_each(|job| self.router.give_back(job.key, job.attempt));
     }
 }
 
@@ -106,18 +99,76 @@ impl Router {
             if has_nothing || is_in_vain || emptied.contains(&partition) {
                 continue;
             }
-            let (ask, before) = (
-                Ask::ActivateJobs(JobWish { jobs_max, wait_ms: 0, ..wish.clone() }),
-                leased.jobs.len(),
-            );
+            let part = JobWish {
+                jobs_max,
+                wait_ms: 0,
+                ticket: Uuid::new_v4().as_u64_pair().1,
+                ..wish.clone()
+            };
+            let (ask, before) = (Ask::ActivateJobs(part.clone()), leased.jobs.len());
             match self.ask_until(partition, &ask, Instant::now() + LEADER_WAIT).await {
                 Ok(answer) => leased.take(partition, answer),
-                Err(failure) => leased.failure = Some(failure),
+                Err(failure) => {
+                    if matches!(failure, Failure::Unavailable { .. }) {
+                        tokio::spawn(self.draining.clone().run_until_cancelled_owned(
+                            self.clone().give_back_lost(partition, part),
+                        ));
+                    }
+                    leased.failure = Some(failure);
+                }
             }
             emptied.extend((leased.jobs.len() < before + jobs_max as usize).then_some(partition));
         }
         leased.failure.take_if(|_| has_answer || leased.at.is_some());
         leased
+    }
+
+    /// If this fails, the lease ends by itself.
+    fn give_back(self: &Arc<Self>, job: Key, attempt: u32) {
+        let (router, command) =
+            (self.clone(), Command::UpdateJob(UpdateJob::give_back(job.local(), attempt)));
+        let ask = Ask::Command {
+            instance: job.instance(),
+            command,
+            request_id: Some(Uuid::now_v7()),
+            view: View::None,
+            ack_token: None,
+        };
+        tokio::spawn(async move { router.ask_partition(job.partition(), ask).await });
+    }
+
+    /// A leader may have leased jobs and died before it answered. The next one knows which.
+    async fn give_back_lost(self: Arc<Self>, partition: Partition, wish: JobWish) {
+        let filter = v1::Filter {
+            job_type: Some(wish.job_type),
+            state: Some("leased".into()),
+            ..Default::default()
+        };
+        let mut search = Search {
+            kind: CardKind::Job,
+            filter,
+            ticket: Some(wish.ticket),
+            items_max: wish.jobs_max,
+            ..Search::default()
+        };
+        let until = Instant::now() + LOST_WAIT;
+        loop {
+            let read = Read {
+                query: Query::Search(Box::new(search.clone())),
+                freshness: Default::default(),
+            };
+            let Ok((_, Found::Hits(page))) = self.read_partition(partition, &read, until).await
+            else {
+                return;
+            };
+            for (rank, hit) in page.items {
+                if let Hit::Job(job) = hit {
+                    self.give_back(rank.key, job.attempt);
+                }
+            }
+            let Some(next) = page.next else { return };
+            search.behind = Some(next);
+        }
     }
 
     /// How many of the jobs with the highest priorities each partition has, as far as this node knows.

@@ -153,3 +153,27 @@ async fn s3_15_a_waiting_worker_has_a_new_job_at_once() {
     waits.sort();
     assert!(waits[4] < Duration::from_millis(100), "{waits:?}");
 }
+
+#[test]
+fn leases_whose_leader_dies_before_its_answer_are_given_back() {
+    let _own = three_nodes(Settings::quick(3).partitions(1));
+    let runs = r#"<serviceTask id="job" quorate:jobType="lost"><multiInstanceLoopCharacteristics><loopCardinality>1000</loopCardinality></multiInstanceLoopCharacteristics></serviceTask>"#;
+    Case::start(&Draft::new("lost").node(runs).end("done").path("start -> job -> done"));
+    wait_for("all are offered", || (list("jobs", "page_size=1000").len() == 1_000).then_some(()));
+    // One instance writes its leases one after the other, so this takes a while.
+    let url = format!("{}/v1/jobs/activate", base());
+    let poll = std::thread::spawn(move || {
+        rest::post(
+            &url,
+            &json!({"job_type": "lost", "worker": "w", "jobs_max": 1_000, "lease_ms": 3_600_000}),
+        )
+    });
+    wait_for("a lease is written", || {
+        good(get("/v1/jobs?state=leased&page_size=1"))["jobs"].get(0).cloned()
+    });
+    kill_leader();
+    let delivered = poll.join().unwrap().unwrap().json["jobs"].as_array().map_or(0, Vec::len);
+    wait_for("only what the worker has is leased", || {
+        (list("jobs", "state=leased").len() == delivered).then_some(())
+    });
+}

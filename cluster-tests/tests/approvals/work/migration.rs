@@ -4,11 +4,11 @@ use super::*;
 
 /// Deploys a version and migrates an instance. Returns its result.
 #[track_caller]
-fn migrate(case: &Case, to: &Draft, mapping: &[&str]) -> Value {
+pub(super) fn migrate(case: &Case, to: &Draft, mapping: &[&str]) -> Value {
     good(deploy(to));
     let before = case.standing();
     let ask = |dry_run| {
-        order("migrate", json!({"definition_key": before["definition_key"], "instance_key": case.instance, "mapping": mapping, "dry_run": dry_run}))["results"][0].take()
+        order("migrate", json!({"definition_key": before["definition_key"], "version": before["definition_version"], "instance_key": case.instance, "mapping": mapping, "dry_run": dry_run}))["results"][0].take()
     };
     let planned = ask(true);
     assert_eq!(case.standing(), before);

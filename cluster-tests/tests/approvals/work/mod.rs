@@ -6,6 +6,7 @@ mod starters;
 mod lists;
 mod orders;
 mod migration;
+mod combined;
 mod notices;
 mod zeebe;
 

@@ -20,7 +20,7 @@ impl Instance {
                 let (worker, deadline) = (activated.worker.clone(), activated.deadline);
                 let job = self.job_mut(activated.job);
                 job.attempt = activated.attempt;
-                job.lease = Some(Lease { worker, deadline });
+                job.lease = Some(Lease { worker, deadline, ticket: activated.ticket });
                 job.retry_at = None;
             }
             JobEvent::Released(released) => {

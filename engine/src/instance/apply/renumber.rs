@@ -134,8 +134,11 @@ impl Pass<'_> {
         branch.beside.iter_mut().for_each(|(element, _)| self.need(element));
         branch.readmission.iter_mut().for_each(|it| self.vote(&mut it.vote));
         let before = branch.path.len();
+        // The event that began a branch is needed to go back to it.
+        let began = branch.path.first().filter(|it| it.flow.is_none()).map(|it| it.element);
         let is_lost = |it: &Visit| {
             self.may_forget
+                && Some(it.element) != began
                 && it.region.is_none()
                 && it.called.is_empty()
                 && self.new.element(it.element).is_none()
@@ -159,10 +162,8 @@ impl Pass<'_> {
             done.automatic.iter_mut().for_each(|it| self.automatic(it));
             self.vote(&mut done.vote);
         }
-        // Without its plan, the flow passes all nodes again.
-        visit
-            .straight_back
-            .take_if(|plan| plan.between.iter().any(|it| new.element(it.element).is_none()));
+        // Without its plan, the flow passes all nodes again, the new ones too.
+        visit.straight_back.take_if(|_| new.is_redrawn);
         if let Some(plan) = &mut visit.straight_back {
             plan.between.iter_mut().for_each(|it| self.visit(it));
             self.vote(&mut plan.vote);

@@ -7,18 +7,19 @@
 mod mapping;
 mod waits;
 
-use bpmn::ElementKind;
+use bpmn::{ElementKind, OnReject};
 
 pub use self::mapping::Migration;
 use self::waits::Versions;
 use super::dispatch;
+use crate::approval::vote;
 use crate::ctx::Ctx;
 use crate::data::description;
 use crate::flow::join;
 use crate::step::{Stepper, effects};
 use crate::{
-    ActOnInstance, ActivityState, DefinitionRef, Instance, InstanceMigrated, Model, Place,
-    Rejection, Step, WayStop,
+    ActOnInstance, ActivityState, DefinitionRef, Instance, InstanceMigrated, Measure, Model, Place,
+    REJECT, Rejection, Step, WayStop,
 };
 
 fn refusal(reason: String) -> Rejection {
@@ -41,9 +42,16 @@ pub(crate) fn step(
     let model = model.ok_or_else(|| refusal(format!("there is no version {version}")))?;
     let indexes = migration.indexes(ctx.model.definition(), model.definition()).map_err(refusal)?;
     let versions = Versions { old: ctx.model, new: &model, indexes: &indexes };
+    check_votes(&versions, before).map_err(refusal)?;
     let closed = versions.close(&mut ctx).map_err(refusal)?;
+    if before.suspension().is_some() && !closed.is_empty() {
+        return Err(refusal(
+            "new work would begin in a suspended instance; resume it first".to_owned(),
+        ));
+    }
     dispatch::follow(&mut ctx, before, stepper.command, stepper.terms)?;
     check_nodes(&versions, ctx.state(), version).map_err(refusal)?;
+    check_calls(&versions, ctx.state()).map_err(refusal)?;
     let (by, reason) = (act.operator.user.clone(), act.reason.clone());
     ctx.emit(InstanceMigrated { version, indexes: indexes.clone(), by, reason });
     check_decisions(before, ctx.state()).map_err(refusal)?;
@@ -83,6 +91,55 @@ fn check_nodes(versions: &Versions<'_>, state: &Instance, version: u32) -> Resul
                 "the fork {} is open, and version {version} gives it another number of lines; migrate behind its join",
                 old.id
             ));
+        }
+    }
+    Ok(())
+}
+
+/// A called instance knows the tasks of its caller by the ids that they had when it started.
+fn check_calls(versions: &Versions<'_>, state: &Instance) -> Result<(), String> {
+    let decided = state.visits_that_stand().into_iter().filter(|(_, it)| it.done.is_some());
+    let lost = decided
+        .map(|(_, it)| it.element)
+        .find(|it| versions.pair(*it).is_none_or(|(old, new)| old.id != new.id));
+    match lost.filter(|_| state.activities().sum(Measure::Calls) > 0) {
+        Some(task) => Err(format!(
+            "a called instance may return to {}, so that task must keep its id; migrate when the call is over",
+            versions.old.definition().element(task).id
+        )),
+        None => Ok(()),
+    }
+}
+
+/// What people have said, or are being asked, must mean the same in the new version.
+fn check_votes(versions: &Versions<'_>, state: &Instance) -> Result<(), String> {
+    for (old, word) in state.decisions_by_node() {
+        let is_read = |model: &Model, it| model.on_reject(it) == OnReject::Line;
+        if word == REJECT
+            && is_read(versions.old, old)
+            && versions.indexes.element(old).is_some_and(|new| !is_read(versions.new, new))
+        {
+            let id = &versions.old.definition().element(old).id;
+            return Err(format!(
+                "{id} was rejected, and no line of the new version reads that; let the instance go on as it is"
+            ));
+        }
+    }
+    for activity in state.activities().values() {
+        if let ActivityState::Task(task) = &activity.state
+            && let Some((node, new)) = versions.pair(activity.element)
+            && let (ElementKind::UserTask(old), ElementKind::UserTask(new)) =
+                (&node.kind, &new.kind)
+        {
+            let (old, new) = (old.rules(), new.rules());
+            if old.veto != new.veto
+                || vote::if_silence_approves(old, task) != vote::if_silence_approves(new, task)
+            {
+                return Err(format!(
+                    "the new rules of {} do not fit the people who are asked; migrate when they have decided",
+                    node.id
+                ));
+            }
         }
     }
     Ok(())

@@ -6,12 +6,13 @@ use bpmn::{Element, ElementIndex, ElementKind, MessageTrigger, Text, Trigger};
 
 use crate::ctx::{Ctx, Move};
 use crate::data::data_object;
-use crate::element::{boundary_event, event_sub_process, repetition};
+use crate::element::{boundary_event, event_sub_process, io_mapping, repetition};
 use crate::flow::region;
 use crate::people::resolver_of;
 use crate::time::{deadline, timer};
 use crate::{
-    Activity, ActivityState, Instance, Job, LocalId, Model, Purpose, Renumbering, TaskOrigin,
+    Activity, ActivityState, IncidentCode, Instance, Job, LocalId, Model, Purpose, Renumbering,
+    TaskOrigin,
 };
 
 /// The two versions of a migration.
@@ -89,6 +90,12 @@ impl Versions<'_> {
             return Err(format!(
                 "the job {} is under way, and the new version has other work there; migrate when it is done",
                 job.job_type
+            ));
+        }
+        let id = &self.old.definition().element(index).id;
+        if is_same && job.attempt > 0 && *id != self.new.definition().element(new).id {
+            return Err(format!(
+                "a worker knows the idempotency key of {id}, so that node must keep its id; migrate when its job is done"
             ));
         }
         Ok(is_same)
@@ -170,7 +177,10 @@ impl Versions<'_> {
             }
         }
         for (branch, element) in closed.iter().copied().rev() {
-            ctx.push(Move::Work { branch, element });
+            match io_mapping::take_in(ctx, branch, element) {
+                Ok(()) => ctx.push(Move::Work { branch, element }),
+                Err(message) => ctx.park(branch, element, IncidentCode::ExpressionFailed, message),
+            }
             tell(ctx, element, BEGINS);
         }
     }
@@ -216,11 +226,14 @@ fn awaited(model: &Model, element: &Element) -> Vec<String> {
         ElementKind::StartEvent(start) => &start.triggers,
         ElementKind::ReceiveTask { message: it, .. } => return vec![message(it)],
         ElementKind::UserTask(task) => {
-            let deadlines = task
-                .rules()
-                .deadlines
-                .iter()
-                .map(|it| format!("{} {}", written(&it.after), it.business_time));
+            let deadlines = task.rules().deadlines.iter().map(|it| {
+                format!(
+                    "{} {} {:?}",
+                    written(&it.after),
+                    it.business_time,
+                    std::mem::discriminant(&it.action)
+                )
+            });
             let own = model
                 .definition()
                 .handlers

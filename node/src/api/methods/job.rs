@@ -40,6 +40,7 @@ pub(super) fn wish(request: v1::ActivateJobsRequest) -> Answered<JobWish> {
     let jobs_max =
         check::number("jobs_max", request.jobs_max.into(), 1, check::PAGE_ITEMS_MAX.into())?;
     Ok(JobWish {
+        ticket: 0,
         variables: check::groups("fetch", request.fetch)?,
         job_type: check::id("job_type", request.job_type)?,
         worker: check::id("worker", request.worker)?,

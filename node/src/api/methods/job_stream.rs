@@ -24,6 +24,8 @@ const REPORTS_MAX: usize = 256;
 const PAUSE: Duration = Duration::from_millis(200);
 
 type Messages = Streaming<v1::StreamJobsRequest>;
+/// The attempts of the jobs in a report, and its answer.
+type Reported = (HashMap<i64, u32>, Answered<v1::ReportJobsReply>);
 type Sent = Result<v1::StreamJobsReply, Status>;
 
 pub(super) fn methods(to: &mut Methods) {
@@ -81,6 +83,7 @@ impl Session {
     async fn serve(&mut self, mut messages: Messages) -> Answered<()> {
         let (mut leasing, mut reports) = (FuturesUnordered::new(), FuturesUnordered::new());
         let (lease, mut listens) = (Duration::from_millis(self.request.lease_ms), true);
+        let mut ready = self.api.ready.clone();
         while listens || !reports.is_empty() {
             let now = Instant::now();
             let ends = self.held.values().map(|(_, end)| *end).filter(|end| *end > now);
@@ -95,9 +98,10 @@ impl Session {
             let mut reply = v1::StreamJobsReply::default();
             tokio::select! {
                 () = self.out.closed() => break,
+                Ok(()) = ready.changed() => self.api.serving()?,
                 () = tokio::time::sleep_until(next_end.unwrap_or(now + lease)) => self.forget_old(),
                 Some(jobs) = leasing.next(), if listens => reply.jobs = jobs?,
-                Some(receipts) = reports.next() => reply.receipts = receipts?,
+                Some(reported) = reports.next() => reply.receipts = self.settle(reported)?,
                 message = messages.message(), if listens && reports.len() < REPORTS_MAX => {
                     match message.ok().flatten() {
                         Some(message) => reports.push(self.report(message)?),
@@ -125,22 +129,39 @@ impl Session {
     fn report(
         &mut self,
         message: v1::StreamJobsRequest,
-    ) -> Answered<impl Future<Output = Answered<Vec<v1::JobReceipt>>> + use<>> {
+    ) -> Answered<impl Future<Output = Reported> + use<>> {
         let v1::StreamJobsRequest { open: None, report: Some(report) } = message else {
             return Err(ApiError::invalid("a later message has only report"));
         };
         let mut report = super::open(tonic::Request::new(report))?;
+        let mut attempts = HashMap::new();
         for result in &mut report.results {
             if let Some(&(attempt, _)) = self.held.get(&result.job_key)
                 && *result.attempt.get_or_insert(attempt) == attempt
             {
                 self.held.remove(&result.job_key);
+                attempts.insert(result.job_key, attempt);
             }
         }
         let task = tokio::spawn(job::report_jobs(self.api.clone(), report));
         Ok(async {
-            Ok(task.await.map_err(|error| ApiError::internal(error.to_string()))??.receipts)
+            (
+                attempts,
+                task.await.unwrap_or_else(|error| Err(ApiError::internal(error.to_string()))),
+            )
         })
+    }
+
+    /// A job whose result was refused takes no room, but it goes back when the stream ends.
+    fn settle(&mut self, (mut attempts, reply): Reported) -> Answered<Vec<v1::JobReceipt>> {
+        for taken in reply.iter().flat_map(|it| &it.receipts).filter(|it| it.refusal.is_none()) {
+            attempts.remove(&taken.job_key);
+        }
+        for (job, attempt) in attempts {
+            self.held.entry(job).or_insert((attempt, Instant::now()));
+        }
+        self.forget_old();
+        Ok(reply?.receipts)
     }
 
     /// Gives back what the worker has. A node that stops can't, and its worker can report to another one.

@@ -134,7 +134,7 @@ pub(super) fn search(
     let comparison = |text: &String| {
         FieldComparison::parse(text).ok_or_else(|| {
             ApiError::invalid(format!(
-                "`{text}` is no condition; write a name, one of = < <= > >=, and a value"
+                "`{text}` is no condition; write a name, one of = < <= > >=, and a value. Send each condition by itself, and put a value with such a sign in double quotes"
             ))
         })
     };

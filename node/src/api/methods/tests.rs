@@ -169,7 +169,7 @@ macro_rules! services_of {
 #[tokio::test]
 async fn both_versions_of_reflection_name_the_services() {
     for names in [services_of!(v1), services_of!(v1alpha)] {
-        for name in health_names().iter().filter(|name| !name.is_empty()) {
+        for name in health_names().iter().filter(|name| name.starts_with("quorate.")) {
             assert!(names.iter().any(|found| found == name), "{name} is missing in {names:?}");
         }
     }

@@ -25,16 +25,12 @@ impl Reading<'_> {
     pub(super) fn check_names(&self, search: &Search) -> Answered<()> {
         let mut ids: Vec<_> = search.ids.iter().chain(&search.filter.node).collect();
         let mut fields: Vec<_> = search.comparisons.iter().map(|it| &it.name).collect();
-        let Some(key) =
-            search.filter.definition_key.as_deref().filter(|_| ids.len() + fields.len() > 0)
-        else {
+        let Some(key) = search.filter.definition_key.as_deref() else {
             return Ok(());
         };
-        let newest = definitions::resolve(self.reader, key, search.filter.version)?;
+        let newest = definitions::resolve(self.reader, key, None)?;
         let mut models = Vec::new();
-        for version in
-            (search.filter.version.unwrap_or(1)..=newest.version).rev().take(VERSIONS_MAX)
-        {
+        for version in (1..=newest.version).rev().take(VERSIONS_MAX) {
             let model = self.model(&DefinitionRef { version, ..newest.clone() })?;
             ids.retain(|id| !model.definition().has(id));
             fields.retain(|name| !model.definition().policies.searchable.contains(name));
@@ -123,6 +119,9 @@ impl Searching<'_> {
             }
             Thing::Job(.., job) => {
                 is(&filter.holder, job.lease.as_ref().map(|it| it.worker.as_str()))
+                    && self.search.ticket.is_none_or(|ticket| {
+                        job.lease.as_ref().is_some_and(|it| it.ticket == ticket)
+                    })
             }
             Thing::Dispatch(_, node, ..) => is(&filter.node, node.as_deref()),
             Thing::Incident(..) => true,

@@ -55,6 +55,7 @@ impl Reading<'_> {
                     state: self.job_state(&state, &job.job_type).to_owned(),
                     job_type: job.job_type.to_string(),
                     priority: job.priority,
+                    attempt: job.attempt,
                     attempts_left: job.attempts_left,
                     worker,
                     opened_at_ms: at_ms,

@@ -79,7 +79,7 @@ fn events(instance: &Instance, key: Key, random: &mut StdRng, now: u64) -> Vec<E
         engine::ActivityState::Job(_) if random.random() => {
             let worker = String::from("w");
             let deadline = Millis(now + 50);
-            vec![Event::from(JobActivated { job: chosen, attempt: 1, worker, deadline })]
+            vec![Event::from(JobActivated { ticket: 0, job: chosen, attempt: 1, worker, deadline })]
         }
         _ => {
             vec![Event::from(ActivityCancelled { activity: chosen }), new_activity(id, random, at)]
