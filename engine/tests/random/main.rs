@@ -113,10 +113,10 @@ proptest! {
 }
 
 #[test]
-fn no_join_hangs_after_a_return_beside_continuations() {
+fn an_async_terminate_end_ends_the_joins_that_miss_its_token() {
     use blocks::Block::*;
     use blocks::Event::Timer as Time;
-    let watched = WatchedSub(Watched(User.into(), Time, false).into(), Time, false);
+    let watched = WatchedSub(Watched(blocks::Host::User, Time, false).into(), Time, false);
     let fork = Parallel(vec![
         Call,
         Parallel(vec![Terminate(1), User]),

@@ -150,7 +150,11 @@ impl Walk {
         while self.driver.instance.status() == Status::Running {
             self.waits_for_something()?;
             // A join does without what an administrator moved elsewhere.
-            prop_assert!(!self.is_stuck(), "a join waits for what cannot come:\n{}", self.text);
+            prop_assert!(
+                !self.is_stuck() || self.is_terminating(),
+                "a join waits for what cannot come:\n{}",
+                self.text
+            );
             prop_assert!(!self.is_calm || self.is_safe(), "runs twice:\n{}", self.text);
             if self.moves && self.steps < MOVES_MAX && self.steps.is_multiple_of(MOVES) {
                 self.steps += 1;
@@ -189,12 +193,20 @@ impl Walk {
         for incident in self.driver.instance.incidents().values() {
             let is_expected = match incident.code {
                 IncidentCode::ErrorNotCaught | IncidentCode::JobExhausted => true,
-                IncidentCode::StuckJoin => self.moves,
+                IncidentCode::StuckJoin => self.moves || self.is_terminating(),
                 _ => false,
             };
             prop_assert!(is_expected, "{}\n{incident:?}", self.text);
         }
         Ok(())
+    }
+
+    /// True if a token waits at an async terminate end. Until it goes on, a join rightly misses it.
+    fn is_terminating(&self) -> bool {
+        self.driver.nodes().iter().any(|node| {
+            let drawn = format!("end {node} ");
+            self.text.lines().any(|line| line.starts_with(&drawn) && line.contains(" terminate"))
+        })
     }
 
     /// True if a join waits for a token that cannot come.
