@@ -181,6 +181,11 @@ pub trait Outside: Send + Sync + 'static {
     /// Most calls that may be under way to a receiver.
     fn calls_max(&self, receiver: &Receiver) -> usize;
 
+    /// Waits until the rate of a receiver allows the next notice.
+    fn turn<'a>(&'a self, _receiver: &'a Receiver) -> BoxFuture<'a, ()> {
+        Box::pin(async {})
+    }
+
     /// Makes one attempt at the dispatch with this key. It always ends.
     fn call<'a>(
         &'a self,

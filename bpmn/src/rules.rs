@@ -72,7 +72,7 @@ xml::rules! {
     ERROR_CODE_BY_REFERENCE Notice "error-code-by-reference" "An error that is named is not in the file: the reference is taken as its code."
     NAME_MISSING Error "name-missing" "A message, signal or link has no name, or an error or escalation has no code."
     NAME_TOO_LONG Error "name-too-long" "A name or code has more bytes than an import accepts."
-    NAME_NOT_CONSTANT Error "name-not-constant" "A name that starts a process, or a code that is caught, is an expression."
+    NAME_NOT_CONSTANT Error "name-not-constant" "A starter, a name that starts a process, or a code that is caught, is an expression."
     TIME_TO_LIVE_INVALID Error "time-to-live-invalid" "The time a message waits is neither a duration nor an expression."
     EVENT_DUPLICATE Error "event-duplicate" "Two events of one place wait for the same message, signal, error, escalation, cancellation or compensation."
     EVENT_NOT_INTERRUPTING Error "event-not-interrupting" "An error or cancel event lets what it interrupts go on."

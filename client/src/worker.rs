@@ -224,6 +224,7 @@ where
                 backoff_ms,
                 message,
                 view,
+                variables_json: String::new(),
             };
             client.call(failed).await
         }

@@ -26,8 +26,8 @@ const SUBJECTS: [(&str, [&str; 2]); 5] = [
 ];
 /// The other lines. A line is left out if one of its fields has no value.
 const BODY: [&str; 2] = [
-    "Process: {process}\nTask: {task}\nStarted by: {initiator}\nFrom: {by}\nNote: {note}\n{link}",
-    "流程：{process}\n任务：{task}\n发起人：{initiator}\n操作人：{by}\n说明：{note}\n{link}",
+    "Process: {process}\nTask: {task}\nEnded at: {end}\nStarted by: {initiator}\nFrom: {by}\nNote: {note}\n{link}",
+    "流程：{process}\n任务：{task}\n结束于：{end}\n发起人：{initiator}\n操作人：{by}\n说明：{note}\n{link}",
 ];
 const OUTCOMES: [(&str, [&str; 2]); 8] = [
     ("completed", ["Completed", "已完成"]),
@@ -39,8 +39,18 @@ const OUTCOMES: [(&str, [&str; 2]); 8] = [
     ("timed_out", ["Timed out", "已超时"]),
     ("abandoned", ["Abandoned", "已放弃"]),
 ];
-const FIELDS: [&str; 9] =
-    ["title", "process", "task", "initiator", "by", "note", "outcome", "business_id", "link"];
+const FIELDS: [&str; 10] = [
+    "title",
+    "process",
+    "task",
+    "initiator",
+    "by",
+    "note",
+    "outcome",
+    "end",
+    "business_id",
+    "link",
+];
 
 /// `[endpoints.NAME.notices]`
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -6,15 +6,15 @@ use std::sync::Arc;
 use bpmn::{Element, ElementIndex, FlowIndex};
 use serde::{Deserialize, Serialize};
 
-use crate::Rejection;
 use crate::command::{Command, Variables};
 use crate::data::data_object;
 use crate::data::evaluate::DECISIONS;
 use crate::event::{
     BranchStopped, Event, IncidentCode, IncidentRaised, IncidentResolved, LocalsCleared, LocalsSet,
-    Parcel, ParcelQueued, TaskEvent, ValuesKept, VariableEvent, VariablesSet, Wait, WaitEvent,
+    Parcel, ParcelQueued, Purpose, TaskEvent, ValuesKept, VariableEvent, VariablesSet, Wait,
+    WaitEvent,
 };
-use crate::instance::{DECISION, Holder, Instance, Place, Stage};
+use crate::instance::{DECISION, Holder, Instance, Place, Stage, TimerState};
 use crate::key::{LocalId, Millis};
 use crate::library::Library;
 use crate::limits::Limits;
@@ -124,12 +124,23 @@ pub(crate) struct Ctx<'a> {
     pub(crate) first_id: LocalId,
     /// Runs of loops made in this step.
     pub(crate) loop_runs: usize,
+    /// In a migration: timers that are set anew, but must keep their times.
+    pub(crate) kept_timers: Vec<KeptTimer>,
     /// True if only a plan is wanted.
     pub(crate) dry_run: bool,
     /// What else the caller should know.
     pub(crate) warnings: Vec<Warning>,
     /// Variables that a target lacks. Only a plan continues without them.
     pub(crate) missing: Vec<String>,
+}
+
+/// A timer that two versions write alike.
+#[derive(Clone)]
+pub(crate) struct KeptTimer {
+    /// Its branch, and its element and purpose in the new version.
+    pub(crate) at: (LocalId, ElementIndex, Purpose),
+    /// None if it has fired.
+    pub(crate) state: Option<TimerState>,
 }
 
 /// Something that the caller should know, though the command was carried out.
@@ -176,6 +187,7 @@ impl<'a> Ctx<'a> {
             changes: Changes::default(),
             first_id: before.next_id(),
             loop_runs: 0,
+            kept_timers: Vec::new(),
             dry_run: command.is_dry_run(),
             warnings: Vec::new(),
             missing: Vec::new(),
@@ -306,25 +318,6 @@ impl<'a> Ctx<'a> {
             return Some((IncidentCode::LimitExceeded, message));
         }
         None
-    }
-
-    /// A service that runs inside the step has failed.
-    pub(crate) fn service_failed(
-        &mut self,
-        branch: LocalId,
-        element: ElementIndex,
-        code: IncidentCode,
-        message: String,
-    ) -> Result<(), Rejection> {
-        match self.on_failure {
-            OnFailure::Refuse => return Err(Rejection::ServiceFailed { element, message }),
-            OnFailure::Incident => self.park(branch, element, code, message),
-            OnFailure::Skip => {
-                self.on_failure = OnFailure::Incident;
-                self.push(Move::Leave { branch, element });
-            }
-        }
-        Ok(())
     }
 
     /// Stops a branch at its element's own work, with an incident. Resolving it does the work

@@ -307,6 +307,7 @@ fn workers(out: &mut String) {
         let attempt = Some(attempt);
         let (attempts_left, backoff_ms) = (None, 0);
         recorder.command(&Command::FailJob(FailJob {
+            variables: engine::Variables::new(),
             job,
             attempt,
             attempts_left,

@@ -1,6 +1,7 @@
 //! Leases jobs to workers, and takes their results.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use futures::{StreamExt, stream};
 use proto::v1;
@@ -12,7 +13,7 @@ use crate::engine::{
     Answered, Engine, NO_VIEW, PAUSE, TENANT, check_tenant, code_of, is_passing, key, natural,
     translated, variables,
 };
-use crate::{Replies, instance, wire};
+use crate::{Replies, wire};
 
 /// How long a poll waits, unless the client says. The Python client gives up after twice this time.
 const WAIT_MS: u64 = 10_000;
@@ -21,8 +22,10 @@ const WAIT_MS_MAX: u64 = 60_000;
 const JOBS_MAX: u32 = 1_000;
 /// A reply ends with the job that brings this many bytes. Clients take 4 MiB.
 const REPLY_BYTES: usize = 512 * 1024;
-/// Jobs that a stream leases at a time.
-const STREAM_JOBS: i32 = 32;
+/// Most jobs that a stream has at a time. Its protocol does not say how many the worker wants.
+const STREAM_JOBS: usize = 32;
+/// The shortest and the longest pause before a full stream looks at its jobs.
+const LOOKS: [Duration; 2] = [Duration::from_millis(5), Duration::from_millis(500)];
 
 /// Leased jobs on their way. Those that are dropped before the connection takes them are given back.
 struct Unsent {
@@ -63,7 +66,8 @@ impl Unsent {
                 0 => WAIT_MS,
                 ms => ms.max(0).cast_unsigned().min(WAIT_MS_MAX),
             },
-            fetch: asked.fetch,
+            // Some clients write an empty name for "all".
+            fetch: asked.fetch.into_iter().filter(|it| !it.is_empty()).collect(),
         };
         let mut unsent = Self { engine, request, jobs: VecDeque::new() };
         unsent.lease().await?;
@@ -100,7 +104,7 @@ pub(crate) async fn poll(engine: Engine, asked: wire::Poll) -> Answered<Replies<
     Ok(stream::iter(std::iter::from_fn(move || unsent.next_reply()).map(Ok)).boxed())
 }
 
-/// Leases further jobs whenever the connection has taken the ones before.
+/// Leases further jobs whenever the worker has ended earlier ones.
 pub(crate) async fn subscribe(
     engine: Engine,
     asked: wire::Subscription,
@@ -112,7 +116,7 @@ pub(crate) async fn subscribe(
             job_type,
             worker,
             lease_ms,
-            jobs_max: STREAM_JOBS,
+            jobs_max: STREAM_JOBS as i32,
             fetch,
             wait_ms: -1,
             tenants,
@@ -120,11 +124,43 @@ pub(crate) async fn subscribe(
     )
     .await?;
     unsent.request.wait_ms = WAIT_MS_MAX;
-    let next = |mut unsent: Unsent| async move {
-        while unsent.jobs.is_empty() && unsent.lease().await? {}
-        Ok(unsent.jobs.pop_front().map(|it| (job(it), unsent)))
+    let next = |(mut unsent, mut sent): (Unsent, Vec<(i64, u32)>)| async move {
+        while unsent.jobs.is_empty() {
+            await_room(&unsent.engine, &mut sent).await;
+            unsent.request.jobs_max = (STREAM_JOBS - sent.len()) as u32;
+            if !unsent.lease().await? {
+                break;
+            }
+        }
+        sent.extend(unsent.jobs.front().map(|it| (it.key, it.attempt)));
+        Ok(unsent.jobs.pop_front().map(|it| (job(it), (unsent, sent))))
     };
-    Ok(stream::try_unfold(unsent, next).boxed())
+    Ok(stream::try_unfold((unsent, Vec::new()), next).boxed())
+}
+
+/// Waits until a stream is not full. `sent` has the keys and attempts of its jobs.
+async fn await_room(engine: &Engine, sent: &mut Vec<(i64, u32)>) {
+    let mut pause = LOOKS[0];
+    while sent.len() >= STREAM_JOBS {
+        tokio::time::sleep(pause).await;
+        pause = LOOKS[1].min(pause * 2);
+        let looks = sent.iter().map(|it| async { is_leased(engine, *it).await.then_some(*it) });
+        *sent = futures::future::join_all(looks).await.into_iter().flatten().collect();
+    }
+}
+
+async fn is_leased(engine: &Engine, (key, attempt): (i64, u32)) -> bool {
+    let filter =
+        Some(v1::Filter { key: Some(key), state: Some("leased".into()), ..Default::default() });
+    match engine.once(&v1::ListJobsRequest { filter: filter.clone(), ..Default::default() }).await {
+        // The job of a handler is a dispatch.
+        Ok(reply) if reply.jobs.is_empty() => engine
+            .once(&v1::ListDispatchesRequest { filter, ..Default::default() })
+            .await
+            .is_ok_and(|reply| reply.dispatches.iter().any(|it| it.attempts == attempt)),
+        Ok(reply) => reply.jobs[0].attempt == attempt,
+        Err(status) => is_passing(&status) && code_of(&status) != "NODE_NOT_READY",
+    }
 }
 
 fn job(it: v1::Job) -> wire::Job {
@@ -190,18 +226,10 @@ pub(crate) async fn fail(engine: Engine, asked: wire::Failure) -> Answered<wire:
         attempts_left: Some(asked.attempts_left.max(0).cast_unsigned()),
         backoff_ms: natural("retryBackOff", asked.backoff_ms)?,
         message: asked.message[..asked.message.floor_char_boundary(MESSAGE_BYTES_MAX)].to_owned(),
+        variables_json: variables(asked.variables),
         view: NO_VIEW,
         ..Default::default()
     };
-    let variables = variables(asked.variables);
-    if !variables.is_empty() {
-        let own = wire::Variables { scope: asked.job, variables, local: true };
-        match instance::set_variables(engine.clone(), own).await {
-            // The job of a handler has no variables of its own, and its failure still counts.
-            Err(status) if status.code() != tonic::Code::NotFound => return Err(status),
-            _ => {}
-        }
-    }
     engine.call(request).await?;
     Ok(wire::Nothing {})
 }

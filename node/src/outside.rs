@@ -78,8 +78,7 @@ impl NodeOutside {
             return self.connections.fetch(dispatch.key, request, patience).await;
         };
         let mut added = format!("\"attempt\":{}", dispatch.progress.attempts + 1);
-        if dispatch.event.starts_with("notice.") {
-            self.connections.turn(name, self.config.cluster.peers.len()).await;
+        if dispatch.is_notice() {
             let console =
                 Some(self.config.console.url.trim_end_matches('/')).filter(|it| !it.is_empty());
             let link =
@@ -111,6 +110,10 @@ impl Outside for NodeOutside {
 
     fn calls_max(&self, receiver: &Receiver) -> usize {
         self.connections.calls_max(receiver.name())
+    }
+
+    fn turn<'a>(&'a self, receiver: &'a Receiver) -> BoxFuture<'a, ()> {
+        Box::pin(self.connections.turn(receiver.name(), self.config.cluster.peers.len()))
     }
 
     fn call<'a>(

@@ -22,8 +22,10 @@ fn of_endpoint(known: &BTreeMap<String, bool>, name: &str, needs_answer: bool) -
         } else {
             format!(", or name one of these: {}", names.join(", "))
         };
-        let hint = format!("Add [endpoints.{name}] to the configuration of every node{others}.");
-        return Some((UNKNOWN, format!("There is no endpoint {name}."), hint));
+        let hint = format!(
+            "Add [endpoints.{name}] to the configuration of every node, without `notices`{others}."
+        );
+        return Some((UNKNOWN, format!("There is no endpoint {name} for events."), hint));
     };
     (needs_answer && !can_answer).then(|| {
         let hint = "Name an HTTP or gRPC endpoint, or a job type, for the pre-events.";

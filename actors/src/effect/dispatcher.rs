@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::{Command, DispatchAction, DispatchKind, DispatchLane, DispatchState, Key};
+use engine::{Command, Dispatch, DispatchAction, DispatchKind, DispatchLane, DispatchState, Key};
 use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 
 use crate::context::Context;
@@ -18,6 +18,8 @@ use crate::retry;
 
 /// How often a child tries to give its answer to the instance. After that the call is made again.
 const REPORTS_MAX: u32 = 8;
+/// How often a notice that waits for its turn looks whether it is still wanted.
+const TURN_LOOK: Duration = Duration::from_secs(1);
 
 pub(crate) struct Dispatcher;
 
@@ -178,6 +180,9 @@ async fn attempt(context: &Context, key: Key) -> Result<(), ActorProcessingErr> 
     {
         return Ok(());
     }
+    if dispatch.is_notice() && !gets_its_turn(context, key, &dispatch).await? {
+        return Ok(());
+    }
     let attempted = context.ports.outside.call(key, &dispatch, request).await;
     let report = Command::Dispatch(key.local(), DispatchAction::Answer(attempted));
     for failures in 0..REPORTS_MAX {
@@ -195,4 +200,24 @@ async fn attempt(context: &Context, key: Key) -> Result<(), ActorProcessingErr> 
         }
     }
     Ok(())
+}
+
+/// Waits until a notice may be sent. False if it was skipped or cancelled meanwhile.
+async fn gets_its_turn(
+    context: &Context,
+    key: Key,
+    notice: &Dispatch,
+) -> Result<bool, ActorProcessingErr> {
+    let mut turn = context.ports.outside.turn(&notice.receiver);
+    loop {
+        let has_come = tokio::time::timeout(TURN_LOOK, &mut turn).await.is_ok();
+        let is_wanted = context
+            .ports
+            .store
+            .dispatch(key)?
+            .is_some_and(|(it, _)| it.progress == notice.progress);
+        if has_come || !is_wanted {
+            return Ok(is_wanted);
+        }
+    }
 }

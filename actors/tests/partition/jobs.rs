@@ -96,6 +96,7 @@ async fn a_failed_job_waits_and_comes_again_until_its_attempts_are_used_up() {
             assert!((9..=11).contains(&begun.elapsed().as_secs()), "after its wait");
         }
         let fail = Command::FailJob(FailJob {
+            variables: engine::Variables::new(),
             job: job.key.local(),
             attempt: Some(attempt),
             attempts_left: None,

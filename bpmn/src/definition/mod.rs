@@ -256,6 +256,8 @@ pub struct Continuation {
     pub before: bool,
     /// Behind the element (`asyncAfter`, `asyncLeave`).
     pub after: bool,
+    /// Before each run of a repeated activity (a mark on its loop characteristics).
+    pub each_run: bool,
     /// True if its jobs may run at the same time as exclusive ones (`exclusive="false"`).
     pub not_exclusive: bool,
     /// Retry cycle of the file, such as `R5/PT5M` or `PT10M,PT20M`.
@@ -323,6 +325,7 @@ impl Extras {
         results_stay_local: false,
         handlers: Vec::new(),
         continuation: Continuation {
+            each_run: false,
             before: false,
             after: false,
             not_exclusive: false,

@@ -3,15 +3,31 @@
 use roxmltree::Node;
 
 use crate::definition::{Continuation, Text};
-use crate::dialect::{At, Body, Context, extension as extension_of, shown, zeebe};
+use crate::dialect::{At, Body, Context, child, extension as extension_of, shown, zeebe};
 use crate::extension;
 use crate::rules;
 use crate::text::{text, valid_text};
 use crate::timer::is_duration;
 use crate::uel::has_uel;
 
-/// Reads the attributes of `node`.
+/// Reads the marks of `node`, and of its loop characteristics.
 pub(super) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Continuation {
+    let own = marks(context, (node, spot));
+    let markers = ["multiInstanceLoopCharacteristics", "standardLoopCharacteristics"];
+    let Some(marker) = markers.iter().find_map(|name| child(node, name)) else { return own };
+    let runs = marks(context, (marker, spot));
+    // Behind a run comes the next run, or else the end of the activity.
+    Continuation {
+        before: own.before,
+        after: own.after || runs.after,
+        each_run: runs.is_async(),
+        not_exclusive: own.not_exclusive || runs.not_exclusive,
+        retry_cycle: runs.retry_cycle.or(own.retry_cycle),
+        priority: runs.priority.or(own.priority),
+    }
+}
+
+fn marks<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Continuation {
     let mut flag = |name| context.flag((node, spot), name);
     let before = flag("async") == Some(true) || flag("asyncBefore") == Some(true);
     let after = flag("asyncAfter") == Some(true) || flag("asyncLeave") == Some(true);
@@ -19,6 +35,7 @@ pub(super) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Conti
     Continuation {
         before,
         after,
+        each_run: false,
         not_exclusive,
         retry_cycle: checked_cycle(context, (node, spot)),
         priority: priority(context, (node, spot)),
@@ -75,7 +92,7 @@ impl Continuation {
     /// True for a node that is marked async.
     #[must_use]
     pub fn is_async(&self) -> bool {
-        self.before || self.after
+        self.before || self.after || self.each_run
     }
 }
 

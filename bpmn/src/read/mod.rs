@@ -208,7 +208,7 @@ fn inherit_priority(element: &mut Element, priority: &Text) {
         _ => false,
     };
     let continuation = &element.extras().continuation;
-    if is_job || continuation.before || continuation.after {
+    if is_job || continuation.is_async() {
         let extras = element.extras.get_or_insert_default();
         extras.continuation.priority.get_or_insert_with(|| priority.clone());
     }

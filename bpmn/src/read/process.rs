@@ -4,12 +4,13 @@ use roxmltree::Node;
 
 use super::{Process, name_of, policies};
 use crate::activity::user;
-use crate::data;
 use crate::definition::Starters;
-use crate::dialect::{At, Context, extensions, zeebe};
+use crate::dialect::{At, Context, extensions, shown, zeebe};
 use crate::extension::{self, Understood};
 use crate::extras::{continuation, handler};
 use crate::text::split;
+use crate::uel::has_uel;
+use crate::{data, rules};
 
 const UNDERSTOOD: Understood = Understood {
     attributes: &[
@@ -63,6 +64,20 @@ fn starters<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Starters {
             Some(text) => starters_of(&text, &mut starters),
             None => user::assignment_ignored(context, (starter, spot)),
         }
+    }
+    for name in starters
+        .users
+        .iter()
+        .chain(&starters.groups)
+        .filter(|it| has_uel(it) || it.starts_with('='))
+    {
+        let message = format!("The starter {} is an expression.", shown(name));
+        context.report(
+            rules::NAME_NOT_CONSTANT,
+            spot,
+            message,
+            "Name a person or a group. Before the start there are no variables.",
+        );
     }
     starters
 }

@@ -142,7 +142,7 @@ async fn carry_out(Command { flags, deed, matches }: &Command) -> Result<(), Fai
             let request = fields::request(entry, matches)?;
             let reply = pages(&client, entry.method, request).await?;
             print::say_notices(&reply);
-            print::say_more(flags, &reply["next_cursor"]);
+            print::say_more(flags, &reply);
             let document = if entry.part.is_empty() { &reply } else { &reply[entry.part] };
             let shown = print::show(flags, document, entry.view);
             // Nobody should repeat a command because of how its answer was printed.
@@ -151,7 +151,16 @@ async fn carry_out(Command { flags, deed, matches }: &Command) -> Result<(), Fai
                     Failure::Field(format!("the command was carried out. {message}"))
                 }
                 other => other,
-            })
+            })?;
+            match reply["order"]["refused"]
+                .as_u64()
+                .filter(|_| fields::changes(entry) && reply["order"]["id"].is_string())
+            {
+                Some(count @ 1..) if entry.method != "CancelOrder" => {
+                    Err(Failure::Refused(format!("{count} item(s) of the order were refused")))
+                }
+                _ => Ok(()),
+            }
         }
         Deed::Special(special) => (special.run)(matches, &client, flags).await,
     }

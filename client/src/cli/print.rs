@@ -70,9 +70,16 @@ pub(crate) fn talk(text: &str) {
 }
 
 /// Tells the user that the list has more entries, if the data itself does not show it.
-pub(crate) fn say_more(flags: &Flags, cursor: &Value) {
-    if let Some(cursor) = cursor.as_str().filter(|_| flags.output == OutputFormat::Table) {
-        talk(&format!("there are more: --cursor {cursor}"));
+pub(crate) fn say_more(flags: &Flags, reply: &Value) {
+    if let Some(cursor) =
+        reply["next_cursor"].as_str().filter(|_| flags.output == OutputFormat::Table)
+    {
+        // The same command would place a second order.
+        let command = reply["order"]["id"]
+            .as_str()
+            .map(|id| format!("quorate order get {id} "))
+            .unwrap_or_default();
+        talk(&format!("there are more: {command}--cursor {cursor}"));
     }
 }
 

@@ -75,8 +75,11 @@ impl Mail {
                 return Ok(String::new());
             };
             why = hidden(format!("the mail server did not take it: {error}"), &self.to.password);
-            if error.status().is_some() {
-                return Err(CallFailed::once(why));
+            match error.status().map(u16::from) {
+                // There is no such mailbox.
+                Some(550 | 551 | 553) => return Err(CallFailed::for_good(why)),
+                Some(_) => return Err(CallFailed::once(why)),
+                None => {}
             }
         }
         Err(CallFailed::down(why))

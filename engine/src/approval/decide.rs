@@ -1,7 +1,7 @@
 //! A person decides a work item. Then either it is the next person's turn, or the task ends and the
 //! flow leaves the node.
 
-use bpmn::{Approval, ElementIndex, ElementKind, FlowIndex, OnReject};
+use bpmn::{Approval, ElementIndex, ElementKind, OnReject};
 
 use super::copies::copies_decided;
 use super::outdated_votes::{ask_again, note_what_is_seen};
@@ -11,9 +11,7 @@ use crate::back;
 use crate::command::{Operator, Variables};
 use crate::ctx::{Ctx, Move};
 use crate::element::compensation;
-use crate::event::{
-    Automatic, Cause, ClosedHow, ItemChange, ItemChanged, OutcomeClass, TaskDecided, TaskOrigin,
-};
+use crate::event::{Automatic, ClosedHow, ItemChange, ItemChanged, TaskDecided, TaskOrigin};
 use crate::flow::region;
 use crate::instance::{Activity, ActivityState, ItemState, Task};
 use crate::key::LocalId;
@@ -276,24 +274,6 @@ pub(crate) fn if_silence_approves(ctx: &Ctx<'_>, task: LocalId) -> String {
     found.map_or_else(|| APPROVE.to_owned(), |(task, rules)| vote::if_silence_approves(rules, task))
 }
 
-/// Ends the instance if a branch goes on with a refusal that no line has read, and none will after
-/// these flows. True if it did.
-pub(crate) fn refused_on_other_ways(
-    ctx: &mut Ctx<'_>,
-    branch: LocalId,
-    flows: &[FlowIndex],
-) -> bool {
-    let Some(refusal) = ctx.state().unread_refusal(branch) else { return false };
-    let undoes = compensation::is_handler(ctx.state(), branch);
-    if undoes || !ctx.model.loses_refusal(refusal.element, flows) {
-        return false;
-    }
-    let (code, by) = (ctx.element(refusal.element).id.clone(), refusal.by().map(str::to_owned));
-    let (class, cause) = (OutcomeClass::Rejected, Cause::Reject);
-    back::finish_with(ctx, class, &code, cause, by.as_deref(), None);
-    true
-}
-
 /// A node was rejected. True if this ends the instance or sends the flow back. Otherwise the lines
 /// of the node decide.
 pub(super) fn refuse(
@@ -310,11 +290,7 @@ pub(super) fn refuse(
     };
     match on_reject {
         OnReject::Line | OnReject::Unsaid => return false,
-        OnReject::Finish => {
-            // The code names the node, so that one refusal can be told from another.
-            let code = ctx.element(element).id.clone();
-            back::finish_with(ctx, OutcomeClass::Rejected, &code, Cause::Reject, by, opinion);
-        }
+        OnReject::Finish => super::end_rejected(ctx, element, by, opinion),
         OnReject::Return(to) => back::reject(ctx, branch, element, to, by, opinion),
     }
     true

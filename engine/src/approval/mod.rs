@@ -17,6 +17,7 @@ mod permissions;
 mod runs;
 mod absent_holder;
 mod signature;
+mod lost_reject;
 mod steps;
 pub(crate) mod vote;
 
@@ -30,9 +31,10 @@ pub(crate) use comments::{comment, drop_draft, mark_read, save_draft};
 pub(crate) use copies::{copies_at, copies_at_end, copies_decided, read_copy, send_copy};
 pub(crate) use decide::{
     ReturnVote, check_decision, conclude, decide, if_silence_approves, is_plain, leave,
-    refused_on_other_ways, return_vote, rules_of, take_turns,
+    return_vote, rules_of, take_turns,
 };
 pub(crate) use delegation::{check_owner, delegate, resolve, transfer};
+pub(crate) use lost_reject::{end_rejected, overtakes_reject, refused_on_other_ways};
 pub(crate) use open::open;
 pub(crate) use outdated_votes::ask_all_again;
 pub(crate) use permissions::{check_decides, check_holder};

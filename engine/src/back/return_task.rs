@@ -136,7 +136,7 @@ fn is_only_a_vote(
 }
 
 /// A task was rejected, and its rules send the flow back. If this is impossible, there is an
-/// incident. After that is resolved, the flow leaves the node normally.
+/// incident. Resolving it ends the instance as rejected.
 pub(crate) fn reject(
     ctx: &mut Ctx<'_>,
     branch: LocalId,
@@ -156,11 +156,11 @@ pub(crate) fn reject(
         Ok(candidate) => candidate,
         Err(refused) => {
             let message = format!(
-                "{} was rejected and is to go back, but {refused}; resolve the incident to leave it \
-                 by its flows",
+                "{} was rejected and is to go back, but {refused}; reroute the instance, or resolve \
+                 the incident to end it as rejected",
                 ctx.element(element).id
             );
-            let code = IncidentCode::NoRouteMatched;
+            let code = IncidentCode::NoWayBack;
             return ctx.stop(branch, element, Stage::Leaving, code, message);
         }
     };

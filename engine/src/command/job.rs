@@ -17,6 +17,8 @@ pub struct FailJob {
     pub backoff_ms: u64,
     /// Description of the error.
     pub message: String,
+    /// Variables for the later attempts. Only the job sees them.
+    pub variables: Variables,
 }
 
 /// Changes the lease or the attempts of a job.

@@ -4,6 +4,7 @@
 use bpmn::{ElementIndex, ElementKind};
 
 use super::repetition;
+use crate::approval;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::event::{BeganBeside, BranchOpened};
@@ -60,6 +61,11 @@ pub(crate) fn happen(
     let ElementKind::BoundaryEvent { interrupting, .. } = ctx.element(element).kind else { return };
     let branch = ctx.state().activity(host).expect("the host is open").branch;
     if interrupting {
+        let inner = ctx.state().activities()[&host].state.region();
+        let ended = inner.map_or(vec![branch], |it| region::living(ctx.state(), it));
+        if !ctx.model.reads_decision_from(element) && approval::overtakes_reject(ctx, &ended) {
+            return;
+        }
         region::cancel_activity(ctx, host);
         ctx.clear_locals(branch);
         ctx.bring(branch, element, variables);

@@ -41,7 +41,9 @@ pub(super) fn work(
             ctx.push(Move::Leave { branch, element });
             Ok(())
         }
-        Err(message) => ctx.service_failed(branch, element, IncidentCode::DecisionFailed, message),
+        Err(message) => {
+            super::service_task::failed(ctx, branch, element, IncidentCode::DecisionFailed, message)
+        }
     }
 }
 

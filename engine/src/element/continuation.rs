@@ -6,6 +6,7 @@
 use bpmn::{Element, ElementIndex, ElementKind, Throw};
 
 use super::job::{self, JobFor};
+use super::repetition;
 use crate::ctx::{Ctx, Move};
 use crate::flow::region;
 use crate::{IncidentCode, JobCompleted, JobScheduled, LocalId, Measure, NodeSide, Stage};
@@ -19,6 +20,9 @@ pub(crate) fn holds_up(
 ) -> bool {
     let marks = &ctx.element(element).extras().continuation;
     let (waits, stage) = match side {
+        NodeSide::Before if repetition::is_run(ctx.state(), branch, element) => {
+            (marks.each_run && !waits_anyway(ctx, branch, element), Stage::Entering)
+        }
         NodeSide::Before => {
             let is_marked = marks.before || (marks.after && takes_no_line(ctx.element(element)));
             (is_marked && !waits_anyway(ctx, branch, element), Stage::Entering)
@@ -59,7 +63,8 @@ fn waits_anyway(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
         ElementKind::UserTask(_) => ctx.state().branch(branch).readmission.is_some(),
         _ => {
             ctx.model.job_of(element, None).is_some()
-                && source.extras().repeat.is_none()
+                && (source.extras().repeat.is_none()
+                    || repetition::is_run(ctx.state(), branch, element))
                 && source.extras().skip.is_none()
         }
     }

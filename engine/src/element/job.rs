@@ -15,6 +15,8 @@ const ATTEMPTS_DEFAULT: u32 = 3;
 const PAUSE_MS: u64 = 1_000;
 /// How often that pause doubles: to about an hour.
 const DOUBLINGS_MAX: u32 = 12;
+/// After this many failures, no pause of a retry cycle is shorter than [`PAUSE_MS`].
+const QUICK_FAILURES_MAX: u32 = 10;
 
 /// What a job does.
 pub(crate) enum JobFor<'a> {
@@ -109,7 +111,10 @@ pub(crate) fn pause_ms(ctx: &Ctx<'_>, job: LocalId, failures: u32) -> Option<u64
     let (activity, earlier) = (ctx.state().activity(job)?, failures.checked_sub(1)?);
     let marks = &ctx.element(activity.element).extras().continuation;
     match cycle(ctx, activity.branch, marks) {
-        Ok(Some((_, pauses))) => pauses.get(earlier as usize).or(pauses.last()).copied(),
+        Ok(Some((_, pauses))) => {
+            let least_ms = if failures > QUICK_FAILURES_MAX { PAUSE_MS } else { 0 };
+            pauses.get(earlier as usize).or(pauses.last()).map(|ms| least_ms.max(*ms))
+        }
         Ok(None) if !marks.is_async() => None,
         _ => Some(PAUSE_MS << earlier.min(DOUBLINGS_MAX)),
     }

@@ -80,7 +80,7 @@ pub(crate) fn prepare(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex)
     let is_run = repetition::is_run(ctx.state(), branch, element);
     if (!is_run && undoing::holds_up(ctx, branch, element))
         || approval::open_step(ctx, branch, element, true)
-        || (!is_run && continuation::holds_up(ctx, branch, element, NodeSide::Before))
+        || continuation::holds_up(ctx, branch, element, NodeSide::Before)
     {
         return;
     }
@@ -101,8 +101,7 @@ pub(crate) fn begin(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
         };
     }
     match is_skipped(ctx, branch, element) {
-        Ok(true) if is_run => return repetition::run_done(ctx, branch, element),
-        Ok(true) => return ctx.push(Move::Route { branch, element }),
+        Ok(true) => return pass_over(ctx, branch, element, false),
         Ok(false) => {}
         Err(message) => {
             let code = IncidentCode::ExpressionFailed;
@@ -177,11 +176,23 @@ pub(crate) fn finish(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
         return ctx.stop(branch, element, Stage::Finishing, code, message);
     }
     if repetition::is_run(ctx.state(), branch, element) {
-        return repetition::run_done(ctx, branch, element);
+        return repetition::run_done(ctx, branch, element, true);
     }
     compensation::remember(ctx, branch, element);
     ctx.clear_locals(branch);
     if !back::resume_straight_back(ctx, branch, element) {
         ctx.push(Move::Route { branch, element });
     }
+}
+
+/// Leaves an element without its end listeners and output mappings. Only work that `was_done` can be undone.
+pub(crate) fn pass_over(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, was_done: bool) {
+    if repetition::is_run(ctx.state(), branch, element) {
+        return repetition::run_done(ctx, branch, element, was_done);
+    }
+    if was_done {
+        compensation::remember(ctx, branch, element);
+    }
+    ctx.clear_locals(branch);
+    ctx.push(Move::Route { branch, element });
 }

@@ -239,11 +239,16 @@ pub(crate) fn item_variables(
 }
 
 /// A run has ended. Its result is kept, and the loop goes on or ends.
-pub(crate) fn run_done(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
+pub(crate) fn run_done(
+    ctx: &mut Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    has_worked: bool,
+) {
     let Some((activity, _)) = loop_of(ctx.state(), branch) else { return };
     match verdict(ctx, activity, branch, element) {
         Ok((output, is_over)) => {
-            let can_be_undone = super::compensation::remember(ctx, branch, element);
+            let can_be_undone = has_worked && super::compensation::remember(ctx, branch, element);
             let variables = ctx.state().branch(branch).locals.clone();
             let region = ctx.state().branch(branch).region;
             let branches = &ctx.state().region(region).branches;

@@ -5,7 +5,7 @@ use bpmn::{ElementIndex, Expression, JobTask, ServiceTask};
 use super::boundary_event;
 use super::job::{self, JobFor};
 use crate::command::Variables;
-use crate::ctx::{Ctx, Move};
+use crate::ctx::{Ctx, Move, OnFailure};
 use crate::data::data_object;
 use crate::data::evaluate::value;
 use crate::event::IncidentCode;
@@ -58,8 +58,25 @@ fn evaluate(
             ctx.push(Move::Leave { branch, element });
             Ok(())
         }
-        Err(message) => {
-            ctx.service_failed(branch, element, IncidentCode::ExpressionFailed, message)
+        Err(message) => failed(ctx, branch, element, IncidentCode::ExpressionFailed, message),
+    }
+}
+
+/// A service that runs inside the step has failed.
+pub(super) fn failed(
+    ctx: &mut Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    code: IncidentCode,
+    message: String,
+) -> Result<(), Rejection> {
+    match ctx.on_failure {
+        OnFailure::Refuse => return Err(Rejection::ServiceFailed { element, message }),
+        OnFailure::Incident => ctx.park(branch, element, code, message),
+        OnFailure::Skip => {
+            ctx.on_failure = OnFailure::Incident;
+            super::pass_over(ctx, branch, element, false);
         }
     }
+    Ok(())
 }

@@ -56,6 +56,8 @@ pub struct Dispatch {
     pub kind: DispatchKind,
     /// A dispatch of any queue whose first attempt comes before this one.
     pub after: Option<LocalId>,
+    /// For a notice that asks for work: the work item, and the person.
+    pub asks: Option<(LocalId, String)>,
     /// When it was made.
     pub opened_at: Millis,
     /// Where it stands.
@@ -218,6 +220,12 @@ pub struct DispatchLane {
 }
 
 impl Dispatch {
+    /// True for a notice to a person.
+    #[must_use]
+    pub fn is_notice(&self) -> bool {
+        self.event.starts_with("notice.")
+    }
+
     /// What it asks about, if it is a try.
     #[must_use]
     pub fn reservation(&self) -> Option<&Reservation> {

@@ -84,6 +84,8 @@ pub struct IncidentMended {
 pub enum IncidentCode {
     /// No outgoing flow accepts and there is no default.
     NoRouteMatched,
+    /// A rejected task is to go back, but its target can't be returned to.
+    NoWayBack,
     /// An expression failed, or its value has the wrong type.
     ExpressionFailed,
     /// The attempts of a job are used up.
@@ -114,6 +116,7 @@ impl IncidentCode {
     /// The stable codes for clients, in the order of the causes.
     pub const NAMES: [&str; Self::PreEventBlocked as usize + 1] = [
         "NO_ROUTE_MATCHED",
+        "NO_WAY_BACK",
         "EXPRESSION_FAILED",
         "JOB_EXHAUSTED",
         "STUCK_JOIN",

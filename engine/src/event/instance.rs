@@ -96,8 +96,6 @@ pub struct Renumbering {
     pub elements: Vec<Option<ElementIndex>>,
     /// Of flows.
     pub flows: Vec<Option<FlowIndex>>,
-    /// True if the flow may take another way than before.
-    pub is_redrawn: bool,
 }
 
 impl Renumbering {

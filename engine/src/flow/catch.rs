@@ -105,17 +105,20 @@ pub(crate) fn arm_all(
         let id = ctx.next_id();
         let at = ctx.now;
         match watch {
-            Watch::Time(schedule) => ctx.emit(TimerArmed {
-                timer: id,
-                branch,
-                element,
-                host,
-                due: schedule.due,
-                repeats_left: schedule.repeats_left,
-                every: schedule.every,
-                purpose: Purpose::Event,
-                at,
-            }),
+            Watch::Time(schedule) => timer::arm(
+                ctx,
+                TimerArmed {
+                    timer: id,
+                    branch,
+                    element,
+                    host,
+                    due: schedule.due,
+                    repeats_left: schedule.repeats_left,
+                    every: schedule.every,
+                    purpose: Purpose::Event,
+                    at,
+                },
+            ),
             Watch::Event(wait) => {
                 let asked = wait.clone();
                 ctx.emit(SubscriptionOpened { subscription: id, branch, element, host, wait, at });

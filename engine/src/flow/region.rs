@@ -254,3 +254,10 @@ fn abandon_all(ctx: &mut Ctx<'_>, ids: Option<&Vec<LocalId>>) {
         abandon(ctx, *id);
     }
 }
+
+/// The branches that have not ended, in a region visit and in those inside it.
+pub(crate) fn living(state: &Instance, region: LocalId) -> Vec<LocalId> {
+    let branches =
+        state.regions_below(region).into_iter().flat_map(|it| &state.region(it).branches);
+    branches.copied().filter(|it| !state.branch(*it).at.is_over()).collect()
+}

@@ -75,6 +75,7 @@ impl Instance {
             proposal: None,
             description: None,
             earlier_versions: Vec::new(),
+            migrated_at: 0,
             occupied: Vec::new(),
         }
     }

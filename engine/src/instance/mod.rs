@@ -101,6 +101,8 @@ pub struct Instance {
     description: Option<Arc<Description>>,
     /// The versions that it ran before it was migrated, oldest first.
     earlier_versions: Vec<u32>,
+    /// The revision of its last migration, or 0.
+    migrated_at: u64,
     /// The elements whose activities hold tokens, each with the number of these activities.
     occupied: Vec<(ElementIndex, u32)>,
 }

@@ -22,6 +22,10 @@ pub(super) struct Refusals {
     on_the_way: BTreeSet<ElementIndex>,
     /// For each element, whether a line reads `decision` from there on, before people decide again.
     is_read_from: Vec<bool>,
+    /// The same, from its exit on.
+    is_read_behind: Vec<bool>,
+    /// The elements of the main flow. Elsewhere a reject ends nothing by itself.
+    main: BTreeSet<ElementIndex>,
 }
 
 impl Refusals {
@@ -45,7 +49,8 @@ impl Refusals {
         let (_, is_kept_behind) =
             ahead(definition, readers.iter().copied().filter(|it| it.makes.is_some()));
         let (mut unread, mut on_the_way) = (BTreeSet::new(), BTreeSet::new());
-        for task in unsaid(definition) {
+        let main = main_flow(definition);
+        for task in main.iter().copied().filter(|it| is_unsaid(definition.element(*it))) {
             let (at, id) = (task.0 as usize, definition.element(task).id.as_str());
             let is_named = by_node.iter().any(|it| it.expression.source.contains(id));
             if is_named || is_kept_behind[at] {
@@ -53,7 +58,7 @@ impl Refusals {
             }
             if is_read_behind[at] { &mut on_the_way } else { &mut unread }.insert(task);
         }
-        Self { unread, on_the_way, is_read_from }
+        Self { unread, on_the_way, is_read_from, is_read_behind, main }
     }
 
     pub(super) fn is_unread(&self, task: ElementIndex) -> bool {
@@ -117,17 +122,9 @@ fn ahead<'a>(
     }
 }
 
-/// User tasks of the main flow, if the file does not say what a reject does.
-fn unsaid(definition: &Definition) -> impl Iterator<Item = ElementIndex> {
-    let main = main_flow(definition);
-    let is_unsaid = |it: &Element| matches!(&it.kind, ElementKind::UserTask(task) if task.rules().on_reject == OnReject::Unsaid);
-    let all = (0u32..).map(ElementIndex).zip(&definition.elements);
-    let is_main = move |index: ElementIndex| {
-        let around = |index: &ElementIndex| definition.element(*index).parent;
-        std::iter::successors(Some(index), around).all(|index| main.contains(&index))
-    };
-    let tasks = all.filter(move |(index, it)| is_unsaid(it) && is_main(*index));
-    tasks.map(|(index, _)| index)
+/// True for a user task whose file does not say what a reject does.
+fn is_unsaid(element: &Element) -> bool {
+    matches!(&element.kind, ElementKind::UserTask(task) if task.rules().on_reject == OnReject::Unsaid)
 }
 
 /// Elements that the flow reaches, without branches that events start in parallel to it.
@@ -152,7 +149,11 @@ fn main_flow(definition: &Definition) -> BTreeSet<ElementIndex> {
             open.extend(next.filter(|it| !leaves_its_host(definition.element(*it))));
         }
     }
-    found
+    let around = |index: &ElementIndex| definition.element(*index).parent;
+    let is_main = |index: &ElementIndex| {
+        std::iter::successors(Some(*index), around).all(|it| found.contains(&it))
+    };
+    found.iter().copied().filter(is_main).collect()
 }
 
 fn leaves_its_host(event: &Element) -> bool {
@@ -162,10 +163,24 @@ fn leaves_its_host(event: &Element) -> bool {
 impl Model {
     /// True if the refusal of this task is lost after these flows, because only other ways read it.
     pub(crate) fn loses_refusal(&self, task: ElementIndex, flows: &[FlowIndex]) -> bool {
-        let is_read = |flow: &FlowIndex| {
-            self.refusals.is_read_from[self.definition.flow(*flow).target.0 as usize]
-        };
+        let is_read =
+            |flow: &FlowIndex| self.reads_decision_from(self.definition.flow(*flow).target);
         self.refusals.on_the_way.contains(&task) && !flows.iter().any(is_read)
+    }
+
+    /// True if a line will read the decision of a token that leaves this element.
+    pub(crate) fn reads_decision_behind(&self, element: ElementIndex) -> bool {
+        self.refusals.is_read_behind[element.0 as usize]
+    }
+
+    /// True if a line will read the decision of a token that enters this element.
+    pub(crate) fn reads_decision_from(&self, element: ElementIndex) -> bool {
+        self.refusals.is_read_from[element.0 as usize]
+    }
+
+    /// False for an element of a branch that an event starts beside the flow.
+    pub(crate) fn is_main(&self, element: ElementIndex) -> bool {
+        self.refusals.main.contains(&element)
     }
 
     /// The notice that names these tasks. None if there are none.
@@ -195,7 +210,7 @@ impl Model {
     /// True if, after a task, a choice that does not read its decision can lead away from the line
     /// that does.
     fn has_way_unread(&self, task: ElementIndex) -> bool {
-        let is_read = |it: ElementIndex| self.refusals.is_read_from[it.0 as usize];
+        let is_read = |it: ElementIndex| self.reads_decision_from(it);
         let (mut open, mut seen) = (vec![task], BTreeSet::new());
         while let Some(at) = open.pop().filter(|_| seen.len() < self.definition.elements.len()) {
             if !seen.insert(at) {

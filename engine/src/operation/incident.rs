@@ -6,13 +6,13 @@ use super::{check_admin, check_variables, dispatch};
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move, OnFailure};
 use crate::data::data_object::Place;
-use crate::element::{ad_hoc, boundary_event, continuation, event_sub_process, repetition};
+use crate::element::{ad_hoc, boundary_event, continuation, event_sub_process};
 use crate::event::{BranchUnparked, IncidentResolved, JobRetried};
 use crate::instance::ActivityState;
 use crate::key::LocalId;
 use crate::people::resolver_in;
 use crate::rejection::Rejection;
-use crate::{Incident, IncidentCode, IncidentMended, Mending, Operator, Stage};
+use crate::{Incident, IncidentCode, IncidentMended, Mending, Operator, Stage, approval, element};
 
 pub(crate) fn resolve(
     ctx: &mut Ctx<'_>,
@@ -34,6 +34,10 @@ pub(crate) fn resolve(
     };
     let is_own = ctx.state().activity(activity).is_some_and(|it| it.element == element);
     match state {
+        ActivityState::Parked { .. } if incident.code == IncidentCode::NoWayBack => {
+            let by = ctx.state().unread_refusal(branch).and_then(|it| it.by().map(str::to_owned));
+            approval::end_rejected(ctx, element, by.as_deref(), None);
+        }
         ActivityState::Parked { stage } => {
             ctx.emit(BranchUnparked { activity });
             ctx.push(Move::at(stage, branch, element));
@@ -74,9 +78,9 @@ pub(crate) fn mend(
     ctx.emit(IncidentResolved { incident: id });
     // The next service that fails gets an incident of its own. Otherwise nobody could skip two in a row.
     ctx.on_failure = OnFailure::Incident;
-    skip(ctx, &incident, &mending.variables)?;
+    // A run of a loop ends at once, and needs the variables for its result.
     ctx.set_variables(incident.branch, &mending.variables);
-    Ok(())
+    skip(ctx, &incident, &mending.variables)
 }
 
 fn skip(ctx: &mut Ctx<'_>, incident: &Incident, variables: &Variables) -> Result<(), Rejection> {
@@ -116,18 +120,15 @@ fn skip(ctx: &mut Ctx<'_>, incident: &Incident, variables: &Variables) -> Result
             continuation::run(ctx, id);
         }
         Some(ActivityState::Job(job)) if resolver_in(&job.job_type).is_none() => {
-            dispatch::skip_job(ctx, id)?
+            dispatch::skip_job(ctx, id, variables)?
         }
         Some(ActivityState::Parked { stage })
             if is_work && *stage != Stage::Leaving && code != IncidentCode::NoParticipant =>
         {
+            // If only its results have failed, the work itself was done.
+            let was_done = *stage == Stage::Finishing;
             ctx.emit(BranchUnparked { activity: id });
-            if repetition::is_run(ctx.state(), branch, element) {
-                repetition::run_done(ctx, branch, element);
-            } else {
-                ctx.clear_locals(branch);
-                ctx.push(Move::Route { branch, element });
-            }
+            element::pass_over(ctx, branch, element, was_done);
         }
         Some(_) => return refuse("people or conditions have to decide"),
     }

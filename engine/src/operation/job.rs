@@ -8,13 +8,14 @@ use bpmn::ElementIndex;
 use super::{check_bytes, check_text, check_variables};
 use crate::command::{FailJob, Variables};
 use crate::ctx::{Ctx, Move, OnFailure};
+use crate::data::data_object::Place;
 use crate::element::{continuation, handler, job};
 use crate::event::{IncidentCode, JobActivated, JobCompleted, JobFailed, JobReleased};
 use crate::flow::region;
 use crate::instance::Job;
 use crate::key::{LocalId, Millis};
 use crate::rejection::Rejection;
-use crate::{JobUpdated, UpdateJob, people};
+use crate::{JobUpdated, LocalsSet, UpdateJob, people};
 
 pub(crate) fn activate(
     ctx: &mut Ctx<'_>,
@@ -89,14 +90,20 @@ fn renamed(
 }
 
 pub(crate) fn fail(ctx: &mut Ctx<'_>, command: &FailJob) -> Result<(), Rejection> {
-    let FailJob { job: id, attempt, attempts_left, backoff_ms, message } = command;
+    let FailJob { job: id, attempt, attempts_left, backoff_ms, message, variables } = command;
     let id = *id;
     let job = of_workers(ctx, id)?;
     check_attempt(job, *attempt)?;
-    if job.attempts_left == 0 {
+    // A job that rests has no attempt that could fail.
+    if job.attempts_left == 0 || job.retry_at.is_some() {
         return Err(Rejection::JobNotAvailable(id));
     }
     check_text(ctx, "the message", message)?;
+    if !variables.is_empty() {
+        let branch = ctx.state().activities()[&id].branch;
+        check_variables(ctx, Place::Own(branch), variables)?;
+        ctx.emit(LocalsSet { branch, variables: variables.clone() });
+    }
     failed(ctx, id, *attempts_left, *backoff_ms, message)
 }
 

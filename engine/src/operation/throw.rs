@@ -31,6 +31,10 @@ pub(crate) fn error(ctx: &mut Ctx<'_>, command: &ThrowError) -> Result<(), Rejec
     if !is_job && throw::catcher(ctx, branch, Kind::Error, code).is_none() {
         return Err(Rejection::ErrorNotCaught { code: code.clone() });
     }
+    let has_incident = ctx.state().job(id).is_some_and(|it| it.attempts_left == 0);
+    if has_incident && throw::catcher(ctx, branch, Kind::Error, code).is_none() {
+        return Err(Rejection::JobNotAvailable(id));
+    }
     let thrown = Thrown {
         kind: Kind::Error,
         code: code.clone(),

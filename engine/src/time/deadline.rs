@@ -36,17 +36,20 @@ pub(crate) fn arm(
         match due {
             Ok(due) => {
                 let (timer, at) = (ctx.next_id(), ctx.now);
-                ctx.emit(TimerArmed {
-                    timer,
-                    branch,
-                    element,
-                    host: Some(task),
-                    due,
-                    repeats_left: Some(0),
-                    every: None,
-                    purpose,
-                    at,
-                });
+                timer::arm(
+                    ctx,
+                    TimerArmed {
+                        timer,
+                        branch,
+                        element,
+                        host: Some(task),
+                        due,
+                        repeats_left: Some(0),
+                        every: None,
+                        purpose,
+                        at,
+                    },
+                );
             }
             Err((code, message)) => {
                 let message = format!("{message}; the task is open without this deadline");

@@ -5,6 +5,9 @@ use bpmn::{FOREVER, Policies};
 use super::timer;
 use crate::key::Millis;
 
+/// Every instance stays this long, so that a caller who waits for its end can read it.
+const KEEP_MIN: &str = "PT1S";
+
 /// How long the finished instances of one definition are kept.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Retention {
@@ -34,6 +37,7 @@ impl Retention {
             |time: &str| timer::after_duration(time, finished_at).is_ok_and(|end| end.due < now);
         self.keep != FOREVER
             && has_passed(&self.keep)
+            && has_passed(KEEP_MIN)
             && has_passed(&format!("P{}D", self.revoke_days))
     }
 }

@@ -64,6 +64,17 @@ pub(crate) fn next_firing(schedule: &Schedule) -> Result<Option<Schedule>, Strin
     Ok(due.map(|due| Schedule { due, repeats_left, every: Some(every.clone()) }))
 }
 
+/// Sets a timer. If a migration sets it anew, it keeps its time, or stays spent.
+pub(crate) fn arm(ctx: &mut Ctx<'_>, armed: TimerArmed) {
+    let at = (armed.branch, armed.element, armed.purpose);
+    let Some(kept) = ctx.kept_timers.iter().position(|it| it.at == at) else {
+        return ctx.emit(armed);
+    };
+    if let Some(TimerState { due, repeats_left, every, .. }) = ctx.kept_timers.remove(kept).state {
+        ctx.emit(TimerArmed { due, repeats_left, every, ..armed });
+    }
+}
+
 /// Sets the next firing of a cycle. Only timers that watch something without ending it fire again.
 pub(crate) fn rearm(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, state: &TimerState) {
     let Some(host) = state.host else { return };

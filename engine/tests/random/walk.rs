@@ -137,6 +137,7 @@ impl Walk {
                 &mut element.extras.get_or_insert_default().continuation,
             );
             (marked.before, marked.after) = (bits & 3 == 3, bits & 6 == 6);
+            marked.each_run = bits & 5 == 4;
         }
         self.driver.model =
             engine::Model::new(definition, &self.driver.limits).expect("it parses").into();

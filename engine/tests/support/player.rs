@@ -152,7 +152,14 @@ fn of_job(driver: &Driver, id: LocalId, job: &Job, variables: &Variables, found:
 
 fn fail(job: LocalId, attempt: Option<u32>) -> Command {
     let message = "broken".to_owned();
-    Command::FailJob(FailJob { job, attempt, attempts_left: None, backoff_ms: 1_000, message })
+    Command::FailJob(FailJob {
+        variables: engine::Variables::new(),
+        job,
+        attempt,
+        attempts_left: None,
+        backoff_ms: 1_000,
+        message,
+    })
 }
 
 fn throws(id: LocalId, attempt: Option<u32>, found: &mut Vec<Choice>) {

@@ -237,6 +237,7 @@ fn of_work(w: &Words<'_>) -> Result<Option<Command>, String> {
             attempts_left: w.number("left").map(|left| left as u32),
             backoff_ms: w.number("backoff").unwrap_or(0),
             message: w.get("message").unwrap_or("broken").to_owned(),
+            variables: w.set(),
         }),
         "resolve" => Command::ResolveIncident { incident: w.id(1)?, variables: w.set() },
         _ => return Ok(None),

@@ -17,7 +17,7 @@ mod starters;
 mod workers;
 
 pub(crate) use merge::{merge, merge_ranked};
-pub(crate) use search::merge_groups;
+pub(crate) use search::{DRAWERS_MAX, merge_groups};
 
 use std::cell::RefCell;
 use std::sync::Arc;

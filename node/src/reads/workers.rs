@@ -10,20 +10,34 @@ const SERVED: Duration = Duration::from_secs(60);
 const TYPES_MAX: usize = 10_000;
 
 #[derive(Default)]
-pub(crate) struct Workers(Mutex<HashMap<String, Instant>>);
+pub(crate) struct Workers {
+    asked: Mutex<HashMap<String, Instant>>,
+    /// When this node last looked for workers that hold jobs.
+    looked: Mutex<Option<Instant>>,
+}
 
 impl Workers {
     /// A worker asks for jobs of this type.
     pub(crate) fn note(&self, job_type: &str) {
-        let mut asked = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
         if asked.len() >= TYPES_MAX {
             asked.clear();
         }
         asked.insert(job_type.to_owned(), Instant::now());
     }
 
+    /// True a few times while a note lasts.
+    pub(crate) fn is_time_to_look(&self) -> bool {
+        let mut looked = self.looked.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_time = looked.is_none_or(|at| at.elapsed() > SERVED / 10);
+        if is_time {
+            *looked = Some(Instant::now());
+        }
+        is_time
+    }
+
     pub(super) fn serve(&self, job_type: &str) -> bool {
-        self.0
+        self.asked
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .get(job_type)

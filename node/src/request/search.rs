@@ -85,7 +85,11 @@ impl FieldComparison {
         let sign = &rest[..rest.len() - value.len()];
         let value = match serde_json::from_str(value) {
             Ok(quoted) => quoted,
-            Err(_) if value.contains(['<', '=', '>']) => return None,
+            Err(_)
+                if value.contains(['<', '=', '>']) || (sign != "=" && is_grouped(value.trim())) =>
+            {
+                return None;
+            }
             Err(_) => value.trim().to_owned(),
         };
         ["=", "<", "<=", ">", ">="].contains(&sign).then(|| Self {
@@ -120,4 +124,9 @@ impl FieldComparison {
             Ordering::Greater => '>',
         })
     }
+}
+
+/// True for a number such as `1,000`, which would be compared as a text.
+fn is_grouped(text: &str) -> bool {
+    text.contains(',') && text.replace(',', "").parse::<Decimal>().is_ok()
 }

@@ -20,7 +20,7 @@ use super::Router;
 use crate::codec;
 use crate::peer::Kind;
 use crate::raft::Group;
-use crate::reads::{PAGE_BYTES_MAX, unreadable};
+use crate::reads::{DRAWERS_MAX, PAGE_BYTES_MAX, unreadable};
 use crate::request::{Found, Hit, Query, Read, Search};
 
 /// Longest wait of one call to another node for a job to be offered.
@@ -121,6 +121,20 @@ impl Router {
         }
         leased.failure.take_if(|_| has_answer || leased.at.is_some());
         leased
+    }
+
+    /// A worker whose hands are full asks for nothing, but it still serves its type.
+    pub(super) fn note_busy_workers(&self) {
+        if !self.reads.workers.is_time_to_look() {
+            return;
+        }
+        let drawers = self.groups.iter().filter_map(|group| {
+            group.reader.catalogue(CardKind::Job, |all| all.drawers(None, DRAWERS_MAX)).ok()?.ok()
+        });
+        drawers
+            .flatten()
+            .filter(|it| it.state == "leased")
+            .for_each(|it| self.reads.workers.note(&it.detail));
     }
 
     /// If this fails, the lease ends by itself.
@@ -321,6 +335,20 @@ impl Leased {
 
     fn into_answer(mut self) -> (Partition, Answer) {
         let (partition, position) = self.at.unwrap_or_default();
-        (partition, Answer { position, body: AnswerBody::Jobs(std::mem::take(&mut self.jobs)) })
+        // Each partition keeps to the limit only by itself. What is too much goes back.
+        let mut bytes = 0;
+        let fitting = self
+            .jobs
+            .iter()
+            .take_while(|job| {
+                let is_first = bytes == 0;
+                bytes += stored_bytes(job);
+                is_first || bytes <= PAGE_BYTES_MAX
+            })
+            .count();
+        (
+            partition,
+            Answer { position, body: AnswerBody::Jobs(self.jobs.drain(..fitting).collect()) },
+        )
     }
 }

@@ -49,7 +49,7 @@ pub(crate) struct Router {
     pub(crate) links: Arc<Links>,
     pub(crate) accounts: Arc<Accounts>,
     pub(crate) disk: Arc<Disk>,
-    pub(crate) reads: Reads,
+    pub(crate) reads: Arc<Reads>,
     /// Ends parked requests for jobs with an empty answer.
     pub(crate) draining: CancellationToken,
     turn: AtomicUsize,
@@ -106,7 +106,7 @@ impl Router {
         let accounts = Arc::new(Accounts::new(groups.clone(), links.clone(), memory));
         Self {
             config,
-            reads: Reads::new(accounts.clock.clone()),
+            reads: Arc::new(Reads::new(accounts.clock.clone())),
             accounts,
             groups,
             links,

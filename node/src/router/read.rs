@@ -6,14 +6,14 @@ use actors::request::Failure;
 use engine::{Key, Partition};
 use futures::future::try_join_all;
 use proto::v1;
-use raft_store::ListedItem;
+use raft_store::{CardKind, ListedItem};
 use tokio::time::Instant;
 
 use super::Router;
 use crate::convert;
 use crate::peer::Kind;
 use crate::raft::Group;
-use crate::reads::{merge, merge_groups, merge_ranked};
+use crate::reads::{merge, merge_groups, merge_ranked, unreadable};
 use crate::request::{
     Consistency, CountsView, DefinitionName, Found, Freshness, LinesOf, Paged, Query, Ranked, Read,
     ReadAnswer, Search,
@@ -205,7 +205,19 @@ impl Router {
             );
             return Err(Failure::Unavailable { message });
         }
-        Ok((reached.index, self.reads.find(&group.reader, &read.query)?))
+        Ok((reached.index, self.find(group, &read.query).await?))
+    }
+
+    /// A search may read many blocks. So it gets a thread, and partitions are searched side by side.
+    async fn find(&self, group: &Group, query: &Query) -> Result<Found, Failure> {
+        let Query::Search(search) = query else { return self.reads.find(&group.reader, query) };
+        if search.kind == CardKind::Job {
+            self.note_busy_workers();
+        }
+        let (reads, reader, query) = (self.reads.clone(), group.reader.clone(), query.clone());
+        tokio::task::spawn_blocking(move || reads.find(&reader, &query))
+            .await
+            .map_err(unreadable)?
     }
 
     /// Reads what this node has applied, once that includes the positions that the caller asks for.
@@ -224,7 +236,7 @@ impl Router {
             return Err(Failure::Unavailable { message });
         }
         let position = group.applied_index();
-        Ok((position, self.reads.find(&group.reader, &read.query)?))
+        Ok((position, self.find(group, &read.query).await?))
     }
 }
 

@@ -177,12 +177,7 @@ impl StateReader {
         search: impl FnOnce(&Catalogue<'_>) -> T,
     ) -> Result<T> {
         self.read(|db, partition| {
-            Ok(search(&Catalogue {
-                db: db.stored,
-                snapshot: db.stored.snapshot(),
-                partition,
-                kind,
-            }))
+            Ok(search(&Catalogue { snapshot: db.stored.snapshot(), partition, kind }))
         })
     }
 

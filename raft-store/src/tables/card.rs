@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use bpmn::ElementIndex;
 use engine::{
-    DefinitionRef, Description, Dispatch, DispatchState, Incident, Instance, Job, Key, LocalId,
-    Millis, PRIORITY_DEFAULT, PastOutcome,
+    DefinitionRef, Description, Dispatch, Incident, Instance, Job, Key, LocalId, Millis,
+    PRIORITY_DEFAULT, PastOutcome,
 };
 use serde::{Deserialize, Serialize};
 
@@ -67,8 +67,8 @@ pub enum Thing {
     Job(About, ElementIndex, Cow<'static, str>, Job),
     /// An incident.
     Incident(About, Incident),
-    /// A dispatch, with its node, its state and its receiver.
-    Dispatch(About, Option<String>, DispatchState, String),
+    /// A dispatch.
+    Dispatch(About, Arc<Dispatch>),
 }
 
 /// Where an instance stands.
@@ -241,13 +241,8 @@ impl Card {
         })
     }
 
-    pub(super) fn of_dispatch(instance: &Instance, key: Key, it: &Dispatch) -> Self {
-        let thing = Thing::Dispatch(
-            About::of(instance),
-            it.node.clone(),
-            it.progress.state,
-            it.receiver.name().to_owned(),
-        );
+    pub(super) fn of_dispatch(instance: &Instance, key: Key, it: &Arc<Dispatch>) -> Self {
+        let thing = Thing::Dispatch(About::of(instance), it.clone());
         Self { at: it.opened_at, key, thing }
     }
 
@@ -313,7 +308,7 @@ impl Card {
             Thing::Incident(_, it) => {
                 Drawer { cause: cause(about, it), ..drawer("", Some(it.element), it.code.as_str()) }
             }
-            Thing::Dispatch(_, _, state, receiver) => drawer(state.as_str(), None, receiver),
+            Thing::Dispatch(_, it) => drawer(it.progress.state.as_str(), None, it.receiver.name()),
         }]
     }
 }

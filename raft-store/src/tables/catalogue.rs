@@ -4,16 +4,14 @@
 //! several drawers are merged without reading a card.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
-use engine::{Instance, Key, Millis, Partition};
-use rocksdb::{DB, DBRawIterator, ReadOptions, Snapshot};
+use engine::{Key, Millis, Partition};
+use rocksdb::{DBRawIterator, ReadOptions, Snapshot};
 
-use super::card::{Card, CardKind, Drawer, Scale};
+use super::card::{About, Card, CardKind, Drawer, Scale};
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{self, PREFIX_BYTES, RowKey, table};
-use crate::rows::Rows;
 
 /// The place of a card in a list: on its scale, then its time, then its key. Without a scale the first is 0.
 pub type CardPlace = [u64; 3];
@@ -21,7 +19,7 @@ pub type CardPlace = [u64; 3];
 /// Bytes of time and key.
 const END_BYTES: usize = 16;
 
-/// Something that an instance is found by. Terms of one name are sorted by value.
+/// Something that the cards of an instance are found by. Terms of one name are sorted by value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Term(Vec<u8>);
 
@@ -70,8 +68,8 @@ impl Term {
         Self(self.0[..end.map_or(0, |end| end + 1)].to_vec())
     }
 
-    fn rows(&self, partition: Partition) -> RowKey {
-        RowKey::new(partition, table::CARD_BY_TERM).raw(&self.0)
+    fn rows(&self, partition: Partition, kind: CardKind) -> RowKey {
+        RowKey::new(partition, table::CARD_BY_TERM).raw(&[kind as u8]).raw(&self.0)
     }
 }
 
@@ -82,7 +80,7 @@ pub enum CardIndex {
     All,
     /// Those in any of these drawers, by time.
     Drawers(Vec<Drawer>),
-    /// The instances with a term, by time.
+    /// Those with a term, by time.
     Term(Term),
     /// Those with a place of their own on a scale.
     Scale(Scale),
@@ -102,7 +100,7 @@ fn of_scale(partition: Partition, kind: CardKind, scale: Scale) -> RowKey {
     RowKey::new(partition, table::CARD_BY_SCALE).raw(&[kind as u8, scale as u8])
 }
 
-/// The row of a card, and those in its drawers and on its scales.
+/// The row of a card, and those in its drawers, on its scales and under its terms.
 pub(crate) fn rows(card: &Card) -> Vec<(RowKey, Vec<u8>)> {
     let (partition, kind) = (card.key.partition(), card.head().0);
     let drawers = card.drawers().into_iter().map(|it| of_drawer(partition, &it));
@@ -111,27 +109,20 @@ pub(crate) fn rows(card: &Card) -> Vec<(RowKey, Vec<u8>)> {
         .filter_map(|it| Some(of_scale(partition, kind, it).number(card.place_on(it)?)));
     let rows = drawers
         .chain(scales)
+        .chain(terms(card.head().1).map(|it| it.rows(partition, kind)))
         .map(|row| (row, Vec::new()))
         .chain([(of_kind(partition, kind), codec::encode(&card.thing))]);
     rows.map(|(row, value)| (row.number(card.at.0).key(card.key), value)).collect()
 }
 
-/// The rows of the terms of an instance.
-pub(crate) fn term_rows(instance: &Instance) -> impl Iterator<Item = (RowKey, Vec<u8>)> {
-    let fields = instance
-        .description()
-        .into_iter()
+fn terms(about: &About) -> impl Iterator<Item = Term> {
+    about
+        .description
+        .iter()
         .flat_map(|it| &it.fields)
-        .map(|(name, value)| Term::field(name, &value.to_text()));
-    let terms = fields
-        .chain(instance.initiator().map(Term::initiator))
-        .chain(instance.business_key().map(Term::business_key));
-    terms.map(|it| {
-        (
-            it.rows(instance.key().partition()).number(instance.started_at().0).key(instance.key()),
-            Vec::new(),
-        )
-    })
+        .map(|(name, value)| Term::field(name, &value.to_text()))
+        .chain(about.initiator.as_deref().map(Term::initiator))
+        .chain(about.business_key.as_deref().map(Term::business_key))
 }
 
 /// The numbers at the end of a row.
@@ -149,7 +140,6 @@ fn decode([_, at, key]: CardPlace, value: &[u8]) -> Result<Card> {
 
 /// The cards of one kind in one partition, at one moment. So none is missed because it changes its drawer.
 pub struct Catalogue<'a> {
-    pub(crate) db: &'a DB,
     pub(crate) snapshot: Snapshot<'a>,
     pub(crate) partition: Partition,
     pub(crate) kind: CardKind,
@@ -165,19 +155,19 @@ impl Catalogue<'_> {
         self.snapshot.raw_iterator_opt(options)
     }
 
-    /// An instance, if it can have cards of this kind.
-    pub fn instance(&self, key: Key) -> Result<Option<Arc<Instance>>> {
-        let rows = Rows { moment: Some(&self.snapshot), ..Rows::of(self.db) };
-        if self.kind != CardKind::Dispatch && super::instance::runs(&rows, key)? != Some(true) {
-            return Ok(None);
+    /// The cards at these places. One iterator finds them all, which is cheap where they share blocks.
+    pub fn cards_at(&self, places: impl IntoIterator<Item = CardPlace>) -> Result<Vec<Card>> {
+        let all = of_kind(self.partition, self.kind);
+        let (mut rows, mut cards) = (self.between(&all, &all), Vec::new());
+        for place @ [_, at, key] in places {
+            let wanted = all.clone().number(at).number(key);
+            rows.seek(&wanted);
+            rows.status()?;
+            if let Some((_, value)) = rows.item().filter(|(row, _)| *row == wanted.bytes()) {
+                cards.push(decode(place, value)?);
+            }
         }
-        Ok(super::instance::fold(&rows, key)?.map(|it| it.instance))
-    }
-
-    /// The card at a place.
-    pub fn card(&self, place @ [_, at, key]: CardPlace) -> Result<Option<Card>> {
-        let row = of_kind(self.partition, self.kind).number(at).number(key);
-        self.snapshot.get_pinned(row)?.map(|value| decode(place, &value)).transpose()
+        Ok(cards)
     }
 
     /// The first drawers that are not empty, of one definition or of all.
@@ -203,9 +193,13 @@ impl Catalogue<'_> {
         self.places(&prefix, &prefix, limit)
     }
 
-    /// The first places of the instances with the terms from `first` to `last`.
+    /// The first places of the cards with the terms from `first` to `last`.
     pub fn with_terms(&self, (first, last): &(Term, Term), limit: usize) -> Result<Vec<CardPlace>> {
-        self.places(&first.rows(self.partition), &last.rows(self.partition), limit)
+        self.places(
+            &first.rows(self.partition, self.kind),
+            &last.rows(self.partition, self.kind),
+            limit,
+        )
     }
 
     fn places(&self, first: &RowKey, last: &RowKey, limit: usize) -> Result<Vec<CardPlace>> {
@@ -233,7 +227,7 @@ impl Catalogue<'_> {
                 drawers.iter().map(|it| of_drawer(partition, it)).collect()
             }
             CardIndex::Places(_) => Vec::new(),
-            CardIndex::Term(term) => vec![term.rows(partition)],
+            CardIndex::Term(term) => vec![term.rows(partition, kind)],
             CardIndex::Scale(scale) => vec![of_scale(partition, kind, *scale)],
         };
         let numbers = if matches!(index, CardIndex::Scale(_)) { &behind[..] } else { &behind[1..] };
@@ -271,12 +265,10 @@ impl Catalogue<'_> {
                 .filter(|it| it[1..] > turned(behind)[1..])
                 .collect();
         }
-        for place in next {
-            if cards.len() == limit {
-                break;
-            }
-            cards.extend(self.card(turned(place))?);
+        if next.is_empty() {
+            Ok(cards)
+        } else {
+            self.cards_at(next.into_iter().take(limit).map(turned))
         }
-        Ok(cards)
     }
 }

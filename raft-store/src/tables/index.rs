@@ -68,9 +68,7 @@ impl Touched {
         for card in cards.chain(self.is_seen.then(|| Card::of_instance(instance)).flatten()) {
             put_all(&mut rows, catalogue::rows(&card));
         }
-        if self.all && instance.has_started() {
-            put_all(&mut rows, catalogue::term_rows(instance));
-        }
+
         for id in self.parcels.iter().filter(|id| instance.parcels().contains_key(*id)) {
             let row = parcel::row(instance, *id);
             rows.insert(row.into(), Vec::new());

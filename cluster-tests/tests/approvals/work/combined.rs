@@ -6,7 +6,7 @@ use super::*;
 
 const BOTH: &str = r#"camunda:asyncBefore="true" camunda:asyncAfter="true""#;
 /// A script that fails for good, unless `total` is set.
-const FAILS: &str = r#"<serviceTask id="m" camunda:asyncBefore="true" camunda:expression="${total}"><extensionElements>
+pub(super) const FAILS: &str = r#"<serviceTask id="m" camunda:asyncBefore="true" camunda:expression="${total}"><extensionElements>
     <camunda:failedJobRetryTimeCycle>R1/PT1S</camunda:failedJobRetryTimeCycle></extensionElements></serviceTask>"#;
 
 fn marked(task: &str) -> String {
@@ -14,7 +14,7 @@ fn marked(task: &str) -> String {
 }
 
 #[track_caller]
-fn migrate(case: &Case, to: &Draft, mapping: &[&str]) {
+pub(super) fn migrate(case: &Case, to: &Draft, mapping: &[&str]) {
     let result = super::migration::migrate(case, to, mapping);
     assert_eq!(result["state"], "done", "{result}");
 }
@@ -205,7 +205,7 @@ fn a_migrated_instance_is_read_after_a_kill_and_removed_from_every_list() {
 }
 
 #[track_caller]
-fn stays(case: &Case, to: &Draft, mapping: &[&str], why: &str) {
+pub(super) fn stays(case: &Case, to: &Draft, mapping: &[&str], why: &str) {
     let result = super::migration::migrate(case, to, mapping);
     assert!(result["state"] == "refused" && text(&result["message"]).contains(why), "{result}");
 }
@@ -286,4 +286,141 @@ fn straight_back_passes_no_task_whose_guarded_variable_has_changed() {
     good(case.back_with("n3", "carl", "n1", json!({"resubmit": "straight_back"})));
     good(case.work_at(&case.key("n1", "ann"), "ann", "complete", json!({"variables": {"n": 9}})));
     assert_eq!(case.open(), ["m:bob"]);
+}
+
+#[test]
+fn a_return_after_a_migration_passes_the_new_task_once() {
+    let case = Case::start(&serial("added-first", &["n1", "n3"]));
+    case.walk(&["n1"]);
+    migrate(&case, &serial("added-first", &["n1", "n2", "n3"]), &[]);
+    for way in [&["n1", "n2"][..], &["n1"]] {
+        good(case.back_with("n3", "carl", "n1", json!({"resubmit": "straight_back"})));
+        case.walk(way);
+        assert_eq!(case.open(), ["n3:carl"]);
+    }
+}
+
+fn fail_for_good(job_type: &str) {
+    good(post(
+        &format!("/v1/jobs/{}/fail", text(&lease(job_type, 1)[0]["key"])),
+        &json!({"attempts_left": 0}),
+    ));
+}
+
+#[test]
+fn skipped_work_gives_no_output_and_is_not_undone() {
+    let undo = r#"<boundaryEvent id="b" attachedToRef="m"><compensateEventDefinition/></boundaryEvent>
+        <serviceTask id="undo" isForCompensation="true" quorate:jobType="never"/><association sourceRef="b" targetRef="undo"/>"#;
+    let job = r#"<serviceTask id="m" quorate:jobType="not-done"><extensionElements><camunda:inputOutput>
+        <camunda:outputParameter name="out">${missing}</camunda:outputParameter></camunda:inputOutput></extensionElements></serviceTask>"#;
+    for work in [FAILS, job] {
+        let case = Case::start(&around("not-done", work).node(undo));
+        case.walk(&["n1"]);
+        if work == job {
+            fail_for_good("not-done");
+        }
+        case.incident();
+        order("mend-incidents", json!({"instance_key": case.instance, "skip": true}));
+        good(case.back("n3", "carl", "n1"));
+        assert_eq!(case.open(), ["n1:ann"]);
+    }
+}
+
+#[test]
+fn a_migration_restarts_only_the_deadlines_that_have_changed() {
+    let draft = |deadlines: &[(&str, &str)]| {
+        let all = deadlines.iter().map(|(after, action)| {
+            format!(r#"<quorate:deadline after="{after}" action="{action}"/>"#)
+        });
+        around("deadlines", &person("m", "bob", &all.collect::<String>()))
+    };
+    let case = Case::start(&draft(&[("PT0.01S", "remind"), ("P1D", "reject"), ("P2D", "remind")]));
+    case.walk(&["n1"]);
+    wait_for("the first is spent", || case.trace("timer.fired").pop());
+    migrate(&case, &draft(&[("P2D", "pass"), ("PT0.01S", "remind"), ("P1D", "reject")]), &[]);
+    let due: Vec<_> = case.trace("deadline.armed").iter().map(|it| ms(&it["due_at"])).collect();
+    assert!(due.len() == 5 && due[3] > due[2] && due[4] == due[1], "{due:?}");
+}
+
+#[test]
+fn a_replaced_job_keeps_its_timer_and_a_failed_one_gets_new_inputs() {
+    let draft = |job_type: &str, input: &str| {
+        around("renewed", &format!(r#"<serviceTask id="m" quorate:jobType="{job_type}"><extensionElements><zeebe:ioMapping>
+                <zeebe:input source="= {input}" target="n"/></zeebe:ioMapping></extensionElements></serviceTask>
+                <boundaryEvent id="b" attachedToRef="m"><timerEventDefinition><timeDuration>P1D</timeDuration></timerEventDefinition></boundaryEvent>"#)).path("b -> n3")
+    };
+    let case = Case::start_with(&draft("never", "n + 1"), json!({"n": 1}));
+    case.walk(&["n1"]);
+    migrate(&case, &draft("renewed", "n + 1"), &[]);
+    let timers = case.trace("timer.armed");
+    assert_eq!(ms(&timers[0]["due_at"]), ms(&timers[1]["due_at"]));
+    fail_for_good("renewed");
+    migrate(&case, &draft("renewed", "n + 10"), &[]);
+    case.resolve();
+    assert_eq!(lease("renewed", 1)[0]["variables"]["n"], 11);
+}
+
+#[test]
+fn listeners_that_have_run_keep_their_order() {
+    let draft = |types: [u8; 3]| {
+        let all = types
+            .map(|it| format!(r#"<zeebe:executionListener eventType="start" type="order-{it}"/>"#))
+            .concat();
+        around(
+            "reordered",
+            &person(
+                "m",
+                "bob",
+                &format!("<zeebe:executionListeners>{all}</zeebe:executionListeners>"),
+            ),
+        )
+    };
+    let case = Case::start(&draft([1, 2, 3]));
+    case.walk(&["n1"]);
+    good(finish(&lease("order-1", 1)[0], json!({})));
+    stays(&case, &draft([3, 2, 1]), &[], "under way");
+    migrate(&case, &draft([1, 2, 4]), &[]);
+}
+
+#[test]
+fn each_run_of_a_marked_loop_fails_by_itself() {
+    let runs = r#"<serviceTask id="m" camunda:expression="${loopCounter == 1 ? missing : 0}"><multiInstanceLoopCharacteristics camunda:asyncBefore="true">
+        <extensionElements><camunda:failedJobRetryTimeCycle>R12/PT0S</camunda:failedJobRetryTimeCycle></extensionElements>
+        <loopCardinality>3</loopCardinality></multiInstanceLoopCharacteristics></serviceTask>"#;
+    let (case, since) = (Case::start(&around("async-runs", runs)), Instant::now());
+    case.walk(&["n1"]);
+    case.incident();
+    assert!(since.elapsed() > Duration::from_millis(900), "the eleventh failure has a pause");
+    assert_eq!([case.trace("job.completed").len(), case.trace("job.failed").len()], [2, 12]);
+    order("mend-incidents", json!({"instance_key": case.instance, "skip": true}));
+    assert_eq!(case.open(), ["n3:carl"]);
+}
+
+#[test]
+fn a_list_refuses_what_it_would_get_wrong_and_keeps_hidden_fields() {
+    let draft =
+        around("strict", &person("m", "bob", r#"<quorate:field name="pay" access="hidden"/>"#))
+            .node(r#"<extensionElements><quorate:policies searchable="pay"/></extensionElements>"#);
+    [0; 2].map(|_| Case::start_with(&draft, json!({"pay": 9})))[0].walk(&["n1"]);
+    assert_eq!(
+        each(&json!(list("tasks", "definition_key=strict&conditions=pay=9")), "node"),
+        ["n1"]
+    );
+    let ask = |more: &str| get(&format!("/v1/tasks?definition_key=strict&{more}"));
+    let cursor = good(ask("page_size=1"))["next_cursor"].take();
+    for wrong in [&format!("sort=due&cursor={}", text(&cursor)), "conditions=pay%3E1,000"] {
+        assert_eq!(refused(&ask(wrong)), "INVALID_ARGUMENT");
+    }
+    assert_eq!(refused(&ask("version=7")), "DEFINITION_NOT_FOUND");
+}
+
+#[test]
+fn a_starter_is_no_expression() {
+    let starter = "<extensionElements><camunda:potentialStarter><resourceAssignmentExpression><formalExpression>user(${who})</formalExpression></resourceAssignmentExpression></camunda:potentialStarter></extensionElements>";
+    assert!(
+        deploy(&serial("computed-starter", &["n1"]).node(starter))
+            .json
+            .to_string()
+            .contains("name-not-constant")
+    );
 }

@@ -177,3 +177,82 @@ fn leases_whose_leader_dies_before_its_answer_are_given_back() {
         (list("jobs", "state=leased").len() == delivered).then_some(())
     });
 }
+
+#[test]
+fn a_repeated_failure_or_error_changes_nothing() {
+    let case = &jobs("twice", &[0])[0];
+    let key = lease("twice", 1)[0]["key"].take();
+    let fail = |n: u64| {
+        post(
+            &format!("/v1/jobs/{}/fail", text(&key)),
+            &json!({"backoff_ms": 60_000, "variables": {"n": n}}),
+        )
+    };
+    let throw =
+        || post(&format!("/v1/activities/{}/error", text(&key)), &json!({"code": "unknown"}));
+    good(fail(1));
+    assert_eq!(refused(&fail(2)), "JOB_NOT_AVAILABLE");
+    good(throw());
+    assert_eq!(refused(&throw()), "JOB_NOT_AVAILABLE");
+    case.resolve();
+    assert_eq!(lease("twice", 1)[0]["variables"]["n"], 1);
+}
+
+#[test]
+fn a_reply_keeps_to_its_limit_over_all_partitions() {
+    jobs("large", &[]);
+    for _ in 0..12 {
+        Case::of("large", json!({"p": 0, "text": "x".repeat(250_000)}));
+    }
+    assert_eq!(lease("large", 99).len(), 8);
+    wait_for("the others are offered", || {
+        (list("jobs", "job_type=large&state=offered").len() == 4).then_some(())
+    });
+}
+
+#[test]
+fn a_type_is_served_while_a_worker_holds_one_of_its_jobs() {
+    let _own = own_cluster(Settings::quick(1));
+    jobs("busy", &[0; 5]);
+    lease("busy", 1);
+    cluster().kill(1);
+    cluster().spawn(1);
+    cluster().wait_ready();
+    assert_eq!(list("jobs", "state=unserved").len(), 0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn a_job_that_ends_elsewhere_makes_room_in_its_stream() {
+    jobs("elsewhere", &[0; 2]);
+    let mut stream = cluster().client().await.stream_jobs(wanted("elsewhere", 1)).await.unwrap();
+    let key = stream.receive().await.unwrap().jobs[0].key;
+    good(post(&format!("/v1/jobs/{key}/complete"), &json!({})));
+    let next = tokio::time::timeout(Duration::from_secs(30), stream.receive()).await;
+    assert_eq!(next.unwrap().unwrap().jobs.len(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn a_stream_of_zeebe_that_nobody_reads_leaves_jobs_for_others() {
+    jobs("unread", &[0; 40]);
+    let mut grpc = tonic::client::Grpc::new(
+        tonic::transport::Endpoint::new(base()).unwrap().connect().await.unwrap(),
+    );
+    grpc.ready().await.unwrap();
+    // Type, worker and lease have the same numbers in both protocols.
+    let (request, path) =
+        (tonic::Request::new(wanted("unread", 0)), "/gateway_protocol.Gateway/StreamActivatedJobs");
+    let _stream = grpc
+        .server_streaming::<_, (), _>(
+            request,
+            path.parse().unwrap(),
+            tonic_prost::ProstCodec::default(),
+        )
+        .await
+        .unwrap();
+    for offered in [8, 7, 6] {
+        wait_for("the stream is full", || {
+            (list("jobs", "job_type=unread&state=offered").len() == offered).then_some(())
+        });
+        good(finish(&list("jobs", "job_type=unread&state=leased")[0], json!({})));
+    }
+}

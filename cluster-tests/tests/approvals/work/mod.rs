@@ -7,6 +7,7 @@ mod lists;
 mod orders;
 mod migration;
 mod combined;
+mod rejects;
 mod notices;
 mod zeebe;
 

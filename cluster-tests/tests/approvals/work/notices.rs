@@ -56,7 +56,7 @@ fn each_person_hears_once_of_each_event_on_each_chosen_channel() {
         &serial("told", &["n1", "n2"])
             .node(r#"<extensionElements><quorate:policies title="Trip"/></extensionElements>"#),
     );
-    // Nothing listens yet, and the flow goes on.
+    // Nothing listens yet, and the flow goes on. Nobody asks ann later for what she has done.
     case.dispatch("paused");
     case.walk(&["n1"]);
     let mut receivers = Program::start(
@@ -66,6 +66,7 @@ fn each_person_hears_once_of_each_event_on_each_chosen_channel() {
     received(&mut receivers);
     order("mend-dispatches", json!({"state": "paused"}));
     good(case.govern("ines", "remind", json!({})));
+    case.rest();
     good(case.back_with("n2", "bob", "n1", json!({"reason": "no receipt"})));
     good(case.govern("ines", "copies", json!({"users": ["carl"]})));
     case.reject("n1", "ann");
@@ -76,11 +77,9 @@ fn each_person_hears_once_of_each_event_on_each_chosen_channel() {
     assert_eq!(
         lines,
         [
-            "dingtalk a 新待办：Trip",
             r#"feishu <at user_id="b"></at> New task: Trip"#,
             r#"feishu <at user_id="b"></at> Reminder: Trip"#,
             "mail ann@x.cn 已退回：Trip",
-            "mail ann@x.cn 新待办：Trip",
             "mail ines@x.cn Rejected: Trip",
             "mail ines@x.cn Returned: Trip",
             "wecom c FYI Trip"
@@ -90,6 +89,11 @@ fn each_person_hears_once_of_each_event_on_each_chosen_channel() {
     assert!(
         each(&got, "text").iter().any(|it| it.contains("说明：no receipt") && it.contains(&link)),
         "{got}"
+    );
+
+    Case::of("told", json!({})).rest();
+    assert!(
+        each(&received(&mut receivers), "line").contains(&"dingtalk a 新待办：Trip".to_owned())
     );
 
     (0..24).for_each(|_| drop(Case::start(&serial("flood", &["n3"]))));
@@ -157,4 +161,37 @@ fn a_signed_webhook_counts_once_also_across_a_failover() {
         each(&json!(case.trace("node.entered")), "node"),
         ["start", "m", "more", "m", "more", "done"]
     );
+}
+
+#[test]
+fn an_earlier_signer_hears_of_a_return_and_a_missing_mailbox_is_not_tried_again() {
+    if !Program::is_there("python") {
+        return;
+    }
+    let (ports, (_file, secret)) = (ports::free(2), secret());
+    let _own = own_cluster(channels(&ports, &secret));
+    let mut receivers = Program::start(
+        "python",
+        &["receivers.py", &ports[0].to_string(), &ports[1].to_string(), SECRET],
+    );
+    received(&mut receivers);
+    good(post(
+        "/v1/directory",
+        &json!({"people": [{"id": "ann", "mail": "gone@x.cn"}, {"id": "bob", "mail": "bob@x.cn"}]}),
+    ));
+    let case = Case::start(&around(
+        "signers",
+        &people("m", "bob,dora", r#"mode="all" order="sequential""#, ""),
+    ));
+    assert_eq!(case.dispatch("dead")["attempts"], 1);
+    case.walk(&["n1"]);
+    case.approve("m", "bob");
+    good(case.work_at(
+        &case.key("m", "dora"),
+        "dora",
+        "return",
+        json!({"to": "signer", "reason": "look again"}),
+    ));
+    case.rest();
+    assert!(received(&mut receivers).to_string().contains("Note: look again"));
 }

@@ -28,6 +28,12 @@ impl Instance {
         self.renumber(&migrated.indexes);
         self.earlier_versions.push(self.definition.version);
         self.definition.version = migrated.version;
+        self.migrated_at = self.revision;
+    }
+
+    /// True for a visit whose work was done under an earlier version.
+    pub(crate) fn is_of_earlier_version(&self, visit: &Visit) -> bool {
+        visit.gave < self.migrated_at
     }
 
     /// The elements and flows that this instance needs, and that have no new index.
@@ -163,7 +169,9 @@ impl Pass<'_> {
             self.vote(&mut done.vote);
         }
         // Without its plan, the flow passes all nodes again, the new ones too.
-        visit.straight_back.take_if(|_| new.is_redrawn);
+        visit
+            .straight_back
+            .take_if(|plan| plan.between.iter().any(|it| new.element(it.element).is_none()));
         if let Some(plan) = &mut visit.straight_back {
             plan.between.iter_mut().for_each(|it| self.visit(it));
             self.vote(&mut plan.vote);

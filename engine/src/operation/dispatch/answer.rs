@@ -6,7 +6,9 @@ use serde_json::Value as Json;
 use super::request::{self, Data};
 use super::{record, reservation, service};
 use crate::UpdateJob;
-use crate::command::{AttemptFailed, Attempted, Command, DispatchAction, FailJob, Operator};
+use crate::command::{
+    AttemptFailed, Attempted, Command, DispatchAction, FailJob, Operator, Variables,
+};
 use crate::ctx::Ctx;
 use crate::element::job;
 use crate::event::{Dispatch, DispatchKind, DispatchState, Progress};
@@ -161,6 +163,13 @@ fn work(
             (attempt, Ok(request::variables(variables, &[]).to_string()), None)
         }
         Command::FailJob(failed) => {
+            if !failed.variables.is_empty() {
+                ctx.warn(
+                    "VARIABLES_IGNORED",
+                    None,
+                    "the job of a handler has no variables of its own".to_owned(),
+                );
+            }
             (&failed.attempt, Err(failed.message.clone().into()), Some(failed))
         }
         _ => return Err(Rejection::JobNotAvailable(id)),
@@ -195,7 +204,8 @@ fn answered(
     let failures = dispatch.progress.failures + u32::from(result.is_err());
     let (state, message) = result.unwrap_or_else(|AttemptFailed { message, is_final }| {
         // A receiver that refuses a post-event may only be set up wrongly for a while.
-        let may_retry = failures <= dispatch.retries() && !(is_final && dispatch.needs_answer());
+        let may_retry = failures <= dispatch.retries()
+            && !(is_final && (dispatch.needs_answer() || dispatch.is_notice()));
         let state = match dispatch.kind {
             _ if failed.and_then(|it| it.attempts_left).map_or(may_retry, |left| left > 0) => {
                 DispatchState::Paused
@@ -322,7 +332,9 @@ fn mend(
             return Err(Rejection::OperationNotPossible { operation: "retry", reason });
         }
         (Skip(_), DispatchKind::Try(_), _) => Waived,
-        (Skip(_), DispatchKind::Call(job), _) => service::skip(ctx, *job).map(|()| Skipped)?,
+        (Skip(_), DispatchKind::Call(job), _) => {
+            service::skip(ctx, *job, &Variables::new()).map(|()| Skipped)?
+        }
         (Skip(_), ..) => Skipped,
         (_, DispatchKind::Try(_), _) => {
             reservation::cancel(ctx, &[id], "administrator");

@@ -10,8 +10,8 @@ use serde_json::{Value as Json, json};
 use super::{record, request};
 use crate::ctx::Ctx;
 use crate::{
-    BackEvent, BackKind, Directory, DispatchKind, Event, Instance, InstanceEvent, ItemChange,
-    LocalId, NoteEvent, TaskEvent, TaskOrigin,
+    BackEvent, BackKind, Directory, Dispatch, DispatchKind, DispatchState, Event, Instance,
+    InstanceEvent, ItemChange, LocalId, NoteEvent, TaskEvent,
 };
 
 /// Most notices that an instance has open. Further ones are dropped with a warning.
@@ -29,6 +29,7 @@ pub(super) fn send(ctx: &mut Ctx<'_>, before: &Instance) {
         return;
     }
     let (directory, definition) = (ctx.library.directory(), ctx.model.definition());
+    cancel_outdated(ctx, &directory);
     let shown = |user: &str| {
         directory.people.get(user).and_then(|it| it.name.clone()).unwrap_or_else(|| user.to_owned())
     };
@@ -38,16 +39,17 @@ pub(super) fn send(ctx: &mut Ctx<'_>, before: &Instance) {
         let task = item.and_then(|item| state.activity(state.item(item)?.0));
         let mut data = request::identity(ctx, state, task.map(|it| (it.element, it.visit)), item);
         data.extend(request::object(json!({
-    "kind": kind,
-    "language": person.contact.language,
-    "process": definition.name.as_ref().unwrap_or(&definition.key),
-    "title": state.description().and_then(|it| it.title.as_ref()),
-    "task": task.and_then(|it| it.name_or(ctx.element(it.element))),
-    "initiator": state.initiator().map(shown),
-    "by": details["by"].as_str().map(shown),
-    "note": details["note"].as_str().map(|it| it.chars().take(NOTE_CHARS_MAX).collect::<String>()),
-    "outcome": details["outcome"],
-})));
+            "kind": kind,
+            "language": person.contact.language,
+            "process": definition.name.as_ref().unwrap_or(&definition.key),
+            "title": state.description().and_then(|it| it.title.as_ref()),
+            "task": task.and_then(|it| it.name_or(ctx.element(it.element))),
+            "initiator": state.initiator().map(shown),
+            "by": details["by"].as_str().map(shown),
+            "note": details["note"].as_str().map(|it| it.chars().take(NOTE_CHARS_MAX).collect::<String>()),
+            "outcome": details["outcome"],
+            "end": details["end"],
+        })));
         for (endpoint, channel) in &channels {
             let Some(address) = person.address_for(kind, channel) else { continue };
             if ctx.state().dispatches().len() >= OPEN_MAX || ctx.exhausted(0).is_some() {
@@ -66,8 +68,27 @@ pub(super) fn send(ctx: &mut Ctx<'_>, before: &Instance) {
                 HandlerOptions::default(),
                 DispatchKind::Notify,
             );
-            record::open(ctx, dispatch, data.clone());
+            let asks = item.filter(|_| kind != "return").map(|item| (item, user.clone()));
+            record::open(ctx, Dispatch { asks, ..dispatch }, data.clone());
         }
+    }
+}
+
+/// Nobody is asked for work that they no longer have.
+fn cancel_outdated(ctx: &mut Ctx<'_>, directory: &Directory) {
+    if ctx.events().iter().all(|it| matches!(it, Event::Dispatch(_))) {
+        return;
+    }
+    let (state, mut known) = (ctx.state(), BTreeMap::new());
+    let outdated = state.dispatches().iter().filter(|(_, it)| {
+        it.asks.as_ref().is_some_and(|(item, user)| {
+            !known.entry(*item).or_insert_with(|| holders(state, *item, directory)).contains(user)
+        })
+    });
+    for id in outdated.map(|(id, _)| *id).collect::<Vec<_>>() {
+        record::change(ctx, id, DispatchState::Cancelled, |it| {
+            it.message = Some("the person no longer has this work".to_owned())
+        });
     }
 }
 
@@ -91,7 +112,7 @@ fn notices(ctx: &Ctx<'_>, before: &Instance, directory: &Directory) -> Notices {
             Event::Back(BackEvent::WentBack(it))
                 if matches!(it.kind, BackKind::Return | BackKind::Rejected) =>
             {
-                returned = Some(json!({"by": it.operator, "note": it.reason}))
+                returned = Some(it)
             }
             Event::Note(NoteEvent::CopySent(it)) => {
                 found.insert((it.to.clone(), "copy", None), json!({"by": it.by, "note": it.text}));
@@ -99,7 +120,11 @@ fn notices(ctx: &Ctx<'_>, before: &Instance, directory: &Directory) -> Notices {
             Event::Instance(InstanceEvent::Finished(it)) if state.parent().is_none() => {
                 let (by, note) =
                     it.conclusion.as_ref().map(|it| (&it.operator, &it.reason)).unzip();
-                let details = json!({"outcome": it.outcome.class.as_str(), "by": by, "note": note});
+                let end = it
+                    .outcome
+                    .end_node
+                    .map(|end| ctx.element(end).name.as_ref().unwrap_or(&it.outcome.code));
+                let details = json!({"outcome": it.outcome.class.as_str(), "end": end, "by": by, "note": note});
                 found.extend(
                     state.initiator().map(|user| ((user.to_owned(), "result", None), details)),
                 );
@@ -107,12 +132,11 @@ fn notices(ctx: &Ctx<'_>, before: &Instance, directory: &Directory) -> Notices {
             _ => {}
         }
     }
+    let why = returned.map_or(Json::Null, |it| json!({"by": it.operator, "note": it.reason}));
     for item in items {
-        let task = state.item(item).and_then(|(task, _)| state.task(task));
-        let returned = returned
-            .as_ref()
-            .filter(|_| task.is_some_and(|it| matches!(it.origin, TaskOrigin::Back(_))));
-        let (kind, details) = returned.map_or(("work", &Json::Null), |it| ("return", it));
+        let task = state.item(item).and_then(|(task, _)| state.activity(task));
+        let is_target = returned.zip(task).is_some_and(|(went, task)| went.to == task.element);
+        let (kind, details) = if is_target { ("return", &why) } else { ("work", &Json::Null) };
         let is_assigned =
             |state: &Instance| state.item(item).is_some_and(|(_, it)| it.data.assignee.is_some());
         // A candidate who is given the work hears of it again.
@@ -125,10 +149,20 @@ fn notices(ctx: &Ctx<'_>, before: &Instance, directory: &Directory) -> Notices {
             found.insert((user, kind, Some(item)), details.clone());
         }
     }
-    if let Some((initiator, details)) = state.initiator().zip(returned)
-        && !found.keys().any(|(user, kind, _)| user == initiator && *kind == "return")
-    {
-        found.insert((initiator.to_owned(), "return", None), details);
+    if let Some(went) = returned {
+        let told: BTreeSet<_> =
+            found.keys().filter(|it| it.1 == "return").map(|it| it.0.clone()).collect();
+        // If the target opens only later, those who had it hear the reason now.
+        let earlier = went
+            .path
+            .iter()
+            .filter(|it| it.is_target && told.is_empty())
+            .flat_map(|it| &it.operators);
+        for user in
+            earlier.map(String::as_str).chain(state.initiator()).filter(|it| !told.contains(*it))
+        {
+            found.insert((user.to_owned(), "return", None), why.clone());
+        }
     }
     found
 }

@@ -162,7 +162,10 @@ pub(super) fn check<'h>(
     for (it, automatism) in
         asked.iter().rev().filter(|(it, _)| it.automatic.is_some() || (it.is_own && is_batch))
     {
-        let mut ends = dead_ends(ctx, &[IncidentCode::NoRouteMatched, IncidentCode::NoParticipant]);
+        let mut ends = dead_ends(
+            ctx,
+            &[IncidentCode::NoRouteMatched, IncidentCode::NoWayBack, IncidentCode::NoParticipant],
+        );
         if let Some((_, _, why)) = ends.find(|(_, branch, _)| *branch == it.branch || it.is_own) {
             return block(*automatism, why);
         }

@@ -116,6 +116,7 @@ pub(super) fn dispatch(
         options,
         kind,
         after: None,
+        asks: None,
         opened_at: Millis(0),
         progress: Progress::default(),
     }

@@ -9,10 +9,12 @@ use super::{answer, http_task, record, request};
 use crate::command::{AttemptFailed, FailJob, ThrowError, Variables};
 use crate::ctx::Ctx;
 use crate::event::{DispatchKind, DispatchState, Event, JobCreated, JobEvent, JobRetried};
+use crate::flow::region;
 use crate::key::LocalId;
 use crate::operation::{incident, job, throw};
 use crate::people::resolver_in;
 use crate::rejection::Rejection;
+use crate::{Activity, JobCompleted, element};
 
 /// The variable that takes the outcome of a call.
 const OUTCOME: &str = "outcome";
@@ -177,7 +179,17 @@ fn participants(body: &str) -> Result<Served, String> {
 
 /// The call has no attempts left, so its job gets an incident.
 pub(super) fn fail(ctx: &mut Ctx<'_>, job: LocalId, message: String) -> Result<(), Rejection> {
-    job::fail(ctx, &FailJob { job, attempt: None, attempts_left: Some(0), backoff_ms: 0, message })
+    job::fail(
+        ctx,
+        &FailJob {
+            job,
+            attempt: None,
+            attempts_left: Some(0),
+            backoff_ms: 0,
+            message,
+            variables: Variables::new(),
+        },
+    )
 }
 
 /// Resolves that incident.
@@ -186,7 +198,17 @@ pub(super) fn retry(ctx: &mut Ctx<'_>, job: LocalId) -> Result<(), Rejection> {
     incident::resolve(ctx, *found.ok_or(Rejection::IncidentNotOpen(job))?.0, &Variables::new())
 }
 
-/// Completes a job without an answer.
-pub(crate) fn skip(ctx: &mut Ctx<'_>, job: LocalId) -> Result<(), Rejection> {
-    job::complete(ctx, job, None, &without_outcome(ctx, job))
+/// Ends a job without its work. An administrator has `given` these variables in its place.
+pub(crate) fn skip(ctx: &mut Ctx<'_>, id: LocalId, given: &Variables) -> Result<(), Rejection> {
+    if ctx.state().job(id).is_none_or(|it| it.handler.is_some()) {
+        return job::complete(ctx, id, None, &Variables::new());
+    }
+    let Activity { branch, element, .. } = *ctx.state().activities()[&id];
+    if !given.contains_key(OUTCOME) {
+        ctx.set_variables(branch, &without_outcome(ctx, id));
+    }
+    ctx.emit(JobCompleted { job: id, at: ctx.now });
+    region::close_attached(ctx, id);
+    element::pass_over(ctx, branch, element, false);
+    Ok(())
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
 
-use bpmn::{Definition, Element, ElementIndex, ElementKind, Flow, FlowIndex, Repeat, ServiceTask};
+use bpmn::{Definition, Element, ElementIndex, ElementKind, Flow, FlowIndex, Repeat};
 use serde::{Deserialize, Serialize};
 
 use crate::Renumbering;
@@ -24,7 +24,7 @@ impl Migration {
         old: &Definition,
         new: &Definition,
     ) -> Result<Renumbering, String> {
-        let mut found = Renumbering { elements: Vec::new(), flows: Vec::new(), is_redrawn: false };
+        let mut found = Renumbering { elements: Vec::new(), flows: Vec::new() };
         // An order may move instances of several versions, so an entry may be for another one.
         let taken: BTreeSet<_> =
             self.mapping.iter().filter(|(from, _)| old.has(from)).map(|(_, to)| to).collect();
@@ -43,8 +43,6 @@ impl Migration {
                     element.id
                 ));
             }
-            found.is_redrawn |=
-                index.is_some_and(|it| steering(element) != steering(new.element(it)));
             found.elements.push(index);
         }
         let mut used = BTreeSet::new();
@@ -63,15 +61,6 @@ impl Migration {
                 ));
             }
             used.extend(index);
-            let ends = found.element(flow.source).zip(found.element(flow.target));
-            let condition = |it: &Flow| it.condition.as_ref().map(|it| it.source.clone());
-            let is_same = |it: &Flow| {
-                ends == Some((it.source, it.target))
-                    && condition(it) == condition(flow)
-                    && new.element(it.source).outgoing.len()
-                        == old.element(flow.source).outgoing.len()
-            };
-            found.is_redrawn |= !index.is_some_and(|it| is_same(new.flow(it)));
             found.flows.push(index);
         }
         Ok(found)
@@ -112,16 +101,4 @@ fn lines_like(indexes: &Renumbering, old: &Flow, id: &str, new: &Definition) -> 
         from.chain(to).copied().filter(|it| differs(it) != (true, true)).collect();
     found.sort_by_key(differs);
     found
-}
-
-/// The expression of a node that can decide who is asked.
-fn steering(element: &Element) -> Option<&str> {
-    match &element.kind {
-        ElementKind::UserTask(task) => Some(&task.rules().auto_skip.as_ref()?.source),
-        ElementKind::ServiceTask(service) => match service.as_ref() {
-            ServiceTask::Expression { expression, .. } => Some(&expression.source),
-            ServiceTask::Job(_) => None,
-        },
-        _ => None,
-    }
 }

@@ -4,6 +4,7 @@
 //! gets the new indexes. Under the new version, what is missing is opened. The result is tried out before
 //! it is accepted.
 
+mod inputs;
 mod mapping;
 mod waits;
 
@@ -13,8 +14,9 @@ pub use self::mapping::Migration;
 use self::waits::Versions;
 use super::dispatch;
 use crate::approval::vote;
-use crate::ctx::Ctx;
+use crate::ctx::{Ctx, OnFailure};
 use crate::data::description;
+use crate::element::call_activity::OUTCOME_VARIABLES;
 use crate::flow::join;
 use crate::step::{Stepper, effects};
 use crate::{
@@ -56,7 +58,11 @@ pub(crate) fn step(
     ctx.emit(InstanceMigrated { version, indexes: indexes.clone(), by, reason });
     check_decisions(before, ctx.state()).map_err(refusal)?;
 
+    let kept_timers = versions.kept_timers(before, ctx.state());
     let second = stepper.run(&model, ctx.state(), &|ctx| {
+        ctx.kept_timers = kept_timers.clone();
+        ctx.on_failure = OnFailure::Incident;
+        versions.renew_inputs(ctx, before).map_err(refusal)?;
         versions.open(ctx, &closed);
         description::renew(ctx);
         Ok(())
@@ -82,6 +88,16 @@ fn check_nodes(versions: &Versions<'_>, state: &Instance, version: u32) -> Resul
             "the instance needs {all}, and version {version} has nothing of that id and kind in the same scope; send a mapping such as {first}=NEW_ID"
         ));
     }
+    for at in state.occupied() {
+        if versions.old.is_main(at)
+            && versions.indexes.element(at).is_some_and(|it| !versions.new.is_main(it))
+        {
+            return Err(format!(
+                "{} would run beside the flow, where a reject ends nothing; migrate when the instance has left it",
+                old.element(at).id
+            ));
+        }
+    }
     for fork in state.regions().values().filter(|it| it.open).filter_map(|it| it.element) {
         if let Some((old, new)) = versions.pair(fork)
             && old.kind == ElementKind::ParallelGateway
@@ -96,8 +112,24 @@ fn check_nodes(versions: &Versions<'_>, state: &Instance, version: u32) -> Resul
     Ok(())
 }
 
+/// The outcome of a call is kept only if its version reads it.
 /// A called instance knows the tasks of its caller by the ids that they had when it started.
 fn check_calls(versions: &Versions<'_>, state: &Instance) -> Result<(), String> {
+    for (_, call) in state.visits_that_stand().into_iter().filter(|(_, it)| !it.called.is_empty()) {
+        let is_read = |model: &Model, at| {
+            [false, true].map(|by_lines| model.reads_behind(at, by_lines, &OUTCOME_VARIABLES))
+        };
+        if versions
+            .indexes
+            .element(call.element)
+            .is_some_and(|new| is_read(versions.old, call.element) != is_read(versions.new, new))
+        {
+            let id = &versions.old.definition().element(call.element).id;
+            return Err(format!(
+                "the call {id} is over, and the new version reads its outcome in another way; let the instance go on as it is"
+            ));
+        }
+    }
     let decided = state.visits_that_stand().into_iter().filter(|(_, it)| it.done.is_some());
     let lost = decided
         .map(|(_, it)| it.element)
@@ -133,6 +165,8 @@ fn check_votes(versions: &Versions<'_>, state: &Instance) -> Result<(), String> 
         {
             let (old, new) = (old.rules(), new.rules());
             if old.veto != new.veto
+                || (old.sequential != new.sequential
+                    && task.items.values().filter(|it| it.is_pending()).count() > 1)
                 || vote::if_silence_approves(old, task) != vote::if_silence_approves(new, task)
             {
                 return Err(format!(

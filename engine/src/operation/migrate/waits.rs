@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use bpmn::{Element, ElementIndex, ElementKind, MessageTrigger, Text, Trigger};
 
-use crate::ctx::{Ctx, Move};
+use crate::ctx::{Ctx, KeptTimer, Move};
 use crate::data::data_object;
-use crate::element::{boundary_event, event_sub_process, io_mapping, repetition};
+use crate::element::{boundary_event, event_sub_process, repetition};
 use crate::flow::region;
 use crate::people::resolver_of;
 use crate::time::{deadline, timer};
@@ -71,17 +71,22 @@ impl Versions<'_> {
         let work = |model: &Model, index| {
             let element = model.definition().element(index);
             let resolver = job.handler.and_then(|at| resolver_of(element, at));
-            let moment = job
+            // The listeners before it have run.
+            let listeners = (0..).zip(&element.extras().handlers);
+            let own = job
                 .handler
-                .and_then(|at| element.extras().handlers.get(at as usize))
-                .map(|it| it.moment);
+                .and_then(|at| Some((element.extras().handlers.get(at as usize)?.moment, at)));
+            let so_far: Vec<_> = listeners
+                .filter(|(at, it)| Some((it.moment, *at)) <= own)
+                .map(|(_, it)| (it.moment, written(&it.job.job_type).to_owned()))
+                .collect();
             (
                 model
                     .job_of(index, job.handler)
                     .map(|it| written(&it.job_type))
                     .or(resolver)
                     .map(str::to_owned),
-                moment,
+                so_far,
             )
         };
         let is_same = work(self.old, index) == work(self.new, new);
@@ -132,11 +137,49 @@ impl Versions<'_> {
                 ElementKind::BoundaryEvent { .. } | ElementKind::StartEvent(_)
             )
         };
-        let occupied = ctx.state().occupied();
+        let (state, occupied) = (ctx.state().clone(), ctx.state().occupied());
         ctx.resolve_incidents(|it| {
-            is_event(it.element) && !occupied.contains(&it.element) && !self.fits(it.element)
+            let is_of_deadline = it.activity.is_some_and(|id| state.task(id).is_some())
+                && matches!(it.code, IncidentCode::ExpressionFailed | IncidentCode::TimerInvalid);
+            (is_of_deadline || (is_event(it.element) && !occupied.contains(&it.element)))
+                && !self.fits(it.element)
         });
         Ok(closed)
+    }
+
+    /// The timers that were closed only because a sibling or their host has changed, and spent deadlines.
+    pub(super) fn kept_timers(&self, before: &Instance, closed: &Instance) -> Vec<KeptTimer> {
+        let mut kept = Vec::new();
+        for (id, activity) in before.activities().iter() {
+            let Activity { branch, element: old, ref state, .. } = **activity;
+            let Some(new) = self.indexes.element(old) else { continue };
+            match state {
+                ActivityState::Timer(timer) if closed.activity(*id).is_none() && self.fits(old) => {
+                    kept.push(KeptTimer {
+                        at: (branch, new, timer.purpose),
+                        state: Some(timer.clone()),
+                    });
+                }
+                ActivityState::Task(_) if !self.fits(old) => {
+                    let mut free = deadlines(self.new, self.new.definition().element(new));
+                    for (purpose, words) in deadlines(self.old, self.old.definition().element(old))
+                    {
+                        let Some(same) = free.iter().position(|(_, it)| *it == words) else {
+                            continue;
+                        };
+                        let state = region::watchers(before, *id).find_map(|it| match &it.state {
+                            ActivityState::Timer(timer) if timer.purpose == purpose => {
+                                Some(timer.clone())
+                            }
+                            _ => None,
+                        });
+                        kept.push(KeptTimer { at: (branch, new, free.remove(same).0), state });
+                    }
+                }
+                _ => {}
+            }
+        }
+        kept
     }
 
     /// Opens what the new version has beyond that.
@@ -173,14 +216,11 @@ impl Versions<'_> {
                 && !self.is_kept(element)
             {
                 deadline::arm(ctx, *id, branch, element, task.rules());
-                tell(ctx, element, "the new deadlines count from now");
+                tell(ctx, element, "new or changed deadlines count from now");
             }
         }
         for (branch, element) in closed.iter().copied().rev() {
-            match io_mapping::take_in(ctx, branch, element) {
-                Ok(()) => ctx.push(Move::Work { branch, element }),
-                Err(message) => ctx.park(branch, element, IncidentCode::ExpressionFailed, message),
-            }
+            ctx.push(Move::Work { branch, element });
             tell(ctx, element, BEGINS);
         }
     }
@@ -206,7 +246,7 @@ fn does_the_work(state: &ActivityState) -> bool {
 }
 
 /// A text as it is written, without its place in the file.
-fn written(text: &Text) -> &str {
+pub(super) fn written(text: &Text) -> &str {
     match text {
         Text::Literal(text) => text,
         Text::Expression(it) => &it.source,
@@ -225,27 +265,7 @@ fn awaited(model: &Model, element: &Element) -> Vec<String> {
         }
         ElementKind::StartEvent(start) => &start.triggers,
         ElementKind::ReceiveTask { message: it, .. } => return vec![message(it)],
-        ElementKind::UserTask(task) => {
-            let deadlines = task.rules().deadlines.iter().map(|it| {
-                format!(
-                    "{} {} {:?}",
-                    written(&it.after),
-                    it.business_time,
-                    std::mem::discriminant(&it.action)
-                )
-            });
-            let own = model
-                .definition()
-                .handlers
-                .iter()
-                .enumerate()
-                .filter(|(_, it)| it.owner == Some(element.position));
-            return deadlines
-                .chain(
-                    own.filter_map(|(at, it)| Some(format!("{at} {}", time(it.timer.as_ref()?)))),
-                )
-                .collect();
-        }
+        ElementKind::UserTask(_) => return vec![format!("{:?}", deadlines(model, element))],
         _ => return Vec::new(),
     };
     let words = triggers.iter().map(|trigger| match trigger {
@@ -256,4 +276,18 @@ fn awaited(model: &Model, element: &Element) -> Vec<String> {
         _ => String::new(),
     });
     words.collect()
+}
+
+/// The deadlines and timeout listeners of a task, each with words that two versions can compare.
+fn deadlines(model: &Model, element: &Element) -> Vec<(Purpose, String)> {
+    let ElementKind::UserTask(task) = &element.kind else { return Vec::new() };
+    let deadlines = (0..).zip(&task.rules().deadlines).map(|(at, it)| {
+        let action = std::mem::discriminant(&it.action);
+        (Purpose::Deadline(at), format!("{} {} {action:?}", written(&it.after), it.business_time))
+    });
+    let timeouts = model.definition().handlers.iter().enumerate().filter_map(|(at, it)| {
+        let time = it.timer.as_ref().filter(|_| it.owner == Some(element.position))?;
+        Some((Purpose::Timeout(at), written(timer::source_of(time)).to_owned()))
+    });
+    deadlines.chain(timeouts).collect()
 }

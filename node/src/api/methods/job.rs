@@ -66,6 +66,7 @@ fn fail_job(request: v1::FailJobRequest) -> Answered<Ask> {
         attempts_left: request.attempts_left,
         backoff_ms: check::number("backoff_ms", request.backoff_ms, 0, BACKOFF_MS_MAX)?,
         message: message.unwrap_or_default(),
+        variables: check::variables("variables", &request.variables_json)?,
     });
     command_of(instance, command, request.request_id.as_deref())
 }
@@ -134,19 +135,16 @@ fn reported(result: v1::JobResult, id: Option<Uuid>) -> Answered<Ask> {
             variables_json,
             view,
         }),
-        (Some(message), None, ..) if matches!(&*variables_json, "" | "{}") => {
-            fail_job(v1::FailJobRequest {
-                request_id,
-                job_key,
-                attempt,
-                attempts_left,
-                backoff_ms,
-                message,
-                view,
-            })
-        }
-        _ => Err(ApiError::invalid(
-            "a failure has no variables, and only a failure has attempts_left or backoff_ms",
-        )),
+        (Some(message), None, ..) => fail_job(v1::FailJobRequest {
+            request_id,
+            job_key,
+            attempt,
+            attempts_left,
+            backoff_ms,
+            message,
+            view,
+            variables_json,
+        }),
+        _ => Err(ApiError::invalid("only a failure has attempts_left or backoff_ms")),
     }
 }

@@ -8,20 +8,25 @@ use axum::body::Body;
 use futures::stream::{self, FuturesUnordered};
 use futures::{Stream, StreamExt};
 use proto::v1;
+use raft_store::CardKind;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tonic::{Response, Status, Streaming};
 use tower::service_fn;
 use uuid::Uuid;
 
-use super::{Handler, Methods, grpc, job};
-use crate::api::Api;
+use super::search::search;
+use super::{Handler, Methods, found, grpc, job};
 use crate::api::error::{Answered, ApiError};
+use crate::api::{Api, reply};
+use crate::request::{Found, Hit, Query};
 
 /// Most messages with results that are worked on at a time.
 const REPORTS_MAX: usize = 256;
 /// Pause after no partition could be asked for jobs.
 const PAUSE: Duration = Duration::from_millis(200);
+/// How often a stream looks for those of its jobs that have ended in another way.
+const LOOK: Duration = Duration::from_secs(2);
 
 type Messages = Streaming<v1::StreamJobsRequest>;
 /// The attempts of the jobs in a report, and its answer.
@@ -84,6 +89,7 @@ impl Session {
         let (mut leasing, mut reports) = (FuturesUnordered::new(), FuturesUnordered::new());
         let (lease, mut listens) = (Duration::from_millis(self.request.lease_ms), true);
         let mut ready = self.api.ready.clone();
+        let mut looking = Box::pin(ended(self.api.clone(), Vec::new()));
         while listens || !reports.is_empty() {
             let now = Instant::now();
             let ends = self.held.values().map(|(_, end)| *end).filter(|end| *end > now);
@@ -100,6 +106,11 @@ impl Session {
                 () = self.out.closed() => break,
                 Ok(()) = ready.changed() => self.api.serving()?,
                 () = tokio::time::sleep_until(next_end.unwrap_or(now + lease)) => self.forget_old(),
+                over = &mut looking => {
+                    self.held.retain(|job, (attempt, _)| over.get(job) != Some(attempt));
+                    let held = self.held.iter().map(|(job, (attempt, _))| (*job, *attempt));
+                    looking.set(ended(self.api.clone(), held.collect()));
+                }
                 Some(jobs) = leasing.next(), if listens => reply.jobs = jobs?,
                 Some(reported) = reports.next() => reply.receipts = self.settle(reported)?,
                 message = messages.message(), if listens && reports.len() < REPORTS_MAX => {
@@ -190,4 +201,33 @@ async fn next_jobs(api: Api, request: v1::ActivateJobsRequest) -> Answered<Vec<v
         }
         answered => Ok(answered?.jobs),
     }
+}
+
+/// Those of these jobs and attempts whose lease is over after a pause.
+async fn ended(api: Api, jobs: Vec<(i64, u32)>) -> HashMap<i64, u32> {
+    tokio::time::sleep(LOOK).await;
+    let mut over = HashMap::new();
+    for (job, attempt) in jobs {
+        if !is_leased(&api, job, attempt).await.unwrap_or_else(|error| error.is_passing()) {
+            over.insert(job, attempt);
+        }
+    }
+    over
+}
+
+async fn is_leased(api: &Api, job: i64, attempt: u32) -> Answered<bool> {
+    // The job of a handler is a dispatch.
+    for kind in [CardKind::Job, CardKind::Dispatch] {
+        let filter = v1::Filter { key: Some(job), ..Default::default() };
+        let (_, found) =
+            api.read_all(Query::Search(search(kind, Some(filter), None, None)?), None).await?;
+        match found!(found, Hits).items.pop() {
+            Some((_, Hit::Job(it))) => return Ok(it.worker.is_some() && it.attempt == attempt),
+            Some((_, Hit::Dispatch(it))) => {
+                return Ok(it.state == "leased" && it.attempts == attempt);
+            }
+            _ => {}
+        }
+    }
+    Ok(false)
 }

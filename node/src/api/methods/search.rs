@@ -7,7 +7,7 @@ use raft_store::{CardKind, Scale};
 use super::{Methods, found, version};
 use crate::api::error::{Answered, ApiError};
 use crate::api::{Api, check, cursor, reply};
-use crate::request::{FieldComparison, Found, Hit, Query, Search};
+use crate::request::{FieldComparison, Found, Hit, Query, Rank, Search};
 
 /// Most conditions of a filter.
 const CONDITIONS_MAX: usize = 32;
@@ -15,8 +15,12 @@ const CONDITIONS_MAX: usize = 32;
 /// Carries out a search, and makes a reply of its page.
 macro_rules! page {
     ($api:expr, $search:expr, $freshness:expr, $kind:ident in $reply:ident.$list:ident) => {{
-        let (positions, found) = $api.read_all(Query::Search($search), $freshness).await?;
-        let (hits, next_cursor) = reply::ranked(found!(found, Hits));
+        let number = order_of(&$search);
+        let (positions, found) =
+            $api.read_all(Query::Search(resumed($search)?), $freshness).await?;
+        let mut page = found!(found, Hits);
+        page.next = page.next.map(|it| Rank { number, ..it });
+        let (hits, next_cursor) = reply::ranked(page);
         let of_kind = |hit| if let Hit::$kind(it) = hit { Some(*it) } else { None };
         let $list = hits.into_iter().filter_map(of_kind).collect();
         Ok(v1::$reply { $list, truncated: next_cursor.is_some(), next_cursor, positions })
@@ -63,6 +67,24 @@ async fn group_incidents(
     let query = Query::IncidentGroups(search(CardKind::Incident, Some(filter), None, None)?);
     let (positions, found) = api.read_all(query, freshness).await?;
     Ok(v1::GroupIncidentsReply { positions, ..found!(found, IncidentGroups) })
+}
+
+/// A number for the kind and the order of a list. Its cursors carry it.
+fn order_of(search: &Search) -> u32 {
+    (search.kind as u32) << 3
+        | search.scale.map_or(0, |it| it as u32 + 1) << 1
+        | u32::from(search.backwards)
+}
+
+/// Refuses the cursor of another list, whose place would mean nothing here.
+fn resumed(mut search: Box<Search>) -> Answered<Box<Search>> {
+    let own = order_of(&search);
+    if search.behind.as_mut().is_some_and(|it| std::mem::take(&mut it.number) != own) {
+        return Err(ApiError::invalid(
+            "cursor belongs to another list or sorting; repeat those of the page before",
+        ));
+    }
+    Ok(search)
 }
 
 /// What a kind has beside the filters that all share.
@@ -134,7 +156,7 @@ pub(super) fn search(
     let comparison = |text: &String| {
         FieldComparison::parse(text).ok_or_else(|| {
             ApiError::invalid(format!(
-                "`{text}` is no condition; write a name, one of = < <= > >=, and a value. Send each condition by itself, and put a value with such a sign in double quotes"
+                "`{text}` is no condition; write a name, one of = < <= > >=, and a value. Send each condition by itself, write numbers without commas, and put a value with such a sign in double quotes"
             ))
         })
     };

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use actors::request::Failure;
 use engine::DefinitionRef;
-use raft_store::{Card, CardKind, Drawer, Thing};
+use raft_store::{Card, CardKind, Drawer, ItemRow, Thing};
 
 use super::Searching;
 use crate::convert;
@@ -29,6 +29,9 @@ impl Reading<'_> {
             return Ok(());
         };
         let newest = definitions::resolve(self.reader, key, None)?;
+        if let Some(version) = search.filter.version {
+            self.model(&DefinitionRef { version, ..newest.clone() })?;
+        }
         let mut models = Vec::new();
         for version in (1..=newest.version).rev().take(VERSIONS_MAX) {
             let model = self.model(&DefinitionRef { version, ..newest.clone() })?;
@@ -104,12 +107,25 @@ impl Searching<'_> {
             })
     }
 
+    /// A task is not found by what its form hides.
+    fn asks_for_hidden(&self, row: &ItemRow) -> Answered<bool> {
+        if self.search.comparisons.is_empty() {
+            return Ok(false);
+        }
+        let model = self.reading.model(&row.about.definition)?;
+        let mut names = self.search.comparisons.iter().filter_map(|it| it.name.split('.').next());
+        Ok(names.any(|it| {
+            engine::fields_of(&model, row.element).access(it) == bpmn::FieldAccess::Hidden
+        }))
+    }
+
     pub(super) fn accepts(&self, card: &Card) -> Answered<bool> {
         let (filter, about, at) = (&self.search.filter, card.head().1, convert::millis(card.at));
         let is_wanted = match &card.thing {
             Thing::Instance(_, it) => !self.search.only_roots || it.parent.is_none(),
             Thing::Task(row) => {
                 is(&filter.holder, row.data.assignee.as_deref())
+                    && !self.asks_for_hidden(row)?
                     && filter.offered_to.as_ref().is_none_or(|it| {
                         row.data.assignee.is_none() && row.data.candidate_groups.contains(it)
                     })
@@ -123,7 +139,7 @@ impl Searching<'_> {
                         job.lease.as_ref().is_some_and(|it| it.ticket == ticket)
                     })
             }
-            Thing::Dispatch(_, node, ..) => is(&filter.node, node.as_deref()),
+            Thing::Dispatch(_, it) => is(&filter.node, it.node.as_deref()),
             Thing::Incident(..) => true,
         };
         let field = |name: &str| about.description.as_ref()?.fields.get(name);

@@ -24,8 +24,9 @@ impl Reading<'_> {
                 let places =
                     searching.catalogue.in_drawer(&drawer, COUNTED_MAX).map_err(unreadable)?;
                 reply.capped |= places.len() == COUNTED_MAX;
-                if let Some(card) = searching.catalogue.card(places[0]).map_err(unreadable)?
-                    && let Some(Hit::Incident(oldest)) = self.hit(card)?
+                if let Some(card) =
+                    searching.catalogue.cards_at([places[0]]).map_err(unreadable)?.pop()
+                    && let Hit::Incident(oldest) = self.hit(card)?
                 {
                     reply.groups.push(v1::IncidentGroup {
                         count: places.len() as u32,

@@ -1,12 +1,14 @@
 //! Turns cards into the lines of lists.
 
+use std::sync::Arc;
+
 use bpmn::{ElementKind, SubProcessKind};
 use engine::{Ending, Key, Millis, Model};
 use proto::v1;
 use raft_store::{About, Card, InstanceCard, Thing};
 
 use crate::convert;
-use crate::reads::{Answered, Reading, dispatches, inbox, unreadable};
+use crate::reads::{Answered, Reading, dispatches, inbox};
 use crate::request::Hit;
 
 /// The title of an instance, and those of its searchable variables that are shown, as JSON.
@@ -26,15 +28,15 @@ impl Reading<'_> {
         if stored == "offered" && !self.reads.workers.serve(job_type) { "unserved" } else { stored }
     }
 
-    /// The line for a card. None if its instance was just removed.
-    pub(super) fn hit(&self, card: Card) -> Answered<Option<Hit>> {
+    /// The line for a card.
+    pub(super) fn hit(&self, card: Card) -> Answered<Hit> {
         let model = self.model(&card.head().1.definition)?;
         let node = |element| model.definition().element(element).id.clone();
         let (key, instance_key, at_ms) =
             (convert::key(card.key), convert::key(card.key.instance()), convert::millis(card.at));
         let cause =
             matches!(card.thing, Thing::Incident(..)).then(|| card.drawers()[0].cause).unwrap_or(0);
-        Ok(Some(match card.thing {
+        Ok(match card.thing {
             Thing::Instance(about, it) => {
                 Hit::Instance(Box::new(summary(&model, card.key, card.at, about, it)))
             }
@@ -84,11 +86,10 @@ impl Reading<'_> {
                     cause: format!("{cause:08x}"),
                 }))
             }
-            Thing::Dispatch(..) => match self.reader.dispatch(card.key).map_err(unreadable)? {
-                Some(it) => Hit::Dispatch(Box::new(dispatches::view(card.key, it))),
-                None => return Ok(None),
-            },
-        }))
+            Thing::Dispatch(_, it) => {
+                Hit::Dispatch(Box::new(dispatches::view(card.key, Arc::unwrap_or_clone(it))))
+            }
+        })
     }
 }
 

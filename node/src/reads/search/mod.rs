@@ -23,7 +23,7 @@ const BUDGETS: [usize; 3] = [64, 1_024, 16_384];
 /// A place costs this many times less than a card.
 const PLACES_PER_CARD: usize = 8;
 /// Most drawers that are looked at. With more, a search walks through all cards.
-const DRAWERS_MAX: usize = 2_000;
+pub(crate) const DRAWERS_MAX: usize = 2_000;
 
 /// A search while it is carried out.
 struct Searching<'a> {
@@ -38,7 +38,7 @@ impl Reading<'_> {
             let Ranked { items, next, is_cut } = searching.page()?;
             let mut hits = Vec::with_capacity(items.len());
             for (rank, card) in items {
-                hits.extend(self.hit(card)?.map(|hit| (rank, hit)));
+                hits.push((rank, self.hit(card)?));
             }
             Ok(Found::Hits(Ranked { items: hits, next, is_cut }))
         })
@@ -69,14 +69,15 @@ impl Searching<'_> {
         }
         let (drawers, mut page) = (self.drawers()?, self.sorted(Vec::new())?);
         for budget in BUDGETS {
+            if let Some(cards) = self.of_holder(budget * PLACES_PER_CARD)? {
+                return self.sorted(cards);
+            }
             page = match self.narrow(drawers.as_deref(), budget)? {
                 Some(places) if self.search.scale.is_none() => {
                     self.walk(&CardIndex::Places(places), budget)?
                 }
                 Some(places) => {
-                    let cards =
-                        places.into_iter().filter_map(|it| self.catalogue.card(it).transpose());
-                    return self.sorted(cards.collect::<Result<_, _>>().map_err(unreadable)?);
+                    return self.sorted(self.catalogue.cards_at(places).map_err(unreadable)?);
                 }
                 None => self.in_order(drawers.clone(), budget)?,
             };
@@ -178,30 +179,16 @@ impl Searching<'_> {
         drawers: Option<&[Drawer]>,
         budget: usize,
     ) -> Answered<Option<Vec<CardPlace>>> {
-        let (Search { kind, filter, scale, .. }, reader) = (self.search, self.reading.reader);
+        let scale = self.search.scale;
         let places_max = if scale.is_none() { budget * PLACES_PER_CARD } else { budget };
-        let list = filter
-            .holder
-            .as_deref()
-            .map(TasksOf::Assignee)
-            .or(filter.offered_to.as_deref().map(TasksOf::CandidateGroup));
-        let (mut places, mut after) = (Vec::new(), None);
-        while let Some(list) = list.filter(|_| *kind == CardKind::Task && places.len() < places_max)
-        {
-            let (items, next) = reader.items(&[list], after, places_max).map_err(unreadable)?;
-            places.extend(items.iter().map(|it| [0, it.opened_at.0, it.key.0]));
-            let Some(next) = next else { return Ok(Some(places)) };
-            after = Some(next);
-        }
         for terms in self.terms() {
-            let limit = if *kind == CardKind::Instance { places_max } else { budget / 2 };
-            let instances = self.catalogue.with_terms(&terms, limit).map_err(unreadable)?;
-            if instances.len() < limit {
-                return self.places_in(instances).map(Some);
+            let places = self.catalogue.with_terms(&terms, places_max).map_err(unreadable)?;
+            if places.len() < places_max {
+                return Ok(Some(places));
             }
         }
         let Some(drawers) = drawers.filter(|_| scale.is_some()) else { return Ok(None) };
-        places.clear();
+        let mut places = Vec::new();
         for drawer in drawers {
             places.extend(self.catalogue.in_drawer(drawer, budget).map_err(unreadable)?);
             if places.len() >= budget {
@@ -211,22 +198,28 @@ impl Searching<'_> {
         Ok(Some(places))
     }
 
-    /// The places of the wanted kind in these instances.
-    fn places_in(&self, instances: Vec<CardPlace>) -> Answered<Vec<CardPlace>> {
-        if self.search.kind == CardKind::Instance {
-            return Ok(instances);
-        }
-        let mut places = Vec::new();
-        for [.., key] in instances {
-            let instance = self.catalogue.instance(Key(key)).map_err(unreadable)?;
-            places.extend(
-                instance
+    /// The tasks of the wanted person or group, if they are few. The rows of an inbox are cards already.
+    fn of_holder(&self, cards_max: usize) -> Answered<Option<Vec<Card>>> {
+        let Search { kind, filter, .. } = self.search;
+        let list = filter
+            .holder
+            .as_deref()
+            .map(TasksOf::Assignee)
+            .or(filter.offered_to.as_deref().map(TasksOf::CandidateGroup));
+        let (mut all, mut after) = (Vec::new(), None);
+        while let Some(list) = list.filter(|_| *kind == CardKind::Task && all.len() < cards_max) {
+            let (items, next) =
+                self.reading.reader.items(&[list], after, cards_max).map_err(unreadable)?;
+            all.extend(items);
+            if next.is_none() {
+                return all
                     .iter()
-                    .flat_map(|it| Card::all_of(it, self.search.kind))
-                    .map(|it| [0, it.at.0, it.key.0]),
-            );
+                    .map(|it| Ok(Some(Card::of_item(it.key, it.row().map_err(unreadable)?))))
+                    .collect();
+            }
+            after = next;
         }
-        Ok(places)
+        Ok(None)
     }
 
     /// Walks through the best index that has the wanted order.
@@ -240,7 +233,7 @@ impl Searching<'_> {
                 .map(|it| it.terms(&self.search.comparisons))
                 .find(|(first, last)| first == last);
             let is_narrower =
-                self.search.kind == CardKind::Instance && self.search.filter.state.is_none();
+                self.search.kind != CardKind::Instance || self.search.filter.state.is_none();
             let term = initiator.or(equal.map(|(term, _)| term)).filter(|_| is_narrower);
             return self.walk(
                 &term

@@ -1,0 +1,58 @@
+//! Work that has failed gets the inputs of the new version. Often they are why it is migrated.
+
+use bpmn::{Element, MappingSource};
+
+use super::waits::{Versions, written};
+use crate::ctx::Ctx;
+use crate::element::io_mapping;
+use crate::{ActivityState, Instance, LocalsSet, Stage};
+
+impl Versions<'_> {
+    /// Computes changed inputs anew, for work that has failed or was replaced.
+    pub(super) fn renew_inputs(&self, ctx: &mut Ctx<'_>, before: &Instance) -> Result<(), String> {
+        for (id, activity) in before.activities().iter() {
+            let begins_again = match &activity.state {
+                ActivityState::Parked { stage } => *stage == Stage::Working,
+                ActivityState::Job(job) if job.attempts_left == 0 => {
+                    job.continues.is_none() && job.handler.is_none()
+                }
+                other => other.host().is_none() && ctx.state().activity(*id).is_none(),
+            };
+            let Some(element) = self.indexes.element(activity.element) else { continue };
+            let (old, new) =
+                (self.old.definition().element(activity.element), ctx.element(element));
+            if !begins_again || inputs(old) == inputs(new) {
+                continue;
+            }
+            let branch = activity.branch;
+            let mut variables = ctx.state().branch(branch).locals.clone();
+            for name in old.extras().inputs.iter().filter_map(|it| it.target.first()) {
+                variables.remove(name.as_str());
+            }
+            ctx.clear_locals(branch);
+            if !variables.is_empty() {
+                ctx.emit(LocalsSet { branch, variables });
+            }
+            io_mapping::take_in(ctx, branch, element)
+                .map_err(|why| format!("the new inputs of {} fail: {why}", new.id))?;
+        }
+        Ok(())
+    }
+}
+
+/// The inputs of an element, in words that two versions can compare.
+fn inputs(element: &Element) -> Vec<(&[String], String)> {
+    element.extras().inputs.iter().map(|it| (&it.target[..], words(&it.source))).collect()
+}
+
+fn words(source: &MappingSource) -> String {
+    match source {
+        MappingSource::Text(text) => {
+            format!("{:?} {}", std::mem::discriminant(text), written(text))
+        }
+        MappingSource::List(all) => format!("{:?}", Vec::from_iter(all.iter().map(words))),
+        MappingSource::Map(all) => {
+            format!("{:?}", Vec::from_iter(all.iter().map(|(name, it)| (name, words(it)))))
+        }
+    }
+}
