@@ -22,7 +22,11 @@ pub(crate) fn leased_job(model: &Model, instance: &Instance, id: LocalId) -> Opt
         attempts_left: job.attempts_left,
         worker: lease.worker.clone(),
         deadline: lease.deadline,
-        variables: instance.variables_seen(activity.branch),
+        variables: instance
+            .variables_seen(activity.branch)
+            .into_iter()
+            .chain(job.own.clone())
+            .collect(),
         headers: model.headers_of(activity.element, job.handler).to_vec(),
         node: element.id.clone(),
         definition: definition.key.to_string(),

@@ -20,7 +20,7 @@ SECRET, got = sys.argv[3], []
 class Mail:
     async def handle_DATA(self, server, session, envelope):
         if envelope.rcpt_tos[0].startswith("gone@"):
-            return "550 No such mailbox"
+            return "550 5.1.1 No such mailbox"
         mail = email.message_from_bytes(envelope.content, policy=email.policy.default)
         got.append({"line": f"mail {envelope.rcpt_tos[0]} {mail['subject']}", "text": mail.get_content()})
         return "250 OK"

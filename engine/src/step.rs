@@ -144,7 +144,9 @@ pub fn step_with(
     match (stepper.run(model, before, &work), command) {
         (Err(Rejection::ServiceFailed { element, message }), Command::ReleaseJob { job, .. }) => {
             let message = format!("{} failed: {message}", model.definition().element(element).id);
-            stepper.run(model, before, &|ctx| job::failed(ctx, *job, None, 0, &message))
+            stepper.run(model, before, &|ctx| {
+                job::failed(ctx, *job, None, 0, &message, Default::default())
+            })
         }
         (decided, _) => decided,
     }

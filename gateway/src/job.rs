@@ -150,15 +150,16 @@ async fn await_room(engine: &Engine, sent: &mut Vec<(i64, u32)>) {
 }
 
 async fn is_leased(engine: &Engine, (key, attempt): (i64, u32)) -> bool {
-    let filter =
-        Some(v1::Filter { key: Some(key), state: Some("leased".into()), ..Default::default() });
+    let filter = Some(v1::Filter { key: Some(key), ..Default::default() });
     match engine.once(&v1::ListJobsRequest { filter: filter.clone(), ..Default::default() }).await {
         // The job of a handler is a dispatch.
         Ok(reply) if reply.jobs.is_empty() => engine
             .once(&v1::ListDispatchesRequest { filter, ..Default::default() })
             .await
-            .is_ok_and(|reply| reply.dispatches.iter().any(|it| it.attempts == attempt)),
-        Ok(reply) => reply.jobs[0].attempt == attempt,
+            .is_ok_and(|reply| {
+                reply.dispatches.iter().any(|it| it.state == "leased" && it.attempts == attempt)
+            }),
+        Ok(reply) => reply.jobs[0].worker.is_some() && reply.jobs[0].attempt == attempt,
         Err(status) => is_passing(&status) && code_of(&status) != "NODE_NOT_READY",
     }
 }

@@ -23,8 +23,6 @@ pub(crate) struct Rows<'a> {
     pub(crate) changes: Changes,
     /// Only readers have them.
     pub(crate) gaps: Option<&'a Gaps>,
-    /// The moment at which the rows are read, if it is not the present.
-    pub(crate) moment: Option<&'a Snapshot<'a>>,
 }
 
 /// Whether a scan goes on after a row.
@@ -39,17 +37,14 @@ pub(crate) enum Then {
 impl<'a> Rows<'a> {
     /// The rows as they are stored.
     pub(crate) fn of(stored: &'a DB) -> Self {
-        Self { stored, changes: Changes::new(), gaps: None, moment: None }
+        Self { stored, changes: Changes::new(), gaps: None }
     }
 
     /// The value of a row.
     pub(crate) fn get(&self, key: impl AsRef<[u8]>) -> Result<Option<Vec<u8>>> {
         match self.changes.get(key.as_ref()) {
             Some(changed) => Ok(changed.clone()),
-            None => Ok(match self.moment {
-                Some(moment) => moment.get(key),
-                None => self.stored.get(key),
-            }?),
+            None => Ok(self.stored.get(key)?),
         }
     }
 
@@ -76,9 +71,7 @@ impl<'a> Rows<'a> {
         let behind_gap = gaps.map(|gaps| gaps.skip(self.stored, from)).transpose()?;
         let mut options = ReadOptions::default();
         options.set_iterate_upper_bound(keys::after_prefix(prefix.bytes()));
-        if let Some(moment) = self.moment {
-            options.set_snapshot(moment);
-        }
+
         let mut stored = self.stored.raw_iterator_opt(options);
         stored.seek(behind_gap.as_deref().unwrap_or(from));
         loop {

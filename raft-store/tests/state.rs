@@ -313,7 +313,13 @@ async fn timers_and_jobs_are_found_when_they_are_due() {
         })
     };
     let failed = |attempts_left| {
-        Event::from(JobFailed { job, attempts_left, retry_at: Millis(6_000), message: "no".into() })
+        Event::from(JobFailed {
+            variables: Default::default(),
+            job,
+            attempts_left,
+            retry_at: Millis(6_000),
+            message: "no".into(),
+        })
     };
     let offered = || reader.offered_jobs("mail", None, 9).unwrap().len();
     let first_due =

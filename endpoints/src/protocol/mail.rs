@@ -77,7 +77,7 @@ impl Mail {
             why = hidden(format!("the mail server did not take it: {error}"), &self.to.password);
             match error.status().map(u16::from) {
                 // There is no such mailbox.
-                Some(550 | 551 | 553) => return Err(CallFailed::for_good(why)),
+                Some(550) if why.contains("5.1.1") => return Err(CallFailed::for_good(why)),
                 Some(_) => return Err(CallFailed::once(why)),
                 None => {}
             }

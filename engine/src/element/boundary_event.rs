@@ -62,8 +62,12 @@ pub(crate) fn happen(
     let branch = ctx.state().activity(host).expect("the host is open").branch;
     if interrupting {
         let inner = ctx.state().activities()[&host].state.region();
-        let ended = inner.map_or(vec![branch], |it| region::living(ctx.state(), it));
-        if !ctx.model.reads_decision_from(element) && approval::overtakes_reject(ctx, &ended) {
+        let ended: Vec<_> = inner
+            .into_iter()
+            .flat_map(|it| region::living(ctx.state(), it))
+            .chain([branch])
+            .collect();
+        if approval::overtakes_reject(ctx, &ended, ctx.model.reads_decision_from(element)) {
             return;
         }
         region::cancel_activity(ctx, host);

@@ -26,7 +26,7 @@ pub(crate) fn end(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, end
             .element(element)
             .parent
             .map_or(end.rejected, |it| ctx.model.reads_decision_behind(it));
-        if !is_heard && approval::overtakes_reject(ctx, &region::living(ctx.state(), scope)) {
+        if approval::overtakes_reject(ctx, &region::living(ctx.state(), scope), is_heard) {
             return;
         }
         region::cancel(ctx, scope);

@@ -105,7 +105,9 @@ pub(crate) fn happen(
     let ElementKind::StartEvent(event) = &source.kind else { return };
     let Some(element) = source.parent else { return };
     if event.interrupting {
-        if approval::overtakes_reject(ctx, &region::living(ctx.state(), scope)) {
+        let is_heard =
+            ctx.element(element).parent.is_some_and(|it| ctx.model.reads_decision_behind(it));
+        if approval::overtakes_reject(ctx, &region::living(ctx.state(), scope), is_heard) {
             return;
         }
         // It replaces the flow of the scope, so nothing else can start in the scope.

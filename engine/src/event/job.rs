@@ -80,6 +80,8 @@ pub struct JobFailed {
     pub retry_at: Millis,
     /// The reason.
     pub message: String,
+    /// Variables for its later attempts.
+    pub variables: crate::Variables,
 }
 
 /// A job got new attempts, because its incident was resolved.

@@ -443,6 +443,8 @@ pub struct Job {
     pub priority: i64,
     /// Set if the engine does the job itself: it lets the token go on at this side of its node.
     pub continues: Option<NodeSide>,
+    /// What failed attempts have left for later ones. Only workers see it, and a mend drops it.
+    pub own: Variables,
     /// Failed attempts since it was opened or retried.
     pub failures: u32,
     /// The dispatch that does it. Then no worker gets it.

@@ -35,8 +35,7 @@ pub(crate) fn resolve(
     let is_own = ctx.state().activity(activity).is_some_and(|it| it.element == element);
     match state {
         ActivityState::Parked { .. } if incident.code == IncidentCode::NoWayBack => {
-            let by = ctx.state().unread_refusal(branch).and_then(|it| it.by().map(str::to_owned));
-            approval::end_rejected(ctx, element, by.as_deref(), None);
+            approval::end_without_way_back(ctx, branch, element);
         }
         ActivityState::Parked { stage } => {
             ctx.emit(BranchUnparked { activity });

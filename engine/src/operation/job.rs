@@ -100,11 +100,10 @@ pub(crate) fn fail(ctx: &mut Ctx<'_>, command: &FailJob) -> Result<(), Rejection
     }
     check_text(ctx, "the message", message)?;
     if !variables.is_empty() {
-        let branch = ctx.state().activities()[&id].branch;
-        check_variables(ctx, Place::Own(branch), variables)?;
-        ctx.emit(LocalsSet { branch, variables: variables.clone() });
+        let all = job.own.clone().into_iter().chain(variables.clone()).collect();
+        check_variables(ctx, Place::Own(ctx.state().activities()[&id].branch), &all)?;
     }
-    failed(ctx, id, *attempts_left, *backoff_ms, message)
+    failed(ctx, id, *attempts_left, *backoff_ms, message, variables.clone())
 }
 
 /// Records a failed attempt. Without a pause of the worker, that of the file follows.
@@ -114,6 +113,7 @@ pub(crate) fn failed(
     attempts_left: Option<u32>,
     backoff_ms: u64,
     message: &str,
+    variables: Variables,
 ) -> Result<(), Rejection> {
     let job = open_job(ctx, id)?;
     let attempts_left = attempts_left.unwrap_or(job.attempts_left - 1);
@@ -124,7 +124,13 @@ pub(crate) fn failed(
     let activity = ctx.state().activity(id).ok_or(Rejection::JobNotOpen(id))?;
     let (branch, element) = (activity.branch, activity.element);
     let retry_at = Millis(ctx.now.0.saturating_add(pause_ms));
-    ctx.emit(JobFailed { job: id, attempts_left, retry_at, message: message.to_owned() });
+    ctx.emit(JobFailed {
+        job: id,
+        attempts_left,
+        retry_at,
+        message: message.to_owned(),
+        variables,
+    });
     if attempts_left == 0 {
         let text = format!("all attempts of the job are used up: {message}");
         ctx.raise(Some(id), branch, element, IncidentCode::JobExhausted, text);

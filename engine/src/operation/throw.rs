@@ -44,7 +44,13 @@ pub(crate) fn error(ctx: &mut Ctx<'_>, command: &ThrowError) -> Result<(), Rejec
     if !throw::throw(ctx, branch, element, &thrown) {
         let text = throw::not_caught(code);
         let message = if message.is_empty() { text.clone() } else { message.clone() };
-        ctx.emit(JobFailed { job: id, attempts_left: 0, retry_at: ctx.now, message });
+        ctx.emit(JobFailed {
+            job: id,
+            attempts_left: 0,
+            retry_at: ctx.now,
+            message,
+            variables: Default::default(),
+        });
         ctx.raise(Some(id), branch, element, IncidentCode::ErrorNotCaught, text);
     }
     Ok(())

@@ -218,6 +218,7 @@ impl Card {
 
     pub(super) fn of_job(instance: &Instance, id: LocalId) -> Option<Self> {
         let (activity, mut job) = (instance.activity(id)?, instance.job(id)?.clone());
+        job.own.clear();
         job.error.iter_mut().for_each(cut);
         let state = match job {
             Job { attempts_left: 0, .. } => "failed",

@@ -180,7 +180,9 @@ fn leases_whose_leader_dies_before_its_answer_are_given_back() {
 
 #[test]
 fn a_repeated_failure_or_error_changes_nothing() {
-    let case = &jobs("twice", &[0])[0];
+    let case = Case::start(
+        &Draft::new("twice").job("job", "twice", "").end("done").path("start -> job -> done"),
+    );
     let key = lease("twice", 1)[0]["key"].take();
     let fail = |n: u64| {
         post(
@@ -194,8 +196,20 @@ fn a_repeated_failure_or_error_changes_nothing() {
     assert_eq!(refused(&fail(2)), "JOB_NOT_AVAILABLE");
     good(throw());
     assert_eq!(refused(&throw()), "JOB_NOT_AVAILABLE");
-    case.resolve();
-    assert_eq!(lease("twice", 1)[0]["variables"]["n"], 1);
+    assert_eq!(case.own("incidents").len(), 1);
+}
+
+#[test]
+fn the_variables_of_a_failure_reach_the_next_attempt_and_hide_no_result() {
+    let case = &jobs("own", &[0])[0];
+    good(post(
+        &format!("/v1/jobs/{}/fail", text(&lease("own", 1)[0]["key"])),
+        &json!({"variables": {"p": 1}}),
+    ));
+    let second = &lease("own", 1)[0];
+    assert_eq!([&second["variables"]["p"], &case.variables()["p"]], [1, 0]);
+    good(finish(second, json!({"p": 2})));
+    assert_eq!(case.variables()["p"], 2);
 }
 
 #[test]

@@ -36,7 +36,31 @@ fn no_event_overtakes_a_reject_on_the_way_to_its_line() {
     let watched = format!(
         r#"<receiveTask id="m"/><boundaryEvent id="go" attachedToRef="m">{GO}</boundaryEvent>"#
     );
+    let gate = format!(
+        r#"<eventBasedGateway id="m"/><intermediateCatchEvent id="go">{GO}</intermediateCatchEvent>"#
+    );
+    let gate = Draft::new("overtaken")
+        .node(&person("n1", "ann", ""))
+        .node(&gate)
+        .timer("t", "P1D")
+        .choice("x", "yes")
+        .end("yes")
+        .end("no")
+        .path("start -> n1 -> m -> t -> x")
+        .path("m -> go -> yes")
+        .line_if("x", "no", LINE);
+    let runs = r#"<userTask id="n1" quorate:assignee="ann"><multiInstanceLoopCharacteristics isSequential="true"><loopCardinality>2</loopCardinality></multiInstanceLoopCharacteristics></userTask>"#;
+    let runs = Draft::new("overtaken")
+        .node(runs)
+        .node(&event)
+        .choice("x", "yes")
+        .end("yes")
+        .end("no")
+        .path("start -> n1 -> x")
+        .line_if("x", "no", LINE);
     for (draft, code) in [
+        (gate, "n1"),
+        (runs, "n1"),
         (draft(FAILS).node(&terminate).path("start -> f -> n1").path("f -> go -> stop"), "n1"),
         (draft(FAILS).node(&event).path("start -> n1"), "n1"),
         (draft(&watched).path("start -> n1").path("go -> yes"), "n1"),
@@ -53,7 +77,7 @@ fn no_event_overtakes_a_reject_on_the_way_to_its_line() {
 #[test]
 fn a_mend_ends_an_instance_whose_reject_has_no_way_back() {
     let case = Case::start(
-        &Draft::new("no-way")
+        &Draft::new("no-way").node(&format!(r#"<subProcess id="p" triggeredByEvent="true"><startEvent id="go">{GO}</startEvent></subProcess>"#))
             .choice("x", "m")
             .node(&person("n1", "ann", ""))
             .node(&people("m", "bob", r#"onReject="n1""#, ""))
@@ -67,6 +91,10 @@ fn a_mend_ends_an_instance_whose_reject_has_no_way_back() {
     let mend = ["incident", "mend", "--definition", "no-way", "--user", "root", "--group", "admin"];
     assert!(!cli(&[&mend[..], &["--skip"]].concat()).0, "a refused item is no success");
     assert!(cli(&mend).0);
+    let overtaken = Case::of("no-way", json!({}));
+    overtaken.reject("m", "bob");
+    go(&overtaken);
+    assert_eq!(overtaken.outcome()["class"], "rejected");
     assert_eq!(case.outcome()["class"], "rejected");
 }
 
@@ -84,20 +112,20 @@ fn a_migration_puts_no_task_beside_the_flow() {
 fn a_migration_keeps_the_reader_of_a_call_that_is_over() {
     good(deploy(
         &Draft::new("read-child")
-            .node(r#"<endEvent id="no" quorate:outcomeClass="rejected"/>"#)
+            .node(r#"<endEvent id="no" quorate:outcome="no" quorate:outcomeClass="rejected"/>"#)
             .path("start -> no"),
     ));
     let draft = |line| {
         Draft::new("read-caller")
             .node(r#"<callActivity id="call" calledElement="read-child"/>"#)
-            .node(FAILS)
-            .choice("x", "yes")
+            .node(r#"<exclusiveGateway id="x"/>"#)
             .end("yes")
             .end("no")
-            .path("start -> call -> m -> x")
+            .path("start -> call -> x")
+            .line_if("x", "yes", "false")
             .line_if("x", "no", line)
     };
-    let case = Case::start(&draft(r#"calledOutcomeClass = "rejected""#));
+    let case = Case::start(&draft(r#"calledOutcomeClass = "completed""#));
     case.incident();
     stays(&case, &draft("false"), &[], "the call call is over");
 }

@@ -73,7 +73,6 @@ fn an_incident_is_mended(client: &mut Program) {
     let (incident, key) = (case.incident(), &case.instance);
     assert!(text(&incident["message"]).contains("negative"), "{incident}");
     assert_eq!(case.trace("job.failed").len(), 2);
-    // The Python client sends the variables back with a failure, which makes them the job's own.
     let job = text(&incident["activity_key"]);
     for line in [
         format!(r#"set {key} {{"note":1}}"#),

@@ -33,6 +33,7 @@ impl Instance {
                 job.lease = None;
                 job.attempts_left = failed.attempts_left;
                 job.failures += 1;
+                job.own.extend(failed.variables.clone());
                 job.retry_at = Some(failed.retry_at);
                 job.error = Some(failed.message.clone());
             }
@@ -40,6 +41,7 @@ impl Instance {
                 let job = self.job_mut(retried.job);
                 job.attempts_left = retried.attempts_left;
                 job.failures = 0;
+                job.own.clear();
                 job.retry_at = None;
             }
             JobEvent::Scheduled(it) => self.job_mut(it.job).retry_at = Some(it.due),
@@ -72,6 +74,7 @@ impl Instance {
             handler: created.handler,
             priority: created.priority,
             continues: created.continues,
+            own: Default::default(),
             failures: 0,
         });
         self.open(created.job, created.branch, created.element, created.at, state);

@@ -1,6 +1,6 @@
 //! Work that has failed gets the inputs of the new version. Often they are why it is migrated.
 
-use bpmn::{Element, MappingSource};
+use bpmn::{Element, MappingSource, Repeat};
 
 use super::waits::{Versions, written};
 use crate::ctx::Ctx;
@@ -27,6 +27,13 @@ impl Versions<'_> {
             let branch = activity.branch;
             let mut variables = ctx.state().branch(branch).locals.clone();
             for name in old.extras().inputs.iter().filter_map(|it| it.target.first()) {
+                if matches!(&old.extras().repeat, Some(Repeat::MultiInstance(it)) if it.element_variable.as_ref() == Some(name))
+                {
+                    return Err(format!(
+                        "an input of {} has replaced the item {name}; mend that run first",
+                        old.id
+                    ));
+                }
                 variables.remove(name.as_str());
             }
             ctx.clear_locals(branch);

@@ -139,8 +139,8 @@ impl Versions<'_> {
         };
         let (state, occupied) = (ctx.state().clone(), ctx.state().occupied());
         ctx.resolve_incidents(|it| {
-            let is_of_deadline = it.activity.is_some_and(|id| state.task(id).is_some())
-                && matches!(it.code, IncidentCode::ExpressionFailed | IncidentCode::TimerInvalid);
+            let is_of_deadline =
+                it.activity.is_some_and(|id| state.task(id).is_some()) && is_of_a_timer(it.code);
             (is_of_deadline || (is_event(it.element) && !occupied.contains(&it.element)))
                 && !self.fits(it.element)
         });
@@ -153,12 +153,29 @@ impl Versions<'_> {
         for (id, activity) in before.activities().iter() {
             let Activity { branch, element: old, ref state, .. } = **activity;
             let Some(new) = self.indexes.element(old) else { continue };
+            // A timer that is missing has fired, unless it could never be set.
+            let all_were_set = before
+                .incidents()
+                .values()
+                .all(|it| it.activity != Some(*id) || !is_of_a_timer(it.code));
             match state {
                 ActivityState::Timer(timer) if closed.activity(*id).is_none() && self.fits(old) => {
                     kept.push(KeptTimer {
                         at: (branch, new, timer.purpose),
                         state: Some(timer.clone()),
                     });
+                }
+                _ if closed.activity(*id).is_none() && does_the_work(state) && all_were_set => {
+                    let events = self.old.definition().element(old).boundary.iter().copied();
+                    let spent = events.filter(|it| {
+                        self.fits(*it)
+                            && region::watchers(before, *id).all(|open| open.element != *it)
+                    });
+                    kept.extend(
+                        spent
+                            .filter_map(|it| self.indexes.element(it))
+                            .map(|it| KeptTimer { at: (branch, it, Purpose::Event), state: None }),
+                    );
                 }
                 ActivityState::Task(_) if !self.fits(old) => {
                     let mut free = deadlines(self.new, self.new.definition().element(new));
@@ -173,7 +190,9 @@ impl Versions<'_> {
                             }
                             _ => None,
                         });
-                        kept.push(KeptTimer { at: (branch, new, free.remove(same).0), state });
+                        if state.is_some() || all_were_set {
+                            kept.push(KeptTimer { at: (branch, new, free.remove(same).0), state });
+                        }
                     }
                 }
                 _ => {}
@@ -290,4 +309,9 @@ fn deadlines(model: &Model, element: &Element) -> Vec<(Purpose, String)> {
         Some((Purpose::Timeout(at), written(timer::source_of(time)).to_owned()))
     });
     deadlines.chain(timeouts).collect()
+}
+
+/// True for the codes of a timer that could not be set.
+fn is_of_a_timer(code: IncidentCode) -> bool {
+    matches!(code, IncidentCode::ExpressionFailed | IncidentCode::TimerInvalid)
 }

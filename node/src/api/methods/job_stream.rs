@@ -26,7 +26,7 @@ const REPORTS_MAX: usize = 256;
 /// Pause after no partition could be asked for jobs.
 const PAUSE: Duration = Duration::from_millis(200);
 /// How often a stream looks for those of its jobs that have ended in another way.
-const LOOK: Duration = Duration::from_secs(2);
+const LOOK: Duration = Duration::from_secs(1);
 
 type Messages = Streaming<v1::StreamJobsRequest>;
 /// The attempts of the jobs in a report, and its answer.
@@ -80,21 +80,18 @@ struct Session {
     api: Api,
     request: v1::ActivateJobsRequest,
     out: mpsc::Sender<Sent>,
-    /// The jobs that the worker has not reported, each with its attempt and the end of its first lease.
-    held: HashMap<i64, (u32, Instant)>,
+    /// The jobs that the worker has not reported, each with its attempt.
+    held: HashMap<i64, u32>,
 }
 
 impl Session {
     async fn serve(&mut self, mut messages: Messages) -> Answered<()> {
         let (mut leasing, mut reports) = (FuturesUnordered::new(), FuturesUnordered::new());
-        let (lease, mut listens) = (Duration::from_millis(self.request.lease_ms), true);
+        let mut listens = true;
         let mut ready = self.api.ready.clone();
-        let mut looking = Box::pin(ended(self.api.clone(), Vec::new()));
+        let mut looking = Box::pin(ended(self.api.clone(), HashMap::new()));
         while listens || !reports.is_empty() {
-            let now = Instant::now();
-            let ends = self.held.values().map(|(_, end)| *end).filter(|end| *end > now);
-            let (jobs_max, next_end) =
-                (self.request.jobs_max.saturating_sub(ends.clone().count() as u32), ends.min());
+            let jobs_max = self.request.jobs_max.saturating_sub(self.held.len() as u32);
             if listens && leasing.is_empty() && jobs_max > 0 {
                 leasing.push(next_jobs(
                     self.api.clone(),
@@ -105,11 +102,9 @@ impl Session {
             tokio::select! {
                 () = self.out.closed() => break,
                 Ok(()) = ready.changed() => self.api.serving()?,
-                () = tokio::time::sleep_until(next_end.unwrap_or(now + lease)) => self.forget_old(),
                 over = &mut looking => {
-                    self.held.retain(|job, (attempt, _)| over.get(job) != Some(attempt));
-                    let held = self.held.iter().map(|(job, (attempt, _))| (*job, *attempt));
-                    looking.set(ended(self.api.clone(), held.collect()));
+                    self.held.retain(|job, attempt| over.get(job) != Some(attempt));
+                    looking.set(ended(self.api.clone(), self.held.clone()));
                 }
                 Some(jobs) = leasing.next(), if listens => reply.jobs = jobs?,
                 Some(reported) = reports.next() => reply.receipts = self.settle(reported)?,
@@ -120,20 +115,12 @@ impl Session {
                     }
                 }
             }
-            self.held
-                .extend(reply.jobs.iter().map(|it| (it.key, (it.attempt, Instant::now() + lease))));
+            self.held.extend(reply.jobs.iter().map(|it| (it.key, it.attempt)));
             if reply != Default::default() && self.out.send(Ok(reply)).await.is_err() {
                 break;
             }
         }
         Ok(())
-    }
-
-    /// A job whose first lease is over takes no room. The worker may have extended it, so a few stay known.
-    fn forget_old(&mut self) {
-        if self.held.len() > 4 * self.request.jobs_max as usize {
-            self.held.retain(|_, (_, end)| *end > Instant::now());
-        }
     }
 
     /// Takes results. They are carried out even if the worker goes.
@@ -147,7 +134,7 @@ impl Session {
         let mut report = super::open(tonic::Request::new(report))?;
         let mut attempts = HashMap::new();
         for result in &mut report.results {
-            if let Some(&(attempt, _)) = self.held.get(&result.job_key)
+            if let Some(&attempt) = self.held.get(&result.job_key)
                 && *result.attempt.get_or_insert(attempt) == attempt
             {
                 self.held.remove(&result.job_key);
@@ -163,21 +150,21 @@ impl Session {
         })
     }
 
-    /// A job whose result was refused takes no room, but it goes back when the stream ends.
+    /// A job whose result was refused is still the worker's.
     fn settle(&mut self, (mut attempts, reply): Reported) -> Answered<Vec<v1::JobReceipt>> {
         for taken in reply.iter().flat_map(|it| &it.receipts).filter(|it| it.refusal.is_none()) {
             attempts.remove(&taken.job_key);
         }
         for (job, attempt) in attempts {
-            self.held.entry(job).or_insert((attempt, Instant::now()));
+            self.held.entry(job).or_insert(attempt);
         }
-        self.forget_old();
+
         Ok(reply?.receipts)
     }
 
     /// Gives back what the worker has. A node that stops can't, and its worker can report to another one.
     async fn give_back(&mut self) {
-        let all = self.held.drain().map(|(job_key, (attempt, _))| {
+        let all = self.held.drain().map(|(job_key, attempt)| {
             let request = v1::UpdateJobRequest {
                 request_id: Some(Uuid::now_v7().to_string()),
                 job_key,
@@ -204,7 +191,7 @@ async fn next_jobs(api: Api, request: v1::ActivateJobsRequest) -> Answered<Vec<v
 }
 
 /// Those of these jobs and attempts whose lease is over after a pause.
-async fn ended(api: Api, jobs: Vec<(i64, u32)>) -> HashMap<i64, u32> {
+async fn ended(api: Api, jobs: HashMap<i64, u32>) -> HashMap<i64, u32> {
     tokio::time::sleep(LOOK).await;
     let mut over = HashMap::new();
     for (job, attempt) in jobs {

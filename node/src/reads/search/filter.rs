@@ -30,7 +30,7 @@ impl Reading<'_> {
         };
         let newest = definitions::resolve(self.reader, key, None)?;
         if let Some(version) = search.filter.version {
-            self.model(&DefinitionRef { version, ..newest.clone() })?;
+            definitions::one(self.reader, &DefinitionRef { version, ..newest.clone() }, false)?;
         }
         let mut models = Vec::new();
         for version in (1..=newest.version).rev().take(VERSIONS_MAX) {

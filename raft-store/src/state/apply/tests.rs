@@ -68,7 +68,13 @@ fn events(instance: &Instance, key: Key, random: &mut StdRng, now: u64) -> Vec<E
             let attempts_left = random.random_range(0..2);
             let message = String::new();
             let retry_at = Millis(now + 5);
-            vec![Event::from(JobFailed { job: chosen, attempts_left, retry_at, message })]
+            vec![Event::from(JobFailed {
+                variables: Default::default(),
+                job: chosen,
+                attempts_left,
+                retry_at,
+                message,
+            })]
         }
         engine::ActivityState::Loop(run) if run.paused.is_none() => {
             vec![Event::from(LoopPaused { activity: chosen, due: Millis(now) })]
