@@ -1,6 +1,6 @@
 //! Measures pages of the lists. Every instance has a task, a job, an incident, a dispatch and a timer.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use quorate_client::{Client, Error, api as v1};
 
@@ -30,8 +30,6 @@ const MODEL: &str = r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524
 const PEOPLE: usize = 5_000;
 /// Pages of one measurement. Each has up to 100 lines.
 const PAGES: usize = 500;
-/// Time for flushes and compactions after the starts.
-const REST: Duration = Duration::from_secs(20);
 const LISTS: [&str; 13] = [
     "instances",
     "instances_at_node",
@@ -53,7 +51,7 @@ pub(crate) async fn measure(options: &Options) -> Result<(), String> {
     let connections = connections(&servers, options.connections).await?;
     deploy_model(&connections[0], "all.bpmn", MODEL).await?;
     start_all(&connections, options.waiting, start).await?;
-    tokio::time::sleep(REST).await;
+    servers.rest().await;
     figure::print("timers_rss_mib", &[servers.resident_mib()], "MiB");
     for list in LISTS {
         let (mut p50_ms, mut p99_ms, mut cursor, mut times) =

@@ -6,7 +6,7 @@ use actors::request::Failure;
 use engine::{Key, Partition};
 use futures::future::try_join_all;
 use proto::v1;
-use raft_store::{CardKind, ListedItem};
+use raft_store::{CardKind, ListedItem, Scale};
 use tokio::time::Instant;
 
 use super::Router;
@@ -208,11 +208,15 @@ impl Router {
         Ok((reached.index, self.find(group, &read.query).await?))
     }
 
-    /// A search may read many blocks. So it gets a thread, and partitions are searched side by side.
+    /// Cards that lie far apart cost a block each. Such a search gets a thread, so that partitions are
+    /// searched side by side. For others the thread would cost more than it saves.
     async fn find(&self, group: &Group, query: &Query) -> Result<Found, Failure> {
         let Query::Search(search) = query else { return self.reads.find(&group.reader, query) };
         if search.kind == CardKind::Job {
             self.note_busy_workers();
+        }
+        if search.filter.initiator.is_none() && search.scale != Some(Scale::Priority) {
+            return self.reads.find(&group.reader, query);
         }
         let (reads, reader, query) = (self.reads.clone(), group.reader.clone(), query.clone());
         tokio::task::spawn_blocking(move || reads.find(&reader, &query))
