@@ -32,9 +32,16 @@ fn main() -> Result<(), Box<dyn Error>> {
 
 /// What every request says of itself. Methods that are another name of one, and those that answer with
 /// a stream, have none.
-fn calls(pool: &DescriptorPool) -> Result<String, std::fmt::Error> {
+fn calls(pool: &DescriptorPool) -> Result<String, Box<dyn Error>> {
     let mut code = String::new();
     for method in pool.services().flat_map(|service| service.methods().collect::<Vec<_>>()) {
+        if has_option(&method, "same_as") == has_option(&method, "needs") {
+            return Err(format!(
+                "{} must say which right it needs, with the option `needs`, or be a second name",
+                method.full_name()
+            )
+            .into());
+        }
         if !has_option(&method, "same_as") && !method.is_server_streaming() {
             call(&mut code, &method)?;
         }
@@ -80,6 +87,9 @@ fn call(code: &mut String, method: &MethodDescriptor) -> std::fmt::Result {
             "    fn asked_ack_token(&self) -> Option<String> {{ self.ack_token.clone() }}"
         )?;
     }
+    if let Some(person) = person(&input) {
+        writeln!(code, "    fn person(&mut self) -> Option<NamedPerson<'_>> {{ {person} }}")?;
+    }
     if has(&input, "wait_ms") {
         writeln!(code, "    fn wait_ms(&self) -> u64 {{ self.wait_ms }}")?;
     }
@@ -92,4 +102,21 @@ fn has(of: &MessageDescriptor, name: &str) -> bool {
 
 fn has_option(method: &MethodDescriptor, name: &str) -> bool {
     method.options().extensions().any(|(option, _)| option.name() == name)
+}
+
+/// The code that finds the person in whose name a request is made.
+fn person(input: &MessageDescriptor) -> Option<String> {
+    let field = ["act", "operator", "user", "initiator"]
+        .iter()
+        .find_map(|it| input.get_field_by_name(it))?;
+    let operator = "operator.get_or_insert_default(); Some((&mut it.user, Some(&mut it.groups)))";
+    let groups = if has(input, "groups") { "Some(&mut self.groups)" } else { "None" };
+    Some(match field.name() {
+        "act" => format!("let it = self.act.get_or_insert_default().{operator}"),
+        "operator" => format!("let it = self.{operator}"),
+        name if field.supports_presence() => {
+            format!("Some((self.{name}.get_or_insert_default(), {groups}))")
+        }
+        name => format!("Some((&mut self.{name}, {groups}))"),
+    })
 }

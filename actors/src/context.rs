@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use engine::{
     Digest, Effect, Finished, FirstReply, Key, LocalId, Millis, Parent, Partition, Reply,
-    Variables, View,
+    RequestMade, Variables, View,
 };
 use ractor::{ActorRef, Message};
 use tokio::sync::{Semaphore, broadcast, oneshot};
@@ -55,6 +55,7 @@ pub(crate) enum Task {
         request: Option<(Uuid, Digest)>,
         view: View,
         ack_token: Option<String>,
+        made: Option<RequestMade>,
     },
     /// Remove the finished instance.
     Remove(Finished),
@@ -93,6 +94,7 @@ pub(crate) struct Beginning {
     /// The id that all attempts at this start share.
     pub(crate) proposal: Uuid,
     pub(crate) ack_token: Option<String>,
+    pub(crate) made: Option<RequestMade>,
 }
 
 /// Shared by all actors of a partition as long as this node leads it.
@@ -159,6 +161,7 @@ impl Context {
             request,
             view: View::None,
             ack_token: None,
+            made: None,
         };
         self.deliver(instance, Work { task, reply, permit: None });
         answer.await.unwrap_or_else(|_| Err(failure::lost()))
@@ -245,6 +248,17 @@ impl Parking {
             && let Some(all) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner)
         {
             all.insert(instance, parked);
+        }
+    }
+}
+
+impl Task {
+    /// Who has asked for it, if the trace shall say so.
+    pub(crate) fn made(&self) -> Option<&RequestMade> {
+        match self {
+            Self::Start { start, .. } => start.made.as_ref(),
+            Self::Command { made, .. } => made.as_ref(),
+            Self::Lease { .. } | Self::Ahead(_) | Self::Remove(_) => None,
         }
     }
 }

@@ -395,6 +395,9 @@ impl State {
         reply: Reply,
         now: Millis,
     ) -> Result<Decided<'t>, Failure> {
+        if let Some(made) = task.made() {
+            step.sign(made);
+        }
         let size = loaded.size.after(&step, &self.context.options.limits);
         if let Err(failure) = size.check() {
             self.keep(loaded);

@@ -112,7 +112,7 @@ impl PartitionHandle {
                 let answered = start::start(context, start, permit).await?;
                 family::told(context, answered, request_id).await
             }
-            Ask::Command { instance, command, request_id, view, ack_token } => {
+            Ask::Command { instance, command, request_id, view, ack_token, made } => {
                 if let Some(what) = not_for_callers(&command) {
                     return Err(Failure::Invalid {
                         message: format!("{what} is not a caller's command"),
@@ -124,7 +124,8 @@ impl PartitionHandle {
                 let request =
                     request_id.map(|id| (id, payload::digest_of(instance.instance(), &command)));
                 let has_caller = command.has_caller();
-                let task = Task::Command { command: Box::new(command), request, view, ack_token };
+                let task =
+                    Task::Command { command: Box::new(command), request, view, ack_token, made };
                 let answered = self.deliver(context, instance, task, permit).await?;
                 if has_caller {
                     family::told(context, answered, request_id).await
@@ -146,6 +147,7 @@ impl PartitionHandle {
             Ask::CorrelateTo(asked) => mailbox::correlate_to(context, asked, permit).await,
             Ask::Directory(asked) => deploy::directory(context, asked, permit).await,
             Ask::Order(id, change) => change_order(context, id, change).await,
+            Ask::Access(change) => note(context, Record::Access(change)).await,
             Ask::ActivateJobs(wish) => {
                 let outcome = job_offers::poll(context, wish).await;
                 if matches!(outcome, Err(Failure::Overloaded { .. })) {
@@ -266,12 +268,12 @@ async fn change_order(context: &Context, id: uuid::Uuid, mut change: OrderChange
     if let OrderChange::Placed(_, at, _) = &mut change {
         *at = context.now();
     }
-    let committed = context
-        .ports
-        .log
-        .propose(Record::Order(id, change))
-        .await
-        .map_err(failure::not_proposed)?;
+    note(context, Record::Order(id, change)).await
+}
+
+/// Commits a record that needs no decision.
+async fn note(context: &Context, record: Record) -> Outcome {
+    let committed = context.ports.log.propose(record).await.map_err(failure::not_proposed)?;
     Ok(Answered { position: Some(committed.position), body: AnswerBody::Noted })
 }
 
@@ -287,6 +289,7 @@ fn class(ask: &Ask) -> Class {
         | Ask::ActivateJobs { .. }
         | Ask::Install(_)
         | Ask::Order(..)
+        | Ask::Access(_)
         | Ask::Mail(_)
         | Ask::CorrelateTo(_) => Class::Progress,
     }

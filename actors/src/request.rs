@@ -4,7 +4,7 @@
 use engine::mailbox::Address;
 use engine::{
     Absence, Command, Deploy, Digest, DirectoryChange, DirectoryEdit, Finished, Key, Millis,
-    Partition, Reply, Standing, Tried, Variables, View, Way,
+    Partition, Reply, RequestMade, Standing, Tried, Variables, View, Way,
 };
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -26,6 +26,8 @@ pub enum Ask {
         view: View,
         /// The token of a weak block that the person has read.
         ack_token: Option<String>,
+        /// Who asks, if the command does not say all of that.
+        made: Option<RequestMade>,
     },
     /// Remove a finished instance, unless it has changed since.
     Remove(Finished),
@@ -40,6 +42,8 @@ pub enum Ask {
     ActivateJobs(JobWish),
     /// Change the order with this id (partition 0 only).
     Order(Uuid, engine::OrderChange),
+    /// Writes rows about access, or an entry of the audit.
+    Access(engine::AccessChange),
     /// Deploy files (partition 0 only).
     Deploy {
         /// Files: name and bytes.
@@ -240,6 +244,8 @@ pub struct Start {
     pub view: View,
     /// The token of a weak block that the person has read.
     pub ack_token: Option<String>,
+    /// Who asks, if that is not the initiator.
+    pub made: Option<RequestMade>,
 }
 
 /// An answer, with the log position at which it is true.

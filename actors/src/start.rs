@@ -80,6 +80,7 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
         generation,
         proposal,
         ack_token: start.ack_token,
+        made: start.made,
     };
     begin(context, beginning, permit).await
 }
@@ -190,6 +191,7 @@ pub(crate) async fn start_child(
         generation: 1,
         proposal,
         ack_token: Some(ACK_ALL.to_owned()),
+        made: None,
     };
     begin(context, beginning, None).await
 }

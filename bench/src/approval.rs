@@ -12,7 +12,7 @@ use crate::{Options, figure};
 
 /// Definition key of [`MODEL`].
 pub(crate) const DEFINITION: &str = "approval";
-const MODEL: &str = r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL"
+pub(crate) const MODEL: &str = r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL"
     xmlns:quorate="https://quorate.dev/bpmn" targetNamespace="https://quorate.dev/bench">
   <process id="approval" isExecutable="true">
     <startEvent id="submitted"/>
@@ -27,7 +27,7 @@ const MODEL: &str = r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524
 /// Tasks of the inbox page that a person looks at.
 const INBOX_TASKS: u32 = 10;
 /// Longest wait for an answer.
-const ANSWER_MAX: Duration = Duration::from_secs(60);
+pub(crate) const ANSWER_MAX: Duration = Duration::from_secs(60);
 /// Most approvals of an open loop in flight. Further ones wait, and that counts as latency.
 const OPEN_APPROVALS_MAX: usize = 2_000;
 /// Starts in flight.
@@ -180,7 +180,7 @@ pub(crate) async fn start_all(
     all.await.map_err(|error| format!("start: {error}"))
 }
 
-async fn approve(client: &Client, user: &str) -> Result<(), String> {
+pub(crate) async fn approve(client: &Client, user: &str) -> Result<(), String> {
     let failed =
         |what: &'static str| move |error: quorate_client::Error| format!("{what}: {error}");
     let manager = || v1::Operator::new(user, &["managers"]);

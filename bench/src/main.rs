@@ -5,6 +5,7 @@
 //! anything off that production uses.
 
 mod approval;
+mod secure;
 mod commit;
 mod disk;
 mod dispatch;
@@ -67,6 +68,9 @@ pub(crate) struct Options {
     /// Folder for the data, on the disk to measure
     #[arg(long)]
     folder: Option<PathBuf>,
+    /// For approval-1n: count the instructions of the server with and without TLS and a token; needs valgrind
+    #[arg(long)]
+    secure: bool,
 }
 
 /// The measurements.
@@ -147,6 +151,8 @@ fn measure(what: What, options: &Options) -> Result<(), String> {
     let runtime = runtime.enable_all().build().map_err(|error| error.to_string())?;
     runtime.block_on(async {
         match what {
+            What::Approval1n if options.secure => secure::measure(options).await,
+            _ if options.secure => Err("--secure is for approval-1n only".to_owned()),
             What::Approval1n => approval::measure(1, options).await,
             What::Approval3n => approval::measure(3, options).await,
             What::Commit1n => commit::measure(1, options).await,

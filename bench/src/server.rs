@@ -156,7 +156,7 @@ pub(crate) fn spawn(options: &Options, arguments: &[&str], log: &Path) -> Result
         .map_err(|error| format!("{}: {error}", program.display()))
 }
 
-fn program(options: &Options) -> Result<PathBuf, String> {
+pub(crate) fn program(options: &Options) -> Result<PathBuf, String> {
     if let Some(program) = &options.server {
         return Ok(program.clone());
     }

@@ -12,9 +12,11 @@ use futures::channel::mpsc::UnboundedSender;
 use tokio::time::Instant;
 use tonic::client::Grpc;
 use tonic::codegen::http::uri::PathAndQuery;
+use tonic::metadata::AsciiMetadataValue;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Request, Response, Status, Streaming};
 
+use crate::Credentials;
 use crate::encoded_message::Encoded;
 use crate::error::Error;
 use crate::options::{
@@ -26,6 +28,7 @@ use crate::options::{
 pub(crate) struct Endpoints {
     nodes: Vec<(String, Channel)>,
     preferred: AtomicUsize,
+    authorization: Option<AsciiMetadataValue>,
 }
 
 /// How long a call may take.
@@ -49,7 +52,11 @@ impl Endpoints {
         for address in addresses {
             nodes.push((address.clone(), channel(address, options)?));
         }
-        Ok(Self { nodes, preferred: AtomicUsize::new(0) })
+        Ok(Self {
+            nodes,
+            preferred: AtomicUsize::new(0),
+            authorization: options.credentials.header()?,
+        })
     }
 
     /// Calls the method at `path`. Every attempt sends the same bytes, so a request id in them stays the same.
@@ -94,10 +101,10 @@ impl Endpoints {
     ) -> Result<(UnboundedSender<Bytes>, Streaming<Bytes>), Error> {
         let send = |mut grpc: Grpc<Channel>, first: Request<Bytes>| async move {
             let (sender, messages) = futures::channel::mpsc::unbounded();
-            sender.unbounded_send(first.into_inner()).expect("the receiver is here");
+            sender.unbounded_send(first.get_ref().clone()).expect("the receiver is here");
             grpc.ready().await.map_err(unreached)?;
             let opened = grpc
-                .streaming(Request::new(messages), PathAndQuery::from_static(path), Encoded)
+                .streaming(first.map(|_| messages), PathAndQuery::from_static(path), Encoded)
                 .await?;
             Ok(opened.map(|replies| (sender, replies)))
         };
@@ -121,6 +128,9 @@ impl Endpoints {
             let (address, channel) = &self.nodes[at % self.nodes.len()];
             let left = patience.attempt.min(deadline.saturating_duration_since(Instant::now()));
             let mut request = Request::new(message.clone());
+            if let Some(value) = &self.authorization {
+                request.metadata_mut().insert("authorization", value.clone());
+            }
             if !patience.lasting {
                 request.set_timeout(left);
             }
@@ -134,7 +144,17 @@ impl Endpoints {
                 Ok(Err(status)) => status,
                 Err(_) => Status::deadline_exceeded("no answer in time"),
             };
-            let error = Error::of_status(&status, address);
+            let mut error = Error::of_status(&status, address);
+            if !error.has_detail && error.message.contains("certificate") {
+                error.detail.message +=
+                    "; check the host name, and name the authority of the nodes (--authority)";
+            } else if !error.has_detail
+                && status.code() != Code::Unavailable
+                && error.message.contains("error")
+                && !address.starts_with("https")
+            {
+                error.detail.message += "; if the node has TLS, begin the endpoint with https://";
+            }
             if !is_open(&status, &error) {
                 self.preferred.store(at % self.nodes.len(), Ordering::Relaxed);
                 return Err(error);
@@ -160,17 +180,26 @@ fn channel(address: &str, options: &Options) -> Result<Channel, Error> {
     let bad = |reason: &str| {
         Error::invalid(format!("endpoint {address}: {reason}; write it like http://127.0.0.1:7400"))
     };
-    if !uri.starts_with("http://") {
-        return Err(bad("only http:// is understood"));
-    }
+    let Credentials { authority, certificate, .. } = &options.credentials;
+    let connector = match uri.split("://").next() {
+        Some("https") => Some(options.credentials.connector()?),
+        Some("http") if authority.is_none() && certificate.is_none() => None,
+        Some("http") => {
+            return Err(Error::invalid(format!(
+                "endpoint {address} has no TLS, but an authority or a certificate is given; begin it with https://"
+            )));
+        }
+        _ => return Err(bad("only http:// and https:// are understood")),
+    };
     let endpoint = Endpoint::from_shared(uri).map_err(|_| bad("this is not an address"))?;
-    Ok(endpoint
+    let endpoint = endpoint
         .connect_timeout(options.connect_timeout)
         .tcp_nodelay(true)
         .http2_max_header_list_size(REFUSAL_BYTES_MAX)
         .http2_keep_alive_interval(Duration::from_secs(10))
-        .keep_alive_timeout(Duration::from_secs(5))
-        .connect_lazy())
+        .keep_alive_timeout(Duration::from_secs(5));
+    Ok(connector
+        .map_or_else(|| endpoint.connect_lazy(), |it| endpoint.connect_with_connector_lazy(it)))
 }
 
 /// True if the outcome of the call is unknown, so that it must be repeated. A status without our

@@ -14,11 +14,13 @@ mod error;
 mod feed;
 mod job_stream;
 mod options;
+mod credentials;
 mod reconcile;
 mod variables;
 mod worker;
 
 pub use client::Client;
+pub use credentials::Credentials;
 pub use error::{Error, ErrorKind};
 pub use feed::Feed;
 pub use job_stream::JobStream;

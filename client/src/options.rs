@@ -24,6 +24,8 @@ pub struct Options {
     pub attempt_timeout: Duration,
     /// How long opening a connection may take.
     pub connect_timeout: Duration,
+    /// What the client shows, and whom it trusts.
+    pub credentials: crate::Credentials,
 }
 
 impl Default for Options {
@@ -32,6 +34,7 @@ impl Default for Options {
             call_timeout: Duration::from_secs(10),
             attempt_timeout: Duration::from_secs(3),
             connect_timeout: Duration::from_secs(2),
+            credentials: Default::default(),
         }
     }
 }

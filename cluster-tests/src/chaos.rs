@@ -144,6 +144,7 @@ async fn open(cluster: &Cluster, plan: &Plan, shop: &Arc<Shop>) -> JoinSet<()> {
             call_timeout: Duration::from_secs(6),
             attempt_timeout: Duration::from_secs(2),
             connect_timeout: Duration::from_secs(1),
+            ..Options::default()
         };
         let client = cluster.client_with(&nodes, options).await;
         let name = nodes.iter().map(|node| format!("n{node}")).collect::<Vec<_>>().join(",");

@@ -312,6 +312,7 @@ impl Cluster {
             call_timeout: Duration::from_millis(800),
             attempt_timeout: Duration::from_millis(800),
             connect_timeout: Duration::from_millis(300),
+            ..Options::default()
         };
         self.client_with(&[node], quick).await.call(v1::GetStatusRequest {}).await.ok()
     }

@@ -174,6 +174,7 @@ async fn a_leader_that_stood_still_does_not_answer_with_old_state() {
         call_timeout: Duration::from_secs(30),
         attempt_timeout: Duration::from_secs(20),
         connect_timeout: Duration::from_secs(5),
+        ..Options::default()
     };
     let asleep = cluster.client_with(&[paused], options).await;
     let read = tokio::spawn(async move { look(&asleep, instance(&started)).await });

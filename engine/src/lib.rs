@@ -33,6 +33,8 @@ mod view;
 pub const REJECT: &str = "reject";
 /// The group whose members may administer every instance.
 pub const ADMIN_GROUP: &str = "admin";
+/// With the key of a definition behind it: the group of those who administer only that one.
+pub const ADMIN_OF: &str = "admin:";
 /// The decision of a vote of several people that passes.
 pub const APPROVE: &str = "approve";
 
@@ -65,8 +67,8 @@ pub use operation::dispatch::{ACK_ALL, instance_of_token, verdict};
 pub use operation::migrate::Migration;
 pub use people::starters::may_start;
 pub use record::{
-    Applied, Batch, DefinitionRow, Deploy, Digest, Finished, FirstReply, INSTANCE_BYTES_MAX,
-    RECORD_BYTES_MAX, Record, Replied, Request, stored_bytes,
+    AccessChange, Applied, Batch, DefinitionRow, Deploy, Digest, Finished, FirstReply,
+    INSTANCE_BYTES_MAX, RECORD_BYTES_MAX, Record, Replied, Request, stored_bytes,
 };
 pub use rejection::Rejection;
 pub use step::{Effect, Step, Terms, step, step_with};

@@ -59,6 +59,8 @@ pub enum Record {
     Remove(Finished),
     /// Partition 0 only: a change of the order with this id.
     Order(Uuid, crate::OrderChange),
+    /// A change of tokens, roles, passwords, holds or the audit. Only partition 0 has them.
+    Access(AccessChange),
 }
 
 /// A finished instance that has nothing left to deliver.
@@ -189,6 +191,17 @@ pub enum Applied {
     },
     /// Nothing was written, because the request was carried out before.
     Repeated(FirstReply),
+}
+
+/// What a node has decided about access. The store does not look into it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AccessChange {
+    /// A repeat under this id changes nothing.
+    pub id: Uuid,
+    /// Rows by name. None removes a row.
+    pub rows: Vec<(String, Option<Vec<u8>>)>,
+    /// An entry for the end of the audit.
+    pub audit: Option<Vec<u8>>,
 }
 
 #[cfg(test)]

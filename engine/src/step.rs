@@ -60,6 +60,18 @@ pub struct Step {
     pub awaits: Option<LocalId>,
 }
 
+impl Step {
+    /// Records who has asked for this step, if it does what was asked.
+    pub fn sign(&mut self, made: &crate::RequestMade) {
+        if self.awaits.is_none() && !self.events.is_empty() {
+            let event = Event::from(made.clone());
+            self.after.apply(&event);
+            self.bytes += crate::stored_bytes(&event);
+            self.events.push(event);
+        }
+    }
+}
+
 /// The circumstances of a command.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Terms<'a> {

@@ -4,7 +4,7 @@ use proto::v1;
 use tonic::Status;
 use uuid::Uuid;
 
-use crate::engine::{Answered, Engine, TENANT, check_tenant, number_of, variables};
+use crate::engine::{Answered, Engine, number_of, variables};
 use crate::wire;
 
 /// The last bits of such a number are the version.
@@ -45,7 +45,7 @@ pub(crate) async fn named_by(
 }
 
 pub(crate) async fn deploy(engine: Engine, asked: wire::Files) -> Answered<wire::Deployment> {
-    check_tenant(&asked.tenant)?;
+    engine.check_tenant(&asked.tenant)?;
     if let Some(form) = asked.files.iter().find(|it| it.name.ends_with(".form")) {
         return Err(Status::invalid_argument(format!(
             "{} is a form; deploy only BPMN and DMN files",
@@ -63,26 +63,26 @@ pub(crate) async fn deploy(engine: Engine, asked: wire::Files) -> Answered<wire:
         id: it.key,
         version: it.version.cast_signed(),
         file: it.resource,
-        tenant: TENANT.into(),
+        tenant: engine.tenant().into(),
     });
     let decisions = reply.decisions.into_iter().map(|it| wire::Decision {
         key: key_of(&it.id, it.version),
         id: it.id,
         version: it.version.cast_signed(),
         name: it.name.unwrap_or_default(),
-        tenant: TENANT.into(),
+        tenant: engine.tenant().into(),
     });
     let processes = processes.map(|it| wire::Deployed { process: Some(it), decision: None });
     let decisions = decisions.map(|it| wire::Deployed { process: None, decision: Some(it) });
     Ok(wire::Deployment {
         key: number_of(reply.position),
         deployed: processes.chain(decisions).collect(),
-        tenant: TENANT.into(),
+        tenant: engine.tenant().into(),
     })
 }
 
 pub(crate) async fn evaluate(engine: Engine, asked: wire::Question) -> Answered<wire::Answer> {
-    check_tenant(&asked.tenant)?;
+    engine.check_tenant(&asked.tenant)?;
     let (decision_id, version) = if asked.id.is_empty() {
         named_by(&engine, asked.decision, false).await?
     } else {
@@ -104,7 +104,7 @@ pub(crate) async fn evaluate(engine: Engine, asked: wire::Question) -> Answered<
         result: if it.decision_id == found.id { &reply.result_json } else { "null" }.to_owned(),
         id: it.decision_id,
         rules: it.rules.into_iter().map(|it| wire::Rule { number: it.cast_signed() }).collect(),
-        tenant: TENANT.into(),
+        tenant: engine.tenant().into(),
     });
     let failure = reply.failures.into_iter().next().unwrap_or_default();
     Ok(wire::Answer {
@@ -116,6 +116,6 @@ pub(crate) async fn evaluate(engine: Engine, asked: wire::Question) -> Answered<
         result: reply.result_json,
         failed_id: failure.decision_id,
         failure: failure.message,
-        tenant: TENANT.into(),
+        tenant: engine.tenant().into(),
     })
 }

@@ -7,7 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Bytes;
-use axum::http::HeaderMap;
+use axum::extract::Request;
+use axum::http::Extensions;
 use futures::future::BoxFuture;
 use prost::Message;
 use proto::{ApiRequest, v1};
@@ -15,8 +16,8 @@ use tokio::time::Instant;
 use tonic::{Code, Status};
 use uuid::Uuid;
 
-/// The only tenant.
-pub(crate) const TENANT: &str = "<default>";
+/// Stands for the tenant of the credentials.
+const TENANT: &str = "<default>";
 /// How long a call is repeated.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// Pause before a repeat.
@@ -24,16 +25,22 @@ pub(crate) const PAUSE: Duration = Duration::from_millis(100);
 /// For commands whose standing nobody reads.
 pub(crate) const NO_VIEW: i32 = v1::View::None as i32;
 
-/// Calls the operation at a path with an encoded request.
-pub type Operations =
-    Arc<dyn Fn(&'static str, Vec<u8>) -> BoxFuture<'static, Answered<Bytes>> + Send + Sync>;
+/// Calls the operation at a path with an encoded request, for the caller that the extensions name.
+pub type Operations = Arc<
+    dyn Fn(&'static str, Vec<u8>, &Extensions) -> BoxFuture<'static, Answered<Bytes>> + Send + Sync,
+>;
 
 pub(crate) type Answered<T> = Result<T, Status>;
+
+/// Marks a request whose caller has signed in. It has the name of the tenant, which may be empty.
+#[derive(Clone)]
+pub struct SignedIn(pub Arc<str>);
 
 /// The engine as one call sees it.
 #[derive(Clone)]
 pub(crate) struct Engine {
     operations: Operations,
+    caller: Arc<Extensions>,
     /// True for the client that sends a request again after `DEADLINE_EXCEEDED`.
     pub(crate) repeats_when_late: bool,
     /// The header `quorate-user`: the initiator of a start.
@@ -41,16 +48,43 @@ pub(crate) struct Engine {
 }
 
 impl Engine {
-    pub(crate) fn of(operations: Operations, headers: &HeaderMap) -> Self {
-        let header = |name| headers.get(name)?.to_str().ok();
+    pub(crate) fn of(operations: Operations, request: &Request) -> Self {
+        let header = |name| request.headers().get(name)?.to_str().ok();
         let repeats_when_late = header("user-agent")
             .is_some_and(|it| it.contains("grpc-node") || it.contains("nodejs"));
-        Self { operations, repeats_when_late, user: header("quorate-user").map(str::to_owned) }
+        Self {
+            operations,
+            caller: request.extensions().clone().into(),
+            repeats_when_late,
+            user: header("quorate-user").map(str::to_owned),
+        }
+    }
+
+    pub(crate) fn tenant(&self) -> &str {
+        self.caller.get::<SignedIn>().map(|it| &*it.0).filter(|it| !it.is_empty()).unwrap_or(TENANT)
+    }
+
+    /// A request may only repeat the tenant of its credentials.
+    pub(crate) fn check_tenant(&self, named: &str) -> Answered<()> {
+        let is_own = ["", TENANT, self.tenant()].contains(&named);
+        is_own.then_some(()).ok_or_else(|| {
+            Status::invalid_argument(format!(
+                "the credentials are not of the tenant {named}; leave it out"
+            ))
+        })
+    }
+
+    /// The person of an administrator's act. Without a name it is whoever has signed in.
+    pub(crate) fn administrator(&self) -> v1::Operator {
+        match self.caller.get::<SignedIn>() {
+            Some(_) if self.user.is_none() => v1::Operator::default(),
+            _ => v1::Operator::new(self.user.as_deref().unwrap_or("zeebe-client"), &["admin"]),
+        }
     }
 
     /// Makes one attempt. A refusal keeps its details.
     pub(crate) async fn once<R: ApiRequest>(&self, request: &R) -> Answered<R::Reply> {
-        let reply = (self.operations)(R::PATH, request.encode_to_vec()).await?;
+        let reply = (self.operations)(R::PATH, request.encode_to_vec(), &self.caller).await?;
         Message::decode(reply).map_err(|error| Status::internal(error.to_string()))
     }
 
@@ -103,13 +137,6 @@ pub(crate) fn translated(status: Status) -> Status {
     // Clients take 8 KiB of headers, and a byte may take three there.
     message.truncate(message.floor_char_boundary(2_000));
     Status::new(code, message)
-}
-
-pub(crate) fn check_tenant(tenant: &str) -> Answered<()> {
-    match tenant {
-        "" | TENANT => Ok(()),
-        _ => Err(Status::invalid_argument(format!("there is no tenant {tenant}; leave it out"))),
-    }
 }
 
 /// A number that must not be negative.

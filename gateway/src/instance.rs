@@ -9,8 +9,7 @@ use tonic::{Code, Status};
 
 use crate::definition::{key_of, named_by};
 use crate::engine::{
-    Answered, Engine, NO_VIEW, PAUSE, TENANT, check_tenant, code_of, is_passing, key, number_of,
-    translated, variables,
+    Answered, Engine, NO_VIEW, PAUSE, code_of, is_passing, key, number_of, translated, variables,
 };
 use crate::wire;
 
@@ -18,7 +17,7 @@ use crate::wire;
 const WAIT_MS: u64 = 15_000;
 
 pub(crate) async fn start(engine: Engine, asked: wire::Start) -> Answered<wire::Started> {
-    check_tenant(&asked.tenant)?;
+    engine.check_tenant(&asked.tenant)?;
     if asked.start_instructions.len() + asked.runtime_instructions.len() + asked.tags.len() > 0 {
         return Err(Status::invalid_argument(
             "instructions and tags are not supported; reroute the instance, or use a searchable variable",
@@ -43,7 +42,7 @@ pub(crate) async fn start(engine: Engine, asked: wire::Start) -> Answered<wire::
         id: it.definition_key,
         version: it.definition_version.cast_signed(),
         instance: it.instance_key,
-        tenant: TENANT.into(),
+        tenant: engine.tenant().into(),
     })
 }
 
@@ -107,8 +106,7 @@ async fn result(engine: &Engine, instance_key: i64) -> Answered<String> {
 }
 
 pub(crate) async fn cancel(engine: Engine, asked: wire::Named) -> Answered<wire::Nothing> {
-    let act =
-        v1::Operator::new(engine.user.as_deref().unwrap_or("zeebe-client"), &["admin"]).into();
+    let act = engine.administrator().into();
     let reason = "cancelled through the gateway".to_owned().into();
     engine
         .call(v1::TerminateInstanceRequest {
@@ -160,7 +158,7 @@ pub(crate) async fn resolve(engine: Engine, asked: wire::Named) -> Answered<wire
 }
 
 pub(crate) async fn publish(engine: Engine, asked: wire::Message) -> Answered<wire::Accepted> {
-    check_tenant(&asked.tenant)?;
+    engine.check_tenant(&asked.tenant)?;
     let request = v1::PublishMessageRequest {
         request_id: None,
         name: asked.name,
@@ -171,12 +169,12 @@ pub(crate) async fn publish(engine: Engine, asked: wire::Message) -> Answered<wi
     };
     Ok(wire::Accepted {
         key: number_of(engine.call(request).await?.position),
-        tenant: TENANT.into(),
+        tenant: engine.tenant().into(),
     })
 }
 
 pub(crate) async fn broadcast(engine: Engine, asked: wire::Signal) -> Answered<wire::Accepted> {
-    check_tenant(&asked.tenant)?;
+    engine.check_tenant(&asked.tenant)?;
     let request = v1::BroadcastSignalRequest {
         request_id: None,
         name: asked.name,
@@ -184,6 +182,6 @@ pub(crate) async fn broadcast(engine: Engine, asked: wire::Signal) -> Answered<w
     };
     Ok(wire::Accepted {
         key: number_of(engine.call(request).await?.position),
-        tenant: TENANT.into(),
+        tenant: engine.tenant().into(),
     })
 }

@@ -10,8 +10,7 @@ use tonic::Status;
 
 use crate::definition::key_of;
 use crate::engine::{
-    Answered, Engine, NO_VIEW, PAUSE, TENANT, check_tenant, code_of, is_passing, key, natural,
-    translated, variables,
+    Answered, Engine, NO_VIEW, PAUSE, code_of, is_passing, key, natural, translated, variables,
 };
 use crate::{Replies, wire};
 
@@ -51,7 +50,7 @@ impl Drop for Unsent {
 
 impl Unsent {
     async fn first(engine: Engine, asked: wire::Poll) -> Answered<Self> {
-        asked.tenants.iter().try_for_each(|it| check_tenant(it))?;
+        asked.tenants.iter().try_for_each(|it| engine.check_tenant(it))?;
         if asked.lease_ms < 1 || asked.jobs_max < 1 {
             return Err(Status::invalid_argument(
                 "timeout and maxJobsToActivate must be at least 1",
@@ -80,7 +79,7 @@ impl Unsent {
             && let Some(next) = self.jobs.pop_front()
         {
             bytes += prost::Message::encoded_len(&next);
-            jobs.push(job(next));
+            jobs.push(job(&self.engine, next));
         }
         (!jobs.is_empty()).then_some(wire::Jobs { jobs })
     }
@@ -133,7 +132,7 @@ pub(crate) async fn subscribe(
             }
         }
         sent.extend(unsent.jobs.front().map(|it| (it.key, it.attempt)));
-        Ok(unsent.jobs.pop_front().map(|it| (job(it), (unsent, sent))))
+        Ok(unsent.jobs.pop_front().map(|it| (job(&unsent.engine, it), (unsent, sent))))
     };
     Ok(stream::try_unfold((unsent, Vec::new()), next).boxed())
 }
@@ -164,7 +163,7 @@ async fn is_leased(engine: &Engine, (key, attempt): (i64, u32)) -> bool {
     }
 }
 
-fn job(it: v1::Job) -> wire::Job {
+fn job(engine: &Engine, it: v1::Job) -> wire::Job {
     wire::Job {
         key: it.key,
         job_type: it.job_type,
@@ -184,7 +183,7 @@ fn job(it: v1::Job) -> wire::Job {
         attempts_left: it.attempts_left.try_into().unwrap_or(i32::MAX),
         deadline_ms: it.deadline_ms,
         variables: it.variables_json,
-        tenant: TENANT.into(),
+        tenant: engine.tenant().into(),
     }
 }
 

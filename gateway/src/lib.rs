@@ -26,8 +26,8 @@ use tonic::server::Grpc;
 use tonic_prost::ProstCodec;
 use tower::service_fn;
 
-pub use crate::engine::Operations;
 use crate::engine::{Answered, Engine};
+pub use crate::engine::{Operations, SignedIn};
 
 /// The name of the service. Clients ask the health service for it.
 pub const SERVICE: &str = "gateway_protocol.Gateway";
@@ -39,9 +39,8 @@ type Replies<T> = BoxStream<'static, Answered<T>>;
 
 /// The routes of the service.
 pub fn router(operations: Operations) -> axum::Router {
-    let answer = move |request: Request| {
-        answer(Call { engine: Engine::of(operations, request.headers()), request })
-    };
+    let answer =
+        move |request: Request| answer(Call { engine: Engine::of(operations, &request), request });
     axum::Router::new().route(&format!("/{SERVICE}/{{method}}"), axum::routing::post(answer))
 }
 

@@ -9,6 +9,7 @@ pub mod exit_error;
 pub mod config;
 pub mod logging;
 pub mod dev;
+pub mod cert;
 pub mod server;
 pub mod api;
 pub mod request;

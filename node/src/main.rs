@@ -35,6 +35,8 @@ enum Command {
     /// Test a handler of events, without a cluster
     #[command(subcommand)]
     Handler(HandlerCommand),
+    /// Make a private authority, and certificates for nodes and clients
+    Cert(node::cert::Cert),
     #[command(flatten)]
     Client(Box<quorate_client::cli::Command>),
 }
@@ -121,6 +123,9 @@ fn main() -> ExitCode {
             }
             Command::Dev(arguments) => tokio::spawn(run_dev(arguments)).await,
             Command::Server(arguments) => tokio::spawn(run_server(arguments)).await,
+            Command::Cert(command) => {
+                Ok(command.run().map(|said| logging::print(std::io::stdout(), said)))
+            }
             Command::Config(command) => Ok(config(command)),
         };
         let outcome = outcome.unwrap_or_else(|error| {
@@ -159,7 +164,7 @@ fn read(arguments: SourceArguments) -> Result<Config, Coded> {
     let env = std::env::vars_os()
         .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
         .collect();
-    load(&Source { file: arguments.config, env, flags })
+    load(&Source { file: arguments.config, env, flags, tenant: String::new() })
 }
 
 fn config(command: ConfigCommand) -> Result<(), Coded> {

@@ -7,6 +7,7 @@
 //! in every partition; the router uses partition 0. Lists of people and instances go to every
 //! partition, and their pages are merged.
 
+mod access;
 mod lists;
 mod search;
 
@@ -16,6 +17,7 @@ use proto::v1;
 use raft_store::ListedItem;
 use serde::{Deserialize, Serialize};
 
+pub use self::access::*;
 pub use self::lists::*;
 pub use self::search::*;
 
@@ -186,6 +188,12 @@ pub enum Query {
     Status,
     /// People and departments.
     Directory(DirectoryQuery),
+    /// Something about access that partition 0 has.
+    Access(AccessQuery),
+    /// What a person has to do with an instance. Without a person, only what the instance is.
+    Sight(Key, Option<engine::Operator>),
+    /// Whether an instance may be removed, while these people have a hold.
+    Removal(Key, Vec<String>),
 }
 
 /// Queries about the directory.
@@ -340,6 +348,18 @@ pub enum Found {
     Status(v1::GetStatusReply),
     /// Entries of the directory.
     Directory(Box<DirectoryView>),
+    /// For [`AccessQuery::Revision`].
+    Revision(u64),
+    /// For [`AccessQuery::Rows`].
+    Rows(Vec<(String, Vec<u8>)>),
+    /// For [`AccessQuery::Audit`].
+    Audit(Vec<v1::AuditEntry>),
+    /// For [`AccessQuery::Groups`]. None for a person who is disabled or was removed.
+    Groups(Option<Vec<String>>),
+    /// For [`Query::Sight`]. None if there is no such instance.
+    Sight(Option<Box<Sight>>),
+    /// For [`Query::Removal`]: what to remove, or why it has to stay.
+    Removal(Result<engine::Finished, String>),
 }
 
 /// Entries of the directory.

@@ -24,6 +24,7 @@ fn start(business_key: &str) -> Ask {
         at: None,
         view: engine::View::Full,
         ack_token: None,
+        made: None,
     })
 }
 
@@ -60,6 +61,7 @@ fn complete(task: i64, user: &str) -> Ask {
         request_id: Some(Uuid::new_v4()),
         view: engine::View::Full,
         ack_token: None,
+        made: None,
     }
 }
 

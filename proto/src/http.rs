@@ -58,9 +58,11 @@ pub fn name_of(method: &str) -> String {
 }
 
 /// Codes that every method may answer with.
-pub const CODES: [&str; 10] = [
+pub const CODES: [&str; 12] = [
     "INVALID_ARGUMENT",
     "TOO_LARGE",
+    "UNAUTHENTICATED",
+    "NOT_AUTHORIZED",
     "UNAVAILABLE",
     "OVERLOADED",
     "NOT_LEADER",
@@ -177,4 +179,10 @@ fn route(method: &MethodDescriptor, rule: &DynamicMessage, number: usize) -> Opt
     let (verb, path) = verbs.iter().find_map(|(name, verb)| Some((*verb, text(name)?)))?;
     let has_body = text("body").is_some();
     Some(Route { method: method.clone(), verb, path, has_body, number })
+}
+
+/// The rights that open a method. One of them is enough.
+#[must_use]
+pub fn needs(method: &MethodDescriptor) -> Vec<String> {
+    words(same_as(method).as_ref().unwrap_or(method).options(), "needs")
 }

@@ -79,7 +79,13 @@ static MARKED: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
 #[must_use]
 pub fn is_needed(field: &FieldDescriptor) -> bool {
     match field.kind() {
-        Kind::Message(of) => of.name() == "Operator",
+        // The credentials may say who asks.
+        Kind::String
+            if field.name() == "user"
+                && field.parent_message().get_field_by_name("act").is_none() =>
+        {
+            false
+        }
         Kind::String | Kind::Int64 => {
             form(field) != JsonForm::Inline && !field.supports_presence() && !field.is_list()
         }

@@ -33,7 +33,11 @@ pub fn openapi(version: &str) -> Value {
                 linearizable unless they say otherwise.",
         },
         "paths": paths,
-        "components": { "schemas": schemas.of },
+        "security": [{ "token": [] }],
+        "components": {
+            "schemas": schemas.of,
+            "securitySchemes": { "token": { "type": "http", "scheme": "bearer" } },
+        },
     })
 }
 
@@ -81,7 +85,7 @@ fn operation(route: &Route, schemas: &mut Schemas) -> Value {
 
 fn codes(method: &MethodDescriptor) -> String {
     let codes = http::refusals(method);
-    let common = http::CODES.iter().take(2).map(|&code| code.to_owned());
+    let common = http::CODES.iter().take(4).map(|&code| code.to_owned());
     format!("Codes: {}.", common.chain(codes).collect::<Vec<_>>().join(", "))
 }
 

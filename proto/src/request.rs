@@ -3,6 +3,9 @@
 
 use crate::v1;
 
+/// The name of a person in a request, and their groups if it has a field for them.
+pub type NamedPerson<'a> = (&'a mut String, Option<&'a mut Vec<String>>);
+
 /// A request that knows its own method.
 pub trait ApiRequest: prost::Message + prost::Name + Clone + Default + 'static {
     /// Type of the reply.
@@ -14,6 +17,11 @@ pub trait ApiRequest: prost::Message + prost::Name + Clone + Default + 'static {
 
     /// The field with the request id. None if the request can be repeated safely without one.
     fn request_id(&mut self) -> Option<&mut Option<String>> {
+        None
+    }
+
+    /// The person in whose name the request is made. None if it names nobody.
+    fn person(&mut self) -> Option<NamedPerson<'_>> {
         None
     }
 

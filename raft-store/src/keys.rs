@@ -95,6 +95,12 @@ pub(crate) mod table {
     pub(crate) const FAMILY: u8 = 0x27;
     /// Instance key: the instance at some revision, if its history is long.
     pub(crate) const CHECKPOINT: u8 = 0x28;
+    /// Name: a token, a role, a password or a hold.
+    pub(crate) const ACCESS: u8 = 0x72;
+    /// The revision of those rows, and the length of the audit. With an id: a change that was applied.
+    pub(crate) const ACCESS_HEAD: u8 = 0x73;
+    /// Number: an entry of the audit. Nothing changes or removes it.
+    pub(crate) const AUDIT: u8 = 0x74;
     /// Assignee, task key: what a list shows. The next three tables have the same value.
     pub(crate) const TASK_BY_ASSIGNEE: u8 = 0x30;
     /// Candidate user, task key.

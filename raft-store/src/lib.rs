@@ -44,6 +44,7 @@ pub use tables::counts::Counts;
 pub use tables::done::DoneRow;
 pub use tables::due::{Due, DueKind};
 pub use tables::feed::{FeedFacts, FeedRow};
+pub use tables::finished::of as finished_of;
 pub use tables::history::HistoryRow;
 pub use tables::mailbox::MailboxRow;
 pub use tables::newest::ListPlace;

@@ -8,7 +8,7 @@ mod gaps;
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-use rocksdb::{DB, ReadOptions, Snapshot, WriteBatch};
+use rocksdb::{DB, ReadOptions, WriteBatch};
 
 pub(crate) use self::gaps::Gaps;
 use crate::error::Result;

@@ -170,6 +170,7 @@ impl State {
             request: None,
             view: View::None,
             ack_token: None,
+            made: None,
         };
         self.context.deliver(due.key.instance(), Work { task, reply, permit: None });
         let limit = Duration::from_millis(self.context.options.due_answer_ms);

@@ -370,7 +370,14 @@ impl Delivery<'_> {
     async fn tell(&self, instance: Key, command: Command) -> Result<(), String> {
         let instance = instance.instance();
         let request_id = Some(self.request_id());
-        let ask = Ask::Command { instance, command, request_id, view: View::None, ack_token: None };
+        let ask = Ask::Command {
+            instance,
+            command,
+            request_id,
+            view: View::None,
+            ack_token: None,
+            made: None,
+        };
         let answer = self.context.ports.peers.ask(instance.partition(), ask).await;
         heard(answer)
     }

@@ -57,6 +57,7 @@ pub(crate) async fn correlate_to(
         request: Some((request_id, digest)),
         view: View::None,
         ack_token: None,
+        made: None,
     };
     context.deliver(key, Work { task, reply, permit });
     answer.await.unwrap_or_else(|_| Err(failure::lost()))

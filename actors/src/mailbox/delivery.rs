@@ -223,7 +223,14 @@ impl Delivery {
             variables,
         };
         let request_id = Some(self.request_id(&instance.0.to_be_bytes()));
-        let ask = Ask::Command { instance, command, request_id, view: View::None, ack_token: None };
+        let ask = Ask::Command {
+            instance,
+            command,
+            request_id,
+            view: View::None,
+            ack_token: None,
+            made: None,
+        };
         match self.context.ports.peers.ask(instance.partition(), ask).await {
             Ok(answer) => match answer.body {
                 AnswerBody::Reply(reply) => {
@@ -263,6 +270,7 @@ impl Delivery {
             at: Some(element.to_owned()),
             view: View::None,
             ack_token: Some(engine::ACK_ALL.to_owned()),
+            made: None,
         };
         match Box::pin(start::start(&self.context, start, None)).await {
             Ok(answered) => match answered.body {

@@ -179,6 +179,7 @@ async fn start_by(context: &Arc<Context>, firing: &Firing) -> bool {
         at: Some(element.clone()),
         view: View::None,
         ack_token: Some(engine::ACK_ALL.to_owned()),
+        made: None,
     };
     match Box::pin(start::start(context, start, None)).await {
         Ok(_) => true,

@@ -157,6 +157,7 @@ impl Pass {
             at: Some(element.clone()),
             view: View::None,
             ack_token: Some(engine::ACK_ALL.to_owned()),
+            made: None,
         };
         let started = Box::pin(start::start(&self.context, start, None)).await;
         if let Err(failure) = &started

@@ -33,6 +33,7 @@ async fn an_instance_starts_is_claimed_and_completed() {
             request_id: None,
             view: engine::View::Full,
             ack_token: None,
+            made: None,
         })
         .await
         .unwrap();
@@ -153,6 +154,7 @@ async fn a_request_id_gets_its_first_reply_for_ever() {
         request_id: Some(for_complete),
         view: engine::View::Full,
         ack_token: None,
+        made: None,
     };
     let once = partition.ask(ask()).await.unwrap();
     complete(&partition, instance, "b").await.unwrap();

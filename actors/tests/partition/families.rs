@@ -144,6 +144,7 @@ async fn a_reply_says_where_callers_and_children_stand_and_so_does_its_repeat() 
         request_id: Some(Uuid::from_u128(3)),
         view: engine::View::Full,
         ack_token: None,
+        made: None,
     };
     let done = partition.ask(ask()).await.unwrap();
     let told = reply(done.clone());

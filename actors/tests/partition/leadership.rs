@@ -94,6 +94,7 @@ async fn stopping_answers_everybody_who_waits() {
             request_id: None,
             view: engine::View::Full,
             ack_token: None,
+            made: None,
         }),
         spawn(Ask::Command {
             instance,
@@ -101,6 +102,7 @@ async fn stopping_answers_everybody_who_waits() {
             request_id: None,
             view: engine::View::Full,
             ack_token: None,
+            made: None,
         }),
         spawn(Ask::Start(start_of("p", None))),
         spawn(poll_of("pay", 1, 1_000, 50_000)),

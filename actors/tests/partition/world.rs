@@ -155,7 +155,7 @@ impl Data {
     fn apply(&mut self, record: Record) -> Applied {
         self.position += 1;
         match record {
-            Record::Order(..) => unreachable!("the node places orders"),
+            Record::Order(..) | Record::Access(_) => unreachable!("the node writes these"),
             Record::Batch(batch) => self.apply_batch(batch),
             Record::Remove(_) => unreachable!("removals are tested with the real store"),
             Record::Deploy(deploy) => {
@@ -684,6 +684,7 @@ pub(crate) fn start_of(definition: &str, business_key: Option<&str>) -> Start {
         request_id: None,
         view: engine::View::Full,
         ack_token: None,
+        made: None,
     }
 }
 
@@ -725,6 +726,7 @@ pub(crate) async fn command(
             request_id,
             view: engine::View::Full,
             ack_token: None,
+            made: None,
         })
         .await
         .map(reply)

@@ -9,7 +9,7 @@ use crate::Variables;
 use crate::cli::report::Failure;
 
 /// Longest allowed duration.
-const DURATION_MAX: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+const DURATION_MAX: Duration = Duration::from_secs(3_660 * 24 * 60 * 60);
 
 /// The variables in the arguments. If a name comes twice, the later value counts.
 pub(super) fn variables_of<'a>(
@@ -78,11 +78,12 @@ pub(crate) fn duration(text: &str) -> Result<Duration, String> {
         "s" => 1_000,
         "m" => 60_000,
         "h" => 3_600_000,
+        "d" => 86_400_000,
         _ => return Err(wrong()),
     };
     let duration = Duration::from_millis(number.saturating_mul(millis));
     if duration > DURATION_MAX {
-        return Err(format!("`{text}` is longer than 30 days"));
+        return Err(format!("`{text}` is longer than ten years"));
     }
     Ok(duration)
 }

@@ -71,6 +71,13 @@ async fn until_led(caught_up: bool, flags: &Flags) -> Result<(), Failure> {
     let mut target: Option<BTreeMap<u32, u64>> = None;
     loop {
         let view = look(flags).await?;
+        if let Some((_, Err(error))) = view
+            .answers
+            .iter()
+            .find(|it| it.1.as_ref().is_err_and(|it| it.kind == crate::ErrorKind::NotAuthorized))
+        {
+            return Err(error.clone().into());
+        }
         let problem = match view.not_led() {
             None if !caught_up => return show(flags, &view.document(), status_text),
             None => match view.behind(target.get_or_insert_with(|| view.last_indexes())) {
@@ -97,8 +104,12 @@ struct View {
 /// Asks every endpoint at once.
 async fn look(flags: &Flags) -> Result<View, Failure> {
     let timeout = flags.timeout.unwrap_or(STATUS_TIMEOUT).min(STATUS_TIMEOUT);
-    let options =
-        Options { call_timeout: timeout, attempt_timeout: timeout, connect_timeout: timeout };
+    let options = Options {
+        call_timeout: timeout,
+        attempt_timeout: timeout,
+        connect_timeout: timeout,
+        ..flags.options()
+    };
     let mut calls = Vec::new();
     for endpoint in &flags.endpoint {
         let client = Client::connect(vec![endpoint.clone()], options.clone()).await?;

@@ -160,14 +160,11 @@ pub(super) fn command(entry: &Entry) -> clap::Command {
             Form::Message(inner) => {
                 let needed: Vec<&Field> =
                     inner.iter().filter(|it| json::is_needed(&it.of)).collect();
-                let is_operator = json::is_needed(&field.of);
+
                 command.args(inner.iter().map(|it| {
                     let others = needed.iter().filter(|other| other.flag != it.flag);
                     let arg = argument(entry, it, &places);
-                    match is_operator {
-                        true => arg.required(json::is_needed(&it.of)),
-                        false => arg.requires_all(others.map(|other| other.flag.clone())),
-                    }
+                    arg.requires_all(others.map(|other| other.flag.clone()))
                 }))
             }
             Form::Switches => command.args(switches(&field)),
@@ -264,7 +261,7 @@ fn argument(entry: &Entry, field: &Field, places: &[String]) -> Arg {
         Form::Duration => {
             let (help, _) = help.split_once([',', ';']).unwrap_or((&help, ""));
             let help = help.trim_end_matches(" in milliseconds");
-            let help = format!("{help}, such as 500ms, 30s, 10m or 24h");
+            let help = format!("{help}, such as 500ms, 30s, 24h or 90d");
             arg.value_name("TIME").value_parser(duration).help(help)
         }
         Form::Text if json::form(&field.of) == json::JsonForm::Time => {

@@ -1,11 +1,12 @@
 //! The flags that every command has. They may come before or after the command's own flags.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 
-use crate::Options;
 use crate::cli::arguments::duration;
+use crate::{Credentials, Options};
 
 /// Flags of every command.
 #[derive(Debug, Clone, Args)]
@@ -46,6 +47,35 @@ pub struct Flags {
         help_heading = "Flags of every command"
     )]
     pub timeout: Option<Duration>,
+    /// The authority of the nodes, if the system does not know it. A token comes from QUORATE_TOKEN
+    #[arg(
+        long,
+        global = true,
+        env = "QUORATE_AUTHORITY",
+        value_name = "FILE",
+        help_heading = "Flags of every command"
+    )]
+    pub authority: Option<PathBuf>,
+    /// A client certificate
+    #[arg(
+        long,
+        global = true,
+        env = "QUORATE_CERTIFICATE",
+        value_name = "FILE",
+        requires = "certificate_key",
+        help_heading = "Flags of every command"
+    )]
+    pub certificate: Option<PathBuf>,
+    /// Its private key
+    #[arg(
+        long,
+        global = true,
+        env = "QUORATE_CERTIFICATE_KEY",
+        value_name = "FILE",
+        requires = "certificate",
+        help_heading = "Flags of every command"
+    )]
+    pub certificate_key: Option<PathBuf>,
 }
 
 /// How an answer is printed.
@@ -61,6 +91,17 @@ impl Flags {
     /// The client options for these flags.
     pub(crate) fn options(&self) -> Options {
         let options = Options::default();
-        Options { call_timeout: self.timeout.unwrap_or(options.call_timeout), ..options }
+        let credentials = Credentials {
+            // It has no flag, because other users of the machine can read flags.
+            token: std::env::var("QUORATE_TOKEN").ok().filter(|it| !it.is_empty()),
+            password: None,
+            authority: self.authority.clone(),
+            certificate: self.certificate.clone().zip(self.certificate_key.clone()),
+        };
+        Options {
+            credentials,
+            call_timeout: self.timeout.unwrap_or(options.call_timeout),
+            ..options
+        }
     }
 }

@@ -5,6 +5,7 @@
 //! anything: a command makes one or a few calls of [`Client`] and prints the answers.
 
 mod arguments;
+mod access;
 mod cluster;
 mod fields;
 mod flags;
@@ -33,7 +34,7 @@ Standard output is data, standard error is talk. Colours are off if NO_COLOR is 
 
 /// First words of all commands, in the order of the help. The text describes a first word that has
 /// several commands.
-const FIRST: [(&str, &str); 19] = [
+const FIRST: [(&str, &str); 28] = [
     ("deploy", ""),
     ("definition", "Read what was deployed"),
     ("start", "Start an instance, which runs to its first waiting nodes"),
@@ -51,6 +52,15 @@ const FIRST: [(&str, &str); 19] = [
     ("decision", "Read and evaluate decisions"),
     ("directory", "Keep people and departments, and who is away"),
     ("handover", ""),
+    ("whoami", ""),
+    ("sign-in", ""),
+    ("sign-out", ""),
+    ("token", "Make and revoke the tokens of systems"),
+    ("role", "Give rights to groups and people"),
+    ("user", "Keep the passwords of local users"),
+    ("audit", ""),
+    ("person", "Hand out and erase the data of a person"),
+    ("hold", "Forbid to erase the data of a person"),
     ("cluster", "Look at the nodes and partitions"),
     ("call", ""),
 ];

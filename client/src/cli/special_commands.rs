@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::Client;
+use crate::cli::access::{self, Audit, SetPassword, SignIn};
 use crate::cli::arguments::{json_of, read_file};
 use crate::cli::cluster::{self, Status, Wait};
 use crate::cli::flags::{Flags, OutputFormat};
@@ -70,6 +71,15 @@ pub(super) const SPECIAL: &[Special] = &[
     }),
     special("feed", Feed::augment_args, |it, client, flags| {
         Box::pin(feed(read(it), client, flags))
+    }),
+    special("sign-in", SignIn::augment_args, |it, _, flags| {
+        Box::pin(access::sign_in(read(it), flags))
+    }),
+    special("user password", SetPassword::augment_args, |it, client, flags| {
+        Box::pin(access::set_password(read(it), client, flags))
+    }),
+    special("audit", Audit::augment_args, |it, client, _| {
+        Box::pin(access::audit(read(it), client))
     }),
     special("cluster status", Status::augment_args, |it, _, flags| {
         Box::pin(cluster::status(read(it), flags))
@@ -197,6 +207,7 @@ async fn trace(command: Trace, client: &Client, flags: &Flags) -> Result<(), Fai
 /// The other fields of a trace entry, in one cell.
 fn detail(entry: &Value) -> String {
     let names = [
+        "through",
         "decision",
         "opinion",
         "to",
@@ -256,9 +267,9 @@ struct Handover {
     from: String,
     /// The person who gets it
     to: String,
-    /// The administrator who hands the work over
+    /// The administrator who hands the work over; not needed after signing in
     #[arg(long)]
-    user: String,
+    user: Option<String>,
     /// A group the person acts in; may be given several times
     #[arg(long = "group", value_name = "GROUP", value_delimiter = ',')]
     groups: Vec<String>,
@@ -281,7 +292,10 @@ async fn handover(command: Handover, client: &Client, flags: &Flags) -> Result<(
     talk(&format!("request id: {id}"));
     let mut request = v1::HandoverRequest {
         request_id: Some(id.to_string()),
-        operator: Some(v1::Operator { user: command.user, groups: command.groups }),
+        operator: Some(v1::Operator {
+            user: command.user.unwrap_or_default(),
+            groups: command.groups,
+        }),
         from: command.from,
         to: command.to,
         reason: command.reason,

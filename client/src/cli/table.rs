@@ -219,7 +219,43 @@ pub(super) const TABLE: &[Entry] = &[
     entry("directory remove-department", "RemoveDepartment", views::directory_change),
     entry("directory mute", "MuteNotices", views::directory_change).flags(&[("muted", "notices")]),
     entry("directory away", "SetAbsences", views::directory_change),
+    entry("whoami", "WhoAmI", |it| {
+        list(
+            it,
+            if it["tenant"].is_null() {
+                "user, groups, rights, credentials"
+            } else {
+                "user, tenant, groups, rights, credentials"
+            },
+        )
+    }),
+    entry("sign-out", "SignOut", done),
+    entry("token create", "CreateToken", |it| it["secret"].as_str().unwrap_or_default().to_owned())
+        .flags(&[("owner", "for"), ("rights", "may"), ("lasts_ms", "expires")])
+        .defaults(&[("lasts_ms", "90d")]),
+    entry("token list", "ListTokens", |it| {
+        table(&it["tokens"], "id, owner as for, rights as may, made_by, expires_at as expires")
+    }),
+    entry("token revoke", "RevokeToken", done),
+    entry("role set", "SetRole", done)
+        .flags(&[("rights", "may"), ("people", "person")])
+        .must("may"),
+    entry("role list", "ListRoles", |it| {
+        table(&it["roles"], "name, rights as may, groups, people")
+    }),
+    entry("role remove", "RemoveRole", done),
+    entry("user list", "ListUsers", |it| list(it, "users")),
+    entry("user remove", "RemoveUser", done),
+    entry("person export", "ExportPerson", pretty),
+    entry("person erase", "ErasePerson", |it| list(it, "removed, kept")),
+    entry("hold set", "SetHold", done),
+    entry("hold list", "ListHolds", |it| table(&it["holds"], "person_id as person, reason")),
+    entry("hold release", "ReleaseHold", done),
 ];
+
+fn done(_: &Value) -> String {
+    "done".to_owned()
+}
 
 impl Entry {
     const fn places(self, places: &'static [&'static str]) -> Self {

@@ -14,6 +14,7 @@ async fn client(addresses: Vec<String>) -> Client {
         call_timeout: Duration::from_secs(20),
         attempt_timeout: Duration::from_millis(500),
         connect_timeout: Duration::from_secs(2),
+        ..Options::default()
     };
     Client::connect(addresses, options).await.unwrap()
 }

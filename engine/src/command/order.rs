@@ -22,6 +22,8 @@ pub struct Order {
     pub reason: Option<String>,
     /// Digest of the request. It shows if another request comes under the same id.
     pub digest: Digest,
+    /// The system through which it was placed, for the traces.
+    pub made: Option<crate::RequestMade>,
 }
 
 /// What an order does with each item.

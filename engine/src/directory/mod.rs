@@ -117,7 +117,8 @@ impl Directory {
     }
 
     /// True if a person may get work. People who are not in the directory are accepted unchanged.
-    pub(crate) fn is_active(&self, user: &str) -> bool {
+    #[must_use]
+    pub fn is_active(&self, user: &str) -> bool {
         match self.people.get(user) {
             Some(person) => !person.disabled,
             None => !self.removed.contains_key(user),

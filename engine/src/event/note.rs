@@ -12,6 +12,7 @@ facts! {
         CopySent(NewCopy),
         CopyRead(CopyRead),
         Commented(Commented),
+        RequestMade(RequestMade),
     }
 }
 
@@ -69,4 +70,13 @@ pub struct Attachment {
     pub reference: String,
     /// Digest of its content, as the system that stores it reports it.
     pub digest: Option<String>,
+}
+
+/// Who has asked for the step that ends with this fact.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RequestMade {
+    /// The person or system that acted.
+    pub by: String,
+    /// The system that has signed in and named that person.
+    pub through: Option<String>,
 }

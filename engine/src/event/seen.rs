@@ -39,7 +39,9 @@ impl Event {
             Self::Back(event) => {
                 !matches!(event, BackEvent::StraightBackPlanned(_) | BackEvent::Readmitted(_))
             }
-            Self::Note(event) => !matches!(event, NoteEvent::CopyRead(_)),
+            Self::Note(event) => {
+                !matches!(event, NoteEvent::CopyRead(_) | NoteEvent::RequestMade(_))
+            }
             Self::Dispatch(_) | Self::Job(JobEvent::Scheduled(_) | JobEvent::Updated(_)) => false,
             Self::Token(_)
             | Self::Task(_)

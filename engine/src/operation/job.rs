@@ -15,7 +15,7 @@ use crate::flow::region;
 use crate::instance::Job;
 use crate::key::{LocalId, Millis};
 use crate::rejection::Rejection;
-use crate::{JobUpdated, LocalsSet, UpdateJob, people};
+use crate::{JobUpdated, UpdateJob, people};
 
 pub(crate) fn activate(
     ctx: &mut Ctx<'_>,

@@ -184,7 +184,12 @@ pub(crate) fn check_candidate(
 /// True for administrators of all instances, and for those that the process names.
 pub(crate) fn is_admin(ctx: &Ctx<'_>, operator: &Operator) -> bool {
     let admins = &ctx.model.definition().policies.admins;
-    operator.groups.iter().any(|group| group == crate::ADMIN_GROUP || admins.contains(group))
+    let key = Some(ctx.model.definition().key.as_str());
+    operator.groups.iter().any(|group| {
+        group == crate::ADMIN_GROUP
+            || group.strip_prefix(crate::ADMIN_OF) == key
+            || admins.contains(group)
+    })
 }
 
 /// Refuses everybody but those administrators.

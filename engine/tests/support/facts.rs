@@ -445,6 +445,7 @@ fn note(event: &NoteEvent) -> String {
     match event {
         NoteEvent::CopySent(copy) => format!("copy to {}", copy.to),
         NoteEvent::CopyRead(CopyRead { user, .. }) => format!("copy read by {user}"),
+        NoteEvent::RequestMade(it) => format!("asked by {}", it.by),
         NoteEvent::Commented(Commented { by, text, .. }) => format!("{by} says {text}"),
     }
 }

@@ -13,7 +13,7 @@ pub(crate) type Answered<T> = Result<T, ApiError>;
 
 /// Why a request has no answer. It is boxed, because every call can return one and few do.
 #[derive(Debug, Clone)]
-pub(crate) struct ApiError(Box<v1::ErrorDetail>);
+pub(crate) struct ApiError(pub(super) Box<v1::ErrorDetail>);
 
 /// A kind of refusal with its statuses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,6 +43,7 @@ pub(crate) const INTERNAL: &str = "INTERNAL";
 pub(crate) fn class_of(code: &str) -> Class {
     let (grpc, http) = match code {
         INVALID_ARGUMENT => (tonic::Code::InvalidArgument, 400),
+        "UNAUTHENTICATED" => (tonic::Code::Unauthenticated, 401),
         "NOT_AUTHORIZED" | "NOT_AUTHORIZED_TO_START" => (tonic::Code::PermissionDenied, 403),
         "REASON_REQUIRED" | "OPINION_REQUIRED" | "SIGNATURE_REQUIRED" | "FIELD_REQUIRED" => {
             (tonic::Code::InvalidArgument, 422)

@@ -1,8 +1,9 @@
 //! The APIs of a node: gRPC and REST on one port.
 //!
-//! This module converts and checks, and decides nothing. Every request goes to the router through
-//! `Api::ask` or `Api::read`.
+//! This module converts and checks, and decides nothing about a process. Every request goes to the router
+//! through `Api::ask` or `Api::read`, where its rights are checked.
 
+pub(crate) mod access;
 mod check;
 mod cursor;
 mod directory;
@@ -61,6 +62,10 @@ pub struct Api {
     count: Arc<CountFn>,
     /// The sources of events, for the webhooks among them.
     pub(crate) inbound: Arc<endpoints::Sources>,
+    /// True if callers must sign in.
+    pub(crate) is_guarded: bool,
+    /// The call that it serves. Without one, it serves the node itself, which may do everything.
+    call: Option<Arc<access::Call>>,
 }
 
 impl Api {
@@ -79,6 +84,8 @@ impl Api {
             ready,
             count: Arc::new(|_, _, _| ()),
             inbound: Arc::default(),
+            is_guarded: false,
+            call: None,
         }
     }
 
@@ -98,6 +105,7 @@ impl Api {
     ) -> impl Service<Request<B>, Response = Response, Error = Infallible, Future: Send + 'static>
     + Clone
     + Send
+    + Sync
     + 'static
     where
         B: HttpBody<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
@@ -105,8 +113,8 @@ impl Api {
         let standard = methods::standard_services(&self).merge(inbound::router(self.clone()));
         let services = Arc::new(methods::Services::of(self));
         let public = services.clone();
-        let gateway = gateway::router(Arc::new(move |path, request| {
-            rest::call_encoded(&public, path, &request).boxed()
+        let gateway = gateway::router(Arc::new(move |path, request, caller| {
+            rest::call_encoded(&public, path, &request, caller.clone()).boxed()
         }));
         let others = standard
             .merge(gateway)
@@ -145,9 +153,16 @@ impl Api {
 
     /// Sends a request. Leaves out decisions of the standing that a caller who knows this version
     /// has seen.
-    async fn ask_since(&self, ask: Ask, known: Option<u64>) -> Answered<Replied> {
+    async fn ask_since(&self, mut ask: Ask, known: Option<u64>) -> Answered<Replied> {
         self.serving()?;
+        if let Some(call) = &self.call {
+            Box::pin(call.check_ask(&mut ask)).await?;
+        }
+        let changes_people = self.call.is_some() && matches!(ask, Ask::Directory(_));
         let mut answered = (self.ask)(ask).await;
+        if changes_people {
+            access::settle().await;
+        }
         let standing = match &mut answered {
             Ok((_, Answer { body: AnswerBody::Reply(reply), .. })) => Some(&mut reply.standing),
             Err(Failure::Rejected { standing, .. }) => standing.as_deref_mut(),
@@ -178,7 +193,10 @@ impl Api {
     ) -> Answered<(Vec<v1::Position>, Found)> {
         let freshness = check::freshness(freshness)?;
         self.serving()?;
-        let ReadAnswer { positions, found } = (self.read)(Read { query, freshness }).await?;
+        let ReadAnswer { positions, found } = match &self.call {
+            Some(call) => Box::pin(call.read(Read { query, freshness })).await?,
+            None => (self.read)(Read { query, freshness }).await?,
+        };
         Ok((positions.into_iter().map(convert::position).collect(), found))
     }
 

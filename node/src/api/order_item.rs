@@ -17,6 +17,7 @@ pub(crate) fn ask(order: &Order, id: Option<Uuid>, item: Key) -> Ask {
         request_id: id.map(|id| Uuid::new_v5(&id, &item.0.to_be_bytes())),
         view: View::Brief,
         ack_token: None,
+        made: order.made.clone(),
     }
 }
 

@@ -23,6 +23,26 @@ impl Config {
     /// # Errors
     /// The first thing that is wrong, with its code.
     pub fn check(&self, insecure: bool) -> Result<Addresses, Coded> {
+        self.check_tenant()?;
+        for tenant in &self.tenants {
+            tenant.check_tenant().map_err(|error| tenant.source.placed(error))?;
+        }
+        self.check_security()?;
+        let addresses = Addresses {
+            client: address("listen.client", &self.listen.client)?,
+            peer: address("listen.peer", &self.listen.peer)?,
+            admin: address("listen.admin", &self.listen.admin)?,
+        };
+        apart(&addresses)?;
+        let is_secure = self.tls()?.is_some() && self.has_sign_in();
+        if !is_secure && !insecure {
+            loopback(&addresses)?;
+        }
+        Ok(addresses)
+    }
+
+    fn check_tenant(&self) -> Result<(), Coded> {
+        self.check_sign_in()?;
         for check in [node, cluster, peers, raft, limits, retention, log] {
             check(self)?;
         }
@@ -36,16 +56,7 @@ impl Config {
                 "console.url must begin with http:// or https://",
             ));
         }
-        let addresses = Addresses {
-            client: address("listen.client", &self.listen.client)?,
-            peer: address("listen.peer", &self.listen.peer)?,
-            admin: address("listen.admin", &self.listen.admin)?,
-        };
-        apart(&addresses)?;
-        if !insecure {
-            loopback(&addresses)?;
-        }
-        Ok(addresses)
+        Ok(())
     }
 
     /// The sources of events, with their secrets.
@@ -70,7 +81,11 @@ impl Config {
 }
 
 /// Refuses the configuration with this code, unless `is_fine`.
-fn need(is_fine: bool, code: &'static str, message: impl Into<String>) -> Result<(), Coded> {
+pub(super) fn need(
+    is_fine: bool,
+    code: &'static str,
+    message: impl Into<String>,
+) -> Result<(), Coded> {
     if is_fine { Ok(()) } else { Err(Coded::config(code, message)) }
 }
 
@@ -149,6 +164,9 @@ fn limits(config: &Config) -> Result<(), Coded> {
     let limits = &config.limits;
     for (key, found, allowed) in [
         ("limits.request_timeout_ms", limits.request_timeout_ms, 1..=u64::MAX),
+        ("limits.requests_per_s", limits.requests_per_s.into(), 1..=u64::MAX),
+        ("limits.connections_per_address", limits.connections_per_address, 1..=u64::MAX),
+        ("limits.read_timeout_ms", limits.read_timeout_ms, 100..=3_600_000),
         ("limits.in_flight_max", limits.in_flight_max, 1..=u64::MAX),
         ("limits.requests_kept_hours", limits.requests_kept_hours, REQUESTS_KEPT_HOURS),
     ] {
@@ -218,9 +236,9 @@ fn apart(addresses: &Addresses) -> Result<(), Coded> {
 fn loopback(addresses: &Addresses) -> Result<(), Coded> {
     for (key, address) in listens(addresses) {
         let message = format!(
-            "{key} is {address}, which other machines can reach, and there is no authentication yet: \
-             anybody who can connect can do anything. Use 127.0.0.1, or pass --insecure if the \
-             network is closed to others"
+            "{key} is {address}, which other machines can reach, but the node lacks TLS or a way to sign \
+             in. Set [tls] and access.root_token_file as docs/security.md shows, use 127.0.0.1, or pass \
+             --insecure if the network is closed to others"
         );
         need(address.ip().is_loopback(), "LISTEN_INSECURE", message)?;
     }

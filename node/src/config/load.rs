@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use toml::{Table, Value};
 
-use super::{Config, settings};
+use super::{Config, settings, tenants};
 use crate::exit_error::Coded;
 
 /// Environment variables with this prefix and a double underscore are settings.
@@ -26,6 +26,8 @@ pub struct Source {
     pub env: Vec<(String, String)>,
     /// Flags: `section.key` and value, in order.
     pub flags: Vec<(String, String)>,
+    /// The tenant whose configuration is wanted. Empty for that of the server.
+    pub tenant: String,
 }
 
 /// Reads file, environment and flags. Later sources override earlier ones.
@@ -34,14 +36,10 @@ pub struct Source {
 /// If the file can't be read, a key does not exist, or a value is of the wrong type.
 pub fn load(source: &Source) -> Result<Config, Coded> {
     let schema = schema();
-    let mut table = match &source.file {
-        Some(path) => {
-            let table = read(path)?;
-            check_file(&schema, &table, &path.display().to_string())?;
-            table
-        }
-        None => Table::new(),
-    };
+    let mut table = source.file.as_ref().map(read).transpose()?.unwrap_or_default();
+    let (tenants, place) =
+        (tenants::take(&mut table)?, source.file.clone().unwrap_or_default().display().to_string());
+    check_file(&schema, &table, &place)?;
     for (name, text) in &source.env {
         let Some(path) = name.strip_prefix(ENV_PREFIX) else { continue };
         let Some((section, key)) = path.split_once("__") else { continue };
@@ -55,6 +53,24 @@ pub fn load(source: &Source) -> Result<Config, Coded> {
         })?;
         set(&schema, &mut table, section, key, text, "--set")?;
     }
+    let mut server = built(table.clone(), source)?;
+    for (tenant, own) in tenants {
+        let source = Source { tenant, ..source.clone() };
+        let config = check_file(&schema, &own, &place)
+            .and_then(|()| built(tenants::merged(table.clone(), own)?, &source));
+        server.tenants.push(tenants::set_apart(config.map_err(|error| source.placed(error))?));
+    }
+    if source.tenant.is_empty() {
+        return Ok(server);
+    }
+    let found = server.tenants.into_iter().find(|it| it.source.tenant == source.tenant);
+    found.ok_or_else(|| {
+        source.placed(Coded::config("CONFIG_TENANT", "it has left the file; restart the node"))
+    })
+}
+
+/// The configuration of checked sections.
+fn built(table: Table, source: &Source) -> Result<Config, Coded> {
     let config: Config = table.try_into().expect("each value was checked");
     let endpoints =
         config.endpoints.iter().map(|(name, it)| (format!("endpoints.{name}"), it.clone()));

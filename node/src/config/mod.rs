@@ -6,9 +6,12 @@ mod check;
 mod load;
 mod log_filter;
 mod settings;
+mod security;
+mod tenants;
 
 pub use load::{Source, load};
 pub use log_filter::log_filter;
+pub use security::AccessConfig;
 pub use settings::dump;
 
 use std::collections::BTreeMap;
@@ -16,11 +19,12 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use access::{LdapConfig, OidcConfig, TlsConfig};
 use endpoints::{EndpointConfig, InboundConfig, OutboundConfig};
 use serde::{Deserialize, Serialize};
 
 /// The whole configuration of a node.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
     /// This node.
@@ -47,6 +51,17 @@ pub struct Config {
     pub engine: EngineConfig,
     /// Where people work.
     pub console: ConsoleConfig,
+    /// `[tls]`
+    pub tls: TlsConfig,
+    /// `[access]`
+    pub access: AccessConfig,
+    /// `[oidc]`
+    pub oidc: OidcConfig,
+    /// `[ldap]`
+    pub ldap: LdapConfig,
+    /// The configurations that follow from `[tenants.NAME]`.
+    #[serde(skip)]
+    pub tenants: Vec<Config>,
     /// Where all this comes from, so that the endpoints can be read again.
     #[serde(skip)]
     pub source: Source,
@@ -170,6 +185,12 @@ pub struct LimitsConfig {
     pub poll_wait_ms_max: u64,
     /// Shortest time for which a repeat of a request gets the first reply.
     pub requests_kept_hours: u64,
+    /// Most requests a second of one caller who has signed in, on one node.
+    pub requests_per_s: u32,
+    /// Most connections from one address to one port.
+    pub connections_per_address: u64,
+    /// Longest wait for a handshake, for the first request of a connection, and for a header or body.
+    pub read_timeout_ms: u64,
 }
 
 impl Default for LimitsConfig {
@@ -180,6 +201,9 @@ impl Default for LimitsConfig {
             disk_free_bytes_min: 256 * 1024 * 1024,
             poll_wait_ms_max: 60_000,
             requests_kept_hours: 24,
+            requests_per_s: 20_000,
+            connections_per_address: 5_000,
+            read_timeout_ms: 30_000,
         }
     }
 }

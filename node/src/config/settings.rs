@@ -1,7 +1,9 @@
 //! Meaning and allowed values of every setting. Refusals, `quorate config dump` and the table in
 //! the operators' guide are made from this list.
 
-use super::Config;
+use std::collections::BTreeMap;
+
+use super::{Config, tenants};
 
 /// One setting.
 struct Setting {
@@ -17,7 +19,7 @@ const fn of(key: &'static str, allowed: &'static str, meaning: &'static str) -> 
     Setting { key, allowed, meaning }
 }
 
-const ADDRESS: &str = "`ip:port`; beyond loopback only with `--insecure`";
+const ADDRESS: &str = "`ip:port`; beyond loopback only with TLS and a root token, or `--insecure`";
 const NUMBER: &str = "a whole number";
 
 /// Every setting, in the order in which people read them.
@@ -115,6 +117,50 @@ const SETTINGS: &[Setting] = &[
         "a path",
         "folder with one file for each `{{secrets.NAME}}` of HTTP tasks",
     ),
+    of(
+        "limits.requests_per_s",
+        "a whole number from 1",
+        "most requests a second of one caller who has signed in, on one node",
+    ),
+    of(
+        "limits.connections_per_address",
+        "a whole number from 1",
+        "most connections from one address to one port",
+    ),
+    of(
+        "limits.read_timeout_ms",
+        "100 to 3600000",
+        "longest wait for a handshake, a first request, a header or a body",
+    ),
+    of("tls.certificate", "a path", "certificate of this node"),
+    of("tls.key", "a path", "its private key"),
+    of("tls.authority", "a path", "authorities of the nodes"),
+    of("tls.public_certificate", "a path", "another certificate for the client and admin ports"),
+    of("tls.public_key", "a path", "its private key"),
+    of("tls.client_authority", "a path", "authorities of client certificates"),
+    of("access.root_token_file", "a path", "token with every right; turns signing in on"),
+    of("access.organization", "a text", "organization whose client certificates count"),
+    of("access.session_hours", "1 to 720", "how long a session lasts"),
+    of("oidc.issuer", "a URL", "provider of OpenID Connect"),
+    of("oidc.audience", "a text", "what its access tokens have in `aud`"),
+    of("oidc.algorithms", "a list of texts", "signatures that count"),
+    of("oidc.user_claim", "a text", "claim with the id of the person"),
+    of("oidc.groups_claim", "a text", "claim with the groups; may be a path with dots"),
+    of("oidc.authority", "a path", "authorities of the provider, if not those of the system"),
+    of("oidc.client_id", "a text", "client under which browsers sign in"),
+    of("oidc.client_secret_file", "a path", "its secret, unless it is a public client"),
+    of("oidc.scopes", "a list of texts", "scopes that browsers ask for"),
+    of("ldap.url", "`ldaps://host` or `ldap://host`", "server that has the directory"),
+    of("ldap.authority", "a path", "its authorities, if not those of the system"),
+    of("ldap.bind_dn", "a text", "account that reads"),
+    of("ldap.password_file", "a path", "its password"),
+    of("ldap.base", "a text", "where the search begins"),
+    of("ldap.people", "an LDAP filter", "finds the people"),
+    of("ldap.groups", "an LDAP filter", "finds the groups"),
+    of("ldap.departments", "an LDAP filter", "finds the departments"),
+    of("ldap.id_attribute", "a text", "attribute with the id of a person"),
+    of("ldap.pause_seconds", "a whole number from 1", "pause between two readings"),
+    of("ldap.removes_max", "a whole number", "how many may leave at once, if more than a tenth"),
 ];
 
 /// Allowed values of a key in a section.
@@ -139,6 +185,13 @@ pub fn dump(config: &Config) -> String {
         text.push_str(line);
         text.push('\n');
     }
+    for tenant in &config.tenants {
+        let named = BTreeMap::from([(&tenant.source.tenant, tenants::shown(config, tenant))]);
+        text += &format!(
+            "\n{}",
+            toml::to_string(&BTreeMap::from([("tenants", named)])).expect("these are tables")
+        );
+    }
     text
 }
 
@@ -158,15 +211,8 @@ mod tests {
     fn default_of(defaults: &Table, setting: &Setting) -> String {
         let (section, key) = setting.key.split_once('.').unwrap();
         match (setting.key, &defaults[section].get(key)) {
-            (
-                "node.id"
-                | "cluster.id"
-                | "cluster.peers"
-                | "retention.export"
-                | "console.url"
-                | "outbound.http_task_secrets",
-                _,
-            ) => "none".into(),
+            ("node.id" | "cluster.peers", _) => "none".into(),
+            (_, Some(Value::String(text))) if text.is_empty() => "none".into(),
             (_, Some(Value::String(text))) => format!("`{text}`"),
             (_, Some(value)) => value.to_string(),
             (key, None) => panic!("{key} is no setting"),

@@ -4,8 +4,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use access::Tls;
 use futures::StreamExt;
 use futures::future::BoxFuture;
+use hyper_util::rt::TokioIo;
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+use tokio_util::either::Either;
 use tokio_util::sync::CancellationToken;
 use tonic::client::Grpc;
 use tonic::codegen::http::uri::PathAndQuery;
@@ -26,6 +31,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The greetings of this node, and what happens with the greetings of others.
 #[derive(Clone)]
 pub(crate) struct Greeter {
+    /// The certificates of this node, if it has any.
+    pub(crate) tls: Option<Arc<Tls>>,
     /// The greeting for the node with this id.
     pub(crate) greet: Arc<dyn Fn(u64) -> Hello + Send + Sync>,
     /// Called with a greeting before the new connection carries any call.
@@ -67,7 +74,11 @@ impl Link {
         // However this future ends, the stream must end too. Otherwise the peer would think that it
         // is alive.
         let _closing = Closing(outbox.clone());
-        let open = tokio::time::timeout(CONNECT_TIMEOUT, self.open(&hello, &outbox)).await;
+        let open = tokio::time::timeout(
+            CONNECT_TIMEOUT,
+            Box::pin(self.open(greeter.tls.as_deref(), &hello, &outbox)),
+        )
+        .await;
         let (greeting, mut answers) = match open {
             Ok(Ok(open)) => open,
             Ok(Err(reason)) => return self.lost(false, reason),
@@ -100,10 +111,11 @@ impl Link {
 
     async fn open(
         &self,
+        tls: Option<&Tls>,
         hello: &Hello,
         outbox: &Outbox,
     ) -> Result<(Hello, tonic::Streaming<Frames>), String> {
-        let channel = self.channel().await?;
+        let channel = self.channel(tls).await?;
         let mut grpc = Grpc::new(channel)
             .max_decoding_message_size(2 * FRAME_BYTES_MAX)
             .max_encoding_message_size(2 * FRAME_BYTES_MAX);
@@ -123,17 +135,29 @@ impl Link {
         Ok((greeting, answers))
     }
 
-    async fn channel(&self) -> Result<Channel, String> {
+    async fn channel(&self, tls: Option<&Tls>) -> Result<Channel, String> {
         let endpoint = Endpoint::from_shared(format!("http://{}", self.address()))
             .map_err(|error| error.to_string())?
-            .tcp_nodelay(true)
-            .connect_timeout(CONNECT_TIMEOUT)
             .initial_stream_window_size(WINDOW_BYTES)
             .initial_connection_window_size(WINDOW_BYTES)
             .http2_keep_alive_interval(KEEPALIVE_INTERVAL)
             .keep_alive_timeout(KEEPALIVE_TIMEOUT)
             .keep_alive_while_idle(true);
-        endpoint.connect().await.map_err(|error| {
+        let target = (self.address().to_owned(), tls.map(|tls| tls.dial(self.node())));
+        let dial = tower::service_fn(move |_| {
+            let (address, tls) = target.clone();
+            async move {
+                let stream = TcpStream::connect(address).await?;
+                stream.set_nodelay(true)?;
+                std::io::Result::Ok(TokioIo::new(match tls {
+                    Some((config, name)) => Either::Left(Box::new(
+                        TlsConnector::from(config).connect(name, stream).await?,
+                    )),
+                    None => Either::Right(stream),
+                }))
+            }
+        });
+        endpoint.connect_with_connector(dial).await.map_err(|error| {
             // The outer text is always "transport error", so the inner one is used.
             std::error::Error::source(&error).map_or_else(|| error.to_string(), ToString::to_string)
         })

@@ -13,7 +13,7 @@ const REFUSAL_LOG_PAUSE: Duration = Duration::from_secs(30);
 
 /// The nodes connected to this one.
 pub(crate) struct Guests {
-    cluster: String,
+    pub(super) cluster: String,
     node: u64,
     boot: Uuid,
     known: Vec<u64>,

@@ -3,7 +3,6 @@
 //! The calls of one connection run concurrently in the task of the connection. Only calls that may
 //! take long ([`Kind::Read`]) get their own task.
 
-use std::convert::Infallible;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -14,20 +13,15 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::{Stream, StreamExt};
-use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
-use tonic::body::Body;
-use tonic::codegen::http;
-use tonic::server::{Grpc, NamedService, StreamingService};
-use tonic::transport::server::{Server, TcpIncoming};
+use tonic::server::Grpc;
 use tonic::{Request, Response, Status, Streaming};
 use tonic_prost::ProstCodec;
 
 use super::connect::Greeter;
 use super::connected_nodes::{Guests, Seat};
-use super::frame::{FRAME_BYTES_MAX, Frame, Frames, Kind};
+use super::frame::{FRAME_BYTES_MAX, Frame, Frames, Hello, Kind};
 use super::outbox::{Outbox, Outgoing};
-use super::{KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, WINDOW_BYTES};
 
 /// Path of the only method.
 pub(super) const PATH: &str = "/quorate.peer.v1.Peer/Connect";
@@ -52,81 +46,60 @@ pub(crate) struct Call {
 pub(crate) type Serve =
     Arc<dyn Fn(Call) -> BoxFuture<'static, Result<Bytes, String>> + Send + Sync>;
 
-/// Listens until `stop`. Then every connection is closed.
-///
-/// # Errors
-/// If the listener fails.
-pub(crate) async fn listen(
-    listener: TcpListener,
-    greeter: Greeter,
-    guests: Arc<Guests>,
-    serve: Serve,
-    stop: CancellationToken,
-) -> Result<(), tonic::transport::Error> {
-    let service = PeerService { greeter, guests, serve, stop: stop.clone() };
-    let incoming = TcpIncoming::from(listener).with_nodelay(Some(true));
-    Server::builder()
-        .initial_stream_window_size(WINDOW_BYTES)
-        .initial_connection_window_size(WINDOW_BYTES)
-        .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
-        .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
-        .add_service(service)
-        .serve_with_incoming_shutdown(incoming, async move { stop.cancelled().await })
-        .await
+/// Answers a node that connects. Its greeting says which of the `tenants` it means. With TLS, `names` are those
+/// in its certificate.
+pub(crate) async fn answer(
+    tenants: Arc<[PeerService]>,
+    names: Vec<String>,
+    request: axum::extract::Request,
+) -> axum::response::Response {
+    if request.uri().path() != PATH {
+        return Status::unimplemented("the peer port serves nodes of the cluster only").into_http();
+    }
+    let mut grpc = Grpc::new(ProstCodec::<Frames, Frames>::default())
+        .max_decoding_message_size(2 * FRAME_BYTES_MAX)
+        .max_encoding_message_size(2 * FRAME_BYTES_MAX);
+    let connect = tower::service_fn(move |calls: Request<Streaming<Frames>>| {
+        greet(tenants.clone(), names.clone(), calls.into_inner())
+    });
+    grpc.streaming(connect, request).await.map(axum::body::Body::new)
+}
+
+async fn greet(
+    tenants: Arc<[PeerService]>,
+    names: Vec<String>,
+    mut calls: Streaming<Frames>,
+) -> Result<Response<Answers>, Status> {
+    let first =
+        tokio::time::timeout(GREETING_TIMEOUT, calls.message()).await.unwrap_or(Ok(None))?;
+    let hello = first
+        .and_then(|message| message.hello)
+        .ok_or_else(|| Status::invalid_argument("PEER_PROTOCOL: no greeting came"))?;
+    let service =
+        tenants.iter().find(|it| it.guests.cluster == hello.cluster).unwrap_or(&tenants[0]);
+    let wanted = service.greeter.tls.as_ref().map(|tls| tls.name_of(hello.node));
+    let admitted = match wanted.filter(|it| !names.contains(it)) {
+        Some(name) => Err(format!(
+            "PEER_CERTIFICATE: the certificate of the other node lacks the name {name}"
+        )),
+        None => service.guests.admit(&hello).map(drop),
+    };
+    if let Err(reason) = admitted {
+        service.guests.log_refusal(hello.node, &reason);
+        return Err(Status::failed_precondition(reason));
+    }
+    Ok(Response::new(service.clone().connect(hello, calls)))
 }
 
 #[derive(Clone)]
-struct PeerService {
-    greeter: Greeter,
-    guests: Arc<Guests>,
-    serve: Serve,
-    stop: CancellationToken,
+pub(crate) struct PeerService {
+    pub(crate) greeter: Greeter,
+    pub(crate) guests: Arc<Guests>,
+    pub(crate) serve: Serve,
+    pub(crate) stop: CancellationToken,
 }
 
-impl NamedService for PeerService {
-    const NAME: &'static str = "quorate.peer.v1.Peer";
-}
-
-impl tower::Service<http::Request<Body>> for PeerService {
-    type Response = http::Response<Body>;
-    type Error = Infallible;
-    type Future = BoxFuture<'static, Result<Self::Response, Infallible>>;
-
-    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
-        Poll::Ready(Ok(()))
-    }
-
-    fn call(&mut self, request: http::Request<Body>) -> Self::Future {
-        let connect = Connect(self.clone());
-        Box::pin(async move {
-            if request.uri().path() != PATH {
-                let status =
-                    Status::unimplemented("the peer port serves nodes of the cluster only");
-                return Ok(status.into_http());
-            }
-            let codec: ProstCodec<Frames, Frames> = ProstCodec::default();
-            let mut grpc = Grpc::new(codec)
-                .max_decoding_message_size(2 * FRAME_BYTES_MAX)
-                .max_encoding_message_size(2 * FRAME_BYTES_MAX);
-            Ok(grpc.streaming(connect, request).await)
-        })
-    }
-}
-
-struct Connect(PeerService);
-
-impl StreamingService<Frames> for Connect {
-    type Response = Frames;
-    type ResponseStream = Answers;
-    type Future = BoxFuture<'static, Result<Response<Answers>, Status>>;
-
-    fn call(&mut self, request: Request<Streaming<Frames>>) -> Self::Future {
-        let service = self.0.clone();
-        Box::pin(async move { service.connect(request.into_inner()).await })
-    }
-}
-
-/// Answers of one connection.
+/// The answers to a node.
 struct Answers(Outgoing);
 
 impl Stream for Answers {
@@ -138,19 +111,7 @@ impl Stream for Answers {
 }
 
 impl PeerService {
-    async fn connect(self, mut calls: Streaming<Frames>) -> Result<Response<Answers>, Status> {
-        let first = tokio::time::timeout(GREETING_TIMEOUT, calls.message())
-            .await
-            .map_err(|_| Status::deadline_exceeded("PEER_PROTOCOL: no greeting came"))??;
-        let hello = first
-            .and_then(|message| message.hello)
-            .ok_or_else(|| Status::invalid_argument("PEER_PROTOCOL: no greeting came"))?;
-        // Checked here, so that the answer can be a refusal. The task of the connection registers
-        // the node again.
-        if let Err(reason) = self.guests.admit(&hello) {
-            self.guests.log_refusal(hello.node, &reason);
-            return Err(Status::failed_precondition(reason));
-        }
+    fn connect(self, hello: Hello, calls: Streaming<Frames>) -> Answers {
         let outbox = Outbox::new((self.greeter.greet)(hello.node));
         let answers = Answers(outbox.stream());
         tokio::spawn(async move {
@@ -161,7 +122,7 @@ impl PeerService {
             }
             outbox.close();
         });
-        Ok(Response::new(answers))
+        answers
     }
 
     /// Serves one connection to its end. Calls that are not finished by then are dropped.

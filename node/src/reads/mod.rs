@@ -1,6 +1,8 @@
 //! Reads the applied state of one partition. The router makes sure that the state is new enough;
 //! this module only finds data and brings it into shape.
 
+mod access;
+mod sight;
 mod decisions;
 mod definitions;
 mod directory;
@@ -189,6 +191,11 @@ impl Reading<'_> {
             Query::Search(search) => self.search(search),
             Query::IncidentGroups(search) => self.incident_groups(search),
             Query::Order(query) => orders::one(reader, query),
+            Query::Access(query) => access::find(reader, query),
+            Query::Sight(key, person) => {
+                Ok(Found::Sight(self.sight(*key, person.as_ref())?.map(Box::new)))
+            }
+            Query::Removal(key, held) => self.removal(*key, held).map(Found::Removal),
             Query::Orders => orders::list(reader),
             Query::Startable(person, after, count_max) => {
                 self.startable(person, after.as_ref(), *count_max as usize)

@@ -30,6 +30,10 @@ pub struct Search {
     pub only_roots: bool,
     /// Leaves out this version.
     pub not_version: Option<u32>,
+    /// The only definitions that the caller may see, unless these are all.
+    pub definitions: Option<Vec<String>>,
+    /// True if the caller may not search by what some form hides.
+    pub respects_forms: bool,
     /// What it is sorted by, before the time.
     pub scale: Option<Scale>,
     /// True if the list is read from its end.

@@ -17,6 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::raft::Group;
 use crate::reads::unreadable;
+use crate::request::{AccessQuery, Found, HOLDS, Query, Read};
 use crate::router::Router;
 use crate::store::GroupStore;
 
@@ -68,6 +69,7 @@ impl Sweep {
         let Some(actors) = self.group.actors() else { return Ok(PAUSE) };
         let since = Instant::now();
         let due = self.next_due()?;
+        let due = self.without_held(due).await?;
         if !due.is_empty() && !self.router.config.retention.export.as_os_str().is_empty() {
             let (router, group, due) = (self.router.clone(), self.group.clone(), due.clone());
             let exported =
@@ -79,6 +81,37 @@ impl Sweep {
             Some(_) => since.elapsed(),
             None => PAUSE.max(std::mem::take(&mut self.in_vain) * PAUSE_FACTOR),
         })
+    }
+
+    /// Leaves out the instances in which a person with a hold has taken part.
+    async fn without_held(&mut self, mut due: Vec<Finished>) -> Result<Vec<Finished>, Failure> {
+        if due.is_empty() {
+            return Ok(due);
+        }
+        let (since, query) = (
+            Instant::now(),
+            Query::Access(AccessQuery::Rows(HOLDS.into(), String::new(), usize::MAX)),
+        );
+        let Found::Rows(holds) =
+            self.router.read(Read { query, freshness: Default::default() }).await?.found
+        else {
+            return Ok(Vec::new());
+        };
+        let held: Vec<String> = holds.into_iter().map(|it| it.0).collect();
+        // An instance that is not found was removed in part.
+        due.retain(|it| {
+            held.is_empty()
+                || matches!(
+                    self.router
+                        .reads
+                        .find(&self.group.reader, &Query::Removal(it.instance, held.clone())),
+                    Ok(Found::Removal(Ok(_))) | Err(Failure::NotFound { .. })
+                )
+        });
+        if due.is_empty() {
+            self.in_vain += since.elapsed();
+        }
+        Ok(due)
     }
 
     /// The next instances of one version that may be removed.

@@ -147,6 +147,7 @@ impl Router {
             request_id: Some(Uuid::now_v7()),
             view: View::None,
             ack_token: None,
+            made: None,
         };
         tokio::spawn(async move { router.ask_partition(job.partition(), ask).await });
     }

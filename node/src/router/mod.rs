@@ -90,7 +90,7 @@ fn is_idempotent(ask: &Ask) -> bool {
             | MailAsk::Answered { .. }
             | MailAsk::Signal { .. },
         ) => true,
-        Ask::Ahead { .. } | Ask::Remove(_) | Ask::Order(..) => true,
+        Ask::Ahead { .. } | Ask::Remove(_) | Ask::Order(..) | Ask::Access(_) => true,
         Ask::ActivateJobs { .. } => false,
     }
 }
@@ -141,7 +141,9 @@ impl Router {
                 },
             },
             Ask::Command { instance, .. } | Ask::Ahead { instance, .. } => instance.partition(),
-            Ask::Deploy { .. } | Ask::Order(..) | Ask::Directory(_) => Partition(0),
+            Ask::Deploy { .. } | Ask::Order(..) | Ask::Access(_) | Ask::Directory(_) => {
+                Partition(0)
+            }
             Ask::Install(_) => {
                 return Err(Failure::Invalid {
                     message: "only partition 0 installs what it decided".into(),
@@ -407,6 +409,7 @@ mod tests {
                 at: None,
                 view: engine::View::Full,
                 ack_token: None,
+                made: None,
             })
         };
         assert!(!is_idempotent(&start(None, None)));

@@ -35,6 +35,8 @@ impl Router {
             | Query::Trace { instance, .. }
             | Query::Graph { instance }
             | Query::Dispatch(instance)
+            | Query::Sight(instance, _)
+            | Query::Removal(instance, _)
             | Query::RouteCheck { instance, .. } => instance.partition(),
             Query::Task { task, .. }
             | Query::Form { task, .. }
@@ -51,6 +53,7 @@ impl Router {
             | Query::Handlers(_)
             | Query::Order(_)
             | Query::Orders
+            | Query::Access(_)
             | Query::Startable(..)
             | Query::Starters(..) => Partition(0),
             Query::Search(search) => match search.instance {

@@ -1,42 +1,69 @@
 //! The admin port: health and metrics. Read-only.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use axum::Json;
-use axum::Router;
 use axum::extract::State;
+use axum::http::request::Parts;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
+use axum::{Extension, Json, Router};
+use futures::FutureExt;
 use prometheus_client::registry::Registry;
+use tower::ServiceExt;
 
+use super::port::Answer;
 use super::ready::Readiness;
+use super::tenant::Running;
+use crate::api::access::{Door, Visitor};
 
-/// The data of the admin port.
-#[derive(Clone)]
-pub(super) struct Admin {
-    pub(super) readiness: Arc<Readiness>,
-    pub(super) registry: Arc<Registry>,
+struct Admin {
+    door: Arc<Door>,
+    readiness: Vec<Arc<Readiness>>,
+    /// By the name of the tenant.
+    registries: BTreeMap<String, Arc<Registry>>,
 }
 
-/// The routes of the admin port.
-pub(super) fn router(admin: Admin) -> Router {
-    Router::new()
+pub(super) fn answer(door: Arc<Door>, tenants: &[Running]) -> Answer {
+    let readiness = tenants.iter().map(|it| it.readiness.clone()).collect();
+    let registries = tenants
+        .iter()
+        .map(|it| (it.router.config.source.tenant.clone(), it.registry.clone()))
+        .collect();
+    let routes = Router::new()
         .route("/health/live", get(|| async { "live\n" }))
         .route("/health/ready", get(ready))
         .route("/metrics", get(metrics))
-        .with_state(admin)
+        .with_state(Arc::new(Admin { door, readiness, registries }));
+    Box::new(move |visitor, mut request| {
+        request.extensions_mut().insert(visitor.clone());
+        routes.clone().oneshot(request).map(IntoResponse::into_response).boxed()
+    })
 }
 
-async fn ready(State(admin): State<Admin>) -> Response {
-    let report = admin.readiness.report();
+async fn ready(State(admin): State<Arc<Admin>>) -> Response {
+    let mut report = admin.readiness[0].report();
+    // A new tenant waits for the other nodes, and their restarts wait for this one.
+    if admin.readiness[1..].iter().any(|it| it.is_founded() && !it.report().ready) {
+        report.ready = false;
+        report.missing.push("a tenant is not ready".to_owned());
+    }
     let status = if report.ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     (status, Json(report)).into_response()
 }
 
-async fn metrics(State(admin): State<Admin>) -> Response {
+async fn metrics(
+    State(admin): State<Arc<Admin>>,
+    Extension(visitor): Extension<Arc<Visitor>>,
+    request: Parts,
+) -> Response {
+    let registry = match admin.door.operated_by(&visitor, &request).await {
+        Ok(tenant) => &admin.registries[&tenant],
+        Err(refusal) => return refusal,
+    };
     let mut text = String::new();
-    match prometheus_client::encoding::text::encode(&mut text, &admin.registry) {
+    match prometheus_client::encoding::text::encode(&mut text, registry) {
         Ok(()) => {
             let kind = "application/openmetrics-text; version=1.0.0; charset=utf-8";
             ([(header::CONTENT_TYPE, kind)], text).into_response()

@@ -38,7 +38,7 @@ pub(super) struct Readiness {
 pub(super) struct Report {
     pub(super) ready: bool,
     /// Texts that say what is missing.
-    missing: Vec<String>,
+    pub(super) missing: Vec<String>,
 }
 
 impl Readiness {
@@ -80,6 +80,12 @@ impl Readiness {
     /// True while requests are accepted.
     pub(super) fn serves(&self) -> watch::Receiver<bool> {
         self.serves.subscribe()
+    }
+
+    /// False for a new tenant, until all nodes have it.
+    pub(super) fn is_founded(&self) -> bool {
+        self.voter.votes()
+            || self.groups.iter().any(|it| it.leader().is_some() || it.applied_index() > 0)
     }
 
     /// Marks the node as not ready, because it stops.

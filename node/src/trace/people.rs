@@ -269,6 +269,9 @@ impl Tracer<'_> {
                 opinion: it.opinion.clone(),
                 ..of("copy.read")
             },
+            NoteEvent::RequestMade(it) => {
+                TraceEntry { through: it.through.clone(), ..by(&it.by, of("request.made")) }
+            }
             NoteEvent::Commented(it) => TraceEntry {
                 operator: Some(it.by.clone()),
                 message: Some(it.text.clone()),

@@ -21,7 +21,7 @@ use crate::tables::index::{self, Touched};
 use crate::tables::instance::{self, Folded};
 use crate::tables::request::{self, Remembered};
 use crate::tables::{
-    business_key, definition, directory, dispatch, done, family, history, meta, order,
+    access, business_key, definition, directory, dispatch, done, family, history, meta, order,
 };
 
 /// The partition that decides the versions of definitions and the changes of the directory.
@@ -128,6 +128,7 @@ fn record(
             directory::delete_undistributed(db, partition, *revision)?;
             Ok(Applied::Done { revision: 0 })
         }
+        Record::Access(change) => access::apply(db, partition, change),
         Record::Order(id, change) => order::apply(db, partition, *id, change),
         Record::Remove(finished) => remove::apply(db, memory, finished),
         Record::Replied(replied) => {

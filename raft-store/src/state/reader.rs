@@ -28,8 +28,8 @@ use crate::tables::mailbox::MailboxRow;
 use crate::tables::newest::ListPlace;
 use crate::tables::work_item::{self, ItemRow, ListedItem, TasksOf};
 use crate::tables::{
-    PAGE_ROWS_MAX, Page, business_key, copy, counts, definition, directory, dispatch, done, due,
-    family, feed, finished, history, instance, job_offer, mail, mailbox, meta, order, parcel,
+    PAGE_ROWS_MAX, Page, access, business_key, copy, counts, definition, directory, dispatch, done,
+    due, family, feed, finished, history, instance, job_offer, mail, mailbox, meta, order, parcel,
     request, schedule, signal, signal_subscription, unacknowledged, waiting,
 };
 use crate::types::{LogId, StoredMembership};
@@ -194,6 +194,28 @@ impl StateReader {
     /// A portion of the items of an order.
     pub fn order_portion(&self, id: Uuid, number: usize) -> Result<Vec<OrderItem>> {
         self.read(|db, partition| order::portion(db, partition, id, number))
+    }
+
+    /// A number that grows with every change of the rows about access, or of the directory.
+    pub fn access_revision(&self) -> Result<u64> {
+        self.read(|db, partition| {
+            Ok(access::head(db, partition)?.0 + directory::revision(db, partition)?)
+        })
+    }
+
+    /// The rows about access whose names begin with `prefix`, each with the rest of its name, from `from` on.
+    pub fn access_rows(
+        &self,
+        prefix: &str,
+        from: &str,
+        limit: usize,
+    ) -> Result<Vec<(String, Vec<u8>)>> {
+        self.read(|db, partition| access::rows(db, partition, prefix, from, limit))
+    }
+
+    /// Entries of the audit with their numbers.
+    pub fn audit(&self, after: u64, limit: usize) -> Result<Vec<(u64, Vec<u8>)>> {
+        self.read(|db, partition| access::audit(db, partition, after, limit))
     }
 
     /// Ends when an order may have changed since this call.

@@ -8,7 +8,8 @@ use crate::keys::{PREFIX_BYTES, RowKey, table};
 use crate::rows::Rows;
 
 /// What is listed of an instance. None while it runs or has something to deliver.
-pub(crate) fn of(instance: &Instance) -> Option<Finished> {
+#[must_use]
+pub fn of(instance: &Instance) -> Option<Finished> {
     instance.is_over().then(|| Finished {
         definition: instance.definition().clone(),
         // A start that never passed its pre-events has no outcome.

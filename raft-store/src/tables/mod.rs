@@ -3,6 +3,7 @@
 //! A table knows the shape of its rows, and nothing about records or replication. Reads see the
 //! writes before them, also those that have not reached the database yet.
 
+pub(crate) mod access;
 pub(crate) mod business_key;
 pub(crate) mod card;
 pub(crate) mod catalogue;

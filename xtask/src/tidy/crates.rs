@@ -30,6 +30,7 @@ const ALLOWED: &[Allowed] = &[
     Allowed { name: "proto", uses: &[], tests_use: &[] },
     Allowed { name: "quorate-client", uses: &["proto"], tests_use: &[] },
     Allowed { name: "endpoints", uses: &["proto"], tests_use: &[] },
+    Allowed { name: "access", uses: &[], tests_use: &[] },
     Allowed { name: "gateway", uses: &["proto"], tests_use: &[] },
     Allowed {
         name: "node",
@@ -43,6 +44,7 @@ const ALLOWED: &[Allowed] = &[
             "proto",
             "quorate-client",
             "endpoints",
+            "access",
             "gateway",
         ],
         tests_use: &[],

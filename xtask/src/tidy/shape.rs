@@ -8,7 +8,7 @@ use crate::rust;
 use crate::tree::File;
 
 /// Crates of the program.
-const CRATES: [&str; 12] = [
+const CRATES: [&str; 13] = [
     "xml",
     "bpmn",
     "expr",
@@ -19,6 +19,7 @@ const CRATES: [&str; 12] = [
     "proto",
     "client",
     "endpoints",
+    "access",
     "gateway",
     "node",
 ];

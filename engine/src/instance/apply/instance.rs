@@ -84,7 +84,7 @@ impl Instance {
                 }
             }
             // Only recorded for the trace.
-            NoteEvent::Commented(_) => {}
+            NoteEvent::Commented(_) | NoteEvent::RequestMade(_) => {}
         }
     }
 }

@@ -272,6 +272,7 @@ fn ask_of(asked: &Handover, instance: Key, tasks: &[Key]) -> Ask {
     });
     Ask::Command {
         ack_token: None,
+        made: None,
         instance,
         command,
         request_id: Some(Uuid::new_v5(&HANDOVERS, &name)),

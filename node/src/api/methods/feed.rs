@@ -6,11 +6,12 @@ use axum::body::Body;
 use engine::Partition;
 use futures::StreamExt;
 use futures::stream::{self, BoxStream};
-use proto::v1;
+use proto::{ApiRequest, v1};
 use tonic::{Response, Status};
 use tower::service_fn;
 
 use super::{Answered, Handler, Methods, found, grpc};
+use crate::api::access::{Pass, Rule, guarded};
 use crate::api::error::ApiError;
 use crate::api::{Api, check, reply};
 use crate::request::{FeedQuery, Found, Query};
@@ -32,16 +33,17 @@ pub(super) fn methods(to: &mut Methods) {
     let subscribe: Handler = Arc::new(move |request| {
         let api = api.clone();
         let subscribed = service_fn(move |request: tonic::Request<v1::SubscribeRequest>| {
-            let pages = subscribe(api.clone(), request.into_inner());
+            let pages =
+                subscribe(api.clone(), request.extensions().get().cloned(), request.into_inner());
             async move { Ok::<_, Status>(Response::new(pages.await?)) }
         });
         Box::pin(async move { grpc().server_streaming(subscribed, request).await.map(Body::new) })
     });
     to.handlers.insert(proto::SUBSCRIBE.to_owned(), subscribe);
-    to.method(async |api: Api, request| page(&api, request).await);
+    to.method(page);
 }
 
-async fn subscribe(api: Api, request: v1::SubscribeRequest) -> Answered<Pages> {
+async fn subscribe(api: Api, pass: Option<Pass>, request: v1::SubscribeRequest) -> Answered<Pages> {
     let v1::SubscribeRequest { partition, after, definition_key } = request;
     let request = v1::ReadFeedRequest {
         partition: Some(partition),
@@ -50,24 +52,28 @@ async fn subscribe(api: Api, request: v1::SubscribeRequest) -> Answered<Pages> {
         ..v1::ReadFeedRequest::default()
     };
     // The first page is read here, so that a wrong request is refused instead of getting a stream.
-    let first = page(&api, request.clone()).await?;
+    // Each page is a call of its own, so the stream ends with its credentials.
+    let read = move |request| {
+        Box::pin(guarded(api.clone(), pass.clone(), Rule::of(proto::SUBSCRIBE), request, page))
+    };
+    let first = read(request.clone()).await?;
     let after = first.next_after;
     let rest = v1::ReadFeedRequest { after, wait_ms: HEARTBEAT_MS, ..request };
-    let rest = stream::unfold((api, Some(rest)), |(api, request)| async move {
+    let rest = stream::unfold((read, Some(rest)), |(read, request)| async move {
         let request = request?;
-        match page(&api, request.clone()).await {
+        match read(request.clone()).await {
             Ok(page) => {
                 let next = v1::ReadFeedRequest { after: page.next_after, ..request };
-                Some((Ok(page), (api, Some(next))))
+                Some((Ok(page), (read, Some(next))))
             }
             // The stream ends here. The subscriber subscribes again, perhaps at another node.
-            Err(error) => Some((Err(Status::from(error)), (api, None))),
+            Err(error) => Some((Err(Status::from(error)), (read, None))),
         }
     });
     Ok(stream::once(async move { Ok(first) }).chain(rest).boxed())
 }
 
-async fn page(api: &Api, request: v1::ReadFeedRequest) -> Answered<v1::FeedPage> {
+async fn page(api: Api, request: v1::ReadFeedRequest) -> Answered<v1::FeedPage> {
     let partition = request.partition.ok_or_else(|| ApiError::invalid("partition is missing"))?;
     let (position, found) = api.read(feed(&request, partition)?, request.freshness).await?;
     Ok(v1::FeedPage { position, ..found!(found, Feed) })

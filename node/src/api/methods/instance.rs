@@ -28,6 +28,7 @@ pub(super) fn start_instance(request: v1::StartInstanceRequest) -> Answered<Ask>
         at: check::optional_id("start_at", request.start_at)?,
         view: engine::View::Full,
         ack_token: None,
+        made: None,
         groups: Some(check::groups("groups", request.groups)?),
     }))
 }

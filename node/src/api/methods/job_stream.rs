@@ -10,13 +10,13 @@ use futures::{Stream, StreamExt};
 use proto::v1;
 use raft_store::CardKind;
 use tokio::sync::mpsc;
-use tokio::time::Instant;
 use tonic::{Response, Status, Streaming};
 use tower::service_fn;
 use uuid::Uuid;
 
 use super::search::search;
 use super::{Handler, Methods, found, grpc, job};
+use crate::api::access::{Pass, Rule};
 use crate::api::error::{Answered, ApiError};
 use crate::api::{Api, reply};
 use crate::request::{Found, Hit, Query};
@@ -28,6 +28,9 @@ const PAUSE: Duration = Duration::from_millis(200);
 /// How often a stream looks for those of its jobs that have ended in another way.
 const LOOK: Duration = Duration::from_secs(1);
 
+/// Longest wait for the first message.
+const OPEN_TIMEOUT: Duration = Duration::from_secs(10);
+
 type Messages = Streaming<v1::StreamJobsRequest>;
 /// The attempts of the jobs in a report, and its answer.
 type Reported = (HashMap<i64, u32>, Answered<v1::ReportJobsReply>);
@@ -38,7 +41,7 @@ pub(super) fn methods(to: &mut Methods) {
     let handler: Handler = Arc::new(move |request| {
         let api = api.clone();
         let opened = service_fn(move |request: tonic::Request<Messages>| {
-            open(api.clone(), request.into_inner())
+            open(api.clone(), request.extensions().get().cloned(), request.into_inner())
         });
         Box::pin(async move { grpc().streaming(opened, request).await.map(Body::new) })
     });
@@ -47,12 +50,14 @@ pub(super) fn methods(to: &mut Methods) {
 
 async fn open(
     api: Api,
+    pass: Option<Pass>,
     mut messages: Messages,
 ) -> Result<Response<impl Stream<Item = Sent>>, Status> {
+    let api = api.for_stream(pass, Rule::of(proto::STREAM_JOBS)).await?;
     let Some(v1::StreamJobsRequest {
         open: Some(request @ v1::ActivateJobsRequest { wait_ms: 0, .. }),
         report: None,
-    }) = messages.message().await?
+    }) = tokio::time::timeout(OPEN_TIMEOUT, messages.message()).await.unwrap_or(Ok(None))?
     else {
         return Err(ApiError::invalid("the first message has only open, without wait_ms").into());
     };
@@ -89,6 +94,7 @@ impl Session {
         let (mut leasing, mut reports) = (FuturesUnordered::new(), FuturesUnordered::new());
         let mut listens = true;
         let mut ready = self.api.ready.clone();
+        let mut revoked = Box::pin(self.api.clone().revoked());
         let mut looking = Box::pin(ended(self.api.clone(), HashMap::new()));
         while listens || !reports.is_empty() {
             let jobs_max = self.request.jobs_max.saturating_sub(self.held.len() as u32);
@@ -101,6 +107,7 @@ impl Session {
             let mut reply = v1::StreamJobsReply::default();
             tokio::select! {
                 () = self.out.closed() => break,
+                error = &mut revoked => return Err(error),
                 Ok(()) = ready.changed() => self.api.serving()?,
                 over = &mut looking => {
                     self.held.retain(|job, attempt| over.get(job) != Some(attempt));

@@ -1,6 +1,8 @@
 //! The functions that answer the methods of the API, over gRPC. There is one file per service. A
 //! method that is a second name of another one has no function of its own.
 
+mod credentials;
+mod personal;
 mod activity;
 mod approval;
 mod bulk;
@@ -48,6 +50,7 @@ use tonic_health::server::HealthReporter;
 use tonic_prost::{ProstDecoder, ProstEncoder};
 use tower::service_fn;
 
+use crate::api::access::{self, Pass, Rule};
 use crate::api::error::{Answered, ApiError, INTERNAL};
 use crate::api::rest::file_bytes_max;
 use crate::api::{Api, CountFn, check, cursor, with_ack_token};
@@ -90,11 +93,20 @@ impl Methods {
         F: Fn(Api, R) -> A + Clone + Send + Sync + 'static,
         A: Future<Output = Answered<R::Reply>> + Send + 'static,
     {
-        let api = self.api.clone();
-        let handler: Handler = Arc::new(move |request| {
-            let (api, answer) = (api.clone(), answer.clone());
+        let (api, rule) = (self.api.clone(), Rule::of(R::PATH));
+        let handler: Handler = Arc::new(move |mut request| {
+            let (api, answer, pass) =
+                (api.clone(), answer.clone(), request.extensions_mut().remove::<Pass>());
             let answered = service_fn(move |request: tonic::Request<R>| {
-                let answer = open(request).map(|request| Box::pin(answer(api.clone(), request)));
+                let answer = open(request).map(|request| {
+                    Box::pin(access::guarded(
+                        api.clone(),
+                        pass.clone(),
+                        rule,
+                        request,
+                        answer.clone(),
+                    ))
+                });
                 async move { Ok::<_, Status>(tonic::Response::new(Box::new(answer?.await?))) }
             });
             Box::pin(async move { grpc().unary(answered, request).await.map(Body::new) })
@@ -137,6 +149,8 @@ impl<Reply: Message + 'static, Asked: Message + Default + 'static> Codec
 fn handlers(api: Api) -> BTreeMap<String, Handler> {
     let mut methods = Methods { api, handlers: BTreeMap::new() };
     for add in [
+        credentials::methods,
+        personal::methods,
         activity::methods,
         approval::methods,
         bulk::methods,
@@ -280,7 +294,7 @@ macro_rules! found {
         }
     };
 }
-use found;
+pub(super) use found;
 
 /// The person who acts, and the conditions of the request.
 struct Acting {
@@ -325,6 +339,7 @@ fn command_of(instance: Key, command: Command, request_id: Option<&str>) -> Answ
         request_id: check::request_id(request_id)?,
         view,
         ack_token: None,
+        made: None,
     })
 }
 

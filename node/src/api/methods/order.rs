@@ -125,8 +125,13 @@ async fn place(
     if asked.len() > check::TEXT_BYTES_MAX {
         return Err(ApiError::too_large("the order", asked.len(), check::TEXT_BYTES_MAX));
     }
-    let order =
-        Order { action, operator, reason, digest: Uuid::new_v5(&Uuid::NAMESPACE_OID, &asked) };
+    let order = Order {
+        action,
+        operator,
+        reason,
+        made: None,
+        digest: Uuid::new_v5(&Uuid::NAMESPACE_OID, &asked),
+    };
     let id = check::request_id(it.request_id.as_deref())?.unwrap_or_else(Uuid::now_v7);
     let (query, until, digest) = (query(id, it.page)?, until(it.wait_ms)?, order.digest);
     if it.dry_run {
@@ -162,7 +167,7 @@ async fn place(
 }
 
 /// The keys of all that a search finds.
-async fn items(api: &Api, mut search: Box<Search>) -> Answered<Vec<Key>> {
+pub(super) async fn items(api: &Api, mut search: Box<Search>) -> Answered<Vec<Key>> {
     let mut keys = Vec::new();
     search.items_max = check::PAGE_ITEMS_MAX;
     while keys.len() <= ITEMS_MAX {

@@ -11,8 +11,8 @@ use axum::body::{Body, Bytes};
 use axum::extract::{
     DefaultBodyLimit, FromRequest, FromRequestParts, Query, RawPathParams, Request,
 };
-use axum::http::Method;
 use axum::http::header::CONTENT_TYPE;
+use axum::http::{Extensions, Method};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodFilter, MethodRouter, get, on};
 use prost::Message;
@@ -73,8 +73,9 @@ fn handler(services: Arc<Services>, route: Route) -> MethodRouter {
     let answer = async move |request: Request| {
         let path = request.uri().path().to_owned();
         let answer = async {
+            let caller = request.extensions().clone();
             let message = read(&route, request, bytes_max).await?;
-            call(services, &route.method, &message).await
+            call(services, &route.method, &message, caller).await
         };
         match answer.await {
             Ok(reply) => {
@@ -157,8 +158,10 @@ async fn call(
     services: Arc<Services>,
     method: &MethodDescriptor,
     message: &DynamicMessage,
+    caller: Extensions,
 ) -> Result<DynamicMessage, Status> {
-    let reply = call_encoded(&services, &http::path_of(method), &message.encode_to_vec()).await?;
+    let reply =
+        call_encoded(&services, &http::path_of(method), &message.encode_to_vec(), caller).await?;
     DynamicMessage::decode(method.output(), reply)
         .map_err(|error| broken(format!("the reply can't be read: {error}")))
 }
@@ -172,11 +175,13 @@ pub(super) fn call_encoded(
     services: &Services,
     path: &str,
     message: &[u8],
+    caller: Extensions,
 ) -> impl Future<Output = Result<Bytes, Status>> + use<> {
     let frame = [&[0], &(message.len() as u32).to_be_bytes()[..], message].concat();
     let request = Request::post(path).header(CONTENT_TYPE, "application/grpc");
-    let answer =
-        services.answer(request.body(Body::from(frame)).expect("the request is well formed"));
+    let mut request = request.body(Body::from(frame)).expect("the request is well formed");
+    *request.extensions_mut() = caller;
+    let answer = services.answer(request);
     async move {
         let (parts, body) = answer.await.into_parts();
         if let Some(status) =

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use actors::request::Failure;
 use engine::DefinitionRef;
-use raft_store::{Card, CardKind, Drawer, ItemRow, Thing};
+use raft_store::{Card, CardKind, Drawer, Thing};
 
 use super::Searching;
 use crate::convert;
-use crate::reads::{Answered, Reading, definitions};
-use crate::request::Search;
+use crate::reads::{Answered, Reading, definitions, sight};
+use crate::request::{Search, Shown};
 
 /// Most versions that are searched for the names in a filter.
 const VERSIONS_MAX: usize = 100;
@@ -71,6 +71,7 @@ impl Searching<'_> {
             .iter()
             .any(|it| it.is_some())
             || it.due_before_ms.is_some()
+            || self.search.definitions.is_some()
     }
 
     pub(super) fn fits(&self, drawer: &Drawer) -> Answered<bool> {
@@ -84,6 +85,11 @@ impl Searching<'_> {
             _ => state == drawer.state,
         });
         let fits = has_state
+            && self
+                .search
+                .definitions
+                .as_ref()
+                .is_none_or(|all| all.iter().any(|it| **it == *drawer.definition.key))
             && is(&filter.definition_key, Some(&drawer.definition.key))
             && filter.version.is_none_or(|it| it == version)
             && self.search.not_version != Some(version)
@@ -107,16 +113,16 @@ impl Searching<'_> {
             })
     }
 
-    /// A task is not found by what its form hides.
-    fn asks_for_hidden(&self, row: &ItemRow) -> Answered<bool> {
-        if self.search.comparisons.is_empty() {
-            return Ok(false);
-        }
-        let model = self.reading.model(&row.about.definition)?;
-        let mut names = self.search.comparisons.iter().filter_map(|it| it.name.split('.').next());
-        Ok(names.any(|it| {
-            engine::fields_of(&model, row.element).access(it) == bpmn::FieldAccess::Hidden
-        }))
+    /// Nothing is found by what is hidden: a task by its own form, and for most callers by any form.
+    fn asks_for_hidden(&self, card: &Card) -> Answered<bool> {
+        let model = || self.reading.model(&card.head().1.definition);
+        let shown = match &card.thing {
+            _ if self.search.comparisons.is_empty() => return Ok(false),
+            _ if self.search.respects_forms => sight::never_hidden(&*model()?),
+            Thing::Task(row) => Shown::by(engine::fields_of(&*model()?, row.element)),
+            _ => return Ok(false),
+        };
+        Ok(self.search.comparisons.iter().any(|it| !shown.has(&it.name)))
     }
 
     pub(super) fn accepts(&self, card: &Card) -> Answered<bool> {
@@ -125,7 +131,6 @@ impl Searching<'_> {
             Thing::Instance(_, it) => !self.search.only_roots || it.parent.is_none(),
             Thing::Task(row) => {
                 is(&filter.holder, row.data.assignee.as_deref())
-                    && !self.asks_for_hidden(row)?
                     && filter.offered_to.as_ref().is_none_or(|it| {
                         row.data.assignee.is_none() && row.data.candidate_groups.contains(it)
                     })
@@ -144,6 +149,7 @@ impl Searching<'_> {
         };
         let field = |name: &str| about.description.as_ref()?.fields.get(name);
         let is_wanted = is_wanted
+            && !self.asks_for_hidden(card)?
             && filter.key.is_none_or(|it| it == convert::key(card.key))
             && filter.since_ms.is_none_or(|it| at >= it)
             && filter.before_ms.is_none_or(|it| at < it)

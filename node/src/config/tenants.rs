@@ -1,0 +1,97 @@
+//! `[tenants.NAME]`: each has sections like the file itself, and becomes a configuration of its own.
+
+use toml::{Table, Value};
+
+use super::check::need;
+use super::{Config, Source};
+use crate::exit_error::Coded;
+
+const CODE: &str = "CONFIG_TENANT";
+/// Each tenant has its own store, with its own threads and memory.
+const TENANTS_MAX: usize = 32;
+const NAME_BYTES_MAX: usize = 32;
+/// Sections that a tenant never gets from the server.
+const OWN: [&str; 6] = ["access", "oidc", "ldap", "endpoints", "inbound", "outbound"];
+/// Sections and keys that a tenant can't have for itself.
+const SHARED: [&str; 9] = [
+    "node",
+    "listen",
+    "tls",
+    "log",
+    "raft",
+    "cluster.id",
+    "cluster.peers",
+    "limits.connections_per_address",
+    "limits.read_timeout_ms",
+];
+
+/// Takes the tenants out of a file.
+pub(super) fn take(file: &mut Table) -> Result<Vec<(String, Table)>, Coded> {
+    let hint = format!(
+        "write at most {TENANTS_MAX} tenants as [tenants.NAME.SECTION]; a name has up to {NAME_BYTES_MAX} small letters, digits and hyphens"
+    );
+    let table =
+        |value| if let Value::Table(it) = value { Ok(it) } else { Err(Coded::config(CODE, &hint)) };
+    let all = file.remove("tenants").map(table).transpose()?.unwrap_or_default();
+    let is_name = |name: &String| {
+        (1..=NAME_BYTES_MAX).contains(&name.len())
+            && name.bytes().all(|it| matches!(it, b'a'..=b'z' | b'0'..=b'9' | b'-'))
+    };
+    need(all.len() <= TENANTS_MAX && all.keys().all(is_name), CODE, &hint)?;
+    all.into_iter().map(|(name, sections)| Ok((name, table(sections)?))).collect()
+}
+
+/// The sections of a tenant over those of the server.
+pub(super) fn merged(mut server: Table, own: Table) -> Result<Table, Coded> {
+    server.retain(|section, _| !OWN.contains(&section));
+    for (section, keys) in own {
+        for (key, value) in keys.as_table().into_iter().flatten() {
+            let name = format!("{section}.{key}");
+            need(
+                !SHARED.iter().any(|it| *it == section || *it == name),
+                CODE,
+                format!("{name} is the same for all tenants; set it for the server"),
+            )?;
+            let to = server.entry(&section).or_insert_with(|| Table::new().into());
+            to.as_table_mut().expect("sections were checked").insert(key.clone(), value.clone());
+        }
+    }
+    Ok(server)
+}
+
+/// Gives a tenant its own name in the cluster, and its own folders.
+pub(super) fn set_apart(mut config: Config) -> Config {
+    let name = &config.source.tenant;
+    config.cluster.id += &format!("/{name}");
+    config.node.data.extend(["tenants", name]);
+    if !config.retention.export.as_os_str().is_empty() {
+        config.retention.export.extend(["tenants", name]);
+    }
+    config
+}
+
+/// What `config dump` shows of a tenant: its own sections, and where it differs from the server.
+pub(super) fn shown(server: &Config, tenant: &Config) -> Table {
+    let mut tenant = tenant.clone();
+    tenant.retention.export =
+        tenant.retention.export.ancestors().nth(2).unwrap_or("".as_ref()).into();
+    let [server, mut own] = [server, &tenant]
+        .map(|it| Table::try_from(it).expect("a configuration is plain tables and values"));
+    own.retain(|section, keys| {
+        let keys = keys.as_table_mut().expect("it has only sections");
+        keys.retain(|key, value| {
+            OWN.contains(&section)
+                || (server[section].get(key) != Some(value)
+                    && !SHARED.contains(&&*format!("{section}.{key}")))
+        });
+        !keys.is_empty() && !SHARED.contains(&section)
+    });
+    own
+}
+
+impl Source {
+    /// An error with the name of its tenant.
+    pub(super) fn placed(&self, error: Coded) -> Coded {
+        Coded { message: format!("[tenants.{}]: {}", self.tenant, error.message), ..error }
+    }
+}

@@ -1,0 +1,201 @@
+//! Says what a person sees of an instance.
+//!
+//! Everybody who sees it at all sees the variables that no form hides. Work at a node adds what its form shows.
+//! Copies and temporary steps add nothing, because a participant could send them to anybody.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use bpmn::{ElementIndex, ElementKind};
+use engine::{
+    Event, Instance, InstanceEvent, ItemChange, Key, LocalId, Model, NewItem, Operator, TaskData,
+    TaskEvent, TaskOrigin, VariableEvent, fields_of,
+};
+
+use super::{Answered, Facts, Reading, unreadable};
+use crate::convert::json;
+use crate::request::{Shown, Sight};
+
+/// The variables that no form of a version hides.
+pub(super) fn never_hidden(model: &Model) -> Shown {
+    let nodes = (0..model.definition().elements.len() as u32).map(ElementIndex);
+    nodes.fold(Shown::ALL, |all, it| all.and(&Shown::by(fields_of(model, it))))
+}
+
+/// The work of people in an instance so far.
+#[derive(Default)]
+struct Work {
+    /// What each task and work item shows.
+    forms: BTreeMap<LocalId, Arc<Shown>>,
+    /// Who has had which work item.
+    held: Vec<(String, LocalId)>,
+    /// To whom work was offered.
+    offers: Vec<TaskData>,
+    /// The tasks and work items in which the initiator submits again.
+    resubmits: BTreeSet<LocalId>,
+    /// True while the variables that are set are those of the initiator.
+    is_submitting: bool,
+    submitted: BTreeSet<(String, String)>,
+}
+
+impl Work {
+    fn add(&mut self, task: LocalId, items: Vec<NewItem>) {
+        for NewItem { id, item } in items {
+            self.forms.extend(self.forms.get(&task).cloned().map(|form| (id, form)));
+            self.held.extend(item.data.assignee.clone().map(|user| (user, id)));
+            self.offers.push(item.data);
+        }
+    }
+
+    fn note(&mut self, model: &Model, fact: Event) {
+        match fact {
+            Event::Instance(InstanceEvent::Started(it)) => self.is_submitting = it.parent.is_none(),
+            Event::Token(_) => self.is_submitting = false,
+            Event::Variable(VariableEvent::Set(it)) if std::mem::take(&mut self.is_submitting) => {
+                self.submitted.extend(
+                    it.variables
+                        .iter()
+                        .map(|(name, value)| (name.to_string(), json::value_text(value))),
+                );
+            }
+            Event::Task(TaskEvent::Opened(it)) => {
+                match (&it.origin, &model.definition().element(it.element).kind) {
+                    (TaskOrigin::Inserted { .. }, _) => {}
+                    (_, ElementKind::UserTask(task)) => {
+                        self.forms.extend([(it.task, Shown::by(&task.rules().fields).into())])
+                    }
+                    _ => self.resubmits.extend(it.items.iter().map(|it| it.id)),
+                }
+                self.add(it.task, it.items);
+            }
+            Event::Task(TaskEvent::ItemsAdded(it)) => self.add(it.task, it.items),
+            Event::Task(TaskEvent::Claimed(it)) => self.held.push((it.user, it.task)),
+            Event::Task(TaskEvent::Decided(it)) if it.is_vote => {
+                self.held.extend(it.by.map(|user| (user, it.task)))
+            }
+            Event::Task(TaskEvent::ItemChanged(it)) => {
+                let user = match it.change {
+                    ItemChange::Assigned(to) => to.assignee,
+                    ItemChange::Closed(engine::ClosedHow::Returned) => it.by,
+                    ItemChange::Decided { .. } => {
+                        self.is_submitting = self.resubmits.contains(&it.item);
+                        it.by
+                    }
+                    _ => None,
+                };
+                self.held.extend(user.map(|user| (user, it.item)));
+            }
+            _ => {}
+        }
+    }
+
+    fn people<'a>(&'a self, instance: &'a Instance) -> impl Iterator<Item = &'a str> {
+        let copied = instance.copies().iter().map(|it| &it.sent.to);
+        // A start that waits for its pre-event has no initiator yet.
+        let askers = instance
+            .dispatches()
+            .values()
+            .filter(|_| !instance.has_started())
+            .filter_map(|it| it.reservation()?.asked_by.as_ref());
+        self.held
+            .iter()
+            .map(|it| &it.0)
+            .chain(copied)
+            .chain(askers)
+            .map(String::as_str)
+            .chain(instance.initiator())
+    }
+}
+
+fn names(offer: &TaskData, person: &Operator) -> bool {
+    offer.assignee.is_none()
+        && (offer.candidate_users.contains(&person.user)
+            || offer.candidate_groups.iter().any(|it| person.groups.contains(it)))
+}
+
+impl Reading<'_> {
+    fn work_in(&self, instance: &Instance) -> Answered<Work> {
+        let models = self.reads.models_of(self.reader, instance)?;
+        let (mut work, mut facts, mut version) =
+            (Work::default(), Facts::new(self.reader, instance.key()), 0);
+        for (.., fact) in (&mut facts).take_while(|it| it.0 <= instance.revision()) {
+            version += usize::from(matches!(fact, Event::Instance(InstanceEvent::Migrated(_))));
+            work.note(&models[version], fact);
+        }
+        facts.check().map(|()| work)
+    }
+
+    /// Everybody who has taken part.
+    pub(super) fn people_in(&self, instance: &Instance) -> Answered<BTreeSet<String>> {
+        Ok(self.work_in(instance)?.people(instance).map(str::to_owned).collect())
+    }
+
+    /// What no form hides, in any version of an instance or of its callers. They hand their variables on.
+    fn open_to_all(&self, instance: &Arc<Instance>) -> Answered<Shown> {
+        let (mut shown, mut next) = (Shown::ALL, Some(instance.clone()));
+        while let Some(at) = next.take() {
+            shown = self
+                .reads
+                .models_of(self.reader, &at)?
+                .iter()
+                .fold(shown, |all, it| all.and(&never_hidden(it)));
+            if let Some(caller) = at.parent() {
+                next = self.reader.instance(caller.instance).map_err(unreadable)?;
+                if next.is_none() {
+                    return Ok(Shown::default());
+                }
+            }
+        }
+        Ok(shown)
+    }
+
+    pub(super) fn sight(&self, key: Key, person: Option<&Operator>) -> Answered<Option<Sight>> {
+        let Some(instance) = self.reader.instance(key).map_err(unreadable)? else {
+            return Ok(None);
+        };
+        let model = self.model(instance.definition())?;
+        let mut sight =
+            Sight { definition: instance.definition().key.to_string(), ..Sight::default() };
+        let tasks = || {
+            instance
+                .activities()
+                .iter()
+                .filter_map(|(id, it)| Some((id, it.element, instance.task(*id)?)))
+        };
+        for (id, element, task) in tasks() {
+            sight.forms.extend(
+                task.items
+                    .keys()
+                    .chain([id])
+                    .map(|id| (*id, Shown::by(fields_of(&model, element)))),
+            );
+        }
+        let Some(person) = person else { return Ok(Some(sight)) };
+        let work = self.work_in(&instance)?;
+        let open = tasks().flat_map(|it| &it.2.items).filter(|(_, it)| it.is_open());
+        let offered = open
+            .filter(|(_, it)| it.data.is_open_to_all() || names(&it.data, person))
+            .map(|it| it.0);
+        let own: Vec<_> = work
+            .held
+            .iter()
+            .filter(|it| it.0 == person.user)
+            .map(|it| &it.1)
+            .chain(offered)
+            .collect();
+        sight.administers =
+            model.definition().policies.admins.iter().any(|it| person.groups.contains(it));
+        sight.takes_part = !own.is_empty()
+            || work.people(&instance).any(|it| it == person.user)
+            || work.offers.iter().any(|it| names(it, person));
+        // Open work has the form of the present version.
+        let forms = own
+            .into_iter()
+            .filter_map(|id| work.forms.get(id).map(|old| sight.forms.get(id).unwrap_or(old)));
+        sight.shown = forms.fold(self.open_to_all(&instance)?, |all, it| all.or(it));
+        if instance.initiator() == Some(&person.user) {
+            sight.own = work.submitted;
+        }
+        Ok(Some(sight))
+    }
+}

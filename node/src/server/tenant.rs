@@ -1,0 +1,342 @@
+//! One tenant on this node. It has its own store, groups, links, endpoints and metrics, and shares only the ports.
+
+use std::sync::{Arc, RwLock};
+use std::time::{Duration, Instant};
+
+use access::Tls;
+use actors::request::Ask;
+use bytes::Bytes;
+use futures::FutureExt;
+use prometheus_client::registry::Registry;
+use raft_store::{FatalHook, Identity, NodeId, Store};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio_util::sync::CancellationToken;
+use uuid::Uuid;
+
+use super::duplicate_id;
+use super::ready::Readiness;
+use crate::api::{Api, access::ldap, inbound};
+use crate::config::Config;
+use crate::disk::Disk;
+use crate::exit_error::Coded;
+use crate::metrics::Metrics;
+use crate::outside::NodeOutside;
+use crate::peer::{Greeter, Guests, Hello, Link, Links, PROTOCOL, PeerService, Serve};
+use crate::raft::{self, Founding, Group, Groups, Memory, Voter, open_groups};
+use crate::request::Read;
+use crate::router::Router;
+use crate::{actor_ports, orders, retention};
+
+/// Longest wait until all parts of a stopped node have released its data folder.
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The tasks of all tenants, in the three stages in which they end.
+#[derive(Default)]
+pub(super) struct Tasks {
+    /// Everything that serves clients.
+    pub(super) serving: JoinSet<()>,
+    pub(super) stop_serving: CancellationToken,
+    /// Everything that leads.
+    pub(super) leading: JoinSet<()>,
+    pub(super) stop_leading: CancellationToken,
+    /// Everything that the groups need to hand over leadership: links and the peer port.
+    pub(super) peers: JoinSet<()>,
+    pub(super) stop_peers: CancellationToken,
+}
+
+/// A tenant that greets the other nodes, but has not opened its groups.
+pub(super) struct Greeting {
+    config: Arc<Config>,
+    outside: Arc<NodeOutside>,
+    store: Arc<Store>,
+    voter: Arc<Voter>,
+    links: Arc<Links>,
+    memory: Arc<Memory>,
+    serving_peers: ServePeers,
+    pub(super) peer_service: PeerService,
+}
+
+/// A running tenant.
+pub(super) struct Running {
+    pub(super) router: Arc<Router>,
+    pub(super) readiness: Arc<Readiness>,
+    pub(super) api: Api,
+    pub(super) registry: Arc<Registry>,
+    outside: Arc<NodeOutside>,
+    store: Arc<Store>,
+}
+
+impl Greeting {
+    pub(super) fn begin(
+        config: Config,
+        tls: Option<Arc<Tls>>,
+        fatal: FatalHook,
+        tasks: &mut Tasks,
+    ) -> Result<Self, Coded> {
+        let config = Arc::new(config);
+        let outside = Arc::new(NodeOutside::new(config.clone())?);
+        let store = Arc::new(open_store(&config, fatal)?);
+        let voter = Arc::new(Voter::open(&config.node.data));
+        if config.accepts_loss {
+            accept_loss(&voter)?;
+        }
+        let boot = Uuid::new_v4();
+        let links = Arc::new(links(&config));
+        let memory = Arc::new(Memory::new(&config, store.clone(), voter.clone()));
+        let (greeter, stop) = (greeter(&config, tls, boot, &memory), tasks.stop_peers.clone());
+        for link in links.values() {
+            tasks.peers.spawn(link.clone().run(greeter.clone(), stop.clone()));
+        }
+        let (serving_peers, known) = (ServePeers::default(), links.keys().copied().collect());
+        let guests = Arc::new(Guests::new(config.cluster.id.clone(), config.node.id, boot, known));
+        let peer_service = PeerService { greeter, guests, serve: serving_peers.serve(), stop };
+        Ok(Self { config, outside, store, voter, links, memory, serving_peers, peer_service })
+    }
+
+    /// Nodes exchange greetings before anything is opened. So two nodes with one id never both
+    /// open their groups, and a node that forgot its votes gets them back first.
+    pub(super) async fn open_groups(&self) -> Result<Groups, Coded> {
+        duplicate_id::id_is_free(&self.links).await?;
+        self.memory.restore_votes().await.map_err(unwritable)?;
+        open_groups(&self.config, &self.store, &self.links).await
+    }
+
+    pub(super) fn run(self, groups: Arc<Groups>, tasks: &mut Tasks) -> Running {
+        let Self { config, outside, store, voter, links, memory, serving_peers, .. } = self;
+        memory.groups_opened(groups.clone());
+        let disk = Arc::new(Disk::new(config.node.data.clone(), config.limits.disk_free_bytes_min));
+        let router = Arc::new(Router::new(
+            config.clone(),
+            groups.clone(),
+            links.clone(),
+            disk.clone(),
+            memory.clone(),
+        ));
+        let readiness =
+            Arc::new(Readiness::new(groups.clone(), links.clone(), disk, voter.clone()));
+        let (metrics, clock) = (Arc::new(Metrics::new()), router.accounts.clock.clone());
+        let registry = Arc::new(metrics.registry(
+            groups.clone(),
+            store.clone(),
+            clock,
+            voter.clone(),
+            outside.clone(),
+        ));
+        let mut api = api(&router, &metrics, readiness.serves());
+        (api.inbound, api.is_guarded) = (outside.sources.clone(), config.has_sign_in());
+        let founding = Arc::new(Founding { config, groups, links, voter, memory });
+        let running = Running { router: router.clone(), readiness, api, registry, outside, store };
+        running.lead(tasks, &metrics);
+        serving_peers.begin(Serving { router, founding: founding.clone() });
+        tasks.serving.spawn(founding.run(tasks.stop_serving.clone()));
+        running.serve(&mut tasks.serving, &tasks.stop_serving);
+        running
+    }
+}
+
+fn open_store(config: &Config, fatal: FatalHook) -> Result<Store, Coded> {
+    let identity = Identity {
+        cluster: config.cluster.id.clone(),
+        node: config.node.id,
+        partitions: config.cluster.partitions,
+    };
+    let options = raft_store::Options::default();
+    Store::open(&config.node.data, &identity, fatal, &options).map_err(|error| {
+        Coded::data(error.code(), format!("{}: {error}", config.node.data.display()))
+    })
+}
+
+fn unwritable(error: std::io::Error) -> Coded {
+    Coded::data("DATA_FOLDER_UNREADABLE", format!("the data folder can't be written: {error}"))
+}
+
+/// Lets the node vote even if it lacks data, because the operator allowed it.
+fn accept_loss(voter: &Voter) -> Result<(), Coded> {
+    tracing::warn!(
+        event = "loss_accepted",
+        "this node votes with what it holds; start it without --accept-loss from now on"
+    );
+    voter.allow().map_err(unwritable)
+}
+
+/// Greets each node with what this one remembers of it, and stores what others remember of this
+/// one.
+fn greeter(config: &Config, tls: Option<Arc<Tls>>, boot: Uuid, memory: &Arc<Memory>) -> Greeter {
+    let own = config.cluster.peers.iter().find(|peer| peer.id == config.node.id);
+    let hello = Hello {
+        cluster: config.cluster.id.clone(),
+        node: config.node.id,
+        protocol: PROTOCOL,
+        boot: Bytes::copy_from_slice(boot.as_bytes()),
+        address: own.map(|peer| peer.address.clone()).unwrap_or_default(),
+        remembered: Bytes::new(),
+    };
+    let (of, taken) = (memory.clone(), memory.clone());
+    Greeter {
+        tls,
+        greet: Arc::new(move |node| Hello { remembered: of.of(node), ..hello.clone() }),
+        greeted: Arc::new(move |hello| {
+            let memory = taken.clone();
+            Box::pin(async move { memory.greeted(&hello).await })
+        }),
+    }
+}
+
+fn links(config: &Config) -> Links {
+    let others = config.cluster.peers.iter().filter(|peer| peer.id != config.node.id);
+    others.map(|peer| (peer.id, Arc::new(Link::new(peer.id, peer.address.clone())))).collect()
+}
+
+impl Running {
+    fn serve(&self, tasks: &mut JoinSet<()>, stop: &CancellationToken) {
+        let router = &self.router;
+        tasks.spawn(self.readiness.clone().follow(stop.clone()));
+        tasks.spawn(router.disk.clone().watch(stop.clone()));
+        tasks.spawn(router.accounts.clone().watch(stop.clone()));
+        tasks.spawn(raft::make_room(router.groups.clone(), self.store.clone(), stop.clone()));
+        for group in router.groups.iter() {
+            tasks.spawn(retention::run(router.clone(), group.clone(), stop.clone()));
+        }
+        tasks.spawn(self.outside.clone().reload(stop.clone()));
+        let first = router.groups[0].clone();
+        let ldap = ldap::follow(
+            self.api.clone(),
+            router.config.ldap.clone(),
+            router.accounts.clock.clone(),
+            move || first.actors().is_some(),
+        );
+        for work in [
+            inbound::consume(self.api.clone()).boxed(),
+            orders::run(router.clone()).boxed(),
+            ldap.boxed(),
+        ] {
+            tasks.spawn(stop.clone().run_until_cancelled_owned(work).map(drop));
+        }
+    }
+
+    /// Starts the tasks that follow the leadership of all groups and balance it.
+    fn lead(&self, tasks: &mut Tasks, metrics: &Arc<Metrics>) {
+        let Router { config, groups, .. } = &*self.router;
+        for group in groups.iter() {
+            let (router, metrics, config) = (self.router.clone(), metrics.clone(), config.clone());
+            let node = config.node.id;
+            let outside = self.outside.clone();
+            let spawn = Arc::new(move |group: &Arc<Group>| {
+                actor_ports::spawn_actors(group, &router, &metrics, &config, outside.clone())
+            });
+            let stop = tasks.stop_leading.clone();
+            let group = group.clone();
+            let clock = self.router.accounts.clock.clone();
+            tasks.leading.spawn(async move {
+                // A node that can lead can also learn the time, because both need a majority.
+                if stop.run_until_cancelled(clock.set()).await.is_some() {
+                    raft::follow(node, group, spawn, stop).await;
+                }
+            });
+        }
+        if config.raft.balance_ms > 0 && config.cluster.peers.len() > 1 {
+            let preferred = (0..config.cluster.partitions)
+                .map(|number| config.preferred_leader(number))
+                .collect();
+            let pause = Duration::from_millis(config.raft.balance_ms);
+            let stop = tasks.stop_serving.clone();
+            tasks.serving.spawn(raft::balance(
+                config.node.id,
+                groups.clone(),
+                preferred,
+                pause,
+                stop,
+            ));
+        }
+    }
+
+    pub(super) async fn hand_over(&self) {
+        let links = self.router.links.values();
+        let others: Vec<NodeId> =
+            links.filter(|link| link.is_up()).map(|link| link.node()).collect();
+        if !others.is_empty() {
+            raft::hand_over(self.router.config.node.id, &self.router.groups, &others).await;
+        }
+    }
+
+    pub(super) async fn stop_groups(&self) {
+        for group in self.router.groups.iter() {
+            // If the group has stopped already, that is fine.
+            let _ = group.raft.shutdown().await;
+            group.incoming.clear();
+        }
+        // After this the peers know exactly what the folder has.
+        self.router.accounts.exchange().await;
+    }
+
+    pub(super) fn close(self) -> impl Future<Output = ()> {
+        close(self.store)
+    }
+}
+
+/// Closes the store once nobody uses it any more.
+async fn close(mut store: Arc<Store>) {
+    let since = Instant::now();
+    let store = loop {
+        match Arc::try_unwrap(store) {
+            Ok(store) => break store,
+            Err(held) if since.elapsed() < RELEASE_TIMEOUT => store = held,
+            Err(_) => {
+                tracing::warn!(event = "store_held", "the data folder is left to the next start");
+                return;
+            }
+        }
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    };
+    match tokio::task::spawn_blocking(move || store.close()).await {
+        Ok(Ok(())) => {}
+        Ok(Err(error)) => tracing::error!(event = "store_not_closed", error = %error),
+        Err(error) => tracing::error!(event = "store_not_closed", error = %error),
+    }
+}
+
+/// Serves the calls of other nodes, once the groups are open.
+#[derive(Clone, Default)]
+struct ServePeers(Arc<RwLock<Option<Arc<Serving>>>>);
+
+struct Serving {
+    router: Arc<Router>,
+    founding: Arc<Founding>,
+}
+
+impl ServePeers {
+    fn begin(&self, serving: Serving) {
+        *self.0.write().expect("no code panics while it holds this") = Some(Arc::new(serving));
+    }
+
+    fn serve(&self) -> Serve {
+        let slot = self.0.clone();
+        Arc::new(move |call| {
+            let serving = slot.read().expect("no code panics while it holds this").clone();
+            Box::pin(async move {
+                match serving {
+                    Some(now) => now.router.serve(&now.founding, call).await,
+                    None => {
+                        Err("NODE_NOT_READY: the node has not opened its groups yet".to_owned())
+                    }
+                }
+            })
+        })
+    }
+}
+
+/// Both APIs over the router, with metrics.
+fn api(router: &Arc<Router>, metrics: &Arc<Metrics>, serves: watch::Receiver<bool>) -> Api {
+    let (asks, reads, metrics) = (router.clone(), router.clone(), metrics.clone());
+    let ask = move |ask: Ask| {
+        let router = asks.clone();
+        async move { router.ask(ask).await }
+    };
+    let read = move |read: Read| {
+        let router = reads.clone();
+        async move { router.read(read).await }
+    };
+    let count = move |name, code: &str, took| metrics.request(name, code, took);
+    Api::new(ask, read, serves).counted(count)
+}
