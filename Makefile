@@ -6,7 +6,7 @@ SHELL := /bin/bash
 CARGO := cargo
 TARGET := $(if $(CARGO_TARGET_DIR),$(CARGO_TARGET_DIR),target)
 
-.PHONY: help setup build demo test bench
+.PHONY: help setup build demo test bench dependencies
 
 help:
 	@echo 'make setup             install what the build needs (Debian, Ubuntu)'
@@ -16,6 +16,7 @@ help:
 	@echo "                       MODEL_ARGS='-v amount=12' gives their first variables"
 	@echo 'make test              run every test'
 	@echo 'make bench ARGS=...    run the load generator'
+	@echo 'make dependencies      check licences and advisories, and write the bill of materials'
 
 # Quick and offline when nothing is missing.
 setup:
@@ -32,3 +33,6 @@ test: setup
 
 bench: build
 	$(TARGET)/release/bench $(ARGS)
+
+dependencies: build
+	@.ci/dependencies

@@ -86,6 +86,14 @@ client = "127.0.0.1:${client_port[$1]}"
 peer = "127.0.0.1:${peer_port[$1]}"
 admin = "127.0.0.1:${admin_port[$1]}"
 
+[tls]
+certificate = "$folder/certs/node-$1.pem"
+key = "$folder/certs/node-$1.key"
+authority = "$folder/certs/authority.pem"
+
+[access]
+root_token_file = "$folder/root-token"
+
 [outbound]
 allow_networks = ["127.0.0.1"]
 

@@ -27,10 +27,16 @@ pids=(0 0 0 0)
 trap clean_up EXIT
 trap 'is_fault=no failure=interrupted; exit 130' INT TERM
 
-step "starting three nodes, data in $folder"
+step "making an authority, a certificate for each node, and the root token"
+run quorate cert authority --dir "$folder/certs"
+for node in 1 2 3; do run quorate cert node "$node" --cluster demo --dir "$folder/certs"; done
+head -c 32 /dev/urandom | base64 >"$folder/root-token"
+export QUORATE_AUTHORITY=$folder/certs/authority.pem QUORATE_TOKEN=$(<"$folder/root-token")
+
+step "starting three nodes with TLS between them, data in $folder"
 choose_ports
 for node in 1 2 3; do write_config "$node"; start_node "$node"; done
-export QUORATE_ENDPOINT=http://127.0.0.1:${client_port[1]},http://127.0.0.1:${client_port[2]},http://127.0.0.1:${client_port[3]}
+export QUORATE_ENDPOINT=https://127.0.0.1:${client_port[1]},https://127.0.0.1:${client_port[2]},https://127.0.0.1:${client_port[3]}
 say "export QUORATE_ENDPOINT=$QUORATE_ENDPOINT"
 run quorate cluster wait --timeout 30s
 
@@ -129,7 +135,7 @@ fi
 step "starting node $leader again and waiting until it has caught up"
 start_node "$leader"
 run quorate cluster wait --caught-up --timeout 30s
-alone=http://127.0.0.1:${client_port[leader]}
+alone=https://127.0.0.1:${client_port[leader]}
 check "node $leader knows the end of trip-1" "$(quorate instance get "$main" --endpoint "$alone" --get standing.outcome.code)" approved
 
 step "a contract: ines drafts it, law and finance check it side by side"
@@ -170,6 +176,12 @@ quorate instance trace "$contract" --get entries.\*.kind >"$folder/contract"
 for kind in task.returned task.retracted task.approver_added process.corrected join.fired; do
     check "$kind in its trace" "$(grep -c "^$kind" "$folder/contract")" 1
 done
+
+step "mia signs in as herself and calls herself an administrator: refused, and recorded"
+mia=$(run quorate token create --for mia --expires 1h)
+QUORATE_TOKEN=$mia said "her word does not make her one" 1 quorate instance void "$contract" --group admin --reason "not signed by me"
+run quorate audit | tail -n 1 | tee "$folder/audit"
+check "her refusals in the audit" "$(grep VoidInstance "$folder/audit" | grep '"user":"mia"' | grep -c NOT_AUTHORIZED)" 1
 
 step "a purchase: the ERP is asked before mia approves. A strong block refuses"
 start_erp

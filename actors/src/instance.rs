@@ -430,7 +430,14 @@ impl State {
                 AnswerBody::Jobs(leased.into_iter().collect())
             }
             Task::Lease { job, .. } => AnswerBody::Jobs(
-                lease::leased_job(&loaded.model, &step.after, *job).into_iter().collect(),
+                lease::leased_job(
+                    self.context.ports.outside.tenant(),
+                    &loaded.model,
+                    &step.after,
+                    *job,
+                )
+                .into_iter()
+                .collect(),
             ),
             _ => AnswerBody::Reply(Box::new(reply)),
         };

@@ -9,7 +9,12 @@ use crate::encoding;
 use crate::request::LeasedJob;
 
 /// The leased job. None if the job is not open or not leased.
-pub(crate) fn leased_job(model: &Model, instance: &Instance, id: LocalId) -> Option<LeasedJob> {
+pub(crate) fn leased_job(
+    tenant: Option<&str>,
+    model: &Model,
+    instance: &Instance,
+    id: LocalId,
+) -> Option<LeasedJob> {
     let activity = instance.activity(id)?;
     let ActivityState::Job(job) = &activity.state else { return None };
     let lease = job.lease.as_ref()?;
@@ -34,6 +39,7 @@ pub(crate) fn leased_job(model: &Model, instance: &Instance, id: LocalId) -> Opt
         business_key: instance.business_key().map(str::to_owned),
         // The number of the attempt is left out, because every attempt of a visit is the same call.
         idempotency_key: encoding::digest_of(&(
+            tenant,
             instance.key(),
             instance.generation(),
             &element.id,

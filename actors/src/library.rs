@@ -103,6 +103,10 @@ impl Library for Deployed<'_> {
         self.outside.map(Outside::channels).unwrap_or_default()
     }
 
+    fn tenant(&self) -> Option<&str> {
+        self.outside?.tenant()
+    }
+
     fn has_endpoint(&self, name: &str) -> bool {
         self.outside.is_some_and(|it| it.endpoints().contains_key(name))
     }

@@ -174,6 +174,11 @@ pub trait Outside: Send + Sync + 'static {
     /// The names of all endpoints, each with whether it can answer. A broker can't.
     fn endpoints(&self) -> BTreeMap<String, bool>;
 
+    /// The name of the tenant. That of the server itself has none.
+    fn tenant(&self) -> Option<&str> {
+        None
+    }
+
     /// The endpoints that bring notices to people, each with the name of its channel.
     fn channels(&self) -> Vec<(String, &'static str)> {
         Vec::new()

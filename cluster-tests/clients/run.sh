@@ -9,7 +9,7 @@ set -euo pipefail
 language=$2
 case $language in
 python) tool=python3 packages='pyzeebe==4.7.0 aiosmtpd==1.4.6' ;;
-node) tool=npm packages='@camunda8/sdk@8.8.13 tsx@4.23.16' ;;
+node) tool=npm packages='@camunda8/sdk@8.8.13 tsx@4.23.16 oidc-provider@8.8.1' ;;
 java) tool=mvn packages='8.7.26' ;;
 go) tool=go packages='github.com/camunda/zeebe/clients/go/v8/pkg/zbc@v8.3.0' ;;
 *) echo "run.sh: unknown language $language" >&2; exit 2 ;;

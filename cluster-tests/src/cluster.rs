@@ -352,11 +352,13 @@ impl Drop for Cluster {
         for node in self.ids() {
             self.kill(node);
         }
+        let has_leaked = self.ids().any(|node| self.printed(node).contains(crate::CANARY));
         // The cleaning process notices the end of its input, and removes the folder.
         drop(self.reaper.stdin.take());
         if !self.keep {
             let _status = self.reaper.wait();
         }
+        assert!(!has_leaked || std::thread::panicking(), "a secret stands in the log of a node");
     }
 }
 

@@ -28,3 +28,6 @@ pub use cluster::{Cluster, Shared};
 pub use process::Server;
 pub use settings::Settings;
 pub use wait::{eventually, within};
+
+/// Secrets of tests contain this. A [`Cluster`] fails at its end if a log does.
+pub const CANARY: &str = "CANARY";

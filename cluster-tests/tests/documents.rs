@@ -197,3 +197,20 @@ fn the_workers_to_copy_work() {
         examples_run_after(&before, Settings::quick(1), "docs/workers.md", 1);
     }
 }
+
+#[test]
+fn the_secure_cluster_is_true() {
+    let (clients, port, folder) =
+        ("cluster-tests/clients", ports::free(1)[0], tempfile::tempdir().expect("a folder"));
+    if is_installed("node", &format!("{:?} has node", root().join(clients).join("run.sh"))) {
+        let before = format!(
+            r#"export ISSUER=http://127.0.0.1:{port} ERP_SECRET=known-to-erp TMPDIR={:?} no_proxy='*'
+            {clients}/run.sh run node {clients}/provider.cjs {port} >/dev/null 2>&1 &
+            trap 'kill -9 $(jobs -p)' EXIT
+            curl --silent --retry 60 --retry-delay 1 --retry-connrefused "$ISSUER/jwks"
+            "#,
+            folder.path()
+        );
+        examples_run_after(&before, Settings::quick(1), "docs/security.md", 11);
+    }
+}

@@ -27,6 +27,11 @@ pub trait Library {
         Vec::new()
     }
 
+    /// The name of the tenant. That of the server itself has none.
+    fn tenant(&self) -> Option<&str> {
+        None
+    }
+
     /// True if the configuration has an endpoint of this name.
     fn has_endpoint(&self, _name: &str) -> bool {
         false

@@ -159,7 +159,7 @@ impl Case<'_> {
         };
         let instance = self.business.as_u64_pair().0 >> 2;
         let mut data = json!({
-            "schema": 1, "tenant": "default", "event": event, "phase": phase, "event_key": event_key,
+            "schema": 1, "event": event, "phase": phase, "event_key": event_key,
             "handler": NAME, "attempt": 1, "definition_key": "handler-check", "definition_version": 1,
             "business_id": format!("check-{}", self.business), "instance_id": instance.to_string(),
             "generation": generation, "node_id": self.arguments.node, "visit": generation,

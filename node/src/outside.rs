@@ -104,6 +104,10 @@ impl Outside for NodeOutside {
         self.connections.names()
     }
 
+    fn tenant(&self) -> Option<&str> {
+        Some(&*self.config.source.tenant).filter(|it| !it.is_empty())
+    }
+
     fn channels(&self) -> Vec<(String, &'static str)> {
         self.connections.channels()
     }

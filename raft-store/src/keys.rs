@@ -17,7 +17,7 @@
 //! | `14 node` | what another node had on its disk, see `held.rs` |
 //! | `20 partition index` | entry, see `log/entry.rs` |
 //!
-//! State database: `partition table tenant …`, see [`table`].
+//! State database: `partition table …`, see [`table`].
 
 use engine::{Key, Partition};
 use uuid::Uuid;
@@ -36,10 +36,8 @@ const CUT: u8 = 0x13;
 const PEER_HELD: u8 = 0x14;
 const ENTRY: u8 = 0x20;
 
-/// The only tenant so far. It also owns the rows about a partition as a whole.
-const TENANT: u32 = 0;
-/// Bytes of partition, table and tenant, with which every key of the state begins.
-pub(crate) const PREFIX_BYTES: usize = 7;
+/// Bytes of partition and table, with which every key of the state begins.
+pub(crate) const PREFIX_BYTES: usize = 3;
 
 /// Tables of the state database: the byte after the partition. Each comment names the rest of the
 /// key and, after the colon, the value.
@@ -230,7 +228,6 @@ impl RowKey {
         let mut key = Vec::with_capacity(64);
         key.extend_from_slice(&group_prefix(partition));
         key.push(table);
-        key.extend_from_slice(&TENANT.to_be_bytes());
         Self(key)
     }
 

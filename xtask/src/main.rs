@@ -9,6 +9,7 @@ mod rust;
 mod tidy;
 mod requirements;
 mod coverage;
+mod sbom;
 mod verify;
 mod long_checks;
 
@@ -37,6 +38,8 @@ enum Command {
     },
     /// Writes docs/bpmn-coverage.md from the golden scripts and the rules of the import.
     Coverage,
+    /// Print the bill of materials of the program, as CycloneDX.
+    Sbom,
     /// Runs everything that must pass before a change is merged. Writes nothing.
     Verify {
         /// Also runs the fuzzers, each for a limited time, and more random processes.
@@ -57,6 +60,7 @@ fn main() -> ExitCode {
             verify::verify(&root).and_then(|()| long_checks::run(&root))
         }
         Command::Coverage => coverage::run(&root),
+        Command::Sbom => sbom::run(&root),
         Command::Fix => verify::fix(&root),
     };
     match outcome {

@@ -17,9 +17,6 @@ pub(super) type Data = Map<String, Json>;
 /// Version of the requests.
 const SCHEMA: u32 = 1;
 
-/// The only tenant so far.
-const TENANT: &str = "default";
-
 /// Namespace of idempotency keys and digests. Never changes.
 const KEYS: Uuid = Uuid::from_u128(0x51c7_0b3e_a94d_5e12_8c60_d2f5_37ab_49e8);
 
@@ -49,9 +46,8 @@ pub(super) fn identity(
     item: Option<LocalId>,
 ) -> Data {
     let id = instance.key().to_string();
-    object(json!({
+    let mut data = object(json!({
         "schema": SCHEMA,
-        "tenant": TENANT,
         "definition_key": instance.definition().key,
         "definition_version": instance.definition().version,
         "business_id": instance.business_key().unwrap_or(&id),
@@ -61,7 +57,9 @@ pub(super) fn identity(
         "node_id": visit.map(|(element, _)| &ctx.element(element).id),
         "visit": visit.map(|(_, number)| number),
         "task_id": item.map(|item| key(instance, item)),
-    }))
+    }));
+    data.extend(ctx.library.tenant().map(|it| ("tenant".to_owned(), it.into())));
+    data
 }
 
 /// Who has a work item.
@@ -108,7 +106,12 @@ pub(super) fn dispatch(
     let place =
         ["tenant", "definition_key", "business_id", "generation", "node_id", "visit", "task_id"];
     Dispatch {
-        key: digest(&json!([place.map(|name| &identity[name]), event, handler, receiver.name()])),
+        key: digest(&json!([
+            place.map(|name| identity.get(name)),
+            event,
+            handler,
+            receiver.name()
+        ])),
         event: event.to_owned(),
         node: identity["node_id"].as_str().map(str::to_owned),
         handler,

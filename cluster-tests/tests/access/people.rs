@@ -1,0 +1,161 @@
+//! What people and systems see and do, and what is kept of it.
+
+use proto::http;
+
+use super::*;
+
+fn site(more: &str) -> (Site, (Value, Value)) {
+    let site = Site::start(1, more);
+    for id in ["raise", "other"] {
+        site.root().deploy(&raise(id)).unwrap();
+    }
+    let keys = ask_for_raise(&site.root(), "raise");
+    (site, keys)
+}
+
+/// The reading methods whose answer has a text.
+fn showing(caller: &Caller, keys: &(Value, Value), text: &str) -> Vec<String> {
+    http::methods()
+        .filter(|it| {
+            (http::only_reads(it) || it.name() == "Subscribe")
+                && matrix::ask(caller, it, keys).1.contains(text)
+        })
+        .map(|it| it.name().to_owned())
+        .collect()
+}
+
+#[test]
+fn a_hidden_field_is_in_no_answer_until_a_form_of_ones_work_shows_it() {
+    let (site, mut keys) = site("");
+    let [ann, bob, ines] = ["ann", "bob", "ines"].map(|it| site.caller(it, ""));
+    let reader = site.caller("reader", "see");
+    assert_eq!(showing(&bob, &keys, "merit"), [""; 0]);
+    for caller in [&ines, &site.caller("boss", "administer:raise")] {
+        assert!(showing(caller, &keys, CANARY).len() >= 3);
+    }
+    ann.good("SendCopy", json!({"instance_key": keys.0, "users": ["ann"]}));
+    assert_eq!(
+        ann.code(
+            "PreviewRoute",
+            json!({"instance_key": keys.0, "node": "a", "variables": {"pay": 1}})
+        ),
+        "NOT_AUTHORIZED"
+    );
+    ann.good("GetForm", json!({"task_key": keys.1}));
+    keys.1 = ann.good("CompleteTask", json!({"task_key": keys.1}))["opened_keys"][0].take();
+    for caller in [&ann, &reader] {
+        assert_eq!(showing(caller, &keys, CANARY), [""; 0]);
+        assert!(showing(caller, &keys, "merit").len() >= 3);
+    }
+    let found = |condition: &str| {
+        reader.good("ListInstances", json!({"definition_key": "raise", "conditions": [condition]}))
+            ["instances"]
+            .as_array()
+            .unwrap()
+            .len()
+    };
+    assert_eq!([found("why=merit"), found("pay>A")], [1, 0]);
+    bob.good("CompleteTask", json!({"task_key": keys.1, "variables": {"pay": "lower"}}));
+    assert_eq!([&bob, &ines].map(|it| showing(it, &keys, "lower").is_empty()), [false, true]);
+}
+
+#[test]
+fn only_act_for_names_others_and_only_administer_makes_administrators() {
+    let (site, (instance, task)) = site("");
+    let (ann, erp) = (site.caller("ann", "start"), site.caller("erp", "act-for"));
+    for (caller, operator) in [
+        (&ann, json!({"user": "ines"})),
+        (&ann, json!({"groups": ["owners"]})),
+        (&ann, json!({"groups": ["admin:raise"]})),
+        (&erp, json!({"user": "ann", "groups": ["admin"]})),
+    ] {
+        assert_eq!(
+            caller.code(
+                "TerminateInstance",
+                json!({"instance_key": instance, "reason": "r", "operator": operator})
+            ),
+            "NOT_AUTHORIZED"
+        );
+    }
+    assert_eq!(
+        ann.code("StartInstance", json!({"definition_key": "raise", "initiator": "ines"})),
+        "NOT_AUTHORIZED"
+    );
+    assert_eq!(
+        site.caller("worker", "work")
+            .code("ThrowError", json!({"activity_key": task, "code": "E"})),
+        "NOT_AUTHORIZED"
+    );
+    erp.good("CompleteTask", json!({"task_key": task, "operator": {"user": "ann"}}));
+    let trace = ann.good("GetTrace", json!({"instance_key": instance}));
+    let last = trace["entries"].as_array().unwrap().last().unwrap();
+    assert_eq!([&last["operator"], &last["through"]], ["ann", "erp"]);
+
+    site.curl(&format!(r#"--oauth2-bearer {} -H content-type:application/json -d {{"people":[{{"id":"olga","groups":["owners"]}}]}} {}/v1/directory"#, root_token(""), site.url(1)));
+    site.caller("olga", "").good(
+        "Reroute",
+        json!({"instance_key": instance, "to": "a", "reason": "r", "variables": {"pay": CANARY}}),
+    );
+    let audit = site.audit();
+    assert_eq!(
+        audit.iter().filter(|it| it.ends_with("TerminateInstance NOT_AUTHORIZED")).count(),
+        4
+    );
+    assert_eq!(audit[audit.len() - 2..], ["olga Reroute ASKED", "olga Reroute OK"]);
+}
+
+#[test]
+fn rights_for_one_definition_reach_no_other() {
+    let (site, keys) = site("");
+    let caller = site.caller("erp", "start:other act-for:other administer:other deploy:other");
+    let own = ask_for_raise(&caller, "other");
+    for (method, request) in [
+        ("ListInstances", json!({})),
+        ("ListDefinitions", json!({"page_size": 1})),
+        ("ListInbox", json!({"user": "ann"})),
+        ("ListStartable", json!({})),
+    ] {
+        let answer = caller.good(method, request).to_string();
+        assert!(answer.contains("other") && !answer.contains("raise"), "{answer}");
+    }
+    assert_eq!(
+        [&keys, &own].map(|it| caller
+            .code("CompleteTask", json!({"task_key": it.1, "operator": {"user": "ann"}}))),
+        ["INSTANCE_NOT_FOUND", "OK"]
+    );
+    assert_eq!(
+        [&keys, &own].map(|it| caller.code("SuspendInstance", json!({"instance_key": it.0}))),
+        ["INSTANCE_NOT_FOUND", "OK"]
+    );
+    assert_eq!(["raise", "other"].map(|it| caller.deploy(&raise(it)).is_ok()), [false, true]);
+    assert_eq!(caller.code("SetHandlers", json!({})), "NOT_AUTHORIZED");
+}
+
+#[test]
+fn a_hold_stops_an_erasure_and_retention() {
+    let (site, (instance, task)) = site("[retention]\nkeep_finished = 'PT0S'");
+    let root = site.root();
+    let erase = |person| root.code("ErasePerson", json!({"person_id": person}));
+    assert_eq!([erase("ines"), erase("ann")], ["DATA_HELD"; 2]);
+    root.good("SetHold", json!({"person_id": "bob", "reason": "case 17"}));
+    root.good(
+        "CompleteTask",
+        json!({"task_key": task, "operator": {"user": "ann"}, "opinion": "deserved"}),
+    );
+    let later = ask_for_raise(&root, "other").0;
+    for key in [&instance, &later] {
+        root.good("TerminateInstance", json!({"instance_key": key, "reason": "r"}));
+    }
+    let is_there = |key| root.call("GetInstance", json!({"instance_key": key})).is_ok();
+    wait_for("the one without bob is removed", || !is_there(&later));
+    let export = root.good("ExportPerson", json!({"person_id": "ann"})).to_string();
+    assert!(export.contains("deserved") && !export.contains(CANARY), "{export}");
+    let ann = site.caller("ann", "");
+    assert_eq!(
+        [erase("ines"), erase("ann"), ann.code("WhoAmI", json!({}))],
+        ["DATA_HELD", "OK", "UNAUTHENTICATED"]
+    );
+    assert!(is_there(&instance));
+    root.good("ReleaseHold", json!({"person_id": "bob"}));
+    wait_for("it is removed", || !is_there(&instance));
+}

@@ -1,0 +1,176 @@
+//! What one tenant sees is the same with and without another one.
+
+use rand::rngs::StdRng;
+use rand::{Rng, SeedableRng};
+
+use super::*;
+
+const B: &str = "[tenants.b.access]\nroot_token_file = '@/b'";
+
+/// Both tenants use the same names and keys for everything.
+fn deploy(caller: &Caller, result: &str) {
+    caller
+        .deploy(
+            &Draft::new("child")
+                .expression("s", &format!("= {result}"), "from")
+                .end("done")
+                .path("start -> s -> done"),
+        )
+        .unwrap();
+    let nodes = r#"<userTask id="a" quorate:assignee="ann"/><receiveTask id="m"/><callActivity id="c" calledElement="child"/>
+        <intermediateCatchEvent id="s"><signalEventDefinition signalRef="go"/></intermediateCatchEvent>"#;
+    let draft = Draft::new("all")
+        .node(nodes)
+        .job("j", "pay", "")
+        .parallel("f")
+        .end("done")
+        .path("start -> c -> f");
+    let (name, file) = ["a", "m", "s", "j"]
+        .iter()
+        .fold(draft, |all, it| all.path(&format!("f -> {it} -> done")))
+        .file();
+    let content = String::from_utf8(file)
+        .unwrap()
+        .replacen("<process", r#"<signal id="go" name="go"/><process"#, 1)
+        .into();
+    RUNTIME
+        .block_on(caller.0.call(v1::DeployRequest {
+            resources: vec![v1::Resource { name, content }],
+            dry_run: false,
+        }))
+        .unwrap();
+}
+
+/// An answer without keys, positions and times. Its lists are sorted, because times order them.
+fn plain(value: &Value) -> Value {
+    let varies = |name: &str| {
+        !["business_key", "definition_key"].contains(&name)
+            && ["key", "keys", "position", "positions", "at", "act", "request"]
+                .contains(&name.rsplit('_').next().unwrap())
+    };
+    match value {
+        Value::Object(all) => all
+            .iter()
+            .filter(|it| !varies(it.0))
+            .map(|(name, it)| (name.clone(), plain(it)))
+            .collect(),
+        Value::Array(all) => {
+            let mut all: Vec<_> = all.iter().map(plain).collect();
+            all.sort_by_cached_key(Value::to_string);
+            all.into()
+        }
+        other => other.clone(),
+    }
+}
+
+/// One random request, and its code.
+fn work(caller: &Caller, random: &mut StdRng) -> String {
+    let (key, variables) =
+        (format!("k{}", random.random_range(0..12)), json!({"n": random.random_range(0..1_000)}));
+    let first = |method, list: &str| {
+        caller.good(method, json!({"business_key": key}))[list][0]["key"]
+            .as_str()
+            .unwrap_or("999999999999")
+            .to_owned()
+    };
+    let (method, request) = match random.random_range(0..16) {
+        0..5 => (
+            "StartInstance",
+            json!({"definition_key": "all", "business_key": key, "variables": variables}),
+        ),
+        5..8 => (
+            "CompleteTask",
+            json!({"task_key": first("ListTasks", "tasks"), "operator": {"user": "ann"}, "variables": variables}),
+        ),
+        8..11 => {
+            ("CompleteJob", json!({"job_key": first("ListJobs", "jobs"), "variables": variables}))
+        }
+        11..15 => (
+            "PublishMessage",
+            json!({"name": "m", "correlation_key": key, "message_id": key, "time_to_live_ms": 600_000}),
+        ),
+        _ => ("BroadcastSignal", json!({"name": "go"})),
+    };
+    let code = caller.code(method, request);
+    let passing = if method == "BroadcastSignal" { "s" } else { "c" };
+    wait_for("it rests", || {
+        caller.good("ListInstances", json!({"node": passing}))["instances"] == json!([])
+    });
+    code
+}
+
+fn view(caller: &Caller) -> Vec<Value> {
+    let mut all = [
+        "ListInstances",
+        "ListTasks",
+        "ListJobs",
+        "ListDefinitions",
+        "ListDirectory",
+        "ListRoles",
+        "ReadAudit",
+    ]
+    .map(|it| caller.good(it, json!({})))
+    .to_vec();
+    let variables = |it: &Value| {
+        json!([
+            it["business_key"],
+            caller.good("GetInstance", json!({"instance_key": it["key"]}))["variables"]
+        ])
+    };
+    all.push(all[0]["instances"].as_array().unwrap().iter().map(variables).collect());
+    all.iter().map(plain).collect()
+}
+
+#[test]
+fn random_work_of_another_tenant_changes_nothing() {
+    let (seed, sites) = (rand::random::<u64>(), [Site::start(1, ""), Site::start(1, B)]);
+    let (callers, other) = (sites.each_ref().map(Site::root), sites[1].at(1, &root_token("b")));
+    callers.iter().for_each(|it| deploy(it, "1"));
+    deploy(&other, "2");
+    other.good("SetRole", json!({"name": "all", "rights": ["see"], "groups": ["*"]}));
+    sites[1].curl(&format!(r#"--oauth2-bearer {} -H content-type:application/json -d {{"people":[{{"id":"carl"}}]}} {}/v1/directory"#, root_token("b"), sites[1].url(1)));
+    let mut random = [seed, seed, !seed].map(StdRng::seed_from_u64);
+    for step in 0..100 {
+        work(&other, &mut random[2]);
+        assert_eq!(
+            work(&callers[0], &mut random[0]),
+            work(&callers[1], &mut random[1]),
+            "seed {seed}"
+        );
+        // Messages may still be on their way.
+        wait_for(&format!("the same view at step {step} of seed {seed}"), || {
+            view(&callers[0]) == view(&callers[1])
+        });
+    }
+    assert_ne!(view(&other), view(&callers[1]));
+    assert!(
+        !sites[1].admin(1, "/metrics", &root_token("")).contains("set_role")
+            && sites[1].admin(1, "/metrics", &root_token("b")).contains("set_role")
+    );
+    assert!(!callers[0].good("WhoAmI", json!({})).to_string().contains("tenant"));
+}
+
+#[test]
+fn a_tenant_is_added_node_by_node_and_outlives_one() {
+    let site = Site::start(3, "");
+    for node in site.cluster.ids() {
+        assert!(site.cluster.stop(node).success());
+        site.configure(node, B);
+        site.cluster.spawn(node);
+        site.wait_ready(node);
+    }
+    let callers = ["", "b"].map(|it| site.at(2, &root_token(it)));
+    for caller in &callers {
+        caller
+            .deploy(&Draft::new("one").job("j", "pay", "").end("done").path("start -> j -> done"))
+            .unwrap();
+        caller.good("StartInstance", json!({"definition_key": "one", "business_key": "k"}));
+    }
+    site.cluster.kill(1);
+    let [one, other] = callers.map(|it| it.good("ActivateJobs", json!({"job_type": "pay", "worker": "w", "wait_ms": 30_000}))["jobs"][0].take());
+    assert_ne!(
+        text(&one["idempotency_key"]),
+        text(&other["idempotency_key"]),
+        "a bank that serves both must pay both"
+    );
+}
