@@ -10,6 +10,8 @@ use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
     KeyUsagePurpose,
 };
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, ServerName};
 use x509_parser::extensions::GeneralName;
 use x509_parser::x509::AttributeTypeAndValue;
 
@@ -118,7 +120,28 @@ pub fn issue(folder: &Path, file: &str, to: Certified, days: u32) -> Made {
             format!("{}: {error}; run `quorate cert authority` first", it.display())
         })
     });
-    let issuer = Issuer::from_ca_cert_pem(&authority?, KeyPair::from_pem(&key?)?)?;
+    let (authority, key) = (authority?, KeyPair::from_pem(&key?)?);
+    // While the authority changes, the file has two.
+    let has_key = |it: &CertificateDer<'_>| {
+        x509_parser::parse_x509_certificate(it)
+            .is_ok_and(|(_, it)| it.public_key().subject_public_key.data == key.public_key_raw())
+    };
+    let own = CertificateDer::pem_slice_iter(authority.as_bytes()).flatten().find(has_key);
+    let issuer = Issuer::from_ca_cert_der(
+        &own.ok_or("authority.key fits no certificate in authority.pem")?,
+        key,
+    )?;
+    if let Some(host) =
+        to.hosts.iter().find(|it| ServerName::try_from(it.trim_start_matches("*.")).is_err())
+    {
+        return Err(format!(
+            "`{host}` is no host; write a DNS name or an IP address, without a port"
+        )
+        .into());
+    }
+    if to.name.is_empty() || (to.hosts.is_empty() && to.organization.is_empty()) {
+        return Err("a client needs a name and an organization".into());
+    }
     let (serves, mut params, key) = (!to.hosts.is_empty(), to.params(days)?, KeyPair::generate()?);
     params.use_authority_key_identifier_extension = true;
     params.is_ca = IsCa::ExplicitNoCa;

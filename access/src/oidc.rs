@@ -147,9 +147,17 @@ impl Provider {
         if *config == OidcConfig::default() {
             return Ok(None);
         }
+        if [&config.issuer, &config.audience, &config.user_claim].iter().any(|it| it.is_empty())
+            || config.algorithms.is_empty()
+        {
+            return Err("[oidc] needs issuer, audience, user_claim and algorithms".to_owned());
+        }
         safe_url(&config.issuer).map_err(|why| format!("oidc.issuer: {why}"))?;
-        if config.audience.is_empty() || config.algorithms.is_empty() {
-            return Err("oidc.audience and oidc.algorithms must not be empty".to_owned());
+        if !config.scopes.iter().any(|it| it == "openid") {
+            return Err("oidc.scopes must have openid".to_owned());
+        }
+        if config.client_id.is_empty() && !config.client_secret_file.as_os_str().is_empty() {
+            return Err("oidc.client_secret_file needs oidc.client_id".to_owned());
         }
         let algorithm = |name: &String| {
             name.parse().ok().filter(|_| !name.starts_with("HS")).ok_or_else(|| format!("oidc.algorithms has `{name}`; name signatures with a public key, such as RS256, PS256, ES256 or EdDSA"))

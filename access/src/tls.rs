@@ -51,6 +51,8 @@ pub struct Tls {
 
 struct Loaded {
     files: Fingerprint,
+    /// When the first of its own certificates expires, in seconds since 1970.
+    expires: u64,
     /// By [`Port`].
     ports: [(Arc<ServerConfig>, Arc<dyn ClientCertVerifier>); 2],
     dial: Arc<ClientConfig>,
@@ -78,6 +80,19 @@ fn chain(setting: &str, file: &Path) -> Result<Chain, String> {
         .ok()
         .filter(|it| !it.is_empty())
         .ok_or_else(|| format!("{setting} must name a readable file with certificates in PEM"))
+}
+
+/// When the certificate of a server expires, in seconds since 1970.
+fn serves_until(setting: &str, chain: &Chain) -> Result<u64, String> {
+    let (_, own) = x509_parser::parse_x509_certificate(&chain[0])
+        .map_err(|error| format!("{setting}: {error}"))?;
+    let serves = own.extended_key_usage().is_ok_and(|it| it.is_none_or(|it| it.value.server_auth));
+    if !serves || !own.validity().is_valid() {
+        return Err(format!(
+            "{setting} is not valid now, or lacks the key usage serverAuth; get a new one"
+        ));
+    }
+    Ok(own.validity().not_after.timestamp().cast_unsigned())
 }
 
 fn key(setting: &str, file: &Path) -> Result<PrivateKeyDer<'static>, String> {
@@ -134,7 +149,7 @@ impl TlsConfig {
             .build()
             .map_err(|error| format!("tls.authority: {error}"))?;
         nodes.verify_client_cert(&own[0], &own[1..], UnixTime::now()).map_err(|error| {
-            format!("tls.certificate is not valid under tls.authority: {error}")
+            format!("tls.certificate is not valid under tls.authority: {error}; it needs the DNS name {name}")
         })?;
         if !Certified::by(&own[0]).hosts.iter().any(|it| it == name) {
             return Err(format!(
@@ -158,6 +173,8 @@ impl TlsConfig {
             ),
             false => (own.clone(), own_key.clone_key()),
         };
+        let expires = serves_until("tls.certificate", &own)?
+            .min(serves_until("tls.public_certificate", &public.0)?);
         let unfit =
             |error: rustls::Error| format!("a key of [tls] does not fit its certificate: {error}");
         let port = |callers: Arc<dyn ClientCertVerifier>, (chain, key)| {
@@ -175,7 +192,7 @@ impl TlsConfig {
             .map_err(unfit)?;
         // Every connection checks the certificate anew.
         dial.resumption = rustls::client::Resumption::disabled();
-        Ok(Loaded { files, ports, dial: Arc::new(dial) })
+        Ok(Loaded { files, ports, expires, dial: Arc::new(dial) })
     }
 }
 
@@ -190,6 +207,12 @@ impl Tls {
         }
         let loaded = RwLock::new(Arc::new(config.load(&node_name(cluster, node))?));
         Ok(Some(Self { config: config.clone(), cluster: cluster.to_owned(), node, loaded }))
+    }
+
+    /// Hours until a certificate of this node expires.
+    #[must_use]
+    pub fn hours_left(&self) -> u64 {
+        self.loaded().expires.saturating_sub(UnixTime::now().as_secs()) / 3_600
     }
 
     fn loaded(&self) -> Arc<Loaded> {

@@ -113,7 +113,7 @@ async fn load(
             .call(v1::CreateTokenRequest {
                 owner: "erp".into(),
                 rights: vec!["start".into(), "act-for".into()],
-                lasts_ms: 0,
+                lasts_ms: None,
             })
             .await?
             .secret;

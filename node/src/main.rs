@@ -174,7 +174,9 @@ fn config(command: ConfigCommand) -> Result<(), Coded> {
             logging::print(std::io::stdout(), "the configuration is valid\n".to_owned());
         }
         ConfigCommand::Dump(arguments) => {
-            logging::print(std::io::stdout(), dump(&read(arguments)?));
+            let config = read(arguments)?;
+            config.check_secrets()?;
+            logging::print(std::io::stdout(), dump(&config));
         }
     }
     Ok(())

@@ -194,6 +194,8 @@ pub enum Query {
     Sight(Key, Option<engine::Operator>),
     /// Whether an instance may be removed, while these people have a hold.
     Removal(Key, Vec<String>),
+    /// The instances in which a person did more than decide.
+    Remarks(PersonQuery),
 }
 
 /// Queries about the directory.
@@ -360,6 +362,10 @@ pub enum Found {
     Sight(Option<Box<Sight>>),
     /// For [`Query::Removal`]: what to remove, or why it has to stay.
     Removal(Result<engine::Finished, String>),
+    /// For [`Query::Remarks`].
+    Remarks(Ranked<()>),
+    /// For [`AccessQuery::Effect`]: the removed people who come back, and JSON for the audit.
+    Effect((std::collections::BTreeSet<String>, String)),
 }
 
 /// Entries of the directory.

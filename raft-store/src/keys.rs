@@ -124,6 +124,8 @@ pub(crate) mod table {
     /// Person, time (newest first), work item key, 0: a work item that the person decided or
     /// returned.
     pub(crate) const DONE: u8 = 0x3c;
+    /// The instances in which a person did more than decide.
+    pub(crate) const REMARKS: u8 = 0x29;
     /// Definition key, version, time, instance key: revision and root of a finished instance.
     pub(crate) const FINISHED: u8 = 0x3e;
     /// No further key: the revision of the mailbox and the last number given out.

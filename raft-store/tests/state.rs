@@ -312,15 +312,7 @@ async fn timers_and_jobs_are_found_when_they_are_due() {
             deadline: Millis(5_000),
         })
     };
-    let failed = |attempts_left| {
-        Event::from(JobFailed {
-            variables: Default::default(),
-            job,
-            attempts_left,
-            retry_at: Millis(6_000),
-            message: "no".into(),
-        })
-    };
+    let failed = |attempts_left| failure(job, attempts_left);
     let offered = || reader.offered_jobs("mail", None, 9).unwrap().len();
     let first_due =
         || reader.due(Millis(8_000), 9).unwrap().first().map(|due| (due.at.0, due.kind));
@@ -351,6 +343,16 @@ async fn timers_and_jobs_are_found_when_they_are_due() {
     ];
     apply(&mut machine, 8, &Record::Batch(step(1, 11, retried, 7_500))).await;
     assert_eq!((offered(), listed(&reader, CardKind::Incident).len()), (1, 0));
+}
+
+fn failure(job: LocalId, attempts_left: u32) -> Event {
+    Event::from(JobFailed {
+        variables: Default::default(),
+        job,
+        attempts_left,
+        retry_at: Millis(6_000),
+        message: "no".into(),
+    })
 }
 
 fn definition(key: &str, version: u32) -> DefinitionRow {

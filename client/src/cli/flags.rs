@@ -93,7 +93,9 @@ impl Flags {
         let options = Options::default();
         let credentials = Credentials {
             // It has no flag, because other users of the machine can read flags.
-            token: std::env::var("QUORATE_TOKEN").ok().filter(|it| !it.is_empty()),
+            token: std::env::var("QUORATE_TOKEN")
+                .ok()
+                .filter(|it| !it.is_empty() && self.certificate.is_none()),
             password: None,
             authority: self.authority.clone(),
             certificate: self.certificate.clone().zip(self.certificate_key.clone()),

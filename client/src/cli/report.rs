@@ -121,6 +121,9 @@ fn hint(error: &Error) -> Option<String> {
         "JOB_NOT_OPEN" | "LEASE_LOST" | "JOB_NOT_AVAILABLE" => {
             "drop this result and lease again: quorate job activate TYPE".to_owned()
         }
+        "NOT_AUTHORIZED" if error.message.contains("lacks the right") => {
+            "see who you are, and what you may: quorate whoami".to_owned()
+        }
         "NOT_AUTHORIZED" => {
             "name the person with --user and every group of that person with --group".to_owned()
         }
@@ -137,7 +140,12 @@ fn hint(error: &Error) -> Option<String> {
         "DEFINITION_INVALID" => {
             "nothing was deployed; mend the file and deploy it again".to_owned()
         }
-        "UNIMPLEMENTED" => "the server is older than this program".to_owned(),
+        "UNIMPLEMENTED" => {
+            "this is not the client port, or the server is older than this program".to_owned()
+        }
+        _ if error.kind == ErrorKind::Unavailable && error.message.contains("ertificate") => {
+            "check --authority, --certificate, and the host of the endpoint".to_owned()
+        }
         _ if error.kind == ErrorKind::Unavailable => unavailable(error),
         _ => return None,
     };

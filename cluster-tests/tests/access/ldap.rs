@@ -56,10 +56,14 @@ fn people_groups_and_departments_stay_in_step() {
         ),
     );
     let (root, server) = (site.root(), company(&site, port, &["bob", "carl"], "bob"));
-    let person = |id| root.call("GetPerson", json!({"person_id": id})).unwrap_or_default();
+    let person =
+        |id| root.call("GetPerson", json!({"person_id": id})).unwrap_or_default()["person"].take();
     wait_for("it is read", || person("bob")["groups"] == json!(["clerks", "staff"]));
     assert_eq!([&person("bob")["department"], &person("bob")["leader"]], ["Sales/East", "ann"]);
-    assert_eq!(root.good("GetDepartment", json!({"department_id": "Sales"}))["leader"], "ann");
+    assert_eq!(
+        root.good("GetDepartment", json!({"department_id": "Sales"}))["department"]["leader"],
+        "ann"
+    );
     let [bob, carl] = ["bob", "carl"].map(|it| site.caller(it, ""));
     carl.good("MuteNotices", json!({"person_id": "carl", "muted": ["copy"]}));
 

@@ -99,7 +99,7 @@ impl Site {
         let cluster = Cluster::prepare(Settings::quick(nodes).with(
             "log",
             "level",
-            r#""debug,openraft=error,h2=info,tower=info""#,
+            r#""debug,openraft=error,h2=info,tower=info,rustls=info""#,
         ));
         let site = Self { cluster, secrets: Mutex::new(vec![CANARY.to_owned()]) };
         for (file, secret) in [

@@ -159,3 +159,77 @@ fn a_hold_stops_an_erasure_and_retention() {
     root.good("ReleaseHold", json!({"person_id": "bob"}));
     wait_for("it is removed", || !is_there(&instance));
 }
+
+#[test]
+fn a_step_or_a_return_unlocks_no_field() {
+    let site = Site::start(1, "");
+    let nodes = r#"<userTask id="b" quorate:assignee="bob"/><userTask id="c" quorate:assignee="bob"/>
+        <userTask id="a" quorate:assignee="ann"><extensionElements><quorate:field name="pay" access="hidden"/><quorate:field name="amount" access="read"/></extensionElements></userTask>"#;
+    site.root()
+        .deploy(&Draft::new("p").node(nodes).end("done").path("start -> b -> a -> c -> done"))
+        .unwrap();
+    let [ann, bob, ines] = ["ann", "bob", "ines"].map(|it| site.caller(it, "start"));
+    let instance = ines.good("StartInstance", json!({"definition_key": "p", "variables": {"amount": 1}}))["instance_key"].take();
+    let task = |who: &Caller| who.good("ListInbox", json!({}))["tasks"][0]["key"].take();
+    let write = |who: &Caller, variables| {
+        who.code("CompleteTask", json!({"task_key": task(who), "variables": variables}))
+    };
+    assert_eq!(write(&bob, json!({"pay": 7})), "OK");
+    ann.good("ReturnTask", json!({"task_key": task(&ann), "to": "initiator", "reason": "r"}));
+    assert_eq!(
+        [json!({"pay": 9}), json!({"amount": 2})].map(|it| write(&ines, it)),
+        ["FIELD_NOT_ALLOWED", "OK"]
+    );
+    assert_eq!(write(&bob, json!({})), "OK");
+    ann.good(
+        "InsertStep",
+        json!({"instance_key": instance, "node": "c", "before": true, "users": ["ann"]}),
+    );
+    assert_eq!(write(&ann, json!({"amount": 2})), "OK");
+    assert_eq!(
+        [json!({"pay": 7}), json!({"amount": 3})].map(|it| write(&ann, it)),
+        ["FIELD_NOT_ALLOWED"; 2]
+    );
+    assert_eq!(write(&ann, json!({"amount": 2, "note": "x"})), "OK");
+}
+
+#[test]
+fn who_only_passed_work_on_is_exported_and_who_only_administered_is_held() {
+    let (site, (instance, task)) = site("");
+    let (root, boss) = (site.root(), site.caller("boss", "publish administer"));
+    site.caller("ann", "")
+        .good("TransferTask", json!({"task_key": task, "to": "carl", "reason": "not mine"}));
+    assert!(
+        root.good("ExportPerson", json!({"person_id": "ann"})).to_string().contains("not mine")
+    );
+    boss.good("SetVariables", json!({"instance_key": instance, "variables": {"pay": CANARY}}));
+    assert!(site.audit().contains(&"boss SetVariables OK".to_owned()));
+    root.good("TerminateInstance", json!({"instance_key": instance, "reason": "r"}));
+    root.good("SetHold", json!({"person_id": "boss", "reason": "case 17"}));
+    assert_eq!(root.code("ErasePerson", json!({"person_id": "ines"})), "DATA_HELD");
+    let padding = Vec::from_iter((0..45).map(|it| format!("{it}{}", "\"".repeat(250))));
+    assert_ne!(
+        root.code(
+            "SetRole",
+            json!({"name": "r", "rights": ["see"], "people": padding, "groups": padding})
+        ),
+        "OK"
+    );
+}
+
+#[test]
+fn no_search_finds_what_an_earlier_version_hid() {
+    let (site, _) = site("");
+    let nodes = r#"<extensionElements><quorate:policies searchable="pay, why"/></extensionElements><userTask id="a" quorate:assignee="ann"/>"#;
+    let root = site.root();
+    root.deploy(&Draft::new("raise").node(nodes).end("done").path("start -> a -> done")).unwrap();
+    root.good(
+        "MigrateInstances",
+        json!({"definition_key": "raise", "to_version": 2, "reason": "r"}),
+    );
+    let found = |who: &Caller| {
+        who.good("ListInstances", json!({"definition_key": "raise", "conditions": ["pay>A"]}))["instances"].take()
+    };
+    wait_for("it is migrated", || found(&root)[0]["definition_version"] == 2);
+    assert_eq!(found(&site.caller("reader", "see")), json!([]));
+}

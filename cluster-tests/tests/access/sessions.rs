@@ -133,3 +133,26 @@ fn only_certificates_of_the_organization_sign_in() {
         ["OK", "UNAUTHENTICATED", "UNAUTHENTICATED"]
     );
 }
+
+#[test]
+fn who_has_left_is_not_the_next_person_with_that_id() {
+    let site = Site::start(1, "");
+    let import = || {
+        site.curl(&format!(r#"--oauth2-bearer {} -H content-type:application/json -d {{"people":[{{"id":"mia","groups":["buyers"]}}]}} {}/v1/directory"#, root_token(""), site.url(1)))
+    };
+    import();
+    let (root, mia) = (site.root(), site.caller("mia", "see"));
+    root.good("SetPassword", json!({"person_id": "mia", "password": "a-long-word-of-hers"}));
+    let sign_in =
+        || site.curl(&format!("-u mia:a-long-word-of-hers -X POST {}/v1/sessions", site.url(1)));
+    root.good("RemovePerson", json!({"person_id": "mia"}));
+    sign_in();
+    wait_for("the refusal is recorded", || {
+        site.audit().contains(&"mia SignIn UNAUTHENTICATED".to_owned())
+    });
+    import();
+    assert!(
+        sign_in().contains("UNAUTHENTICATED") && mia.code("WhoAmI", json!({})) == "UNAUTHENTICATED"
+    );
+    assert!(root.good("ReadAudit", json!({})).to_string().contains(r#""mia":["buyers"]"#));
+}

@@ -42,10 +42,11 @@ fn deploy(caller: &Caller, result: &str) {
 }
 
 /// An answer without keys, positions and times. Its lists are sorted, because times order them.
+/// The version of an instance is a position in its trace, where a message and its receipt come in any order.
 fn plain(value: &Value) -> Value {
     let varies = |name: &str| {
-        !["business_key", "definition_key"].contains(&name)
-            && ["key", "keys", "position", "positions", "at", "act", "request"]
+        !["business_key", "definition_key", "definition_version"].contains(&name)
+            && ["key", "keys", "position", "positions", "version", "at", "act", "request"]
                 .contains(&name.rsplit('_').next().unwrap())
     };
     match value {

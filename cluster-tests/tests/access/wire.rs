@@ -80,7 +80,10 @@ fn one_caller_has_only_its_share() {
     let [eve, ann] = ["eve", "ann"].map(|it| site.token(it, "see"));
     assert!(ask(&eve, 30).contains("OVERLOADED") && ask(&ann, 1).contains(r#""tasks":[]"#));
     let _open = [0; 9].map(|_| send(&site.cluster.endpoint(1), b""));
-    assert!(is_closed_soon(send(&site.cluster.endpoint(1), b"")));
+    wait_for("the seats are taken", || {
+        site.cluster.printed(1).contains("its address has too many")
+    });
+    assert!(!ask(&ann, 1).contains("tasks"));
 }
 
 #[test]
@@ -138,4 +141,30 @@ fn beyond_loopback_a_node_needs_tls_and_a_root_token() {
     for without in ["access.root_token_file", "tls.key tls.certificate tls.authority"] {
         assert!(check(without).contains("LISTEN_INSECURE"));
     }
+}
+
+#[test]
+fn a_node_without_a_root_token_is_kept_out() {
+    let site = Site::start(3, "");
+    site.cluster.kill(3);
+    let file = std::fs::read_to_string(site.file("node-3.toml")).unwrap();
+    let is_kept = |line: &&str| {
+        !["root_token_file", "organization", "client_authority"].iter().any(|it| line.contains(it))
+    };
+    std::fs::write(
+        site.file("node-3.toml"),
+        Vec::from_iter(file.lines().filter(is_kept)).join("\n"),
+    )
+    .unwrap();
+    site.cluster.spawn(3);
+    wait_for("both sides refuse", || {
+        [1, 3].iter().all(|it| site.cluster.printed(*it).contains("PEER_ACCESS"))
+    });
+}
+
+#[test]
+fn the_log_warns_before_a_certificate_expires() {
+    let site = Site::start(1, "");
+    site.cert("node 1 --cluster secure --days 2");
+    wait_for("it warns", || site.cluster.printed(1).contains("certificate_expires"));
 }

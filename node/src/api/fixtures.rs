@@ -284,6 +284,7 @@ pub(crate) fn api(ready: bool) -> Api {
                 Found::Counts(CountsView { assigned: 3, offered: 1_000, unread_copies: 2 })
             }
             Query::Done(_) => Found::Done(ranked(done())),
+            Query::Remarks(_) => Found::Remarks(ranked(())),
             Query::Copies(..) => Found::Copies(ranked(copy())),
             // The second request of a subscriber is refused, so that its stream ends.
             Query::Feed(feed_query) if feed_query.after < 50 => Found::Feed(feed(feed_query.after)),

@@ -245,7 +245,7 @@ mod tests {
             list.iter().map(|(a, b)| ((*a).to_owned(), (*b).to_owned())).collect()
         };
         let file = Some(file.path().to_path_buf());
-        load(&Source { file, env: pairs(env), flags: pairs(flags), tenant: None })
+        load(&Source { file, env: pairs(env), flags: pairs(flags), tenant: String::new() })
     }
 
     #[test]

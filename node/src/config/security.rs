@@ -38,6 +38,11 @@ fn wrong(why: String) -> Coded {
 }
 
 impl Config {
+    /// Refuses a secret that stands in the place of its file, or in a URL. A dump would show it.
+    pub fn check_secrets(&self) -> Result<(), Coded> {
+        self.all_tenants().try_for_each(Self::check_sign_in)
+    }
+
     /// True if callers must sign in.
     pub(crate) fn has_sign_in(&self) -> bool {
         !self.access.root_token_file.as_os_str().is_empty()
@@ -87,9 +92,12 @@ impl Config {
             format!("access.session_hours must be 1 to {SESSION_HOURS_MAX}"),
         )?;
         need(
-            self.oidc.client_id.is_empty() || !self.console.url.is_empty(),
+            self.oidc.client_id.is_empty()
+                || ["https://", "http://localhost", "http://127."]
+                    .iter()
+                    .any(|it| self.console.url.starts_with(it)),
             CODE,
-            "oidc.client_id needs console.url, to which browsers come back",
+            "oidc.client_id needs a console.url with https://, to which browsers come back",
         )
     }
 

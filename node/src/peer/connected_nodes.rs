@@ -64,7 +64,7 @@ impl Guests {
         }
         if hello.cluster != self.cluster {
             return Err(format!(
-                "PEER_OF_ANOTHER_CLUSTER: this node is of cluster `{}`, the other of `{}`; check cluster.id and cluster.peers",
+                "PEER_OF_ANOTHER_CLUSTER: this node is of cluster `{}`, the other of `{}`; check cluster.id, cluster.peers and the tenants",
                 self.cluster,
                 clip(&hello.cluster)
             ));
@@ -134,6 +134,7 @@ mod tests {
             boot: Bytes::copy_from_slice(Uuid::from_u128(boot).as_bytes()),
             address: "n2:7401".into(),
             remembered: Bytes::new(),
+            root: None,
         }
     }
 

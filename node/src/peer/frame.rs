@@ -36,6 +36,9 @@ pub(crate) struct Hello {
     /// What the sender remembers that the other node had on its disk, encoded.
     #[prost(bytes = "bytes", tag = "7")]
     pub remembered: Bytes,
+    /// The beginning of the hash of its root token. None if it asks nobody to sign in.
+    #[prost(uint32, optional, tag = "8")]
+    pub root: Option<u32>,
 }
 
 impl Hello {

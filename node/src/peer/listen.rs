@@ -78,15 +78,30 @@ async fn greet(
     let service =
         tenants.iter().find(|it| it.guests.cluster == hello.cluster).unwrap_or(&tenants[0]);
     let wanted = service.greeter.tls.as_ref().map(|tls| tls.name_of(hello.node));
+    let root = (service.greeter.greet)(hello.node).root;
     let admitted = match wanted.filter(|it| !names.contains(it)) {
         Some(name) => Err(format!(
             "PEER_CERTIFICATE: the certificate of the other node lacks the name {name}"
         )),
+        None if hello.cluster == service.guests.cluster
+            && hello.root.is_some() != root.is_some() =>
+        {
+            Err("PEER_ACCESS: only one of the two nodes has access.root_token_file; give it to all"
+                .to_owned())
+        }
         None => service.guests.admit(&hello).map(drop),
     };
     if let Err(reason) = admitted {
         service.guests.log_refusal(hello.node, &reason);
         return Err(Status::failed_precondition(reason));
+    }
+    if hello.root != root {
+        tracing::warn!(
+            event = "root_tokens_differ",
+            peer = hello.node,
+            cluster = hello.cluster,
+            "unless you are replacing the token, a file is wrong"
+        );
     }
     Ok(Response::new(service.clone().connect(hello, calls)))
 }

@@ -1,13 +1,19 @@
 //! Reads the rows about access and the audit, and says what a hold keeps.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use actors::ports::Clock;
-use engine::{Finished, Key, Retention};
+use engine::{Directory, Finished, Key, Retention};
 use prost::Message;
 use proto::v1;
 use raft_store::StateReader;
+use serde_json::json;
 
 use super::{Answered, Reading, no_instance, unreadable};
 use crate::request::{AccessQuery, Found};
+
+/// Most bytes of the people that one entry of the audit names.
+const EFFECT_BYTES_MAX: usize = 32 * 1024;
 
 pub(super) fn find(reader: &StateReader, query: &AccessQuery) -> Answered<Found> {
     Ok(match query {
@@ -28,6 +34,11 @@ pub(super) fn find(reader: &StateReader, query: &AccessQuery) -> Answered<Found>
                     .collect::<Answered<_>>()?,
             )
         }
+        AccessQuery::Effect { groups, replace } => {
+            let directory = reader.directory().map_err(unreadable)?;
+            let back = groups.keys().filter(|it| directory.removed.contains_key(*it));
+            Found::Effect((back.cloned().collect(), effect(&directory, groups, *replace)))
+        }
         AccessQuery::Groups(user) => {
             let directory = reader.directory().map_err(unreadable)?;
             let groups = directory
@@ -38,6 +49,32 @@ pub(super) fn find(reader: &StateReader, query: &AccessQuery) -> Answered<Found>
             Found::Groups(directory.is_active(user).then(|| groups.cloned().collect()))
         }
     })
+}
+
+/// The people who get other groups. Those who leave get null.
+fn effect(
+    before: &Directory,
+    groups: &BTreeMap<String, BTreeSet<String>>,
+    replace: bool,
+) -> String {
+    let old = |id| {
+        before
+            .people
+            .get(id)
+            .map(|it| BTreeSet::from_iter(it.groups.iter().chain(&it.roles).cloned()))
+    };
+    let moved = groups
+        .iter()
+        .filter(|(id, new)| old(*id).as_ref() != Some(new))
+        .map(|(id, new)| (id, Some(new)));
+    let left =
+        before.people.keys().filter(|it| replace && !groups.contains_key(*it)).map(|id| (id, None));
+    let (all, mut bytes) = (Vec::from_iter(moved.chain(left)), 0);
+    let named = all.iter().copied().take_while(|it| {
+        bytes += json!(it).to_string().len();
+        bytes <= EFFECT_BYTES_MAX
+    });
+    json!({"people": all.len(), "groups": BTreeMap::from_iter(named)}).to_string()
 }
 
 impl Reading<'_> {
@@ -56,7 +93,7 @@ impl Reading<'_> {
         {
             return Ok(Err("its file keeps it for longer".to_owned()));
         }
-        let part = self.people_in(&instance)?;
+        let part = self.people_in(key)?;
         Ok(held
             .iter()
             .find(|it| part.contains(*it))

@@ -184,6 +184,7 @@ impl Reading<'_> {
             Query::Inbox(inbox) => self.inbox(inbox),
             Query::Counts(counts) => self.counts(counts),
             Query::Done(person) => self.done(person),
+            Query::Remarks(person) => self.remarks(person),
 
             Query::Copies(person, unread) => self.copies(person, *unread),
             Query::Unacknowledged(page) => self.unacknowledged(page),

@@ -89,6 +89,12 @@ impl Reading<'_> {
         })
     }
 
+    pub(super) fn remarks(&self, query: &PersonQuery) -> Answered<Found> {
+        let rows =
+            self.reader.remarks(&query.user, query.behind.map(place), query.items_max as usize);
+        Ok(Found::Remarks(part(query, rows.map_err(unreadable)?, rank, |_| Ok(Some(())))?))
+    }
+
     /// Copies that a person got.
     pub(super) fn copies(&self, query: &PersonQuery, unread: bool) -> Answered<Found> {
         let after = query.behind.map(place);

@@ -6,27 +6,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{ElementIndex, ElementKind, Fields};
 use engine::{
-    Event, Instance, InstanceEvent, ItemChange, Key, LocalId, Model, NewItem, Operator, TaskData,
-    TaskEvent, TaskOrigin, VariableEvent, fields_of,
+    CallEvent, Event, Instance, InstanceEvent, ItemChange, Key, LocalId, Model, NewItem, Operator,
+    TaskData, TaskEvent, TaskOrigin, VariableEvent, fields_of,
 };
 
 use super::{Answered, Facts, Reading, unreadable};
 use crate::convert::json;
 use crate::request::{Shown, Sight};
-
-/// The variables that no form of a version hides.
-pub(super) fn never_hidden(model: &Model) -> Shown {
-    let nodes = (0..model.definition().elements.len() as u32).map(ElementIndex);
-    nodes.fold(Shown::ALL, |all, it| all.and(&Shown::by(fields_of(model, it))))
-}
+use crate::trace::trace;
 
 /// The work of people in an instance so far.
 #[derive(Default)]
 struct Work {
-    /// What each task and work item shows.
-    forms: BTreeMap<LocalId, Arc<Shown>>,
+    /// What each task and work item shows, and what it lets its holder write.
+    forms: BTreeMap<LocalId, Arc<[Shown; 2]>>,
+    /// The instances that it has called.
+    called: Vec<Key>,
     /// Who has had which work item.
     held: Vec<(String, LocalId)>,
     /// To whom work was offered.
@@ -50,6 +47,7 @@ impl Work {
     fn note(&mut self, model: &Model, fact: Event) {
         match fact {
             Event::Instance(InstanceEvent::Started(it)) => self.is_submitting = it.parent.is_none(),
+            Event::Call(CallEvent::ChildStarted(it)) => self.called.push(it.child),
             Event::Token(_) => self.is_submitting = false,
             Event::Variable(VariableEvent::Set(it)) if std::mem::take(&mut self.is_submitting) => {
                 self.submitted.extend(
@@ -61,9 +59,10 @@ impl Work {
             Event::Task(TaskEvent::Opened(it)) => {
                 match (&it.origin, &model.definition().element(it.element).kind) {
                     (TaskOrigin::Inserted { .. }, _) => {}
-                    (_, ElementKind::UserTask(task)) => {
-                        self.forms.extend([(it.task, Shown::by(&task.rules().fields).into())])
-                    }
+                    (_, ElementKind::UserTask(task)) => self.forms.extend([(
+                        it.task,
+                        [Shown::by, Shown::writable].map(|by| by(&task.rules().fields)).into(),
+                    )]),
                     _ => self.resubmits.extend(it.items.iter().map(|it| it.id)),
                 }
                 self.add(it.task, it.items);
@@ -86,6 +85,29 @@ impl Work {
                 self.held.extend(user.map(|user| (user, it.item)));
             }
             _ => {}
+        }
+    }
+
+    /// Adds what the holder of these work items may write where no form of a node says it.
+    fn allow_writes(&self, instance: &Instance, own: &[&LocalId], sight: &mut Sight) {
+        sight.with_form = self.forms.keys().copied().collect();
+        for id in own {
+            if let Some(form) = self.forms.get(id) {
+                sight.writes = sight.writes.or(&form[1]);
+            }
+            let task = instance.item(**id).and_then(|it| instance.activity(it.0));
+            // Without open work, the request may be one that is sent again.
+            let set = instance.variables_seen(task.map_or(Instance::ROOT_BRANCH, |it| it.branch));
+            let is_own = |name: &str| sight.own.iter().any(|it| it.0 == name);
+            if task.is_some() && self.resubmits.contains(id) {
+                let foreign = set.keys().filter(|it| !sight.shown.has(it) && !is_own(it));
+                sight.writes =
+                    sight.writes.or(&Shown::all_but(foreign.map(ToString::to_string).collect()));
+            }
+            let pairs = set.iter().map(|(name, value)| (name.to_string(), json::value_text(value)));
+            sight
+                .unchanged
+                .extend(pairs.filter(|it| sight.shown.has(&it.0) || sight.own.contains(it)));
         }
     }
 
@@ -125,20 +147,43 @@ impl Reading<'_> {
         facts.check().map(|()| work)
     }
 
-    /// Everybody who has taken part.
-    pub(super) fn people_in(&self, instance: &Instance) -> Answered<BTreeSet<String>> {
-        Ok(self.work_in(instance)?.people(instance).map(str::to_owned).collect())
+    /// Everybody who has taken part or acted in an instance, in its callers, or in what it has called.
+    pub(super) fn people_in(&self, key: Key) -> Answered<BTreeSet<String>> {
+        let (mut people, mut todo) = (BTreeSet::new(), vec![(key, true, true)]);
+        while let Some((key, up, down)) = todo.pop() {
+            let Some(instance) = self.reader.instance(key).map_err(unreadable)? else { continue };
+            let (work, models) =
+                (self.work_in(&instance)?, self.reads.models_of(self.reader, &instance)?);
+            let mut facts = Facts::new(self.reader, key);
+            let (entries, _) = trace(
+                models.iter().map(|it| it.definition()),
+                key,
+                &mut facts,
+                0,
+                usize::MAX,
+                usize::MAX,
+            );
+            facts.check()?;
+            people.extend(entries.into_iter().filter_map(|it| it.operator));
+            people.extend(work.people(&instance).map(str::to_owned));
+            todo.extend(instance.parent().filter(|_| up).map(|it| (it.instance, true, false)));
+            todo.extend(work.called.into_iter().filter(|_| down).map(|it| (it, false, true)));
+        }
+        Ok(people)
     }
 
-    /// What no form hides, in any version of an instance or of its callers. They hand their variables on.
-    fn open_to_all(&self, instance: &Arc<Instance>) -> Answered<Shown> {
+    /// What every form allows, in all versions of an instance and of its callers. They hand their variables on.
+    pub(super) fn open_to_all(
+        &self,
+        instance: &Arc<Instance>,
+        allows: fn(&Fields) -> Shown,
+    ) -> Answered<Shown> {
         let (mut shown, mut next) = (Shown::ALL, Some(instance.clone()));
         while let Some(at) = next.take() {
-            shown = self
-                .reads
-                .models_of(self.reader, &at)?
-                .iter()
-                .fold(shown, |all, it| all.and(&never_hidden(it)));
+            for model in self.reads.models_of(self.reader, &at)? {
+                let nodes = (0..model.definition().elements.len() as u32).map(ElementIndex);
+                shown = nodes.fold(shown, |all, it| all.and(&allows(fields_of(&model, it))));
+            }
             if let Some(caller) = at.parent() {
                 next = self.reader.instance(caller.instance).map_err(unreadable)?;
                 if next.is_none() {
@@ -190,12 +235,14 @@ impl Reading<'_> {
             || work.offers.iter().any(|it| names(it, person));
         // Open work has the form of the present version.
         let forms = own
-            .into_iter()
-            .filter_map(|id| work.forms.get(id).map(|old| sight.forms.get(id).unwrap_or(old)));
-        sight.shown = forms.fold(self.open_to_all(&instance)?, |all, it| all.or(it));
+            .iter()
+            .filter_map(|id| work.forms.get(id).map(|old| sight.forms.get(id).unwrap_or(&old[0])));
+        sight.shown = forms.fold(self.open_to_all(&instance, Shown::by)?, |all, it| all.or(it));
         if instance.initiator() == Some(&person.user) {
-            sight.own = work.submitted;
+            sight.own = work.submitted.clone();
         }
+        sight.writes = self.open_to_all(&instance, Shown::writable)?;
+        work.allow_writes(&instance, &own, &mut sight);
         Ok(Some(sight))
     }
 }

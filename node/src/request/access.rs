@@ -20,6 +20,13 @@ pub enum AccessQuery {
     Audit(u64, usize),
     /// The groups and roles that the directory gives a person.
     Groups(String),
+    /// What an edit of the directory would change.
+    Effect {
+        /// Its people, with their groups and roles.
+        groups: BTreeMap<String, BTreeSet<String>>,
+        /// True if all others leave.
+        replace: bool,
+    },
 }
 
 /// A set of variables: all but some, or only some.
@@ -35,8 +42,21 @@ impl Shown {
 
     /// What a form shows.
     pub(crate) fn by(form: &Fields) -> Self {
-        let others = form.others != FieldAccess::Hidden;
-        let named = form.named.iter().filter(|(_, it)| (**it != FieldAccess::Hidden) != others);
+        Self::those(form, |it| it != FieldAccess::Hidden)
+    }
+
+    /// The variables that a form lets its holder write.
+    pub(crate) fn writable(form: &Fields) -> Self {
+        Self::those(form, |it| matches!(it, FieldAccess::Write | FieldAccess::Required))
+    }
+
+    pub(crate) fn all_but(named: BTreeSet<String>) -> Self {
+        Self { others: true, named }
+    }
+
+    fn those(form: &Fields, counts: fn(FieldAccess) -> bool) -> Self {
+        let others = counts(form.others);
+        let named = form.named.iter().filter(|(_, it)| counts(**it) != others);
         Self { others, named: named.map(|(name, _)| name.clone()).collect() }
     }
 
@@ -78,4 +98,10 @@ pub struct Sight {
     pub shown: Shown,
     /// The values that the initiator has written, as JSON.
     pub own: BTreeSet<(String, String)>,
+    /// The tasks and work items, also past ones, whose form alone says what their holder may write.
+    pub with_form: BTreeSet<LocalId>,
+    /// What the person may write in any other: in a temporary step, or when they submit again.
+    pub writes: Shown,
+    /// What they may send back there without a change: names, and values as JSON.
+    pub unchanged: BTreeSet<(String, String)>,
 }

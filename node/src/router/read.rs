@@ -63,6 +63,7 @@ impl Router {
             Query::Inbox(_)
             | Query::Counts(_)
             | Query::Done(_)
+            | Query::Remarks(_)
             | Query::Copies(..)
             | Query::Unacknowledged(_)
             | Query::IncidentGroups(_) => return self.read_all(&read, until).await,
@@ -302,6 +303,7 @@ fn merged(query: &Query, all: Vec<(Partition, Found)>) -> Result<Found, Failure>
             parts!(IncidentGroups).into_iter().map(|(_, part)| part).collect(),
         )),
         Query::Done(query) => ranked!(Done, query.items_max),
+        Query::Remarks(query) => ranked!(Remarks, query.items_max),
         Query::Search(query) => ranked!(Hits, query.items_max),
         Query::Copies(query, _) => ranked!(Copies, query.items_max),
         Query::Counts(_) => {

@@ -119,10 +119,17 @@ fn for_peers(services: Arc<[peer::PeerService]>) -> port::Answer {
     })
 }
 
+/// For so long before a certificate expires, the log warns once an hour.
+const EXPIRY_WARNING_HOURS: u64 = 21 * 24;
+
 /// Takes new certificates until `stop`. Wrong ones change nothing.
 async fn renew(tls: Arc<Tls>, stop: CancellationToken) {
-    let mut last = Ok(false);
+    let (mut last, mut warned) = (Ok(false), None);
     while stop.run_until_cancelled(tokio::time::sleep(RELOAD_PAUSE)).await.is_some() {
+        let hours_left = tls.hours_left();
+        if hours_left < EXPIRY_WARNING_HOURS && warned.replace(hours_left) != Some(hours_left) {
+            tracing::warn!(event = "certificate_expires", hours_left, "replace the files of [tls]");
+        }
         let tls = tls.clone();
         let Ok(taken) = tokio::task::spawn_blocking(move || tls.reload()).await else { return };
         match &taken {

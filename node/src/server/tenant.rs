@@ -84,7 +84,7 @@ impl Greeting {
         let boot = Uuid::new_v4();
         let links = Arc::new(links(&config));
         let memory = Arc::new(Memory::new(&config, store.clone(), voter.clone()));
-        let (greeter, stop) = (greeter(&config, tls, boot, &memory), tasks.stop_peers.clone());
+        let (greeter, stop) = (greeter(&config, tls, boot, &memory)?, tasks.stop_peers.clone());
         for link in links.values() {
             tasks.peers.spawn(link.clone().run(greeter.clone(), stop.clone()));
         }
@@ -162,7 +162,12 @@ fn accept_loss(voter: &Voter) -> Result<(), Coded> {
 
 /// Greets each node with what this one remembers of it, and stores what others remember of this
 /// one.
-fn greeter(config: &Config, tls: Option<Arc<Tls>>, boot: Uuid, memory: &Arc<Memory>) -> Greeter {
+fn greeter(
+    config: &Config,
+    tls: Option<Arc<Tls>>,
+    boot: Uuid,
+    memory: &Arc<Memory>,
+) -> Result<Greeter, Coded> {
     let own = config.cluster.peers.iter().find(|peer| peer.id == config.node.id);
     let hello = Hello {
         cluster: config.cluster.id.clone(),
@@ -171,16 +176,17 @@ fn greeter(config: &Config, tls: Option<Arc<Tls>>, boot: Uuid, memory: &Arc<Memo
         boot: Bytes::copy_from_slice(boot.as_bytes()),
         address: own.map(|peer| peer.address.clone()).unwrap_or_default(),
         remembered: Bytes::new(),
+        root: config.root_token()?.map(|[a, b, ..]| u16::from_be_bytes([a, b]).into()),
     };
     let (of, taken) = (memory.clone(), memory.clone());
-    Greeter {
+    Ok(Greeter {
         tls,
         greet: Arc::new(move |node| Hello { remembered: of.of(node), ..hello.clone() }),
         greeted: Arc::new(move |hello| {
             let memory = taken.clone();
             Box::pin(async move { memory.greeted(&hello).await })
         }),
-    }
+    })
 }
 
 fn links(config: &Config) -> Links {

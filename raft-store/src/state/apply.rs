@@ -22,6 +22,7 @@ use crate::tables::instance::{self, Folded};
 use crate::tables::request::{self, Remembered};
 use crate::tables::{
     access, business_key, definition, directory, dispatch, done, family, history, meta, order,
+    remarks,
 };
 
 /// The partition that decides the versions of definitions and the changes of the directory.
@@ -273,6 +274,9 @@ fn write_step(
     for event in &step.events {
         if let Some((row, value)) = done::row(instance, event) {
             db.put(row, value);
+        }
+        if let Some(row) = remarks::key(instance.key(), event) {
+            db.put(row, Vec::new());
         }
         dispatch::put(db, instance, event);
         instance.apply(event);

@@ -30,7 +30,7 @@ use crate::tables::work_item::{self, ItemRow, ListedItem, TasksOf};
 use crate::tables::{
     PAGE_ROWS_MAX, Page, access, business_key, copy, counts, definition, directory, dispatch, done,
     due, family, feed, finished, history, instance, job_offer, mail, mailbox, meta, order, parcel,
-    request, schedule, signal, signal_subscription, unacknowledged, waiting,
+    remarks, request, schedule, signal, signal_subscription, unacknowledged, waiting,
 };
 use crate::types::{LogId, StoredMembership};
 use crate::{Card, CardKind, Catalogue, OrderRow, codec};
@@ -329,6 +329,16 @@ impl StateReader {
         limit: usize,
     ) -> Result<Vec<(ListPlace, DoneRow)>> {
         self.read(|db, partition| done::list(db, partition, person, after, limit))
+    }
+
+    /// The instances in which a person did more than decide.
+    pub fn remarks(
+        &self,
+        person: &str,
+        after: Option<ListPlace>,
+        limit: usize,
+    ) -> Result<Vec<ListPlace>> {
+        self.read(|db, partition| remarks::list(db, partition, person, after, limit))
     }
 
     /// Copies that a person got, newest first, or only unread ones. Each place has the instance,

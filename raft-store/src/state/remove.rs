@@ -10,7 +10,7 @@ use super::apply::Memory;
 use crate::error::Result;
 use crate::rows::{Rows, Then};
 use crate::tables::counts::Counts;
-use crate::tables::{dispatch, done, feed, finished, history, index, instance};
+use crate::tables::{dispatch, done, feed, finished, history, index, instance, remarks};
 
 /// One record stops removing steps once they have this many bytes.
 const STEPS_BYTES_MAX: usize = 16 * 1024;
@@ -37,7 +37,11 @@ pub(super) fn apply(db: &mut Rows<'_>, memory: &mut Memory, listed: &Finished) -
     })?;
     memory.removed_bytes += bytes as u64;
     for step in &steps {
-        step.events.iter().filter_map(|event| done::key(key, event)).for_each(|row| db.delete(row));
+        step.events
+            .iter()
+            .flat_map(|it| [done::key(key, it), remarks::key(key, it)])
+            .flatten()
+            .for_each(|row| db.delete(row));
         step.events.iter().for_each(|event| dispatch::delete(db, key, event));
         feed::remove(db, step.index, key)?;
         history::delete(db, key, step);

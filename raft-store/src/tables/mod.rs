@@ -11,6 +11,7 @@ pub(crate) mod copy;
 pub(crate) mod counts;
 pub(crate) mod definition;
 pub(crate) mod done;
+pub(crate) mod remarks;
 pub(crate) mod directory;
 pub(crate) mod dispatch;
 pub(crate) mod due;

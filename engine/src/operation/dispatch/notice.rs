@@ -150,21 +150,22 @@ fn notices(ctx: &Ctx<'_>, before: &Instance, directory: &Directory) -> Notices {
         }
     }
     if let Some(went) = returned {
-        let told: BTreeSet<_> =
-            found.keys().filter(|it| it.1 == "return").map(|it| it.0.clone()).collect();
-        // If the target opens only later, those who had it hear the reason now.
-        let earlier = went
-            .path
-            .iter()
-            .filter(|it| it.is_target && told.is_empty())
-            .flat_map(|it| &it.operators);
-        for user in
-            earlier.map(String::as_str).chain(state.initiator()).filter(|it| !told.contains(*it))
-        {
-            found.insert((user.to_owned(), "return", None), why.clone());
-        }
+        tell_of_return(state, went, &why, &mut found);
     }
     found
+}
+
+fn tell_of_return(state: &Instance, went: &crate::WentBack, why: &Json, found: &mut Notices) {
+    let told: BTreeSet<_> =
+        found.keys().filter(|it| it.1 == "return").map(|it| it.0.clone()).collect();
+    // If the target opens only later, those who had it hear the reason now.
+    let earlier =
+        went.path.iter().filter(|it| it.is_target && told.is_empty()).flat_map(|it| &it.operators);
+    for user in
+        earlier.map(String::as_str).chain(state.initiator()).filter(|it| !told.contains(*it))
+    {
+        found.insert((user.to_owned(), "return", None), why.clone());
+    }
 }
 
 /// The assignee of an open work item, or else its candidates.

@@ -14,27 +14,32 @@ use uuid::Uuid;
 
 use super::keeper::MARK;
 use super::rows::{self, Password};
-use super::{Call, Keeper};
+use super::{Call, Keeper, Proof, not_valid};
 use crate::api::Api;
 use crate::api::error::Answered;
 use crate::convert;
 
 /// Most bytes of a text in a recorded request.
 const TEXT_BYTES_MAX: usize = 500;
-/// Most bytes of a recorded request. Beyond it, lists are left out.
+/// Most bytes of a recorded request. Beyond it, its lists are cut.
 const REQUEST_BYTES_MAX: usize = 36 * 1024;
 
 /// The entry for a call, without its time and result.
 pub(super) fn entry(call: &Call, request: &DynamicMessage) -> v1::AuditEntry {
-    let whole =
-        Some(recorded(request, usize::MAX).to_string()).filter(|it| it.len() <= REQUEST_BYTES_MAX);
+    let (mut request_json, mut items_max) = (recorded(request, usize::MAX).to_string(), 512);
+    while request_json.len() > REQUEST_BYTES_MAX && items_max > 0 {
+        items_max /= 2;
+        let mut part = recorded(request, items_max);
+        part["lists_cut_after"] = items_max.into();
+        request_json = part.to_string();
+    }
     v1::AuditEntry {
         user: call.pass.caller.user.clone(),
         acted_for: call.acts_for.as_deref().filter(|it| !it.is_empty()).map(cut),
         credentials: call.pass.credentials(),
         address: call.pass.address.ip().to_string(),
         operation: call.rule.method.name().to_owned(),
-        request_json: whole.unwrap_or_else(|| recorded(request, 0).to_string()),
+        request_json,
         act: Uuid::now_v7().to_string(),
         ..Default::default()
     }
@@ -65,7 +70,7 @@ pub(super) async fn sign_in(
     result: &str,
 ) -> Answered<()> {
     let entry = v1::AuditEntry {
-        user: user.into(),
+        user: cut(user),
         credentials: credentials.into(),
         address: address.ip().to_string(),
         operation: "SignIn".into(),
@@ -81,13 +86,20 @@ pub(super) async fn password_tried(
     keeper: Arc<Keeper>,
     user: String,
     address: SocketAddr,
-    is_right: bool,
+    proof: Option<Proof>,
 ) -> Answered<()> {
     if rows::get::<Password>(&keeper.api, &user).await?.is_none() {
         return Ok(());
     }
-    sign_in(&keeper, &user, "password", address, if is_right { "OK" } else { "UNAUTHENTICATED" })
-        .await
+    let admitted = match proof {
+        Some(proof) => keeper.admit(proof.into(), address).await,
+        None => Err(not_valid()),
+    };
+    sign_in(&keeper, &user, "password", address, result(&admitted)).await
+}
+
+pub(super) fn result<T>(answered: &Answered<T>) -> &str {
+    answered.as_ref().map_or_else(|error| error.refusal().code.as_str(), |_| "OK")
 }
 
 fn cut(text: &str) -> String {

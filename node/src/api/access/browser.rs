@@ -99,7 +99,7 @@ fn provider<'a>(door: &'a Door, tenant: &str) -> Answered<(&'a Keeper, &'a Provi
     found.ok_or_else(|| {
         ApiError::new(
             ROUTE_NOT_FOUND,
-            "no provider signs browsers in here; that needs oidc.client_id",
+            "no provider signs browsers in here; see Browsers in docs/security.md for the settings and the address",
         )
     })
 }
@@ -149,13 +149,13 @@ async fn come_back(
     let (keeper, provider, base) = provider(door, tenant)?;
     let claims =
         provider.redeem(&flow, &format!("{base}{CALLBACK}"), code).await.map_err(|why| {
-            tracing::warn!(event = "sign_in_failed", ?why);
+            tracing::warn!(event = "sign_in_failed", cluster = keeper.config.cluster.id, ?why);
             again()
         })?;
     let origin = Origin::Provider(claims.groups);
-    let caller = keeper.caller(claims.user, origin.clone(), claims.expires_ms).await?;
-    audit::sign_in(keeper, &caller.user, "oidc", visitor.address, "OK").await?;
-    let token = keeper.open_session(&caller.user, origin).await?;
+    let caller = keeper.caller(claims.user.clone(), origin.clone(), claims.expires_ms).await;
+    audit::sign_in(keeper, &claims.user, "oidc", visitor.address, audit::result(&caller)).await?;
+    let token = keeper.open_session(&caller?.user, origin).await?;
     Ok((
         set(SESSION, &token.secret, keeper.session_seconds()),
         set(FLOW, "", 0),

@@ -1,7 +1,7 @@
 //! One call of a method by somebody who has signed in: its right, and the person in whose name it is made.
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, LazyLock, Mutex};
+use std::sync::{Arc, LazyLock, Mutex, OnceLock};
 
 use access::Right;
 use engine::{ADMIN_GROUP, ADMIN_OF, Key};
@@ -64,6 +64,8 @@ pub(crate) struct Call {
     is_by_admin: bool,
     /// Why the call is refused.
     refusal: Option<ApiError>,
+    /// What the audit says beside the request, as JSON.
+    pub(crate) effect: OnceLock<String>,
     /// The instances that it has reached.
     pub(super) sights: Mutex<BTreeMap<Key, Option<Arc<Sight>>>>,
 }
@@ -141,7 +143,7 @@ async fn audited(
     asked: DynamicMessage,
     work: Answered<BoxFuture<'static, Answered<Vec<u8>>>>,
 ) -> Answered<Vec<u8>> {
-    let (keeper, entry, caller) =
+    let (keeper, mut entry, caller) =
         (call.pass.keeper(), audit::entry(&call, &asked), &call.pass.caller);
     // Otherwise anybody could fill the disk.
     if work.is_err()
@@ -165,7 +167,8 @@ async fn audited(
         }
         Err(refusal) => Err(refusal),
     };
-    let result = answered.as_ref().map_or_else(|error| error.refusal().code.as_str(), |_| "OK");
+    let result = audit::result(&answered);
+    entry.effect_json = call.effect.get().filter(|_| answered.is_ok()).cloned();
     if audit::write(&keeper.api, keeper.clock.now(), &entry, result).await.is_err() {
         tracing::warn!(
             event = "audit_without_result",
@@ -233,6 +236,7 @@ impl Call {
             is_by_admin: false,
             refusal: None,
             sights: Mutex::default(),
+            effect: OnceLock::new(),
         };
         if let Some((user, groups)) = person {
             call.refusal = call.bind(user, groups.unwrap_or(&mut Vec::new())).err();
@@ -287,12 +291,14 @@ impl Call {
 
     /// The file of an instance may name its own administrators. They have the right for this call.
     async fn ask_the_file(&mut self, asked: &DynamicMessage) -> Answered<()> {
-        let key =
-            censor::named_key(asked).filter(|_| self.rule.rights.contains(&Right::Administer));
+        let key = censor::named_key(asked).filter(|_| {
+            self.rule.rights.is_empty() || self.rule.rights.contains(&Right::Administer)
+        });
         if let Some(key) = key
             && let Some(sight) = self.sight(key).await?.filter(|it| it.administers)
             && !asked.has_field_by_name("filter")
         {
+            self.is_by_admin = true;
             Arc::make_mut(&mut self.pass.caller).rights.give(Right::Administer, &sight.definition);
         }
         Ok(())
@@ -300,7 +306,11 @@ impl Call {
 
     fn is_audited(&self) -> bool {
         let (all, own) = (&self.rule.rights, &self.pass.caller.rights);
-        let used = all.iter().find(|it| own.has_somewhere(**it)).or(all.last());
+        let used = all
+            .iter()
+            .filter(|it| own.has_somewhere(**it))
+            .max_by_key(|it| it.is_audited())
+            .or(all.last());
         self.rule.changes
             && (used.is_some_and(|it| it.is_audited())
                 || (self.is_by_admin && (all.is_empty() || self.refusal.is_some())))

@@ -168,7 +168,7 @@ impl Door {
                 self.of_token(token.trim())
             }
             (Some((scheme, pair)), ..) if scheme.eq_ignore_ascii_case("basic") && signs_in() => {
-                Box::pin(self.of_password(visitor, pair)).await?
+                Some(Box::pin(self.of_password(visitor, pair)).await?)
             }
             (Some(_), ..) => {
                 return Err(unauthenticated("the header Authorization has no bearer token"));
@@ -224,11 +224,7 @@ impl Door {
     }
 
     /// Checks `user:password`. A person of a tenant writes `tenant/user`.
-    async fn of_password(
-        &self,
-        visitor: &Visitor,
-        pair: &str,
-    ) -> Answered<Option<(&Arc<Keeper>, Proof)>> {
+    async fn of_password(&self, visitor: &Visitor, pair: &str) -> Answered<(&Arc<Keeper>, Proof)> {
         self.count_sign_in(visitor)?;
         let pair = BASE64_STANDARD
             .decode(pair)
@@ -249,8 +245,21 @@ impl Door {
             keeper.clone(),
             user.to_owned(),
             visitor.address,
-            proof.is_some(),
+            proof.clone(),
         ));
-        Ok(proof.map(|it| (keeper, it)))
+        let wrong = || {
+            ApiError::new(
+                "UNAUTHENTICATED",
+                format!(
+                    "the name or the password is wrong{}",
+                    if self.tenants.len() > 1 {
+                        "; a person of a tenant signs in as TENANT/USER"
+                    } else {
+                        ""
+                    }
+                ),
+            )
+        };
+        Ok((keeper, proof.ok_or_else(wrong)?))
     }
 }

@@ -5,13 +5,17 @@ use std::sync::{Arc, PoisonError};
 use access::Right;
 use actors::decisions;
 use actors::request::{AnswerBody, Ask, DirectoryAsk, MailAsk, Start};
-use engine::{Command, DirectoryEdit, Key, Operator, OrderChange, RequestMade, Variables};
+use engine::{
+    ActOnItem, Command, CompleteTask, DirectoryEdit, Key, Operator, OrderChange, RequestMade,
+    ReturnTask, TaskRef, Variables, WorkAction,
+};
 use proto::v1;
 
 use super::{Call, lacks};
 use crate::api::error::{Answered, ApiError};
 use crate::api::methods::found;
 use crate::api::{Api, check, reply};
+use crate::convert::json;
 use crate::request::{
     DefinitionName, Found, LinesOf, Query, Read, ReadAnswer, Search, Shown, Sight,
 };
@@ -166,6 +170,22 @@ impl Call {
                 *made = self.made();
                 self.instance(*instance).await?;
                 match command {
+                    Command::CompleteTask(CompleteTask { task, variables, .. })
+                    | Command::Work(ActOnItem {
+                        task,
+                        action:
+                            WorkAction::Resolve { variables, .. }
+                            | WorkAction::Return(ReturnTask { variables, .. }),
+                        ..
+                    }) => self.check_writes(*instance, task, variables).await,
+                    Command::Work(ActOnItem {
+                        task,
+                        action: WorkAction::SaveDraft { draft: Some((.., form)) },
+                        ..
+                    }) => {
+                        self.check_writes(*instance, task, &check::variables("variables", form)?)
+                            .await
+                    }
                     Command::ThrowError(it) => {
                         self.check_throw(instance.with_local(it.activity)).await
                     }
@@ -201,6 +221,30 @@ impl Call {
             // A handover notes how far it is.
             Ask::Mail(MailAsk::Answered { .. }) => Ok(()),
             _ => self.need(None),
+        }
+    }
+
+    /// A participant can give anybody a temporary step, or return to the initiator. That must not unlock a field.
+    async fn check_writes(&self, key: Key, task: &TaskRef, variables: &Variables) -> Answered<()> {
+        if self.sees_all(None) {
+            return Ok(());
+        }
+        let sight = Box::pin(self.sight(key)).await?.ok_or_else(unseen)?;
+        if sight.administers
+            || self.sees_all(Some(&sight.definition))
+            || matches!(task, TaskRef::Task(id) if sight.with_form.contains(id))
+        {
+            return Ok(());
+        }
+        let mut locked = variables.iter().filter(|(name, _)| !sight.writes.has(name));
+        match locked.find(|(name, value)| {
+            !sight.unchanged.contains(&(name.to_string(), json::value_text(value)))
+        }) {
+            Some((name, _)) => Err(ApiError::new(
+                "FIELD_NOT_ALLOWED",
+                format!("no form of your work lets you write {name}; leave it out"),
+            )),
+            None => Ok(()),
         }
     }
 
@@ -279,7 +323,7 @@ impl Call {
                 {
                     Err(lacks(
                         &self.pass.caller.user,
-                        "administer, and this is not the form of their open work",
+                        "administer, and this form has fields that are hidden from them",
                     ))
                 }
                 _ => Ok(()),
@@ -296,12 +340,37 @@ impl Call {
             Query::Search(search) | Query::IncidentGroups(search) if !self.rule.is_for_self => {
                 self.narrow(search).await
             }
+            _ => self.check_own_list(query),
+        }
+    }
+
+    fn check_own_list(&self, query: &mut Query) -> Answered<()> {
+        match query {
             // Numbers can't be censored.
             Query::Counts(_) if self.acts_for.is_some() && !self.has(Right::ActFor, None) => {
                 Err(self.lacks(None))
             }
             // An order belongs to its operator, so the caller would never see this one.
             Query::Order(_) if self.acts_for.is_some() => self.need(None),
+            Query::Search(search) if self.acts_for.is_some() && !self.has(Right::ActFor, None) => {
+                let own = self
+                    .pass
+                    .caller
+                    .rights
+                    .definitions()
+                    .into_iter()
+                    .filter(|it| self.has(Right::ActFor, Some(it)));
+                search.definitions = Some(own.map(str::to_owned).collect());
+                Ok(())
+            }
+            // A cursor would say whether a guess has found something.
+            Query::Inbox(it)
+                if (self.acts_for.is_some() || !self.rule.is_for_self)
+                    && !self.sees_all(it.narrow.definition.as_deref())
+                    && it.narrow != Default::default() =>
+            {
+                Err(self.lacks(it.narrow.definition.as_deref()))
+            }
             // The lists of a person are censored line by line, and colleagues know each other.
             Query::Search(_)
             | Query::Inbox(_)

@@ -9,7 +9,6 @@ use actors::ports::Clock;
 use actors::request::{AnswerBody, Ask, DirectoryAsk};
 use engine::{Contact, Department, DirectoryEdit, Person};
 use proto::v1;
-use serde_json::json;
 use uuid::Uuid;
 
 use super::audit;
@@ -23,8 +22,6 @@ use crate::request::{DirectoryQuery, Found, Query};
 const LOOK: Duration = Duration::from_secs(1);
 /// Longest pause after a failure.
 const RETRY_SECONDS: u64 = 30;
-/// Most people that an entry of the audit names.
-const NAMED_MAX: usize = 100;
 
 pub(crate) async fn follow(
     api: Api,
@@ -58,14 +55,8 @@ pub(crate) async fn follow(
 
 async fn take_over(api: &Api, config: &LdapConfig, clock: &dyn Clock) -> Answered<()> {
     let (company, before) = (config.read().await.map_err(broken)?, people(api).await?);
-    let left: Vec<_> =
-        before.keys().filter(|it| !company.people.contains_key(*it)).take(NAMED_MAX).collect();
-    let moved = company
-        .people
-        .iter()
-        .filter(|(id, it)| before.get(*id).is_none_or(|old| old.groups != it.groups));
-    let request = json!({"left": left, "new_or_other_groups": Vec::from_iter(moved.map(|it| it.0).take(NAMED_MAX))});
     let edit = DirectoryEdit { removes_max: config.removes_max, ..edit(company, before) };
+    let effect = super::rows::before_edit(api, &edit).await?;
     let (_, AnswerBody::Directory(changed)) =
         api.ask(Ask::Directory(DirectoryAsk::Edit(edit))).await?
     else {
@@ -80,7 +71,8 @@ async fn take_over(api: &Api, config: &LdapConfig, clock: &dyn Clock) -> Answere
         credentials: "configuration".into(),
         address: config.url.clone(),
         operation: "ImportDirectory".into(),
-        request_json: request.to_string(),
+        request_json: "{}".into(),
+        effect_json: Some(effect),
         act: Uuid::now_v7().to_string(),
         ..Default::default()
     };

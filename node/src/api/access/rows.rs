@@ -1,9 +1,11 @@
 //! The rows about access in the replicated state.
 
+use std::collections::BTreeSet;
+
 use access::Rights;
 use access::secret::Fingerprint;
 use actors::request::Ask;
-use engine::AccessChange;
+use engine::{AccessChange, DirectoryEdit};
 use proto::v1;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -167,4 +169,46 @@ pub(crate) async fn remove<R: Row>(
         ));
     }
     write::<R>(api, vec![(name, None)]).await
+}
+
+/// Removes the tokens and passwords of people, and takes them out of all roles.
+pub(crate) async fn forget(api: &Api, users: &BTreeSet<String>) -> Answered<()> {
+    let (mut tokens, mut from) = (Vec::new(), Some(String::new()));
+    while let Some(first) = from {
+        let page = page::<Token>(api, &first, usize::MAX).await?;
+        from = page.last().map(|it| format!("{}\0", it.0));
+        tokens.extend(
+            page.into_iter()
+                .filter(|it| users.contains(&it.1.owner))
+                .map(|it| (it.0, None::<Token>)),
+        );
+    }
+    let mut roles = Vec::new();
+    for (name, mut role) in all::<Role>(api).await? {
+        if role.people.extract_if(.., |it| users.contains(it)).count() > 0 {
+            roles.push((name, Some(role)));
+        }
+    }
+    futures::future::try_join3(
+        write(api, tokens),
+        write(api, roles),
+        write::<Password>(api, users.iter().map(|it| (it.clone(), None)).collect()),
+    )
+    .await
+    .map(drop)
+}
+
+/// Returns what the audit says about an edit of the directory. If it brings the id of a removed person back,
+/// that may be another person, so the old credentials end first.
+pub(crate) async fn before_edit(api: &Api, edit: &DirectoryEdit) -> Answered<String> {
+    let groups = edit
+        .people
+        .iter()
+        .map(|(id, it)| (id.clone(), it.groups.iter().chain(&it.roles).cloned().collect()));
+    let query = AccessQuery::Effect { groups: groups.collect(), replace: edit.replace };
+    let (back, effect) = found!(api.read(Query::Access(query), None).await?.1, Effect);
+    if !back.is_empty() {
+        forget(api, &back).await?;
+    }
+    Ok(effect)
 }

@@ -14,6 +14,9 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 const PASSWORD_CHARS_MIN: usize = 12;
 const PASSWORD_BYTES_MAX: usize = 1_024;
 
+/// Most bytes of a role as JSON. The audit has room for all of it.
+const ROLE_BYTES_MAX: usize = 32 * 1024;
+
 pub(super) fn methods(to: &mut Methods) {
     to.method(who_am_i)
         .method(sign_in)
@@ -83,18 +86,19 @@ async fn sign_out(api: Api, _: v1::SignOutRequest) -> Answered<v1::AccessChanged
 }
 
 async fn create_token(api: Api, it: v1::CreateTokenRequest) -> Answered<v1::NewToken> {
-    let (pass, lasts_ms) = (
-        &signed_in(&api)?.pass,
-        check::number("lasts_ms", it.lasts_ms, 90 * DAY_MS, 3_660 * DAY_MS)?,
-    );
-    pass.keeper()
-        .make_token(
-            &check::id("owner", it.owner)?,
-            &pass.caller.user,
-            Origin::Made(rights(it.rights)?),
-            lasts_ms,
-        )
-        .await
+    if it.lasts_ms == Some(0) {
+        return Err(ApiError::invalid("the token would expire at once; give it a time"));
+    }
+    let lasts_ms =
+        check::number("lasts_ms", it.lasts_ms.unwrap_or(0), 90 * DAY_MS, 3_660 * DAY_MS)?;
+    let (call, owner) = (signed_in(&api)?, check::id("owner", it.owner)?);
+    let origin = Origin::Made(rights(it.rights)?);
+    let made =
+        call.pass.keeper().make_token(&owner, &call.pass.caller.user, origin, lasts_ms).await?;
+    call.effect.get_or_init(|| {
+        serde_json::json!({"token": made.token.as_ref().map(|it| &it.id)}).to_string()
+    });
+    Ok(made)
 }
 
 /// A page of the rows whose names begin with `first`, and the cursor behind it.
@@ -124,6 +128,12 @@ async fn list_tokens(api: Api, it: v1::ListTokensRequest) -> Answered<v1::ListTo
 
 async fn set_role(api: Api, it: v1::SetRoleRequest) -> Answered<v1::AccessChanged> {
     signed_in(&api)?;
+    if serde_json::json!([it.rights, it.groups, it.people]).to_string().len() > ROLE_BYTES_MAX {
+        return Err(ApiError::new(
+            crate::api::error::TOO_LARGE,
+            format!("the role has more than {ROLE_BYTES_MAX} bytes as JSON; give it to a group"),
+        ));
+    }
     let role = Role {
         rights: rights(it.rights)?,
         groups: check::groups("groups", it.groups)?,

@@ -5,6 +5,7 @@ use engine::{ADMIN_GROUP, DirectoryEdit, problems_of_absences};
 use proto::v1;
 
 use super::{Answered, Methods, found};
+use crate::api::access::rows;
 use crate::api::directory::{self, finding};
 use crate::api::error::ApiError;
 use crate::api::{Api, check, cursor, reply};
@@ -30,6 +31,12 @@ pub(super) fn methods(to: &mut Methods) {
 }
 
 async fn change(api: Api, ask: Ask) -> Answered<v1::ChangeDirectoryReply> {
+    if let (Some(call), Ask::Directory(DirectoryAsk::Edit(edit))) = (&api.call, &ask)
+        && (edit.replace || !edit.people.is_empty())
+    {
+        let effect = rows::before_edit(&api, edit).await?;
+        call.effect.get_or_init(|| effect);
+    }
     let (position, body) = api.ask(ask).await?;
     let AnswerBody::Directory(changed) = body else { return Err(reply::mismatch()) };
     Ok(v1::ChangeDirectoryReply {

@@ -6,7 +6,7 @@ use axum::body::Body;
 use engine::Partition;
 use futures::StreamExt;
 use futures::stream::{self, BoxStream};
-use proto::{ApiRequest, v1};
+use proto::v1;
 use tonic::{Response, Status};
 use tower::service_fn;
 

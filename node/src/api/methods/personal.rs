@@ -10,7 +10,7 @@ use raft_store::CardKind;
 
 use super::search::search;
 use super::{Methods, found, order, page};
-use crate::api::access::rows::{self, Hold, Password, Role, Token};
+use crate::api::access::rows::{self, Hold};
 use crate::api::error::{Answered, ApiError};
 use crate::api::{Api, check, cursor, directory, reply};
 use crate::convert;
@@ -51,7 +51,7 @@ enum Part {
 
 async fn parts(api: &Api, user: &str) -> Answered<BTreeMap<Key, Part>> {
     let mut all = BTreeMap::new();
-    for list in [Query::Done, |it| Query::Copies(it, false)] {
+    for list in [Query::Done, Query::Remarks, |it| Query::Copies(it, false)] {
         let mut behind = Some(None);
         while let Some(from) = behind {
             let query = list(PersonQuery {
@@ -62,6 +62,7 @@ async fn parts(api: &Api, user: &str) -> Answered<BTreeMap<Key, Part>> {
             let (ranks, next): (Vec<_>, _) = match api.read(query, None).await?.1 {
                 Found::Done(page) => (page.items.iter().map(|it| it.0).collect(), page.next),
                 Found::Copies(page) => (page.items.iter().map(|it| it.0).collect(), page.next),
+                Found::Remarks(page) => (page.items.iter().map(|it| it.0).collect(), page.next),
                 _ => return Err(reply::mismatch()),
             };
             all.extend(ranks.into_iter().map(|it| (it.key.instance(), Part::Named)));
@@ -203,34 +204,10 @@ async fn erase(api: Api, it: v1::ErasePersonRequest) -> Answered<v1::ErasePerson
     if !it.dry_run {
         let edit = DirectoryEdit { removed_people: vec![user.clone()], ..Default::default() };
         api.ask(Ask::Directory(DirectoryAsk::Edit(edit))).await?;
-        erase_credentials(&api, &user).await?;
+        rows::forget(&api, &[user].into()).await?;
         for finished in instances {
             api.ask(Ask::Remove(finished)).await?;
         }
     }
     Ok(reply)
-}
-
-async fn erase_credentials(api: &Api, user: &String) -> Answered<()> {
-    let (mut tokens, mut from) = (Vec::new(), Some(String::new()));
-    while let Some(first) = from {
-        let page = rows::page::<Token>(api, &first, usize::MAX).await?;
-        from = page.last().map(|it| format!("{}\0", it.0));
-        tokens.extend(
-            page.into_iter().filter(|it| it.1.owner == *user).map(|it| (it.0, None::<Token>)),
-        );
-    }
-    let mut roles = Vec::new();
-    for (name, mut role) in rows::all::<Role>(api).await? {
-        if role.people.extract_if(.., |it| it == user).count() > 0 {
-            roles.push((name, Some(role)));
-        }
-    }
-    futures::future::try_join3(
-        rows::write(api, tokens),
-        rows::write(api, roles),
-        rows::write::<Password>(api, vec![(user.clone(), None)]),
-    )
-    .await
-    .map(drop)
 }

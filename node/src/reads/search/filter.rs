@@ -8,7 +8,8 @@ use raft_store::{Card, CardKind, Drawer, Thing};
 
 use super::Searching;
 use crate::convert;
-use crate::reads::{Answered, Reading, definitions, sight};
+use crate::reads::unreadable;
+use crate::reads::{Answered, Reading, definitions};
 use crate::request::{Search, Shown};
 
 /// Most versions that are searched for the names in a filter.
@@ -118,7 +119,12 @@ impl Searching<'_> {
         let model = || self.reading.model(&card.head().1.definition);
         let shown = match &card.thing {
             _ if self.search.comparisons.is_empty() => return Ok(false),
-            _ if self.search.respects_forms => sight::never_hidden(&*model()?),
+            _ if self.search.respects_forms => {
+                match self.reading.reader.instance(card.key).map_err(unreadable)? {
+                    Some(instance) => self.reading.open_to_all(&instance, Shown::by)?,
+                    None => return Ok(true),
+                }
+            }
             Thing::Task(row) => Shown::by(engine::fields_of(&*model()?, row.element)),
             _ => return Ok(false),
         };
@@ -149,7 +155,6 @@ impl Searching<'_> {
         };
         let field = |name: &str| about.description.as_ref()?.fields.get(name);
         let is_wanted = is_wanted
-            && !self.asks_for_hidden(card)?
             && filter.key.is_none_or(|it| it == convert::key(card.key))
             && filter.since_ms.is_none_or(|it| at >= it)
             && filter.before_ms.is_none_or(|it| at < it)
@@ -162,7 +167,8 @@ impl Searching<'_> {
                 .search
                 .comparisons
                 .iter()
-                .all(|it| field(&it.name).is_some_and(|value| it.holds(value)));
+                .all(|it| field(&it.name).is_some_and(|value| it.holds(value)))
+            && !self.asks_for_hidden(card)?;
         if !is_wanted || !self.names_drawers() {
             return Ok(is_wanted);
         }
