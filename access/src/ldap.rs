@@ -131,6 +131,21 @@ fn above<'a>(dn: &'a str, units: &'a Entries) -> impl DoubleEndedIterator<Item =
     dn.match_indices(',').map(|(at, _)| &dn[at + 1..]).filter(|it| units.contains_key(*it))
 }
 
+/// The name of each group. Those that share a name get their DN, or one would have the roles of the other.
+fn names_of(groups: &Entries) -> BTreeMap<&String, String> {
+    let mut by_name = BTreeMap::<_, Vec<_>>::new();
+    for (dn, group) in groups {
+        let name = first(group, &["cn"]).filter(|it| !it.contains('='));
+        by_name.entry(name.unwrap_or_else(|| dn.clone())).or_default().push(dn);
+    }
+    by_name
+        .iter()
+        .flat_map(|(name, all)| {
+            all.iter().map(move |dn| (*dn, if all.len() == 1 { name } else { dn }.clone()))
+        })
+        .collect()
+}
+
 impl LdapConfig {
     /// Checks the settings, if there are any.
     ///
@@ -228,6 +243,7 @@ impl LdapConfig {
                 member_of.entry(plain(member)).or_default().push(dn);
             }
         }
+        let names = names_of(groups);
         let mut company = Company { people: BTreeMap::new(), departments: BTreeMap::new() };
         for (dn, entry) in people {
             let Some(id) = first(entry, &[&self.id_attribute]) else { continue };
@@ -258,7 +274,7 @@ impl LdapConfig {
                     Some(["en", "zh"].into_iter().find(|known| it.starts_with(known))?.to_owned())
                 }),
                 groups: Vec::from_iter(BTreeSet::from_iter(
-                    own.into_iter().filter_map(|it| first(&groups[it], &["cn"])),
+                    own.into_iter().filter_map(|it| names.get(it).cloned()),
                 )),
                 department: above(dn, units).next().map(path),
                 leader: first(entry, &["manager"]).and_then(id_of).filter(|it| *it != id),

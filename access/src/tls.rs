@@ -140,6 +140,12 @@ impl TlsConfig {
         fingerprint(all.map(|it| std::fs::read(it).unwrap_or_default()).concat())
     }
 
+    fn authority_expires(&self) -> Result<u64, String> {
+        let all = chain("tls.authority", &self.authority)?;
+        let ends = all.iter().flat_map(|it| x509_parser::parse_x509_certificate(it));
+        Ok(ends.map(|it| it.1.validity().not_after.timestamp().cast_unsigned()).max().unwrap_or(0))
+    }
+
     fn load(&self, name: &str) -> Result<Loaded, String> {
         let files = self.files();
         let (own, own_key) =
@@ -192,7 +198,12 @@ impl TlsConfig {
             .map_err(unfit)?;
         // Every connection checks the certificate anew.
         dial.resumption = rustls::client::Resumption::disabled();
-        Ok(Loaded { files, ports, expires, dial: Arc::new(dial) })
+        Ok(Loaded {
+            files,
+            ports,
+            expires: expires.min(self.authority_expires()?),
+            dial: Arc::new(dial),
+        })
     }
 }
 

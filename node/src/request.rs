@@ -196,6 +196,8 @@ pub enum Query {
     Removal(Key, Vec<String>),
     /// The instances in which a person did more than decide.
     Remarks(PersonQuery),
+    /// Whether the partition of an instance has the first reply to a request id.
+    IsAnswered(Key, uuid::Uuid),
 }
 
 /// Queries about the directory.
@@ -364,6 +366,8 @@ pub enum Found {
     Removal(Result<engine::Finished, String>),
     /// For [`Query::Remarks`].
     Remarks(Ranked<()>),
+    /// For [`Query::IsAnswered`].
+    IsAnswered(bool),
     /// For [`AccessQuery::Effect`]: the removed people who come back, and JSON for the audit.
     Effect((std::collections::BTreeSet<String>, String)),
 }

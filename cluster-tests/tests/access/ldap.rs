@@ -23,6 +23,8 @@ dn: ou=Sales,o=acme\nobjectClass: organizationalUnit\nou: Sales\nseeAlso: uid=an
 dn: ou=East,ou=Sales,o=acme\nobjectClass: organizationalUnit\nou: East\n
 dn: uid=ann,ou=Sales,o=acme\nobjectClass: inetOrgPerson\nuid: ann\ncn: Ann\nsn: A\n
 dn: cn=clerks,o=acme\nobjectClass: groupOfNames\ncn: clerks\nmember: uid={clerk},ou=east,ou=sales,o=acme\nmember: cn=staff,o=acme\n
+dn: cn=heads,o=acme\nobjectClass: groupOfNames\ncn: heads\nmember: o=acme\n
+dn: cn=heads,ou=Sales,o=acme\nobjectClass: groupOfNames\ncn: heads\nmember: uid=ann,ou=Sales,o=acme\n
 dn: cn=staff,o=acme\nobjectClass: groupOfNames\ncn: staff\nmember: cn=clerks,o=acme\n");
     for id in people {
         entries += &format!(
@@ -64,6 +66,7 @@ fn people_groups_and_departments_stay_in_step() {
         root.good("GetDepartment", json!({"department_id": "Sales"}))["department"]["leader"],
         "ann"
     );
+    assert_eq!(person("ann")["groups"], json!(["cn=heads,ou=sales,o=acme"]));
     let [bob, carl] = ["bob", "carl"].map(|it| site.caller(it, ""));
     carl.good("MuteNotices", json!({"person_id": "carl", "muted": ["copy"]}));
 

@@ -169,18 +169,22 @@ fn a_step_or_a_return_unlocks_no_field() {
         .deploy(&Draft::new("p").node(nodes).end("done").path("start -> b -> a -> c -> done"))
         .unwrap();
     let [ann, bob, ines] = ["ann", "bob", "ines"].map(|it| site.caller(it, "start"));
-    let instance = ines.good("StartInstance", json!({"definition_key": "p", "variables": {"amount": 1}}))["instance_key"].take();
+    let instance = ines.good(
+        "StartInstance",
+        json!({"definition_key": "p", "variables": {"amount": 1, "pay": null}}),
+    )["instance_key"]
+        .take();
     let task = |who: &Caller| who.good("ListInbox", json!({}))["tasks"][0]["key"].take();
     let write = |who: &Caller, variables| {
         who.code("CompleteTask", json!({"task_key": task(who), "variables": variables}))
     };
     assert_eq!(write(&bob, json!({"pay": 7})), "OK");
     ann.good("ReturnTask", json!({"task_key": task(&ann), "to": "initiator", "reason": "r"}));
-    assert_eq!(
-        [json!({"pay": 9}), json!({"amount": 2})].map(|it| write(&ines, it)),
-        ["FIELD_NOT_ALLOWED", "OK"]
-    );
-    assert_eq!(write(&bob, json!({})), "OK");
+    assert_eq!(write(&ines, json!({"pay": 9})), "FIELD_NOT_ALLOWED");
+    let again = json!({"task_key": task(&ines), "variables": {"amount": 5}, "request_id": "01a2acfb-8cff-768f-bca7-5d91db50cd29"});
+    ines.good("CompleteTask", again.clone());
+    assert_eq!(write(&bob, json!({"amount": 2})), "OK");
+    ines.good("CompleteTask", again);
     ann.good(
         "InsertStep",
         json!({"instance_key": instance, "node": "c", "before": true, "users": ["ann"]}),
@@ -232,4 +236,24 @@ fn no_search_finds_what_an_earlier_version_hid() {
     };
     wait_for("it is migrated", || found(&root)[0]["definition_version"] == 2);
     assert_eq!(found(&site.caller("reader", "see")), json!([]));
+}
+
+#[test]
+fn nobody_gives_themselves_a_part() {
+    let (site, (instance, task)) = site("");
+    let (ann, reader) = (site.caller("ann", "start"), site.caller("reader", "see"));
+    for (caller, method, request) in [
+        (
+            &ann,
+            "StartInstance",
+            json!({"definition_key": "raise", "variables": {"initiator": "ceo"}}),
+        ),
+        (&ann, "CompleteTask", json!({"task_key": task, "variables": {"initiator": "ann"}})),
+        (&ann, "AddRun", json!({"activity_key": task})),
+        (&ann, "AcknowledgeStart", json!({"instance_key": instance})),
+        (&reader, "AddComment", json!({"instance_key": instance, "text": "t"})),
+    ] {
+        assert_eq!(caller.code(method, request), "NOT_AUTHORIZED", "{method}");
+    }
+    ann.good("CompleteTask", json!({"task_key": task, "variables": {"initiator": "ines"}}));
 }

@@ -168,3 +168,21 @@ fn the_log_warns_before_a_certificate_expires() {
     site.cert("node 1 --cluster secure --days 2");
     wait_for("it warns", || site.cluster.printed(1).contains("certificate_expires"));
 }
+
+#[test]
+fn a_stranger_keeps_neither_memory_nor_a_connection() {
+    let site = Site::start(1, "[limits]\nread_timeout_ms = 2000");
+    let health = |method: &str, bytes: u32| {
+        std::fs::write(
+            site.file("body"),
+            [&[0][..], &bytes.to_be_bytes(), &vec![0; bytes as usize]].concat(),
+        )
+        .unwrap();
+        site.curl(&format!("-i --max-time 50 -H content-type:application/grpc --data-binary @@/body {}/grpc.health.v1.Health/{method}", site.url(1)))
+    };
+    assert!(health("Check", 1024 * 1024).contains("credentials"));
+    assert!(health("Check", 0).contains("grpc-status: 0"));
+    let since = std::time::Instant::now();
+    health("Watch", 0);
+    assert!(since.elapsed() < Duration::from_secs(45));
+}

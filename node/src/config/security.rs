@@ -40,7 +40,11 @@ fn wrong(why: String) -> Coded {
 impl Config {
     /// Refuses a secret that stands in the place of its file, or in a URL. A dump would show it.
     pub fn check_secrets(&self) -> Result<(), Coded> {
-        self.all_tenants().try_for_each(Self::check_sign_in)
+        self.tls()?;
+        self.check_sign_in()?;
+        self.tenants
+            .iter()
+            .try_for_each(|it| it.check_sign_in().map_err(|error| it.source.placed(error)))
     }
 
     /// True if callers must sign in.
@@ -93,7 +97,7 @@ impl Config {
         )?;
         need(
             self.oidc.client_id.is_empty()
-                || ["https://", "http://localhost", "http://127."]
+                || ["https://", "http://localhost:", "http://127.0.0.1:"]
                     .iter()
                     .any(|it| self.console.url.starts_with(it)),
             CODE,

@@ -69,12 +69,19 @@ fn effect(
         .map(|(id, new)| (id, Some(new)));
     let left =
         before.people.keys().filter(|it| replace && !groups.contains_key(*it)).map(|id| (id, None));
-    let (all, mut bytes) = (Vec::from_iter(moved.chain(left)), 0);
+    let (mut all, mut bytes, mut members) =
+        (Vec::from_iter(moved.chain(left)), 0, BTreeMap::<_, usize>::new());
+    groups.values().flatten().for_each(|it| *members.entry(it).or_default() += 1);
+    // Small groups come first, because they usually have the most rights.
+    all.sort_by_cached_key(|it| {
+        it.1.into_iter().flatten().map(|it| members[it]).min().unwrap_or(usize::MAX)
+    });
     let named = all.iter().copied().take_while(|it| {
         bytes += json!(it).to_string().len();
         bytes <= EFFECT_BYTES_MAX
     });
-    json!({"people": all.len(), "groups": BTreeMap::from_iter(named)}).to_string()
+    let named = BTreeMap::from_iter(named);
+    json!({"left_out": all.len() - named.len(), "groups": named}).to_string()
 }
 
 impl Reading<'_> {

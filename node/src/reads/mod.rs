@@ -184,6 +184,9 @@ impl Reading<'_> {
             Query::Inbox(inbox) => self.inbox(inbox),
             Query::Counts(counts) => self.counts(counts),
             Query::Done(person) => self.done(person),
+            Query::IsAnswered(_, id) => {
+                Ok(Found::IsAnswered(self.reader.request(*id).map_err(unreadable)?.is_some()))
+            }
             Query::Remarks(person) => self.remarks(person),
 
             Query::Copies(person, unread) => self.copies(person, *unread),

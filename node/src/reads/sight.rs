@@ -9,8 +9,9 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Fields};
 use engine::{
     CallEvent, Event, Instance, InstanceEvent, ItemChange, Key, LocalId, Model, NewItem, Operator,
-    TaskData, TaskEvent, TaskOrigin, VariableEvent, fields_of,
+    TaskData, TaskEvent, TaskOrigin, VariableEvent, Variables, fields_of,
 };
+use serde_json::Map;
 
 use super::{Answered, Facts, Reading, unreadable};
 use crate::convert::json;
@@ -30,6 +31,8 @@ struct Work {
     offers: Vec<TaskData>,
     /// The tasks and work items in which the initiator submits again.
     resubmits: BTreeSet<LocalId>,
+    /// The variables of the last draft of each of these, as JSON.
+    drafts: BTreeMap<LocalId, String>,
     /// True while the variables that are set are those of the initiator.
     is_submitting: bool,
     submitted: BTreeSet<(String, String)>,
@@ -74,6 +77,10 @@ impl Work {
             }
             Event::Task(TaskEvent::ItemChanged(it)) => {
                 let user = match it.change {
+                    ItemChange::Drafted(Some(draft)) if self.resubmits.contains(&it.item) => {
+                        self.drafts.insert(it.item, draft.variables_json);
+                        None
+                    }
                     ItemChange::Assigned(to) => to.assignee,
                     ItemChange::Closed(engine::ClosedHow::Returned) => it.by,
                     ItemChange::Decided { .. } => {
@@ -89,25 +96,37 @@ impl Work {
     }
 
     /// Adds what the holder of these work items may write where no form of a node says it.
-    fn allow_writes(&self, instance: &Instance, own: &[&LocalId], sight: &mut Sight) {
+    fn allow_writes(
+        &self,
+        instance: &Instance,
+        model: &Model,
+        own: &[&LocalId],
+        sight: &mut Sight,
+    ) {
         sight.with_form = self.forms.keys().copied().collect();
         for id in own {
-            if let Some(form) = self.forms.get(id) {
-                sight.writes = sight.writes.or(&form[1]);
-            }
             let task = instance.item(**id).and_then(|it| instance.activity(it.0));
-            // Without open work, the request may be one that is sent again.
-            let set = instance.variables_seen(task.map_or(Instance::ROOT_BRANCH, |it| it.branch));
-            let is_own = |name: &str| sight.own.iter().any(|it| it.0 == name);
-            if task.is_some() && self.resubmits.contains(id) {
-                let foreign = set.keys().filter(|it| !sight.shown.has(it) && !is_own(it));
-                sight.writes =
-                    sight.writes.or(&Shown::all_but(foreign.map(ToString::to_string).collect()));
+            if let Some(past) = self.forms.get(id) {
+                let present = task.map(|it| Shown::writable(fields_of(model, it.element)));
+                sight.writes = sight.writes.or(present.as_ref().unwrap_or(&past[1]));
             }
-            let pairs = set.iter().map(|(name, value)| (name.to_string(), json::value_text(value)));
-            sight
-                .unchanged
-                .extend(pairs.filter(|it| sight.shown.has(&it.0) || sight.own.contains(it)));
+            let Some(task) = task else { continue };
+            let (seen, hidden): (Variables, Variables) =
+                instance.variables_seen(task.branch).into_iter().partition(|(name, value)| {
+                    sight.shown.has(name)
+                        || sight.own.contains(&(name.to_string(), json::value_text(value)))
+                });
+            sight.unchanged.extend(seen);
+            if self.resubmits.contains(id) {
+                sight.writes = sight
+                    .writes
+                    .or(&Shown::all_but(hidden.keys().map(ToString::to_string).collect()));
+                let draft =
+                    self.drafts.get(id).and_then(|it| serde_json::from_str::<Map<_, _>>(it).ok());
+                sight.own.extend(
+                    draft.into_iter().flatten().map(|(name, value)| (name, value.to_string())),
+                );
+            }
         }
     }
 
@@ -216,6 +235,7 @@ impl Reading<'_> {
             );
         }
         let Some(person) = person else { return Ok(Some(sight)) };
+        sight.initiator = instance.initiator().map(str::to_owned);
         let work = self.work_in(&instance)?;
         let open = tasks().flat_map(|it| &it.2.items).filter(|(_, it)| it.is_open());
         let offered = open
@@ -242,7 +262,7 @@ impl Reading<'_> {
             sight.own = work.submitted.clone();
         }
         sight.writes = self.open_to_all(&instance, Shown::writable)?;
-        work.allow_writes(&instance, &own, &mut sight);
+        work.allow_writes(&instance, &model, &own, &mut sight);
         Ok(Some(sight))
     }
 }

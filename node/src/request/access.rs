@@ -102,6 +102,8 @@ pub struct Sight {
     pub with_form: BTreeSet<LocalId>,
     /// What the person may write in any other: in a temporary step, or when they submit again.
     pub writes: Shown,
-    /// What they may send back there without a change: names, and values as JSON.
-    pub unchanged: BTreeSet<(String, String)>,
+    /// What they may send back there without a change.
+    pub unchanged: engine::Variables,
+    /// Who has started it.
+    pub initiator: Option<String>,
 }

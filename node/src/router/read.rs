@@ -36,6 +36,7 @@ impl Router {
             | Query::Graph { instance }
             | Query::Dispatch(instance)
             | Query::Sight(instance, _)
+            | Query::IsAnswered(instance, _)
             | Query::Removal(instance, _)
             | Query::RouteCheck { instance, .. } => instance.partition(),
             Query::Task { task, .. }

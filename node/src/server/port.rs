@@ -17,6 +17,7 @@ use futures::future::{BoxFuture, NeverError};
 use hyper::body::Incoming;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
@@ -47,6 +48,15 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 /// files.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
+/// Takes all the open files that the system allows. A port gets a quarter of them, so the store always has some.
+fn connections_max() -> usize {
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    let _refused = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
+    getrlimit(Resource::Nofile)
+        .current
+        .map_or(CONNECTIONS_MAX, |it| CONNECTIONS_MAX.min(it as usize / 4))
+}
+
 /// Answers the requests of a port.
 pub(super) type Answer =
     Box<dyn Fn(&Arc<Visitor>, Request) -> BoxFuture<'static, Response> + Send + Sync>;
@@ -56,6 +66,7 @@ pub(super) struct Listening {
     port: Port,
     tls: Option<Arc<Tls>>,
     read_timeout: Duration,
+    needs_sign_in: bool,
     connections: Seats,
     handshakes: Seats,
     answer: Answer,
@@ -66,7 +77,6 @@ pub(super) struct Listening {
 struct Requests {
     port: Arc<Listening>,
     visitor: Arc<Visitor>,
-    has_asked: Arc<AtomicBool>,
 }
 
 impl hyper::service::Service<Request<Incoming>> for Requests {
@@ -75,7 +85,9 @@ impl hyper::service::Service<Request<Incoming>> for Requests {
     type Future = NeverError<BoxFuture<'static, Response>>;
 
     fn call(&self, request: Request<Incoming>) -> Self::Future {
-        self.has_asked.store(true, Ordering::Relaxed);
+        if !self.port.needs_sign_in {
+            self.visitor.may_stay.store(true, Ordering::Relaxed);
+        }
         let timeout = Some(self.port.read_timeout).filter(|_| self.port.port == Port::Public);
         (self.port.answer)(&self.visitor, timed_body::of(request, timeout)).never_error()
     }
@@ -117,12 +129,22 @@ impl Listening {
         let [connections, handshakes] = [config.limits.connections_per_address, HANDSHAKES_MAX]
             .map(|max| Seats { taken: Mutex::default(), max });
         let read_timeout = Duration::from_millis(config.limits.read_timeout_ms);
-        Arc::new(Self { port, tls, read_timeout, connections, handshakes, answer, stop })
+        let needs_sign_in = port == Port::Public && config.has_sign_in();
+        Arc::new(Self {
+            port,
+            tls,
+            needs_sign_in,
+            read_timeout,
+            connections,
+            handshakes,
+            answer,
+            stop,
+        })
     }
 
     /// Serves until the stop, then lets running requests finish for a while.
     pub(super) async fn serve(self: Arc<Self>, listener: TcpListener) {
-        let (room, mut connections) = (Arc::new(Semaphore::new(CONNECTIONS_MAX)), JoinSet::new());
+        let (room, mut connections) = (Arc::new(Semaphore::new(connections_max())), JoinSet::new());
         let next = async || (room.clone().acquire_owned().await, listener.accept().await);
         while let Some((seat, accepted)) = self.stop.run_until_cancelled(next()).await {
             // Removes finished connections from the list.
@@ -209,9 +231,8 @@ impl Listening {
         // A resumed session has not shown its certificate again.
         self.check(chain.as_ref())?;
         let certified = chain.iter().flatten().next().map(|it| Certified::by(it));
-        let (visitor, has_asked) =
-            (Arc::new(Visitor { address, certified }), Arc::new(AtomicBool::new(false)));
-        let service = Requests { port: self.clone(), visitor, has_asked: has_asked.clone() };
+        let visitor = Arc::new(Visitor { address, certified, may_stay: AtomicBool::new(false) });
+        let service = Requests { port: self.clone(), visitor: visitor.clone() };
         let builder = self.builder();
         let mut connection = Box::pin(builder.serve_connection(TokioIo::new(stream), service));
         loop {
@@ -225,7 +246,9 @@ impl Listening {
                 .await
             {
                 Some(Ok(ended)) => return ended,
-                Some(Err(_)) if has_asked.load(Ordering::Relaxed) => self.check(chain.as_ref())?,
+                Some(Err(_)) if visitor.may_stay.load(Ordering::Relaxed) => {
+                    self.check(chain.as_ref())?
+                }
                 _ => break,
             }
         }

@@ -2,19 +2,22 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use access::certificate::Certified;
 use access::{Rate, Right, secret};
+use axum::body::Body;
 use axum::extract::Request;
 use axum::http::HeaderValue;
 use axum::http::header::{AUTHORIZATION, CACHE_CONTROL, CONTENT_TYPE, ORIGIN};
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use futures::FutureExt;
 use futures::future::BoxFuture;
+use futures::{FutureExt, StreamExt};
 use proto::{ApiRequest, v1};
+use tokio::sync::Semaphore;
 use tonic::Status;
 use tower::ServiceExt;
 
@@ -29,11 +32,33 @@ const SIGN_INS_MAX: u32 = 120;
 /// Paths that tell nothing about a tenant, and so need no credentials.
 const OPEN: [&str; 3] = ["/grpc.health.v1.Health/", "/grpc.reflection.", "/v1/openapi.json"];
 
+/// Bytes that all bodies on these paths may have at a time.
+static OPEN_BYTES: Semaphore = Semaphore::const_new(1024 * 1024);
+/// The same for webhooks. Their signature can be checked only when all of the body is there.
+static WEBHOOK_BYTES: Semaphore = Semaphore::const_new(64 * 1024 * 1024);
+
+/// The request of a stranger. Its body fails when there is no room for it.
+fn within(room: &'static Semaphore, request: Request) -> Request {
+    let mut taken = room.try_acquire_many(0).expect("nobody closes it");
+    request.map(|body| {
+        Body::from_stream(body.into_data_stream().map(move |bytes| {
+            let bytes = bytes?;
+            let more = room.try_acquire_many(bytes.len() as u32);
+            taken.merge(
+                more.map_err(|_| "callers without credentials send too much; try again later")?,
+            );
+            Ok::<_, axum::BoxError>(bytes)
+        }))
+    })
+}
+
 /// The other end of a connection.
 pub(crate) struct Visitor {
     pub(crate) address: SocketAddr,
     /// Whom its certificate names, if it has shown one.
     pub(crate) certified: Option<Certified>,
+    /// Set by its first request that may come in. Without one, the connection soon ends.
+    pub(crate) may_stay: AtomicBool,
 }
 
 type Service = Box<dyn Fn(Request) -> BoxFuture<'static, Response> + Send + Sync>;
@@ -92,8 +117,11 @@ impl Door {
         request: Request,
     ) -> BoxFuture<'static, Response> {
         let path = request.uri().path();
-        if !self.is_guarded() || OPEN.iter().any(|it| path.starts_with(it)) {
+        if !self.is_guarded() {
             return self.tenants[0].1(request);
+        }
+        if OPEN.iter().any(|it| path.starts_with(it)) {
+            return self.tenants[0].1(within(&OPEN_BYTES, request));
         }
         // The signature of a webhook is its credentials.
         if let Some(name) = path.strip_prefix("/inbound/") {
@@ -102,7 +130,7 @@ impl Door {
                 .iter()
                 .find(|it| it.0.api.inbound.contains_key(name))
                 .unwrap_or(&self.tenants[0])
-                .1(request);
+                .1(within(&WEBHOOK_BYTES, request));
         }
         self.clone().let_in(visitor.clone(), request).boxed()
     }
@@ -192,6 +220,7 @@ impl Door {
         };
         let (keeper, proof) = shown.ok_or_else(not_valid)?;
         let pass = keeper.admit(proof.into(), visitor.address).await?;
+        visitor.may_stay.store(true, Ordering::Relaxed);
         keeper
             .requests
             .take(&pass.caller.user)

@@ -6,8 +6,8 @@ use access::Right;
 use actors::decisions;
 use actors::request::{AnswerBody, Ask, DirectoryAsk, MailAsk, Start};
 use engine::{
-    ActOnItem, Command, CompleteTask, DirectoryEdit, Key, Operator, OrderChange, RequestMade,
-    ReturnTask, TaskRef, Variables, WorkAction,
+    ActOnItem, Command, CompleteTask, DirectoryEdit, InstanceAction, Key, Operator, OrderChange,
+    RequestMade, ReturnTask, TaskRef, Variables, WorkAction,
 };
 use proto::v1;
 
@@ -15,7 +15,6 @@ use super::{Call, lacks};
 use crate::api::error::{Answered, ApiError};
 use crate::api::methods::found;
 use crate::api::{Api, check, reply};
-use crate::convert::json;
 use crate::request::{
     DefinitionName, Found, LinesOf, Query, Read, ReadAnswer, Search, Shown, Sight,
 };
@@ -156,9 +155,12 @@ impl Call {
 
     pub(in crate::api) async fn check_ask(&self, ask: &mut Ask) -> Answered<()> {
         match ask {
-            Ask::Start(Start { definition, at, made, .. }) => {
+            Ask::Start(Start { definition, at, made, variables, .. }) => {
                 *made = self.made();
                 self.need(Some(definition))?;
+                if !self.sees_all(Some(definition)) {
+                    self.check_initiator(variables, Some(&self.pass.caller.user))?;
+                }
                 let may_choose = at.is_none()
                     || self.sees_all(Some(definition))
                     || self.has(Right::Publish, None);
@@ -166,33 +168,20 @@ impl Call {
                     lacks(&self.pass.caller.user, "publish, which a start at another event needs")
                 })
             }
-            Ask::Command { instance, command, made, .. } => {
+            Ask::Command { instance, command, made, request_id, .. } => {
                 *made = self.made();
                 self.instance(*instance).await?;
-                match command {
-                    Command::CompleteTask(CompleteTask { task, variables, .. })
-                    | Command::Work(ActOnItem {
-                        task,
-                        action:
-                            WorkAction::Resolve { variables, .. }
-                            | WorkAction::Return(ReturnTask { variables, .. }),
-                        ..
-                    }) => self.check_writes(*instance, task, variables).await,
-                    Command::Work(ActOnItem {
-                        task,
-                        action: WorkAction::SaveDraft { draft: Some((.., form)) },
-                        ..
-                    }) => {
-                        self.check_writes(*instance, task, &check::variables("variables", form)?)
-                            .await
+                match (self.check_command(*instance, command).await, *request_id) {
+                    // A request that is sent again gets its first reply, whatever has changed since.
+                    (Err(error), Some(id)) => {
+                        let query = Query::IsAnswered(*instance, id);
+                        let found =
+                            (self.api().read)(Read { query, freshness: Default::default() })
+                                .await?
+                                .found;
+                        found!(found, IsAnswered).then_some(()).ok_or(error)
                     }
-                    Command::ThrowError(it) => {
-                        self.check_throw(instance.with_local(it.activity)).await
-                    }
-                    Command::ThrowEscalation(it) => {
-                        self.check_throw(instance.with_local(it.activity)).await
-                    }
-                    _ => Ok(()),
+                    (checked, _) => checked,
                 }
             }
             Ask::Ahead { instance, tried } => {
@@ -224,25 +213,74 @@ impl Call {
         }
     }
 
-    /// A participant can give anybody a temporary step, or return to the initiator. That must not unlock a field.
-    async fn check_writes(&self, key: Key, task: &TaskRef, variables: &Variables) -> Answered<()> {
+    async fn check_command(&self, instance: Key, command: &Command) -> Answered<()> {
+        if let Some(sight) = self.as_person(instance).await? {
+            let is_initiator = sight.initiator.as_ref() == Some(&self.pass.caller.user);
+            let acknowledges = matches!(command, Command::Govern(it) if it.action == InstanceAction::AcknowledgeStart);
+            if !sight.takes_part || (acknowledges && !is_initiator) {
+                return Err(lacks(
+                    &self.pass.caller.user,
+                    "administer, and this is not their own work",
+                ));
+            }
+        }
+        match command {
+            Command::CompleteTask(CompleteTask { task, variables, .. })
+            | Command::Work(ActOnItem {
+                task,
+                action:
+                    WorkAction::Resolve { variables, .. }
+                    | WorkAction::Return(ReturnTask { variables, .. }),
+                ..
+            }) => self.check_writes(instance, task, variables).await,
+            Command::Work(ActOnItem {
+                task,
+                action: WorkAction::SaveDraft { draft: Some((.., form)) },
+                ..
+            }) => self.check_writes(instance, task, &check::variables("variables", form)?).await,
+            Command::ThrowError(it) => self.check_throw(instance.with_local(it.activity)).await,
+            Command::ThrowEscalation(it) => {
+                self.check_throw(instance.with_local(it.activity)).await
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// The sight of an instance, unless a right lets the caller act there without taking part.
+    async fn as_person(&self, key: Key) -> Answered<Option<Arc<Sight>>> {
         if self.sees_all(None) {
-            return Ok(());
+            return Ok(None);
         }
         let sight = Box::pin(self.sight(key)).await?.ok_or_else(unseen)?;
-        if sight.administers
-            || self.sees_all(Some(&sight.definition))
-            || matches!(task, TaskRef::Task(id) if sight.with_form.contains(id))
-        {
+        Ok(Some(sight).filter(|it| !it.administers && !self.sees_all(Some(&it.definition))))
+    }
+
+    /// Expressions read a variable with that name in the place of the real initiator.
+    fn check_initiator(&self, variables: &Variables, real: Option<&str>) -> Answered<()> {
+        let is_true =
+            variables.get("initiator").is_none_or(|it| Some(it) == real.map(Into::into).as_ref());
+        is_true.then_some(()).ok_or_else(|| {
+            lacks(
+                &self.pass.caller.user,
+                "act-for, so the variable initiator can't name another person",
+            )
+        })
+    }
+
+    /// A participant can give anybody a temporary step, or return to the initiator. That must not unlock a field.
+    async fn check_writes(&self, key: Key, task: &TaskRef, variables: &Variables) -> Answered<()> {
+        let Some(sight) = self.as_person(key).await? else { return Ok(()) };
+        self.check_initiator(variables, sight.initiator.as_deref())?;
+        if matches!(task, TaskRef::Task(id) if sight.with_form.contains(id)) {
             return Ok(());
         }
         let mut locked = variables.iter().filter(|(name, _)| !sight.writes.has(name));
-        match locked.find(|(name, value)| {
-            !sight.unchanged.contains(&(name.to_string(), json::value_text(value)))
-        }) {
+        match locked.find(|(name, value)| sight.unchanged.get(*name) != Some(value)) {
             Some((name, _)) => Err(ApiError::new(
                 "FIELD_NOT_ALLOWED",
-                format!("no form of your work lets you write {name}; leave it out"),
+                format!(
+                    "no form of your work lets you write {name}; leave it out, or see whether the task is still yours"
+                ),
             )),
             None => Ok(()),
         }
