@@ -354,7 +354,11 @@ fn troubles(out: &mut String) {
     let mut recorder = Recorder::new(out, model, &["go=false", "stop=false"]);
     let incident = *recorder.driver.instance.incidents().keys().next().expect("an incident");
     let variables = variables(&["go=true"]);
-    recorder.command(&Command::ResolveIncident { incident, variables });
+    let resolve = Command::ResolveIncident { incident, variables };
+    let mut step = recorder.driver.command(&resolve).expect("carried out");
+    step.sign(&engine::RequestMade { by: "anna".into(), through: Some("erp".into()) });
+    recorder.write(&step);
+    recorder.driver.instance = step.after;
     recorder.end();
 }
 

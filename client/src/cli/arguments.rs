@@ -117,7 +117,7 @@ mod tests {
     fn durations_have_units() {
         assert_eq!(duration("1500ms"), Ok(Duration::from_millis(1500)));
         assert_eq!(duration("2m"), Ok(Duration::from_secs(120)));
-        for text in ["", "10", "s", "1.5s", "-1s", "721h", "99999999999999999999s", "1 s"] {
+        for text in ["", "10", "s", "1.5s", "-1s", "3661d", "99999999999999999999s", "1 s"] {
             assert!(duration(text).is_err(), "{text}");
         }
     }

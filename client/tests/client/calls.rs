@@ -105,7 +105,7 @@ async fn the_call_timeout_ends_the_repeats() {
 #[tokio::test]
 async fn addresses_are_checked() {
     for addresses in
-        [vec![], vec!["https://a:1".to_owned()], vec!["http://".to_owned()], vec!["a b".to_owned()]]
+        [vec![], vec!["ftp://a:1".to_owned()], vec!["http://".to_owned()], vec!["a b".to_owned()]]
     {
         let error = Client::connect(addresses.clone(), Options::default()).await.unwrap_err();
         assert_eq!(error.kind, ErrorKind::Invalid, "{addresses:?}");

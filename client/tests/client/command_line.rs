@@ -29,8 +29,6 @@ fn the_command_line_is_well_formed() {
         "quorate deploy",
         "quorate task complete --user u",
         "quorate task complete 1 --instance 2 --node n --user u",
-        "quorate task complete 1",
-        "quorate task inbox",
         "quorate job activate t --wait 1",
         "quorate instance get x",
         "quorate instance migrate --user root",
@@ -48,6 +46,9 @@ fn the_command_line_is_well_formed() {
     }
     for arguments in [
         "quorate --help",
+        // Whoever has signed in names no user.
+        "quorate task complete 1",
+        "quorate task inbox",
         "quorate task claim 1 --user u --group a --group b --endpoint x --endpoint y -o json",
         "quorate task --endpoint x,y complete --instance 1 --node n --user u -v a=1 -v b=2",
         "quorate cluster wait --timeout 60s --caught-up",

@@ -184,7 +184,7 @@ fn a_step_or_a_return_unlocks_no_field() {
     let again = json!({"task_key": task(&ines), "variables": {"amount": 5}, "request_id": "01a2acfb-8cff-768f-bca7-5d91db50cd29"});
     ines.good("CompleteTask", again.clone());
     assert_eq!(write(&bob, json!({"amount": 2})), "OK");
-    ines.good("CompleteTask", again);
+    ines.good("CompleteTask", again.clone());
     ann.good(
         "InsertStep",
         json!({"instance_key": instance, "node": "c", "before": true, "users": ["ann"]}),
@@ -194,6 +194,8 @@ fn a_step_or_a_return_unlocks_no_field() {
         [json!({"pay": 7}), json!({"amount": 3})].map(|it| write(&ann, it)),
         ["FIELD_NOT_ALLOWED"; 2]
     );
+    let guess = json!({"task_key": task(&ann), "variables": {"pay": 7}, "dry_run": true, "request_id": again["request_id"]});
+    assert_eq!(ann.code("CompleteTask", guess), "FIELD_NOT_ALLOWED");
     assert_eq!(write(&ann, json!({"amount": 2, "note": "x"})), "OK");
 }
 

@@ -96,7 +96,7 @@ fn a_node_with_a_wrong_certificate_is_neither_heard_nor_given_a_vote() {
         site.curl(&format!("-i --cert @/{name}.pem --key @/{name}.key --data-binary @@/hello https://127.0.0.1:{}/quorate.peer.v1.Peer/Connect", site.cluster.peer_port(1)))
     };
     assert!(
-        greet("node-3").contains("PEER_PROTOCOL"),
+        greet("node-3").contains("PEER_ACCESS"),
         "the right certificate leads to the next check"
     );
     site.cert("client ann --organization Acme");
@@ -180,9 +180,10 @@ fn a_stranger_keeps_neither_memory_nor_a_connection() {
         .unwrap();
         site.curl(&format!("-i --max-time 50 -H content-type:application/grpc --data-binary @@/body {}/grpc.health.v1.Health/{method}", site.url(1)))
     };
-    assert!(health("Check", 1024 * 1024).contains("credentials"));
+    assert!(health("Check", 16 * 1024).contains("credentials"));
     assert!(health("Check", 0).contains("grpc-status: 0"));
     let since = std::time::Instant::now();
-    health("Watch", 0);
+    let watchers = site.curl(&format!("-i --max-time 50 --parallel --parallel-max 70 -H content-type:application/grpc --data-binary @@/body {}/grpc.health.v1.Health/Watch?[1-70]", site.url(1)));
+    assert!(watchers.contains("grpc-status: 8"), "{watchers}");
     assert!(since.elapsed() < Duration::from_secs(45));
 }

@@ -157,7 +157,9 @@ fn asked_again(
     let pending = pending.collect();
     let draft = seated(ctx, element, draft, pending);
     let is_asked = draft.items.values().any(|item| item.is_pending());
-    if is_asked && vote::has_voice(rules, &draft) && vote::can_still_pass(rules, &draft) {
+    // Without a lead who has left, the kept votes may decide the task before anybody is asked.
+    let is_open = is_asked && vote::verdict(rules, &draft).is_none();
+    if is_open && vote::has_voice(rules, &draft) && vote::can_still_pass(rules, &draft) {
         return Some(Ok(draft));
     }
     let is_begun = draft.items.values().any(|item| !item.is_pending());

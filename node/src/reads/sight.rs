@@ -235,6 +235,7 @@ impl Reading<'_> {
             );
         }
         let Some(person) = person else { return Ok(Some(sight)) };
+        sight.initiator_variable.clone_from(&model.definition().initiator_variable);
         sight.initiator = instance.initiator().map(str::to_owned);
         let work = self.work_in(&instance)?;
         let open = tasks().flat_map(|it| &it.2.items).filter(|(_, it)| it.is_open());

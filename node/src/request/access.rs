@@ -106,4 +106,6 @@ pub struct Sight {
     pub unchanged: engine::Variables,
     /// Who has started it.
     pub initiator: Option<String>,
+    /// The variable in which its file keeps that name.
+    pub initiator_variable: Option<String>,
 }

@@ -7,22 +7,21 @@ use std::time::Duration;
 
 use access::certificate::Certified;
 use access::{Rate, Right, secret};
-use axum::body::Body;
+use axum::body::{Body, HttpBody};
 use axum::extract::Request;
 use axum::http::HeaderValue;
 use axum::http::header::{AUTHORIZATION, CACHE_CONTROL, CONTENT_TYPE, ORIGIN};
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use base64::prelude::{BASE64_STANDARD, Engine};
+use futures::FutureExt;
 use futures::future::BoxFuture;
-use futures::{FutureExt, StreamExt};
 use proto::{ApiRequest, v1};
-use tokio::sync::Semaphore;
 use tonic::Status;
 use tower::ServiceExt;
 
 use super::keeper::{Keeper, MARK, Pass, Proof};
-use super::{audit, browser, lacks, not_valid, too_often, unauthenticated};
+use super::{audit, browser, lacks, not_valid, strangers, too_often, unauthenticated};
 use crate::api::check;
 use crate::api::error::{Answered, ApiError};
 use crate::api::rest::problem::problem;
@@ -31,26 +30,6 @@ use crate::api::rest::problem::problem;
 const SIGN_INS_MAX: u32 = 120;
 /// Paths that tell nothing about a tenant, and so need no credentials.
 const OPEN: [&str; 3] = ["/grpc.health.v1.Health/", "/grpc.reflection.", "/v1/openapi.json"];
-
-/// Bytes that all bodies on these paths may have at a time.
-static OPEN_BYTES: Semaphore = Semaphore::const_new(1024 * 1024);
-/// The same for webhooks. Their signature can be checked only when all of the body is there.
-static WEBHOOK_BYTES: Semaphore = Semaphore::const_new(64 * 1024 * 1024);
-
-/// The request of a stranger. Its body fails when there is no room for it.
-fn within(room: &'static Semaphore, request: Request) -> Request {
-    let mut taken = room.try_acquire_many(0).expect("nobody closes it");
-    request.map(|body| {
-        Body::from_stream(body.into_data_stream().map(move |bytes| {
-            let bytes = bytes?;
-            let more = room.try_acquire_many(bytes.len() as u32);
-            taken.merge(
-                more.map_err(|_| "callers without credentials send too much; try again later")?,
-            );
-            Ok::<_, axum::BoxError>(bytes)
-        }))
-    })
-}
 
 /// The other end of a connection.
 pub(crate) struct Visitor {
@@ -120,19 +99,35 @@ impl Door {
         if !self.is_guarded() {
             return self.tenants[0].1(request);
         }
-        if OPEN.iter().any(|it| path.starts_with(it)) {
-            return self.tenants[0].1(within(&OPEN_BYTES, request));
-        }
         // The signature of a webhook is its credentials.
-        if let Some(name) = path.strip_prefix("/inbound/") {
-            return self
-                .tenants
-                .iter()
-                .find(|it| it.0.api.inbound.contains_key(name))
-                .unwrap_or(&self.tenants[0])
-                .1(within(&WEBHOOK_BYTES, request));
+        let webhook = path
+            .strip_prefix("/inbound/")
+            .map(|name| self.tenants.iter().find(|it| it.0.api.inbound.contains_key(name)));
+        let is_open = !request.headers().contains_key(AUTHORIZATION)
+            && OPEN.iter().any(|it| path.starts_with(it));
+        if webhook.is_none() && !is_open {
+            return self.clone().let_in(visitor.clone(), request).boxed();
         }
-        self.clone().let_in(visitor.clone(), request).boxed()
+        let Some(_seat) = strangers::seat(visitor.address.ip()) else {
+            let error =
+                too_often("requests without credentials from this address", Duration::from_secs(1));
+            return std::future::ready(refusal(error, &request.into_parts().0)).boxed();
+        };
+        let request = if is_open { request.map(strangers::small) } else { request };
+        let (answer, visitor) =
+            (webhook.flatten().unwrap_or(&self.tenants[0]).1(request), visitor.clone());
+        Box::pin(async move {
+            let answer = answer.await;
+            visitor.may_stay.fetch_or(!is_open && answer.status().is_success(), Ordering::Relaxed);
+            // A refusal of gRPC must end with its headers.
+            answer.map(|body| {
+                if body.is_end_stream() {
+                    body
+                } else {
+                    Body::new(strangers::Seated { body, _seat })
+                }
+            })
+        })
     }
 
     async fn let_in(self: Arc<Self>, visitor: Arc<Visitor>, request: Request) -> Response {

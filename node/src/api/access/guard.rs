@@ -19,6 +19,8 @@ use crate::request::{
     DefinitionName, Found, LinesOf, Query, Read, ReadAnswer, Search, Shown, Sight,
 };
 
+const INITIATOR: &str = "initiator";
+
 /// One answer for an instance that is not there, and for one that the caller may not see.
 pub(super) fn unseen() -> ApiError {
     ApiError::new(
@@ -159,7 +161,7 @@ impl Call {
                 *made = self.made();
                 self.need(Some(definition))?;
                 if !self.sees_all(Some(definition)) {
-                    self.check_initiator(variables, Some(&self.pass.caller.user))?;
+                    self.check_initiator(variables, INITIATOR, Some(&self.pass.caller.user))?;
                 }
                 let may_choose = at.is_none()
                     || self.sees_all(Some(definition))
@@ -173,7 +175,7 @@ impl Call {
                 self.instance(*instance).await?;
                 match (self.check_command(*instance, command).await, *request_id) {
                     // A request that is sent again gets its first reply, whatever has changed since.
-                    (Err(error), Some(id)) => {
+                    (Err(error), Some(id)) if !command.is_dry_run() => {
                         let query = Query::IsAnswered(*instance, id);
                         let found =
                             (self.api().read)(Read { query, freshness: Default::default() })
@@ -256,13 +258,18 @@ impl Call {
     }
 
     /// Expressions read a variable with that name in the place of the real initiator.
-    fn check_initiator(&self, variables: &Variables, real: Option<&str>) -> Answered<()> {
+    fn check_initiator(
+        &self,
+        variables: &Variables,
+        name: &str,
+        real: Option<&str>,
+    ) -> Answered<()> {
         let is_true =
-            variables.get("initiator").is_none_or(|it| Some(it) == real.map(Into::into).as_ref());
+            variables.get(name).is_none_or(|it| Some(it) == real.map(Into::into).as_ref());
         is_true.then_some(()).ok_or_else(|| {
             lacks(
                 &self.pass.caller.user,
-                "act-for, so the variable initiator can't name another person",
+                &format!("act-for, so the variable {name} must name the initiator"),
             )
         })
     }
@@ -270,7 +277,11 @@ impl Call {
     /// A participant can give anybody a temporary step, or return to the initiator. That must not unlock a field.
     async fn check_writes(&self, key: Key, task: &TaskRef, variables: &Variables) -> Answered<()> {
         let Some(sight) = self.as_person(key).await? else { return Ok(()) };
-        self.check_initiator(variables, sight.initiator.as_deref())?;
+        for name in sight.initiator_variable.as_deref().into_iter().chain([INITIATOR]) {
+            if variables.get(name) != sight.unchanged.get(name) {
+                self.check_initiator(variables, name, sight.initiator.as_deref())?;
+            }
+        }
         if matches!(task, TaskRef::Task(id) if sight.with_form.contains(id)) {
             return Ok(());
         }

@@ -6,6 +6,7 @@
 
 mod door;
 mod keeper;
+mod strangers;
 mod call;
 mod guard;
 mod censor;
