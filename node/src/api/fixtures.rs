@@ -283,8 +283,11 @@ pub(crate) fn api(ready: bool) -> Api {
             Query::Counts(_) => {
                 Found::Counts(CountsView { assigned: 3, offered: 1_000, unread_copies: 2 })
             }
+            // An export reads to the end, so the second page is the last.
+            Query::Done(it) if it.behind.is_some() => {
+                Found::Done(Ranked { next: None, ..ranked(done()) })
+            }
             Query::Done(_) => Found::Done(ranked(done())),
-            Query::Remarks(_) => Found::Remarks(ranked(())),
             Query::Copies(..) => Found::Copies(ranked(copy())),
             // The second request of a subscriber is refused, so that its stream ends.
             Query::Feed(feed_query) if feed_query.after < 50 => Found::Feed(feed(feed_query.after)),
