@@ -1,0 +1,100 @@
+// What many pages look up and what seldom changes: people, definitions and preferences.
+// A component that reads them is drawn again when they arrive.
+
+import { signal, type Signal } from '@preact/signals';
+import { change, get, pages, problemOf, type Schema } from './client';
+import { session } from './session';
+
+const RETRY_MS = 2000;
+
+/** Values that are read once, when somebody first asks for them. */
+function shelf<T>() {
+  const values = new Map<string, Signal<T | undefined>>();
+  return (key: string, load: () => Promise<T>) => {
+    if (!values.has(key)) {
+      const value = signal<T>();
+      const read = () => load().then(it => (value.value = it), error => problemOf(error).isOpen && setTimeout(read, RETRY_MS));
+      values.set(key, value);
+      queueMicrotask(read);
+    }
+    return values.get(key)!;
+  };
+}
+
+export interface Directory {
+  people: Map<string, Schema['Person']>;
+  departments: Map<string, Schema['Department']>;
+  hasMore: boolean;
+}
+
+const ENTRIES_MAX = 100_000;
+const directories = shelf<Directory>();
+
+/** The first thousand entries are enough for most companies. Only a search needs all. */
+export function directory(isWhole = false): Directory | undefined {
+  const read = (most: number) => async () => {
+    const departments = new Map<string, Schema['Department']>();
+    const peopleOf = (page: Schema['ListDirectoryReply']) => {
+      page.departments.forEach(it => departments.set(it.id, it));
+      return page.people;
+    };
+    const { items, hasMore } = await pages(page => get('/v1/directory', page), peopleOf, most);
+    return { people: new Map(items.map(it => [it.id, it])), departments, hasMore };
+  };
+  const first = directories('first', read(1000)).value;
+  return (isWhole && first?.hasMore && directories('whole', read(ENTRIES_MAX)).value) || first;
+}
+
+const people = shelf<Schema['Person'] | null>();
+
+export function person(id: string) {
+  const first = directory();
+  const load = async () => (await get('/v1/directory/people/{person_id}', { person_id: id })).person ?? null;
+  return first?.people.get(id) ?? (first?.hasMore ? people(id, load).value : null);
+}
+
+export const nameOf = (id: string) => person(id)?.name ?? id;
+
+export const departmentName = (id: string) => directory()?.departments.get(id)?.name ?? id;
+
+export interface Definition {
+  key: string;
+  version: number;
+  name: string;
+  xml: string;
+  form: Schema['FormField'][];
+  /** The name of a node or line; its id if it has none. */
+  nameOf(id: string): string;
+}
+
+export function definitionFrom({ definition, xml, form }: Schema['GetDefinitionReply']): Definition {
+  const elements = new DOMParser().parseFromString(xml, 'text/xml').querySelectorAll('[id][name]');
+  const names = new Map([...elements].map(it => [it.id, it.getAttribute('name')]));
+  const { key, version, name } = definition!;
+  return { key, version, name: name ?? key, xml, form, nameOf: id => names.get(id) || id };
+}
+
+const definitions = shelf<Definition>();
+
+/** The definition of an instance. It is read through the instance, because that needs no right. */
+export function definitionOf(of: { instance_key: string; definition_key: string; definition_version: number }) {
+  const load = () => get('/v1/instances/{instance_key}/definition', { instance_key: of.instance_key }).then(definitionFrom);
+  return definitions(`${of.definition_version} ${of.definition_key}`, load).value;
+}
+
+const kept = shelf<Record<string, unknown>>();
+const allPreferences = () =>
+  kept('', async () => {
+    const { preferences } = await get('/v1/preferences', { user: session.value.user });
+    return Object.fromEntries(preferences.map(it => [it.name, it.value]));
+  });
+
+/** What the server keeps for this person, by name. */
+export const preferences = () => allPreferences().value;
+
+/** Null removes the preference. */
+export async function setPreference(name: string, value: unknown) {
+  await change('put', '/v1/preferences', { user: session.value.user, name, value });
+  const all = allPreferences();
+  all.value = Object.fromEntries(Object.entries({ ...all.value, [name]: value }).filter(it => it[1] != null));
+}

@@ -1,0 +1,73 @@
+// Starts the console: finds out who is there, and shows the page that the address names.
+
+import { render, type ComponentType } from 'preact';
+import { awaySince, mustSignIn, pause, problemOf, unsure } from './api/client';
+import { followChanges } from './api/live';
+import { openSession, session } from './api/session';
+import { closeDialog, Overlays } from './kit/dialog';
+import { lazy } from './kit/lazy';
+import { Empty, Note } from './kit/parts';
+import { address } from './route';
+import { Side } from './shell/side';
+import { applyTheme } from './shell/theme';
+import { clock, isChinese, t } from './words';
+import { Work } from './work/page';
+
+/** A page gets the last part of its path. */
+const PAGES: [RegExp, ComponentType<{ id: string }>][] = [
+  [/^\/(|done|mine|copies)$/, Work],
+  [/^\/instances\/(\d+)$/, lazy(async () => (await import('./approval/page')).Approval)],
+  [/^\/start\/?(.*)$/, lazy(async () => (await import('./start/page')).Start)],
+  [/^\/operate\/instances\/(\d+)$/, lazy(async () => (await import('./instance/page')).Instance)],
+  [/^\/operate\/(instances|incidents|jobs|dispatches)$/, lazy(async () => (await import('./lists/page')).Lists)],
+  [/^\/reports\/?(.*)$/, lazy(async () => (await import('./reports/page')).Reports)],
+  [/^\/definitions\/?(.*)$/, lazy(async () => (await import('./definitions/page')).Definitions)],
+  [/^\/directory\/?(.*)$/, lazy(async () => (await import('./directory/page')).Directory)],
+  [/^\/access\/?(.*)$/, lazy(async () => (await import('./access/page')).Access)],
+  [/^\/cluster()$/, lazy(async () => (await import('./cluster/page')).Cluster)],
+];
+const Door = lazy(async () => (await import('./shell/door')).Door);
+
+function Page() {
+  for (const [pattern, Shown] of PAGES) {
+    const found = pattern.exec(address.value.pathname);
+    if (found) return <Shown key={pattern.source} id={decodeURIComponent(found[1])} />;
+  }
+  return <Empty title={t('There is no such page', '没有这个页面')}><a class="btn" href="/">{t('To do', '待办')}</a></Empty>;
+}
+
+/** Says what is known while the server does not answer. */
+function Doubt() {
+  if (unsure.value) {
+    return <Note tone="ga" icon="clock">{t('Not known yet whether it counts. It is sent again under the same id, so it can’t count twice.', '还不知道是否生效。正在用同一编号重试，不会重复提交。')}</Note>;
+  }
+  if (!awaySince.value) return null;
+  const at = clock(awaySince.value);
+  return <Note tone="ga" icon="clock">{t(`The server does not answer. This is how it was at ${at}; it is renewed by itself.`, `服务器没有应答。显示的是${at}的内容，恢复后自动更新。`)}</Note>;
+}
+
+function Console() {
+  if (mustSignIn.value || !session.value.user) return <Door />;
+  return (
+    <div class={`shell ${address.value.pathname.startsWith('/instances/') ? 'slim' : ''}`}>
+      <Side />
+      <main>
+        <div class="doubt"><Doubt /></div>
+        <Page />
+      </main>
+      <Overlays />
+    </div>
+  );
+}
+
+document.documentElement.lang = isChinese ? 'zh-CN' : 'en';
+applyTheme();
+addEventListener('popstate', closeDialog);
+for (;;) {
+  const problem = await openSession().then(() => null, problemOf);
+  if (!problem?.isOpen) break;
+  render(<Empty title={t('The server does not answer yet', '服务器还没有应答')} />, document.body);
+  await pause(1000);
+}
+render(<Console />, document.body);
+if (session.value.user) followChanges();
