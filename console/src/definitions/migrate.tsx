@@ -1,0 +1,175 @@
+// Moves the running instances of one version to a newer one. A dry run says first which of them can go.
+
+import { useMemo, useState } from 'preact/hooks';
+import { command, get, ownChanges, problemOf, type Problem, type Schema } from '../api/client';
+import { useLoad } from '../api/live';
+import { asAdmin } from '../api/session';
+import { isNode, nameOrId, partsOf } from '../diagram/model';
+import { closeDialog, Dialog } from '../kit/dialog';
+import { Labelled, Note, Quorum, Refusal, Waiting } from '../kit/parts';
+import { count, number, t } from '../words';
+import { useFile, type Deployed } from './shelf';
+
+type Mapping = Record<string, string>;
+type OrderReply = Schema['OrderReply'];
+
+const [CELLS_MAX, REASONS_MAX, LINKS_MAX] = [200, 5, 3];
+const WAIT_MS = 2000;
+
+/** For each node that the new version lacks, a choice among the new nodes of its kind. */
+function Counterparts({
+  of,
+  from,
+  to,
+  mapping,
+  onChange,
+}: {
+  of: Deployed;
+  from: number;
+  to: number;
+  mapping: Mapping;
+  onChange(it: Mapping): void;
+}) {
+  const files = [useFile(of, from).data, useFile(of, to).data];
+  const [old, now] = useMemo(() => files.map(it => partsOf(it ?? '', of.key)), files);
+  const added = [...now.values()].filter(it => !old.has(it.id));
+  const choice = (gone: Element) => {
+    const fitting = added.filter(it => it.localName === gone.localName);
+    if (!fitting.length || !old.size) return null;
+    return (
+      <Labelled label={t(`“${nameOrId(gone)}” becomes`, `“${nameOrId(gone)}”对应到`)}>
+        <select
+          class="in"
+          value={mapping[gone.id] ?? ''}
+          onChange={it => onChange({ ...mapping, [gone.id]: it.currentTarget.value })}
+        >
+          <option value="">{t('Nothing', '无对应节点')}</option>
+          {fitting.map(it => (
+            <option value={it.id}>{nameOrId(it)}</option>
+          ))}
+        </select>
+      </Labelled>
+    );
+  };
+  return <>{[...old.values()].filter(it => isNode(it) && !now.has(it.id)).map(choice)}</>;
+}
+
+function Results({ reply: { order, results } }: { reply: OrderReply }) {
+  const { items, done, refused, state } = order!;
+  const words =
+    state === 'dry_run'
+      ? t(
+          `${number(items - refused)} of ${count(items, 'instance')} can move`,
+          `${number(items)}个实例中有${number(items - refused)}个可以迁移`,
+        )
+      : t(`${number(done)} of ${count(items, 'instance')} moved`, `${number(items)}个实例中已迁移${number(done)}个`);
+  const cells = results
+    .slice(0, CELLS_MAX)
+    .map(it => (it.refusal ? 'n' : it.state === 'done' ? 'y' : '-'))
+    .sort()
+    .reverse();
+  const failures = results.filter(it => it.refusal);
+  const reasons = [...new Set(failures.map(it => it.message))].slice(0, REASONS_MAX);
+  return (
+    <>
+      <div class="moved">
+        <h3>{words}</h3>
+        <Quorum cells={cells.join('')} label={words} />
+      </div>
+      {refused > 0 && (
+        <h3>{t(`${count(refused, 'stays', 'stay')} on the old version`, `${number(refused)}个留在原版本`)}</h3>
+      )}
+      {reasons.map(reason => (
+        <Note tone="ga" icon="alert">
+          {reason}
+          <p class="who">
+            {failures
+              .filter(it => it.message === reason)
+              .slice(0, LINKS_MAX)
+              .map(({ instance_key }) => (
+                <a class="az" href={`/operate/instances/${instance_key}`} onClick={closeDialog}>
+                  {instance_key}
+                </a>
+              ))}
+          </p>
+        </Note>
+      ))}
+    </>
+  );
+}
+
+export function Migrate({ of, from }: { of: Deployed; from: number }) {
+  const [to, setTo] = useState(of.version);
+  const [mapping, setMapping] = useState<Mapping>({});
+  const [reason, setReason] = useState('');
+  const [placed, setPlaced] = useState<OrderReply>();
+  const [isBusy, setBusy] = useState(false);
+  const [problem, setProblem] = useState<Problem>();
+  const pairs = Object.entries(mapping).flatMap(([old, now]) => (now ? [`${old}=${now}`] : []));
+  const args = { definition_key: of.key, version: from, to_version: to, mapping: pairs, page_size: 1000, ...asAdmin() };
+  const dry = useLoad(() => command('/v1/orders/migrate', { ...args, dry_run: true }), [args]);
+  const submit = async (event: Event) => {
+    event.preventDefault();
+    setBusy(true);
+    try {
+      let reply = await command('/v1/orders/migrate', {
+        ...args,
+        reason: reason.trim() || undefined,
+        wait_ms: WAIT_MS,
+      });
+      for (setPlaced(reply); reply.order!.state === 'running'; setPlaced(reply)) {
+        reply = await get('/v1/orders/{order_id}', { order_id: reply.order!.id!, wait_ms: WAIT_MS, page_size: 1000 });
+      }
+      ownChanges.value++;
+    } catch (error) {
+      setProblem(problemOf(error));
+    }
+    setBusy(false);
+  };
+  const [title, shown] = [t(`Move the instances of version ${from}`, `迁移第${from}版的实例`), placed ?? dry.data];
+  const possible = dry.data ? dry.data.order!.items - dry.data.order!.refused : 0;
+  const newer = Array.from({ length: of.version - from }, (_, at) => of.version - at);
+  return (
+    <Dialog title={title} class="halves migrate">
+      <form onSubmit={submit}>
+        <fieldset class="asks" disabled={isBusy || Boolean(placed)}>
+          <h2>{title}</h2>
+          <p class="q">
+            {t(
+              'Open tasks keep their people and votes. From there on, the new version decides.',
+              '未完成的待办保留处理人和已投的票，之后按新版本流转。',
+            )}
+          </p>
+          <Labelled label={t('To version', '迁移到版本')}>
+            <select class="in" value={to} onChange={it => (setTo(+it.currentTarget.value), setMapping({}))}>
+              {newer.map(it => (
+                <option value={it}>{it}</option>
+              ))}
+            </select>
+          </Labelled>
+          <Counterparts {...{ of, from, to, mapping }} onChange={setMapping} />
+          <Labelled label={t('Reason', '原因')}>
+            <textarea class="in" rows={2} value={reason} onInput={it => setReason(it.currentTarget.value)} />
+          </Labelled>
+        </fieldset>
+        <div class="effect">
+          <div class="strong">{placed ? t('What was done', '结果') : t('What this does', '会带来什么')}</div>
+          <div class="effects" aria-live="polite">
+            {shown ? <Results reply={shown} /> : !dry.problem && <Waiting of={{}} />}
+            <Refusal problem={problem ?? dry.problem} withCode />
+          </div>
+          <div class="btns">
+            <button type="button" class="btn" onClick={closeDialog}>
+              {placed ? t('Close', '关闭') : t('Cancel', '取消')}
+            </button>
+            {!placed && (
+              <button class="btn go" disabled={isBusy || !possible}>
+                {t(`Move ${count(possible, 'instance')}`, `迁移${number(possible)}个实例`)}
+              </button>
+            )}
+          </div>
+        </div>
+      </form>
+    </Dialog>
+  );
+}

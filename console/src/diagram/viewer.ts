@@ -1,0 +1,140 @@
+// The viewer of bpmn-js, behind the few things that the console asks of it.
+
+import NavigatedViewer from 'bpmn-js/lib/NavigatedViewer';
+import type Canvas from 'diagram-js/lib/core/Canvas';
+import type ElementRegistry from 'diagram-js/lib/core/ElementRegistry';
+import { all, isNode, parse, processOf } from './model';
+
+export interface Point {
+  x: number;
+  y: number;
+}
+
+const MARGIN = 28;
+/** The mark of bpmn.io and the buttons stand in this strip at the bottom. */
+const FOOT = 24;
+const [SCALE_MIN, SCALE_MAX, FIT_SCALE_MAX] = [0.1, 4, 1.15];
+/** A drawing that fits only below the first scale can't be read. It opens at the second, around what matters. */
+const [LEGIBLE_SCALE, CLOSE_SCALE] = [0.4, 0.8];
+
+/** The file with shapes, and the id of its drawing that has the process. */
+async function drawable(xml: string, key?: string): Promise<[string, string?]> {
+  const file = parse(xml);
+  const process = processOf(file, key);
+  if (!process || file.querySelector('parsererror')) throw new Error('the file has no process');
+  const nodes = new Set([...process.children].filter(isNode).map(it => it.id));
+  const shape = all(file, 'BPMNShape').find(it => nodes.has(it.getAttribute('bpmnElement') ?? ''));
+  if (shape) return [xml, shape.parentElement?.parentElement?.id || undefined];
+  return [await (await import('./layout')).laidOut(process)];
+}
+
+/** The point halfway along a line. */
+function middle(points: Point[]): Point {
+  const lengths = points.slice(1).map((it, at) => Math.hypot(it.x - points[at].x, it.y - points[at].y));
+  let [left, at] = [lengths.reduce((sum, it) => sum + it, 0) / 2, 0];
+  while (left > lengths[at]) left -= lengths[at++];
+  const [from, to, part] = [points[at], points[at + 1], left / (lengths[at] || 1)];
+  return { x: from.x + (to.x - from.x) * part, y: from.y + (to.y - from.y) * part };
+}
+
+export class Viewer {
+  private readonly viewer;
+  private readonly canvas;
+  private readonly elements;
+  /** True once the person has moved the view. A new size of the frame then leaves it where it is. */
+  private isMoved = false;
+  private focus?: string;
+
+  /** `onView` gets the CSS transform from the drawing to the frame; `onPlane` is called when a sub-process is entered or left. */
+  constructor(container: HTMLElement, onView: (transform: string) => void, onPlane: () => void) {
+    const fontFamily = getComputedStyle(container).fontFamily;
+    this.viewer = new NavigatedViewer({
+      container,
+      canvas: { deferUpdate: false },
+      bpmnRenderer: {
+        defaultFillColor: 'var(--fill)',
+        defaultStrokeColor: 'var(--stroke)',
+        defaultLabelColor: 'var(--label)',
+      },
+      textRenderer: { defaultStyle: { fontFamily, fontSize: 13 }, externalStyle: { fontSize: 12 } },
+    });
+    this.canvas = this.viewer.get<Canvas>('canvas');
+    this.elements = this.viewer.get<ElementRegistry>('elementRegistry');
+    this.viewer.on('canvas.viewbox.changed', () => {
+      const { x, y, scale } = this.canvas.viewbox();
+      this.isMoved = true;
+      onView(`scale(${scale}) translate(${-x}px, ${-y}px)`);
+    });
+    this.viewer.on('root.set', 500, () => (this.fit(), onPlane()));
+  }
+
+  async open(xml: string, process?: string) {
+    await this.viewer.importXML(...(await drawable(xml, process)));
+  }
+
+  destroy() {
+    this.viewer.destroy();
+  }
+
+  /** Gives each element its state. A node at the end of a line ahead is ahead too. */
+  paint(states: Record<string, string>) {
+    const leadsAhead = (line: { id: string }) => states[line.id] === 'ahead';
+    this.elements.forEach((element, drawn) => {
+      const { id, incoming } = element.labelTarget ?? element;
+      const isAhead = (states[id] ?? 'erased') === 'erased' && incoming?.some(leadsAhead);
+      if (element.parent) drawn.setAttribute('data-state', isAhead ? 'ahead' : (states[id] ?? ''));
+    });
+    this.focus = ['incident', 'current']
+      .map(state => Object.keys(states).find(id => states[id] === state))
+      .find(Boolean);
+  }
+
+  /** The place under a node or at its corner, or the middle of a line; nothing if it is not on the plane that is shown. */
+  placeOf(id: string, where: 'under' | 'corner'): Point | undefined {
+    const it = this.elements.get(id);
+    if (!it?.parent || this.canvas.findRoot(it as never) !== this.canvas.getRootElement()) return;
+    if (it.waypoints) return middle(it.waypoints);
+    if (where === 'corner') return { x: it.x + it.width, y: it.y };
+    const below = [it, ...(it.attachers ?? []), it.label].filter(one => one && one.y + one.height >= it.y + it.height);
+    return { x: it.x + it.width / 2, y: Math.max(...below.map(one => one.y + one.height)) };
+  }
+
+  /** Shows the whole drawing. Unless it `mustBeWhole`, one that would be too small is shown in part. */
+  fit(mustBeWhole = false) {
+    this.canvas.resized();
+    const { inner, outer } = this.canvas.viewbox(false as never);
+    if (!outer.width || !outer.height || !inner.width) return;
+    const room = { width: outer.width - 2 * MARGIN, height: outer.height - 2 * MARGIN - FOOT };
+    const whole = Math.max(SCALE_MIN, Math.min(room.width / inner.width, room.height / inner.height, FIT_SCALE_MAX));
+    const scale = whole < LEGIBLE_SCALE && !mustBeWhole ? CLOSE_SCALE : whole;
+    const around = (this.focus && this.placeOf(this.focus, 'under')) || inner;
+    const centre = (start: number, size: number, seen: number, wanted: number) =>
+      size <= seen ? start + size / 2 : Math.min(Math.max(wanted, start + seen / 2), start + size - seen / 2);
+    const x = centre(inner.x, inner.width, room.width / scale, around.x);
+    const y = centre(inner.y, inner.height, room.height / scale, around.y) + FOOT / 2 / scale;
+    const [width, height] = [outer.width / scale, outer.height / scale];
+    this.canvas.viewbox({ x: x - width / 2, y: y - height / 2, width, height });
+    this.isMoved = false;
+  }
+
+  resized() {
+    if (this.isMoved) this.canvas.resized();
+    else this.fit();
+  }
+
+  /** `around` is a point of the frame; its middle if there is none. */
+  zoom(factor: number, around?: Point) {
+    const scale = Math.min(SCALE_MAX, Math.max(SCALE_MIN, this.canvas.zoom() * factor));
+    this.canvas.zoom(scale, around ?? ('auto' as never));
+  }
+
+  pan(dx: number, dy: number) {
+    this.canvas.scroll({ dx, dy });
+  }
+
+  /** Brings an element into view. */
+  reveal(id: string) {
+    const it = this.elements.get(id);
+    if (it?.parent) this.canvas.scrollToElement(it as never, MARGIN);
+  }
+}

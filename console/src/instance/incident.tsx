@@ -1,0 +1,200 @@
+// An incident: its cause, the attempts before it, and the ways to mend it.
+
+import { useState } from 'preact/hooks';
+import { command, get, problemOf, type Problem, type Schema, type Variables } from '../api/client';
+import { definitionOf } from '../api/known';
+import { useLoad } from '../api/live';
+import { asAdmin, may } from '../api/session';
+import { closeDialog, Dialog, openDialog, toast, toastProblem } from '../kit/dialog';
+import { Icon } from '../kit/icons';
+import { useKeys } from '../kit/keys';
+import { Note, Refusal } from '../kit/parts';
+import { clockWithSeconds, count, duration, number, since, t } from '../words';
+import { attemptsOf, type Seen } from './facts';
+import { NOT_RIGHT, useChanges, useFresh, type Instance } from './variables';
+
+type Incident = Schema['Incident'];
+
+const ATTEMPTS_SHOWN_MAX = 5;
+const ORDER_WAIT_MS = 20_000;
+const MENDED_BEFORE = t('Somebody has mended this already.', '已有人处理了这个异常。');
+
+/** An order for one incident has a dry run, and the trace says who placed it. A plain `resolve` has neither. */
+async function mend({ key }: Incident, how: { variables?: Variables; skip?: boolean; dry_run?: boolean } = {}) {
+  const { results } = await command('/v1/orders/mend-incidents', { key, wait_ms: ORDER_WAIT_MS, ...asAdmin(), ...how });
+  return results.at(0);
+}
+
+function tell(result?: Schema['OrderResult']) {
+  if (!result || result.refusal === 'INCIDENT_NOT_OPEN') toast({ words: MENDED_BEFORE });
+  else if (result.refusal) toast({ words: result.message, isBad: true });
+  else toast({ words: t('It is tried again.', '已重试。') });
+}
+
+function ChangeAndTry({ opened, incident }: { opened: Instance; incident: Incident }) {
+  const { fields, changes } = useChanges(useFresh(opened), incident.message);
+  const [skip, setSkip] = useState(false);
+  const [isBusy, setBusy] = useState(false);
+  const [problem, setProblem] = useState<Problem>();
+  const tryOut = async () => changes && { result: await mend(incident, { variables: changes, skip, dry_run: true }) };
+  const dry = useLoad(tryOut, [changes, skip], { delayMs: 150, live: opened.standing.instance_key });
+  const result = changes ? dry.data?.result : undefined;
+  const title = t('Change data and try', '改变量后重试');
+  const submit = async (event: Event) => {
+    event.preventDefault();
+    setBusy(true);
+    try {
+      tell(await mend(incident, { variables: changes!, skip }));
+      closeDialog();
+    } catch (error) {
+      setProblem(problemOf(error));
+    }
+    setBusy(false);
+  };
+  return (
+    <Dialog title={title} class="halves">
+      <form onSubmit={submit}>
+        <div class="asks">
+          <h2>{title}</h2>
+          <p class="cause">{incident.message}</p>
+          {fields}
+          <label class="who">
+            <input type="checkbox" checked={skip} onChange={it => setSkip(it.currentTarget.checked)} />
+            {t('Leave the failed step out', '跳过失败的这一步')}
+          </label>
+        </div>
+        <div class="effect">
+          <div class="strong">{t('What this does', '会带来什么')}</div>
+          <div class="effects" aria-live="polite">
+            {changes ? <Changes changes={changes} before={opened.variables} /> : <p class="q">{NOT_RIGHT}</p>}
+            {changes && dry.data && !result && <Note>{MENDED_BEFORE}</Note>}
+            {result?.refusal && <Note tone="ci">{result.message}</Note>}
+            {result && !result.refusal && (
+              <div>
+                <h3>{skip ? t('The step is left out', '跳过这一步') : t('The step is tried again', '重试这一步')}</h3>
+                <p class="q">{result.message}</p>
+              </div>
+            )}
+            <Refusal problem={problem ?? dry.problem} withCode />
+          </div>
+          <div class="btns">
+            <button type="button" class="btn" onClick={closeDialog}>
+              {t('Cancel', '取消')}
+            </button>
+            <button class="btn go" disabled={isBusy || !result || Boolean(result.refusal)}>
+              {skip ? t('Leave it out', '跳过') : t('Try again', '重试')}
+            </button>
+          </div>
+        </div>
+      </form>
+    </Dialog>
+  );
+}
+
+function Changes({ changes, before }: { changes: Variables; before: Variables }) {
+  if (!Object.keys(changes).length) return null;
+  return (
+    <div>
+      <h3>{t('Changes', '修改')}</h3>
+      {Object.entries(changes).map(([name, value]) => (
+        <p class="mono cut">
+          {name}: <span class="q">{JSON.stringify(before[name] ?? null)} →</span> {JSON.stringify(value)}
+        </p>
+      ))}
+    </div>
+  );
+}
+
+/** How many other incidents have this cause, with the way to them. */
+function SameCause({ incident: { key, node, code }, definition_key }: { incident: Incident; definition_key: string }) {
+  const load = async () => {
+    const [own, { groups }] = await Promise.all([
+      get('/v1/incidents', { key }),
+      get('/v1/incident-groups', { definition_key, node, code }),
+    ]);
+    return groups.find(it => it.cause === own.incidents[0]?.cause);
+  };
+  const group = useLoad(load, [key], { live: true }).data;
+  if (!group || group.count < 2) return null;
+  const others = group.count - 1;
+  return (
+    <p class="same q">
+      {t(
+        `${count(others, 'other incident has', 'other incidents have')} the same cause`,
+        `另有${number(others)}个异常原因相同`,
+      )}
+      <a class="az nw" href={`/operate/incidents?q=${encodeURIComponent(`cause:${group.cause}`)}`}>
+        {t('Show all', '查看全部')}
+      </a>
+    </p>
+  );
+}
+
+/** The `isFirst` one gets the key and the main button. */
+export function IncidentCard({ incident, seen, isFirst }: { incident: Incident; seen: Seen; isFirst: boolean }) {
+  const { standing } = seen;
+  const [isBusy, setBusy] = useState(false);
+  const attempts = attemptsOf(incident, seen.facts);
+  const name = definitionOf(standing)?.nameOf(incident.node) ?? incident.node;
+  const mayMend = may('administer', standing.definition_key);
+  const why = standing.suspension ? t('Resume the instance first.', '请先恢复实例。') : undefined;
+  const again = async () => {
+    if (isBusy || why) return;
+    setBusy(true);
+    await mend(incident).then(tell, toastProblem);
+    setBusy(false);
+  };
+  useKeys(isFirst && mayMend ? [['r', t('try again', '重试'), again]] : []);
+  const ago = duration(Math.max(0, since(incident.raised_at)));
+  const times = attempts.length > 1 ? ` ${attempts.length} times` : '';
+  return (
+    <section class="trouble" aria-label={t('Incident', '异常')}>
+      <div class="spread">
+        <h2>
+          {attempts.length
+            ? t(`${name} failed${times}`, `${name}失败${attempts.length}次`)
+            : t(`${name} can’t go on`, `${name}无法继续`)}
+        </h2>
+        <span class="f nw">{t(`${ago} ago`, `${ago}前`)}</span>
+      </div>
+      <p class="cause">
+        {incident.message} <span class="q">{incident.code}</span>
+      </p>
+      {attempts.length > 0 && (
+        <ul class="attempts">
+          {attempts.slice(-ATTEMPTS_SHOWN_MAX).map(it => (
+            <li>
+              <span class="ci">
+                <Icon name="x" />
+              </span>
+              <span class="f">{clockWithSeconds(it.at)}</span>
+              <span class="cut" title={it.message ?? ''}>
+                {it.message}
+              </span>
+              <span class="f cut">{it.operator}</span>
+            </li>
+          ))}
+        </ul>
+      )}
+      {mayMend && (
+        <div class="btns">
+          <button class={`btn ${isFirst ? 'go' : ''}`} disabled={isBusy || Boolean(why)} title={why} onClick={again}>
+            <Icon name="again" />
+            {t('Try again', '重试')}
+          </button>
+          <button
+            class="btn"
+            disabled={Boolean(why)}
+            title={why}
+            onClick={() => openDialog(<ChangeAndTry opened={seen} incident={incident} />)}
+          >
+            {t('Change data and try …', '改变量后重试…')}
+          </button>
+        </div>
+      )}
+      {may('see', standing.definition_key) && (
+        <SameCause incident={incident} definition_key={standing.definition_key} />
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,96 @@
+// The facts of an instance as rows, newest first.
+
+import { useMemo } from 'preact/hooks';
+import { decided } from '../api/explain';
+import { nameOf, type Definition } from '../api/known';
+import { Empty } from '../kit/parts';
+import { Rows } from '../kit/rows';
+import { clockWithSeconds, day, joined, t, when } from '../words';
+import { isFailure, type Fact } from './facts';
+
+const ROW_HEIGHT = 34;
+
+export const FILTERS: Record<string, [string, (fact: Fact) => boolean]> = {
+  '': [t('All facts', '全部事件'), () => true],
+  failures: [t('Failures', '失败'), isFailure],
+  people: [t('People', '人员操作'), it => /^(task|comment|copy)\./.test(it.kind)],
+  path: [t('Path', '路径'), it => /^(node|line|route|join)\./.test(it.kind) || Boolean(it.path?.length)],
+  data: [t('Data', '变量'), it => /^(variables|locals|decision)\./.test(it.kind)],
+};
+
+export const placeOf = (fact: Fact, definition?: Definition) => {
+  const id = fact.node ?? fact.line;
+  return fact.node_name ?? (id && (definition?.nameOf(id) ?? id));
+};
+
+/** All else that a fact says, in one line. */
+export function detailsOf(fact: Fact, definition?: Definition) {
+  const name = (id: string) => definition?.nameOf(id) ?? id;
+  const targets = [
+    ...(fact.to ? [name(fact.to)] : []),
+    ...(fact.lines ?? []).map(name),
+    ...(fact.people ?? []).map(nameOf),
+  ];
+  const parts = [
+    fact.decision && decided(fact.decision),
+    fact.opinion,
+    fact.name,
+    targets.length > 0 && `→ ${joined(targets)}`,
+    fact.message,
+    fact.code,
+    fact.attempt && t(`attempt ${fact.attempt}`, `第${fact.attempt}次`),
+    fact.due_at && t(`until ${when(fact.due_at)}`, `到${when(fact.due_at)}`),
+    fact.variables && JSON.stringify(fact.variables),
+    fact.value != null && JSON.stringify(fact.value),
+    fact.correlation_key,
+    fact.related_key,
+  ];
+  return parts.filter(Boolean).join(' · ');
+}
+
+interface Props {
+  facts: Fact[];
+  fits(fact: Fact): boolean;
+  definition?: Definition;
+  /** The fact at which the replay stands; not set for now. */
+  at?: number;
+  onAt(sequence: number): void;
+  /** Stands there if no fact fits. */
+  empty: Parameters<typeof Empty>[0];
+}
+
+export function Trace({ facts, fits, definition, at, onAt, empty }: Props) {
+  const rows = useMemo(() => facts.filter(fits).reverse(), [facts, fits]);
+  if (!rows.length) return <Empty {...empty} />;
+  const spansDays = day(facts[0].at) !== day(Date.now());
+  const draw = (it: Fact) => (
+    <button
+      key={it.sequence}
+      type="button"
+      tabIndex={-1}
+      class={`fact ${at && it.sequence > at ? 'later' : ''}`}
+      aria-current={it.sequence === at}
+      onClick={() => onAt(it.sequence)}
+    >
+      <span class="q">{it.sequence}</span>
+      <span class="q">
+        {spansDays && day(it.at)} {clockWithSeconds(it.at)}
+      </span>
+      <b class={isFailure(it) ? 'ci' : ''}>{it.kind}</b>
+      <span>{placeOf(it, definition)}</span>
+      <span class="q">{it.operator && nameOf(it.operator)}</span>
+      <span class="q">{detailsOf(it, definition)}</span>
+    </button>
+  );
+  const shown = at ? rows.findIndex(it => it.sequence <= at) : 0;
+  return (
+    <Rows
+      class={spansDays ? 'days' : ''}
+      rows={rows}
+      heightOf={() => ROW_HEIGHT}
+      draw={draw}
+      at={shown}
+      label={t('Trace', '轨迹')}
+    />
+  );
+}
