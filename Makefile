@@ -6,15 +6,16 @@ SHELL := /bin/bash
 CARGO := cargo
 TARGET := $(if $(CARGO_TARGET_DIR),$(CARGO_TARGET_DIR),target)
 
-.PHONY: help setup build demo test bench dependencies
+.PHONY: help setup build demo test pictures bench dependencies
 
 help:
 	@echo 'make setup             install what the build needs (Debian, Ubuntu)'
-	@echo 'make build             build the program: target/release/quorate'
+	@echo 'make build             build the program with its console: target/release/quorate'
 	@echo 'make demo              three nodes, approvals, a killed leader; ends with "demo: ok"'
 	@echo 'make demo MODEL=FILE   the same, and drive the processes of FILE to their ends;'
 	@echo "                       MODEL_ARGS='-v amount=12' gives their first variables"
 	@echo 'make test              run every test'
+	@echo 'make pictures          take the pictures of the console in docs/pictures'
 	@echo 'make bench ARGS=...    run the load generator'
 	@echo 'make dependencies      check licences and advisories, and write the bill of materials'
 
@@ -22,14 +23,26 @@ help:
 setup:
 	@.ci/setup
 
-build: setup
+console/node_modules/.package-lock.json: console/package-lock.json | setup
+	cd console && npm ci --ignore-scripts --no-audit --no-fund
+
+# The build of the program packs these files. They are written only after a change, because that compiles `node` again.
+CONSOLE := console/dist/index.html
+$(CONSOLE): console/node_modules/.package-lock.json console/build.js $(shell find console/src -type f -not -name schema.d.ts)
+	node console/build.js
+
+build: setup $(CONSOLE)
 	$(CARGO) build --locked --release --workspace
 
 demo: build
 	@demo/run.sh $(if $(MODEL),'$(MODEL)')
 
-test: setup
+test: setup $(CONSOLE)
 	$(CARGO) test --locked --release --workspace
+	console/test.sh
+
+pictures: build
+	node console/tests/pictures.js
 
 bench: build
 	$(TARGET)/release/bench $(ARGS)

@@ -2,12 +2,18 @@
 # Build from the checkout's root:  docker build --file docker/Dockerfile --tag quorate .
 # The build compiles RocksDB, so it needs a C++ compiler and libclang; the image needs neither.
 
+FROM node:20-bookworm-slim AS console
+WORKDIR /console
+COPY console .
+RUN npm ci --ignore-scripts --omit=dev && node build.js
+
 FROM rust:1.95-bookworm AS build
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends g++ libclang-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY . .
+COPY --from=console /console/dist console/dist
 # The caches make a second build short; the program is copied out of the one that is not kept.
 RUN --mount=type=cache,target=/usr/local/cargo/registry \
     --mount=type=cache,target=/build \

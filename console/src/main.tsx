@@ -33,17 +33,37 @@ function Page() {
     const found = pattern.exec(address.value.pathname);
     if (found) return <Shown key={pattern.source} id={decodeURIComponent(found[1])} />;
   }
-  return <Empty title={t('There is no such page', '没有这个页面')}><a class="btn" href="/">{t('To do', '待办')}</a></Empty>;
+  return (
+    <Empty title={t('There is no such page', '没有这个页面')}>
+      <a class="btn" href="/">
+        {t('To do', '待办')}
+      </a>
+    </Empty>
+  );
 }
 
 /** Says what is known while the server does not answer. */
 function Doubt() {
   if (unsure.value) {
-    return <Note tone="ga" icon="clock">{t('Not known yet whether it counts. It is sent again under the same id, so it can’t count twice.', '还不知道是否生效。正在用同一编号重试，不会重复提交。')}</Note>;
+    return (
+      <Note tone="ga" icon="clock">
+        {t(
+          'Not known yet whether it counts. It is sent again under the same id, so it can’t count twice.',
+          '还不知道是否生效。正在用同一编号重试，不会重复提交。',
+        )}
+      </Note>
+    );
   }
   if (!awaySince.value) return null;
   const at = clock(awaySince.value);
-  return <Note tone="ga" icon="clock">{t(`The server does not answer. This is how it was at ${at}; it is renewed by itself.`, `服务器没有应答。显示的是${at}的内容，恢复后自动更新。`)}</Note>;
+  return (
+    <Note tone="ga" icon="clock">
+      {t(
+        `The server does not answer. This is how it was at ${at}; it is renewed by itself.`,
+        `服务器没有应答。显示的是${at}的内容，恢复后自动更新。`,
+      )}
+    </Note>
+  );
 }
 
 function Console() {
@@ -52,7 +72,9 @@ function Console() {
     <div class={`shell ${address.value.pathname.startsWith('/instances/') ? 'slim' : ''}`}>
       <Side />
       <main>
-        <div class="doubt"><Doubt /></div>
+        <div class="doubt">
+          <Doubt />
+        </div>
         <Page />
       </main>
       <Overlays />

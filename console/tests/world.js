@@ -92,7 +92,12 @@ class Server {
   async call(method, path, body, type = 'application/json') {
     const sent = typeof body === 'string' || Buffer.isBuffer(body) ? body : JSON.stringify(body);
     const headers = { 'content-type': type, ...this.headers };
-    const answer = await fetch(this.url + path, { method, headers, body: sent, signal: AbortSignal.timeout(PATIENCE_MS) });
+    const answer = await fetch(this.url + path, {
+      method,
+      headers,
+      body: sent,
+      signal: AbortSignal.timeout(PATIENCE_MS),
+    });
     const reply = await answer.json();
     assert(answer.ok, `${path}: ${reply.code} ${reply.detail}`);
     return reply;
@@ -105,7 +110,11 @@ class Server {
   /** Where the browser gets the pages. With QUORATE_CONSOLE=source they are built anew, not those in the program. */
   async pages() {
     if (process.env.QUORATE_CONSOLE !== 'source') return this.url;
-    const child = (this.builder ??= run(process.execPath, [join(ROOT, 'console/build.js'), await freePort(), this.url]));
+    const child = (this.builder ??= run(process.execPath, [
+      join(ROOT, 'console/build.js'),
+      await freePort(),
+      this.url,
+    ]));
     return until('the pages are served', () => /http:\S+(?=\/\n)/.exec(child.printed)?.[0]);
   }
 
@@ -117,7 +126,13 @@ class Server {
     const executablePath = process.env.CHROMIUM ?? execFileSync('sh', ['-c', 'command -v chromium']).toString().trim();
     browser ??= chromium.launch({ executablePath, args: ['--disable-gpu'] });
     const [baseURL, faults] = [await this.pages(), []];
-    const options = { baseURL, locale: language, colorScheme: theme, viewport: { width, height }, hasTouch: width < 640 };
+    const options = {
+      baseURL,
+      locale: language,
+      colorScheme: theme,
+      viewport: { width, height },
+      hasTouch: width < 640,
+    };
     const context = await (await browser).newContext(options);
     context.setDefaultTimeout(PATIENCE_MS);
     if (user) await context.addInitScript(it => localStorage.getItem('user') ?? localStorage.setItem('user', it), user);
@@ -144,7 +159,8 @@ export async function company(language = 'en') {
 /** Empty nodes of one cluster. If it `signsIn`, the calls of the test have the root token. */
 export async function cluster(size, { signsIn = false } = {}) {
   const [home, token, nodes] = [folder(), randomUUID() + randomUUID(), []];
-  for (let id = 1; id <= size; id++) nodes.push({ id, client: await freePort(), peer: await freePort(), admin: await freePort() });
+  for (let id = 1; id <= size; id++)
+    nodes.push({ id, client: await freePort(), peer: await freePort(), admin: await freePort() });
   writeFileSync(join(home, 'root.token'), token, { mode: 0o600 });
   const peers = nodes.map(it => `{ id = ${it.id}, address = "127.0.0.1:${it.peer}" }`);
   const start = ({ id, client, peer, admin }) => {
@@ -175,5 +191,8 @@ export async function isAccessible(page) {
   await page.evaluate(axe.source);
   const { violations } = await page.evaluate(() => axe.run({ resultTypes: ['violations'] }));
   const serious = violations.filter(it => ['serious', 'critical'].includes(it.impact));
-  assert.deepEqual(serious.flatMap(it => it.nodes.map(node => `${it.id}: ${node.html} ${node.failureSummary}`)), []);
+  assert.deepEqual(
+    serious.flatMap(it => it.nodes.map(node => `${it.id}: ${node.html} ${node.failureSummary}`)),
+    [],
+  );
 }

@@ -25,7 +25,7 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run a node on this machine with a demo process; data is kept between runs
+    /// Run a node on this machine with the console and a small invented company; data is kept between runs
     Dev(Dev),
     /// Run a node of a cluster
     Server(StartArguments),
@@ -52,6 +52,12 @@ struct Dev {
     /// File with the sections `endpoints`, `outbound`, `inbound`, `engine` and `console` (TOML)
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
+    /// Language of the invented company that a new data folder gets
+    #[arg(long, default_value = "en")]
+    lang: dev::Language,
+    /// Leave the invented company out
+    #[arg(long, conflicts_with = "lang")]
+    empty: bool,
 }
 
 #[derive(Debug, Args)]
@@ -207,6 +213,7 @@ async fn run_server(arguments: StartArguments) -> Result<(), Coded> {
         peer = %addresses.peer,
         admin = %addresses.admin,
     );
+    stop.next().await;
     stop_node(handle, stop).await;
     Ok(())
 }
@@ -222,18 +229,20 @@ async fn run_dev(arguments: Dev) -> Result<(), Coded> {
     })?;
     logging::to_file(&config.log, &arguments.data.join(dev::LOG_FILE))?;
     let mut stop = StopSignal::new()?;
-    let handle = tokio::select! {
-        started = dev::start(config, fatal_hook()) => started?,
+    let company = (!arguments.empty).then_some(arguments.lang);
+    let dev::Dev { handle, erp } = tokio::select! {
+        started = Box::pin(dev::start(config, company, fatal_hook())) => started?,
         () = stop.next() => return Ok(()),
     };
     logging::print(std::io::stdout(), format!("{}\n", dev::greeting(&handle, &arguments.data)));
+    stop.next().await;
+    drop(erp);
     stop_node(handle, stop).await;
     Ok(())
 }
 
 /// Stops the node after a signal. A second signal ends the process at once.
 async fn stop_node(handle: ServerHandle, mut stop: StopSignal) {
-    stop.next().await;
     tracing::info!(event = "node_stops", "finishing; a second signal ends the process at once");
     logging::node_stops();
     tokio::select! {

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Folders without sources: build output, version control, data of a running node.
-const SKIPPED: [&str; 4] = ["target", ".git", "node_modules", "quorate-data"];
+const SKIPPED: [&str; 5] = ["target", "dist", ".git", "node_modules", "quorate-data"];
 
 /// A text file of the repository.
 pub(crate) struct File {

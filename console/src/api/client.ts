@@ -6,14 +6,20 @@ import type { components, paths } from './schema';
 export type Schema = components['schemas'];
 export type Variables = Record<string, unknown>;
 type Verb = 'get' | 'post' | 'put' | 'delete';
-type PathOf<V extends Verb> = { [P in keyof paths]: paths[P][V] extends { responses: unknown } ? P : never }[keyof paths];
+type PathOf<V extends Verb> = {
+  [P in keyof paths]: paths[P][V] extends { responses: unknown } ? P : never;
+}[keyof paths];
 type Part<T> = [NonNullable<T>] extends [never] ? unknown : NonNullable<T>;
 type Body<O> = O extends { requestBody: { content: { 'application/json': infer B } } } ? B : unknown;
 /** The fields of the path, the query string and the body, in one object. */
-export type Args<P extends keyof paths, V extends Verb> = paths[P][V] extends { parameters: { path?: infer A; query?: infer Q } }
+export type Args<P extends keyof paths, V extends Verb> = paths[P][V] extends {
+  parameters: { path?: infer A; query?: infer Q };
+}
   ? Part<A> & Part<Q> & Body<paths[P][V]>
   : never;
-export type Reply<P extends keyof paths, V extends Verb> = paths[P][V] extends { responses: { 200: { content: { 'application/json': infer R } } } }
+export type Reply<P extends keyof paths, V extends Verb> = paths[P][V] extends {
+  responses: { 200: { content: { 'application/json': infer R } } };
+}
   ? R
   : never;
 
@@ -57,7 +63,8 @@ export async function send<R>(url: string, init: RequestInit = {}): Promise<R> {
   } catch {
     body = { code: 'UNAVAILABLE' };
   }
-  const problem = answer?.ok && body?.code !== 'UNAVAILABLE' ? null : new Problem(body?.code ? body : { code: 'UNAVAILABLE' });
+  const problem =
+    answer?.ok && body?.code !== 'UNAVAILABLE' ? null : new Problem(body?.code ? body : { code: 'UNAVAILABLE' });
   if (!problem?.isOpen) answeredAt = Date.now();
   awaySince.value = problem?.isOpen ? answeredAt : null;
   if (problem?.code === 'UNAUTHENTICATED') mustSignIn.value = true;
@@ -74,7 +81,12 @@ function call<R>(verb: Verb, path: string, args: unknown) {
   });
   const method = verb.toUpperCase();
   if (verb === 'post' || verb === 'put') {
-    return send<R>(url, { method, headers: { 'content-type': 'application/json' }, body: JSON.stringify(rest), keepalive: isLeaving });
+    return send<R>(url, {
+      method,
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(rest),
+      keepalive: isLeaving,
+    });
   }
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(rest)) {
@@ -88,10 +100,12 @@ let isLeaving = false;
 addEventListener('pagehide', () => (isLeaving = true));
 addEventListener('pageshow', () => (isLeaving = false));
 
-export const get = <P extends PathOf<'get'>>(path: P, args?: Args<P, 'get'>) => call<Reply<P, 'get'>>('get', path, args);
+export const get = <P extends PathOf<'get'>>(path: P, args?: Args<P, 'get'>) =>
+  call<Reply<P, 'get'>>('get', path, args);
 
 /** A request with a body that changes nothing, such as a preview or a dry run. */
-export const ask = <P extends PathOf<'post'>>(path: P, args: Args<P, 'post'>) => call<Reply<P, 'post'>>('post', path, args);
+export const ask = <P extends PathOf<'post'>>(path: P, args: Args<P, 'post'>) =>
+  call<Reply<P, 'post'>>('post', path, args);
 
 /** A change that has no request id. It is sent once. */
 export async function change<V extends Exclude<Verb, 'get'>, P extends PathOf<V>>(verb: V, path: P, args: Args<P, V>) {
@@ -103,7 +117,7 @@ export async function change<V extends Exclude<Verb, 'get'>, P extends PathOf<V>
 /** A change that is repeated under one request id until its outcome is known. A dry run is sent once. */
 export async function command<P extends PathOf<'post'>>(path: P, args: Args<P, 'post'>) {
   if ((args as { dry_run?: boolean }).dry_run) return ask(path, args);
-  const named = { request_id: newId(), ...(args as object) } as Args<P, 'post'>;
+  const named = { request_id: newId(), ...(args as object) } as unknown as Args<P, 'post'>;
   const end = Date.now() + REPEAT_MS_MAX;
   let attempts = 0;
   try {

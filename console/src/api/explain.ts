@@ -43,14 +43,19 @@ export function places(nodes: Schema['CurrentNode'][]) {
     const name = it.name ?? it.node;
     byNode.set(name, [...(byNode.get(name) ?? []), ...holders(it)]);
   }
-  return [...byNode].map(([name, who]) => (who.length ? t(`${name} (${joined(who)})`, `${name}（${joined(who)}）`) : name));
+  return [...byNode].map(([name, who]) =>
+    who.length ? t(`${name} (${joined(who)})`, `${name}（${joined(who)}）`) : name,
+  );
 }
 
 /** Who decided last, and where the instance is now. */
 export function whereItIs(standing: Schema['Standing']) {
   const last = standing.last_transition;
   const before = last
-    ? t(`${you(last.operator)} ${decided(last.decision)} ${when(last.at)}. `, `${you(last.operator)}已于${when(last.at)}${decided(last.decision)}。`)
+    ? t(
+        `${you(last.operator)} ${decided(last.decision)} ${when(last.at)}. `,
+        `${you(last.operator)}已于${when(last.at)}${decided(last.decision)}。`,
+      )
     : '';
   const now = standing.outcome ? outcomeWords(standing.outcome.class)[0] : joined(places(standing.current_nodes));
   return before + t(`Now: ${now}.`, `现在：${now}。`);
@@ -63,20 +68,33 @@ export const wasTooLate = (problem?: Problem) =>
 export function explain(problem: Problem): string {
   const { standing, missing = [] } = problem.body;
   if (wasTooLate(problem) && standing) return t('Somebody was quicker. ', '已有人先处理了。') + whereItIs(standing);
-  const label = (name: string) => (standing && definitionOf(standing)?.form.find(it => it.name === name)?.label) || name;
+  const label = (name: string) =>
+    (standing && definitionOf(standing)?.form.find(it => it.name === name)?.label) || name;
   const fields = joined(missing.map(label));
-  const away = t('The server does not answer, so it is not known whether this counts. Look again once it is back.', '服务器没有应答，还不知道是否生效。请在恢复后再查看。');
+  const away = t(
+    'The server does not answer, so it is not known whether this counts. Look again once it is back.',
+    '服务器没有应答，还不知道是否生效。请在恢复后再查看。',
+  );
   const words: Record<string, string> = {
     UNAVAILABLE: away,
     NODE_NOT_READY: away,
-    FIELD_REQUIRED: t(`${fields} must be filled in before this can be approved.`, `“${fields}”还没有填写，填好后才能同意。`),
+    FIELD_REQUIRED: t(
+      `${fields} must be filled in before this can be approved.`,
+      `“${fields}”还没有填写，填好后才能同意。`,
+    ),
     FIELD_INVALID: t('Some fields of the form are not right yet.', '表单中有些内容还不正确。'),
     OPINION_REQUIRED: t('This decision needs an opinion.', '请先填写意见。'),
     SIGNATURE_REQUIRED: t('This decision needs your signature.', '这一步需要你签名。'),
     REASON_REQUIRED: t('This needs a reason.', '请先填写原因。'),
     VERSION_CONFLICT: t('Somebody has changed this meanwhile. Look at it once more.', '内容已被他人修改，请再看一遍。'),
-    INSTANCE_SUSPENDED: t('This is suspended. It goes on when an administrator resumes it.', '已挂起，管理员恢复后才能继续。'),
-    INSTANCE_NOT_FOUND: t('There is no such approval, or you take no part in it.', '没有这项审批，或者你没有参与其中。'),
+    INSTANCE_SUSPENDED: t(
+      'This is suspended. It goes on when an administrator resumes it.',
+      '已挂起，管理员恢复后才能继续。',
+    ),
+    INSTANCE_NOT_FOUND: t(
+      'There is no such approval, or you take no part in it.',
+      '没有这项审批，或者你没有参与其中。',
+    ),
     REMINDED_ALREADY: t('They were reminded a moment ago.', '刚刚已经催办过了。'),
     DUPLICATE_APPROVER: t('This person takes part in this step already.', '此人已经在本环节中。'),
     NOT_YOUR_TURN: t('It is not your turn yet.', '还没有轮到你。'),

@@ -10,36 +10,46 @@ const RETRY_MS = 2000;
 /** Values that are read once, when somebody first asks for them. */
 function shelf<T>() {
   const values = new Map<string, Signal<T | undefined>>();
-  return (key: string, load: () => Promise<T>) => {
+  const reads: (() => void)[] = [];
+  const take = (key: string, load: () => Promise<T>) => {
     if (!values.has(key)) {
       const value = signal<T>();
-      const read = () => load().then(it => (value.value = it), error => problemOf(error).isOpen && setTimeout(read, RETRY_MS));
+      const read = () =>
+        load().then(
+          it => (value.value = it),
+          error => problemOf(error).isOpen && setTimeout(read, RETRY_MS),
+        );
       values.set(key, value);
+      reads.push(read);
       queueMicrotask(read);
     }
     return values.get(key)!;
   };
+  return Object.assign(take, { renew: () => reads.forEach(it => it()) });
 }
 
 export interface Directory {
   people: Map<string, Schema['Person']>;
   departments: Map<string, Schema['Department']>;
   hasMore: boolean;
+  revision: number;
 }
 
-const ENTRIES_MAX = 100_000;
+const ENTRIES_MAX = 120_000;
 const directories = shelf<Directory>();
 
 /** The first thousand entries are enough for most companies. Only a search needs all. */
 export function directory(isWhole = false): Directory | undefined {
   const read = (most: number) => async () => {
     const departments = new Map<string, Schema['Department']>();
+    let revision = Infinity;
     const peopleOf = (page: Schema['ListDirectoryReply']) => {
+      revision = Math.min(revision, page.revision);
       page.departments.forEach(it => departments.set(it.id, it));
       return page.people;
     };
     const { items, hasMore } = await pages(page => get('/v1/directory', page), peopleOf, most);
-    return { people: new Map(items.map(it => [it.id, it])), departments, hasMore };
+    return { people: new Map(items.map(it => [it.id, it])), departments, hasMore, revision };
   };
   const first = directories('first', read(1000)).value;
   return (isWhole && first?.hasMore && directories('whole', read(ENTRIES_MAX)).value) || first;
@@ -52,6 +62,9 @@ export function person(id: string) {
   const load = async () => (await get('/v1/directory/people/{person_id}', { person_id: id })).person ?? null;
   return first?.people.get(id) ?? (first?.hasMore ? people(id, load).value : null);
 }
+
+/** Reads the directory again. What was known stays meanwhile. */
+export const renewDirectory = () => [directories, people].forEach(it => it.renew());
 
 export const nameOf = (id: string) => person(id)?.name ?? id;
 
@@ -78,7 +91,8 @@ const definitions = shelf<Definition>();
 
 /** The definition of an instance. It is read through the instance, because that needs no right. */
 export function definitionOf(of: { instance_key: string; definition_key: string; definition_version: number }) {
-  const load = () => get('/v1/instances/{instance_key}/definition', { instance_key: of.instance_key }).then(definitionFrom);
+  const load = () =>
+    get('/v1/instances/{instance_key}/definition', { instance_key: of.instance_key }).then(definitionFrom);
   return definitions(`${of.definition_version} ${of.definition_key}`, load).value;
 }
 
@@ -97,4 +111,20 @@ export async function setPreference(name: string, value: unknown) {
   await change('put', '/v1/preferences', { user: session.value.user, name, value });
   const all = allPreferences();
   all.value = Object.fromEntries(Object.entries({ ...all.value, [name]: value }).filter(it => it[1] != null));
+}
+
+/** The newest version of each definition, for a choice. Whoever may not list them gets none. */
+export async function allDefinitions() {
+  try {
+    return (
+      await pages(
+        page => get('/v1/definitions', page),
+        it => it.definitions,
+        10_000,
+      )
+    ).items;
+  } catch (error) {
+    if (problemOf(error).code !== 'NOT_AUTHORIZED') throw error;
+    return [];
+  }
 }

@@ -78,7 +78,8 @@ export function useLoad<T>(load: () => Promise<T> | null, inputs: unknown[], opt
         if (!isOver) setState({ key, data });
       } catch (error) {
         const problem = problemOf(error);
-        if (!isOver) setState(old => ({ key, data: problem.isOpen && old.key === key ? old.data : undefined, problem }));
+        if (!isOver)
+          setState(old => ({ key, data: problem.isOpen && old.key === key ? old.data : undefined, problem }));
         if (!isOver && problem.isOpen) later(RETRY_MS);
       }
       [isBusy, endedAt] = [false, Date.now()];
@@ -101,5 +102,9 @@ export function useLoad<T>(load: () => Promise<T> | null, inputs: unknown[], opt
     };
   }, [key]);
   const holds = state.key === key || options.keeps || options.delayMs;
-  return { data: holds ? state.data : undefined, problem: holds ? state.problem : undefined, reload: () => reload.current() };
+  return {
+    data: holds ? state.data : undefined,
+    problem: holds ? state.problem : undefined,
+    reload: () => reload.current(),
+  };
 }

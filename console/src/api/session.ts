@@ -5,7 +5,6 @@ import { get, problemOf } from './client';
 
 export interface Session {
   user: string;
-  /** Groups that requests must name. After a sign-in the server knows them. */
   groups: string[];
   /** Null if nobody signs in at this server, so that everybody may do everything. */
   rights: string[] | null;
@@ -15,13 +14,17 @@ export const session = signal<Session>({ user: '', groups: [], rights: null });
 
 export async function openSession() {
   try {
-    const { user, rights = [] } = await get('/v1/me');
-    session.value = { user, groups: [], rights };
+    const { user, groups = [], rights = [] } = await get('/v1/me');
+    session.value = { user, groups, rights };
   } catch (error) {
     if (problemOf(error).code !== 'SIGN_IN_OFF') throw error;
     const user = localStorage.getItem('user') ?? '';
     const known = user ? await get('/v1/directory/people/{person_id}', { person_id: user }).catch(() => null) : null;
-    session.value = { user, groups: known?.person?.groups ?? JSON.parse(localStorage.getItem('groups') ?? '[]'), rights: null };
+    session.value = {
+      user,
+      groups: known?.person?.groups ?? JSON.parse(localStorage.getItem('groups') ?? '[]'),
+      rights: null,
+    };
   }
 }
 
@@ -35,8 +38,8 @@ export function may(right: string, definition?: string) {
   return session.value.rights?.some(fits) ?? true;
 }
 
-/** The person, as lists want them. */
-export const me = () => ({ user: session.value.user, groups: session.value.groups });
+/** The person, as lists want them. After a sign-in, the server knows the groups. */
+export const me = () => ({ user: session.value.user, groups: session.value.rights ? [] : session.value.groups });
 
 /** The person, as commands want them. */
 export const asMe = () => ({ operator: me() });

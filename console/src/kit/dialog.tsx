@@ -8,10 +8,24 @@ import { explain } from '../api/explain';
 import { t } from '../words';
 
 const shown = signal<VNode | null>(null);
-export const openDialog = (dialog: VNode) => void (shown.value = dialog);
-export const closeDialog = () => void (shown.value = null);
+let whenClosed: (() => void) | undefined;
 
-export function Dialog({ title, class: kind = 'small', children }: { title: string; class?: string; children: ComponentChildren }) {
+export function openDialog(dialog: VNode | null, onClose?: () => void) {
+  whenClosed?.();
+  [shown.value, whenClosed] = [dialog, onClose];
+}
+
+export const closeDialog = () => openDialog(null);
+
+export function Dialog({
+  title,
+  class: kind = 'small',
+  children,
+}: {
+  title: string;
+  class?: string;
+  children: ComponentChildren;
+}) {
   const frame = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
     const before = document.activeElement as HTMLElement | null;
@@ -19,7 +33,13 @@ export function Dialog({ title, class: kind = 'small', children }: { title: stri
     return () => void queueMicrotask(() => before?.focus());
   }, []);
   return (
-    <dialog ref={frame} class={kind} aria-label={title} onCancel={closeDialog} onMouseDown={it => it.target === frame.current && closeDialog()}>
+    <dialog
+      ref={frame}
+      class={kind}
+      aria-label={title}
+      onCancel={closeDialog}
+      onMouseDown={it => it.target === frame.current && closeDialog()}
+    >
       {children}
     </dialog>
   );
@@ -53,7 +73,11 @@ export function Overlays() {
           <div class={`toast ${it.isBad ? 'bad' : ''}`} key={it}>
             <span>{it.words}</span>
             {it.more}
-            {it.isBad && <button onClick={() => (toasts.value = toasts.value.filter(other => other !== it))}>{t('Close', '关闭')}</button>}
+            {it.isBad && (
+              <button onClick={() => (toasts.value = toasts.value.filter(other => other !== it))}>
+                {t('Close', '关闭')}
+              </button>
+            )}
           </div>
         ))}
       </div>

@@ -45,14 +45,21 @@ export function EffectDialog(props: Props) {
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState<Problem>();
   // The effect does not depend on the words of the reason, and is shown before they are typed.
-  const dry = useLoad(() => send && send({ dry_run: true, reason: props.reason && '…' }), [!send, inputs], { delayMs: 150, live: standing.instance_key });
+  const dry = useLoad(() => send && send({ dry_run: true, reason: props.reason && '…' }), [!send, inputs], {
+    delayMs: 150,
+    live: standing.instance_key,
+  });
   const isWarned = problem?.code === 'WEAK_BLOCKED';
   const submit = async (event: Event) => {
     event.preventDefault();
     if (!send || isBusy) return;
     setBusy(true);
     try {
-      const reply = await send({ dry_run: false, reason: reason.trim() || undefined, ack_token: problem?.body.ack_token ?? undefined });
+      const reply = await send({
+        dry_run: false,
+        reason: reason.trim() || undefined,
+        ack_token: problem?.body.ack_token ?? undefined,
+      });
       closeDialog();
       toast({ words: props.done });
       props.onDone?.(reply);
@@ -69,7 +76,13 @@ export function EffectDialog(props: Props) {
           {props.children}
           {props.reason && (
             <Labelled label={t('Reason', '原因')} isRequired={props.reason === 'required'}>
-              <textarea class="in" rows={3} required={props.reason === 'required'} value={reason} onInput={it => setReason(it.currentTarget.value)} />
+              <textarea
+                class="in"
+                rows={3}
+                required={props.reason === 'required'}
+                value={reason}
+                onInput={it => setReason(it.currentTarget.value)}
+              />
             </Labelled>
           )}
           {isWarned ? <Note tone="ga">{explain(problem)}</Note> : <Refusal problem={problem} />}
@@ -77,10 +90,18 @@ export function EffectDialog(props: Props) {
         <div class="effect">
           <div class="strong">{t('What this does', '会带来什么')}</div>
           <div class="effects" aria-live="polite">
-            {!send ? <p class="q">{props.hint}</p> : dry.data ? <Effect before={standing} reply={dry.data} /> : <Refusal problem={dry.problem} />}
+            {!send ? (
+              <p class="q">{props.hint}</p>
+            ) : dry.data ? (
+              <Effect before={standing} reply={dry.data} />
+            ) : (
+              <Refusal problem={dry.problem} />
+            )}
           </div>
           <div class="btns">
-            <button type="button" class="btn" onClick={closeDialog}>{t('Cancel', '取消')}</button>
+            <button type="button" class="btn" onClick={closeDialog}>
+              {t('Cancel', '取消')}
+            </button>
             <button class={`btn ${props.destroys ? 'destroys' : 'go'}`} disabled={!send || isBusy || !dry.data}>
               {isWarned ? t('Go on all the same', '仍然继续') : props.confirm}
             </button>
@@ -101,13 +122,21 @@ const without = (nodes: Waiting[], others: Waiting[]) =>
 function Work({ title, nodes }: { title: string; nodes: Waiting[] }) {
   if (!nodes.length) return null;
   const who = ({ waits_for: wait }: Waiting) =>
-    wait.kind !== 'task' ? t('Automatic', '自动') : wait.assignee ? you(wait.assignee) : joined([...wait.candidate_users.map(nameOf), ...wait.candidate_groups]);
+    wait.kind !== 'task'
+      ? t('Automatic', '自动')
+      : wait.assignee
+        ? you(wait.assignee)
+        : joined([...wait.candidate_users.map(nameOf), ...wait.candidate_groups]);
   return (
     <div>
       <h3>{title}</h3>
       <ul>
         {nodes.map(it => (
-          <li><Face id={holderOf(it)} icon={it.waits_for.kind === 'task' ? 'people' : 'job'} />{who(it)}<span class="q cut">{it.name ?? it.node}</span></li>
+          <li>
+            <Face id={holderOf(it)} icon={it.waits_for.kind === 'task' ? 'people' : 'job'} />
+            {who(it)}
+            <span class="q cut">{it.name ?? it.node}</span>
+          </li>
         ))}
       </ul>
     </div>
@@ -117,9 +146,14 @@ function Work({ title, nodes }: { title: string; nodes: Waiting[] }) {
 /** Who gets work, who need not decide any more, and what no longer counts. */
 export function Effect({ before, reply }: { before: Schema['Standing']; reply: CommandReply }) {
   const after = reply.standing!;
-  const opened = without([after, ...reply.family].flatMap(it => it.current_nodes), before.current_nodes);
+  const opened = without(
+    [after, ...reply.family].flatMap(it => it.current_nodes),
+    before.current_nodes,
+  );
   const closed = without(before.current_nodes, after.current_nodes);
-  const [people, automatic] = [true, false].map(isTask => closed.filter(it => (it.waits_for.kind === 'task') === isTask));
+  const [people, automatic] = [true, false].map(isTask =>
+    closed.filter(it => (it.waits_for.kind === 'task') === isTask),
+  );
   const forgotten = reply.plan?.forgotten ?? [];
   const names = joined([...new Set(forgotten.map(it => you(it.operator)))]);
   const compensated = (reply.plan?.compensated ?? []).map(it => definitionOf(before)?.nameOf(it) ?? it);
@@ -129,19 +163,46 @@ export function Effect({ before, reply }: { before: Schema['Standing']; reply: C
   return (
     <>
       {ends && <h3>{t(`It ends: ${ends}`, `流程结束：${ends}`)}</h3>}
-      {pauses && <Work title={after.suspension ? t('Waits until it is resumed', '暂停，直到恢复') : t('Goes on', '继续进行')} nodes={after.current_nodes.filter(isWork)} />}
+      {pauses && (
+        <Work
+          title={after.suspension ? t('Waits until it is resumed', '暂停，直到恢复') : t('Goes on', '继续进行')}
+          nodes={after.current_nodes.filter(isWork)}
+        />
+      )}
       <Work title={t('Gets work', '新增待办')} nodes={opened} />
-      <Work title={t(`${count(people.length, 'person', 'people')} need not decide any more`, `${people.length}人不再需要处理`)} nodes={people} />
+      <Work
+        title={t(
+          `${count(people.length, 'person', 'people')} need not decide any more`,
+          `${people.length}人不再需要处理`,
+        )}
+        nodes={people}
+      />
       <Work title={t('Stops', '不再执行')} nodes={automatic} />
       {forgotten.length > 0 && (
         <div>
-          <h3>{t(`${count(forgotten.length, 'decision no longer counts', 'decisions no longer count')}`, `${forgotten.length}个决定不再计入`)}</h3>
+          <h3>
+            {t(
+              `${count(forgotten.length, 'decision no longer counts', 'decisions no longer count')}`,
+              `${forgotten.length}个决定不再计入`,
+            )}
+          </h3>
           <p class="q">{t(`${names}. They stay in the record.`, `${names}，仍保留在操作记录里。`)}</p>
         </div>
       )}
-      {compensated.length > 0 && <div><h3>{t('Must be undone outside', '需要在外部撤销')}</h3><p class="q">{joined(compensated)}</p></div>}
-      {!(ends || pauses || opened.length || closed.length) && <p class="q">{t('Nobody gets or loses work now.', '目前没有人新增或减少待办。')}</p>}
-      {[...reply.warnings, ...incidents].map(it => <Note tone="ga" icon="alert">{it.message}</Note>)}
+      {compensated.length > 0 && (
+        <div>
+          <h3>{t('Must be undone outside', '需要在外部撤销')}</h3>
+          <p class="q">{joined(compensated)}</p>
+        </div>
+      )}
+      {!(ends || pauses || opened.length || closed.length) && (
+        <p class="q">{t('Nobody gets or loses work now.', '目前没有人新增或减少待办。')}</p>
+      )}
+      {[...reply.warnings, ...incidents].map(it => (
+        <Note tone="ga" icon="alert">
+          {it.message}
+        </Note>
+      ))}
     </>
   );
 }

@@ -24,12 +24,31 @@ export function useKeys(keys: Key[]) {
 
 /** How a key is printed. */
 export function capOf(key: string) {
-  const signs = { 'mod+': MOD, 'shift+': '⇧', Enter: '↵', Escape: 'Esc', ArrowLeft: '←', ArrowRight: '→', ArrowUp: '↑', ArrowDown: '↓' };
-  return Object.entries(signs).reduce((cap, [name, sign]) => cap.replace(name, sign), key.replace(/\b[a-z]\b/g, it => it.toUpperCase()));
+  const signs = {
+    'mod+': MOD,
+    'shift+': '⇧',
+    Enter: '↵',
+    Escape: 'Esc',
+    ArrowLeft: '←',
+    ArrowRight: '→',
+    ArrowUp: '↑',
+    ArrowDown: '↓',
+  };
+  return Object.entries(signs).reduce(
+    (cap, [name, sign]) => cap.replace(name, sign),
+    key.replace(/\b[a-z]\b/g, it => it.toUpperCase()),
+  );
 }
 
 addEventListener('keydown', event => {
-  if (event.isComposing || event.altKey || event.defaultPrevented || !event.key || document.querySelector('dialog[open]')) return;
+  if (
+    event.isComposing ||
+    event.altKey ||
+    event.defaultPrevented ||
+    !event.key ||
+    document.querySelector('dialog[open]')
+  )
+    return;
   const target = event.target as HTMLElement;
   const hasMod = event.metaKey || event.ctrlKey;
   if (!hasMod && target.matches('input:not([type=checkbox], [type=range]), textarea, select')) {

@@ -9,13 +9,18 @@ export function lazy<P extends object>(load: () => Promise<ComponentType<P>>) {
   const loaded = signal<ComponentType<P> | 'failed' | undefined>();
   let loading: unknown;
   return (props: P) => {
-    loading ??= load().then(it => (loaded.value = it), () => (loaded.value = 'failed'));
+    loading ??= load().then(
+      it => (loaded.value = it),
+      () => (loaded.value = 'failed'),
+    );
     const Loaded = loaded.value;
     if (Loaded !== 'failed') return Loaded ? <Loaded {...props} /> : <Waiting of={{}} />;
     // The server was away, or it has a newer console.
     return (
       <Empty title={t('This page could not be loaded', '页面没有加载成功')}>
-        <button class="btn" onClick={() => location.reload()}>{t('Load it again', '重新加载')}</button>
+        <button class="btn" onClick={() => location.reload()}>
+          {t('Load it again', '重新加载')}
+        </button>
       </Empty>
     );
   };

@@ -25,7 +25,9 @@ export function Picker({ value, onChange, label, kind = 'people', multiple, exce
   const name = kind === 'people' ? nameOf : departmentName;
   const entries = typed === null ? [] : [...(directory(true)?.[kind].values() ?? [])];
   const wanted = typed?.trim().toLowerCase() ?? '';
-  const fitting = entries.filter(it => !('disabled' in it && it.disabled) && `${it.name} ${it.id}`.toLowerCase().includes(wanted));
+  const fitting = entries.filter(
+    it => !('disabled' in it && it.disabled) && `${it.name} ${it.id}`.toLowerCase().includes(wanted),
+  );
   // Without a directory, every name is a person.
   const ids = entries.length || !wanted ? fitting.map(it => it.id) : [typed!.trim()];
   const found = ids.filter(it => !value.includes(it) && !except.includes(it)).slice(0, SHOWN_MAX);
@@ -49,16 +51,40 @@ export function Picker({ value, onChange, label, kind = 'people', multiple, exce
       {value.map(it => (
         <span class="tag">
           {name(it)}
-          <button type="button" aria-label={t(`Remove ${name(it)}`, `移除${name(it)}`)} onClick={() => onChange(value.filter(other => other !== it))}><Icon name="x" /></button>
+          <button
+            type="button"
+            aria-label={t(`Remove ${name(it)}`, `移除${name(it)}`)}
+            onClick={() => onChange(value.filter(other => other !== it))}
+          >
+            <Icon name="x" />
+          </button>
         </span>
       ))}
-      <input role="combobox" aria-label={label} aria-expanded={found.length > 0} aria-controls={id} aria-activedescendant={found[at] && `${id}-${at}`} autocomplete="off"
-        placeholder={value.length ? '' : t('Type a name', '输入名称')} value={typed ?? ''}
-        onInput={it => (setTyped(it.currentTarget.value), setAt(0))} onClick={() => setTyped(typed ?? '')} onBlur={() => setTyped(null)} onKeyDown={onKeyDown} />
+      <input
+        role="combobox"
+        aria-label={label}
+        aria-expanded={found.length > 0}
+        aria-controls={id}
+        aria-activedescendant={found[at] && `${id}-${at}`}
+        autocomplete="off"
+        placeholder={value.length ? '' : t('Type a name', '输入名称')}
+        value={typed ?? ''}
+        onInput={it => (setTyped(it.currentTarget.value), setAt(0))}
+        onClick={() => setTyped(typed ?? '')}
+        onBlur={() => setTyped(null)}
+        onKeyDown={onKeyDown}
+      />
       <ul id={id} role="listbox" aria-label={label} hidden={!found.length}>
         {found.map((it, index) => (
-          <li id={`${id}-${index}`} role="option" aria-selected={index === at} onMouseDown={event => (event.preventDefault(), choose(it))}>
-            {kind === 'people' && <Face id={it} />}{name(it)}<span class="q">{it}</span>
+          <li
+            id={`${id}-${index}`}
+            role="option"
+            aria-selected={index === at}
+            onMouseDown={event => (event.preventDefault(), choose(it))}
+          >
+            {kind === 'people' && <Face id={it} />}
+            {name(it)}
+            <span class="q">{it}</span>
           </li>
         ))}
       </ul>

@@ -38,11 +38,21 @@ export function Rows<T>({ rows, heightOf, draw, at, onEnd, label, class: kind, h
     const view = frame.current!;
     if (at === undefined || at < 0 || at >= rows.length) return;
     const headHeight = (view.lastElementChild as HTMLElement).offsetTop;
-    view.scrollTop = Math.min(tops[Math.max(0, at - 1)], Math.max(view.scrollTop, tops[at + 1] + headHeight - view.clientHeight));
+    view.scrollTop = Math.min(
+      tops[Math.max(0, at - 1)],
+      Math.max(view.scrollTop, tops[at + 1] + headHeight - view.clientHeight),
+    );
   }, [at]);
   useEffect(() => void (end + 50 >= rows.length && onEnd?.()), [end + 50 >= rows.length, rows.length]);
   return (
-    <div class={`rows scroll ${kind ?? ''}`} ref={frame} tabIndex={0} role="region" aria-label={label} onScroll={it => setTop(it.currentTarget.scrollTop)}>
+    <div
+      class={`rows scroll ${kind ?? ''}`}
+      ref={frame}
+      tabIndex={0}
+      role="region"
+      aria-label={label}
+      onScroll={it => setTop(it.currentTarget.scrollTop)}
+    >
       {head}
       <div style={{ height: `${tops[rows.length]}px`, paddingTop: `${tops[first]}px` }}>
         {rows.slice(first, end).map((row, index) => draw(row, first + index))}

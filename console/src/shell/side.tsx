@@ -23,26 +23,35 @@ export interface Link {
 }
 
 const SECTIONS: [string, Link[]][] = [
-  ['', [
-    { path: '/', icon: 'inbox', label: t('To do', '待办'), key: 'w' },
-    { path: '/done', icon: 'done', label: t('Done', '已办'), key: 'd' },
-    { path: '/mine', icon: 'send', label: t('Started by me', '我发起'), key: 'm' },
-    { path: '/copies', icon: 'copy', label: t('Copies', '抄送我'), key: 'c' },
-    { path: '/start', icon: 'plus', label: t('Start a process', '发起流程'), key: 's' },
-  ]],
-  [t('Operate', '运行'), [
-    { path: '/operate/instances', icon: 'flow', label: t('Instances', '实例'), key: 'i', needs: ['see'] },
-    { path: '/operate/incidents', icon: 'alert', label: t('Incidents', '异常'), key: 'l', needs: ['see'] },
-    { path: '/operate/jobs', icon: 'job', label: t('Jobs', '作业'), needs: ['see'] },
-    { path: '/operate/dispatches', icon: 'out', label: t('Dispatches', '投递'), needs: ['see'] },
-    { path: '/reports', icon: 'chart', label: t('Reports', '报表'), needs: ['see'] },
-  ]],
-  [t('Manage', '管理'), [
-    { path: '/definitions', icon: 'file', label: t('Definitions', '流程定义'), needs: ['see', 'deploy'] },
-    { path: '/directory', icon: 'people', label: t('Directory', '组织') },
-    { path: '/access', icon: 'key', label: t('Rights and tokens', '权限与令牌'), needs: ['manage-people', 'audit'] },
-    { path: '/cluster', icon: 'node', label: t('Cluster', '集群'), needs: ['operate'] },
-  ]],
+  [
+    '',
+    [
+      { path: '/', icon: 'inbox', label: t('To do', '待办'), key: 'w' },
+      { path: '/done', icon: 'done', label: t('Done', '已办'), key: 'd' },
+      { path: '/mine', icon: 'send', label: t('Started by me', '我发起'), key: 'm' },
+      { path: '/copies', icon: 'copy', label: t('Copies', '抄送我'), key: 'c' },
+      { path: '/start', icon: 'plus', label: t('Start a process', '发起流程'), key: 's' },
+    ],
+  ],
+  [
+    t('Operate', '运行'),
+    [
+      { path: '/operate/instances', icon: 'flow', label: t('Instances', '实例'), key: 'i', needs: ['see'] },
+      { path: '/operate/incidents', icon: 'alert', label: t('Incidents', '异常'), key: 'l', needs: ['see'] },
+      { path: '/operate/jobs', icon: 'job', label: t('Jobs', '作业'), needs: ['see'] },
+      { path: '/operate/dispatches', icon: 'out', label: t('Dispatches', '投递'), needs: ['see'] },
+      { path: '/reports', icon: 'chart', label: t('Reports', '报表'), needs: ['see'] },
+    ],
+  ],
+  [
+    t('Manage', '管理'),
+    [
+      { path: '/definitions', icon: 'file', label: t('Definitions', '流程定义'), needs: ['see', 'deploy'] },
+      { path: '/directory', icon: 'people', label: t('Directory', '组织') },
+      { path: '/access', icon: 'key', label: t('Rights and tokens', '权限与令牌'), needs: ['manage-people', 'audit'] },
+      { path: '/cluster', icon: 'node', label: t('Cluster', '集群'), needs: ['operate'] },
+    ],
+  ],
 ];
 
 const isOffered = (link: Link) => link.needs?.some(it => may(it)) ?? true;
@@ -55,7 +64,9 @@ export const openAllKeys = () => openDialog(<AllKeys />);
 
 export function Side() {
   const counts = useLoad(() => get('/v1/inbox/count', me()), [], { live: true }).data;
-  const groups = useLoad(() => (may('see') ? get('/v1/incident-groups').catch(() => null) : null), [], { live: true }).data;
+  const groups = useLoad(() => (may('see') ? get('/v1/incident-groups').catch(() => null) : null), [], {
+    live: true,
+  }).data;
   const badges: Record<string, [number | undefined, string]> = {
     '/': [counts && counts.assigned + counts.offered, 'hot'],
     '/copies': [counts?.unread_copies, ''],
@@ -64,7 +75,9 @@ export function Side() {
   useKeys([
     ['mod+k', t('find and do', '查找与操作'), () => openDialog(<Find />)],
     ['?', t('all keys', '全部快捷键'), openAllKeys],
-    ...links().filter(it => it.key).map((it): Key => [`g ${it.key}`, it.label, () => go(it.path)]),
+    ...links()
+      .filter(it => it.key)
+      .map((it): Key => [`g ${it.key}`, it.label, () => go(it.path)]),
   ]);
   const here = address.value.pathname;
   const link = ({ path, icon, label }: Link) => {
@@ -72,7 +85,8 @@ export function Side() {
     const isHere = here === path || here.startsWith(`${path}/`) || (path === '/' && here.startsWith('/instances/'));
     return (
       <a href={path} title={label} aria-current={isHere ? 'page' : undefined}>
-        <Icon name={icon} /><span>{label}</span>
+        <Icon name={icon} />
+        <span>{label}</span>
         {Boolean(badge) && <b class={tone}>{badge! >= 1000 && path === '/' ? '999+' : number(badge!)}</b>}
       </a>
     );
@@ -80,15 +94,27 @@ export function Side() {
   const { user } = session.value;
   return (
     <nav class="side" aria-label={t('Pages', '页面')}>
-      <div class="brand"><Logo /><span>Quorate</span></div>
-      {SECTIONS.map(([title, all]) => all.some(isOffered) && (
-        <div class={title ? 'wide' : 'own'}>
-          {title && <h2>{title}</h2>}
-          {all.filter(isOffered).map(link)}
-        </div>
-      ))}
-      <button class="foot" aria-label={t(`${nameOf(user)}: settings`, `${nameOf(user)}：设置`)} onClick={() => openDialog(<Myself />)}>
-        <Face id={user} /><span class="cut strong">{nameOf(user)}</span>{!session.value.rights && <span class="f">{t('Switch', '切换')}</span>}
+      <div class="brand">
+        <Logo />
+        <span>Quorate</span>
+      </div>
+      {SECTIONS.map(
+        ([title, all]) =>
+          all.some(isOffered) && (
+            <div class={title ? 'wide' : 'own'}>
+              {title && <h2>{title}</h2>}
+              {all.filter(isOffered).map(link)}
+            </div>
+          ),
+      )}
+      <button
+        class="foot"
+        aria-label={t(`${nameOf(user)}: settings`, `${nameOf(user)}：设置`)}
+        onClick={() => openDialog(<Myself />)}
+      >
+        <Face id={user} />
+        <span class="cut strong">{nameOf(user)}</span>
+        {!session.value.rights && <span class="f">{t('Switch', '切换')}</span>}
       </button>
     </nav>
   );

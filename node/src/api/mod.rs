@@ -5,6 +5,7 @@
 
 pub(crate) mod access;
 mod check;
+mod console;
 mod cursor;
 mod directory;
 pub(crate) mod error;

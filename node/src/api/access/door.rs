@@ -22,9 +22,9 @@ use tower::ServiceExt;
 
 use super::keeper::{Keeper, MARK, Pass, Proof};
 use super::{audit, browser, lacks, not_valid, strangers, too_often, unauthenticated};
-use crate::api::check;
 use crate::api::error::{Answered, ApiError};
 use crate::api::rest::problem::problem;
+use crate::api::{check, console};
 
 /// Attempts a minute to sign in from one address, on one node.
 const SIGN_INS_MAX: u32 = 120;
@@ -95,6 +95,9 @@ impl Door {
         visitor: &Arc<Visitor>,
         request: Request,
     ) -> BoxFuture<'static, Response> {
+        if let Some(page) = console::answer(&request) {
+            return std::future::ready(page).boxed();
+        }
         let path = request.uri().path();
         if !self.is_guarded() {
             return self.tenants[0].1(request);

@@ -1,16 +1,20 @@
 //! `quorate dev`: one node on loopback with a demo. It is ready at once and keeps its data.
 
+mod company;
+
 use std::path::{Path, PathBuf};
 
-use actors::request::{AnswerBody, Ask};
+use quorate_client::{Client, Options, api};
 use raft_store::FatalHook;
+use tokio::task::JoinSet;
 
+pub use self::company::Language;
 use crate::config::{Config, Source, load};
 use crate::exit_error::Coded;
 use crate::server::{Listeners, Server, ServerHandle};
 
 /// The demo's file.
-const DEMO: &[u8] = include_bytes!("../demo/expense.bpmn");
+const DEMO: &[u8] = include_bytes!("../../demo/expense.bpmn");
 /// Name of the file of the demo.
 const DEMO_NAME: &str = "expense.bpmn";
 /// Log file in the data folder.
@@ -53,30 +57,48 @@ pub fn with_endpoints(config: Config, file: Option<PathBuf>) -> Result<Config, C
     Ok(onto(config))
 }
 
-/// Starts the node, waits until it is ready and deploys the demo.
+/// A running development node.
+pub struct Dev {
+    /// The node.
+    pub handle: ServerHandle,
+    /// Stops the ERP of the invented company when it is dropped.
+    pub erp: JoinSet<()>,
+}
+
+/// Starts the node, waits until it is ready and deploys the demo. With a language, a new data folder
+/// also gets the invented company.
 ///
 /// # Errors
-/// If the node can't start or the demo can't be deployed.
-pub async fn start(config: Config, fatal: FatalHook) -> Result<ServerHandle, Coded> {
+/// If the node can't start or be filled.
+pub async fn start(
+    config: Config,
+    company: Option<Language>,
+    fatal: FatalHook,
+) -> Result<Dev, Coded> {
     let addresses = config.check(false)?;
     let listeners = Listeners::bind(&addresses).await?;
     let handle = Server::start(config, listeners, fatal).await?;
     handle.ready().await;
-    let resources = vec![(DEMO_NAME.to_owned(), DEMO.to_vec())];
-    match handle.ask(Ask::Deploy { resources, dry_run: false }).await {
-        Ok((_, answer)) => {
-            if let AnswerBody::Deployed(deployed) = answer.body
-                && let Some(demo) = deployed.first()
-            {
-                tracing::info!(event = "demo_deployed", key = demo.key, version = demo.version);
-            }
+    let mut erp = JoinSet::new();
+    let fill = async {
+        let address = handle.addresses().client.to_string();
+        let client = Client::connect(vec![address], Options::default()).await?;
+        let resources = vec![api::Resource { name: DEMO_NAME.to_owned(), content: DEMO.into() }];
+        let deployed = client.call(api::DeployRequest { resources, dry_run: false }).await?;
+        let is_new = deployed.definitions.iter().all(|it| it.created && it.version == 1);
+        erp.spawn(company::erp(client.clone()));
+        match company {
+            Some(language) if is_new => company::found(&client, language).await,
+            _ => Ok(()),
         }
-        Err(failure) => tracing::error!(event = "demo_not_deployed", ?failure),
-    }
-    Ok(handle)
+    };
+    fill.await.map_err(|error| {
+        Coded::unavailable("FAULT", format!("the demo could not be put in: {error}"))
+    })?;
+    Ok(Dev { handle, erp })
 }
 
-/// The four lines that a person sees.
+/// The lines that a person sees.
 #[must_use]
 pub fn greeting(handle: &ServerHandle, data: &Path) -> String {
     let addresses = handle.addresses();
@@ -88,6 +110,7 @@ pub fn greeting(handle: &ServerHandle, data: &Path) -> String {
     };
     format!(
         "quorate {version}  single node, data in {data} (kept between runs)\n\
+         Console  http://{client}/\n\
          REST     http://{client}/v1   gRPC  {client}\n\
          Metrics  http://{admin}/metrics   Log  {data}/{LOG_FILE}\n\
          Demo     `expense-approval` is deployed. Try:  quorate start expense-approval{address} --initiator ann -v amount=1200"

@@ -1,0 +1,313 @@
+// What else a person can do with an approval. Each act that moves work has a dialog with its effect.
+
+import { useState } from 'preact/hooks';
+import { command, get, type Schema } from '../api/client';
+import { definitionOf, nameOf } from '../api/known';
+import { useLoad } from '../api/live';
+import { asMe, session } from '../api/session';
+import { openDialog, toast, toastProblem } from '../kit/dialog';
+import { EffectDialog, type Sending } from '../kit/effect';
+import { Pick, type Choice } from '../kit/parts';
+import { Picker } from '../kit/picker';
+import { joined, t } from '../words';
+import type { Case } from './case';
+
+interface Props {
+  of: Case;
+  onDone?(): void;
+}
+
+const CAUSES: Record<string, string> = {
+  not_allowed: t('the rules of this step do not allow it', '本环节的规则不允许'),
+  not_passed: t('it has not been there', '还没有经过'),
+  undone: t('an earlier return has undone it', '已被之前的退回撤销'),
+  other_branch: t('it is on another branch', '在另一条分支上'),
+  parallel: t('it is outside this side-by-side part', '在并行部分之外'),
+  loop: t('it is outside this repeated part', '在重复部分之外'),
+};
+
+function Return({ of, onDone }: Props) {
+  const task_key = of.work!.task!.key;
+  const ways = useLoad(() => get('/v1/tasks/{task_key}/returnable', { task_key }), []).data;
+  const [chosen, choose] = useState<string>();
+  const [straight, setStraight] = useState<boolean>();
+  const [siblings, setSiblings] = useState<'cancel' | 'keep'>();
+  const [asksSiblings, askSiblings] = useState(false);
+  const nodeName = (id: string) => definitionOf(of.standing)?.nameOf(id) ?? id;
+  // No node has an empty id, so that stands for the person who signed before.
+  const targets = [
+    ...(ways?.signer ? [{ node: '', name: nameOf(ways.signer), handlers: [] }] : []),
+    ...(ways?.allowed ?? []),
+  ];
+  const target = targets.find(it => it.node === chosen) ?? targets[0];
+  const isStraight = straight ?? ways?.straight_back;
+  const resubmit = straight === undefined ? undefined : straight ? 'straight_back' : 'replay';
+  const send = (sending: Sending) =>
+    command('/v1/tasks/{task_key}/return', {
+      task_key,
+      ...(target.node ? { node: target.node } : { to: 'signer' }),
+      resubmit,
+      siblings,
+      ...sending,
+      ...asMe(),
+    }).catch(error => {
+      if (error.code === 'SIBLING_POLICY_REQUIRED') (askSiblings(true), setSiblings('cancel'));
+      throw error;
+    });
+  const name = target && (joined(target.handlers.map(nameOf)) || (target.name ?? nodeName(target.node)));
+  return (
+    <EffectDialog
+      title={t('Return', '退回')}
+      confirm={name ? t(`Return to ${name}`, `退回给${name}`) : t('Return', '退回')}
+      done={t(`Returned to ${name}`, `已退回给${name}`)}
+      standing={of.standing}
+      send={target ? send : null}
+      hint={ways && t('There is no step to which this can be returned.', '没有可以退回的环节。')}
+      inputs={[target?.node, resubmit, siblings]}
+      reason={ways?.reason_required ? 'required' : 'optional'}
+      onDone={onDone}
+    >
+      <div role="radiogroup" aria-label={t('To', '退回到')}>
+        <div class="caption">{t('To', '退回到')}</div>
+        {targets.map(it => (
+          <Pick group="to" isOn={it === target} onPick={() => choose(it.node)}>
+            <span class="strong">{it.name ?? nodeName(it.node)}</span>
+            <p>{joined(it.handlers.map(nameOf))}</p>
+          </Pick>
+        ))}
+        {Boolean(ways?.refused.length) && (
+          <details class="why-not">
+            <summary>{t('Why other steps can’t be chosen', '为什么不能退回到其他环节')}</summary>
+            {ways!.refused.map(it => (
+              <p>
+                {nodeName(it.node)}
+                {t(': ', '：')}
+                {CAUSES[it.cause] ?? it.reason}
+              </p>
+            ))}
+          </details>
+        )}
+      </div>
+      <div role="radiogroup" aria-label={t('Once it is submitted again', '重新提交后')}>
+        <div class="caption">{t('Once it is submitted again', '重新提交后')}</div>
+        <Pick group="then" isOn={isStraight === true} onPick={() => setStraight(true)}>
+          {t('Straight back to this step', '直接回到本环节')}
+        </Pick>
+        <Pick group="then" isOn={isStraight === false} onPick={() => setStraight(false)}>
+          {t('The whole way again', '从头再走一遍')}
+        </Pick>
+      </div>
+      {asksSiblings && (
+        <div role="radiogroup" aria-label={t('The steps beside this one', '同时进行的其他环节')}>
+          <div class="caption">{t('The steps beside this one', '同时进行的其他环节')}</div>
+          <Pick group="beside" isOn={siblings === 'cancel'} onPick={() => setSiblings('cancel')}>
+            {t('End, and are asked again later', '结束，之后重新审批')}
+          </Pick>
+          <Pick group="beside" isOn={siblings === 'keep'} onPick={() => setSiblings('keep')}>
+            {t('Go on', '继续进行')}
+          </Pick>
+        </div>
+      )}
+    </EffectDialog>
+  );
+}
+
+const PASSING = {
+  transfer: [t('Hand over', '转办'), t('The other person decides in your place.', '由对方代替你做决定。')],
+  delegate: [
+    t('Ask for help', '委派'),
+    t('The other person gives an opinion, and then it comes back to you.', '对方给出意见后，再回到你这里。'),
+  ],
+  add_approver: [t('Add an approver', '加签'), t('They decide too.', '对方也要做决定。')],
+  copy: [t('Send a copy', '抄送'), t('They can read it, and need not decide.', '对方可以查看，不需要做决定。')],
+};
+
+function PassOn({ of, how, onDone }: Props & { how: keyof typeof PASSING }) {
+  const [users, setUsers] = useState<string[]>([]);
+  const [position, setPosition] = useState<'before' | 'parallel' | 'after'>('parallel');
+  const [task_key, to] = [of.work?.task!.key ?? '', users[0]];
+  const send = ({ reason, ...rest }: Sending) => {
+    const sending = { ...rest, ...asMe() };
+    if (how === 'copy')
+      return command('/v1/instances/{instance_key}/copies', {
+        instance_key: of.standing.instance_key,
+        users,
+        text: reason,
+        ...sending,
+      });
+    if (how === 'add_approver')
+      return command('/v1/tasks/{task_key}/add-approver', { task_key, users, position, reason, ...sending });
+    return command(`/v1/tasks/{task_key}/${how}`, { task_key, to, reason, ...sending });
+  };
+  const [title, meaning] = PASSING[how];
+  const positions = {
+    before: t('Before me', '在我之前'),
+    parallel: t('At the same time', '与我同时'),
+    after: t('After me', '在我之后'),
+  };
+  return (
+    <EffectDialog
+      title={title}
+      confirm={title}
+      done={`${title}${t(': ', '：')}${joined(users.map(nameOf))}`}
+      standing={of.standing}
+      send={to ? send : null}
+      hint={t('Choose a person.', '请选择人员。')}
+      inputs={[users, position]}
+      reason="optional"
+      onDone={onDone}
+    >
+      <p class="q">{meaning}</p>
+      <Picker
+        label={t('Person', '人员')}
+        value={users}
+        onChange={setUsers}
+        multiple={how === 'copy' || how === 'add_approver'}
+        except={[session.value.user]}
+      />
+      {how === 'add_approver' && (
+        <div role="radiogroup" aria-label={t('When', '顺序')}>
+          {(['before', 'parallel', 'after'] as const).map(it => (
+            <Pick group="when" isOn={it === position} onPick={() => setPosition(it)}>
+              {positions[it]}
+            </Pick>
+          ))}
+        </div>
+      )}
+    </EffectDialog>
+  );
+}
+
+function RemoveApprover({ of }: Props) {
+  const others = of.work!.voting!.voices.filter(
+    it => it.person && it.person !== session.value.user && ['open', 'waiting'].includes(it.state),
+  );
+  const [user, choose] = useState('');
+  const title = t('Remove an approver', '减签');
+  const send = ({ dry_run }: Sending) =>
+    command('/v1/tasks/{task_key}/remove-approver', { task_key: of.work!.task!.key, user, dry_run, ...asMe() });
+  return (
+    <EffectDialog
+      title={title}
+      confirm={title}
+      done={t(`${nameOf(user)} is removed`, `已减签${nameOf(user)}`)}
+      standing={of.standing}
+      send={user ? send : null}
+      hint={t('Choose a person.', '请选择人员。')}
+      inputs={[user]}
+    >
+      <div role="radiogroup" aria-label={title}>
+        {others.map(it => (
+          <Pick group="who" isOn={it.person === user} onPick={() => choose(it.person!)}>
+            {nameOf(it.person!)}
+          </Pick>
+        ))}
+      </div>
+    </EffectDialog>
+  );
+}
+
+export const openReturn = (of: Case, onDone?: () => void) => openDialog(<Return of={of} onDone={onDone} />);
+
+export const claim = (task_key: string) =>
+  command('/v1/tasks/{task_key}/claim', { task_key, ...asMe() }).catch(toastProblem);
+
+export const remind = ({ standing: { instance_key } }: Case) =>
+  command('/v1/instances/{instance_key}/remind', { instance_key, ...asMe() }).then(
+    () => toast({ words: t('Reminded', '已催办') }),
+    toastProblem,
+  );
+
+/** The helper's opinion goes back to the owner of the work. */
+export function openGiveBack({ work, standing }: Case, onDone?: () => void, variables = {}) {
+  const send = ({ reason, ...rest }: Sending) =>
+    command('/v1/tasks/{task_key}/resolve', {
+      task_key: work!.task!.key,
+      opinion: reason,
+      variables,
+      ...rest,
+      ...asMe(),
+    });
+  const title = t('Give back', '交回');
+  openDialog(
+    <EffectDialog
+      title={title}
+      confirm={title}
+      done={t('Given back', '已交回')}
+      standing={standing}
+      send={send}
+      reason="optional"
+      onDone={onDone}
+    />,
+  );
+}
+
+export function openWithdraw({ standing }: Case) {
+  const send = (sending: Sending) =>
+    command('/v1/instances/{instance_key}/withdraw', { instance_key: standing.instance_key, ...sending, ...asMe() });
+  const title = t('Withdraw', '撤销');
+  openDialog(
+    <EffectDialog
+      title={title}
+      confirm={title}
+      done={t('Withdrawn', '已撤销')}
+      standing={standing}
+      send={send}
+      reason="optional"
+      destroys
+    />,
+  );
+}
+
+/** The newest decision of this person that counts, while the approval runs. */
+export const ownDecision = ({ standing }: Case) =>
+  standing.outcome ? undefined : standing.decisions.findLast(it => it.operator === session.value.user && !it.undone);
+
+export function openRetract({ standing }: Case, decision: Schema['LastTransition']) {
+  const send = (sending: Sending) =>
+    command('/v1/instances/{instance_key}/retract', {
+      instance_key: standing.instance_key,
+      node: decision.node,
+      ...sending,
+      ...asMe(),
+    });
+  const title = t('Take back', '撤回');
+  openDialog(
+    <EffectDialog
+      title={title}
+      confirm={title}
+      done={t('Taken back', '已撤回')}
+      standing={standing}
+      send={send}
+      reason="optional"
+    />,
+  );
+}
+
+export const isOwnAndOpen = ({ standing }: Case) => standing.initiator === session.value.user && !standing.outcome;
+
+/** The ways to pass the work on that the engine allows now. */
+export function passingChoices(of: Case, onDone?: () => void): Choice[] {
+  const actions = of.work?.actions ?? [];
+  const task_key = of.work?.task!.key ?? '';
+  const pass = (how: keyof typeof PASSING): Choice => [
+    `${PASSING[how][0]} …`,
+    () =>
+      openDialog(<PassOn of={of} how={how} onDone={how === 'transfer' || how === 'delegate' ? onDone : undefined} />),
+  ];
+  const all: [string, Choice][] = [
+    ['transfer', pass('transfer')],
+    ['delegate', pass('delegate')],
+    ['add_approver', pass('add_approver')],
+    ['remove_approver', [t('Remove an approver …', '减签…'), () => openDialog(<RemoveApprover of={of} />)]],
+    ['claim', [t('Claim', '领取'), () => claim(task_key)]],
+    [
+      'unclaim',
+      [
+        t('Put back', '放回'),
+        () => command('/v1/tasks/{task_key}/unclaim', { task_key, ...asMe() }).catch(toastProblem),
+      ],
+    ],
+  ];
+  return [...all.filter(it => actions.includes(it[0])).map(it => it[1]), pass('copy')];
+}

@@ -1,0 +1,121 @@
+// All that is known of one approval, and its story as people tell it.
+
+import { get, problemOf, type Schema } from '../api/client';
+import { session } from '../api/session';
+
+type Fact = Schema['TraceEntry'];
+export type Case = Awaited<ReturnType<typeof loadCase>>;
+
+const TRACE_PAGES_MAX = 20;
+
+async function traceOf(instance_key: string) {
+  const facts: Fact[] = [];
+  for (let page = 0; page < TRACE_PAGES_MAX; page++) {
+    const reply = await get('/v1/instances/{instance_key}/trace', {
+      instance_key,
+      after_sequence: facts.at(-1)?.sequence,
+      page_size: 1000,
+    });
+    facts.push(...reply.entries);
+    if (!reply.truncated) break;
+  }
+  return facts;
+}
+
+function isMine({ waits_for: wait }: Schema['CurrentNode']) {
+  const { user, groups } = session.value;
+  if (wait.kind !== 'task') return false;
+  return wait.assignee
+    ? wait.assignee === user
+    : wait.candidate_users.includes(user) || wait.candidate_groups.some(it => groups.includes(it));
+}
+
+/** Null if the task is no longer open. */
+export async function taskOf(task_key: string) {
+  try {
+    return await get('/v1/tasks/{task_key}', { task_key, user: session.value.user });
+  } catch (error) {
+    if (problemOf(error).code === 'TASK_NOT_FOUND') return null;
+    throw error;
+  }
+}
+
+/** `work` is the work item with this key; without a key, the first one of this person. */
+export async function loadCase(instance_key: string, task_key?: string) {
+  const [instance, graph, trace, named] = await Promise.all([
+    get('/v1/instances/{instance_key}', { instance_key }),
+    get('/v1/instances/{instance_key}/graph', { instance_key, ahead: true }),
+    traceOf(instance_key),
+    task_key ? taskOf(task_key) : null,
+  ]);
+  const standing = instance.standing!;
+  const own = standing.current_nodes.find(isMine);
+  const work = named?.actions.length ? named : own ? await taskOf(own.key) : null;
+  return { standing, title: instance.title, variables: work?.variables ?? instance.variables, graph, trace, work };
+}
+
+/** Something that a person, or a rule in the place of a person, has done. */
+export interface Deed {
+  fact: Fact;
+  /** True if going back has undone it. */
+  isUndone: boolean;
+  tookMs?: number;
+  signature?: Schema['Signature'];
+}
+
+const DECISIONS = ['task.decided', 'task.completed', 'task.auto_approved', 'task.auto_rejected'];
+const TOLD = [
+  ...DECISIONS,
+  'process.started',
+  'task.returned',
+  'task.retracted',
+  'task.transferred',
+  'task.delegated',
+  'task.resolved',
+  'task.reassigned',
+  'task.handed_over',
+  'task.escalated',
+  'task.approver_added',
+  'task.approver_removed',
+  'process.rerouted',
+  'process.corrected',
+  'process.reopened_at',
+  'process.suspended',
+  'process.resumed',
+  'process.withdrawn',
+  'process.terminated',
+  'process.voided',
+  'process.revoked',
+];
+
+export const isDecision = (fact: Fact) => DECISIONS.includes(fact.kind);
+export const visitOf = (it: { node?: string | null; visit?: number | null }) => `${it.visit} ${it.node}`;
+
+export function deedsOf(trace: Fact[]): Deed[] {
+  const deeds: Deed[] = [];
+  const openedAt = new Map<string, string>();
+  const voted = new Set<string>();
+  const signatures = new Map<string, Schema['Signature']>();
+  for (const fact of trace) {
+    const visit = visitOf(fact);
+    if (fact.kind === 'task.opened') openedAt.set(visit, fact.at);
+    if (fact.kind === 'task.decided') voted.add(visit);
+    if (fact.signature) signatures.set(`${visit} ${fact.operator}`, fact.signature);
+    if (fact.path || fact.kind === 'task.retracted') undo(deeds, fact);
+    // The result of a vote only repeats its last voice.
+    if (!TOLD.includes(fact.kind) || (fact.kind === 'task.completed' && voted.has(visit))) continue;
+    const began = (isDecision(fact) || fact.kind === 'task.returned') && openedAt.get(visit);
+    deeds.push({ fact, isUndone: false, tookMs: began ? Date.parse(fact.at) - Date.parse(began) : undefined });
+  }
+  return deeds.map(it =>
+    isDecision(it.fact) ? { ...it, signature: signatures.get(`${visitOf(it.fact)} ${it.fact.operator}`) } : it,
+  );
+}
+
+/** Marks the decisions that a move undoes. Who takes a vote back leaves the other votes of that task as they are. */
+function undo(deeds: Deed[], move: Fact) {
+  const visits = new Set([...(move.path ?? []), move].map(visitOf));
+  const isKept = ({ fact }: Deed) =>
+    move.kind === 'task.retracted' && fact.node === move.to && fact.operator !== move.operator;
+  for (const deed of deeds) deed.isUndone ||= isDecision(deed.fact) && visits.has(visitOf(deed.fact)) && !isKept(deed);
+}

@@ -1,0 +1,359 @@
+// The time line of an approval: what was decided, who has it now, and who will probably follow.
+
+import type { Schema } from '../api/client';
+import { decided, outcomeWords, you } from '../api/explain';
+import { definitionOf, nameOf } from '../api/known';
+import { may, session } from '../api/session';
+import { Icon, type IconName } from '../kit/icons';
+import { Face, Note, Quorum } from '../kit/parts';
+import { briefly, count, daysUntil, duration, joined, since, t, when } from '../words';
+import { deedsOf, isDecision, visitOf, type Case, type Deed } from './case';
+
+type Voting = Schema['Voting'];
+type Fact = Schema['TraceEntry'];
+
+/** What a person did, as it stands behind their name. */
+export function didWords(fact: Fact, nodeName: (id: string) => string) {
+  const [people, to] = [joined((fact.people ?? []).map(nameOf)), nodeName(fact.to ?? '')];
+  const words: Record<string, string> = {
+    'process.started': t('started it', '发起'),
+    'task.returned': t(`returned it to ${to}`, `退回到${to}`),
+    'task.retracted': t('took the decision back', '撤回了决定'),
+    'task.transferred': t(`handed it over to ${people}`, `转办给${people}`),
+    'task.handed_over': t(`handed it over to ${people}`, `移交给${people}`),
+    'task.reassigned': t(`gave it to ${people}`, `改派给${people}`),
+    'task.escalated': t(`passed it up to ${people}`, `上报给${people}`),
+    'task.delegated': t(`asked ${people} for help`, `委派给${people}`),
+    'task.resolved': t(`gave it back to ${people}`, `交回给${people}`),
+    'task.approver_added': t(`added ${people}`, `加签${people}`),
+    'task.approver_removed': t('removed an approver', '减签'),
+    'task.claimed': t('claimed it', '领取'),
+    'task.unclaimed': t('put it back', '放回'),
+    'task.read': t('read it', '已读'),
+    'task.reminded': t('sent a reminder', '催办'),
+    'comment.added': t('commented', '留言'),
+    'copy.sent': t(`sent a copy to ${people}`, `抄送给${people}`),
+    'copy.circulated': t(`circulated it to ${people}`, `传阅给${people}`),
+    'copy.read': t('read the copy', '已阅'),
+    'process.rerouted': t(`moved it to ${to}`, `移动到${to}`),
+    'process.corrected': t(`corrected it to ${to}`, `修正到${to}`),
+    'process.reopened_at': t(`reopened it at ${to}`, `重新打开，回到${to}`),
+    'process.suspended': t('suspended it', '挂起'),
+    'process.resumed': t('resumed it', '恢复'),
+    'process.withdrawn': t('withdrew it', '撤销'),
+    'process.terminated': t('ended it', '终止'),
+    'process.voided': t('declared it void', '作废'),
+    'process.revoked': t('revoked it', '撤销已生效'),
+  };
+  if (!isDecision(fact)) return words[fact.kind];
+  const how = fact.kind.startsWith('task.auto') ? t(' by a rule', '（按规则）') : '';
+  return `${decided(fact.decision)}${how}${t(', ', '，')}${fact.node_name ?? fact.node}`;
+}
+
+export const actorOf = (fact: Fact) => (fact.operator ? nameOf(fact.operator) : t('System', '系统'));
+
+export const saidOf = (fact: Fact) => fact.opinion ?? (fact.kind.startsWith('task.auto') ? undefined : fact.message);
+
+function Past({ deed: { fact, isUndone, tookMs }, of }: { deed: Deed; of: Case }) {
+  const isNo = fact.decision === 'reject';
+  const badge: [string, IconName] | null =
+    fact.kind === 'task.returned'
+      ? ['ga', 'left']
+      : isDecision(fact) && !isUndone
+        ? isNo
+          ? ['ci', 'x']
+          : ['ma', 'check']
+        : null;
+  return (
+    <li class={isUndone ? 'gone' : ''}>
+      <Face id={fact.operator} icon="job" />
+      {badge && (
+        <span class={`badge ${badge[0]}`}>
+          <Icon name={badge[1]} />
+        </span>
+      )}
+      <div class="row">
+        <span>
+          <span class={isUndone ? '' : 'strong'}>{actorOf(fact)}</span>{' '}
+          {didWords(fact, id => definitionOf(of.standing)?.nameOf(id) ?? id)}
+          {isUndone && t(' (no longer counts)', '（不再计入）')}
+        </span>
+        <time dateTime={fact.at} title={when(fact.at)}>
+          {tookMs && tookMs >= 60_000 ? t(`after ${duration(tookMs)}`, `用时${duration(tookMs)}`) : briefly(fact.at)}
+        </time>
+      </div>
+      {saidOf(fact) && <div class="say">{saidOf(fact)}</div>}
+    </li>
+  );
+}
+
+export function Tally({ voting, big }: { voting: Voting; big?: boolean }) {
+  const votes = voting.voices.filter(it => it.weight > 0);
+  if (votes.length < 2) return null;
+  const cellOf = (it: Schema['Voice']) =>
+    ({ approved: 'y', rejected: 'n' })[it.state] ??
+    (it.person === session.value.user && it.state === 'open' ? 'm' : '-');
+  const cells = votes
+    .map(cellOf)
+    .sort((a, b) => 'ym-n'.indexOf(a) - 'ym-n'.indexOf(b))
+    .join('');
+  const label = t(
+    `${voting.approved} of ${count(voting.needed, 'vote')}`,
+    `${voting.approved}票，需${voting.needed}票`,
+  );
+  const rule = voting.sequential ? t(', one after the other', '，依次审批') : '';
+  const isEven = votes.every(it => it.weight === 1);
+  return (
+    <span class="tally">
+      <Quorum cells={cells} enough={isEven ? voting.needed : null} label={label} big={big && votes.length <= 8} />
+      {big && (
+        <span class="q">
+          {label}
+          {rule}
+        </span>
+      )}
+    </span>
+  );
+}
+
+function Voice({ voice, opinion }: { voice: Schema['Voice']; opinion?: string | null }) {
+  const isMe = voice.person === session.value.user;
+  const open: [string, string] = isMe
+    ? [t('your turn', '待处理'), 'az']
+    : !voice.person
+      ? [t('up for grabs', '待领取'), 'f']
+      : [voice.is_read ? t('has read it', '已读') : t('not read yet', '未读'), 'f'];
+  const states: Record<string, [string, string]> = {
+    approved: [decided('approve'), 'ma'],
+    rejected: [decided('reject'), 'ci'],
+    returned: [t('wants it returned', '要求退回'), 'ga'],
+    waiting: [t('comes later', '等待中'), 'f'],
+    assisted: [t('gave an opinion', '已给意见'), 'q'],
+  };
+  const [words, tone] = states[voice.state] ?? open;
+  return (
+    <div class="voice">
+      <Face id={voice.person} />
+      <span class={isMe ? 'strong' : ''}>
+        {voice.person ? you(voice.person) : joined(voice.candidates.map(nameOf))}
+        {voice.weight > 1 && <span class="f"> ×{voice.weight}</span>}{' '}
+        {voice.has_veto && <span class="tag">{t('veto', '一票否决')}</span>}
+      </span>
+      <span class={tone}>{words}</span>
+      {opinion && <p>{opinion}</p>}
+    </div>
+  );
+}
+
+export function dueWords(at: string): [string, string] {
+  if (since(at) > 0) return [t(`${duration(since(at))} late`, `晚${duration(since(at))}`), 'ci'];
+  return [t(`due ${when(at)}`, `${when(at)}到期`), daysUntil(at) <= 1 ? 'ga' : 'f'];
+}
+
+/** A card for each node at which the approval waits. */
+export function Now({ of }: { of: Case }) {
+  const { standing, graph, trace } = of;
+  const waiting = standing.current_nodes.filter(
+    it => it.waits_for.kind !== 'join' && !('host_key' in it.waits_for && it.waits_for.host_key),
+  );
+  const card = (first: Schema['CurrentNode']) => {
+    const wait = first.waits_for;
+    const due = wait.kind === 'task' && wait.due_at && dueWords(wait.due_at);
+    const opinionOf = (it: Schema['Voice']) =>
+      it.state === 'open'
+        ? null
+        : trace.findLast(fact => isDecision(fact) && fact.node === first.node && fact.operator === it.person)?.opinion;
+    return (
+      <div class="now">
+        <div class="head">
+          <span class="strong">{first.name ?? first.node}</span>
+          {due ? (
+            <span class={due[1]}>{due[0]}</span>
+          ) : (
+            wait.kind !== 'task' && (
+              <span class="f">{wait.kind === 'timer' ? when(wait.due_at) : t('automatic', '自动')}</span>
+            )
+          )}
+        </div>
+        {graph.nodes
+          .find(it => it.node === first.node)
+          ?.votings.map(voting => (
+            <>
+              <Tally voting={voting} big />
+              {voting.voices.map(it => (
+                <Voice voice={it} opinion={opinionOf(it)} />
+              ))}
+            </>
+          ))}
+        {wait.kind === 'child' && wait.instance_key && (
+          <a class="az" href={`/instances/${wait.instance_key}`}>
+            {t('Open the called process', '打开子流程')}
+          </a>
+        )}
+      </div>
+    );
+  };
+  return (
+    <>
+      {standing.suspension && (
+        <Note tone="ga" icon="pause">
+          {t(
+            `${nameOf(standing.suspension.operator)} has suspended it. `,
+            `${nameOf(standing.suspension.operator)}已挂起。`,
+          )}
+          {standing.suspension.reason}
+        </Note>
+      )}
+      {standing.incidents.slice(0, 1).map(it => (
+        <Note tone="ci">
+          {t(
+            `It hangs at “${definitionOf(standing)?.nameOf(it.node) ?? it.node}” until an administrator mends it.`,
+            `卡在“${definitionOf(standing)?.nameOf(it.node) ?? it.node}”，需要管理员处理。`,
+          )}{' '}
+          {may('see', standing.definition_key) && (
+            <a class="btn sm" href={`/operate/instances/${standing.instance_key}`}>
+              {t('See why', '查看原因')}
+            </a>
+          )}
+        </Note>
+      ))}
+      {waiting.filter((it, at) => waiting.findIndex(other => other.node === it.node) === at).map(card)}
+    </>
+  );
+}
+
+/** The steps of a way. Those that are open at the same time stand together. */
+export function Ahead({ way }: { way: Schema['Way'] }) {
+  const rounds = new Map<number, Schema['WayStep'][]>();
+  for (const step of way.steps)
+    if (step.kind !== 'passed' || step.passed_by) rounds.set(step.round, [...(rounds.get(step.round) ?? []), step]);
+  const stop = way.stops[0];
+  return (
+    <ol class="time ahead">
+      {[...rounds.values()].map(steps => (
+        <li class="next">
+          {steps.length > 1 ? (
+            <Face icon="list" />
+          ) : (
+            <Face
+              id={steps[0].people.length === 1 ? steps[0].people[0] : null}
+              icon={steps[0].kind === 'task' ? 'people' : 'job'}
+            />
+          )}
+          {steps.length > 1 && <div class="row">{t('Side by side', '同时进行')}</div>}
+          <div class={steps.length > 1 ? 'side-by' : ''}>
+            {steps.map(it => (
+              <Step step={it} />
+            ))}
+          </div>
+        </li>
+      ))}
+      {stop && (
+        <li class="next">
+          <Face icon="more" />
+          <div class="row q" title={stop.reason}>
+            {t('What follows is not known yet.', '之后的环节还不能确定。')}
+          </div>
+        </li>
+      )}
+    </ol>
+  );
+}
+
+function Step({ step }: { step: Schema['WayStep'] }) {
+  const [name, who] = [step.name ?? step.node, [...step.people.map(you), ...step.groups]];
+  const others: Record<string, string> = {
+    passed: t('passed by a rule', '按规则跳过'),
+    timer: t('waits for a time', '定时等待'),
+    event: t('waits for an event', '等待事件'),
+    call: t('another process', '子流程'),
+  };
+  const isOne = step.kind === 'task' && who.length === 1;
+  const needed =
+    step.needed && step.needed < who.length
+      ? t(`. ${count(step.needed, 'vote is', 'votes are')} enough.`, `，${step.needed}票通过`)
+      : '';
+  const because = joined(step.because.map(it => it.name ?? it.condition));
+  return (
+    <div>
+      <div class="row">
+        <span>
+          {isOne ? who[0] : name}{' '}
+          <span class="f">{isOne ? name : step.kind !== 'task' && (others[step.kind!] ?? t('automatic', '自动'))}</span>
+        </span>
+        {step.needed && who.length > 1 && who.length <= 12 ? (
+          <Quorum
+            cells={'-'.repeat(who.length)}
+            enough={step.needed}
+            label={t(`${step.needed} of ${who.length}`, `${who.length}人中${step.needed}人`)}
+          />
+        ) : null}
+      </div>
+      {who.length > 1 && (
+        <p class="f">
+          {step.sequential ? who.join(' → ') : joined(who)}
+          {needed}
+        </p>
+      )}
+      {step.stand_ins.map(it => (
+        <p class="f">
+          {t(
+            `${nameOf(it.absent)} is away, ${nameOf(it.person)} stands in.`,
+            `${nameOf(it.absent)}外出，由${nameOf(it.person)}代办。`,
+          )}
+        </p>
+      ))}
+      {because && <p class="az">{t(`Because: ${because}`, `因为${because}`)}</p>}
+      {step.doubt && (
+        <p class="f" title={step.doubt}>
+          {t('Not certain yet', '还不确定')}
+        </p>
+      )}
+    </div>
+  );
+}
+
+/** What was done, without the votes of the tasks that are still open. */
+export function pastOf({ standing, trace }: Case) {
+  const open = new Set(standing.current_nodes.map(visitOf));
+  return deedsOf(trace).filter(it => !(isDecision(it.fact) && open.has(visitOf(it.fact))));
+}
+
+export const PastList = ({ of, deeds }: { of: Case; deeds: Deed[] }) => (
+  <ol class="time">
+    {deeds.map(it => (
+      <Past deed={it} of={of} />
+    ))}
+  </ol>
+);
+
+export function Timeline({ of, way = of.graph.way }: { of: Case; way?: Schema['Way'] | null }) {
+  const { standing } = of;
+  const { outcome } = standing;
+  const took = Date.parse(outcome?.finished_at ?? new Date().toISOString()) - Date.parse(standing.started_at);
+  const open = new Set(standing.current_nodes.map(visitOf));
+  const steps = way?.steps.filter(it => !open.has(visitOf(it))) ?? [];
+  return (
+    <>
+      <div class="phase">
+        <span>{t('So far', '已经过')}</span>
+        <span>{duration(Math.max(0, took))}</span>
+      </div>
+      <PastList of={of} deeds={pastOf(of)} />
+      <Now of={of} />
+      {outcome && (
+        <Note>
+          {outcomeWords(outcome.class)[0]}
+          {outcome.end_node && t(': ', '：') + (definitionOf(standing)?.nameOf(outcome.end_node) ?? '')}{' '}
+          <span class="q">{when(outcome.finished_at)}</span>
+        </Note>
+      )}
+      {way && steps.length > 0 && (
+        <>
+          <div class="phase">{t('Then, with the form as it is', '接下来，按当前表单推算')}</div>
+          <Ahead way={{ ...way, steps }} />
+        </>
+      )}
+    </>
+  );
+}

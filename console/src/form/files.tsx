@@ -1,0 +1,105 @@
+// Attachments: links to stored files, and the control that stores new ones.
+
+import { signal } from '@preact/signals';
+import { useRef, useState } from 'preact/hooks';
+import { problemOf, send, type Schema } from '../api/client';
+import { Icon } from '../kit/icons';
+import { t } from '../words';
+import type { Attachment } from './fields';
+
+const FILE_BYTES_MAX = 10 * 1024 * 1024;
+const UPLOAD_MS_MAX = 600_000;
+
+/** How many files are on their way. Nothing is submitted meanwhile. */
+export const uploads = signal(0);
+
+export async function store(content: Blob) {
+  uploads.value++;
+  try {
+    const headers = { 'content-type': 'application/octet-stream' };
+    return await send<Schema['StoredFile']>('/v1/files', {
+      method: 'POST',
+      headers,
+      body: content,
+      signal: AbortSignal.timeout(UPLOAD_MS_MAX),
+    });
+  } finally {
+    uploads.value--;
+  }
+}
+
+/** A reference is somebody's text, so only stored files and web addresses become links. */
+export function addressOf({ name, reference }: Attachment, instance?: string) {
+  const digest = /^file:([0-9a-f]{64})$/.exec(reference)?.[1];
+  if (digest)
+    return `/v1/files/${digest}?${new URLSearchParams({ name, ...(instance && { instance_key: instance }) })}`;
+  return /^https?:\/\//.test(reference) ? reference : undefined;
+}
+
+interface Props {
+  files: Attachment[];
+  instance?: string;
+  /** Without it, the files are only shown. */
+  onChange?(files: Attachment[]): void;
+  label?: string;
+}
+
+export function Files({ files, instance, onChange, label }: Props) {
+  const [wrong, setWrong] = useState('');
+  const now = useRef({ files, onChange });
+  now.current = { files, onChange };
+  const add = async (chosen: File[]) => {
+    setWrong('');
+    for (const file of chosen) {
+      try {
+        if (file.size > FILE_BYTES_MAX) throw t('A file may have at most 10 MiB.', '单个文件不能超过10 MiB。');
+        const { reference, digest } = await store(file);
+        const others = now.current.files.filter(it => it.digest !== digest);
+        now.current.onChange!([...others, { name: file.name, reference, digest }]);
+      } catch (error) {
+        setWrong(`${file.name}: ${typeof error === 'string' ? error : problemOf(error).message}`);
+      }
+    }
+  };
+  const dropped = (event: DragEvent) => {
+    event.preventDefault();
+    if (event.type === 'drop') add([...event.dataTransfer!.files]);
+  };
+  return (
+    <div class={`files ${onChange ? 'takes' : ''}`} onDragOver={onChange && dropped} onDrop={onChange && dropped}>
+      {files.map(it => (
+        <span class="file">
+          <Icon name="file" />
+          <a class="cut" href={addressOf(it, instance)} target="_blank" rel="noreferrer">
+            {it.name}
+          </a>
+          {onChange && (
+            <button
+              type="button"
+              aria-label={t(`Remove ${it.name}`, `移除${it.name}`)}
+              onClick={() => onChange(files.filter(other => other !== it))}
+            >
+              <Icon name="x" />
+            </button>
+          )}
+        </span>
+      ))}
+      {onChange && (
+        <label class="az">
+          {uploads.value ? t('Sending …', '正在上传…') : t('Add or drop files', '添加或拖入文件')}
+          <input
+            type="file"
+            multiple
+            aria-label={label}
+            onChange={it => (add([...it.currentTarget.files!]), (it.currentTarget.value = ''))}
+          />
+        </label>
+      )}
+      {wrong && (
+        <p class="hint ci" role="alert">
+          {wrong}
+        </p>
+      )}
+    </div>
+  );
+}

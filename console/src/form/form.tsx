@@ -1,0 +1,278 @@
+// A form: plain text for what may be read, and a control for what may be filled in.
+
+import { useId, useState } from 'preact/hooks';
+import type { Variables } from '../api/client';
+import { Icon } from '../kit/icons';
+import { IconButton } from '../kit/parts';
+import { Picker } from '../kit/picker';
+import { t } from '../words';
+import { isEmpty, textOf, type Attachment, type Field } from './fields';
+import { Files } from './files';
+
+interface Props {
+  fields: Field[];
+  values: Variables;
+  /** The values as the engine has calculated them. */
+  calculated?: Variables;
+  /** Without it, the fields are only shown. */
+  onChange?(name: string, value: unknown): void;
+  isRequired?(field: Field): boolean;
+  problems?: Record<string, string>;
+  /** Names of fields that somebody else has changed since the page was opened. */
+  changed?: string[];
+  instance?: string;
+}
+
+const isNumeric = (field: Field) => field.type === 'number' || field.type === 'money';
+const isWide = (field: Field) => !field.type || ['long_text', 'table', 'files'].includes(field.type);
+const listOf = <T,>(value: unknown) => (isEmpty(value) ? [] : [value].flat()) as T[];
+
+export function Form(props: Props) {
+  const { fields } = props;
+  return (
+    <div class={`form ${props.onChange ? 'edits' : ''}`}>
+      {fields.map((field, at) => (
+        <>
+          {field.section && field.section !== fields[at - 1]?.section && <h2 class="all">{field.section}</h2>}
+          <Row {...props} key={field.name} field={field} />
+        </>
+      ))}
+    </div>
+  );
+}
+
+function Row({
+  field,
+  values,
+  calculated = values,
+  onChange,
+  isRequired,
+  problems = {},
+  changed,
+  instance,
+  fields,
+}: Props & { field: Field }) {
+  const id = useId();
+  const set = onChange && !field.calculate && field.type ? (value: unknown) => onChange(field.name, value) : undefined;
+  const value = field.calculate ? calculated[field.name] : values[field.name];
+  const [problem, isFigure] = [problems[field.name], field === fields.find(it => it.type === 'money')];
+  return (
+    <div class={isWide(field) ? 'all' : ''}>
+      <label for={id} class="l">
+        {field.label}
+        {set && isRequired?.(field) && <span class="must">{t('required', '必填')}</span>}
+        {changed?.includes(field.name) && <span class="tag ga">{t('changed by somebody else', '已被他人修改')}</span>}
+      </label>
+      {field.type === 'table' ? (
+        <Table
+          field={field}
+          rows={listOf(value)}
+          calculated={listOf(calculated[field.name])}
+          set={set}
+          problems={problems}
+          instance={instance}
+        />
+      ) : set ? (
+        <Control id={id} field={field} value={value} set={set} problem={problem} instance={instance} />
+      ) : (
+        <div class={isFigure ? 'figure' : 'value'}>
+          <Shown field={field} value={value} instance={instance} />
+        </div>
+      )}
+      {(problem || (set && field.help)) && (
+        <p id={`${id}-hint`} class={`hint ${problem ? 'ci' : 'f'}`}>
+          {problem || field.help}
+        </p>
+      )}
+    </div>
+  );
+}
+
+function Shown({ field, value, instance }: { field: Field; value: unknown; instance?: string }) {
+  if (field.type === 'files' && !isEmpty(value)) return <Files files={listOf<Attachment>(value)} instance={instance} />;
+  return <>{textOf(field, value) || <span class="f">–</span>}</>;
+}
+
+interface ControlProps {
+  id?: string;
+  /** For a control without a label of its own. */
+  label?: string;
+  field: Field;
+  value: unknown;
+  set(value: unknown): void;
+  problem?: string;
+  instance?: string;
+}
+
+function Control(props: ControlProps) {
+  const { id, label, field, value, set, problem } = props;
+  const shared = {
+    id,
+    class: 'in',
+    'aria-label': label,
+    'aria-invalid': Boolean(problem),
+    'aria-describedby': id && `${id}-hint`,
+  };
+  const text = {
+    ...shared,
+    value: String(value ?? ''),
+    onInput: (it: Event) => set((it.currentTarget as HTMLInputElement).value || null),
+  };
+  const setList = (all: string[]) => set(field.multiple ? all : (all[0] ?? null));
+  if (isNumeric(field)) return <NumberControl {...props} shared={shared} />;
+  switch (field.type) {
+    case 'long_text':
+      return <textarea {...text} rows={2} />;
+    case 'date':
+      return <input {...text} type="date" max="9999-12-31" />;
+    case 'yes_no':
+      return (
+        <input
+          id={id}
+          aria-label={label}
+          type="checkbox"
+          checked={value === true}
+          onChange={it => set(it.currentTarget.checked)}
+        />
+      );
+    case 'people':
+    case 'department':
+      return (
+        <Picker
+          label={label ?? field.label}
+          kind={field.type === 'people' ? 'people' : 'departments'}
+          multiple={field.multiple}
+          value={listOf(value)}
+          onChange={setList}
+        />
+      );
+    case 'files':
+      return <Files label={label ?? field.label} files={listOf(value)} instance={props.instance} onChange={set} />;
+    case 'choice': {
+      const chosen = listOf<string>(value);
+      if (!field.multiple)
+        return (
+          <select {...text}>
+            <option />
+            {field.options.map(it => (
+              <option value={it.value}>{it.label}</option>
+            ))}
+          </select>
+        );
+      const turn = (one: string) => set(chosen.includes(one) ? chosen.filter(it => it !== one) : [...chosen, one]);
+      return (
+        <div class="choices" role="group" aria-label={label ?? field.label}>
+          {field.options.map(it => (
+            <label>
+              <input type="checkbox" checked={chosen.includes(it.value)} onChange={() => turn(it.value)} />
+              {it.label}
+            </label>
+          ))}
+        </div>
+      );
+    }
+    default:
+      return <input {...text} />;
+  }
+}
+
+/** What is no number is sent as it was typed, so that the engine refuses it and nothing else counts in its place. */
+function NumberControl({ field, value, set, shared }: ControlProps & { shared: object }) {
+  const [typed, setTyped] = useState<string | null>(null);
+  const onInput = (text: string) => {
+    const plain = text.normalize('NFKC').trim();
+    const digits = plain.replace(/,/g, '');
+    const isNumber = /^-?(\d+|\d{1,3}(,\d{3})+)(\.\d*)?$/.test(plain) && digits.replace(/\D/g, '').length <= 15;
+    setTyped(text);
+    set(plain ? (isNumber ? Number(digits) : plain) : null);
+  };
+  const shown =
+    typed ?? (typeof value === 'number' ? textOf({ ...field, currency: null }, value) : String(value ?? ''));
+  return (
+    <input
+      {...shared}
+      inputMode="decimal"
+      placeholder={field.currency ?? ''}
+      value={shown}
+      onInput={it => onInput(it.currentTarget.value)}
+      onBlur={() => setTyped(null)}
+    />
+  );
+}
+
+interface TableProps {
+  field: Field;
+  rows: Variables[];
+  calculated: Variables[];
+  set?(rows: Variables[]): void;
+  problems: Record<string, string>;
+  instance?: string;
+}
+
+function Table({ field, rows, calculated, set, problems, instance }: TableProps) {
+  const shown = set && !rows.length ? [{}] : rows;
+  const cell = (row: Variables, at: number, column: Field) => {
+    const problem = problems[`${field.name}.${at}.${column.name}`];
+    const change = (value: unknown) => set!(shown.with(at, { ...row, [column.name]: value }));
+    return (
+      <td class={isNumeric(column) ? 'r' : ''} data-label={column.label}>
+        {set && !column.calculate ? (
+          <Control
+            label={`${column.label} ${at + 1}`}
+            field={column}
+            value={row?.[column.name]}
+            set={change}
+            problem={problem}
+            instance={instance}
+          />
+        ) : (
+          <Shown field={column} value={(column.calculate ? calculated[at] : row)?.[column.name]} instance={instance} />
+        )}
+        {problem && <p class="hint ci">{problem}</p>}
+      </td>
+    );
+  };
+  return (
+    <>
+      <table class="items" aria-label={field.label}>
+        <thead>
+          <tr>
+            {field.columns.map(it => (
+              <th class={isNumeric(it) ? 'r' : ''}>{it.label}</th>
+            ))}
+            {set && <td class="end" />}
+          </tr>
+        </thead>
+        <tbody>
+          {shown.map((row, at) => (
+            <tr>
+              {field.columns.map(column => cell(row, at, column))}
+              {set && (
+                <td class="end">
+                  <IconButton
+                    icon="x"
+                    label={t(`Remove row ${at + 1}`, `删除第${at + 1}行`)}
+                    onClick={() => set(shown.toSpliced(at, 1))}
+                  />
+                </td>
+              )}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {set && (
+        <button type="button" class="btn bare sm" onClick={() => set([...shown, {}])}>
+          <Icon name="plus" />
+          {t('Add a row', '添加一行')}
+        </button>
+      )}
+    </>
+  );
+}
+
+/** Leads to the first field that is wrong, once it is drawn. */
+export const showFirstProblem = () =>
+  setTimeout(() => {
+    document.querySelector('.form .hint.ci')?.scrollIntoView({ block: 'center' });
+    document.querySelector<HTMLElement>('.form [aria-invalid=true]')?.focus();
+  });

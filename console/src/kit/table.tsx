@@ -1,0 +1,55 @@
+// Dense tables for `Rows`. The same columns give the head, the cells and a CSV file.
+
+import type { ComponentChildren } from 'preact';
+
+export const LINE_HEIGHT = 34;
+
+export interface Column<T> {
+  label: string;
+  /** In pixels. Without it, the column shares the room that is left. */
+  width?: number;
+  /** `r` aligns to the right; `spare` is left out where room is scarce. */
+  class?: string;
+  /** What a file has, and the cell unless there is `draw`. */
+  value(row: T): string | number | null | undefined;
+  draw?(row: T): ComponentChildren;
+}
+
+interface Props<T> {
+  columns: Column<T>[];
+  /** Without a row, this is the head. */
+  row?: T;
+  class?: string;
+  /** Stands before the first cell. */
+  children?: ComponentChildren;
+  onClick?(): void;
+}
+
+export function Line<T>({ columns, row, class: kind = '', children, onClick }: Props<T>) {
+  const click = (event: MouseEvent) => (event.target as Element).closest('a, button, label') || onClick?.();
+  return (
+    <div class={`line ${row ? '' : 'head'} ${onClick ? 'opens' : ''} ${kind}`} onClick={click}>
+      {children}
+      {columns.map(it => (
+        <div class={`cut ${it.class ?? ''}`} style={{ flex: it.width ? `0 1 ${it.width}px` : '1 1 160px' }}>
+          {row ? (it.draw ?? it.value)(row) : it.label}
+        </div>
+      ))}
+    </div>
+  );
+}
+
+/** A spreadsheet runs a text that begins like a formula, so such a text gets an apostrophe. */
+function csvField(value: string | number | null | undefined) {
+  const text = typeof value === 'string' ? value.replace(/^(?=\s*[=+\-@＝＋－＠]|[\t\r\n])/, "'") : String(value ?? '');
+  return /[",;\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+}
+
+/** Saves rows as a file. It begins with a byte order mark, without which Excel does not read UTF-8. */
+export function saveCsv<T>(name: string, columns: Column<T>[], rows: T[]) {
+  const lines = [columns.map(it => it.label), ...rows.map(row => columns.map(it => it.value(row)))];
+  const file = new Blob(['\ufeff', ...lines.map(it => `${it.map(csvField).join(',')}\r\n`)], { type: 'text/csv' });
+  const link = Object.assign(document.createElement('a'), { href: URL.createObjectURL(file), download: `${name}.csv` });
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+}

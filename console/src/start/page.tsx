@@ -1,0 +1,328 @@
+// Start a process: what the person may start, its form, and who will decide as the form changes.
+
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { ask, command, get, newId, pages, problemOf, type Problem, type Schema, type Variables } from '../api/client';
+import { definitionFrom, preferences, setPreference, type Definition } from '../api/known';
+import { useLoad } from '../api/live';
+import { me } from '../api/session';
+import { Ahead } from '../approval/timeline';
+import { guessed, isEmpty, problemsOf, typedOf, type Field } from '../form/fields';
+import { uploads } from '../form/files';
+import { Form, showFirstProblem } from '../form/form';
+import { toast } from '../kit/dialog';
+import { Icon } from '../kit/icons';
+import { MOD, useKeys } from '../kit/keys';
+import { Empty, Note, Refusal, Search, Waiting } from '../kit/parts';
+import { go, parameter, useTitle } from '../route';
+import { clock, t } from '../words';
+import { cameFrom } from '../work/items';
+
+const DEFINITIONS_MAX = 5000;
+const OFTEN_MAX = 3;
+const DRAFT_MS = 1000;
+
+export function Start({ id }: { id: string }) {
+  const [text, setText] = useState('');
+  const startable = useLoad(
+    () =>
+      pages(
+        page => get('/v1/startable', { ...me(), ...page }),
+        it => it.definitions,
+        DEFINITIONS_MAX,
+      ),
+    [],
+  );
+  const own = useLoad(() => get('/v1/initiated', { user: me().user, page_size: 50 }), []);
+  useTitle(t('Start a process', '发起流程'));
+  if (!startable.data || !(own.data || own.problem)) return <Waiting of={startable} />;
+  const all = startable.data.items.toSorted((a, b) => (a.name ?? a.key).localeCompare(b.name ?? b.key));
+  if (!all.length)
+    return (
+      <Empty title={t('You may not start anything yet', '你还不能发起流程')}>
+        {t('Ask an administrator for the right “start”.', '请向管理员申请“start”权限。')}
+      </Empty>
+    );
+  const uses = (it: Schema['Startable']) =>
+    own.data?.instances.filter(other => other.definition_key === it.key).length ?? 0;
+  const found = all.filter(it => `${it.name} ${it.key}`.toLowerCase().includes(text.trim().toLowerCase()));
+  const often = found
+    .filter(uses)
+    .sort((a, b) => uses(b) - uses(a))
+    .slice(0, OFTEN_MAX);
+  const others = found.filter(it => !often.includes(it));
+  const link = (it: Schema['Startable']) => (
+    <a href={`/start/${encodeURIComponent(it.key)}`} aria-current={it.key === id ? 'page' : undefined}>
+      <span class="cut">{it.name ?? it.key}</span>
+    </a>
+  );
+  return (
+    <div class={`start ${id ? 'chosen' : ''}`}>
+      <header class="top ruled">
+        {id && (
+          <a class="btn bare ic narrow" href="/start" aria-label={t('All processes', '全部流程')}>
+            <Icon name="left" />
+          </a>
+        )}
+        <h1 class="nw">{t('Start a process', '发起流程')}</h1>
+        <span class="grow" />
+        <Search label={t('Find a process', '查找流程')} value={text} onInput={setText} />
+      </header>
+      <div class="cols">
+        <nav class="shelf scroll" aria-label={t('Processes', '流程')}>
+          {often.length > 0 && (
+            <>
+              <h2>{t('Often used', '常用')}</h2>
+              {often.map(link)}
+            </>
+          )}
+          {others.length > 0 && (
+            <>
+              <h2>{often.length ? t('Others', '其他') : t('All', '全部')}</h2>
+              {others.map(link)}
+            </>
+          )}
+          {!found.length && <h2>{t('Nothing fits', '没有找到')}</h2>}
+        </nav>
+        {id ? (
+          <Chosen key={id} id={id} />
+        ) : (
+          <Empty title={t('Choose a process', '请选择一个流程')}>
+            {t('While you fill in its form, you see who will decide.', '填写表单时，可以看到由谁审批。')}
+          </Empty>
+        )}
+      </div>
+    </div>
+  );
+}
+
+function Chosen({ id }: { id: string }) {
+  const from = parameter('from');
+  const loaded = useLoad(
+    () =>
+      Promise.all([
+        get('/v1/definitions/{definition_key}', { definition_key: id }).then(definitionFrom),
+        from ? get('/v1/instances/{instance_key}', { instance_key: from }) : null,
+      ]),
+    [from],
+  );
+  const kept = preferences();
+  if (!loaded.data || !kept) return <Waiting of={loaded} />;
+  const [definition, before] = loaded.data;
+  const asked = definition.form.filter(it => !it.later);
+  const defaults = Object.fromEntries(asked.map(it => [it.name, it.default]));
+  const given = (before?.variables ?? kept[`draft:${id}`] ?? {}) as Variables;
+  // An older version of the form may have had other fields.
+  const first = Object.entries({ ...defaults, ...given }).filter(
+    ([name, value]) => value != null && (!definition.form.length || asked.some(it => it.name === name)),
+  );
+  // What was withdrawn starts again under its own number.
+  const businessKey = before?.standing!.outcome?.class === 'withdrawn' ? before.standing.business_key : null;
+  return <Filling definition={definition} asked={asked} first={Object.fromEntries(first)} businessKey={businessKey} />;
+}
+
+/** Keeps what is typed on the server. The result says when it last did so. */
+function useDraft(name: string, values: Variables) {
+  const [savedAt, setSavedAt] = useState<number>();
+  const [first] = useState(values);
+  const save = useRef<() => void>(undefined);
+  const sending = useRef<Promise<unknown>>(Promise.resolve());
+  // One after the other, so that a late draft does not come back after the start.
+  const put = (value: unknown) =>
+    (sending.current = sending.current
+      .then(() => setPreference(name, value))
+      .then(
+        () => setSavedAt(Date.now()),
+        () => setSavedAt(undefined),
+      ));
+  useEffect(() => {
+    if (values === first) return;
+    save.current = () => ((save.current = undefined), put(values));
+    const timer = setTimeout(() => save.current?.(), DRAFT_MS);
+    return () => clearTimeout(timer);
+  }, [values]);
+  useEffect(() => () => save.current?.(), []);
+  return { savedAt, drop: () => ((save.current = undefined), put(null)) };
+}
+
+function Filling({
+  definition,
+  asked,
+  first,
+  businessKey,
+}: {
+  definition: Definition;
+  asked: Field[];
+  first: Variables;
+  businessKey: string | null;
+}) {
+  const [values, setValues] = useState(first);
+  const [problem, setProblem] = useState<Problem>();
+  const [isTried, setTried] = useState(false);
+  const [isBusy, setBusy] = useState(false);
+  const draft = useDraft(`draft:${definition.key}`, values);
+  const hasForm = definition.form.length > 0;
+  const variables = hasForm ? withoutEmptyRows(asked, typedOf(asked, values)) : valuesOfTexts(values);
+  const start = {
+    definition_key: definition.key,
+    version: definition.version,
+    initiator: me().user,
+    groups: me().groups,
+    variables,
+  };
+  const preview = useLoad(() => ask('/v1/preview', start), [variables], { delayMs: 150 });
+  // The same form has the same request id, so that a second click after an unknown outcome starts nothing twice.
+  const requests = useRef(new Map<string, string>()).current;
+  const submit = async () => {
+    if (isBusy || uploads.value) return;
+    const ack_token = problem?.body.ack_token;
+    const words = JSON.stringify([variables, ack_token]);
+    if (!requests.has(words)) requests.set(words, newId());
+    (setBusy(true), setTried(true));
+    try {
+      const reply = await command('/v1/instances', {
+        ...start,
+        request_id: requests.get(words),
+        business_key: businessKey,
+        ack_token,
+      });
+      if (reply.standing!.unacknowledged)
+        await command('/v1/instances/{instance_key}/acknowledge', { instance_key: reply.instance_key, operator: me() });
+      draft.drop();
+      toast({ words: t('Submitted', '已提交') });
+      Object.assign(cameFrom, { path: '/mine', items: [] });
+      go(`/instances/${reply.instance_key}`);
+    } catch (error) {
+      setProblem(problemOf(error));
+      showFirstProblem();
+    }
+    setBusy(false);
+  };
+  useKeys([['mod+Enter', t('submit', '提交'), submit]]);
+  // Nobody is told of an empty field before they have had the chance to fill it in.
+  const problems = problemsOf(
+    problem?.body.problems
+      ? problem.body
+      : { problems: preview.data?.problems.filter(it => isTried || it.rule !== 'required') },
+  );
+  const set = (name: string, value: unknown) => (setValues(old => ({ ...old, [name]: value })), setProblem(undefined));
+  const fields = hasForm ? asked : Object.keys(values).map(it => guessed(it, ''));
+  return (
+    <div class="fill">
+      <div class="page scroll">
+        <div class="sheet-side">
+          <h2 class="lead">{definition.name}</h2>
+          <Form
+            fields={fields}
+            values={values}
+            calculated={preview.data?.variables}
+            onChange={set}
+            isRequired={it => it.required}
+            problems={problems}
+          />
+          {!hasForm && <NewVariable add={name => set(name, '')} />}
+        </div>
+        <aside aria-label={t('Who will decide', '谁来审批')}>
+          <div class="head">
+            <h2>{t('Who will decide', '谁来审批')}</h2>
+            <span class="f">{t('follows the form', '随表单更新')}</span>
+          </div>
+          {preview.data?.way ? (
+            <Ahead way={preview.data.way} />
+          ) : (
+            preview.problem?.isOpen || <Refusal problem={preview.problem} />
+          )}
+        </aside>
+      </div>
+      <footer class="act">
+        {problem && (
+          <div class="all">
+            <NotStarted problem={problem} />
+          </div>
+        )}
+        <div class="btns">
+          <button class="btn go" disabled={isBusy || uploads.value > 0} onClick={submit}>
+            {problem?.code === 'WEAK_BLOCKED' ? t('Go on all the same', '仍然继续') : t('Submit', '提交')}{' '}
+            <kbd class="wide" aria-hidden="true">
+              {MOD}↵
+            </kbd>
+          </button>
+        </div>
+        <span class="f wide">
+          {draft.savedAt && t(`Draft saved ${clock(draft.savedAt)}`, `${clock(draft.savedAt)}已自动保存`)}
+        </span>
+      </footer>
+    </div>
+  );
+}
+
+function NotStarted({ problem }: { problem: Problem }) {
+  const { instance_key } = problem.body;
+  if (problem.code === 'WEAK_BLOCKED')
+    return (
+      <Note tone="ga" icon="alert">
+        {problem.message}
+      </Note>
+    );
+  if (problem.code !== 'IDEMPOTENCY_CONFLICT' || !instance_key) return <Refusal problem={problem} />;
+  return (
+    <Note tone="ga">
+      {t('This was submitted before.', '已提交过。')}{' '}
+      <a class="btn sm" href={`/instances/${instance_key}`}>
+        {t('Open', '打开')}
+      </a>
+    </Note>
+  );
+}
+
+/** Rows at the end of a table in which nothing was typed are not meant. */
+function withoutEmptyRows(fields: Field[], values: Variables) {
+  const kept = { ...values };
+  for (const { name, type } of fields) {
+    const rows = kept[name] as Variables[];
+    if (type === 'table' && Array.isArray(rows))
+      kept[name] = rows.slice(0, rows.findLastIndex(row => !Object.values(row).every(isEmpty)) + 1);
+  }
+  return kept;
+}
+
+/** Without a form, a text that is JSON stands for its value, as on the command line. */
+function valuesOfTexts(texts: Variables) {
+  const valueOf = (text: unknown) => {
+    try {
+      return typeof text === 'string' ? JSON.parse(text) : text;
+    } catch {
+      return text;
+    }
+  };
+  return Object.fromEntries(
+    Object.entries(texts)
+      .filter(it => !isEmpty(it[1]))
+      .map(([name, text]) => [name, valueOf(text)]),
+  );
+}
+
+function NewVariable({ add }: { add(name: string): void }) {
+  const [name, setName] = useState('');
+  return (
+    <form class="no-form" onSubmit={it => (it.preventDefault(), add(name.trim()), setName(''))}>
+      <p class="q">
+        {t('This process has no form. You can give it variables.', '这个流程没有表单，你可以直接添加变量。')}
+      </p>
+      <div class="btns">
+        <input
+          class="in"
+          required
+          pattern="\s*\S.*"
+          aria-label={t('Name of a variable', '变量名')}
+          placeholder={t('Name of a variable', '变量名')}
+          value={name}
+          onInput={it => setName(it.currentTarget.value)}
+        />
+        <button class="btn">
+          <Icon name="plus" />
+          {t('Add', '添加')}
+        </button>
+      </div>
+    </form>
+  );
+}

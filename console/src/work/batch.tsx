@@ -1,0 +1,167 @@
+// The pane for several work items: one opinion for all, and a result for each.
+
+import { useState } from 'preact/hooks';
+import { command, Problem, problemOf } from '../api/client';
+import { explain } from '../api/explain';
+import { useLoad } from '../api/live';
+import { asMe } from '../api/session';
+import { taskOf } from '../approval/case';
+import { effectOf } from '../approval/decide';
+import { Icon } from '../kit/icons';
+import { useKeys } from '../kit/keys';
+import { count, t } from '../words';
+import { markDecided } from './held';
+import { pathOf, titleOf, type Item } from './items';
+
+const PART_ITEMS_MAX = 100;
+/** Of so many items the effect is asked for, one request after the other. */
+const EFFECTS_MAX = 20;
+
+interface Result {
+  item: Item;
+  problem?: Problem;
+}
+
+async function decideAll(items: Item[], decision: string, opinion: string, report: (results: Result[]) => void) {
+  const results: Result[] = [];
+  for (let at = 0; at < items.length; at += PART_ITEMS_MAX) {
+    const part = items.slice(at, at + PART_ITEMS_MAX);
+    const asked = part.map(it => ({ task_key: it.key, decision, opinion: opinion.trim() || undefined }));
+    const problems = await command('/v1/tasks/batch-complete', { items: asked, ...asMe() }).then(
+      reply =>
+        reply.items.map(({ result }) =>
+          result!.code === 'OK'
+            ? undefined
+            : new Problem({ code: result!.code, detail: result!.message, standing: result!.standing }),
+        ),
+      error => part.map(() => problemOf(error)),
+    );
+    results.push(...part.map((item, index) => ({ item, problem: problems[index] })));
+    markDecided(part.filter((_, index) => !problems[index]).map(it => it.key));
+    report([...results]);
+  }
+}
+
+function Effect({ item }: { item: Item }) {
+  const said = useLoad(
+    () => taskOf(item.key).then(work => work && effectOf(work, { decision: 'approve' })),
+    [item.key],
+  );
+  return <p class={said.problem ? 'ga' : 'f'}>{said.data ?? (said.problem && explain(said.problem))}</p>;
+}
+
+export function Batch({ items, onBegin, onEnd }: { items: Item[]; onBegin(): void; onEnd(): void }) {
+  const [opinion, setOpinion] = useState('');
+  const [sent, setSent] = useState<{ decision: string; size: number; results: Result[] }>();
+  const send = (decision: string) => {
+    const report = (results: Result[]) => setSent({ decision, size: items.length, results });
+    (onBegin(), report([]), decideAll(items, decision, opinion, report));
+  };
+  useKeys([['Escape', t('end the selection', '取消选择'), onEnd]]);
+  if (sent) return <Results {...sent} onEnd={onEnd} />;
+  return (
+    <>
+      <div class="body scroll" tabIndex={0} role="region" aria-label={t('Selected', '已选择')}>
+        <h2>{t(`${items.length} selected`, `已选${items.length}项`)}</h2>
+        <div>
+          {items.slice(0, EFFECTS_MAX).map(it => (
+            <div class="result" key={it.key}>
+              <Icon name="inbox" />
+              <span class="cut">{titleOf(it)}</span>
+              <span />
+              <Effect item={it} />
+            </div>
+          ))}
+          {items.length > EFFECTS_MAX && (
+            <p class="f result-more">
+              {t(`and ${items.length - EFFECTS_MAX} more`, `另有${items.length - EFFECTS_MAX}项`)}
+            </p>
+          )}
+        </div>
+      </div>
+      <div class="decide">
+        <textarea
+          class="in"
+          rows={2}
+          aria-label={t('One opinion for all', '统一填写意见')}
+          placeholder={t('One opinion for all', '统一填写意见')}
+          value={opinion}
+          onInput={it => setOpinion(it.currentTarget.value)}
+        />
+        <div class="btns">
+          <button class="btn go grow" onClick={() => send('approve')}>
+            {t(`Approve ${items.length}`, `同意${items.length}项`)}
+          </button>
+          <button class="btn no" onClick={() => send('reject')}>
+            {t(`Reject ${items.length}`, `拒绝${items.length}项`)}
+          </button>
+          <button class="btn" onClick={onEnd}>
+            {t('Cancel', '取消')}
+          </button>
+        </div>
+      </div>
+    </>
+  );
+}
+
+function Results({
+  decision,
+  size,
+  results,
+  onEnd,
+}: {
+  decision: string;
+  size: number;
+  results: Result[];
+  onEnd(): void;
+}) {
+  const failed = results.filter(it => it.problem);
+  const [good, word] = [
+    results.length - failed.length,
+    decision === 'reject' ? t('rejected', '已拒绝') : t('approved', '已同意'),
+  ];
+  const line = ({ item, problem }: Result) => (
+    <div class="result">
+      <span class={problem ? 'ga' : 'ma'}>
+        <Icon name={problem ? 'alert' : 'check'} />
+      </span>
+      <span class="cut">{titleOf(item)}</span>
+      <span class={problem ? 'ga' : 'ma'}>{problem ? t('not done', '未处理') : word}</span>
+      {problem && (
+        <>
+          <p class="q">{explain(problem)}</p>
+          <p>
+            <a class="btn sm" href={pathOf(item)}>
+              {problem.code.startsWith('FIELD') ? t('Fill in', '去填写') : t('Open', '打开')}
+            </a>
+          </p>
+        </>
+      )}
+    </div>
+  );
+  return (
+    <>
+      <div class="body scroll" tabIndex={0} role="region" aria-label={t('Results', '结果')}>
+        <div>
+          <h2>{t(`${size} decided together`, `一起处理${size}项`)}</h2>
+          <p class="q" role="status">
+            {results.length < size
+              ? t('Sending …', '正在提交…')
+              : t(`${good} ${word}`, `${good}项${word}`) +
+                (failed.length
+                  ? t(`, ${count(failed.length, 'needs', 'need')} you`, `，${failed.length}项需要你补充`)
+                  : '')}
+          </p>
+        </div>
+        <div>{[...failed, ...results.filter(it => !it.problem).slice(0, PART_ITEMS_MAX)].map(line)}</div>
+      </div>
+      <div class="decide">
+        <div class="btns">
+          <button class="btn go grow" onClick={onEnd}>
+            {t('Done', '完成')} <kbd aria-hidden="true">Esc</kbd>
+          </button>
+        </div>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,176 @@
+// The four lists of a person as rows of one kind, and the filters over them.
+
+import { get, pages, type Schema, type Variables } from '../api/client';
+import { decided } from '../api/explain';
+import { definitionOf, nameOf } from '../api/known';
+import { me, session } from '../api/session';
+import { amountOf } from '../form/fields';
+import { day, daysUntil, joined, since, t } from '../words';
+
+export const LISTS = ['', 'done', 'mine', 'copies'] as const;
+export type List = (typeof LISTS)[number];
+
+export interface Item {
+  key: string;
+  instance_key: string;
+  definition_key: string;
+  definition_version: number;
+  business_key: string | null;
+  title: string | null;
+  fields: unknown;
+  initiator: string | null;
+  /** The nodes that the row is about. */
+  nodes: string[];
+  /** When it came into the list. */
+  at: string;
+  /** The class of its outcome. */
+  outcome?: string | null;
+  /** What the row says at its end. */
+  word?: string;
+  isUnread?: boolean;
+  hangs?: boolean;
+  task?: Schema['Task'];
+}
+
+/** The list from which the person has opened an approval. */
+export const cameFrom = { path: '/', items: [] as Item[] };
+
+export function loadItems(list: List, most: number): Promise<{ items: Item[]; hasMore: boolean }> {
+  const { user } = session.value;
+  switch (list) {
+    case '':
+      return pages(
+        page => get('/v1/inbox', { ...me(), ...page }),
+        reply =>
+          reply.tasks.map(it => ({ ...it, nodes: [it.node], at: it.opened_at, isUnread: !it.read_at, task: it })),
+        most,
+      );
+    case 'done': {
+      const itemOf = (it: Schema['DoneItem']) => ({
+        ...it,
+        nodes: [it.node],
+        outcome: it.outcome_class,
+        word: it.returned ? t('returned', '退回') : decided(it.decision),
+      });
+      return pages(
+        page => get('/v1/done', { user, ...page }),
+        reply => reply.items.map(itemOf),
+        most,
+      );
+    }
+    case 'mine': {
+      const itemOf = (it: Schema['InstanceSummary']) => ({
+        ...it,
+        instance_key: it.key,
+        at: it.started_at,
+        outcome: it.outcome?.class,
+        hangs: it.incident_count > 0,
+      });
+      return pages(
+        page => get('/v1/initiated', { user, ...page }),
+        reply => reply.instances.map(itemOf),
+        most,
+      );
+    }
+    case 'copies': {
+      const itemOf = (it: Schema['CopyItem']) => ({
+        ...it,
+        key: `${it.instance_key} ${it.generation} ${it.node} ${it.visit}`,
+        nodes: it.node ? [it.node] : [],
+        at: it.sent_at,
+        outcome: it.outcome_class,
+        isUnread: !it.read_at,
+      });
+      return pages(
+        page => get('/v1/copies', { user, ...page }),
+        reply => reply.copies.map(itemOf),
+        most,
+      );
+    }
+  }
+}
+
+export const processOf = (item: Item) => definitionOf(item)?.name ?? item.definition_key;
+export const titleOf = (item: Item) => item.title ?? processOf(item);
+export const amountIn = (item: Item) => amountOf(definitionOf(item)?.form, (item.fields ?? {}) as Variables);
+
+export const pathOf = (item: Item) =>
+  `/instances/${item.instance_key}${item.task ? `?task=${item.key}` : item.isUnread ? '?copy=new' : ''}`;
+
+export function hasText(item: Item, text: string) {
+  const all = [
+    item.title,
+    item.business_key,
+    processOf(item),
+    item.task?.name,
+    item.initiator && nameOf(item.initiator),
+    ...Object.values(item.fields ?? {}),
+  ];
+  return all.join(' ').toLowerCase().includes(text.trim().toLowerCase());
+}
+
+export interface Filter {
+  holder?: 'me' | 'nobody';
+  definition?: string;
+  /** Days from today in which it is due. */
+  dueDays?: number;
+  amountFrom?: number;
+  text?: string;
+}
+
+export function fits(item: Item, { holder, definition, dueDays, amountFrom, text }: Filter) {
+  const due = item.task?.due_at;
+  return (
+    (!holder || Boolean(item.task?.assignee) === (holder === 'me')) &&
+    (!definition || item.definition_key === definition) &&
+    (dueDays === undefined || Boolean(due && daysUntil(due) <= dueDays)) &&
+    (amountFrom === undefined || (amountIn(item)?.value ?? -Infinity) >= amountFrom) &&
+    (!text || hasText(item, text))
+  );
+}
+
+export interface Heading {
+  heading: string;
+  size: number;
+  isLate: boolean;
+}
+
+const LATE = t('Late', '已逾期');
+
+/** Rows under headings: open work by its due time, all else by the day on which it came. */
+export function grouped(list: List, items: Item[], isNewestFirst: boolean): (Item | Heading)[] {
+  // The calendar is slow, and many rows share an hour.
+  const days = new Map<string, string>();
+  const dayOf = (at: string, words: (at: string) => string) => {
+    const quarter = `${at.slice(0, 13)} ${Math.floor(Number(at.slice(14, 16)) / 15)}`;
+    if (!days.has(quarter))
+      days.set(
+        quarter,
+        words(at).replace(/^./, it => it.toUpperCase()),
+      );
+    return days.get(quarter)!;
+  };
+  const place = ({ task, outcome, at }: Item): [string, number] => {
+    if (list === 'mine') return outcome ? [t('Finished', '已结束'), 1] : [t('Running', '进行中'), 0];
+    if (!task || isNewestFirst) return [dayOf(at, day), -Date.parse(at)];
+    if (!task.assignee)
+      return [
+        t(
+          `Up for grabs: ${joined(task.candidate_groups) || 'you or others'}`,
+          `待领取：${joined(task.candidate_groups) || '你或其他人'}`,
+        ),
+        Number.MAX_VALUE,
+      ];
+    if (!task.due_at) return [t('Without a due time', '没有期限'), Number.MAX_SAFE_INTEGER];
+    const later = (due: string) => (daysUntil(due) > 6 ? t('Later', '以后') : day(due));
+    return [since(task.due_at) > 0 ? LATE : dayOf(task.due_at, later), Date.parse(task.due_at)];
+  };
+  const groups = new Map<string, Item[]>();
+  const placed = items.map(item => ({ item, place: place(item) })).sort((a, b) => a.place[1] - b.place[1]);
+  for (const {
+    item,
+    place: [heading],
+  } of placed)
+    (groups.get(heading) ?? groups.set(heading, []).get(heading)!).push(item);
+  return [...groups].flatMap(([heading, all]) => [{ heading, size: all.length, isLate: heading === LATE }, ...all]);
+}

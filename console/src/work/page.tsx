@@ -1,0 +1,254 @@
+// My work: to do, done, started by me, and copies.
+
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useLoad } from '../api/live';
+import { claim } from '../approval/acts';
+import { Icon } from '../kit/icons';
+import { useKeys, type Key } from '../kit/keys';
+import { Empty, Search, Waiting } from '../kit/parts';
+import { Rows } from '../kit/rows';
+import { address, go, useTitle } from '../route';
+import { openAllKeys } from '../shell/side';
+import { number, since, t } from '../words';
+import { Batch } from './batch';
+import { Filters } from './filters';
+import { decidedHere, sendHeld, undoLast } from './held';
+import { cameFrom, fits, grouped, loadItems, pathOf, type Filter, type Heading, type Item, type List } from './items';
+import { Peek } from './peek';
+import { Row } from './row';
+
+const FIRST_ITEMS = 200;
+const ITEMS_MAX = 20_000;
+const hasPane = matchMedia('(min-width: 1100px)');
+const isPhone = matchMedia('(max-width: 640px)');
+
+const WORDS: Record<List, [title: string, empty: string, next: string]> = {
+  '': [
+    t('To do', '待办'),
+    t('All is done', '都处理完了'),
+    t('New work appears here by itself.', '有新的待办会自动出现在这里。'),
+  ],
+  done: [
+    t('Done', '已办'),
+    t('You have decided nothing yet', '还没有已办事项'),
+    t('What you approve, reject or return stands here.', '你同意、拒绝或退回的事项会列在这里。'),
+  ],
+  mine: [
+    t('Started by me', '我发起'),
+    t('You have started nothing yet', '你还没有发起过流程'),
+    t('Here you see where your requests stand.', '发起后可以在这里看到进度。'),
+  ],
+  copies: [
+    t('Copies', '抄送我'),
+    t('There are no copies for you', '没有抄送给你的事项'),
+    t('A copy lets you read an approval without deciding it.', '抄送的事项只需查看，不用审批。'),
+  ],
+};
+
+/** The filter and the row of each list, for somebody who comes back from an approval. */
+const left: Partial<Record<List, { filter: Filter; at: string }>> = {};
+
+export const Work = ({ id }: { id: string }) => <OneList key={id} list={id as List} />;
+
+function useItems(list: List, filter: Filter) {
+  const [most, setMost] = useState(FIRST_ITEMS);
+  const loaded = useLoad(() => loadItems(list, most), [most], { live: true, keeps: true });
+  const hasMore = Boolean(loaded.data?.hasMore);
+  // Open work is sorted and counted here, so all of it is read. The same holds for a search.
+  useEffect(() => void (hasMore && (!list || filter.text) && setMost(ITEMS_MAX)), [hasMore, filter.text]);
+  const items = useMemo(
+    () => (loaded.data?.items ?? []).filter(it => !it.task || !decidedHere.value.has(it.key)),
+    [loaded.data, decidedHere.value],
+  );
+  return {
+    loaded,
+    items,
+    hasMore,
+    more: () => hasMore && setMost(Math.min(ITEMS_MAX, Math.max(most, loaded.data!.items.length * 3))),
+  };
+}
+
+/** The row at which the person is, and those that they have selected. */
+function useCursor(shown: Item[], first?: string) {
+  const [key, setKey] = useState(first);
+  const [picks, setPicks] = useState<ReadonlySet<string>>(new Set());
+  const last = useRef({ index: 0, picked: 0 });
+  // If its row has gone, the cursor stays in place and so comes to the next one.
+  const found = shown.findIndex(it => it.key === key);
+  const index = (last.current.index = found >= 0 ? found : Math.max(0, Math.min(last.current.index, shown.length - 1)));
+  const at = shown[index] as Item | undefined;
+  useEffect(() => void (at && setKey(at.key)), [at?.key]);
+  const pick = (item: Item, isRange: boolean) => {
+    const [from, to] = [isRange ? last.current.picked : shown.indexOf(item), shown.indexOf(item)];
+    const range = shown.slice(Math.min(from, to), Math.max(from, to) + 1).map(it => it.key);
+    last.current.picked = to;
+    setPicks(
+      !isRange && picks.has(item.key)
+        ? new Set([...picks].filter(it => it !== item.key))
+        : new Set([...picks, ...range]),
+    );
+  };
+  const move = (step: number) => {
+    if (document.activeElement?.closest('.item')) (document.activeElement as HTMLElement).blur();
+    if (shown[index + step]) setKey(shown[index + step].key);
+  };
+  return { at, next: shown[index + 1], setKey, move, picks, setPicks, pick };
+}
+
+function OneList({ list }: { list: List }) {
+  const [filter, setFilter] = useState<Filter>(left[list]?.filter ?? {});
+  const [isNewestFirst, setNewestFirst] = useState(false);
+  const [isSent, setSent] = useState(false);
+  const { loaded, items, hasMore, more } = useItems(list, filter);
+  const rows = useMemo(
+    () =>
+      grouped(
+        list,
+        items.filter(it => fits(it, filter)),
+        isNewestFirst,
+      ),
+    [items, filter, isNewestFirst],
+  );
+  const shown = useMemo(() => rows.filter((it): it is Item => 'key' in it), [rows]);
+  const { at, next, setKey, move, picks, setPicks, pick } = useCursor(shown, left[list]?.at);
+  const picked = picks.size ? shown.filter(it => picks.has(it.key)) : [];
+  const [title] = WORDS[list];
+  useTitle(title);
+  useEffect(() => sendHeld, []);
+  left[list] = { filter, at: at?.key ?? '' };
+  Object.assign(cameFrom, { path: address.value.pathname, items: shown });
+  const forWork: Key[] = [
+    ['x', t('select', '选中'), () => at && pick(at, false)],
+    ['shift+x', t('select up to here', '选中到这里'), () => at && pick(at, true)],
+    ['mod+a', t('select all', '全选'), () => setPicks(new Set(shown.map(it => it.key)))],
+    ['c', t('claim', '领取'), () => at && !at.task!.assignee && claim(at.key)],
+    ['z', t('undo a decision that is not sent yet', '撤销还未发出的决定'), undoLast],
+  ];
+  useKeys([
+    ['j', t('down', '下一项'), () => move(1)],
+    ['k', t('up', '上一项'), () => move(-1)],
+    ['Enter', t('open', '打开'), () => at && go(pathOf(at))],
+    ...(list ? [] : forWork),
+  ]);
+  const click = (item: Item) => (event: MouseEvent) => {
+    if ((event.target as Element).closest('a') && (event.detail === 0 || event.metaKey || event.ctrlKey)) return;
+    event.preventDefault();
+    if (!hasPane.matches || event.detail > 1) go(pathOf(item));
+    else setKey(item.key);
+  };
+  const draw = (row: Item | Heading) =>
+    'heading' in row ? (
+      <h2 key={row.heading} class={`group ${row.isLate ? 'ci' : ''}`}>
+        {row.heading} <span>{number(row.size)}</span>
+      </h2>
+    ) : (
+      <Row
+        key={row.key}
+        item={row}
+        isAt={row === at}
+        isPicked={picks.has(row.key)}
+        needsDay={isNewestFirst}
+        onClick={click(row)}
+        onPick={list ? undefined : it => pick(row, it.shiftKey)}
+      />
+    );
+  const isBatch = picked.length > 0 || isSent;
+  return (
+    <div class={`work ${isBatch ? 'picking' : ''}`}>
+      <header class={`top ${list ? 'ruled' : ''}`}>
+        <h1 class="nw">{title}</h1>
+        <span class="f nw wide">{loaded.data && summary(list, items, hasMore)}</span>
+        <span class="grow" />
+        <Search
+          label={t('Title, number, person …', '标题、单号、发起人…')}
+          value={filter.text ?? ''}
+          onInput={text => setFilter({ ...filter, text })}
+        />
+        <a class="btn wide" href="/start">
+          <Icon name="plus" />
+          {t('Start a process', '发起流程')}
+        </a>
+      </header>
+      {!list && (
+        <div class="bar">
+          <Filters items={items} filter={filter} onChange={setFilter} />
+          <span class="grow" />
+          <button class="pill" onClick={() => setNewestFirst(!isNewestFirst)}>
+            {isNewestFirst ? t('Newest first', '最新在前') : t('Due first', '按到期时间')}
+            <Icon name="down" />
+          </button>
+        </div>
+      )}
+      <div class="cols">
+        <section class="list">
+          {!loaded.data ? (
+            <Waiting of={loaded} />
+          ) : !rows.length ? (
+            <Nothing list={list} isFiltered={items.length > 0} clear={() => setFilter({})} />
+          ) : (
+            <Rows
+              label={title}
+              rows={rows}
+              heightOf={it => ('heading' in it ? 34 : isPhone.matches ? 60 : 46)}
+              draw={draw}
+              at={at && rows.indexOf(at)}
+              onEnd={more}
+            />
+          )}
+          <KeyLine list={list} />
+        </section>
+        <aside class="peek" aria-label={t('Details', '详情')} hidden={!isBatch && !at}>
+          {isBatch ? (
+            <Batch items={picked} onBegin={() => setSent(true)} onEnd={() => (setSent(false), setPicks(new Set()))} />
+          ) : (
+            at && hasPane.matches && <Peek key={at.key} item={at} next={next} />
+          )}
+        </aside>
+      </div>
+    </div>
+  );
+}
+
+function summary(list: List, items: Item[], hasMore: boolean) {
+  const all = number(items.length) + (hasMore ? '+' : '');
+  const late = items.filter(it => it.task?.due_at && since(it.task.due_at) > 0).length;
+  if (!list) return t(`${all} open${late ? `, ${late} late` : ''}`, `${all}项${late ? `，${late}项已逾期` : ''}`);
+  const running = items.filter(it => !it.outcome).length;
+  return list === 'mine' && !hasMore ? t(`${running} running`, `${running}项进行中`) : all;
+}
+
+function Nothing({ list, isFiltered, clear }: { list: List; isFiltered: boolean; clear(): void }) {
+  if (!isFiltered) return <Empty title={WORDS[list][1]}>{WORDS[list][2]}</Empty>;
+  return (
+    <Empty title={t('Nothing fits', '没有符合条件的事项')}>
+      <button class="btn" onClick={clear}>
+        {t('Clear the filter', '清除筛选')}
+      </button>
+    </Empty>
+  );
+}
+
+function KeyLine({ list }: { list: List }) {
+  const forWork = [
+    ['X', t('select', '选中')],
+    ['A', t('approve', '同意')],
+    ['R', t('reject', '拒绝')],
+  ];
+  return (
+    <div class="keys wide">
+      <span>
+        <kbd>J</kbd>
+        <kbd>K</kbd> {t('move', '移动')}
+      </span>
+      {[...(list ? [] : forWork), ['↵', t('open', '打开')]].map(([key, words]) => (
+        <span>
+          <kbd>{key}</kbd> {words}
+        </span>
+      ))}
+      <span class="grow" />
+      <button onClick={openAllKeys}>
+        <kbd>?</kbd> {t('all keys', '全部快捷键')}
+      </button>
+    </div>
+  );
+}

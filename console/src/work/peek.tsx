@@ -1,0 +1,224 @@
+// The pane beside a list. It has enough of an approval to decide it without opening it.
+
+import { useRef, useState } from 'preact/hooks';
+import { Problem, problemOf } from '../api/client';
+import { wasTooLate, whereItIs } from '../api/explain';
+import { definitionOf } from '../api/known';
+import { useLoad } from '../api/live';
+import {
+  isOwnAndOpen,
+  openGiveBack,
+  openRetract,
+  openReturn,
+  openWithdraw,
+  ownDecision,
+  remind,
+} from '../approval/acts';
+import { loadCase, type Case } from '../approval/case';
+import { decide, EffectLine, isOwnRequest, wants } from '../approval/decide';
+import { Now, PastList, pastOf } from '../approval/timeline';
+import { fieldsOf, isEmpty, textOf } from '../form/fields';
+import { toast, toastProblem } from '../kit/dialog';
+import { useKeys } from '../kit/keys';
+import { Refusal, Waiting } from '../kit/parts';
+import { go } from '../route';
+import { t } from '../words';
+import { hold, markDecided } from './held';
+import { pathOf, processOf, titleOf, type Item } from './items';
+
+const FACTS_MAX = 6;
+const DEEDS_MAX = 3;
+
+const loadItem = (item: Item) => loadCase(item.instance_key, item.task?.key);
+
+/** The row below the present one, read before the person comes to it. */
+let ahead: { key: string; of: Case } | undefined;
+
+export function Peek({ item, next }: { item: Item; next?: Item }) {
+  const [early] = useState(ahead?.key === item.key ? ahead.of : undefined);
+  const load = async () => {
+    const of = await loadItem(item);
+    if (next && ahead?.key !== next.key)
+      loadItem(next).then(
+        it => (ahead = { key: next.key, of: it }),
+        () => {},
+      );
+    return of;
+  };
+  const loaded = useLoad(load, [], { live: item.instance_key });
+  const of = loaded.data ?? (loaded.problem ? undefined : early);
+  const open = (
+    <a class="btn" href={pathOf(item)}>
+      {t('Open', '打开')} <kbd aria-hidden="true">↵</kbd>
+    </a>
+  );
+  return (
+    <>
+      <div class="body scroll" tabIndex={0} role="region" aria-label={titleOf(item)}>
+        <div>
+          <div class="q">
+            {processOf(item)}
+            {item.business_key && ` · ${item.business_key}`}
+          </div>
+          <h2>{titleOf(item)}</h2>
+        </div>
+        {of ? <Summary of={of} /> : <Waiting of={loaded} />}
+      </div>
+      {of &&
+        (item.task && of.work?.task!.key === item.key ? (
+          <Deciding of={of} item={item} open={open} />
+        ) : (
+          <Watching of={of} open={open} />
+        ))}
+    </>
+  );
+}
+
+function Summary({ of }: { of: Case }) {
+  const { variables } = of;
+  const fields = fieldsOf(definitionOf(of.standing)?.form ?? [], variables).filter(
+    it => !isEmpty(variables[it.name]) && variables[it.name] !== of.title,
+  );
+  const moneyFirst = fields.toSorted((a, b) => Number(b.type === 'money') - Number(a.type === 'money'));
+  return (
+    <>
+      <dl class="facts">
+        {moneyFirst.slice(0, FACTS_MAX).map(it => (
+          <>
+            <dt class="cut" title={it.label}>
+              {it.label}
+            </dt>
+            <dd class={it.type === 'money' ? 'strong' : ''}>{textOf(it, variables[it.name])}</dd>
+          </>
+        ))}
+      </dl>
+      <div>
+        <Now of={of} />
+        <PastList
+          of={of}
+          deeds={pastOf(of)
+            .filter(it => !it.isUndone)
+            .slice(-DEEDS_MAX)}
+        />
+      </div>
+    </>
+  );
+}
+
+function Deciding({ of, item, open }: { of: Case; item: Item; open: preact.VNode }) {
+  const work = of.work!;
+  const can = (action: string) => work.actions.includes(action);
+  const [opinion, setOpinion] = useState(work.draft?.opinion ?? '');
+  const [rejects, setRejects] = useState(false);
+  const [pointsAtReject, pointAtReject] = useState(false);
+  const [isBusy, setBusy] = useState(false);
+  const [problem, setProblem] = useState<Problem>();
+  const field = useRef<HTMLTextAreaElement>(null);
+  const hasDraft = Object.keys(work.draft?.variables ?? {}).length > 0;
+  const needsForm =
+    isOwnRequest(work) ||
+    hasDraft ||
+    work.fields.some(it => it.access === 'required' && isEmpty(work.variables[it.name]));
+  const leave = () => markDecided([item.key]);
+  const send = async (decision: 'approve' | 'reject', isByKey = false) => {
+    if (isBusy || !can(decision)) return;
+    if (decision === 'approve' && needsForm) return go(pathOf(item));
+    if (wants(work.opinion_for, decision) && !opinion.trim())
+      return (
+        setProblem(new Problem({ code: 'OPINION_REQUIRED' })),
+        setRejects(decision === 'reject'),
+        field.current!.focus()
+      );
+    const words = `${decision === 'reject' ? t('Rejected', '已拒绝') : t('Approved', '已同意')}${t(': ', '，')}${titleOf(item)}`;
+    if (isByKey && !wants(work.signature_for, decision))
+      return hold(item.key, words, () => decide(work, { decision, opinion }));
+    setBusy(true);
+    try {
+      if (await decide(work, { decision, opinion })) (toast({ words }), leave());
+    } catch (error) {
+      if (wasTooLate(problemOf(error))) toastProblem(error);
+      else setProblem(problemOf(error));
+    }
+    setBusy(false);
+  };
+  useKeys([
+    ['a', t('approve', '同意'), () => send('approve', true)],
+    ['r', t('reject', '拒绝'), () => can('reject') && (setRejects(true), field.current!.focus())],
+    ['mod+Enter', t('send the opinion', '提交意见'), () => send(rejects ? 'reject' : 'approve', true)],
+    ['t', t('return', '退回'), () => can('return') && openReturn(of, leave)],
+  ]);
+  const label = rejects
+    ? t('Why do you reject it?', '为什么拒绝？')
+    : wants(work.opinion_for, 'reject')
+      ? t('Opinion (needed to reject)', '填写意见（拒绝时必填）')
+      : t('Opinion', '填写意见');
+  return (
+    <div class="decide">
+      <Refusal problem={problem} />
+      <textarea
+        class="in"
+        rows={2}
+        ref={field}
+        aria-label={label}
+        placeholder={label}
+        value={opinion}
+        onInput={it => (setOpinion(it.currentTarget.value), setProblem(undefined))}
+        onKeyDown={it => it.key === 'Escape' && setRejects(false)}
+      />
+      {can('approve') && <EffectLine work={work} of={{ decision: rejects || pointsAtReject ? 'reject' : 'approve' }} />}
+      <div class="btns">
+        {can('resolve') && (
+          <button class="btn go grow" onClick={() => openGiveBack(of, leave)}>
+            {t('Give back …', '交回…')}
+          </button>
+        )}
+        {can('approve') && (
+          <button class={`btn grow ${rejects ? '' : 'go'}`} disabled={isBusy} onClick={() => send('approve')}>
+            {needsForm ? t('Fill in', '去填写') : t('Approve', '同意')} <kbd aria-hidden="true">A</kbd>
+          </button>
+        )}
+        {can('reject') && !isOwnRequest(work) && (
+          <button
+            class={`btn ${rejects ? 'destroys' : 'no'}`}
+            disabled={isBusy}
+            onClick={() => send('reject')}
+            onMouseEnter={() => pointAtReject(true)}
+            onMouseLeave={() => pointAtReject(false)}
+          >
+            {t('Reject', '拒绝')} {!rejects && <kbd aria-hidden="true">R</kbd>}
+          </button>
+        )}
+        {open}
+      </div>
+    </div>
+  );
+}
+
+function Watching({ of, open }: { of: Case; open: preact.VNode }) {
+  const decision = ownDecision(of);
+  useKeys([['e', t('remind', '催办'), () => isOwnAndOpen(of) && remind(of)]]);
+  return (
+    <div class="decide">
+      <p class="q">{whereItIs(of.standing)}</p>
+      <div class="btns">
+        {isOwnAndOpen(of) ? (
+          <>
+            <button class="btn go grow" onClick={() => remind(of)}>
+              {t('Remind', '催办')} <kbd aria-hidden="true">E</kbd>
+            </button>
+            <button class="btn no" onClick={() => openWithdraw(of)}>
+              {t('Withdraw …', '撤销…')}
+            </button>
+          </>
+        ) : (
+          decision && (
+            <button class="btn" onClick={() => openRetract(of, decision)}>
+              {t('Take back …', '撤回…')}
+            </button>
+          )
+        )}
+        {open}
+      </div>
+    </div>
+  );
+}

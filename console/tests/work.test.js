@@ -1,0 +1,149 @@
+// My work: the lists of a person, the pane beside them, and the keys.
+
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { company, end, isAccessible, sees, until } from './world.js';
+
+let server;
+before(async () => (server = await company()));
+after(end);
+
+const row = (page, text) => page.locator('.item', { hasText: text });
+const pane = page => page.getByRole('complementary');
+const button = (within, name) => within.getByRole('button', { name });
+const instance = async key => (await server.get(`/v1/instances?business_key=${key}`)).instances[0];
+const decisions = async key => (await server.get(`/v1/instances/${(await instance(key)).key}`)).standing.decisions;
+
+async function leave(key, initiator = 'ines') {
+  const variables = { kind: 'annual', begins: '2027-03-01', days: 1 };
+  return server.post('/v1/instances', { definition_key: 'time-off', business_key: key, initiator, variables });
+}
+
+test('a newcomer chooses a person, and sees the work by its due time', async t => {
+  const page = await server.open(t, '/');
+  await isAccessible(page);
+  await button(page, 'Mia Young').click();
+  await sees(page, /10 open, 1 late/);
+  assert.match(
+    await page.locator('.rows').innerText(),
+    /^Late\s1\s+Air conditioning[^]*€1,260,000[^]*Up for grabs: managers/,
+  );
+  await row(page, 'PO-1187').click();
+  await sees(pane(page), 'The line is waiting for them.');
+  await sees(pane(page), 'With your vote it is 3 of 4. 1 more is needed.');
+  await isAccessible(page);
+  await page.emulateMedia({ colorScheme: 'dark' });
+  await isAccessible(page);
+});
+
+test('a decision by key can be undone, and is sent when the page is left', async t => {
+  await leave('held');
+  const page = await server.open(t, '/', { user: 'mia' });
+  // Nothing is sent by a timer, however slow this machine is.
+  await page.clock.install();
+  await row(page, 'held').click();
+  await sees(pane(page), 'Then it ends');
+  await page.clock.pauseAt(Date.now() + 60_000);
+  await page.keyboard.press('a');
+  await row(page, 'held').waitFor({ state: 'detached' });
+  await button(page, 'Undo').click();
+  await page.clock.resume();
+  await page.clock.fastForward(10_000);
+  await row(page, 'held').click();
+  await sees(pane(page), 'Then it ends');
+  assert.deepEqual(await decisions('held'), []);
+  await page.keyboard.press('a');
+  await page.goto('about:blank');
+  await until('it is sent', async () => (await instance('held')).outcome);
+});
+
+test('a reject needs its opinion, and a key does nothing while somebody types', async t => {
+  await leave('refused');
+  const page = await server.open(t, '/', { user: 'mia' });
+  await row(page, 'refused').click();
+  await button(pane(page), 'Reject').click();
+  await sees(pane(page), 'This decision needs an opinion.');
+  await page.keyboard.type('a bad week');
+  await sees(pane(page), 'If you reject: Then it ends: Rejected.');
+  await button(pane(page), 'Reject').click();
+  await row(page, 'refused').waitFor({ state: 'detached' });
+  assert.equal((await instance('refused')).outcome.class, 'rejected');
+  await page.keyboard.press('g');
+  await page.keyboard.press('d');
+  await row(page, 'refused').click();
+  await sees(pane(page), 'a bad week');
+});
+
+test('many are decided at once, each with its result', async t => {
+  await Promise.all([leave('many-1'), leave('many-2')]);
+  const page = await server.open(t, '/', { user: 'mia' });
+  await page.getByRole('textbox', { name: 'Title, number' }).fill('many-');
+  await until('both are shown', async () => (await page.locator('.item').count()) === 2);
+  await page.keyboard.press('Escape');
+  await page.keyboard.press('ControlOrMeta+a');
+  // Somebody is quicker at one of them, just as the batch goes out.
+  await page.route('**/batch-complete', async route => {
+    await server.post(`/v1/instances/${(await instance('many-2')).key}/withdraw`, { operator: { user: 'ines' } });
+    await route.continue();
+  });
+  await button(pane(page), 'Approve 2').click();
+  await sees(pane(page), '1 approved, 1 needs you');
+  await sees(pane(page), /Somebody was quicker.*Withdrawn/);
+  assert.equal((await instance('many-1')).outcome.code, 'granted');
+  await isAccessible(page);
+});
+
+test('work comes and goes by itself, and can be claimed', async t => {
+  const page = await server.open(t, '/', { user: 'max' });
+  await button(row(page, 'TR-0017'), 'Claim').waitFor();
+  await leave('live', 'max').then(() =>
+    server.post('/v1/instances', {
+      definition_key: 'travel',
+      business_key: 'live',
+      initiator: 'ann',
+      variables: { trip: 'Lisbon', amount: 9, cost_centre: '4100' },
+    }),
+  );
+  await button(row(page, 'Lisbon'), 'Claim').click();
+  await until('max has it', async () => (await server.get('/v1/tasks?holder=max&business_key=live')).tasks.length);
+  const [task] = (await server.get('/v1/tasks?business_key=TR-0017')).tasks;
+  await server.post(`/v1/tasks/${task.key}/claim`, { operator: { user: 'mia' } });
+  await row(page, 'TR-0017').waitFor({ state: 'detached' });
+});
+
+test('a saved filter is there in another browser', async t => {
+  const page = await server.open(t, '/', { user: 'yan' });
+  await row(page, 'PO-1187').waitFor();
+  await page.keyboard.press('s');
+  await page.getByLabel('Amount, at least').fill('1000000');
+  await page.getByLabel('Save it under').fill('Millions');
+  await button(page, 'Show 1').click();
+  await button(page, 'Millions').waitFor();
+  const other = await server.open(t, '/', { user: 'yan' });
+  await button(other, 'Millions 1').click();
+  assert.deepEqual(await other.locator('.item a').allInnerTexts(), ['Air conditioning of the clean room']);
+});
+
+test('the initiator reminds and withdraws; a copy is read; anything is found', async t => {
+  const page = await server.open(t, '/mine', { user: 'ann' });
+  await row(page, 'PO-1195').click();
+  await button(pane(page), 'Remind').click();
+  await sees(page, 'Reminded');
+  await button(pane(page), 'Withdraw').click();
+  await sees(page.getByRole('dialog'), '2 people need not decide any more');
+  await button(page.getByRole('dialog'), 'Withdraw').click();
+  await sees(row(page, 'PO-1195'), 'Withdrawn');
+  await page.keyboard.press('ControlOrMeta+k');
+  await page.getByRole('combobox').fill('interfero');
+  await page.getByRole('option', { name: 'Interferometer' }).waitFor();
+  await isAccessible(page);
+  await page.keyboard.press('Enter');
+  await sees(page, 'We need it for the audit.');
+
+  const dora = await server.open(t, '/copies', { user: 'dora' });
+  await row(dora, 'LV-0409').dblclick();
+  await until(
+    'it is read',
+    async () => (await server.get('/v1/copies?user=dora')).copies.find(it => it.business_key === 'LV-0409').read_at,
+  );
+});
