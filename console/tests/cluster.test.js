@@ -1,0 +1,63 @@
+// The page of the cluster, while three real nodes are drained, killed and started.
+
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { cluster, end, isAccessible, sees, until } from './world.js';
+
+after(end);
+
+test('the page says what works, moves leaders, and keeps its last picture', async t => {
+  const [first, second, third] = await cluster(3);
+  const leaders = async () => (await first.get('/v1/cluster/status')).partitions.map(it => it.leader);
+  const page = await first.open(t, '/cluster', { user: 'root' });
+  const click = (name, within = page) => within.getByRole('button', { name, exact: true }).click();
+  const head = id => page.getByRole('columnheader', { name: `Node ${id}` });
+  const log = page.getByRole('log');
+  await sees(page, 'Any one node may fail or restart');
+  await sees(head(2), /\d+% of disk used/);
+
+  await click('Drain…', head(2));
+  await sees(page, 'It still votes');
+  await isAccessible(page);
+  await click('Drain');
+  await sees(log, 'Node 2 is drained');
+  await until('node 2 leads nothing', async () => (await leaders()).every(it => it && it !== 2));
+
+  // An election may come between any two steps, so the hand-over is tried until it holds.
+  await until('a partition is handed over', async () => {
+    await page.keyboard.press('Escape');
+    const partition = (await leaders()).indexOf(1);
+    const [row, to] = partition < 0 ? [0, 1] : [partition, 3];
+    await page.locator('tbody tr').nth(row).getByRole('button').nth(to - 1).press('Enter');
+    await page.getByRole('button', { name: `Hand over to node ${to}` }).click({ timeout: 3000 });
+    await page.getByText(`Node ${to} leads partition ${row} now`).first().waitFor({ timeout: 10_000 });
+    return (await leaders())[row] === to;
+  });
+  await click('End the drain…');
+  await click('End the drain');
+  await sees(log, 'Node 2 may lead again');
+
+  await third.kill();
+  await sees(page, 'Everything works, but no other node may fail');
+  await sees(page, /Node 3 has not answered since \d\d:\d\d. If node 1 or 2 restarts now/);
+  await sees(log, 'Node 3 does not answer');
+  assert.equal(await page.getByRole('button', { name: /^away/ }).count(), 4);
+  await page.emulateMedia({ colorScheme: 'dark' });
+  await isAccessible(page);
+  await click('How to bring node 3 back');
+  await sees(page, 'node.id = 3');
+  await click('Close', page.getByRole('dialog'));
+  await click('Drain…', head(2));
+  await click('Drain');
+  await sees(page.getByRole('alert'), 'majority');
+  await click('Cancel');
+
+  await second.kill();
+  await sees(page, /^Nothing can be written$/);
+  await first.kill();
+  await sees(page, 'This is the last picture');
+  assert.equal(await page.locator('tbody tr').count(), 4);
+  await Promise.all([first, second, third].map(it => it.start()));
+  await sees(page, 'Any one node may fail or restart');
+  await sees(log, 'Node 3 answers again');
+});
