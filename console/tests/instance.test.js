@@ -56,7 +56,7 @@ function hang(...keys) {
       await server.post(`/v1/jobs/${key}/fail`, {
         attempt,
         message: 'the cost centre is not a number',
-        retry_after_ms: 0,
+        backoff_ms: 0,
       });
     }
     return (await Promise.all(keys.map(standing))).every(it => it.incidents.length);
@@ -205,4 +205,46 @@ test('a call leads to the called instance and back; an unknown key says so', asy
   await isDrawn(page, 'call', 'current');
   await page.goto(`/operate/instances/${BigInt(key) + (1000n << 20n)}`);
   await sees(page, 'There is no such');
+});
+
+test('fingers move and zoom the diagram', async it => {
+  const page = await open(it, await start(), { width: 390 });
+  await isDrawn(page, 'manager-review', 'current');
+  const [touch, frame] = [await page.context().newCDPSession(page), await page.locator('.dia').boundingBox()];
+  const box = () => shape(page, 'fork').boundingBox();
+  const fingers = async (from, to) => {
+    for (const [type, xs] of [
+      ['touchStart', from],
+      ['touchMove', to],
+      ['touchEnd', []],
+    ]) {
+      await touch.send('Input.dispatchTouchEvent', {
+        type,
+        touchPoints: xs.map((x, id) => ({ id, x, y: frame.y + 100 })),
+      });
+    }
+  };
+  const before = await box();
+  await fingers([250], [150]);
+  await until('it has moved', async () => Math.abs((await box()).x - before.x + 100) < 2);
+  await fingers([150, 200], [150, 250]);
+  await until('it has grown', async () => (await box()).width > before.width * 1.8);
+});
+
+test('who may only see gets no acts, here and among the definitions', async it => {
+  const [guarded] = await cluster(1, { signsIn: true });
+  const password = 'a long enough password';
+  await guarded.deploy(CALLER);
+  await guarded.call('PUT', '/v1/roles/watchers', { rights: ['see:called'], people: ['val'] });
+  await guarded.call('PUT', '/v1/users/val', { password });
+  const { instance_key } = await guarded.post('/v1/instances', { definition_key: 'called' });
+  const page = await guarded.open(it, `/operate/instances/${instance_key}`);
+  await page.getByLabel('Name').fill('val');
+  await page.getByLabel('Password').fill(password);
+  await button(page, 'Sign in').click();
+  await isDrawn(page, 'look', 'current');
+  assert.equal(await page.getByRole('button', { name: /…|More/ }).count(), 0);
+  await page.getByRole('link', { name: 'called' }).click();
+  await isDrawn(page, 'look', 'plain');
+  assert.equal(await page.getByRole('button', { name: /Deploy|Drop/ }).count(), 0);
 });

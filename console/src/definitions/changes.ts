@@ -1,6 +1,6 @@
 // What differs between two versions of a process or decision. Where shapes stand does not count.
 
-import { all, isLine, isNode, nameOrId, parse } from '../diagram/model';
+import { all, isLine, isNode, parse, titleOf } from '../diagram/model';
 
 export interface Change {
   id: string;
@@ -41,12 +41,6 @@ function elementsOf(xml: string, id: string) {
   return new Map((whole ? [whole, ...all(whole, '*').filter(isPart)] : []).map(it => [it.id, it]));
 }
 
-function titleOf(element: Element, elements: Map<string, Element>) {
-  if (!isLine(element)) return nameOrId(element);
-  const ends = ['sourceRef', 'targetRef'].map(it => element.getAttribute(it) ?? '');
-  return ends.map(id => (elements.has(id) ? nameOrId(elements.get(id)!) : id)).join(' → ');
-}
-
 function differences(before: Element, after: Element): Change['settings'] {
   const [old, now] = [before, after].map(it =>
     settingsOf(it).set('kind', it.localName).set('in', it.parentElement!.id),
@@ -61,9 +55,9 @@ export function changesBetween(before: string, after: string, id: string): Chang
   const [old, now] = [before, after].map(it => elementsOf(it, id));
   return [...new Set([...now.keys(), ...old.keys()])].flatMap((id): Change[] => {
     const [was, is] = [old.get(id), now.get(id)];
-    if (!was) return [{ id, kind: 'added', name: titleOf(is!, now), settings: [] }];
-    if (!is) return [{ id, kind: 'removed', name: titleOf(was, old), settings: [] }];
+    if (!was) return [{ id, kind: 'added', name: titleOf(is!), settings: [] }];
+    if (!is) return [{ id, kind: 'removed', name: titleOf(was), settings: [] }];
     const settings = differences(was, is);
-    return settings.length ? [{ id, kind: 'changed', name: titleOf(is, now), settings }] : [];
+    return settings.length ? [{ id, kind: 'changed', name: titleOf(is), settings }] : [];
   });
 }

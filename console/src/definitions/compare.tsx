@@ -22,7 +22,8 @@ function markOf({ id, kind, name, settings }: Change, at: number): Mark {
   const words = (
     <>
       <p>
-        <span class="q">{KINDS[kind][0]}</span> <span class="strong">{name}</span>
+        <span class="q">{KINDS[kind][0]}</span> <span class="strong">{name}</span>{' '}
+        {kind !== 'changed' && name !== id && <span class="mono q">{id}</span>}
       </p>
       {settings.map(([setting, before, after]) => (
         <p class="mono">
@@ -42,22 +43,24 @@ export function Compare({ of, before, after }: { of: Named; before: Side; after:
   );
   const choice = useChoice(marks);
   return (
-    <>
-      {[before, after].map(({ label, xml }) => (
-        <div class="half">
-          <span class="tag">{label}</span>
-          <Picture {...{ xml, of, label, marks }} {...choice} />
-        </div>
-      ))}
-      {!marks.length && (
-        <Note>
-          {t(
-            'Both do the same. Only the drawing or other parts of the file may differ.',
-            '两者的行为相同，只有图形或文件的其他部分可能不同。',
-          )}
-        </Note>
-      )}
+    <div class="compared">
+      <div>
+        {[before, after].map(({ label, xml }) => (
+          <div class="half">
+            <span class="tag">{label}</span>
+            <Picture {...{ xml, of, label, marks }} {...choice} />
+          </div>
+        ))}
+        {!marks.length && (
+          <Note>
+            {t(
+              'Both do the same. Only the drawing or other parts of the file may differ.',
+              '两者的行为相同，只有图形或文件的其他部分可能不同。',
+            )}
+          </Note>
+        )}
+      </div>
       <Cards marks={marks} label={t('Changes', '差异')} {...choice} />
-    </>
+    </div>
   );
 }

@@ -4,7 +4,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { ownChanges, send, type Problem, type Schema } from '../api/client';
 import { explain } from '../api/explain';
 import { useLoad } from '../api/live';
-import { all, isLine, isNode, nameOrId, parse, processOf } from '../diagram/model';
+import { all, isLine, isNode, parse, processOf, titleOf } from '../diagram/model';
 import { toast, toastProblem } from '../kit/dialog';
 import { Icon } from '../kit/icons';
 import { capOf, useKeys } from '../kit/keys';
@@ -61,7 +61,12 @@ function findingsOf(reply?: DeployReply, problem?: Problem) {
 }
 
 const isError = (it: Finding) => it.severity === 'error';
-const sentence = (words: string) => words.replace(/^[a-z]+\b(?![=:])/, it => it[0].toUpperCase() + it.slice(1));
+
+/** The server's words with a capital, and code in its own font. */
+function sentence(words: string) {
+  const parts = words.replace(/^[a-z]+(?= )/, it => it[0].toUpperCase() + it.slice(1)).split(/`([^`]*)`/);
+  return parts.map((it, at) => (at % 2 ? <code class="mono">{it}</code> : it));
+}
 
 function marksOf(findings: Finding[], files: Dropped[]): Mark[] {
   const parsed = new Map(files.map(it => [it.name, parse(it.xml)]));
@@ -69,7 +74,7 @@ function marksOf(findings: Finding[], files: Dropped[]): Mark[] {
     // A timer or a field has no shape, but the node around it has.
     let shape: Element | null | undefined = parsed.get(it.resource)?.getElementById(it.element ?? '');
     while (shape && !isNode(shape) && !isLine(shape)) shape = shape.parentElement;
-    const place = [files.length > 1 && it.resource, shape ? nameOrId(shape) : it.element, `${it.line}:${it.column}`];
+    const place = [files.length > 1 && it.resource, shape ? titleOf(shape) : it.element, `${it.line}:${it.column}`];
     const words = (
       <>
         <p class="strong">{sentence(it.message)}</p>

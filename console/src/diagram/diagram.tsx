@@ -53,7 +53,7 @@ function useViewer(xml: string, process?: string) {
     let viewer: Viewer | undefined;
     let isOver = false;
     const sizes = new ResizeObserver(() => viewer!.resized());
-    const onView = (transform: string) => layer.current?.style.setProperty('transform', transform);
+    const onView = (style: string) => layer.current && (layer.current.style.cssText = style);
     const draw = async () => {
       const code = await import('./viewer').catch(() => null);
       if (isOver) return;

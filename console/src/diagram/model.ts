@@ -14,6 +14,14 @@ export const isNode = (it: Element) =>
 
 export const nameOrId = (it: Element) => it.getAttribute('name') || it.id;
 
+/** The name of a node. A line is called after its ends. */
+export function titleOf(element: Element) {
+  const ends = ['sourceRef', 'targetRef'].map(it =>
+    element.ownerDocument.getElementById(element.getAttribute(it) ?? ''),
+  );
+  return isLine(element) ? ends.map(it => (it ? nameOrId(it) : '?')).join(' → ') : nameOrId(element);
+}
+
 /** The process with this id, else the first one that runs. */
 export function processOf(file: Document, id?: string): Element | undefined {
   const processes = all(file, 'process');

@@ -45,8 +45,8 @@ export class Viewer {
   private isMoved = false;
   private focus?: string;
 
-  /** `onView` gets the CSS transform from the drawing to the frame; `onPlane` is called when a sub-process is entered or left. */
-  constructor(container: HTMLElement, onView: (transform: string) => void, onPlane: () => void) {
+  /** `onView` gets the style that lays something over the drawing; `onPlane` is called when a sub-process is entered or left. */
+  constructor(container: HTMLElement, onView: (style: string) => void, onPlane: () => void) {
     const fontFamily = getComputedStyle(container).fontFamily;
     this.viewer = new NavigatedViewer({
       container,
@@ -63,7 +63,7 @@ export class Viewer {
     this.viewer.on('canvas.viewbox.changed', () => {
       const { x, y, scale } = this.canvas.viewbox();
       this.isMoved = true;
-      onView(`scale(${scale}) translate(${-x}px, ${-y}px)`);
+      onView(`--scale: ${scale}; transform: scale(${scale}) translate(${-x}px, ${-y}px)`);
     });
     this.viewer.on('root.set', 500, () => (this.fit(), onPlane()));
   }

@@ -61,7 +61,7 @@ function Family({ seen: { standing, facts } }: { seen: Seen }) {
         )}
         {called.slice(-SHOWN_MAX).map(it => (
           <>
-            <dt class="cut">{it.node_name ?? it.node}</dt>
+            <dt>{it.node_name ?? it.node}</dt>
             <dd>
               <InstanceLink to={it.related_key!} />
             </dd>
@@ -97,9 +97,7 @@ export function Now({ seen }: { seen: Seen }) {
           <dl class="facts">
             {standing.current_nodes.slice(0, SHOWN_MAX).map(it => (
               <>
-                <dt class="cut" title={it.name ?? it.node}>
-                  {it.name ?? it.node}
-                </dt>
+                <dt>{it.name ?? it.node}</dt>
                 <dd>{waitWords(it)}</dd>
               </>
             ))}

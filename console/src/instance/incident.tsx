@@ -9,7 +9,7 @@ import { closeDialog, Dialog, openDialog, toast, toastProblem } from '../kit/dia
 import { Icon } from '../kit/icons';
 import { useKeys } from '../kit/keys';
 import { Note, Refusal } from '../kit/parts';
-import { clockWithSeconds, count, duration, number, since, t } from '../words';
+import { clockWithSeconds, count, duration, joined, number, since, t } from '../words';
 import { attemptsOf, type Seen } from './facts';
 import { NOT_RIGHT, useChanges, useFresh, type Instance } from './variables';
 
@@ -25,10 +25,29 @@ async function mend({ key }: Incident, how: { variables?: Variables; skip?: bool
   return results.at(0);
 }
 
-function tell(result?: Schema['OrderResult']) {
+/** An order says in one English line where the instance stands, and whether the step has failed again. */
+const newFailure = (result: Schema['OrderResult']) => /; has an incident at \S+: (.*)/s.exec(result.message)?.[1];
+
+function Afterwards({ result, standing }: { result: Schema['OrderResult']; standing: Schema['Standing'] }) {
+  const failure = newFailure(result);
+  if (failure)
+    return (
+      <Note tone="ga" icon="alert">
+        {t('It would hang again: ', '仍会出现异常：')}
+        {failure}
+      </Note>
+    );
+  const ids = /^stands at ([^;]+)$/.exec(result.message)?.[1].split(', ');
+  const names = ids && joined(ids.map(it => definitionOf(standing)?.nameOf(it) ?? it));
+  return <p class="q">{names ? t(`Then it waits at: ${names}.`, `之后停在：${names}。`) : result.message}</p>;
+}
+
+function tell(result?: Schema['OrderResult'], done = t('It is tried again.', '已重试。')) {
   if (!result || result.refusal === 'INCIDENT_NOT_OPEN') toast({ words: MENDED_BEFORE });
   else if (result.refusal) toast({ words: result.message, isBad: true });
-  else toast({ words: t('It is tried again.', '已重试。') });
+  else if (newFailure(result))
+    toast({ words: t('It hangs again: ', '再次出现异常：') + newFailure(result), isBad: true });
+  else toast({ words: done });
 }
 
 function ChangeAndTry({ opened, incident }: { opened: Instance; incident: Incident }) {
@@ -44,7 +63,10 @@ function ChangeAndTry({ opened, incident }: { opened: Instance; incident: Incide
     event.preventDefault();
     setBusy(true);
     try {
-      tell(await mend(incident, { variables: changes!, skip }));
+      tell(
+        await mend(incident, { variables: changes!, skip }),
+        skip ? t('The step is left out.', '已跳过。') : undefined,
+      );
       closeDialog();
     } catch (error) {
       setProblem(problemOf(error));
@@ -72,7 +94,7 @@ function ChangeAndTry({ opened, incident }: { opened: Instance; incident: Incide
             {result && !result.refusal && (
               <div>
                 <h3>{skip ? t('The step is left out', '跳过这一步') : t('The step is tried again', '重试这一步')}</h3>
-                <p class="q">{result.message}</p>
+                <Afterwards result={result} standing={opened.standing} />
               </div>
             )}
             <Refusal problem={problem ?? dry.problem} withCode />

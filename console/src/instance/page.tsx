@@ -43,11 +43,13 @@ function Head({ seen, parts }: { seen: Seen; parts: Parts }) {
       <h1 class="cut">{titleOf(seen)}</h1>
       <span class={`tag ${tone}`}>{state}</span>
       <span class="f cut grow">{about.join(' · ')}</span>
-      <a class="btn bare" href={`/instances/${instance_key}`}>
-        <Icon name="eye" />
-        {t('As approval', '审批视图')}
-      </a>
-      {may('administer', definition_key) && <Acts instance={seen} parts={parts} />}
+      <div class="btns">
+        <a class="btn bare" href={`/instances/${instance_key}`}>
+          <Icon name="eye" />
+          {t('As approval', '审批视图')}
+        </a>
+        {may('administer', definition_key) && <Acts instance={seen} parts={parts} />}
+      </div>
     </header>
   );
 }
