@@ -28,7 +28,12 @@ test('the page says what works, moves leaders, and keeps its last picture', asyn
     await page.keyboard.press('Escape');
     const partition = (await leaders()).indexOf(1);
     const [row, to] = partition < 0 ? [0, 1] : [partition, 3];
-    await page.locator('tbody tr').nth(row).getByRole('button').nth(to - 1).press('Enter');
+    await page
+      .locator('tbody tr')
+      .nth(row)
+      .getByRole('button')
+      .nth(to - 1)
+      .press('Enter');
     await page.getByRole('button', { name: `Hand over to node ${to}` }).click({ timeout: 3000 });
     await page.getByText(`Node ${to} leads partition ${row} now`).first().waitFor({ timeout: 10_000 });
     return (await leaders())[row] === to;

@@ -31,7 +31,8 @@ async function started(key, xml, all) {
   return keys;
 }
 
-const open = (t, list, q, options) => server.open(t, `/operate/${list}?${new URLSearchParams({ q })}`, { user: 'root', ...options });
+const open = (t, list, q, options) =>
+  server.open(t, `/operate/${list}?${new URLSearchParams({ q })}`, { user: 'root', ...options });
 const found = async (list, query) => (await server.get(`/v1/${list}?${query}`))[list];
 const click = (within, name) => within.getByRole('button', { name, exact: true }).click();
 const tick = (page, name) => page.getByRole('checkbox', { name, exact: true }).check();
@@ -47,7 +48,11 @@ async function failAll(job_type, most, messageOf) {
 }
 
 test('words find instances, and a view and a file keep them', async t => {
-  const bills = [['=1+1', 5000], ['东莞, "验厂"', 2000], ['Pens', 10]].map(([subject, amount]) => ({ subject, amount, clerk: 'bob' }));
+  const bills = [
+    ['=1+1', 5000],
+    ['东莞, "验厂"', 2000],
+    ['Pens', 10],
+  ].map(([subject, amount]) => ({ subject, amount, clerk: 'bob' }));
   const keys = await started('bill', model('bill', TASK), bills);
   const page = await open(t, 'instances', '');
   const search = async words => (await page.getByLabel('Search').fill(words), page.keyboard.press('Enter'));
@@ -76,7 +81,11 @@ test('words find instances, and a view and a file keep them', async t => {
   assert.equal(await page.getByText('bill-2').count(), 0);
   await click(page, 'Large');
   await sees(page, 'bill-2');
-  await server.post('/v1/instances', { definition_key: 'bill', business_key: 'live', variables: { amount: 1500, clerk: 'bob' } });
+  await server.post('/v1/instances', {
+    definition_key: 'bill',
+    business_key: 'live',
+    variables: { amount: 1500, clerk: 'bob' },
+  });
   await page.getByRole('link', { name: 'live', exact: true }).waitFor();
   for (const key of ['j', 'j', 'Enter']) await page.keyboard.press(key);
   await page.waitForURL(`**/operate/instances/${keys[1]}`);
@@ -84,7 +93,9 @@ test('words find instances, and a view and a file keep them', async t => {
 
 test('incidents of one cause are tried again, and those that fail again are selected', async t => {
   await started('scan', model('scan', job('scan')), Array(13).fill({ subject: 'Receipts' }));
-  await failAll('scan', 13, it => (it.business_key === 'scan-1' ? 'the receipt has no date' : `502 from host ${it.key}`));
+  await failAll('scan', 13, it =>
+    it.business_key === 'scan-1' ? 'the receipt has no date' : `502 from host ${it.key}`,
+  );
   const page = await open(t, 'incidents', 'process:scan', { theme: 'dark' });
   await sees(page, '2 more');
   await page.getByLabel('Select all of this cause').first().check();
@@ -95,7 +106,10 @@ test('incidents of one cause are tried again, and those that fail again are sele
   assert.equal((await found('incidents', 'definition_key=scan')).length, 13);
   await click(page, 'Try again');
   await sees(page, '12 tried again');
-  assert.deepEqual((await found('incidents', 'definition_key=scan')).map(it => it.business_key), ['scan-1']);
+  assert.deepEqual(
+    (await found('incidents', 'definition_key=scan')).map(it => it.business_key),
+    ['scan-1'],
+  );
 
   await failAll('scan', 2, () => 'still down');
   await sees(page, '10 done, 2 failed again');
@@ -124,7 +138,10 @@ test('data mends chosen incidents, though somebody was quicker with one', async 
   await server.post(`/v1/incidents/${quick.key}/resolve`, { variables: { clerk: 'eve' } });
   await click(page, 'Change data and try');
   await sees(page, '1 done, 1 done before');
-  assert.deepEqual((await found('tasks', 'definition_key=lost')).map(it => `${it.business_key} ${it.assignee}`).sort(), ['lost-2 bob', 'lost-3 eve']);
+  assert.deepEqual(
+    (await found('tasks', 'definition_key=lost')).map(it => `${it.business_key} ${it.assignee}`).sort(),
+    ['lost-2 bob', 'lost-3 eve'],
+  );
 });
 
 test('all found are suspended by an order, but not what began since; one is ended', async t => {
@@ -158,13 +175,21 @@ test('a dispatch is skipped', async t => {
 
 test('a report has the time of each step and person, and what is overdue', async t => {
   const late = TASK.replace('/>', ' quorate:dueDate="2020-01-01T00:00:00Z"/>');
-  const keys = await started('slow', model('slow', late), ['bob', 'bob', 'eve'].map(clerk => ({ subject: `For ${clerk}`, clerk })));
-  for (const key of keys.slice(0, 2)) await server.post(`/v1/instances/${key}/nodes/work/complete`, { operator: { user: 'bob' }, decision: 'approve' });
+  const keys = await started(
+    'slow',
+    model('slow', late),
+    ['bob', 'bob', 'eve'].map(clerk => ({ subject: `For ${clerk}`, clerk })),
+  );
+  for (const key of keys.slice(0, 2))
+    await server.post(`/v1/instances/${key}/nodes/work/complete`, { operator: { user: 'bob' }, decision: 'approve' });
   const page = await server.open(t, '/reports/slow', { user: 'root' });
   await sees(page, 'Check the bill takes longest');
   await sees(page.getByRole('region', { name: 'Overdue work' }), 'For eve');
   await isAccessible(page);
-  assert.match(await saved(page, 'CSV: Time and returns per step'), /\r\nCheck the bill,[\d.]+,[\d.]+,2,0,0,2,1,1\r\n$/);
+  assert.match(
+    await saved(page, 'CSV: Time and returns per step'),
+    /\r\nCheck the bill,[\d.]+,[\d.]+,2,0,0,2,1,1\r\n$/,
+  );
   assert.match(await saved(page, 'CSV: Time per person'), /\r\neve,,,0,0,0,0,1,1\r\n/);
   await page.emulateMedia({ colorScheme: 'dark' });
   await isAccessible(page);
@@ -183,24 +208,36 @@ async function taskMs(page, act) {
   await act();
   const { traceEvents } = JSON.parse(await browser.stopTracing());
   const threads = traceEvents.filter(it => it.args?.name === 'CrRendererMain').map(it => `${it.pid} ${it.tid}`);
-  return traceEvents.filter(it => it.name === 'RunTask' && it.tdur && threads.includes(`${it.pid} ${it.tid}`)).map(it => it.tdur / 1000);
+  return traceEvents
+    .filter(it => it.name === 'RunTask' && it.tdur && threads.includes(`${it.pid} ${it.tid}`))
+    .map(it => it.tdur / 1000);
 }
 
 test('10,000 rows scroll without a task of more than 50 ms', async t => {
-  const runs = '<multiInstanceLoopCharacteristics><loopCardinality>250</loopCardinality></multiInstanceLoopCharacteristics>';
+  const runs =
+    '<multiInstanceLoopCharacteristics><loopCardinality>250</loopCardinality></multiInstanceLoopCharacteristics>';
   const keys = await started('many', model('many', job('many', runs)), Array(40).fill({ subject: 'Many' }));
-  await until('all runs are open', async () => (await found('jobs', `instance_key=${keys.at(-1)}&page_size=1000`)).length === 250);
+  await until(
+    'all runs are open',
+    async () => (await found('jobs', `instance_key=${keys.at(-1)}&page_size=1000`)).length === 250,
+  );
   const page = await open(t, 'jobs', 'type:many');
   await sees(page, 'many-40');
   const scroll = async rows => {
-    const isAtEnd = () => rows.scrollHeight > 10_000 * 34 && rows.scrollTop + rows.clientHeight >= rows.scrollHeight - 1;
-    for (const end = Date.now() + 120_000; !isAtEnd() && Date.now() < end; rows.scrollTop += 4000) await new Promise(requestAnimationFrame);
+    const isAtEnd = () =>
+      rows.scrollHeight > 10_000 * 34 && rows.scrollTop + rows.clientHeight >= rows.scrollHeight - 1;
+    for (const end = Date.now() + 120_000; !isAtEnd() && Date.now() < end; rows.scrollTop += 4000)
+      await new Promise(requestAnimationFrame);
   };
-  const tasks = await taskMs(page, () => page.getByRole('region', { name: 'Jobs' }).evaluate(scroll));
+  const list = await page.getByRole('region', { name: 'Jobs' }).elementHandle();
+  const tasks = await taskMs(page, () => list.evaluate(scroll));
   await sees(page, /^many-1$/);
   await sees(page, '10,000');
   assert((await page.locator('.line').count()) < 100);
   t.diagnostic(`${tasks.length} tasks, the longest of ${Math.max(...tasks)} ms`);
   assert(tasks.length > 100);
-  assert.deepEqual(tasks.filter(it => it > 50), []);
+  assert.deepEqual(
+    tasks.filter(it => it > 50),
+    [],
+  );
 });

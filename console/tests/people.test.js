@@ -22,7 +22,14 @@ after(end);
 
 const click = (within, name) => within.getByRole('button', { name, exact: true }).click();
 const person = async id => (await server.get(`/v1/directory/people/${id}`)).person;
-const statusWith = async authorization => (await fetch(`${server.url}/v1/sessions`, { method: 'POST', headers: { authorization, 'x-requested-with': 'test' } })).status;
+const statusWith = async authorization =>
+  (
+    await fetch(`${server.url}/v1/sessions`, {
+      method: 'POST',
+      headers: { authorization, 'content-type': 'application/json' },
+      body: '{}',
+    })
+  ).status;
 
 async function signedIn(t, name, path, options) {
   const page = await server.open(t, path, options);
@@ -54,7 +61,10 @@ test('a person sets their own absence and notices, and nothing of others', async
   await sees(page.getByRole('region', { name: 'People' }), 'Eve Seller stands in');
   assert.deepEqual((await person('bob')).absences.map(it => it.substitute).sort(), ['ada', 'eve']);
   await page.getByLabel('New work: Mail').check();
-  await until('only new work is sent', async () => (await person('bob')).muted.join() === 'copy:mail,reminder:mail,result:mail,return:mail');
+  await until(
+    'only new work is sent',
+    async () => (await person('bob')).muted.join() === 'copy:mail,reminder:mail,result:mail,return:mail',
+  );
   await isAccessible(page);
   await page.goto('/access');
   await sees(page, 'needs the right manage-people or audit');
@@ -77,9 +87,15 @@ test('people, a file and the calendar are kept', async t => {
   await click(page, 'Save');
   await sees(page.getByRole('complementary'), 'board');
   const { name, department, title, groups } = await person('lin');
-  assert.deepEqual([name, department, title, groups.sort()], ['林一诺', 'sales', 'Set by another', ['board', 'clerks']]);
+  assert.deepEqual(
+    [name, department, title, groups.sort()],
+    ['林一诺', 'sales', 'Set by another', ['board', 'clerks']],
+  );
 
-  const file = text => page.getByLabel('JSON or CSV').setInputFiles({ name: 'staff.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });
+  const file = text =>
+    page
+      .getByLabel('JSON or CSV')
+      .setInputFiles({ name: 'staff.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });
   await click(page, 'Import…');
   await file('id,disabled\nmax,maybe\n');
   await click(page, 'Import');
@@ -92,7 +108,10 @@ test('people, a file and the calendar are kept', async t => {
   await sees(page, 'Person 999');
 
   await click(page, 'Calendar');
-  await page.getByRole('button', { name: /October \d+: working day/ }).first().click();
+  await page
+    .getByRole('button', { name: /October \d+: working day/ })
+    .first()
+    .click();
   await page.getByLabel('Time zone').fill('Asia/Nowhere');
   await click(page, 'Save');
   await sees(page.getByRole('alert'), 'Asia/Nowhere');
@@ -113,11 +132,14 @@ test('roles, tokens, passwords and sessions are kept, and the audit has it all',
   await isAccessible(page);
   await click(page, 'Save');
   await sees(page, 'start:travel');
-  assert.deepEqual((await server.get('/v1/roles')).roles.find(it => it.name === 'staff').rights.sort(), ['start:purchase', 'start:travel']);
+  assert.deepEqual((await server.get('/v1/roles')).roles.find(it => it.name === 'staff').rights.sort(), [
+    'start:purchase',
+    'start:travel',
+  ]);
   await click(page, 'Remove staff');
   await server.call('DELETE', '/v1/roles/staff');
   await click(page, 'Remove');
-  await sees(page.getByRole('alert'), 'staff');
+  await sees(page.getByRole('alert'), /no .*role/);
   await click(page, 'Cancel');
 
   await click(page, 'Tokens');

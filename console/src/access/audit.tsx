@@ -31,13 +31,31 @@ async function nearEnd() {
 /** The entries behind one number and up to another. A page may be shorter than it was asked for. */
 async function between(after: number, last: number) {
   const entries: Entry[] = [];
-  for (let page; after < last && (page = await read(after, Math.min(PAGE_ENTRIES, last - after))).length; after = page.at(-1)!.number) entries.push(...page);
+  for (
+    let page;
+    after < last && (page = await read(after, Math.min(PAGE_ENTRIES, last - after))).length;
+    after = page.at(-1)!.number
+  )
+    entries.push(...page);
   return entries;
 }
 
 const at = (it: Entry) => `${day(it.at)} ${clockWithSeconds(it.at)}`;
-const who = (it: Entry) => nameOf(it.user) + (it.acted_for ? t(` for ${nameOf(it.acted_for)}`, `代表${nameOf(it.acted_for)}`) : '');
-const result = ({ result }: Entry) => (result === 'OK' ? <span class="q">{t('Done', '成功')}</span> : result === 'ASKED' ? <span class="tag ga">{t('Outcome not recorded', '没有记录结果')}</span> : <span class="tag ci">{result}</span>);
+const who = (it: Entry) =>
+  nameOf(it.user) + (it.acted_for ? t(` for ${nameOf(it.acted_for)}`, `代表${nameOf(it.acted_for)}`) : '');
+function done(request: unknown) {
+  const { dry_run, act } = (request ?? {}) as { dry_run?: boolean; act?: { dry_run?: boolean } };
+  return dry_run || act?.dry_run ? t('Only tried out', '仅试运行') : t('Done', '成功');
+}
+
+const result = ({ result, request }: Entry) =>
+  result === 'OK' ? (
+    <span class="q">{done(request)}</span>
+  ) : result === 'ASKED' ? (
+    <span class="tag ga">{t('Outcome not recorded', '没有记录结果')}</span>
+  ) : (
+    <span class="tag ci">{result}</span>
+  );
 
 const COLUMNS: Column<Entry>[] = [
   { label: t('When', '时间'), width: 140, class: 'q', value: it => it.at, draw: at },
@@ -54,7 +72,8 @@ export function Audit() {
   const look = async () => {
     held.entries = held.entries.concat(await between(held.entries.at(-1)?.number ?? (await nearEnd()), Infinity));
     const before = (held.entries[0]?.number ?? 1) - 1;
-    if (held.wantsOlder) held.entries = (await between(Math.max(0, before - PAGE_ENTRIES), before)).concat(held.entries);
+    if (held.wantsOlder)
+      held.entries = (await between(Math.max(0, before - PAGE_ENTRIES), before)).concat(held.entries);
     held.wantsOlder &&= held.entries[0]?.number === before + 1 && before > 0;
     // An act has an entry before it is tried. That one is shown only if the other is missing.
     const ended = new Set(held.entries.filter(it => it.result !== 'ASKED').map(it => it.act));
@@ -63,24 +82,52 @@ export function Audit() {
   const loaded = useLoad(look, [], { everyMs: LOOK_MS });
   const first = held.entries[0];
   const older = first?.number > 1 ? () => ((held.wantsOlder = true), loaded.reload()) : undefined;
-  const says = older ? t(`Search and CSV cover what was read: everything since ${at(first)}.`, `查找和CSV只包含已读取的记录，即${at(first)}以来的。`) : t('Every change of rights, people and definitions, every act of an administrator, every sign-in.', '权限、人员和流程定义的变更，管理员的操作，以及每次登录。');
+  const says = older
+    ? t(
+        `Search and CSV cover what was read: everything since ${at(first)}.`,
+        `查找和CSV只包含已读取的记录，即${at(first)}以来的。`,
+      )
+    : t(
+        'Every change of rights, people and definitions, every act of an administrator, every sign-in.',
+        '权限、人员和流程定义的变更，管理员的操作，以及每次登录。',
+      );
   return (
-    <Listing of={loaded} columns={[...COLUMNS, DETAILS]} label={t('Audit', '审计')} says={says} empty={t('Nothing is recorded yet', '还没有记录')} onEnd={older}>
-      {older && <button class="btn" onClick={older}>{t('Read older ones', '读取更早的')}</button>}
-      <button class="btn" onClick={() => saveCsv('audit', COLUMNS, loaded.data ?? [])}>CSV</button>
+    <Listing
+      of={loaded}
+      columns={[...COLUMNS, DETAILS]}
+      label={t('Audit', '审计')}
+      says={says}
+      empty={t('Nothing is recorded yet', '还没有记录')}
+      onEnd={older}
+    >
+      {older && (
+        <button class="btn" onClick={older}>
+          {t('Read older ones', '读取更早的')}
+        </button>
+      )}
+      <button class="btn" onClick={() => saveCsv('audit', COLUMNS, loaded.data ?? [])}>
+        CSV
+      </button>
     </Listing>
   );
 }
 
 function Details({ entry }: { entry: Entry }) {
   return (
-    <Telling title={t(`Entry ${number(entry.number)}: ${entry.operation}`, `第${number(entry.number)}条：${entry.operation}`)}>
+    <Telling
+      title={t(`Entry ${number(entry.number)}: ${entry.operation}`, `第${number(entry.number)}条：${entry.operation}`)}
+    >
       <dl class="facts">
-        <dt>{t('When', '时间')}</dt><dd>{at(entry)}</dd>
-        <dt>{t('Who', '操作人')}</dt><dd>{who(entry)}</dd>
-        <dt>{t('Credentials', '凭据')}</dt><dd>{entry.credentials}</dd>
-        <dt>{t('Address', '地址')}</dt><dd>{entry.address}</dd>
-        <dt>{t('Result', '结果')}</dt><dd>{result(entry)}</dd>
+        <dt>{t('When', '时间')}</dt>
+        <dd>{at(entry)}</dd>
+        <dt>{t('Who', '操作人')}</dt>
+        <dd>{who(entry)}</dd>
+        <dt>{t('Credentials', '凭据')}</dt>
+        <dd>{entry.credentials}</dd>
+        <dt>{t('Address', '地址')}</dt>
+        <dd>{entry.address}</dd>
+        <dt>{t('Result', '结果')}</dt>
+        <dd>{result(entry)}</dd>
       </dl>
       {[entry.request, entry.effect].map(it => it != null && <pre class="verbatim">{JSON.stringify(it, null, 2)}</pre>)}
     </Telling>

@@ -25,14 +25,43 @@ interface Props<T> {
 export function Listing<T>({ of, columns, label, says, empty, onEnd, children }: Props<T>) {
   const [typed, setTyped] = useState('');
   const wanted = typed.trim().toLowerCase();
-  const rows = useMemo(() => of.data?.filter(row => !wanted || columns.some(it => String(it.value(row) ?? '').toLowerCase().includes(wanted))), [of.data, wanted]);
+  const rows = useMemo(
+    () =>
+      of.data?.filter(
+        row =>
+          !wanted ||
+          columns.some(it =>
+            String(it.value(row) ?? '')
+              .toLowerCase()
+              .includes(wanted),
+          ),
+      ),
+    [of.data, wanted],
+  );
   return (
     <>
-      <div class="bar"><span class="q grow cut" title={says}>{says}</span><Search value={typed} onInput={setTyped} label={t('Search', '查找')} />{children}</div>
+      <div class="bar">
+        <span class="q grow cut" title={says}>
+          {says}
+        </span>
+        <Search value={typed} onInput={setTyped} label={t('Search', '查找')} />
+        {children}
+      </div>
       <div class="cols">
-        {!rows ? <Waiting of={of} /> : rows.length ? (
-          <Rows rows={rows} heightOf={() => LINE_HEIGHT} draw={(row, at) => <Line key={at} columns={columns} row={row} />} head={<Line columns={columns} />} label={label} onEnd={wanted ? undefined : onEnd} />
-        ) : <Empty title={wanted ? t('Nothing is found', '没有找到') : empty} />}
+        {!rows ? (
+          <Waiting of={of} />
+        ) : rows.length ? (
+          <Rows
+            rows={rows}
+            heightOf={() => LINE_HEIGHT}
+            draw={(row, at) => <Line key={at} columns={columns} row={row} />}
+            head={<Line columns={columns} />}
+            label={label}
+            onEnd={wanted ? undefined : onEnd}
+          />
+        ) : (
+          <Empty title={wanted ? t('Nothing is found', '没有找到') : empty} />
+        )}
       </div>
     </>
   );
@@ -40,7 +69,17 @@ export function Listing<T>({ of, columns, label, says, empty, onEnd, children }:
 
 /** A button of a row that opens a dialog. */
 export function opener(words: string, name: string, dialog: Parameters<typeof openDialog>[0]) {
-  return <button class="btn bare sm" aria-label={`${words} ${name}`} onClick={() => openDialog(dialog)}>{words}…</button>;
+  return (
+    <button class="btn bare sm" aria-label={`${words} ${name}`} onClick={() => openDialog(dialog)}>
+      {words}…
+    </button>
+  );
 }
 
-export const actions = <T,>(draw: (row: T) => ComponentChildren, width = 150): Column<T> => ({ label: '', width, class: 'r acts', value: () => '', draw });
+export const actions = <T,>(draw: (row: T) => ComponentChildren, width = 150): Column<T> => ({
+  label: '',
+  width,
+  class: 'r acts',
+  value: () => '',
+  draw,
+});

@@ -23,13 +23,19 @@ export function Access({ id }: { id: string }) {
   useTitle(title);
   return (
     <div class="access">
-      <header class={`top ${session.value.rights ? '' : 'ruled'}`}><h1>{title}</h1></header>
-      {!session.value.rights ? <SignInOff /> : shown ? (
+      <header class={`top ${session.value.rights ? '' : 'ruled'}`}>
+        <h1>{title}</h1>
+      </header>
+      {!session.value.rights ? (
+        <SignInOff />
+      ) : shown ? (
         <>
           <Tabs tabs={tabs} at={shown.id} onChange={it => go(`/access/${it}`)} />
           <shown.Part />
         </>
-      ) : <Empty title={t('This page needs the right manage-people or audit', '本页需要manage-people或audit权限')} />}
+      ) : (
+        <Empty title={t('This page needs the right manage-people or audit', '本页需要manage-people或audit权限')} />
+      )}
     </div>
   );
 }
@@ -37,9 +43,18 @@ export function Access({ id }: { id: string }) {
 function SignInOff() {
   const steps = [
     [t('Make a root token.', '生成根令牌。'), '(umask 077; head -c 32 /dev/urandom | base64 > root.token)'],
-    [t('Name it in the configuration of every node, and restart all nodes together.', '把它写入每个节点的配置，然后同时重启所有节点。'), '[access]\nroot_token_file = "root.token"'],
     [
-      t('Give yourself a password and the first role. Then put the root token away.', '给自己设置密码和第一个角色，然后妥善保存根令牌。'),
+      t(
+        'Name it in the configuration of every node, and restart all nodes together.',
+        '把它写入每个节点的配置，然后同时重启所有节点。',
+      ),
+      '[access]\nroot_token_file = "root.token"',
+    ],
+    [
+      t(
+        'Give yourself a password and the first role. Then put the root token away.',
+        '给自己设置密码和第一个角色，然后妥善保存根令牌。',
+      ),
       `export QUORATE_TOKEN=$(cat root.token)\nquorate user password NAME\nquorate role set admins --person NAME \\\n  --may manage-people,audit,administer,deploy,start,operate`,
     ],
   ];
@@ -47,9 +62,23 @@ function SignInOff() {
     <div class="scroll grow" tabIndex={0} role="region" aria-label={t('How to turn sign-in on', '如何开启登录')}>
       <div class="asks">
         <h2>{t('Nobody signs in at this server', '这台服务器没有开启登录')}</h2>
-        <p class="q">{t('Everybody is whoever they say, and may do everything. That suits a trial on one machine. To turn sign-in on:', '任何人都可以自称任何身份，执行任何操作，只适合在本机试用。开启登录的方法：')}</p>
-        <ol class="told">{steps.map(([words, lines]) => <li>{words}<pre class="verbatim">{lines}</pre></li>)}</ol>
-        <p class="q">{t('TLS, OpenID Connect and LDAP are in docs/security.md.', 'TLS、OpenID Connect和LDAP见docs/security.md。')}</p>
+        <p class="q">
+          {t(
+            'Everybody is whoever they say, and may do everything. That suits a trial on one machine. To turn sign-in on:',
+            '任何人都可以自称任何身份，执行任何操作，只适合在本机试用。开启登录的方法：',
+          )}
+        </p>
+        <ol class="told">
+          {steps.map(([words, lines]) => (
+            <li>
+              {words}
+              <pre class="verbatim">{lines}</pre>
+            </li>
+          ))}
+        </ol>
+        <p class="q">
+          {t('TLS, OpenID Connect and LDAP are in docs/security.md.', 'TLS、OpenID Connect和LDAP见docs/security.md。')}
+        </p>
       </div>
     </div>
   );

@@ -13,29 +13,50 @@ const RIGHTS = {
   work: t('Do jobs of every type', '执行各类作业'),
   publish: t('Send messages and signals, set variables', '发送消息和信号，设置变量'),
   operate: t('Watch the cluster and move its leaders', '查看集群，移交主节点'),
-  'manage-people': t('Keep people and rights, and so get every right', '管理人员和权限，因此可获得任何权限'),
+  'manage-people': t('Keep people, and give any right', '管理人员和权限，因此可获得任何权限'),
   audit: t('Read the audit', '查看审计记录'),
 };
 /** These can be given for single processes. */
 const NARROW = Object.keys(RIGHTS).slice(0, 5);
 
 export function Rights({ of }: { of: string[] }) {
-  return <span class="tags">{of.map(it => <span class="tag" title={RIGHTS[it.split(':')[0] as keyof typeof RIGHTS]}>{it}</span>)}</span>;
+  return (
+    <span class="tags" title={of.join(' ')}>
+      {of.map(it => (
+        <span class="tag">{it}</span>
+      ))}
+    </span>
+  );
 }
 
 export function RightFields({ given = [] }: { given?: string[] }) {
   const [chosen, setChosen] = useState(given.map(it => it.split(':')[0]));
-  const processes = (right: string) => (given.includes(right) ? [] : given.filter(it => it.startsWith(`${right}:`)).map(it => it.slice(right.length + 1)));
+  const processes = (right: string) =>
+    given.includes(right) ? [] : given.filter(it => it.startsWith(`${right}:`)).map(it => it.slice(right.length + 1));
   return (
     <div class="rights" role="group" aria-label={t('Rights', '权限')}>
       {Object.entries(RIGHTS).map(([right, words]) => (
         <div>
           <label class="ticked">
-            <input type="checkbox" name="right" value={right} checked={chosen.includes(right)} onChange={it => setChosen(it.currentTarget.checked ? [...chosen, right] : chosen.filter(other => other !== right))} />
+            <input
+              type="checkbox"
+              name="right"
+              value={right}
+              checked={chosen.includes(right)}
+              onChange={it =>
+                setChosen(it.currentTarget.checked ? [...chosen, right] : chosen.filter(other => other !== right))
+              }
+            />
             <b class="mono">{right}</b> <span class="q">{words}</span>
           </label>
           {chosen.includes(right) && NARROW.includes(right) && (
-            <input class="in" name={right} defaultValue={processes(right).join(', ')} aria-label={t(`${right}: only these processes`, `${right}：仅限这些流程`)} placeholder={t('All processes, or their keys with commas', '全部流程，或填写流程标识，用逗号分隔')} />
+            <input
+              class="in"
+              name={right}
+              defaultValue={processes(right).join(', ')}
+              aria-label={t(`${right}: only these processes`, `${right}：仅限这些流程`)}
+              placeholder={t('All processes, or their keys with commas', '全部流程，或填写流程标识，用逗号分隔')}
+            />
           )}
         </div>
       ))}

@@ -14,14 +14,23 @@ export interface Advice {
 
 const DISK_USED_MAX = 90;
 const CLOCK_MS_MAX = 5000;
-const WAIT = t('`quorate cluster wait --caught-up` returns once it votes again.', '`quorate cluster wait --caught-up`会在它重新参与投票后返回。');
+const WAIT = t(
+  '`quorate cluster wait --caught-up` returns once it votes again.',
+  '`quorate cluster wait --caught-up`会在它重新参与投票后返回。',
+);
 
 export const UPGRADE: Advice = {
   title: t('How to restart or upgrade', '如何重启或升级'),
   steps: [
-    t('Begin only while this page says that a node may fail. A single node is simply away for a moment.', '只在本页显示允许节点故障时开始。单节点则会短暂中断。'),
+    t(
+      'Begin only while this page says that a node may fail. A single node is simply away for a moment.',
+      '只在本页显示允许节点故障时开始。单节点则会短暂中断。',
+    ),
     t('Drain one node, so that it leads nothing.', '排空一个节点，使它不再主导任何分区。'),
-    t('Stop it with SIGTERM, and start it again, with the new program if there is one. This ends the drain.', '用SIGTERM停止它，再启动（升级时用新程序）。重启后排空自动结束。'),
+    t(
+      'Stop it with SIGTERM, and start it again, with the new program if there is one. This ends the drain.',
+      '用SIGTERM停止它，再启动（升级时用新程序）。重启后排空自动结束。',
+    ),
     WAIT,
     t('Go on with the next node.', '继续处理下一个节点。'),
   ],
@@ -32,19 +41,34 @@ export const BACKUP: Advice = {
   steps: [
     t('Stop one node. If the others are a majority, they go on.', '停止一个节点。只要其余节点过半，服务不受影响。'),
     t('Copy its whole data folder, and start it again.', '复制它的整个数据目录，再启动它。'),
-    t('Use the copy only if all nodes are lost: put it back on its node, leave the other folders empty, and start every node once with `--accept-loss`. Everything after the copy is lost.', '只有全部节点都丢失时才使用备份：把它放回原节点，其他节点用空目录，每个节点加`--accept-loss`启动一次。备份之后的内容都会丢失。'),
+    t(
+      'Use the copy only if all nodes are lost: put it back on its node, leave the other folders empty, and start every node once with `--accept-loss`. Everything after the copy is lost.',
+      '只有全部节点都丢失时才使用备份：把它放回原节点，其他节点用空目录，每个节点加`--accept-loss`启动一次。备份之后的内容都会丢失。',
+    ),
   ],
 };
 
 function bringBack({ node_id: id, peer_addr: address }: Node, hasMajority: boolean): Advice {
-  const replace = t(`If its disk is lost, start it with an empty data folder, \`node.id = ${id}\` and its old address. Never put an old copy of the folder back.`, `如果磁盘已丢失，用空的数据目录、\`node.id = ${id}\`和原地址启动。不要放回旧的目录副本。`);
-  const lastResort = t('Only if most disks are lost for good: start a majority of the nodes once with `--accept-loss`, those with the most data. Whatever they lack is lost. Then start the others with empty folders.', '只有多数磁盘永久丢失时：选数据最多的过半节点，加`--accept-loss`启动一次，它们没有的内容将丢失。再用空目录启动其余节点。');
+  const replace = t(
+    `If its disk is lost, start it with an empty data folder, \`node.id = ${id}\` and its old address. Never put an old copy of the folder back.`,
+    `如果磁盘已丢失，用空的数据目录、\`node.id = ${id}\`和原地址启动。不要放回旧的目录副本。`,
+  );
+  const lastResort = t(
+    'Only if most disks are lost for good: start a majority of the nodes once with `--accept-loss`, those with the most data. Whatever they lack is lost. Then start the others with empty folders.',
+    '只有多数磁盘永久丢失时：选数据最多的过半节点，加`--accept-loss`启动一次，它们没有的内容将丢失。再用空目录启动其余节点。',
+  );
   return {
     title: t(`How to bring node ${id} back`, `如何恢复节点${id}`),
     steps: [
       t('Do not stop or restart any other node meanwhile.', '在此期间不要停止或重启其他节点。'),
-      t(`If its program runs, see that the others can reach \`${address}\`.`, `如果程序还在运行，检查其他节点能否连上\`${address}\`。`),
-      t('If not, the end of its log says why. Mend that, and start it with its data folder: `quorate server --config FILE`.', '如果已经退出，日志末尾写有原因。排除后用原数据目录启动：`quorate server --config FILE`。'),
+      t(
+        `If its program runs, see that the others can reach \`${address}\`.`,
+        `如果程序还在运行，检查其他节点能否连上\`${address}\`。`,
+      ),
+      t(
+        'If not, the end of its log says why. Mend that, and start it with its data folder: `quorate server --config FILE`.',
+        '如果已经退出，日志末尾写有原因。排除后用原数据目录启动：`quorate server --config FILE`。',
+      ),
       hasMajority ? replace : lastResort,
       WAIT,
     ],
@@ -52,26 +76,45 @@ function bringBack({ node_id: id, peer_addr: address }: Node, hasMajority: boole
 }
 
 function ailments(status: Status, node: Node): (Advice | false)[] {
-  const [id, used, seconds] = [node.node_id, diskUsed(node) ?? 0, Math.round(Math.abs(node.clock_ahead_ms ?? 0) / 1000)];
+  const [id, used, seconds] = [
+    node.node_id,
+    diskUsed(node) ?? 0,
+    Math.round(Math.abs(node.clock_ahead_ms ?? 0) / 1000),
+  ];
   return [
     used >= DISK_USED_MAX && {
       sign: t(`The disk of node ${id} is ${used}% full.`, `节点${id}的磁盘已用${used}%。`),
       title: t('How to make room', '如何腾出空间'),
       steps: [
-        t('Free space, or use a larger disk. Below `limits.disk_free_bytes_min` a leader refuses writes; they work again by themselves.', '清理空间或换更大的磁盘。剩余空间低于`limits.disk_free_bytes_min`时主节点拒绝写入，空间恢复后自动继续。'),
+        t(
+          'Free space, or use a larger disk. Below `limits.disk_free_bytes_min` a leader refuses writes; they work again by themselves.',
+          '清理空间或换更大的磁盘。剩余空间低于`limits.disk_free_bytes_min`时主节点拒绝写入，空间恢复后自动继续。',
+        ),
         t('Keep as much room free as the folder `state` takes.', '剩余空间应不少于`state`目录的大小。'),
-        t('`retention.keep_finished` removes finished instances after a time.', '`retention.keep_finished`可以定期删除已结束的实例。'),
+        t(
+          '`retention.keep_finished` removes finished instances after a time.',
+          '`retention.keep_finished`可以定期删除已结束的实例。',
+        ),
       ],
     },
     Math.abs(node.clock_ahead_ms ?? 0) > CLOCK_MS_MAX && {
       sign: t(`The clock of node ${id} is ${seconds} s off.`, `节点${id}的时钟偏差${seconds}秒。`),
       title: t('How to set the clock', '如何校准时钟'),
-      steps: [t('Set it by NTP. Meanwhile the node uses the time of the cluster.', '用NTP校准。在此期间节点使用集群时间。'), t('The node believes the new time after ten minutes.', '节点在10分钟后采用新的时间。')],
+      steps: [
+        t('Set it by NTP. Meanwhile the node uses the time of the cluster.', '用NTP校准。在此期间节点使用集群时间。'),
+        t('The node believes the new time after ten minutes.', '节点在10分钟后采用新的时间。'),
+      ],
     },
     status.partitions.some(it => roleOf(status, it, node) === 'lags') && {
       sign: t(`Node ${id} lags behind.`, `节点${id}落后于主节点。`),
       title: t('If it never catches up', '如果一直追不上'),
-      steps: [t('Look whether its disk or its link is too slow.', '检查它的磁盘或网络是否太慢。'), t('If snapshots time out, raise `raft.snapshot_chunk_timeout_ms`.', '如果快照传输超时，调大`raft.snapshot_chunk_timeout_ms`。')],
+      steps: [
+        t('Look whether its disk or its link is too slow.', '检查它的磁盘或网络是否太慢。'),
+        t(
+          'If snapshots time out, raise `raft.snapshot_chunk_timeout_ms`.',
+          '如果快照传输超时，调大`raft.snapshot_chunk_timeout_ms`。',
+        ),
+      ],
     },
   ];
 }
@@ -79,7 +122,10 @@ function ailments(status: Status, node: Node): (Advice | false)[] {
 export function adviceFor(status: Status): Advice[] {
   const answering = status.nodes.filter(it => it.reachable);
   const older = answering.filter(it => it.version && it.version !== status.version).map(it => it.node_id);
-  const mixed = t(`Not all nodes run ${status.version}: see node ${listed(older)}.`, `节点${listed(older)}的版本不是${status.version}。`);
+  const mixed = t(
+    `Not all nodes run ${status.version}: see node ${listed(older)}.`,
+    `节点${listed(older)}的版本不是${status.version}。`,
+  );
   return [
     ...status.nodes.filter(it => !it.reachable).map(it => bringBack(it, answering.length >= majority(status))),
     ...answering.flatMap(it => ailments(status, it)),
@@ -90,7 +136,11 @@ export function adviceFor(status: Status): Advice[] {
 export function Steps({ title, steps }: Advice) {
   return (
     <Telling title={title}>
-      <ol class="told">{steps.map(step => <li>{step.split('`').map((part, at) => (at % 2 ? <code class="mono">{part}</code> : part))}</li>)}</ol>
+      <ol class="told">
+        {steps.map(step => (
+          <li>{step.split('`').map((part, at) => (at % 2 ? <code class="mono">{part}</code> : part))}</li>
+        ))}
+      </ol>
     </Telling>
   );
 }

@@ -7,7 +7,17 @@ import { useKeys, type Key } from '../kit/keys';
 import { Quorum } from '../kit/parts';
 import { count, duration, number, since, t } from '../words';
 import { Drain, Replica, ROLES } from './moves';
-import { diskUsed, ledBy, majority, nodeName, replicaOf, roleOf, type Node, type Partition, type Status } from './reading';
+import {
+  diskUsed,
+  ledBy,
+  majority,
+  nodeName,
+  replicaOf,
+  roleOf,
+  type Node,
+  type Partition,
+  type Status,
+} from './reading';
 
 export function Grid({ status, isStale }: { status: Status; isStale: boolean }) {
   const { nodes, partitions } = status;
@@ -21,21 +31,36 @@ export function Grid({ status, isStale }: { status: Status; isStale: boolean }) 
   const steps = { ArrowLeft: -1, ArrowRight: 1, ArrowUp: -nodes.length, ArrowDown: nodes.length };
   useKeys(Object.entries(steps).map(([key, step]): Key => [key, t('another replica', '切换副本'), move(step)]));
   const row = (partition: Partition, index: number) => {
-    const cells = nodes.map(it => ROLES[roleOf(status, partition, it)][2]).sort().reverse().join('');
+    const cells = nodes
+      .map(it => ROLES[roleOf(status, partition, it)][2])
+      .sort()
+      .reverse()
+      .join('');
     const inStep = cells.replace(/[^y]/g, '').length;
     return (
       <tr>
         <th scope="row">{partition.partition}</th>
         <td>
-          <Quorum cells={cells} enough={majority(status)} label={t(`${inStep} of ${nodes.length} in step`, `${nodes.length}个副本中${inStep}个同步`)} />
-          <span class="f" title={t('Term', '任期')}>t{partition.term}</span>
+          <Quorum
+            cells={cells}
+            enough={majority(status)}
+            label={t(`${inStep} of ${nodes.length} in step`, `${nodes.length}个副本中${inStep}个同步`)}
+          />
+          <span class="f" title={t('Term', '任期')}>
+            t{partition.term}
+          </span>
         </td>
         {nodes.map((node, column) => {
           const [role, place] = [roleOf(status, partition, node), index * nodes.length + column];
           return (
             <td class={`cell ${role}`}>
-              <button tabIndex={place === at ? 0 : -1} onFocus={() => setAt(place)} onClick={() => openDialog(<Replica status={status} partition={partition} node={node} />)}>
-                <span class={ROLES[role][1]}>{ROLES[role][0]}</span> <span class="f">{progress(status, partition, node)}</span>
+              <button
+                tabIndex={place === at ? 0 : -1}
+                onFocus={() => setAt(place)}
+                onClick={() => openDialog(<Replica status={status} partition={partition} node={node} />)}
+              >
+                <span class={ROLES[role][1]}>{ROLES[role][0]}</span>{' '}
+                <span class="f">{progress(status, partition, node)}</span>
               </button>
             </td>
           );
@@ -44,9 +69,18 @@ export function Grid({ status, isStale }: { status: Status; isStale: boolean }) 
     );
   };
   return (
-    <table class={isStale ? 'stale' : ''} style={{ minWidth: `${220 + nodes.length * 170}px`, maxWidth: `${220 + nodes.length * 480}px` }}>
+    <table
+      class={isStale ? 'stale' : ''}
+      style={{ minWidth: `${220 + nodes.length * 170}px`, maxWidth: `${220 + nodes.length * 480}px` }}
+    >
       <thead>
-        <tr><th>{t('Partition', '分区')}</th><th>{t('Replicas', '副本')}</th>{nodes.map(it => <Head status={status} node={it} isStale={isStale} />)}</tr>
+        <tr>
+          <th>{t('Partition', '分区')}</th>
+          <th>{t('Replicas', '副本')}</th>
+          {nodes.map(it => (
+            <Head status={status} node={it} isStale={isStale} />
+          ))}
+        </tr>
       </thead>
       <tbody ref={body}>{partitions.map(row)}</tbody>
     </table>
@@ -68,16 +102,31 @@ function Head({ status, node, isStale }: { status: Status; node: Node; isStale: 
   return (
     <th class="node" scope="col">
       <div class="btns">
-        <i class={`dot ${node.reachable ? 'ma' : 'ci'}`} /><b class="grow">{nodeName(node.node_id)}</b>
-        {mayDrain && <button class="btn sm" onClick={() => openDialog(<Drain status={status} node={node} />)}>{node.drained ? t('End the drain…', '结束排空…') : t('Drain…', '排空…')}</button>}
+        <i class={`dot ${node.reachable ? 'ma' : 'ci'}`} />
+        <b class="grow">{nodeName(node.node_id)}</b>
+        {mayDrain && (
+          <button class="btn sm" onClick={() => openDialog(<Drain status={status} node={node} />)}>
+            {node.drained ? t('End the drain…', '结束排空…') : t('Drain…', '排空…')}
+          </button>
+        )}
       </div>
       <p class={node.reachable ? 'q' : 'ci'}>
-        {node.reachable ? t(`leads ${count(led, 'partition')}`, `主导${led}个分区`) : t('does not answer', '没有应答')} {node.drained && <span class="tag ga">{t('drained', '已排空')}</span>}
+        {node.reachable ? t(`leads ${count(led, 'partition')}`, `主导${led}个分区`) : t('does not answer', '没有应答')}{' '}
+        {node.drained && <span class="tag ga">{t('drained', '已排空')}</span>}
       </p>
       <p class="mono cut">{node.peer_addr}</p>
-      <small class="cut">{node.version ?? t('version unknown', '版本未知')}{running && t(` · up for ${running}`, ` · 已运行${running}`)}</small>
-      <div class="disk"><i style={{ width: `${used ?? 0}%` }} /></div>
-      <small class="cut">{used === null ? t('disk unknown', '磁盘未知') : t(`${used}% of disk used, ${free} free`, `磁盘已用${used}%，剩余${free}`)}</small>
+      <small class="cut">
+        {node.version ?? t('version unknown', '版本未知')}
+        {running && t(` · up for ${running}`, ` · 已运行${running}`)}
+      </small>
+      <div class="disk">
+        <i style={{ width: `${used ?? 0}%` }} />
+      </div>
+      <small class="cut">
+        {used === null
+          ? t('disk unknown', '磁盘未知')
+          : t(`${used}% of disk used, ${free} free`, `磁盘已用${used}%，剩余${free}`)}
+      </small>
     </th>
   );
 }

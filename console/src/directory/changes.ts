@@ -11,16 +11,23 @@ export async function importFile(content: Blob | string, type: string, query: Re
   return reply;
 }
 
-export const write = (entries: { people?: Partial<Person>[]; departments?: Schema['Department'][]; calendar?: Schema['Calendar'] }) =>
-  importFile(JSON.stringify(entries), 'application/json', { resource: '' });
+export const write = (entries: {
+  people?: Partial<Person>[];
+  departments?: Schema['Department'][];
+  calendar?: Schema['Calendar'];
+}) => importFile(JSON.stringify(entries), 'application/json', { resource: '' });
 
-export const readPerson = async (person_id: string) => (await get('/v1/directory/people/{person_id}', { person_id })).person!;
+export const readPerson = async (person_id: string) =>
+  (await get('/v1/directory/people/{person_id}', { person_id })).person!;
 
 /** Null instead of the refusal that there is no such entry. */
-export const ifAny = <T>(read: Promise<T>) => read.catch(error => (problemOf(error).code.endsWith('_NOT_FOUND') ? null : Promise.reject(error)));
+export const ifAny = <T>(read: Promise<T>) =>
+  read.catch(error => (problemOf(error).code.endsWith('_NOT_FOUND') ? null : Promise.reject(error)));
 
 export const isSame = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
 
 /** The fields that the person has changed. What somebody else has changed meanwhile stays as it is. */
 export const changed = <T extends object>(before: T, typed: Partial<T>) =>
-  Object.fromEntries(Object.entries(typed).filter(([name, value]) => !isSame(value, before[name as keyof T]))) as Partial<T>;
+  Object.fromEntries(
+    Object.entries(typed).filter(([name, value]) => !isSame(value, before[name as keyof T])),
+  ) as Partial<T>;

@@ -39,7 +39,14 @@ export function Directory({ id }: { id: string }) {
     if (tab === 'departments') return <Departments all={all} wanted={wanted} />;
     if (tab === 'groups') return <Groups all={all} wanted={wanted} />;
     if (all.people.size) return <People all={all} wanted={wanted} open={id} />;
-    return <Empty title={t('The directory has no people yet', '组织中还没有人员')}>{t('Until it has some, work can go to any name. Add a person, or import a file of your personnel system.', '在此之前，待办可以交给任意用户名。请添加人员，或导入人事系统的文件。')}</Empty>;
+    return (
+      <Empty title={t('The directory has no people yet', '组织中还没有人员')}>
+        {t(
+          'Until it has some, work can go to any name. Add a person, or import a file of your personnel system.',
+          '在此之前，待办可以交给任意用户名。请添加人员，或导入人事系统的文件。',
+        )}
+      </Empty>
+    );
   };
   return (
     <div class="directory">
@@ -47,22 +54,40 @@ export function Directory({ id }: { id: string }) {
         <h1>{t('Directory', '组织')}</h1>
         <span class="grow" />
         {tab !== 'calendar' && <Search value={typed} onInput={setTyped} label={t('Search', '查找')} />}
-        {all?.people.has(session.value.user) && <a class="btn" href={personPath(session.value.user)}>{t('My absences', '我的代办')}</a>}
-        {may('manage-people') && <button class="btn" onClick={() => openDialog(<Import />)}>{t('Import…', '导入…')}</button>}
+        {all?.people.has(session.value.user) && (
+          <a class="btn" href={personPath(session.value.user)}>
+            {t('My absences', '我的代办')}
+          </a>
+        )}
+        {may('manage-people') && (
+          <button class="btn" onClick={() => openDialog(<Import />)}>
+            {t('Import…', '导入…')}
+          </button>
+        )}
         {may('manage-people') && (
           <button class="btn" onClick={() => openDialog(tab === 'departments' ? <EditDepartment /> : <EditPerson />)}>
-            <Icon name="plus" />{tab === 'departments' ? t('Add a department…', '添加部门…') : t('Add a person…', '添加人员…')}
+            <Icon name="plus" />
+            {tab === 'departments' ? t('Add a department…', '添加部门…') : t('Add a person…', '添加人员…')}
           </button>
         )}
       </header>
       <Tabs tabs={tabs} at={tab} onChange={it => go(`/directory${it && `?tab=${it}`}`)}>
         {NARROWING.filter(parameter).map(name => (
-          <button class="pill" aria-pressed title={t('Show all', '显示全部')} onClick={() => setParameters({ [name]: '' })}>
-            {name === 'department' ? departmentName(parameter(name)) : parameter(name)}<Icon name="x" />
+          <button
+            class="pill"
+            aria-pressed
+            title={t('Show all', '显示全部')}
+            onClick={() => setParameters({ [name]: '' })}
+          >
+            {name === 'department' ? departmentName(parameter(name)) : parameter(name)}
+            <Icon name="x" />
           </button>
         ))}
       </Tabs>
-      <div class="cols">{content()}{id && <PersonPane key={id} id={id} revision={revision} />}</div>
+      <div class="cols">
+        {content()}
+        {id && <PersonPane key={id} id={id} revision={revision} />}
+      </div>
     </div>
   );
 }

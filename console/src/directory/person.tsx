@@ -16,7 +16,8 @@ import { CHANNELS, EditPerson, entriesOf, MEMBERSHIPS, One, personPath, RemovePe
 
 type Absence = Schema['Absence'];
 
-export const absenceNow = (person: Person, now = Date.now()) => person.absences.find(it => Date.parse(it.from) <= now && now < Date.parse(it.until));
+export const absenceNow = (person: Person, now = Date.now()) =>
+  person.absences.find(it => Date.parse(it.from) <= now && now < Date.parse(it.until));
 
 /** The leader of a person, or else that of their department. */
 export function leaderOf(person: Person) {
@@ -33,8 +34,16 @@ export function PersonPane({ id, revision }: { id: string; revision?: number }) 
   return (
     <aside class="beside" aria-label={nameOf(id)}>
       <div class="body scroll">
-        <div class="btns"><Face id={id} /><h2 class="grow">{person?.name ?? id}</h2><IconButton icon="x" class="sm" label={t('Close', '关闭')} onClick={close} /></div>
-        {loaded.problem?.code === 'PERSON_NOT_FOUND' ? <Empty title={t(`${id} is not in the directory`, `组织中没有${id}`)} /> : !person ? <Waiting of={loaded} /> : (
+        <div class="btns">
+          <Face id={id} />
+          <h2 class="grow">{person?.name ?? id}</h2>
+          <IconButton icon="x" class="sm" label={t('Close', '关闭')} onClick={close} />
+        </div>
+        {loaded.problem?.code === 'PERSON_NOT_FOUND' ? (
+          <Empty title={t(`${id} is not in the directory`, `组织中没有${id}`)} />
+        ) : !person ? (
+          <Waiting of={loaded} />
+        ) : (
           <>
             <Facts person={person} />
             <Absences person={person} mayChange={mayChange} />
@@ -44,9 +53,13 @@ export function PersonPane({ id, revision }: { id: string; revision?: number }) 
       </div>
       {person && may('manage-people') && (
         <div class="btns">
-          <button class="btn" onClick={() => openDialog(<EditPerson person={person} />)}>{t('Edit…', '编辑…')}</button>
+          <button class="btn" onClick={() => openDialog(<EditPerson person={person} />)}>
+            {t('Edit…', '编辑…')}
+          </button>
           <span class="grow" />
-          <button class="btn no" onClick={() => openDialog(<RemovePerson id={id} />)}>{t('Remove…', '删除…')}</button>
+          <button class="btn no" onClick={() => openDialog(<RemovePerson id={id} />)}>
+            {t('Remove…', '删除…')}
+          </button>
         </div>
       )}
     </aside>
@@ -60,39 +73,85 @@ function Facts({ person }: { person: Person }) {
     [t('State', '状态'), person.disabled && t('Has left', '已离职')],
     [t('Title', '职务'), person.title],
     [t('Department', '部门'), person.department && departmentName(person.department)],
-    [t('Leader', '上级'), leader && <a class="az" href={personPath(leader) + location.search}>{nameOf(leader)}</a>],
+    [
+      t('Leader', '上级'),
+      leader && (
+        <a class="az" href={personPath(leader) + location.search}>
+          {nameOf(leader)}
+        </a>
+      ),
+    ],
     ...entriesOf(MEMBERSHIPS).map(([name, label]) => [label, joined(person[name])]),
     ...entriesOf(CHANNELS).map(([name, label]) => [label, person[name]]),
   ];
-  return <dl class="facts">{facts.map(([label, value]) => value && <><dt>{label}</dt><dd>{value}</dd></>)}</dl>;
+  return (
+    <dl class="facts">
+      {facts.map(
+        ([label, value]) =>
+          value && (
+            <>
+              <dt>{label}</dt>
+              <dd>{value}</dd>
+            </>
+          ),
+      )}
+    </dl>
+  );
 }
 
 async function setAbsences(person_id: string, edit: (all: Absence[]) => Absence[]) {
-  await change('put', '/v1/directory/people/{person_id}/absences', { person_id, absences: edit((await readPerson(person_id)).absences) });
+  await change('put', '/v1/directory/people/{person_id}/absences', {
+    person_id,
+    absences: edit((await readPerson(person_id)).absences),
+  });
 }
 
 /** Whole days are said as days. The end is not part of the time, so the last day is the one before it. */
 function spanOf({ from, until }: Absence) {
   const isWhole = clock(from) === '00:00' && clock(until) === '00:00';
-  return [...new Set(isWhole ? [day(from), day(Date.parse(until) - 1)] : [when(from), when(until)])].join(t(' to ', '至'));
+  return [...new Set(isWhole ? [day(from), day(Date.parse(until) - 1)] : [when(from), when(until)])].join(
+    t(' to ', '至'),
+  );
 }
 
 function Absences({ person, mayChange }: { person: Person; mayChange: boolean }) {
-  const remove = (absence: Absence) => setAbsences(person.id, all => all.filter(it => !isSame(it, absence))).catch(toastProblem);
+  const remove = (absence: Absence) =>
+    setAbsences(person.id, all => all.filter(it => !isSame(it, absence))).catch(toastProblem);
   return (
     <section>
       <div class="btns">
         <h3 class="grow">{t('Absences', '不在岗与代办')}</h3>
-        {mayChange && <button class="btn sm" onClick={() => openDialog(<AddAbsence id={person.id} />)}>{t('Add an absence…', '添加…')}</button>}
+        {mayChange && (
+          <button class="btn sm" onClick={() => openDialog(<AddAbsence id={person.id} />)}>
+            {t('Add an absence…', '添加…')}
+          </button>
+        )}
       </div>
-      {!person.absences.length && <p class="q">{t('None. During an absence, new work goes to a substitute.', '没有。不在岗期间，新的待办会交给代办人。')}</p>}
+      {!person.absences.length && (
+        <p class="q">
+          {t('None. During an absence, new work goes to a substitute.', '没有。不在岗期间，新的待办会交给代办人。')}
+        </p>
+      )}
       {person.absences.map(it => (
         <div class="btns absence">
           <div class="grow">
             {spanOf(it)} {it === absenceNow(person) && <span class="tag ga">{t('now', '当前')}</span>}
-            <p class="q">{joined([t(`${nameOf(it.substitute)} stands in`, `由${nameOf(it.substitute)}代办`), ...(it.definition_keys?.length ? [t('only for ', '仅限') + joined(it.definition_keys)] : []), ...(it.keeps_access ? [t('both can decide', '本人仍可处理')] : [])])}</p>
+            <p class="q">
+              {joined([
+                t(`${nameOf(it.substitute)} stands in`, `由${nameOf(it.substitute)}代办`),
+                ...(it.definition_keys?.length ? [t('only for ', '仅限') + joined(it.definition_keys)] : []),
+                ...(it.keeps_access ? [t('both can decide', '本人仍可处理')] : []),
+              ])}
+            </p>
           </div>
-          {mayChange && <IconButton icon="x" class="sm" label={t(`Remove the absence ${spanOf(it)}`, `删除${spanOf(it)}的代办`)} onClick={() => remove(it)} />}
+          {mayChange && (
+            <IconButton
+              icon="x"
+              class="sm"
+              label={t(`Remove the absence ${spanOf(it)}`, `删除${spanOf(it)}的代办`)}
+              onClick={() => remove(it)}
+            />
+          )}
         </div>
       ))}
     </section>
@@ -108,33 +167,60 @@ function AddAbsence({ id }: { id: string }) {
     if (!substitute) throw refusal(t('Choose who stands in.', '请选择代办人。'));
     if (until < from) throw refusal(t('The last day is before the first.', '结束日期早于开始日期。'));
     until.setDate(until.getDate() + 1);
-    const absence = { substitute, from: from.toJSON(), until: until.toJSON(), definition_keys: [textIn(fields, 'process')].filter(Boolean), keeps_access: fields.has('keeps') };
+    const absence = {
+      substitute,
+      from: from.toJSON(),
+      until: until.toJSON(),
+      definition_keys: [textIn(fields, 'process')].filter(Boolean),
+      keeps_access: fields.has('keeps'),
+    };
     await setAbsences(id, all => [...all, absence]);
     return t(`${nameOf(substitute)} stands in: ${spanOf(absence)}.`, `${spanOf(absence)}由${nameOf(substitute)}代办。`);
   };
   return (
     <Asking title={t(`${nameOf(id)} is away`, `${nameOf(id)}不在岗`)} confirm={t('Save', '保存')} act={act}>
-      <p class="q">{t('Work that begins on these days goes to the substitute. Work that is open already stays where it is.', '这段时间新产生的待办交给代办人，已有的待办不变。')}</p>
+      <p class="q">
+        {t(
+          'Work that begins on these days goes to the substitute. Work that is open already stays where it is.',
+          '这段时间新产生的待办交给代办人，已有的待办不变。',
+        )}
+      </p>
       <div class="pair">
         <Entry label={t('First day', '开始日期')} name="from" type="date" value={today} required />
         <Entry label={t('Last day', '结束日期')} name="last" type="date" value={today} required />
         <One label={t('Who stands in', '代办人')} name="substitute" except={id} />
         <Labelled label={t('For', '适用流程')}>
-          <select class="in" name="process"><option value="">{t('All processes', '全部流程')}</option>{definitions.map(it => <option value={it.key}>{it.name ?? it.key}</option>)}</select>
+          <select class="in" name="process">
+            <option value="">{t('All processes', '全部流程')}</option>
+            {definitions.map(it => (
+              <option value={it.key}>{it.name ?? it.key}</option>
+            ))}
+          </select>
         </Labelled>
       </div>
-      <label class="ticked"><input type="checkbox" name="keeps" />{t('The absent person can still decide too', '本人仍然可以处理')}</label>
+      <label class="ticked">
+        <input type="checkbox" name="keeps" />
+        {t('The absent person can still decide too', '本人仍然可以处理')}
+      </label>
     </Asking>
   );
 }
 
-const KINDS = { work: t('New work', '新待办'), reminder: t('Reminders', '催办'), return: t('Returns', '退回'), result: t('Results', '审批结果'), copy: t('Copies', '抄送') };
+const KINDS = {
+  work: t('New work', '新待办'),
+  reminder: t('Reminders', '催办'),
+  return: t('Returns', '退回'),
+  result: t('Results', '审批结果'),
+  copy: t('Copies', '抄送'),
+};
 
 /** One box switches one kind on one channel, so an entry for a whole kind or channel is divided first. */
 function withNotice(muted: string[], pair: string, isOn: boolean) {
   const pairs = Object.keys(KINDS).flatMap(kind => Object.keys(CHANNELS).map(channel => `${kind}:${channel}`));
   const covered = (entry: string) => pairs.filter(it => it === entry || it.split(':').includes(entry));
-  return isOn ? muted.flatMap(it => (covered(it).includes(pair) ? covered(it).filter(other => other !== pair) : it)) : [...muted, pair];
+  return isOn
+    ? muted.flatMap(it => (covered(it).includes(pair) ? covered(it).filter(other => other !== pair) : it))
+    : [...muted, pair];
 }
 
 function Notices({ person }: { person: Person }) {
@@ -143,20 +229,54 @@ function Notices({ person }: { person: Person }) {
   const [chosen, setChosen] = useState<Record<string, boolean | undefined>>({});
   const queue = useRef(Promise.resolve());
   const choose = (pair: string, isOn: boolean) => {
-    const send = async () => void (await change('put', '/v1/directory/people/{person_id}/muted', { person_id: person.id, muted: withNotice((await readPerson(person.id)).muted, pair, isOn) }));
+    const send = async () =>
+      void (await change('put', '/v1/directory/people/{person_id}/muted', {
+        person_id: person.id,
+        muted: withNotice((await readPerson(person.id)).muted, pair, isOn),
+      }));
     setChosen(all => ({ ...all, [pair]: isOn }));
-    queue.current = queue.current.then(send).catch(error => (toastProblem(error), setChosen(all => ({ ...all, [pair]: undefined }))));
+    queue.current = queue.current
+      .then(send)
+      .catch(error => (toastProblem(error), setChosen(all => ({ ...all, [pair]: undefined }))));
   };
   const box = (kind: string, channel: string, label: string, pair = `${kind}:${channel}`) => (
-    <td><input type="checkbox" aria-label={label} checked={chosen[pair] ?? !person.muted.some(it => [kind, channel, pair].includes(it))} onChange={it => choose(pair, it.currentTarget.checked)} /></td>
+    <td>
+      <input
+        type="checkbox"
+        aria-label={label}
+        checked={chosen[pair] ?? !person.muted.some(it => [kind, channel, pair].includes(it))}
+        onChange={it => choose(pair, it.currentTarget.checked)}
+      />
+    </td>
   );
   return (
     <section>
       <h3>{t('Notices', '通知')}</h3>
-      {!channels.length ? <p class="q">{t('None are sent, because the directory has no address of this person.', '组织中没有此人的联系方式，因此不会发送通知。')}</p> : (
+      {!channels.length ? (
+        <p class="q">
+          {t(
+            'None are sent, because the directory has no address of this person.',
+            '组织中没有此人的联系方式，因此不会发送通知。',
+          )}
+        </p>
+      ) : (
         <table>
-          <thead><tr><td />{channels.map(it => <th>{it[1]}</th>)}</tr></thead>
-          <tbody>{entriesOf(KINDS).map(([kind, words]) => <tr><td>{words}</td>{channels.map(([channel, name]) => box(kind, channel, `${words}: ${name}`))}</tr>)}</tbody>
+          <thead>
+            <tr>
+              <td />
+              {channels.map(it => (
+                <th>{it[1]}</th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {entriesOf(KINDS).map(([kind, words]) => (
+              <tr>
+                <td>{words}</td>
+                {channels.map(([channel, name]) => box(kind, channel, `${words}: ${name}`))}
+              </tr>
+            ))}
+          </tbody>
         </table>
       )}
     </section>

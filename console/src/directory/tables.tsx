@@ -21,7 +21,19 @@ interface Props {
   wanted: string;
 }
 
-function Table<T>({ rows, columns, pathOf, label, isOn }: { rows: T[]; columns: Column<T>[]; pathOf(row: T): string; label: string; isOn?(row: T): boolean }) {
+function Table<T>({
+  rows,
+  columns,
+  pathOf,
+  label,
+  isOn,
+}: {
+  rows: T[];
+  columns: Column<T>[];
+  pathOf(row: T): string;
+  label: string;
+  isOn?(row: T): boolean;
+}) {
   const [at, setAt] = useState(-1);
   useKeys([
     ['j', t('next row', '下一行'), () => setAt(it => Math.min(it + 1, rows.length - 1))],
@@ -31,13 +43,32 @@ function Table<T>({ rows, columns, pathOf, label, isOn }: { rows: T[]; columns: 
   if (!rows.length) return <Empty title={t('Nothing is found', '没有找到')} />;
   const [first, ...rest] = columns;
   const linked = [{ ...first, draw: (it: T) => <a href={pathOf(it)}>{(first.draw ?? first.value)(it)}</a> }, ...rest];
-  const draw = (row: T, index: number) => <Line key={pathOf(row)} columns={linked} row={row} class={`${isOn?.(row) ? 'on' : ''} ${index === at ? 'at' : ''}`} onClick={() => go(pathOf(row))} />;
-  return <Rows rows={rows} heightOf={() => LINE_HEIGHT} draw={draw} at={at} label={label} head={<Line columns={columns} />} />;
+  const draw = (row: T, index: number) => (
+    <Line
+      key={pathOf(row)}
+      columns={linked}
+      row={row}
+      class={`${isOn?.(row) ? 'on' : ''} ${index === at ? 'at' : ''}`}
+      onClick={() => go(pathOf(row))}
+    />
+  );
+  return (
+    <Rows
+      rows={rows}
+      heightOf={() => LINE_HEIGHT}
+      draw={draw}
+      at={at}
+      label={label}
+      head={<Line columns={columns} />}
+    />
+  );
 }
 
 function stateOf(person: Person) {
   const substitute = absenceNow(person)?.substitute;
-  return person.disabled ? t('Has left', '已离职') : substitute && t(`${nameOf(substitute)} stands in`, `由${nameOf(substitute)}代办`);
+  return person.disabled
+    ? t('Has left', '已离职')
+    : substitute && t(`${nameOf(substitute)} stands in`, `由${nameOf(substitute)}代办`);
 }
 
 const PEOPLE: Column<Person>[] = [
@@ -46,7 +77,12 @@ const PEOPLE: Column<Person>[] = [
   { label: t('Department', '部门'), width: 150, value: it => it.department && departmentName(it.department) },
   { label: t('Leader', '上级'), width: 120, class: 'q spare', value: it => leaderOf(it) && nameOf(leaderOf(it)!) },
   { label: t('Groups', '用户组'), class: 'q spare', value: it => joined(it.groups) },
-  { label: t('Away', '不在岗'), width: 170, value: stateOf, draw: it => stateOf(it) && <span class={`tag ${it.disabled ? '' : 'ga'}`}>{stateOf(it)}</span> },
+  {
+    label: t('Away', '不在岗'),
+    width: 170,
+    value: stateOf,
+    draw: it => stateOf(it) && <span class={`tag ${it.disabled ? '' : 'ga'}`}>{stateOf(it)}</span>,
+  },
 ];
 
 /** The parameters of the address that narrow the people. */
@@ -55,11 +91,24 @@ export const NARROWING = ['department', ...Object.keys(MEMBERSHIPS)];
 export function People({ all, wanted, open }: Props & { open: string }) {
   const [department, ...names] = NARROWING.map(parameter);
   const rows = useMemo(() => {
-    const belongs = (it: Person) => (!department || it.department === department) && entriesOf(MEMBERSHIPS).every(([kind], at) => !names[at] || it[kind].includes(names[at]));
-    const text = (it: Person) => [it.id, it.name, it.title, it.mail, all.departments.get(it.department ?? '')?.name, ...it.groups].join(' ').toLowerCase();
+    const belongs = (it: Person) =>
+      (!department || it.department === department) &&
+      entriesOf(MEMBERSHIPS).every(([kind], at) => !names[at] || it[kind].includes(names[at]));
+    const text = (it: Person) =>
+      [it.id, it.name, it.title, it.mail, all.departments.get(it.department ?? '')?.name, ...it.groups]
+        .join(' ')
+        .toLowerCase();
     return [...all.people.values()].filter(it => belongs(it) && (!wanted || text(it).includes(wanted)));
   }, [all, wanted, department, ...names]);
-  return <Table rows={rows} columns={PEOPLE} pathOf={it => personPath(it.id) + location.search} isOn={it => it.id === open} label={t('People', '人员')} />;
+  return (
+    <Table
+      rows={rows}
+      columns={PEOPLE}
+      pathOf={it => personPath(it.id) + location.search}
+      isOn={it => it.id === open}
+      label={t('People', '人员')}
+    />
+  );
 }
 
 type Branch = Schema['Department'] & { depth: number; count: number };
@@ -72,7 +121,10 @@ function byKey<T>(items: Iterable<T>, keysOf: (item: T) => string[]) {
 
 /** Each department behind its parent. Parents may be missing, or form a circle. */
 function treeOf({ departments, people }: Directory) {
-  const [children, members] = [byKey(departments.values(), it => [it.parent ?? '']), byKey(people.values(), it => [it.department ?? ''])];
+  const [children, members] = [
+    byKey(departments.values(), it => [it.parent ?? '']),
+    byKey(people.values(), it => [it.department ?? '']),
+  ];
   const tree = new Map<string, Branch>();
   const add = (it: Schema['Department'], depth: number) => {
     if (tree.has(it.id)) return;
@@ -85,30 +137,79 @@ function treeOf({ departments, people }: Directory) {
 }
 
 export function Departments({ all, wanted }: Props) {
-  const rows = useMemo(() => treeOf(all).filter(it => `${it.id} ${it.name ?? ''}`.toLowerCase().includes(wanted)), [all, wanted]);
-  const edit = (it: Branch) => <button class="btn bare sm" aria-label={t(`Edit ${departmentName(it.id)}`, `编辑${departmentName(it.id)}`)} onClick={() => openDialog(<EditDepartment department={it} />)}>{t('Edit…', '编辑…')}</button>;
+  const rows = useMemo(
+    () => treeOf(all).filter(it => `${it.id} ${it.name ?? ''}`.toLowerCase().includes(wanted)),
+    [all, wanted],
+  );
+  const edit = (it: Branch) => (
+    <button
+      class="btn bare sm"
+      aria-label={t(`Edit ${departmentName(it.id)}`, `编辑${departmentName(it.id)}`)}
+      onClick={() => openDialog(<EditDepartment department={it} />)}
+    >
+      {t('Edit…', '编辑…')}
+    </button>
+  );
   const columns: Column<Branch>[] = [
-    { label: t('Department', '部门'), width: 320, value: it => it.name, draw: it => <span style={{ marginLeft: `${it.depth * 20}px` }}>{it.name ?? it.id}</span> },
-    { label: t('Leader', '负责人'), width: 200, value: it => it.leader, draw: it => it.leader && <Who id={it.leader} /> },
+    {
+      label: t('Department', '部门'),
+      width: 320,
+      value: it => it.name,
+      draw: it => <span style={{ marginLeft: `${it.depth * 20}px` }}>{it.name ?? it.id}</span>,
+    },
+    {
+      label: t('Leader', '负责人'),
+      width: 200,
+      value: it => it.leader,
+      draw: it => it.leader && <Who id={it.leader} />,
+    },
     { label: t('People', '人数'), width: 60, class: 'r', value: it => it.count },
     { label: '', class: 'r', value: () => '', draw: it => may('manage-people') && edit(it) },
   ];
-  return <Table rows={rows} columns={columns} pathOf={it => `/directory?${new URLSearchParams({ department: it.id })}`} label={t('Departments', '部门')} />;
+  return (
+    <Table
+      rows={rows}
+      columns={columns}
+      pathOf={it => `/directory?${new URLSearchParams({ department: it.id })}`}
+      label={t('Departments', '部门')}
+    />
+  );
 }
 
 const NAMED_MAX = 20;
 
 export function Groups({ all, wanted }: Props) {
   const groups = useMemo(
-    () => entriesOf(MEMBERSHIPS).flatMap(([kind]) => [...byKey(all.people.values(), it => it[kind])].sort((a, b) => a[0].localeCompare(b[0])).map(([name, members]) => ({ kind, name, members }))),
+    () =>
+      entriesOf(MEMBERSHIPS).flatMap(([kind]) =>
+        [...byKey(all.people.values(), it => it[kind])]
+          .sort((a, b) => a[0].localeCompare(b[0]))
+          .map(([name, members]) => ({ kind, name, members })),
+      ),
     [all],
   );
   const columns: Column<(typeof groups)[number]>[] = [
     { label: t('Name', '名称'), width: 200, value: it => it.name },
-    { label: t('Kind', '类别'), width: 80, class: 'q', value: it => ({ groups: t('Group', '用户组'), roles: t('Role', '角色'), posts: t('Post', '岗位') })[it.kind] },
+    {
+      label: t('Kind', '类别'),
+      width: 80,
+      class: 'q',
+      value: it => ({ groups: t('Group', '用户组'), roles: t('Role', '角色'), posts: t('Post', '岗位') })[it.kind],
+    },
     { label: t('People', '人数'), width: 60, class: 'r', value: it => it.members.length },
-    { label: t('Members', '成员'), class: 'q', value: it => joined(it.members.slice(0, NAMED_MAX).map(member => member.name ?? member.id)) },
+    {
+      label: t('Members', '成员'),
+      class: 'q',
+      value: it => joined(it.members.slice(0, NAMED_MAX).map(member => member.name ?? member.id)),
+    },
   ];
   const rows = groups.filter(it => it.name.toLowerCase().includes(wanted));
-  return <Table rows={rows} columns={columns} pathOf={it => `/directory?${new URLSearchParams({ [it.kind]: it.name })}`} label={t('Groups', '用户组')} />;
+  return (
+    <Table
+      rows={rows}
+      columns={columns}
+      pathOf={it => `/directory?${new URLSearchParams({ [it.kind]: it.name })}`}
+      label={t('Groups', '用户组')}
+    />
+  );
 }

@@ -98,10 +98,9 @@ interface Entering {
   label: string;
   name: string;
   value?: string | null;
-  type?: 'password' | 'email' | 'date';
+  type?: 'password' | 'date';
   required?: boolean;
   readOnly?: boolean;
-  minLength?: number;
   placeholder?: string;
 }
 

@@ -5,6 +5,8 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 
 /** So much above and below the view is drawn too, in pixels. */
 const MARGIN = 400;
+/** After a jump, all rows are new. The margin then waits so long for the list to rest. */
+const REST_MS = 100;
 
 interface Props<T> {
   rows: T[];
@@ -23,7 +25,12 @@ interface Props<T> {
 
 export function Rows<T>({ rows, heightOf, draw, at, onEnd, label, class: kind, head }: Props<T>) {
   const frame = useRef<HTMLDivElement>(null);
-  const [top, setTop] = useState(0);
+  const [{ top, margin }, setView] = useState({ top: 0, margin: MARGIN });
+  const setTop = (to: number) => setView({ top: to, margin: Math.abs(to - top) > MARGIN ? 0 : MARGIN });
+  useEffect(() => {
+    const timer = margin ? 0 : setTimeout(() => setView(it => ({ ...it, margin: MARGIN })), REST_MS);
+    return () => clearTimeout(timer);
+  }, [top, margin]);
   const tops = useMemo(() => {
     const all = [0];
     rows.forEach((row, index) => all.push(all[index] + heightOf(row)));
@@ -33,7 +40,7 @@ export function Rows<T>({ rows, heightOf, draw, at, onEnd, label, class: kind, h
     const behind = tops.findIndex(it => it > y);
     return behind < 0 ? rows.length : Math.max(0, behind - 1);
   };
-  const [first, end] = [indexAt(top - MARGIN), Math.min(rows.length, indexAt(top + innerHeight + MARGIN) + 1)];
+  const [first, end] = [indexAt(top - margin), Math.min(rows.length, indexAt(top + innerHeight + margin) + 1)];
   useLayoutEffect(() => {
     const view = frame.current!;
     if (at === undefined || at < 0 || at >= rows.length) return;

@@ -25,7 +25,11 @@ export function Confirm({ kind, act, selection, onRun }: Props) {
   const [variables, setVariables] = useState<Variables>();
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState<Problem>();
-  const dry = useLoad(async () => ({ ...(await dryRun(act, selection, { variables, reason: act.reason && '…' })), variables }), [variables], { delayMs: 300 });
+  const dry = useLoad(
+    async () => ({ ...(await dryRun(act, selection, { variables, reason: act.reason && '…' })), variables }),
+    [variables],
+    { delayMs: 300 },
+  );
   const tried = dry.data;
   const isPossible = tried && (tried.count > tried.results.length || tried.results.some(it => it.state === 'done'));
   const isReady = isPossible && !isBusy && JSON.stringify(tried.variables) === JSON.stringify(variables);
@@ -34,7 +38,10 @@ export function Confirm({ kind, act, selection, onRun }: Props) {
     if (!isReady) return;
     setBusy(true);
     const run = new Run(kind, act, selection);
-    await run.start({ variables, reason: reason.trim() || undefined }).then(() => (closeDialog(), onRun(run)), error => setProblem(problemOf(error)));
+    await run.start({ variables, reason: reason.trim() || undefined }).then(
+      () => (closeDialog(), onRun(run)),
+      error => setProblem(problemOf(error)),
+    );
     setBusy(false);
   };
   const count = number(tried?.count ?? selection.count);
@@ -47,7 +54,13 @@ export function Confirm({ kind, act, selection, onRun }: Props) {
           {act.takesData && <Data sample={selection.items[0]} onChange={setVariables} />}
           {act.reason && (
             <Labelled label={t('Reason', '原因')} isRequired={act.reason === 'required'}>
-              <textarea class="in" rows={3} required={act.reason === 'required'} value={reason} onInput={it => setReason(it.currentTarget.value)} />
+              <textarea
+                class="in"
+                rows={3}
+                required={act.reason === 'required'}
+                value={reason}
+                onInput={it => setReason(it.currentTarget.value)}
+              />
             </Labelled>
           )}
           <Refusal problem={problem} withCode />
@@ -55,11 +68,21 @@ export function Confirm({ kind, act, selection, onRun }: Props) {
         <div class="effect">
           <div class="strong">{t('What this does', '会带来什么')}</div>
           <div class="effects" aria-live="polite">
-            {tried ? <Outlook {...tried} items={selection.items} /> : dry.problem ? <Refusal problem={dry.problem} withCode /> : <p class="q">{t('It is being tried out …', '正在试运行…')}</p>}
+            {tried ? (
+              <Outlook {...tried} items={selection.items} />
+            ) : dry.problem ? (
+              <Refusal problem={dry.problem} withCode />
+            ) : (
+              <p class="q">{t('It is being tried out …', '正在试运行…')}</p>
+            )}
           </div>
           <div class="btns">
-            <button type="button" class="btn" onClick={closeDialog}>{t('Cancel', '取消')}</button>
-            <button class={`btn ${act.destroys ? 'destroys' : 'go'}`} disabled={!isReady}>{act.label}</button>
+            <button type="button" class="btn" onClick={closeDialog}>
+              {t('Cancel', '取消')}
+            </button>
+            <button class={`btn ${act.destroys ? 'destroys' : 'go'}`} disabled={!isReady}>
+              {act.label}
+            </button>
           </div>
         </div>
       </form>
@@ -77,7 +100,12 @@ function outcomeOf({ state, message = '' }: Result, item?: Item): [string, strin
   if (node) return [t(`Would fail at ${nodeName(item, node)}`, `会在“${nodeName(item, node)}”失败`), 'ci', why];
   const [first, ...warnings] = message.split('; ');
   if (first.startsWith('has ended')) return [t('Would be over', '随即结束'), '', warnings.join('; ')];
-  const nodes = joined(first.replace(/^stands at /, '').split(', ').map(it => nodeName(item, it)));
+  const nodes = joined(
+    first
+      .replace(/^stands at /, '')
+      .split(', ')
+      .map(it => nodeName(item, it)),
+  );
   return [t(`Would stand at ${nodes}`, `之后位于“${nodes}”`), '', warnings.join('; ')];
 }
 
@@ -90,12 +118,24 @@ function Outlook({ count, results, items }: { count: number; results: Result[]; 
       <Meter states={results.map((it, at) => (outcomes[at][1] ? 'refused' : it.state))} />
       {distinct.slice(0, OUTCOMES_MAX).map(([words, tone, more]) => (
         <div>
-          <h3><span class={`grow ${tone}`}>{words}</span>{outcomes.filter(it => it[0] === words).length}</h3>
+          <h3>
+            <span class={`grow ${tone}`}>{words}</span>
+            {outcomes.filter(it => it[0] === words).length}
+          </h3>
           {more && <p class="q">{more}</p>}
         </div>
       ))}
-      {distinct.length > OUTCOMES_MAX && <p class="q">{t('The others would stand elsewhere.', '其余的位于其他节点。')}</p>}
-      {count > results.length && <p class="q">{t(`These are the first ${results.length}. All ${number(count)} are done.`, `以上是前${results.length}项的结果，实际将处理全部${number(count)}项。`)}</p>}
+      {distinct.length > OUTCOMES_MAX && (
+        <p class="q">{t('The others would stand elsewhere.', '其余的位于其他节点。')}</p>
+      )}
+      {count > results.length && (
+        <p class="q">
+          {t(
+            `Only the first ${results.length} were tried out. The act holds for all ${number(count)}.`,
+            `以上是前${results.length}项的结果，实际将处理全部${number(count)}项。`,
+          )}
+        </p>
+      )}
     </>
   );
 }
@@ -113,11 +153,16 @@ function valueOf(typed: string, before: unknown) {
 function Data({ sample, onChange }: { sample?: Item; onChange(variables?: Variables): void }) {
   const [pairs, setPairs] = useState([['', '']]);
   const names = useId();
-  const instance = useLoad(() => (sample ? get('/v1/instances/{instance_key}', { instance_key: sample.instance_key }) : null), []);
+  const instance = useLoad(
+    () => (sample ? get('/v1/instances/{instance_key}', { instance_key: sample.instance_key }) : null),
+    [],
+  );
   const known = (instance.data?.variables ?? {}) as Variables;
   const edit = (at: number, part: number, text: string) => {
     const edited = pairs.with(at, pairs[at].with(part, text));
-    const given = edited.filter(([name, value]) => name.trim() && value).map(([name, value]) => [name.trim(), valueOf(value, known[name.trim()])]);
+    const given = edited
+      .filter(([name, value]) => name.trim() && value)
+      .map(([name, value]) => [name.trim(), valueOf(value, known[name.trim()])]);
     setPairs(edited);
     onChange(given.length ? Object.fromEntries(given) : undefined);
   };
@@ -125,13 +170,39 @@ function Data({ sample, onChange }: { sample?: Item; onChange(variables?: Variab
     <div class="data">
       {pairs.map(([name, value], at) => (
         <div class="pair">
-          <input class="in mono" list={names} aria-label={t('Variable', '变量')} placeholder={t('Variable', '变量')} required={Boolean(value)} value={name} onInput={it => edit(at, 0, it.currentTarget.value)} />
-          <input class="in mono" aria-label={t('Value', '值')} placeholder={JSON.stringify(known[name]) ?? t('Value', '值')} required={Boolean(name)} value={value} onInput={it => edit(at, 1, it.currentTarget.value)} />
-          {name && value && <p class="f mono">{name} = {JSON.stringify(valueOf(value, known[name.trim()]))}</p>}
+          <input
+            class="in mono"
+            list={names}
+            aria-label={t('Variable', '变量')}
+            placeholder={t('Variable', '变量')}
+            required={Boolean(value)}
+            value={name}
+            onInput={it => edit(at, 0, it.currentTarget.value)}
+          />
+          <input
+            class="in mono"
+            aria-label={t('Value', '值')}
+            placeholder={JSON.stringify(known[name]) ?? t('Value', '值')}
+            required={Boolean(name)}
+            value={value}
+            onInput={it => edit(at, 1, it.currentTarget.value)}
+          />
+          {name && value && (
+            <p class="f mono">
+              {name} = {JSON.stringify(valueOf(value, known[name.trim()]))}
+            </p>
+          )}
         </div>
       ))}
-      <datalist id={names}>{Object.keys(known).map(it => <option value={it} />)}</datalist>
-      <button type="button" class="btn bare sm" onClick={() => setPairs([...pairs, ['', '']])}><Icon name="plus" />{t('Another variable', '添加变量')}</button>
+      <datalist id={names}>
+        {Object.keys(known).map(it => (
+          <option value={it} label={JSON.stringify(known[it]).slice(0, 60)} />
+        ))}
+      </datalist>
+      <button type="button" class="btn bare sm" onClick={() => setPairs([...pairs, ['', '']])}>
+        <Icon name="plus" />
+        {t('Another variable', '添加变量')}
+      </button>
     </div>
   );
 }

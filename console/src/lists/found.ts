@@ -31,7 +31,13 @@ async function begin(kind: Kind, filter: Filter): Promise<Found> {
   const { definition_key, node, code, cause, ...rest } = filter;
   const isCounted = kind === 'incidents' && !Object.keys(rest).length;
   const counted = isCounted ? await get('/v1/incident-groups', { definition_key, node, code }) : undefined;
-  return { filter, items: [], cursor: '', groups: counted?.groups.filter(it => !cause || it.cause === cause), readAt: Date.now() };
+  return {
+    filter,
+    items: [],
+    cursor: '',
+    groups: counted?.groups.filter(it => !cause || it.cause === cause),
+    readAt: Date.now(),
+  };
 }
 
 async function extend(kind: Kind, found: Found, wanted: number): Promise<Found> {
@@ -47,10 +53,14 @@ async function extend(kind: Kind, found: Found, wanted: number): Promise<Found> 
 
 export function useFound(kind: Kind, line: string) {
   const { fault } = filterOf(kind, line);
-  const held = useMemo(() => ({ wanted: kind === 'incidents' ? PAGE_ITEMS : FIRST_ITEMS, own: -1, found: undefined as Found | undefined }), [kind, line]);
+  const held = useMemo(
+    () => ({ wanted: kind === 'incidents' ? PAGE_ITEMS : FIRST_ITEMS, own: -1, found: undefined as Found | undefined }),
+    [kind, line],
+  );
   const read = async () => {
     const own = ownChanges.peek();
-    const from = standsStill(held.found) && held.own === own ? held.found! : await begin(kind, filterOf(kind, line).filter!);
+    const from =
+      standsStill(held.found) && held.own === own ? held.found! : await begin(kind, filterOf(kind, line).filter!);
     return Object.assign(held, { own, found: await extend(kind, from, held.wanted) }).found;
   };
   const loaded = useLoad(() => (fault ? null : read()), [kind, line], { live: true });
@@ -73,13 +83,18 @@ export interface Group {
 export type Row = { key: string; item?: Item; head?: Group; rest?: Group; hidden?: number };
 
 function groupsOf(found: Found) {
-  const groups = new Map<string, Group>(found.groups?.map(it => [it.cause, { first: incidentOf(it), items: [], count: it.count }]));
+  const groups = new Map<string, Group>(
+    found.groups?.map(it => [it.cause, { first: incidentOf(it), items: [], count: it.count }]),
+  );
   for (const it of found.items as Incident[]) {
     if (!groups.has(it.cause)) groups.set(it.cause, { first: it, items: [], count: 0 });
     groups.get(it.cause)!.items.push(it);
   }
   // The counts were read a moment before the items, so a complete list knows better.
-  const counted = [...groups.values()].map(it => ({ ...it, count: Math.max(it.items.length, found.cursor ? it.count : 0) }));
+  const counted = [...groups.values()].map(it => ({
+    ...it,
+    count: Math.max(it.items.length, found.cursor ? it.count : 0),
+  }));
   return counted.filter(it => it.count).sort((a, b) => b.count - a.count || a.first.cause.localeCompare(b.first.cause));
 }
 
@@ -91,7 +106,11 @@ export function rowsOf(kind: Kind, found?: Found): Row[] {
     const shown = groups.length > 1 ? group.items.slice(0, GROUP_ROWS_MAX) : group.items;
     const hidden = groups.length > 1 ? group.count - shown.length : 0;
     const { cause } = group.first;
-    return [{ key: `head ${cause}`, head: group }, ...shown.map(rowOf), ...(hidden ? [{ key: `rest ${cause}`, rest: group, hidden }] : [])];
+    return [
+      { key: `head ${cause}`, head: group },
+      ...shown.map(rowOf),
+      ...(hidden ? [{ key: `rest ${cause}`, rest: group, hidden }] : []),
+    ];
   });
   const all = kind === 'incidents' ? rows : found.items.map(rowOf);
   return found.cursor && !(found.groups && groups.length > 1) ? [...all, { key: 'more' }] : all;

@@ -41,6 +41,8 @@ const definition = ({ instance_key, definition_key, definition_version }: Item) 
 
 export const nodeName = (item: Item | undefined, node: string) => (item && definition(item)?.nameOf(node)) ?? node;
 export const processName = (item: Item) => definition(item)?.name ?? item.definition_key;
+/** What a worker has said, without the words that stand before every such message. */
+export const gistOf = (message: string) => message.replace(/^all attempts of the job are used up: (?=.)/, '');
 export const pathOf = (item: { instance_key: string }) => `/operate/instances/${item.instance_key}`;
 
 const KEY: Column<Item> = {
@@ -52,16 +54,36 @@ const KEY: Column<Item> = {
 };
 const TITLE: Column<Item> = { label: t('Title', '标题'), value: it => it.title ?? processName(it) };
 const PROCESS: Column<Item> = { label: t('Process', '流程'), width: 140, class: 'q spare', value: processName };
-const NODE: Column<Item & { node: string | null }> = { label: t('Node', '节点'), width: 160, class: 'q', value: it => it.node && nodeName(it, it.node) };
-const SINCE: Column<Item> = { label: t('Since', '开始'), width: 80, class: 'q r', value: it => it.at, draw: it => <time title={it.at}>{briefly(it.at)}</time> };
+const NODE: Column<Item & { node: string | null }> = {
+  label: t('Node', '节点'),
+  width: 160,
+  class: 'q',
+  value: it => it.node && nodeName(it, it.node),
+};
+const SINCE: Column<Item> = {
+  label: t('Since', '开始'),
+  width: 80,
+  class: 'q r',
+  value: it => it.at,
+  draw: it => <time title={it.at}>{briefly(it.at)}</time>,
+};
 
 function stateColumn<T>(wordsOf: (item: T) => States[string], why?: (item: T) => string): Column<T> {
-  const draw = (it: T) => <span class={wordsOf(it)[1] ? `tag ${wordsOf(it)[1]}` : 'q'} title={why?.(it)}>{wordsOf(it)[0]}</span>;
+  const draw = (it: T) => (
+    <span class={wordsOf(it)[1] ? `tag ${wordsOf(it)[1]}` : 'q'} title={why?.(it)}>
+      {wordsOf(it)[0]}
+    </span>
+  );
   return { label: t('State', '状态'), width: 112, value: it => wordsOf(it)[0], draw };
 }
 
 function messageColumn<T extends { message: string | null }>(): Column<T> {
-  return { label: t('Message', '消息'), class: 'q spare', value: it => it.message, draw: it => <span title={it.message ?? ''}>{it.message}</span> };
+  return {
+    label: t('Message', '消息'),
+    class: 'q spare',
+    value: it => it.message,
+    draw: it => <span title={it.message ?? ''}>{gistOf(it.message ?? '')}</span>,
+  };
 }
 
 const INSTANCE_STATES: States = {
@@ -69,19 +91,31 @@ const INSTANCE_STATES: States = {
   incident: [t('Incident', '异常'), 'ci'],
   suspended: [t('Suspended', '已挂起'), 'ga'],
   finished: [t('Finished', '已结束')],
-  ...Object.fromEntries(['completed', 'rejected', 'terminated', 'withdrawn', 'revoked', 'voided', 'timed_out', 'abandoned'].map(it => [it, outcomeWords(it)])),
+  ...Object.fromEntries(
+    ['completed', 'rejected', 'terminated', 'withdrawn', 'revoked', 'voided', 'timed_out', 'abandoned'].map(it => [
+      it,
+      outcomeWords(it),
+    ]),
+  ),
 };
 
 const instances: List<Instance> = {
   label: t('Instances', '实例'),
   empty: [t('No instances yet', '还没有实例'), t('Whatever is started stands here.', '发起的流程都会显示在这里。')],
   states: INSTANCE_STATES,
-  read: asked => get('/v1/instances', asked).then(page => ({ ...page, items: page.instances.map(it => ({ ...it, instance_key: it.key, at: it.started_at })) })),
+  read: asked =>
+    get('/v1/instances', asked).then(page => ({
+      ...page,
+      items: page.instances.map(it => ({ ...it, instance_key: it.key, at: it.started_at })),
+    })),
   columns: [
     KEY,
     TITLE,
     PROCESS,
-    stateColumn(it => INSTANCE_STATES[it.outcome?.class ?? (it.suspended ? 'suspended' : it.incident_count ? 'incident' : 'running')]),
+    stateColumn(
+      it =>
+        INSTANCE_STATES[it.outcome?.class ?? (it.suspended ? 'suspended' : it.incident_count ? 'incident' : 'running')],
+    ),
     { ...NODE, value: it => joined(it.nodes.map(node => nodeName(it, node))) } as Column<Instance>,
     { label: t('Started by', '发起人'), width: 110, class: 'spare', value: it => it.initiator && nameOf(it.initiator) },
     SINCE,
@@ -92,7 +126,10 @@ export const incidentOf = (it: Schema['IncidentItem']): Incident => ({ ...it, at
 
 const incidents: List<Incident> = {
   label: t('Incidents', '异常'),
-  empty: [t('No incidents', '没有异常'), t('Whatever can’t go on without a person stands here at once.', '需要人工处理才能继续的实例会立即显示在这里。')],
+  empty: [
+    t('No incidents', '没有异常'),
+    t('Whatever can’t go on without a person stands here at once.', '需要人工处理才能继续的实例会立即显示在这里。'),
+  ],
   states: {},
   read: asked => get('/v1/incidents', asked).then(page => ({ ...page, items: page.incidents.map(incidentOf) })),
   columns: [KEY, TITLE, PROCESS, NODE, messageColumn(), SINCE],
@@ -110,17 +147,24 @@ const JOB_STATES: States = {
 
 const jobs: List<Job> = {
   label: t('Jobs', '作业'),
-  empty: [t('No open jobs', '没有未完成的作业'), t('Work that waits for a worker program stands here.', '等待程序执行的工作会显示在这里。')],
+  empty: [
+    t('No open jobs', '没有未完成的作业'),
+    t('Work that waits for a worker program stands here.', '等待程序执行的工作会显示在这里。'),
+  ],
   states: JOB_STATES,
-  read: asked => get('/v1/jobs', asked).then(page => ({ ...page, items: page.jobs.map(it => ({ ...it, at: it.opened_at })) })),
+  read: asked =>
+    get('/v1/jobs', asked).then(page => ({ ...page, items: page.jobs.map(it => ({ ...it, at: it.opened_at })) })),
   columns: [
     KEY,
     TITLE,
     NODE,
     { label: t('Type', '类型'), width: 110, class: 'q mono', value: it => it.job_type },
-    stateColumn(it => JOB_STATES[it.state] ?? [it.state], it => it.message ?? ''),
+    stateColumn(
+      it => JOB_STATES[it.state] ?? [it.state],
+      it => it.message ?? '',
+    ),
     { label: t('Worker', '执行者'), width: 100, class: 'q spare', value: it => it.worker },
-    { label: t('Attempts left', '剩余次数'), width: 84, class: 'q r', value: it => it.attempts_left },
+    { label: t('Attempts left', '剩余次数'), width: 84, class: 'q r spare', value: it => it.attempts_left },
     SINCE,
   ],
 };
@@ -144,23 +188,40 @@ const DISPATCH_STATES: States = {
 
 const dispatches: List<Dispatch> = {
   label: t('Dispatches', '投递'),
-  empty: [t('No open dispatches', '没有未完成的投递'), t('Calls to other systems stand here until they are answered.', '对其他系统的调用在得到应答前会显示在这里。')],
+  empty: [
+    t('No open dispatches', '没有未完成的投递'),
+    t('Calls to other systems stand here until they are answered.', '对其他系统的调用在得到应答前会显示在这里。'),
+  ],
   states: DISPATCH_STATES,
-  read: asked => get('/v1/dispatches', asked).then(page => ({ ...page, items: page.dispatches.map(it => ({ ...it, at: it.opened_at })) })),
+  read: asked =>
+    get('/v1/dispatches', asked).then(page => ({
+      ...page,
+      items: page.dispatches.map(it => ({ ...it, at: it.opened_at })),
+    })),
   columns: [
     { ...KEY, label: t('Instance', '实例') },
     { label: t('Event', '事件'), width: 170, class: 'mono', value: it => it.event },
     { label: t('Receiver', '接收方'), width: 120, value: it => it.receiver },
-    stateColumn(it => DISPATCH_STATES[it.state] ?? [it.state], it => it.explanation),
+    stateColumn(
+      it => DISPATCH_STATES[it.state] ?? [it.state],
+      it => it.explanation,
+    ),
     messageColumn(),
-    { label: t('Attempts', '次数'), width: 64, class: 'q r', value: it => it.attempts, draw: it => `${it.attempts} / ${it.retries + 1}` },
+    {
+      label: t('Attempts', '次数'),
+      width: 64,
+      class: 'q r',
+      value: it => it.attempts,
+      draw: it => `${it.attempts} / ${it.retries + 1}`,
+    },
     SINCE,
   ],
 };
 
 export const LISTS: Record<Kind, List> = { instances, incidents, jobs, dispatches };
 
-export const offeredKinds = () => (Object.keys(LISTS) as Kind[]).filter(it => it !== 'dispatches' || may('work') || may('administer'));
+export const offeredKinds = () =>
+  (Object.keys(LISTS) as Kind[]).filter(it => it !== 'dispatches' || may('work') || may('administer'));
 
 const FIELD_COLUMNS_MAX = 2;
 
@@ -171,7 +232,8 @@ export function columnsOf(kind: Kind, filter: Filter, items: Item[], most = FIEL
   const fields = (it: Item) => (it.fields ?? {}) as Record<string, unknown>;
   const sample = items.slice(0, 100);
   const column = (name: string): Column<Item> => {
-    const value = (it: Item) => (typeof fields(it)[name] === 'number' ? (fields(it)[name] as number) : fields(it)[name]?.toString());
+    const value = (it: Item) =>
+      typeof fields(it)[name] === 'number' ? (fields(it)[name] as number) : fields(it)[name]?.toString();
     const draw = (it: Item, found = value(it)) => (typeof found === 'number' ? number(found) : found);
     const label = definition(items[0])?.form?.find(it => it.name === name)?.label || name;
     return { label, width: 110, class: sample.some(it => typeof value(it) === 'number') ? 'r' : 'spare', value, draw };

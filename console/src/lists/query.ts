@@ -4,7 +4,10 @@ import type { Args } from '../api/client';
 import { joined, t } from '../words';
 
 export type Kind = 'instances' | 'incidents' | 'jobs' | 'dispatches';
-export type Filter = Omit<Args<'/v1/instances', 'get'>, 'sort' | 'descending' | 'page_size' | 'cursor' | 'consistency' | 'at_least'>;
+export type Filter = Omit<
+  Args<'/v1/instances', 'get'>,
+  'sort' | 'descending' | 'page_size' | 'cursor' | 'consistency' | 'at_least'
+>;
 
 /** Each name of a word: its field of the filter, its Chinese name, and the lists that take it if not all do. */
 const NAMES: Record<string, [keyof Filter, string, Kind[]?]> = {
@@ -47,19 +50,25 @@ function wordOf(text: string): Word {
 
 /** The words of a line. All free text is one word, the last. Of two words with one name, the later counts. */
 export function wordsOf(line: string): Word[] {
-  const all = (line.replace(/(?<=[\p{L}\d_])\s*([<>]=?|=)\s*(?=(?:[^"]*"[^"]*")*[^"]*$)/gu, '$1').match(/(?:"[^"]*"|\S)+/g) ?? []).map(wordOf);
-  const named = all.filter((it, at) => it.sign && !all.slice(at + 1).some(later => later.name === it.name && later.sign === it.sign));
+  const all = (
+    line.replace(/(?<=[\p{L}\d_])\s*([<>]=?|=)\s*(?=(?:[^"]*"[^"]*")*[^"]*$)/gu, '$1').match(/(?:"[^"]*"|\S)+/g) ?? []
+  ).map(wordOf);
+  const named = all.filter(
+    (it, at) => it.sign && !all.slice(at + 1).some(later => later.name === it.name && later.sign === it.sign),
+  );
   const value = all.flatMap(it => (it.sign ? [] : it.value)).join(' ');
   return value ? [...named, { name: '', sign: '', value }] : named;
 }
 
 export function lineOf(words: Word[]) {
-  const needsQuotes = ({ sign, value }: Word) => (sign === ':' ? /[\s<>=]/.test(value) : !sign && /[:：<>=]/.test(value));
+  const needsQuotes = ({ sign, value }: Word) =>
+    sign === ':' ? /[\s<>=]/.test(value) : !sign && /[:：<>=]/.test(value);
   return words.map(it => it.name + it.sign + (needsQuotes(it) ? `"${it.value}"` : it.value)).join(' ');
 }
 
 /** The words that mean the same in every list. */
-export const sharedWords = (line: string) => lineOf(wordsOf(line).filter(it => it.sign !== ':' || !NAMES[it.name]?.[2]));
+export const sharedWords = (line: string) =>
+  lineOf(wordsOf(line).filter(it => it.sign !== ':' || !NAMES[it.name]?.[2]));
 
 const UNIT_MS: Record<string, number> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
 
@@ -76,18 +85,30 @@ function timeOf(word: string) {
 export function filterOf(kind: Kind, line: string): { filter?: Filter; fault?: string } {
   const filter: Record<string, unknown> & Pick<Filter, 'conditions'> = {};
   for (const { name, sign, value } of wordsOf(line)) {
-    if (!value) return { fault: t(`Write a value behind “${name}${sign}”.`, `请在“${shownName(name)}${sign}”后面写上值。`) };
+    if (!value)
+      return { fault: t(`Write a value behind “${name}${sign}”.`, `请在“${shownName(name)}${sign}”后面写上值。`) };
     if (!sign) filter.text = value;
     else if (sign !== ':') filter.conditions = [...(filter.conditions ?? []), name + sign + value];
     else if (!namesOf(kind).includes(name)) return { fault: unknown(kind, name) };
     else if (name === 'since' || name === 'before') {
       filter[name] = timeOf(value).toJSON();
-      if (!filter[name]) return { fault: t(`“${value}” is no time. Write today, yesterday, 2h, 7d or 2027-03-01.`, `“${value}”不是时间。可以写今天、昨天、2h、7d或2027-03-01。`) };
+      if (!filter[name])
+        return {
+          fault: t(
+            `“${value}” is no time. Write today, yesterday, 2h, 7d or 2027-03-01.`,
+            `“${value}”不是时间。可以写今天、昨天、2h、7d或2027-03-01。`,
+          ),
+        };
     } else if (name === 'key' && value.endsWith('*')) filter.business_key_prefix = value.slice(0, -1);
     else Object.assign(filter, { [NAMES[name][0]]: name === 'version' ? Number(value) || value : value });
   }
   if ((filter.conditions || filter.version) && !filter.definition_key) {
-    return { fault: t('Variables and versions belong to a process. Add process:KEY.', '变量和版本属于某个流程，请加上“流程:标识”。') };
+    return {
+      fault: t(
+        'Variables and versions belong to a process. Add process:KEY.',
+        '变量和版本属于某个流程，请加上“流程:标识”。',
+      ),
+    };
   }
   return { filter };
 }
@@ -95,6 +116,8 @@ export function filterOf(kind: Kind, line: string): { filter?: Filter; fault?: s
 function unknown(kind: Kind, name: string) {
   const known = namesOf(kind);
   const likely = known.find(it => it.slice(0, 3) === name.slice(0, 3));
-  const hint = likely ? t(`Do you mean “${likely}”?`, `是不是“${shownName(likely)}”？`) : t(`It has ${joined(known)}.`, `可用的有：${joined(known.map(shownName))}。`);
+  const hint = likely
+    ? t(`Do you mean “${likely}”?`, `是不是“${shownName(likely)}”？`)
+    : t(`It has ${joined(known)}.`, `可用的有：${joined(known.map(shownName))}。`);
   return t(`This list has no word “${name}”. `, `这个列表没有“${shownName(name)}”这个条件。`) + hint;
 }

@@ -12,7 +12,8 @@ import { t } from '../words';
 import { LISTS } from './kinds';
 import { lineOf, namesOf, shownName, wordsOf, type Kind, type Word } from './query';
 
-export const addressOf = (kind: Kind, line: string) => `/operate/${kind}${line && `?${new URLSearchParams({ q: line })}`}`;
+export const addressOf = (kind: Kind, line: string) =>
+  `/operate/${kind}${line && `?${new URLSearchParams({ q: line })}`}`;
 
 interface Props {
   kind: Kind;
@@ -46,22 +47,52 @@ export function SearchLine({ kind, line, onSave }: Props & { onSave(): void }) {
     isHint ? add(value) : setTyped(value);
   };
   const save = () => openDialog(<SaveView kind={kind} line={line} />);
-  useKeys([['/', t('search', '查找'), () => field.current?.focus()], ['s', t('save the view', '保存视图'), () => line && save()]]);
+  useKeys([
+    ['/', t('search', '查找'), () => field.current?.focus()],
+    ['s', t('save the view', '保存视图'), () => line && save()],
+  ]);
   return (
     <div class="ask" role="search">
       <Icon name="search" />
       {words.map(it => (
         <span class="tag">
           {it.sign === ':' ? shownName(it.name) : it.sign && `${it.name} ${it.sign}`} <b class="cut">{it.value}</b>
-          <button aria-label={t(`Remove ${lineOf([it])}`, `移除${lineOf([it])}`)} onClick={() => show(words.filter(other => other !== it))}><Icon name="x" /></button>
+          <button
+            aria-label={t(`Remove ${lineOf([it])}`, `移除${lineOf([it])}`)}
+            onClick={() => show(words.filter(other => other !== it))}
+          >
+            <Icon name="x" />
+          </button>
         </span>
       ))}
-      <input ref={field} list={hints} autocomplete="off" aria-label={t('Search', '查找')} value={typed} onInput={onInput} onKeyDown={onKeyDown}
-        placeholder={line ? t('Another word …', '添加条件…') : t('Title, key, or words such as process:travel since:today amount>1000', '标题、单号，或条件，如：流程:travel 自:今天 amount>1000')} />
+      <input
+        ref={field}
+        list={hints}
+        autocomplete="off"
+        aria-label={t('Search', '查找')}
+        value={typed}
+        onInput={onInput}
+        onKeyDown={onKeyDown}
+        placeholder={
+          line
+            ? t('Another word …', '添加条件…')
+            : t(
+                'Title, key, or words such as process:travel since:today amount>1000',
+                '标题、单号，或条件，如：流程:travel 自:今天 amount>1000',
+              )
+        }
+      />
       <Hints id={hints} kind={kind} />
       <kbd class="wide">{typed ? '↵' : '/'}</kbd>
-      {line && <button class="pill" onClick={save}><Icon name="star" />{t('Save view', '保存视图')}</button>}
-      <button class="pill" onClick={onSave}>CSV</button>
+      {line && (
+        <button class="pill" onClick={save}>
+          <Icon name="star" />
+          {t('Save view', '保存视图')}
+        </button>
+      )}
+      <button class="pill" onClick={onSave}>
+        CSV
+      </button>
     </div>
   );
 }
@@ -73,7 +104,8 @@ function Hints({ id, kind }: { id: string; kind: Kind }) {
     state: Object.entries(LISTS[kind].states).map(([state, [words]]) => [state, words]),
     since: [[t('today', '今天')], ['7d', t('the last seven days', '最近7天')]],
   };
-  const options = (name: string) => (values[name] ?? [['']]).map(([value, label]) => <option value={`${shownName(name)}:${value}`} label={label} />);
+  const options = (name: string) =>
+    (values[name] ?? [['']]).map(([value, label]) => <option value={`${shownName(name)}:${value}`} label={label} />);
   return <datalist id={id}>{namesOf(kind).map(options)}</datalist>;
 }
 
@@ -102,9 +134,18 @@ export function Views({ kind, line }: Props) {
   if (!views.length) return null;
   return (
     <div class="bar">
-      {views.map(it => <button class="pill" aria-pressed={it === shown} onClick={() => go(addressOf(kind, it === shown ? '' : it.q))}><Icon name="star" />{it.name}</button>)}
+      {views.map(it => (
+        <button class="pill" aria-pressed={it === shown} onClick={() => go(addressOf(kind, it === shown ? '' : it.q))}>
+          <Icon name="star" />
+          {it.name}
+        </button>
+      ))}
       <span class="grow" />
-      {shown && <button class="pill" onClick={() => setPreference(PREFIX + shown.name, null).catch(toastProblem)}>{t('Remove this view', '删除此视图')}</button>}
+      {shown && (
+        <button class="pill" onClick={() => setPreference(PREFIX + shown.name, null).catch(toastProblem)}>
+          {t('Remove this view', '删除此视图')}
+        </button>
+      )}
     </div>
   );
 }

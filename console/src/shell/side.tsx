@@ -107,13 +107,10 @@ export function Side() {
             </div>
           ),
       )}
-      <button
-        class="foot"
-        aria-label={t(`${nameOf(user)}: settings`, `${nameOf(user)}：设置`)}
-        onClick={() => openDialog(<Myself />)}
-      >
+      <button class="foot" onClick={() => openDialog(<Myself />)}>
         <Face id={user} />
         <span class="cut strong">{nameOf(user)}</span>
+        <i role="img" aria-label={t('settings', '设置')} />
         {!session.value.rights && <span class="f">{t('Switch', '切换')}</span>}
       </button>
     </nav>
