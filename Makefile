@@ -37,6 +37,8 @@ build: setup $(CONSOLE)
 demo: build
 	@demo/run.sh $(if $(MODEL),'$(MODEL)')
 
+# A test program that hangs is ended, so that its output names the test.
+test: export CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_RUNNER := timeout --foreground --verbose 20m
 test: setup $(CONSOLE)
 	$(CARGO) test --locked --release --workspace
 	console/test.sh

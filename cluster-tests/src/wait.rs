@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use tokio::time::Instant;
-
 const PAUSE: Duration = Duration::from_millis(25);
 
 /// Waits until `probe` finds something, for at most 30 s.
@@ -23,12 +21,14 @@ pub async fn within<T, F: AsyncFnMut() -> Option<T>>(
     what: &str,
     mut probe: F,
 ) -> T {
-    let deadline = Instant::now() + patience;
-    loop {
-        if let Some(found) = probe().await {
-            return found;
+    let probing = async {
+        loop {
+            if let Some(found) = probe().await {
+                return found;
+            }
+            tokio::time::sleep(PAUSE).await;
         }
-        assert!(Instant::now() < deadline, "not within {patience:?}: {what}");
-        tokio::time::sleep(PAUSE).await;
-    }
+    };
+    let found = tokio::time::timeout(patience, probing).await;
+    found.unwrap_or_else(|_| panic!("not within {patience:?}: {what}"))
 }

@@ -172,7 +172,11 @@ impl<'a> Book<'a> {
     fn lease(&mut self) -> Value {
         let body = json!({ "job_type": self.name, "worker": "w",
                            "lease_ms": 2_000, "jobs_max": 1, "wait_ms": 3_000 });
+        let deadline = Instant::now() + PATIENCE;
         loop {
+            if Instant::now() > deadline {
+                panic!("no job came: {}", self.read(&format!("/v1/instances/{}", self.instance())));
+            }
             let leased = self.call(|base| rest::post(&format!("{base}/v1/jobs/activate"), &body));
             if let Some(job) = good(leased)["jobs"].as_array().and_then(|jobs| jobs.first()) {
                 return job.clone();

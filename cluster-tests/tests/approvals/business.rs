@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use cluster_tests::eventually;
 use cluster_tests::models::Draft;
 use cluster_tests::requests::inbox_of;
 use proto::v1::{self, CommandReply, LastTransition, Standing};
@@ -246,12 +247,14 @@ async fn feed(business: &Business) {
     for (partition, documents) in left {
         let mut feed = business.client.feed(partition, 0).of_definition(&business.name);
         let mut seen: BTreeMap<i64, u64> = BTreeMap::new();
-        while documents.iter().any(|it| seen.get(&it.instance_key) < Some(&it.version)) {
+        eventually("the feed has all facts", async || {
             for entry in feed.next().await.expect("it answers").entries {
                 let (last, fact) = (seen.entry(entry.instance_key).or_default(), entry.fact);
                 *last += 1;
                 assert_eq!(fact.expect("a fact").sequence, *last, "no gap, none twice");
             }
-        }
+            documents.iter().all(|it| seen.get(&it.instance_key) >= Some(&it.version)).then_some(())
+        })
+        .await;
     }
 }

@@ -43,14 +43,15 @@ fn a_worker_sees_the_item_and_the_inputs_of_its_job() {
         .path("start -> pack -> done");
     let case = Case::start_with(&draft, json!({ "items": ["x", "y"], "place": "here" }));
     let mut seen = Vec::new();
-    while seen.len() < 2 {
+    wait_for("both jobs", || {
         for job in lease("drawn-pack", 2) {
             let variables = &job["variables"];
             assert_eq!(variables["place"], "here", "what is around is there as well");
             seen.push(format!("{} {}", text(&variables["item"]), text(&variables["label"])));
             good(finish(&job, json!({})));
         }
-    }
+        (seen.len() == 2).then_some(())
+    });
     seen.sort();
     assert_eq!(seen, ["x X", "y Y"]);
     assert_eq!(case.outcome()["code"], "done");

@@ -1,5 +1,6 @@
 //! Real brokers get the events of an instance in order, also after they were killed. And their events come in once.
 
+use std::mem::ManuallyDrop;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
@@ -102,7 +103,9 @@ async fn rabbitmq_has_every_event_that_it_confirmed() {
     let url = format!("amqp://127.0.0.1:{}", broker.ports[0]);
     let connect = async || {
         within(PATIENCE, "it starts", async || {
-            lapin::Connection::connect(&url, Default::default()).await.ok()
+            // A broker that is starting may take the connection and never answer.
+            let connecting = lapin::Connection::connect(&url, Default::default());
+            tokio::time::timeout(Duration::from_secs(20), connecting).await.ok()?.ok()
         })
         .await
     };
@@ -169,6 +172,8 @@ async fn kafka_has_the_events_of_an_instance_under_its_key() {
         .set("enable.auto.commit", "false")
         .create()
         .unwrap();
+    // To drop a client of Kafka waits for its broker, without a limit.
+    let consumer = ManuallyDrop::new(consumer);
     let (mut partitions, mut events) = (TopicPartitionList::new(), Vec::<Value>::new());
     (0..3).for_each(|number| {
         partitions.add_partition_offset("events", number, Offset::Beginning).unwrap()
@@ -187,6 +192,7 @@ async fn kafka_has_the_events_of_an_instance_under_its_key() {
         .set("enable.idempotence", "true")
         .create()
         .unwrap();
+    let producer = ManuallyDrop::new(producer);
     let send = async |body: String| {
         producer.send(FutureRecord::to("in").key("one").payload(&body), PATIENCE).await.unwrap();
     };

@@ -96,13 +96,18 @@ fn wanted(job_type: &str, jobs_max: u32) -> v1::ActivateJobsRequest {
     }
 }
 
+async fn next(stream: &mut quorate_client::JobStream) -> v1::StreamJobsReply {
+    let reply = tokio::time::timeout(Duration::from_secs(30), stream.receive()).await;
+    reply.expect("the stream says something").unwrap()
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn a_stream_has_no_more_than_it_wants_and_takes_nothing_along() {
     jobs("stream", &[0; 5]);
     let mut stream = cluster().client().await.stream_jobs(wanted("stream", 2)).await.unwrap();
-    let first = stream.receive().await.unwrap().jobs;
+    let first = next(&mut stream).await.jobs;
     stream.report(vec![v1::JobResult { job_key: first[0].key, ..Default::default() }]);
-    let replies = [stream.receive().await.unwrap(), stream.receive().await.unwrap()];
+    let replies = [next(&mut stream).await, next(&mut stream).await];
     assert_eq!((first.len(), replies.iter().map(|it| it.jobs.len()).sum()), (2, 1));
     assert_eq!(list("jobs", "job_type=stream&state=leased").len(), 2);
     drop(stream);
@@ -147,7 +152,7 @@ async fn s3_15_a_waiting_worker_has_a_new_job_at_once() {
     for _ in 0..9 {
         Case::of("s3-15", json!({"p": 0}));
         let since = Instant::now();
-        assert_eq!(stream.receive().await.unwrap().jobs.len(), 1);
+        assert_eq!(next(&mut stream).await.jobs.len(), 1);
         waits.push(since.elapsed());
     }
     waits.sort();
@@ -239,10 +244,9 @@ fn a_type_is_served_while_a_worker_holds_one_of_its_jobs() {
 async fn a_job_that_ends_elsewhere_makes_room_in_its_stream() {
     jobs("elsewhere", &[0; 2]);
     let mut stream = cluster().client().await.stream_jobs(wanted("elsewhere", 1)).await.unwrap();
-    let key = stream.receive().await.unwrap().jobs[0].key;
+    let key = next(&mut stream).await.jobs[0].key;
     good(post(&format!("/v1/jobs/{key}/complete"), &json!({})));
-    let next = tokio::time::timeout(Duration::from_secs(30), stream.receive()).await;
-    assert_eq!(next.unwrap().unwrap().jobs.len(), 1);
+    assert_eq!(next(&mut stream).await.jobs.len(), 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]

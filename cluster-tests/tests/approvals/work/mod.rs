@@ -43,7 +43,8 @@ fn list(kind: &str, query: &str) -> Vec<Value> {
         let page = good(get(&format!("/v1/{kind}?{query}{cursor}")));
         lines.extend(page[kind].as_array().unwrap().iter().cloned());
         let Some(next) = page["next_cursor"].as_str() else { return lines };
-        cursor = format!("&cursor={next}");
+        let before = std::mem::replace(&mut cursor, format!("&cursor={next}"));
+        assert!(before != cursor && lines.len() < 100_000, "{kind}?{query} has no end");
     }
 }
 
