@@ -58,7 +58,7 @@ impl Right {
     /// True if what is done with it stands in the audit.
     #[must_use]
     pub fn is_audited(self) -> bool {
-        matches!(self, Self::Administer | Self::Deploy | Self::ManagePeople)
+        matches!(self, Self::Administer | Self::Deploy | Self::Operate | Self::ManagePeople)
     }
 
     fn includes(self, other: Self) -> bool {

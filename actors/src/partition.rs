@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use engine::{Command, DispatchAction, Key, OrderChange, Partition, Record};
+use engine::{Applied, Command, DispatchAction, KeptChange, Key, OrderChange, Partition, Record};
 use ractor::{ActorRef, ActorRuntime};
 use tokio::sync::{oneshot, watch};
 
@@ -148,6 +148,7 @@ impl PartitionHandle {
             Ask::Directory(asked) => deploy::directory(context, asked, permit).await,
             Ask::Order(id, change) => change_order(context, id, change).await,
             Ask::Access(change) => note(context, Record::Access(change)).await,
+            Ask::Kept(change) => keep(context, change).await,
             Ask::ActivateJobs(wish) => {
                 let outcome = job_offers::poll(context, wish).await;
                 if matches!(outcome, Err(Failure::Overloaded { .. })) {
@@ -271,6 +272,26 @@ async fn change_order(context: &Context, id: uuid::Uuid, mut change: OrderChange
     note(context, Record::Order(id, change)).await
 }
 
+/// Commits a change of uploads or preferences. It is refused if the store finds one of its limits reached.
+async fn keep(context: &Context, change: KeptChange) -> Outcome {
+    let room = if let KeptChange::Begin(.., room) = &change { Some(*room) } else { None };
+    let committed =
+        context.ports.log.propose(Record::Kept(change)).await.map_err(failure::not_proposed)?;
+    let Applied::Stale { revision: limit } = committed.applied else {
+        return Ok(Answered { position: Some(committed.position), body: AnswerBody::Noted });
+    };
+    let message = match room {
+        Some(room) if room.day_bytes_max == limit => format!(
+            "one caller may upload {limit} bytes in a day; try again tomorrow, or ask the operator to raise files.day_bytes_max"
+        ),
+        Some(_) => format!(
+            "all files together may have {limit} bytes; ask the operator to raise files.bytes_max"
+        ),
+        None => format!("a person may have {limit} preferences; remove one first"),
+    };
+    Err(failure::not_written("LIMIT_REACHED", message))
+}
+
 /// Commits a record that needs no decision.
 async fn note(context: &Context, record: Record) -> Outcome {
     let committed = context.ports.log.propose(record).await.map_err(failure::not_proposed)?;
@@ -281,6 +302,7 @@ fn class(ask: &Ask) -> Class {
     match ask {
         Ask::Start(_)
         | Ask::Remove(_)
+        | Ask::Kept(_)
         | Ask::Deploy { .. }
         | Ask::Directory(_)
         | Ask::Mail(MailAsk::Publish(_)) => Class::Begin,

@@ -44,6 +44,8 @@ pub enum Ask {
     Order(Uuid, engine::OrderChange),
     /// Writes rows about access, or an entry of the audit.
     Access(engine::AccessChange),
+    /// Changes uploads or preferences (partition 0 only).
+    Kept(engine::KeptChange),
     /// Deploy files (partition 0 only).
     Deploy {
         /// Files: name and bytes.

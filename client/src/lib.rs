@@ -7,6 +7,7 @@
 //! crate must never contain a rule of processes: only the server decides what is allowed.
 
 pub mod cli;
+mod changes;
 mod client;
 mod encoded_message;
 mod endpoints;
@@ -19,6 +20,7 @@ mod reconcile;
 mod variables;
 mod worker;
 
+pub use changes::ChangeStream;
 pub use client::Client;
 pub use credentials::Credentials;
 pub use error::{Error, ErrorKind};

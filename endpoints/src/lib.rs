@@ -13,7 +13,9 @@ mod http_task;
 mod registry;
 mod notice;
 mod inbound;
+mod bucket;
 
+pub use bucket::Bucket;
 pub use config::{EndpointConfig, OutboundConfig};
 pub use event::CloudEvent;
 pub use gate::{CallFailed, EndpointFigures, Patience};

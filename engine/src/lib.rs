@@ -10,6 +10,7 @@ mod event;
 mod instance;
 pub mod mailbox;
 mod record;
+mod kept;
 mod rejection;
 mod directory;
 mod library;
@@ -59,6 +60,7 @@ pub use instance::{
     Measured, PastOutcome, Place, Region, SharedMap, Stage, Status, Subscription, Task, TimerState,
     Transition, Undoer, Visit, WorkItem, Write,
 };
+pub use kept::{KeptChange, PIECE_BYTES, UPLOAD_BYTES_MAX, Upload, UploadRoom};
 pub use key::{Key, LocalId, Millis, Partition};
 pub use library::{Decision as DeployedDecision, Library, NoLibrary, Pick};
 pub use limits::Limits;

@@ -61,6 +61,8 @@ pub enum Record {
     Order(Uuid, crate::OrderChange),
     /// A change of tokens, roles, passwords, holds or the audit. Only partition 0 has them.
     Access(AccessChange),
+    /// Partition 0 only: a change of uploads or preferences.
+    Kept(crate::KeptChange),
 }
 
 /// A finished instance that has nothing left to deliver.

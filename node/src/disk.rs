@@ -1,10 +1,11 @@
 //! Checks the free space on the disk of the data folder regularly.
 
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
 /// Pause between two looks.
@@ -15,12 +16,21 @@ pub(crate) struct Disk {
     data: PathBuf,
     free_bytes_min: u64,
     is_full: AtomicBool,
+    space: Mutex<Option<Space>>,
+}
+
+/// The size of a disk, and what is free of it.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Space {
+    pub(crate) bytes: u64,
+    pub(crate) free_bytes: u64,
 }
 
 impl Disk {
     /// Makes the first check at once.
     pub(crate) fn new(data: PathBuf, free_bytes_min: u64) -> Self {
-        let disk = Self { data, free_bytes_min, is_full: AtomicBool::new(false) };
+        let disk =
+            Self { data, free_bytes_min, is_full: AtomicBool::new(false), space: Mutex::default() };
         disk.look();
         disk
     }
@@ -28,6 +38,11 @@ impl Disk {
     /// True if less than the minimum is free.
     pub(crate) fn is_full(&self) -> bool {
         self.is_full.load(Ordering::Relaxed)
+    }
+
+    /// The result of the last check.
+    pub(crate) fn space(&self) -> Option<Space> {
+        *self.space.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Free bytes below which nothing is written.
@@ -44,7 +59,11 @@ impl Disk {
 
     fn look(&self) {
         let Ok(stat) = rustix::fs::statvfs(&self.data) else { return };
-        let is_full = stat.f_bavail.saturating_mul(stat.f_frsize) < self.free_bytes_min;
+        let [bytes, free_bytes] =
+            [stat.f_blocks, stat.f_bavail].map(|it| it.saturating_mul(stat.f_frsize));
+        *self.space.lock().unwrap_or_else(PoisonError::into_inner) =
+            Some(Space { bytes, free_bytes });
+        let is_full = free_bytes < self.free_bytes_min;
         if self.is_full.swap(is_full, Ordering::Relaxed) != is_full {
             let data = self.data.display();
             if is_full {

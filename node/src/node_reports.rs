@@ -20,8 +20,9 @@ use tokio_util::sync::CancellationToken;
 
 use crate::clock::{ClusterClock, passed_ms};
 use crate::codec;
+use crate::disk::{Disk, Space};
 use crate::peer::{Kind, Link, Links};
-use crate::raft::{Group, Groups, Memory};
+use crate::raft::{Group, Groups, Memory, Placement};
 
 /// Pause between two rounds.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -42,6 +43,14 @@ pub(crate) struct Account {
     pub(crate) clock_ahead_ms: i64,
     /// Progress of its partitions, by number.
     pub(crate) partitions: Vec<Reached>,
+    /// Version of its program.
+    pub(crate) version: String,
+    /// When it was started, by its own clock.
+    pub(crate) started_at_ms: i64,
+    /// The disk of its data folder, if the system tells.
+    pub(crate) disk: Option<Space>,
+    /// True while it gives its leaderships away.
+    pub(crate) is_drained: bool,
 }
 
 /// Progress of a partition on a node.
@@ -63,6 +72,9 @@ pub(crate) struct Heard {
 /// The last answers of the other nodes, and the time that results from them.
 pub(crate) struct Accounts {
     pub(crate) clock: Arc<ClusterClock>,
+    pub(crate) placement: Arc<Placement>,
+    started_at_ms: i64,
+    disk: Arc<Disk>,
     groups: Arc<Groups>,
     links: Arc<Links>,
     memory: Arc<Memory>,
@@ -71,11 +83,17 @@ pub(crate) struct Accounts {
 
 impl Accounts {
     /// Starts without any answers.
-    pub(crate) fn new(groups: Arc<Groups>, links: Arc<Links>, memory: Arc<Memory>) -> Self {
+    pub(crate) fn new(
+        groups: Arc<Groups>,
+        links: Arc<Links>,
+        memory: Arc<Memory>,
+        disk: Arc<Disk>,
+    ) -> Self {
         // A read error is ignored here. Those who need the state get the same error and report it.
         let newest = groups.iter().filter_map(|group| group.reader.time().ok()).max();
         let clock = Arc::new(ClusterClock::new(links.len() + 1, newest.unwrap_or_default()));
-        Self { clock, groups, links, memory, heard: Mutex::default() }
+        let (started_at_ms, placement, heard) = (clock.own_ms(), Arc::default(), Mutex::default());
+        Self { clock, placement, started_at_ms, disk, groups, links, memory, heard }
     }
 
     /// Asks all nodes again and again until `stop`.
@@ -116,6 +134,17 @@ impl Accounts {
             && self.heard_from(node).map(silence_ms).is_some_and(|ms| ms <= SILENCE_MS_MAX)
     }
 
+    /// The other nodes that this one reaches.
+    pub(crate) fn reached(&self) -> impl Iterator<Item = NodeId> {
+        self.links.keys().copied().filter(|it| self.reaches(*it))
+    }
+
+    /// Those of them that are not drained.
+    pub(crate) fn undrained(&self) -> Vec<NodeId> {
+        let may_lead = |it: &NodeId| self.heard_from(*it).is_some_and(|it| !it.account.is_drained);
+        self.reached().filter(may_lead).collect()
+    }
+
     /// Answers [`Kind::Account`].
     pub(crate) fn answer(&self, told: &[u8]) -> Result<Bytes, String> {
         self.memory.hear(told)?;
@@ -132,6 +161,10 @@ impl Accounts {
             own_ms: self.clock.own_ms(),
             clock_ahead_ms: self.clock.ahead_ms(),
             partitions: self.groups.iter().map(reached).collect(),
+            version: env!("CARGO_PKG_VERSION").into(),
+            started_at_ms: self.started_at_ms,
+            disk: self.disk.space(),
+            is_drained: self.placement.is_drained(),
         }
     }
 

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use actors::ports::Outside;
 use bpmn::Receiver;
-use endpoints::{CallFailed, CloudEvent, Connections, Patience, Sources};
+use endpoints::{Bucket, CallFailed, CloudEvent, Connections, Patience, Sources};
 use engine::{AttemptFailed, Attempted, Dispatch, Key};
 use futures::future::BoxFuture;
 use tokio_util::sync::CancellationToken;
@@ -23,6 +23,8 @@ pub(crate) struct NodeOutside {
     config: Arc<Config>,
     pub(crate) connections: Connections,
     pub(crate) sources: Arc<Sources>,
+    /// Where new uploads go, unless the nodes keep them.
+    pub(crate) bucket: Option<Bucket>,
 }
 
 impl NodeOutside {
@@ -30,6 +32,7 @@ impl NodeOutside {
         Ok(Self {
             connections: config.connections()?,
             sources: Arc::new(config.sources()?),
+            bucket: config.bucket()?,
             config,
         })
     }

@@ -8,6 +8,7 @@
 //! partition, and their pages are merged.
 
 mod access;
+mod kept;
 mod lists;
 mod search;
 
@@ -18,6 +19,7 @@ use raft_store::ListedItem;
 use serde::{Deserialize, Serialize};
 
 pub use self::access::*;
+pub use self::kept::*;
 pub use self::lists::*;
 pub use self::search::*;
 
@@ -190,6 +192,17 @@ pub enum Query {
     Directory(DirectoryQuery),
     /// Something about access that partition 0 has.
     Access(AccessQuery),
+    /// Uploads or preferences, which partition 0 has.
+    Kept(KeptQuery),
+    /// The digests of the uploads that an instance names.
+    NamedUploads {
+        /// The instance.
+        instance: Key,
+        /// The person whose drafts count.
+        user: String,
+        /// What the person sees, if that is not everything.
+        limit: Option<Box<Sight>>,
+    },
     /// What a person has to do with an instance. Without a person, only what the instance is.
     Sight(Key, Option<engine::Operator>),
     /// Whether an instance may be removed, while these people have a hold.
@@ -358,6 +371,16 @@ pub enum Found {
     Rows(Vec<(String, Vec<u8>)>),
     /// For [`AccessQuery::Audit`].
     Audit(Vec<v1::AuditEntry>),
+    /// An upload, if there is one.
+    Upload(Option<engine::Upload>),
+    /// Uploads.
+    Uploads(Vec<engine::Upload>),
+    /// Digests of uploads.
+    Digests(std::collections::BTreeSet<String>),
+    /// The bytes of a piece of an upload.
+    Piece(Option<Vec<u8>>),
+    /// Names and values of preferences.
+    Preferences(Vec<(String, String)>),
     /// For [`AccessQuery::Groups`]. None for a person who is disabled or was removed.
     Groups(Option<Vec<String>>),
     /// For [`Query::Sight`]. None if there is no such instance.

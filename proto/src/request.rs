@@ -58,6 +58,9 @@ pub const STREAM_JOBS: &str = "/quorate.v1.JobService/StreamJobs";
 /// sends [`v1::FeedPage`]s.
 pub const SUBSCRIBE: &str = "/quorate.v1.FeedService/Subscribe";
 
+/// Path of the stream of changed instances. It takes a [`v1::WatchChangesRequest`] and sends [`v1::Changes`].
+pub const WATCH_CHANGES: &str = "/quorate.v1.FeedService/WatchChanges";
+
 include!(concat!(env!("OUT_DIR"), "/requests.rs"));
 
 impl v1::Operator {

@@ -99,6 +99,16 @@ pub(crate) mod table {
     pub(crate) const ACCESS_HEAD: u8 = 0x73;
     /// Number: an entry of the audit. Nothing changes or removes it.
     pub(crate) const AUDIT: u8 = 0x74;
+    /// Digest, id: an upload.
+    pub(crate) const UPLOAD: u8 = 0x90;
+    /// Id of an upload, number: the bytes of a piece.
+    pub(crate) const UPLOAD_PIECE: u8 = 0x91;
+    /// Owner, digest: the id of an upload.
+    pub(crate) const UPLOAD_BY_OWNER: u8 = 0x92;
+    /// The bytes of all uploads here. With an owner: their last day, and what they uploaded in it.
+    pub(crate) const UPLOADED_BYTES: u8 = 0x93;
+    /// Person, name: the value of a preference.
+    pub(crate) const PREFERENCE: u8 = 0x94;
     /// Assignee, task key: what a list shows. The next three tables have the same value.
     pub(crate) const TASK_BY_ASSIGNEE: u8 = 0x30;
     /// Candidate user, task key.

@@ -155,7 +155,9 @@ impl Data {
     fn apply(&mut self, record: Record) -> Applied {
         self.position += 1;
         match record {
-            Record::Order(..) | Record::Access(_) => unreachable!("the node writes these"),
+            Record::Order(..) | Record::Access(_) | Record::Kept(_) => {
+                unreachable!("the node writes these")
+            }
             Record::Batch(batch) => self.apply_batch(batch),
             Record::Remove(_) => unreachable!("removals are tested with the real store"),
             Record::Deploy(deploy) => {

@@ -266,6 +266,12 @@ fn status_text(document: &Value) -> String {
     format!("{nodes}\n\n{}", table(&with_replicas.collect(), partitions))
 }
 
+/// The leaders after a drain or a transfer.
+pub(super) fn leaders_text(status: &Value) -> String {
+    let nodes = table(&status["nodes"], "node_id as node, reachable, drained");
+    format!("{nodes}\n\n{}", table(&status["partitions"], "partition, leader, term"))
+}
+
 /// Whether a node answers, and what is wrong with its clock, if anything.
 fn node_text(node: &Value) -> String {
     let mut text = match (node["reachable"].as_bool(), node["heard_at"].as_str()) {
@@ -273,6 +279,9 @@ fn node_text(node: &Value) -> String {
         (_, Some(at)) => format!("unreachable since {at}"),
         (_, None) => "unreachable".to_owned(),
     };
+    if node["drained"] == true {
+        text += ", drained";
+    }
     let ahead_ms = node["clock_ahead_ms"].as_i64().unwrap_or_default();
     if ahead_ms.abs() >= CLOCK_SHOWN_MS {
         let side = if ahead_ms > 0 { "ahead" } else { "behind" };
@@ -306,8 +315,7 @@ mod tests {
             node_id,
             peer_addr: format!("n{node_id}:7401"),
             reachable: false,
-            heard_at_ms: None,
-            clock_ahead_ms: None,
+            ..Default::default()
         };
         let partition = PartitionStatus {
             partition: 0,

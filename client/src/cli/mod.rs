@@ -8,6 +8,7 @@ mod arguments;
 mod access;
 mod cluster;
 mod fields;
+mod files;
 mod flags;
 mod special_commands;
 mod report;
@@ -34,7 +35,7 @@ Standard output is data, standard error is talk. Colours are off if NO_COLOR is 
 
 /// First words of all commands, in the order of the help. The text describes a first word that has
 /// several commands.
-const FIRST: [(&str, &str); 28] = [
+const FIRST: [(&str, &str); 30] = [
     ("deploy", ""),
     ("definition", "Read what was deployed"),
     ("start", "Start an instance, which runs to its first waiting nodes"),
@@ -42,6 +43,8 @@ const FIRST: [(&str, &str); 28] = [
     ("task", "Work with the tasks of people"),
     ("list", "Read what waits for people, what they did, started and got"),
     ("feed", ""),
+    ("file", "Store and get the files of forms and comments"),
+    ("preference", "Keep what the console remembers for a person"),
     ("job", "Work with jobs, as a worker does"),
     ("incident", "Find and mend incidents"),
     ("order", "Follow orders for many instances"),
@@ -61,7 +64,7 @@ const FIRST: [(&str, &str); 28] = [
     ("audit", ""),
     ("person", "Hand out and erase the data of a person"),
     ("hold", "Forbid to erase the data of a person"),
-    ("cluster", "Look at the nodes and partitions"),
+    ("cluster", "Look at the nodes and partitions, and move leaderships"),
     ("call", ""),
 ];
 

@@ -13,6 +13,7 @@ use crate::Client;
 use crate::cli::access::{self, Audit, SetPassword, SignIn};
 use crate::cli::arguments::{json_of, read_file};
 use crate::cli::cluster::{self, Status, Wait};
+use crate::cli::files::{self, Get, Put};
 use crate::cli::flags::{Flags, OutputFormat};
 use crate::cli::print::{out, pretty, show, table, talk, with_progress, write_out};
 use crate::cli::report::{Failure, say_finding};
@@ -71,6 +72,12 @@ pub(super) const SPECIAL: &[Special] = &[
     }),
     special("feed", Feed::augment_args, |it, client, flags| {
         Box::pin(feed(read(it), client, flags))
+    }),
+    special("file put", Put::augment_args, |it, client, flags| {
+        Box::pin(files::put(read(it), client, flags))
+    }),
+    special("file get", Get::augment_args, |it, client, flags| {
+        Box::pin(files::get(read(it), client, flags))
     }),
     special("sign-in", SignIn::augment_args, |it, _, flags| {
         Box::pin(access::sign_in(read(it), flags))

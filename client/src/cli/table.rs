@@ -247,10 +247,14 @@ pub(super) const TABLE: &[Entry] = &[
     entry("user list", "ListUsers", |it| list(it, "users")),
     entry("user remove", "RemoveUser", done),
     entry("person export", "ExportPerson", pretty),
-    entry("person erase", "ErasePerson", |it| list(it, "removed, kept")),
+    entry("person erase", "ErasePerson", |it| list(it, "removed, kept, removed_files")),
     entry("hold set", "SetHold", done),
     entry("hold list", "ListHolds", |it| table(&it["holds"], "person_id as person, reason")),
     entry("hold release", "ReleaseHold", done),
+    entry("preference list", "ListPreferences", |it| table(&it["preferences"], "name, value")),
+    entry("preference set", "SetPreference", done).places(&["name"]),
+    entry("cluster drain", "DrainNode", super::cluster::leaders_text),
+    entry("cluster transfer", "TransferLeader", super::cluster::leaders_text).must("to"),
 ];
 
 fn done(_: &Value) -> String {

@@ -6,6 +6,9 @@ mod sessions;
 mod tenants;
 mod wire;
 mod ldap;
+mod files;
+mod changes;
+mod leaders;
 
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};

@@ -17,6 +17,8 @@ pub(super) fn request(method: &MethodDescriptor, (instance, task): &(Value, Valu
                 return None;
             }
             "to" if method.name() == "ReturnTask" => json!("previous"),
+            "to" if method.name() == "TransferLeader" => json!(1),
+            "digest" => json!("0".repeat(64)),
             "instance_key" => instance.clone(),
             "task_key" | "activity_key" | "job_key" | "incident_key" | "dispatch_key"
             | "step_key" | "key" => task.clone(),
@@ -53,6 +55,11 @@ pub(super) fn ask(
         "Subscribe" => RUNTIME
             .block_on(async {
                 caller.0.feed((text(&keys.0).parse::<u64>().unwrap() >> 55) as u32, 0).next().await
+            })
+            .map(|it| format!("{it:?}")),
+        "WatchChanges" => RUNTIME
+            .block_on(async {
+                caller.0.watch_changes(Some("c1-0-0".into())).await?.receive().await
             })
             .map(|it| format!("{it:?}")),
         name => caller

@@ -15,6 +15,7 @@ const OF_DEPARTMENT: &str = "o1-";
 const OF_PERSON: &str = "p1-";
 const OF_NUMBER: &str = "n1-";
 const OF_RANK: &str = "r1-";
+const OF_INDEXES: &str = "c1-";
 
 /// The cursor for a page that starts after these keys.
 pub(crate) fn of_keys(keys: &[Key]) -> String {
@@ -86,6 +87,21 @@ pub(crate) fn of_number(number: usize) -> String {
 /// The number of the item with which the page of a cursor starts.
 pub(crate) fn number(cursor: Option<&str>) -> Answered<usize> {
     Ok(read(cursor, |cursor| cursor.strip_prefix(OF_NUMBER)?.parse().ok())?.unwrap_or(0))
+}
+
+/// The cursor for the changes behind an index in the log of each partition.
+pub(crate) fn of_indexes(indexes: &[u64]) -> String {
+    let indexes: Vec<String> = indexes.iter().map(|index| format!("{index:x}")).collect();
+    format!("{OF_INDEXES}{}", indexes.join("-"))
+}
+
+/// The indexes behind which the changes of a cursor begin. None without a cursor.
+pub(crate) fn indexes(cursor: Option<&str>) -> Answered<Option<Vec<u64>>> {
+    let indexes = read(cursor, |cursor| {
+        let indexes = cursor.strip_prefix(OF_INDEXES)?.split('-');
+        indexes.map(|index| u64::from_str_radix(index, 16).ok()).collect()
+    });
+    indexes.map_err(|_| ApiError::invalid("cursor is not of this stream; send that of a message"))
 }
 
 /// Reads a cursor, if there is one.

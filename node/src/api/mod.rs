@@ -11,10 +11,13 @@ pub(crate) mod error;
 #[cfg(test)]
 mod fixtures;
 pub(crate) mod inbound;
+mod local;
 mod methods;
 pub(crate) mod order_item;
 mod reply;
 mod rest;
+
+pub(crate) use local::Local;
 
 use std::convert::Infallible;
 use std::future::Future;
@@ -62,6 +65,8 @@ pub struct Api {
     count: Arc<CountFn>,
     /// The sources of events, for the webhooks among them.
     pub(crate) inbound: Arc<endpoints::Sources>,
+    /// Its own node. A test with fixed answers has none.
+    pub(crate) local: Option<Arc<Local>>,
     /// True if callers must sign in.
     pub(crate) is_guarded: bool,
     /// The call that it serves. Without one, it serves the node itself, which may do everything.
@@ -84,6 +89,7 @@ impl Api {
             ready,
             count: Arc::new(|_, _, _| ()),
             inbound: Arc::default(),
+            local: None,
             is_guarded: false,
             call: None,
         }
@@ -157,6 +163,7 @@ impl Api {
         self.serving()?;
         if let Some(call) = &self.call {
             Box::pin(call.check_ask(&mut ask)).await?;
+            Box::pin(call.check_references(&ask)).await?;
         }
         let changes_people = self.call.is_some() && matches!(ask, Ask::Directory(_));
         let mut answered = (self.ask)(ask).await;

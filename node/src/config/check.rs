@@ -48,6 +48,7 @@ impl Config {
         }
         self.connections()?;
         self.sources()?;
+        self.bucket()?;
         if !self.console.url.is_empty()
             && !matches!(self.console.url.split_once("://"), Some(("http" | "https", _)))
         {

@@ -8,7 +8,9 @@ mod log_filter;
 mod settings;
 mod security;
 mod tenants;
+mod files;
 
+pub use files::FilesConfig;
 pub use load::{Source, load};
 pub use log_filter::log_filter;
 pub use security::AccessConfig;
@@ -39,6 +41,8 @@ pub struct Config {
     pub limits: LimitsConfig,
     /// What becomes of finished instances.
     pub retention: RetentionConfig,
+    /// What people upload.
+    pub files: FilesConfig,
     /// Logging.
     pub log: LogConfig,
     /// What may be called.

@@ -41,6 +41,7 @@ impl Config {
     /// Refuses a secret that stands in the place of its file, or in a URL. A dump would show it.
     pub fn check_secrets(&self) -> Result<(), Coded> {
         self.tls()?;
+        self.all_tenants().try_for_each(|it| it.bucket().map(drop))?;
         self.check_sign_in()?;
         self.tenants
             .iter()

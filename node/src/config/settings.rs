@@ -90,6 +90,20 @@ const SETTINGS: &[Setting] = &[
         "a path; empty exports nothing",
         "folder into which instances are written as JSON lines before they are removed",
     ),
+    of("files.bytes_max", NUMBER, "most bytes of all uploads in the data folder"),
+    of(
+        "files.day_bytes_max",
+        NUMBER,
+        "most bytes that one caller who has signed in uploads in a day",
+    ),
+    of(
+        "files.s3_url",
+        "a URL; empty keeps them in the nodes",
+        "bucket and folder of S3 for new uploads",
+    ),
+    of("files.s3_region", "a text", "region of that bucket"),
+    of("files.s3_key_id", "a text", "id of the access key"),
+    of("files.s3_secret_file", "a path", "its secret"),
     of(
         "engine.enforce_starters",
         "`true` or `false`",

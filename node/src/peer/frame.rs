@@ -107,6 +107,8 @@ pub(crate) enum Kind {
     AwaitJob = 11,
     /// The two nodes tell each other about themselves.
     Account = 13,
+    /// An operator drains a node, or moves a leadership.
+    Lead = 14,
     /// The answer to a call.
     Answer = 100,
     /// The call was not served. The payload is a text that says why.

@@ -1,5 +1,5 @@
 //! Starts and stops the actors of a partition when this node becomes or stops being its leader. It
-//! also moves leadership to the preferred nodes, one group at a time.
+//! also hands a leadership to a node that is in step.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,10 +10,10 @@ use openraft::{Instant, ServerState};
 use raft_store::NodeId;
 use tokio_util::sync::CancellationToken;
 
-use super::group::{Group, Groups};
+use super::group::Group;
 
 /// A node may lack this many entries and still get the leadership.
-const BEHIND_MAX: u64 = 100;
+pub(crate) const BEHIND_MAX: u64 = 100;
 /// Longest wait at shutdown for other nodes to become leaders.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -92,24 +92,15 @@ fn start(group: &Arc<Group>, spawn: &SpawnActors) -> Option<PartitionHandle> {
     }
 }
 
-/// Hands the leadership to the preferred node, one group at a time, until `stop`.
-pub(crate) async fn balance(
-    node: NodeId,
-    groups: Arc<Groups>,
-    preferred: Vec<NodeId>,
-    pause: Duration,
-    stop: CancellationToken,
-) {
-    while stop.run_until_cancelled(tokio::time::sleep(pause)).await.is_some() {
-        let misplaced = groups.iter().zip(&preferred).find(|(group, to)| {
-            group.leader() == Some(node) && **to != node && is_close_behind(group, **to)
-        });
-        if let Some((group, to)) = misplaced {
-            tracing::info!(event = "leadership_moves", partition = group.partition.0, to);
-            // A group that has stopped has no leadership to hand over.
-            let _ = group.raft.trigger().transfer_leader(*to).await;
-        }
+/// Begins to hand a leadership over. False if this node does not have it, or the other one is not in step.
+pub(crate) async fn give(node: NodeId, group: &Group, to: NodeId) -> bool {
+    let is_possible = group.leader() == Some(node) && is_close_behind(group, to);
+    if is_possible {
+        tracing::info!(event = "leadership_moves", partition = group.partition.0, to);
+        // A group that has stopped has no leadership to hand over.
+        let _ = group.raft.trigger().transfer_leader(to).await;
     }
+    is_possible
 }
 
 /// True if the leader has recently heard from a follower that lacks only few entries.
@@ -123,7 +114,7 @@ fn is_close_behind(group: &Group, follower: NodeId) -> bool {
         && matched.is_some_and(|id| id.index + BEHIND_MAX >= last)
 }
 
-/// Gives every leadership of this node to another node before this one stops.
+/// Gives every leadership of this node to another node, because this one stops or is drained.
 pub(crate) async fn hand_over(node: NodeId, groups: &[Arc<Group>], others: &[NodeId]) {
     let mut left = Vec::new();
     for (at, group) in groups.iter().enumerate() {

@@ -7,6 +7,7 @@ mod barrier;
 mod founding;
 mod group;
 mod leadership;
+mod placement;
 mod remembered_disks;
 mod network;
 mod room;
@@ -16,7 +17,8 @@ mod voter;
 
 pub(crate) use founding::Founding;
 pub(crate) use group::{Group, Groups, open_groups};
-pub(crate) use leadership::{balance, follow, hand_over};
+pub(crate) use leadership::{BEHIND_MAX, follow, give, hand_over};
+pub(crate) use placement::Placement;
 pub(crate) use remembered_disks::Memory;
 pub(crate) use room::make_room;
 pub(crate) use serve::serve;

@@ -3,6 +3,7 @@
 
 mod access;
 mod sight;
+mod kept;
 mod decisions;
 mod definitions;
 mod directory;
@@ -20,6 +21,7 @@ mod workers;
 
 pub(crate) use merge::{merge, merge_ranked};
 pub(crate) use search::{DRAWERS_MAX, merge_groups};
+pub(crate) use sight::changes::{Audience, Changed};
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -196,6 +198,10 @@ impl Reading<'_> {
             Query::IncidentGroups(search) => self.incident_groups(search),
             Query::Order(query) => orders::one(reader, query),
             Query::Access(query) => access::find(reader, query),
+            Query::Kept(query) => kept::find(reader, query),
+            Query::NamedUploads { instance, user, limit } => {
+                self.named_uploads(*instance, user, limit.as_deref()).map(Found::Digests)
+            }
             Query::Sight(key, person) => {
                 Ok(Found::Sight(self.sight(*key, person.as_ref())?.map(Box::new)))
             }

@@ -3,6 +3,8 @@
 //! Everybody who sees it at all sees the variables that no form hides. Work at a node adds what its form shows.
 //! Copies and temporary steps add nothing, because a participant could send them to anybody.
 
+pub(super) mod changes;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

@@ -5,11 +5,16 @@
 //! is paused or cut off does not answer; then the request goes on as soon as another node leads. A
 //! request that may have been carried out is repeated only if it has an idempotency key.
 
+mod changes;
 mod feed;
 mod jobs;
+mod lead;
 mod read;
 mod serve;
 mod status;
+
+pub(crate) use changes::Looks;
+pub(crate) use lead::LeadAsk;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -53,6 +58,7 @@ pub(crate) struct Router {
     /// Ends parked requests for jobs with an empty answer.
     pub(crate) draining: CancellationToken,
     turn: AtomicUsize,
+    lookout: changes::Lookout,
 }
 
 /// The result of one attempt at a leader.
@@ -91,6 +97,7 @@ fn is_idempotent(ask: &Ask) -> bool {
             | MailAsk::Signal { .. },
         ) => true,
         Ask::Ahead { .. } | Ask::Remove(_) | Ask::Order(..) | Ask::Access(_) => true,
+        Ask::Kept(_) => true,
         Ask::ActivateJobs { .. } => false,
     }
 }
@@ -103,7 +110,7 @@ impl Router {
         disk: Arc<Disk>,
         memory: Arc<Memory>,
     ) -> Self {
-        let accounts = Arc::new(Accounts::new(groups.clone(), links.clone(), memory));
+        let accounts = Arc::new(Accounts::new(groups.clone(), links.clone(), memory, disk.clone()));
         Self {
             config,
             reads: Arc::new(Reads::new(accounts.clock.clone())),
@@ -113,6 +120,7 @@ impl Router {
             disk,
             draining: CancellationToken::new(),
             turn: AtomicUsize::new(0),
+            lookout: changes::Lookout::new(),
         }
     }
 
@@ -144,6 +152,7 @@ impl Router {
             Ask::Deploy { .. } | Ask::Order(..) | Ask::Access(_) | Ask::Directory(_) => {
                 Partition(0)
             }
+            Ask::Kept(_) => Partition(0),
             Ask::Install(_) => {
                 return Err(Failure::Invalid {
                     message: "only partition 0 installs what it decided".into(),

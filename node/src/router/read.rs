@@ -38,6 +38,7 @@ impl Router {
             | Query::Sight(instance, _)
             | Query::IsAnswered(instance, _)
             | Query::Removal(instance, _)
+            | Query::NamedUploads { instance, .. }
             | Query::RouteCheck { instance, .. } => instance.partition(),
             Query::Task { task, .. }
             | Query::Form { task, .. }
@@ -55,6 +56,7 @@ impl Router {
             | Query::Order(_)
             | Query::Orders
             | Query::Access(_)
+            | Query::Kept(_)
             | Query::Startable(..)
             | Query::Starters(..) => Partition(0),
             Query::Search(search) => match search.instance {

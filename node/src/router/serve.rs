@@ -17,6 +17,10 @@ impl Router {
             Kind::State => return Ok(founding.state().await),
             Kind::Found => return founding.agree().await,
             Kind::Account => return self.accounts.answer(&call.payload),
+            Kind::Lead => {
+                let answer = self.lead_here(codec::decode(&call.payload)?).await;
+                return Ok(codec::encode_answer(&answer));
+            }
             _ => {}
         }
         let group = self.groups.get(usize::from(call.partition));

@@ -25,24 +25,28 @@ impl Router {
     }
 
     fn node_status(&self, peer: &PeerConfig) -> v1::NodeStatus {
-        let (node, peer_addr) = (peer.id, peer.address.clone());
-        if node == self.config.node.id {
-            let clock = &self.accounts.clock;
-            return v1::NodeStatus {
-                node_id: node,
-                peer_addr,
-                reachable: true,
-                heard_at_ms: Some(convert::millis(clock.now())),
-                clock_ahead_ms: Some(clock.ahead_ms()),
-            };
-        }
-        let heard = self.accounts.heard_from(node);
-        v1::NodeStatus {
+        let (node, accounts) = (peer.id, &self.accounts);
+        let is_own = node == self.config.node.id;
+        let own = || Heard { account: accounts.account(), at: accounts.clock.now() };
+        let status = v1::NodeStatus {
             node_id: node,
-            peer_addr,
-            reachable: self.accounts.reaches(node),
-            heard_at_ms: heard.as_ref().map(|heard| convert::millis(heard.at)),
-            clock_ahead_ms: heard.map(|heard| heard.account.clock_ahead_ms),
+            peer_addr: peer.address.clone(),
+            reachable: is_own || accounts.reaches(node),
+            ..Default::default()
+        };
+        let Some(Heard { account, at }) = is_own.then(own).or_else(|| accounts.heard_from(node))
+        else {
+            return status;
+        };
+        v1::NodeStatus {
+            heard_at_ms: Some(convert::millis(at)),
+            clock_ahead_ms: Some(account.clock_ahead_ms),
+            version: Some(account.version),
+            started_at_ms: Some(account.started_at_ms),
+            disk_free_bytes: account.disk.map(|it| it.free_bytes),
+            disk_bytes: account.disk.map(|it| it.bytes),
+            drained: account.is_drained,
+            ..status
         }
     }
 

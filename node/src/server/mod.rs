@@ -93,6 +93,9 @@ impl Server {
             .zip(groups)
             .map(|(it, groups)| it.run(groups.into(), &mut tasks))
             .collect();
+        for tenant in &tenants[1..] {
+            tenant.router.accounts.placement.obey(&tenants[0].router.accounts.placement);
+        }
         let keepers = tenants.iter().map(|it| {
             Keeper::new(it.router.config.clone(), it.api.clone(), it.router.accounts.clock.clone())
         });

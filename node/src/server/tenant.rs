@@ -16,7 +16,7 @@ use uuid::Uuid;
 
 use super::duplicate_id;
 use super::ready::Readiness;
-use crate::api::{Api, access::ldap, inbound};
+use crate::api::{Api, Local, access::ldap, inbound};
 use crate::config::Config;
 use crate::disk::Disk;
 use crate::exit_error::Coded;
@@ -125,6 +125,7 @@ impl Greeting {
         ));
         let mut api = api(&router, &metrics, readiness.serves());
         (api.inbound, api.is_guarded) = (outside.sources.clone(), config.has_sign_in());
+        api.local = Some(Local::new(router.clone(), outside.clone()));
         let founding = Arc::new(Founding { config, groups, links, voter, memory });
         let running = Running { router: router.clone(), readiness, api, registry, outside, store };
         running.lead(tasks, &metrics);
@@ -216,6 +217,7 @@ impl Running {
             inbound::consume(self.api.clone()).boxed(),
             orders::run(router.clone()).boxed(),
             ldap.boxed(),
+            router.clone().stay_drained().boxed(),
         ] {
             tasks.spawn(stop.clone().run_until_cancelled_owned(work).map(drop));
         }
@@ -242,18 +244,8 @@ impl Running {
             });
         }
         if config.raft.balance_ms > 0 && config.cluster.peers.len() > 1 {
-            let preferred = (0..config.cluster.partitions)
-                .map(|number| config.preferred_leader(number))
-                .collect();
-            let pause = Duration::from_millis(config.raft.balance_ms);
-            let stop = tasks.stop_serving.clone();
-            tasks.serving.spawn(raft::balance(
-                config.node.id,
-                groups.clone(),
-                preferred,
-                pause,
-                stop,
-            ));
+            let (stop, balance) = (tasks.stop_serving.clone(), self.router.clone().balance());
+            tasks.serving.spawn(stop.run_until_cancelled_owned(balance).map(drop));
         }
     }
 
@@ -261,7 +253,9 @@ impl Running {
         let links = self.router.links.values();
         let others: Vec<NodeId> =
             links.filter(|link| link.is_up()).map(|link| link.node()).collect();
-        if !others.is_empty() {
+        // A drained node leads only if no other one can.
+        let undrained = Some(self.router.accounts.undrained()).filter(|it| *it != others);
+        for others in undrained.into_iter().chain([others]) {
             raft::hand_over(self.router.config.node.id, &self.router.groups, &others).await;
         }
     }

@@ -130,6 +130,7 @@ fn record(
             Ok(Applied::Done { revision: 0 })
         }
         Record::Access(change) => access::apply(db, partition, change),
+        Record::Kept(change) => crate::tables::kept::apply(db, partition, change),
         Record::Order(id, change) => order::apply(db, partition, *id, change),
         Record::Remove(finished) => remove::apply(db, memory, finished),
         Record::Replied(replied) => {

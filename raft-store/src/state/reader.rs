@@ -213,6 +213,11 @@ impl StateReader {
         self.read(|db, partition| access::rows(db, partition, prefix, from, limit))
     }
 
+    /// Lets `look` read uploads and preferences.
+    pub fn kept<T>(&self, look: impl FnOnce(&crate::Kept<'_>) -> Result<T>) -> Result<T> {
+        self.read(|db, partition| look(&crate::Kept { db, partition }))
+    }
+
     /// Entries of the audit with their numbers.
     pub fn audit(&self, after: u64, limit: usize) -> Result<Vec<(u64, Vec<u8>)>> {
         self.read(|db, partition| access::audit(db, partition, after, limit))

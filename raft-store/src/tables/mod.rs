@@ -22,6 +22,7 @@ pub(crate) mod history;
 pub(crate) mod index;
 pub(crate) mod instance;
 pub(crate) mod job_offer;
+pub(crate) mod kept;
 pub(crate) mod mail;
 pub(crate) mod mailbox;
 pub(crate) mod meta;

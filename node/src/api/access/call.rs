@@ -311,7 +311,9 @@ impl Call {
             .filter(|it| own.has_somewhere(**it))
             .max_by_key(|it| it.is_audited())
             .or(all.last());
+        // A preference is no act, not even that of an administrator.
         self.rule.changes
+            && self.rule.method.name() != "SetPreference"
             && (used.is_some_and(|it| it.is_audited())
                 || (self.is_by_admin && (all.is_empty() || self.refusal.is_some())))
     }

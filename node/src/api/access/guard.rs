@@ -116,7 +116,7 @@ impl Call {
     }
 
     /// Refuses an instance for which the caller may not call this method. Returns its sight if something is hidden.
-    async fn instance(&self, key: Key) -> Answered<Option<Arc<Sight>>> {
+    pub(super) async fn instance(&self, key: Key) -> Answered<Option<Arc<Sight>>> {
         if self.sees_all(None) && (self.rule.is_for_self || self.may(None)) {
             return Ok(None);
         }

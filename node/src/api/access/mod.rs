@@ -10,6 +10,7 @@ mod strangers;
 mod call;
 mod guard;
 mod censor;
+mod kept;
 mod audit;
 mod browser;
 pub(super) mod rows;
@@ -19,6 +20,7 @@ pub(super) use call::{Call, Rule, guarded};
 pub(crate) use door::{Door, Visitor};
 pub(crate) use keeper::Keeper;
 pub(super) use keeper::{Pass, Proof, settle};
+pub(super) use kept::Listener;
 
 use crate::api::error::ApiError;
 
@@ -44,7 +46,7 @@ pub(super) fn lacks(user: &str, right: &str) -> ApiError {
 }
 
 /// The answer to a caller who has used up a rate.
-fn too_often(what: &str, wait: std::time::Duration) -> ApiError {
+pub(super) fn too_often(what: &str, wait: std::time::Duration) -> ApiError {
     let retry_after_ms = wait.as_millis().max(1) as u64;
     let mut error = ApiError::from(actors::request::Failure::Overloaded { retry_after_ms });
     error.0.message = format!("too many {what}; try again in {retry_after_ms} ms");

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use access::Rights;
 use access::secret::Fingerprint;
 use actors::request::Ask;
-use engine::{AccessChange, DirectoryEdit};
+use engine::{AccessChange, DirectoryEdit, KeptChange};
+use futures::TryStreamExt;
 use proto::v1;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -19,6 +20,8 @@ use crate::request::{AccessQuery, Found, HOLDS, Query};
 
 /// Most roles, and most holds. All of them are read at once.
 const FEW_MAX: usize = 500;
+/// Most people whose preferences are removed at a time.
+const FORGOTTEN_MAX: usize = 64;
 /// Most bytes of a row.
 const ROW_BYTES_MAX: usize = 32 * 1024;
 
@@ -171,8 +174,15 @@ pub(crate) async fn remove<R: Row>(
     write::<R>(api, vec![(name, None)]).await
 }
 
-/// Removes the tokens and passwords of people, and takes them out of all roles.
+/// Removes the tokens, passwords and preferences of people, and takes them out of all roles. Their uploads
+/// belong to nobody after that.
 pub(crate) async fn forget(api: &Api, users: &BTreeSet<String>) -> Answered<()> {
+    let own = api.unchecked();
+    futures::stream::iter(users.clone().into_iter().map(Ok))
+        .try_for_each_concurrent(FORGOTTEN_MAX, async |user| {
+            own.ask(Ask::Kept(KeptChange::Forget(user))).await.map(drop)
+        })
+        .await?;
     let (mut tokens, mut from) = (Vec::new(), Some(String::new()));
     while let Some(first) = from {
         let page = page::<Token>(api, &first, usize::MAX).await?;

@@ -6,11 +6,14 @@ mod personal;
 mod activity;
 mod approval;
 mod bulk;
+mod changes;
+mod cluster;
 mod decision;
 mod definition;
 mod directory;
 mod dispatch;
 mod feed;
+mod file;
 mod govern;
 mod incident;
 mod instance;
@@ -19,6 +22,7 @@ mod job_stream;
 mod lists;
 mod message;
 mod order;
+mod preference;
 mod route;
 mod search;
 mod task;
@@ -154,11 +158,14 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
         activity::methods,
         approval::methods,
         bulk::methods,
+        changes::methods,
+        cluster::methods,
         decision::methods,
         definition::methods,
         directory::methods,
         dispatch::methods,
         feed::methods,
+        file::methods,
         govern::methods,
         incident::methods,
         instance::methods,
@@ -167,6 +174,7 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
         message::methods,
         job_stream::methods,
         order::methods,
+        preference::methods,
         route::methods,
         search::methods,
         task::methods,

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use actors::request::{Ask, DirectoryAsk};
-use engine::{DirectoryEdit, Finished, Key};
+use engine::{DirectoryEdit, Finished, Key, Upload};
 use prost::Message;
 use proto::v1;
 use raft_store::CardKind;
 
 use super::search::search;
-use super::{Methods, found, order, page};
+use super::{Methods, file, found, order, page, preference};
 use crate::api::access::rows::{self, Hold};
 use crate::api::error::{Answered, ApiError};
 use crate::api::{Api, check, cursor, directory, reply};
@@ -104,9 +104,13 @@ async fn export(api: Api, it: v1::ExportPersonRequest) -> Answered<v1::ExportPer
     {
         reply.person = found!(found, Directory).people.pop().map(directory::person);
     }
+    if page.after.is_empty() {
+        reply.preferences = preference::of(&api, user.clone(), None).await?;
+        reply.files = file::of(&api, &user).await?.into_iter().map(file::shown).collect();
+    }
     for (key, part) in parts(&api, &user).await?.split_off(&Key(last.0.saturating_add(1))) {
-        if reply.instances.len() == page.items_max as usize || reply.encoded_len() > PAGE_BYTES_MAX
-        {
+        let is_large = !reply.instances.is_empty() && reply.encoded_len() > PAGE_BYTES_MAX;
+        if reply.instances.len() == page.items_max as usize || is_large {
             reply.next_cursor = Some(cursor::of_keys(&[last]));
             break;
         }
@@ -158,8 +162,8 @@ fn held(why: String) -> ApiError {
     ApiError::new("DATA_HELD", format!("{why}; nothing was erased"))
 }
 
-/// The instances to remove, and the number of those that stay.
-async fn plan(api: &Api, user: &str, shared: bool) -> Answered<(Vec<Finished>, u32)> {
+/// The instances to remove, and those that stay.
+async fn plan(api: &Api, user: &str, shared: bool) -> Answered<(Vec<Finished>, Vec<Key>)> {
     let holds = rows::all::<Hold>(api).await?;
     if let Some((_, Hold(reason))) = holds.iter().find(|it| it.0 == user) {
         return Err(held(format!("{user} has a hold: {reason}")));
@@ -192,18 +196,37 @@ async fn plan(api: &Api, user: &str, shared: bool) -> Answered<(Vec<Finished>, u
         );
     }
     removed.retain(|it| !needed.contains(&it.root));
-    let kept = (parts.len() - removed.len()) as u32;
-    Ok((removed, kept))
+    let gone = BTreeSet::from_iter(removed.iter().map(|it| it.instance));
+    Ok((removed, parts.into_keys().filter(|it| !gone.contains(it)).collect()))
+}
+
+/// The uploads of a person that none of these instances names.
+async fn unneeded_uploads(api: &Api, user: &str, kept: &[Key]) -> Answered<Vec<Upload>> {
+    let mut uploads = file::of(api, user).await?;
+    for instance in kept.iter().copied() {
+        if !uploads.is_empty() {
+            let query = Query::NamedUploads { instance, user: user.to_owned(), limit: None };
+            let named = found!(api.read(query, None).await?.1, Digests);
+            uploads.retain(|it| !named.contains(&it.digest));
+        }
+    }
+    Ok(uploads)
 }
 
 /// Each step can be repeated, so an erasure that broke off is just asked for again.
 async fn erase(api: Api, it: v1::ErasePersonRequest) -> Answered<v1::ErasePersonReply> {
     let user = check::id("person_id", it.person_id)?;
     let (instances, kept) = plan(&api, &user, it.shared).await?;
-    let reply = v1::ErasePersonReply { removed: instances.len() as u32, kept };
+    let uploads = unneeded_uploads(&api, &user, &kept).await?;
+    let [removed, kept, removed_files] =
+        [instances.len(), kept.len(), uploads.len()].map(|it| it as u32);
+    let reply = v1::ErasePersonReply { removed, kept, removed_files };
     if !it.dry_run {
         let edit = DirectoryEdit { removed_people: vec![user.clone()], ..Default::default() };
         api.ask(Ask::Directory(DirectoryAsk::Edit(edit))).await?;
+        for upload in uploads {
+            file::remove(&api, &user, upload).await?;
+        }
         rows::forget(&api, &[user].into()).await?;
         for finished in instances {
             api.ask(Ask::Remove(finished)).await?;

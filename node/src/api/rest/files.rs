@@ -1,6 +1,6 @@
-//! The two operations that receive files: deployments, and imports of people and departments.
-//! Besides JSON they accept the file itself as the body. Deployments also accept a form with
-//! several files.
+//! The operations that receive files: deployments, imports of people and departments, and uploads.
+//! They accept the file itself as the body. Deployments also accept JSON, and a form with several
+//! files.
 
 use axum::extract::{FromRequest, Multipart, Request};
 use proto::json;
@@ -18,6 +18,7 @@ pub(crate) fn file_bytes_max(path: &str) -> Option<usize> {
     match path.rsplit('/').next()? {
         "Deploy" => Some(check::MODEL_BYTES_MAX),
         "ImportDirectory" => Some(check::DIRECTORY_BYTES_MAX),
+        "PutFile" => Some(engine::UPLOAD_BYTES_MAX),
         _ => None,
     }
 }
@@ -33,6 +34,13 @@ pub(super) async fn read(
     if method.name() == "Deploy" {
         let name = named(&mut message, query)?;
         models(&mut message, request, name, bytes_max).await?;
+        return Ok(message);
+    }
+    if method.name() == "PutFile" {
+        if let Some((name, _)) = query.first() {
+            return Err(invalid(format!("leave out {name}; the body is all that a file has")));
+        }
+        message.set_field_by_name("content", Value::Bytes(bytes(request, bytes_max).await?));
         return Ok(message);
     }
     let format = if is_of_type(&request, &["application/json"]) {

@@ -1,7 +1,8 @@
 //! REST: JSON over the gRPC services of this program. The `.proto` files define the paths and their
-//! parameters. So this module names no operation, except the two that receive files.
+//! parameters. So this module names no operation, except those whose bodies are not JSON.
 
 mod files;
+mod raw;
 pub(super) mod problem;
 
 use std::collections::BTreeMap;
@@ -52,6 +53,7 @@ pub(super) fn router(services: &Arc<Services>) -> axum::Router {
 static DESCRIPTION: LazyLock<String> = LazyLock::new(|| {
     let mut description = proto::openapi(env!("CARGO_PKG_VERSION"));
     files::describe(&mut description);
+    raw::describe(&mut description);
     description.to_string()
 });
 
@@ -74,17 +76,18 @@ fn handler(services: Arc<Services>, route: Route) -> MethodRouter {
         let path = request.uri().path().to_owned();
         let answer = async {
             let caller = request.extensions().clone();
+            let last_id = request.headers().get("last-event-id").cloned();
             let message = read(&route, request, bytes_max).await?;
-            call(services, &route.method, &message, caller).await
-        };
-        match answer.await {
-            Ok(reply) => {
-                let text = serde_json::to_vec(&json::Json(&reply));
-                ([(CONTENT_TYPE, "application/json")], text.expect("a reply is valid JSON"))
-                    .into_response()
+            match route.method.name() {
+                "GetFile" => return raw::file(&services, &message, caller).await,
+                "WatchChanges" => return raw::changes(&services, &message, last_id, caller).await,
+                _ => {}
             }
-            Err(status) => problem(&status, path),
-        }
+            let reply = call(services, &route.method, &message, caller).await?;
+            let text = serde_json::to_vec(&json::Json(&reply)).expect("a reply is valid JSON");
+            Ok(([(CONTENT_TYPE, "application/json")], text).into_response())
+        };
+        answer.await.unwrap_or_else(|status| problem(&status, path))
     };
     on(filter, answer).layer(DefaultBodyLimit::max(bytes_max))
 }
@@ -177,6 +180,23 @@ pub(super) fn call_encoded(
     message: &[u8],
     caller: Extensions,
 ) -> impl Future<Output = Result<Bytes, Status>> + use<> {
+    let body = reply_of(services, path, message, caller);
+    async move {
+        let body = axum::body::to_bytes(body.await?, usize::MAX).await;
+        let body = body.map_err(|error| broken(format!("the reply broke off: {error}")))?;
+        (body.len() >= FRAME_HEAD_BYTES)
+            .then(|| body.slice(FRAME_HEAD_BYTES..))
+            .ok_or_else(|| broken("there was no reply".into()))
+    }
+}
+
+/// The frames of the reply to an encoded message.
+fn reply_of(
+    services: &Services,
+    path: &str,
+    message: &[u8],
+    caller: Extensions,
+) -> impl Future<Output = Result<Body, Status>> + use<> {
     let frame = [&[0], &(message.len() as u32).to_be_bytes()[..], message].concat();
     let request = Request::post(path).header(CONTENT_TYPE, "application/grpc");
     let mut request = request.body(Body::from(frame)).expect("the request is well formed");
@@ -189,11 +209,7 @@ pub(super) fn call_encoded(
         {
             return Err(status);
         }
-        let body = axum::body::to_bytes(body, usize::MAX).await;
-        let body = body.map_err(|error| broken(format!("the reply broke off: {error}")))?;
-        (body.len() >= FRAME_HEAD_BYTES)
-            .then(|| body.slice(FRAME_HEAD_BYTES..))
-            .ok_or_else(|| broken("there was no reply".into()))
+        Ok(body)
     }
 }
 

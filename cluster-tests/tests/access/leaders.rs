@@ -1,0 +1,91 @@
+//! An operator drains a node, and moves a leadership.
+
+use super::*;
+
+fn leaders(status: &Value) -> Vec<u64> {
+    let partitions = status["partitions"].as_array().unwrap();
+    partitions.iter().map(|it| it["leader"].as_u64().unwrap_or(0)).collect()
+}
+
+#[test]
+fn a_drain_and_a_transfer_hold_against_the_balancer() {
+    let cluster = Cluster::start_with(Settings::quick(3).with("raft", "balance_ms", 50));
+    let third = Caller(RUNTIME.block_on(cluster.client_of(3)));
+    let now = || leaders(&third.good("GetStatus", json!({})));
+    let drain =
+        |node: u64, undo: bool| third.call("DrainNode", json!({"node_id": node, "undo": undo}));
+    let transfer = |to: u64| third.call("TransferLeader", json!({"partition": 0, "to": to}));
+    let refusal = |answer: Result<Value, Error>| answer.unwrap_err().message.clone();
+    // A busy machine may cause an election, so only the log says what a balancer has given to node 1.
+    let moves_by = |node| {
+        let is_move = |it: &&str| it.contains("leadership_moves") && it.contains(r#""to":1"#);
+        cluster.printed(node).lines().filter(is_move).count()
+    };
+    wait_for("the preferred nodes lead", || now() == [1, 2]);
+    transfer(2).unwrap();
+    let moves = moves_by(2);
+    assert_eq!(leaders(&transfer(1).unwrap())[0], 1);
+    wait_for("the log has the move", || moves_by(2) > moves);
+
+    let status = drain(1, false).unwrap();
+    let (first, moves) = (&status["nodes"][0], [2, 3].map(moves_by));
+    assert!(!leaders(&status).contains(&1) && first["drained"] == true, "{status}");
+    assert!(first["version"] == status["version"] && first["started_at"].is_string());
+    assert!(first["disk_free_bytes"].as_u64().unwrap() <= first["disk_bytes"].as_u64().unwrap());
+    assert!(refusal(transfer(1)).contains("is drained"));
+    assert_eq!(leaders(&drain(2, false).unwrap()), [3, 3]);
+    assert!(refusal(drain(3, false)).contains("every other node is drained"));
+    assert_eq!(drain(4, false).unwrap_err().code, "INVALID_ARGUMENT");
+    drain(2, true).unwrap();
+    wait_for("node 2 leads again", || now()[1] == 2);
+    assert_eq!([2, 3].map(moves_by), moves);
+
+    assert_eq!(leaders(&transfer(2).unwrap())[0], 2);
+    drain(1, true).unwrap();
+    let moves = moves_by(2);
+    // In this time the balancer looks thirty times, and hears that node 1 may lead.
+    std::thread::sleep(Duration::from_millis(1_500));
+    assert_eq!(moves_by(2), moves);
+
+    drain(1, false).unwrap();
+    drain(2, false).unwrap();
+    cluster.kill(3);
+    let second = Caller(RUNTIME.block_on(cluster.client_of(2)));
+    second
+        .good("SetPreference", json!({"user": "ann", "name": "a drained node leads", "value": 1}));
+    wait_for("node 3 is missed", || {
+        second
+            .call("DrainNode", json!({"node_id": 1}))
+            .is_err_and(|it| it.message.contains("no majority"))
+    });
+    assert!(refusal(second.call("TransferLeader", json!({"to": 3}))).contains("can't be reached"));
+    cluster.kill(1);
+    cluster.spawn(1);
+    wait_for("a restart ends the drain", || {
+        leaders(&second.good("GetStatus", json!({}))) == [1, 1]
+    });
+}
+
+#[test]
+fn the_drain_of_the_server_holds_for_its_tenants_and_is_audited() {
+    let site = Site::start(3, "[tenants.b.access]\nroot_token_file = '@/b'");
+    let (operator, tenant) = (site.caller("olga", "operate"), site.at(2, &root_token("b")));
+    let led = |who: &Caller| leaders(&who.good("GetStatus", json!({})));
+    wait_for("node 1 leads", || [&operator, &tenant].iter().all(|it| led(it)[0] == 1));
+    tenant.good("DrainNode", json!({"node_id": 1}));
+    assert_eq!(operator.good("GetStatus", json!({}))["nodes"][0]["drained"], false);
+    tenant.good("DrainNode", json!({"node_id": 1, "undo": true}));
+    wait_for("node 1 leads again", || led(&tenant)[0] == 1);
+
+    operator.good("DrainNode", json!({"node_id": 1}));
+    wait_for("the tenant follows", || led(&tenant).iter().all(|it| *it > 1));
+    assert_eq!(
+        tenant.code("DrainNode", json!({"node_id": 1, "undo": true})),
+        "OPERATION_NOT_POSSIBLE"
+    );
+    operator.good("TransferLeader", json!({"partition": 1, "to": 3}));
+    let audit = site.audit();
+    for entry in ["olga DrainNode OK", "olga TransferLeader OK"] {
+        assert!(audit.contains(&entry.to_owned()), "{audit:?}");
+    }
+}

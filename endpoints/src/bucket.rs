@@ -1,0 +1,167 @@
+//! A bucket of S3 that keeps uploads. Requests are signed with version 4 of the signature of AWS.
+//!
+//! Only the operator names the bucket, so it may be in any network.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::body::Bytes;
+use hyper::{Method, Request};
+use ring::{digest, hmac};
+use rustls::RootCertStore;
+use tonic::body::Body;
+use url::{Position, Url};
+
+use crate::config::Kind;
+use crate::gate::CallFailed;
+use crate::network::Network;
+use crate::protocol::http::{Client, SYSTEM_ROOTS, client};
+use crate::secret::{Secret, SecretSource};
+
+/// Longest time for one request with its answer.
+const TIMEOUT: Duration = Duration::from_secs(30);
+/// Most bytes of an answer that is no object.
+const ERROR_BYTES_MAX: usize = 64 * 1024;
+const SIGNED_HEADERS: &str = "host;x-amz-content-sha256;x-amz-date";
+
+/// A folder in a bucket.
+pub struct Bucket {
+    url: Url,
+    region: String,
+    key_id: String,
+    /// It is read for each request, so a new secret needs no restart.
+    secret: SecretSource,
+    client: Client,
+}
+
+impl Bucket {
+    /// Checks the settings. It does not call the bucket.
+    ///
+    /// # Errors
+    /// Which setting is wrong. The text never repeats a value.
+    pub fn new(url: &str, region: &str, key_id: &str, secret_file: &Path) -> Result<Self, String> {
+        // A path of these letters is signed as it is sent.
+        let is_plain =
+            |text: &str| text.bytes().all(|it| it.is_ascii_alphanumeric() || b"/-_.".contains(&it));
+        let is_fine = |it: &Url| {
+            ["http", "https"].contains(&it.scheme())
+                && it[Position::BeforeUsername..Position::BeforeHost].is_empty()
+                && is_plain(&it[Position::BeforePath..])
+        };
+        let url = Url::parse(url).ok().filter(is_fine).ok_or(
+            "files.s3_url must be like https://HOST/BUCKET/FOLDER, without a password, and with only letters, digits and -_. in its path",
+        )?;
+        if [region, key_id].iter().any(|it| it.is_empty() || !is_plain(it)) {
+            return Err("files.s3_region and files.s3_key_id must be one word each".to_owned());
+        }
+        let roots = match url.scheme() {
+            "https" => SYSTEM_ROOTS.clone(),
+            _ => Arc::new(RootCertStore::empty()),
+        };
+        let everywhere = Network::with(&["0.0.0.0/0".to_owned(), "::/0".to_owned()])?;
+        let bucket = Self {
+            url,
+            region: region.to_owned(),
+            key_id: key_id.to_owned(),
+            secret: SecretSource::File { file: secret_file.to_owned() },
+            client: client(&everywhere, roots, Kind::Http),
+        };
+        bucket.secret().map(|_| bucket)
+    }
+
+    /// Stores an object.
+    ///
+    /// # Errors
+    /// Why the bucket has not confirmed it.
+    pub async fn put(&self, name: &str, content: Bytes) -> Result<(), String> {
+        self.send(Method::PUT, name, content, 0).await.map(drop)
+    }
+
+    /// Gets an object that has at most so many bytes.
+    ///
+    /// # Errors
+    /// Why the bucket has not given it.
+    pub async fn get(&self, name: &str, bytes_max: usize) -> Result<Bytes, String> {
+        self.send(Method::GET, name, Bytes::new(), bytes_max).await
+    }
+
+    /// Removes an object, if it is there.
+    ///
+    /// # Errors
+    /// Why the bucket has not confirmed it.
+    pub async fn delete(&self, name: &str) -> Result<(), String> {
+        self.send(Method::DELETE, name, Bytes::new(), 0).await.map(drop)
+    }
+
+    fn secret(&self) -> Result<Secret, String> {
+        let hint = "files.s3_secret_file must name a file that can be read, with one line";
+        self.secret.read().map_err(|_| hint.to_owned())
+    }
+
+    async fn send(
+        &self,
+        method: Method,
+        name: &str,
+        content: Bytes,
+        bytes_max: usize,
+    ) -> Result<Bytes, String> {
+        let request = self.signed(method, name, content)?;
+        let exchange = async {
+            let answer = self.client.request(request).await;
+            let (head, body) =
+                answer.map_err(|error| CallFailed::unreachable(&error).message)?.into_parts();
+            let body = Limited::new(body, bytes_max.max(ERROR_BYTES_MAX)).collect().await;
+            let body = body.map_err(|error| format!("its answer broke off: {error}"))?.to_bytes();
+            if head.status.is_success() {
+                return Ok(body);
+            }
+            // The rest of the answer may repeat the request with its signature.
+            let text = String::from_utf8_lossy(&body);
+            let code = text.split_once("<Code>").and_then(|it| it.1.split_once('<'));
+            Err(format!("it answers {} {:.64}", head.status, code.unwrap_or_default().0))
+        };
+        let late = |_| format!("it has not answered within {TIMEOUT:?}");
+        tokio::time::timeout(TIMEOUT, exchange).await.map_err(late)?
+    }
+
+    fn signed(&self, method: Method, name: &str, content: Bytes) -> Result<Request<Body>, String> {
+        let host = &self.url[Position::BeforeHost..Position::AfterPort];
+        let path = format!("{}/{name}", self.url.path().trim_end_matches('/'));
+        let (at, hash) =
+            (jiff::Timestamp::now().strftime("%Y%m%dT%H%M%SZ").to_string(), sha256(&content));
+        let request = format!(
+            "{method}\n{path}\n\nhost:{host}\nx-amz-content-sha256:{hash}\nx-amz-date:{at}\n\n{SIGNED_HEADERS}\n{hash}"
+        );
+        let scope = format!("{}/{}/s3/aws4_request", &at[..8], self.region);
+        let text = format!("AWS4-HMAC-SHA256\n{at}\n{scope}\n{}", sha256(request.as_bytes()));
+        let first = format!("AWS4{}", self.secret()?.0).into_bytes();
+        let signature = scope.split('/').chain([&*text]).fold(first, |key, part| {
+            hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), part.as_bytes()).as_ref().to_vec()
+        });
+        let authorization = format!(
+            "AWS4-HMAC-SHA256 Credential={}/{scope}, SignedHeaders={SIGNED_HEADERS}, Signature={}",
+            self.key_id,
+            hex(&signature)
+        );
+        Request::builder()
+            .method(method)
+            .uri(format!("{}://{host}{path}", self.url.scheme()))
+            .header("host", host)
+            .header("content-length", content.len())
+            .header("x-amz-content-sha256", hash)
+            .header("x-amz-date", at)
+            .header("authorization", authorization)
+            .body(Body::new(Full::new(content)))
+            .map_err(|error| format!("the request is not valid: {error}"))
+    }
+}
+
+fn sha256(bytes: &[u8]) -> String {
+    hex(digest::digest(&digest::SHA256, bytes).as_ref())
+}
+
+fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|it| format!("{it:02x}")).collect()
+}
