@@ -10,7 +10,6 @@ mod event;
 mod instance;
 pub mod mailbox;
 mod record;
-mod kept;
 mod rejection;
 mod directory;
 mod library;
@@ -60,7 +59,6 @@ pub use instance::{
     Measured, PastOutcome, Place, Region, SharedMap, Stage, Status, Subscription, Task, TimerState,
     Transition, Undoer, Visit, WorkItem, Write,
 };
-pub use kept::{KeptChange, PIECE_BYTES, UPLOAD_BYTES_MAX, Upload, UploadRoom};
 pub use key::{Key, LocalId, Millis, Partition};
 pub use library::{Decision as DeployedDecision, Library, NoLibrary, Pick};
 pub use limits::Limits;
@@ -68,6 +66,7 @@ pub use model::{Model, ModelProblem};
 pub use operation::dispatch::{ACK_ALL, instance_of_token, verdict};
 pub use operation::migrate::Migration;
 pub use people::starters::may_start;
+pub use record::kept::{KeptChange, PIECE_BYTES, UPLOAD_BYTES_MAX, Upload, UploadRoom};
 pub use record::{
     AccessChange, Applied, Batch, DefinitionRow, Deploy, Digest, Finished, FirstReply,
     INSTANCE_BYTES_MAX, RECORD_BYTES_MAX, Record, Replied, Request, stored_bytes,

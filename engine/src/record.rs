@@ -1,5 +1,7 @@
 //! The entries of the replicated log, and the answers to applying them.
 
+pub(crate) mod kept;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};

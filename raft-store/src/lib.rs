@@ -46,7 +46,7 @@ pub use tables::due::{Due, DueKind};
 pub use tables::feed::{FeedFacts, FeedRow};
 pub use tables::finished::of as finished_of;
 pub use tables::history::HistoryRow;
-pub use tables::kept::Kept;
+pub use tables::kept::KeptRows;
 pub use tables::mailbox::MailboxRow;
 pub use tables::newest::ListPlace;
 pub use tables::order::{OPEN_ORDERS_MAX, OrderRow};

@@ -46,7 +46,10 @@ fn missing() -> Result<Vec<u8>, String> {
 #[test]
 fn a_person_gets_the_files_that_they_see_and_no_others() {
     let site = Site::start(1, "[tenants.b.access]\nroot_token_file = '@/b'");
-    site.root().deploy(&raise("raise")).unwrap();
+    let nodes = r#"<userTask id="a" quorate:assignee="ann"><extensionElements><quorate:field name="pay" access="hidden"/></extensionElements></userTask>
+        <userTask id="b" quorate:assignee="bob"/>"#;
+    let draft = Draft::new("raise").node(nodes).end("z").path("start -> a -> b -> z");
+    site.root().deploy(&draft).unwrap();
     let [ann, bob, ines, eve] = ["ann", "bob", "ines", "eve"].map(|it| site.caller(it, "start"));
     let [open, hidden] = ["open", "hidden"].map(|it| ines.put(it.as_bytes()).unwrap());
     let [drafted, said] = ["drafted", "said"].map(|it| ann.put(it.as_bytes()).unwrap());
@@ -87,7 +90,7 @@ fn a_person_gets_the_files_that_they_see_and_no_others() {
 #[test]
 fn no_expression_makes_a_reference_of_two_texts() {
     let site = Site::start(1, "");
-    let draft = Draft::new("raise").expression("join", "first + last", "whole");
+    let draft = Draft::new("raise").expression("join", "=first + last", "whole");
     site.root().deploy(&draft.user("a", "g").end("z").path("start -> join -> a -> z")).unwrap();
     let (file, eve) = (site.root().put(b"secret").unwrap(), site.caller("eve", "start"));
     let own = eve.begin(json!({"first": "file:", "last": file["digest"]})).0;

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use actors::request::Failure;
 use engine::Partition;
+use futures::future::BoxFuture;
 use raft_store::NodeId;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
@@ -19,7 +20,7 @@ use crate::request::rejected;
 /// Longest time that a node tries to get or to lose its leaderships for a request.
 const MOVE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Longest wait until a node hears of a new leader.
-const NEWS_TIMEOUT: Duration = Duration::from_secs(1);
+const NEWS_TIMEOUT: Duration = Duration::from_secs(2);
 /// Pause between two attempts, and between two looks of a drained node.
 const PAUSE: Duration = Duration::from_millis(100);
 
@@ -40,26 +41,24 @@ fn not_possible(why: String) -> Failure {
     rejected("OPERATION_NOT_POSSIBLE", format!("{why}; see `quorate cluster status`"), false)
 }
 
-/// Waits until something is true of the leader of a group, but not for long.
-async fn wait_for_leader(group: &Group, is_wanted: impl Fn(NodeId) -> bool) {
-    let mut changes = group.changes();
-    let wanted = changes.wait_for(|_| group.leader().is_some_and(&is_wanted));
-    let _late = tokio::time::timeout(NEWS_TIMEOUT, wanted).await.is_err();
+/// Waits until something is true, but not for long.
+async fn wait_for(is_true: impl Fn() -> bool) {
+    let until = Instant::now() + NEWS_TIMEOUT;
+    while !is_true() && Instant::now() < until {
+        sleep(PAUSE / 10).await;
+    }
 }
 
 impl Router {
     /// Carries out the request of an operator at its node. After that, this node knows the new leaders.
     pub(crate) async fn lead(&self, node: NodeId, ask: LeadAsk) -> Result<(), Failure> {
         self.lead_at(node, ask).await?;
-        for group in self.groups.iter() {
-            match ask {
-                LeadAsk::Drain => wait_for_leader(group, |it| it != node).await,
-                LeadAsk::Take(it) if it == group.partition => {
-                    wait_for_leader(group, |it| it == node).await;
-                }
-                LeadAsk::Undrain | LeadAsk::Take(_) | LeadAsk::Give(..) => {}
-            }
-        }
+        let is_known = |group: &Arc<Group>| match ask {
+            LeadAsk::Drain => group.leader_at_work().is_some_and(|it| it != node),
+            LeadAsk::Take(it) => it != group.partition || group.leader_at_work() == Some(node),
+            LeadAsk::Undrain | LeadAsk::Give(..) => true,
+        };
+        wait_for(|| self.groups.iter().all(is_known)).await;
         Ok(())
     }
 
@@ -73,10 +72,7 @@ impl Router {
     }
 
     /// It is boxed, because a node that takes a partition asks its leader in the same way.
-    pub(super) fn lead_here(
-        &self,
-        ask: LeadAsk,
-    ) -> futures::future::BoxFuture<'_, Result<(), Failure>> {
+    pub(super) fn lead_here(&self, ask: LeadAsk) -> BoxFuture<'_, Result<(), Failure>> {
         Box::pin(async move {
             let (node, placement) = (self.config.node.id, &self.accounts.placement);
             match ask {
@@ -159,7 +155,7 @@ impl Router {
             match self.lead_at(leader, LeadAsk::Give(group.partition, node)).await {
                 Ok(()) => {
                     last = late();
-                    wait_for_leader(group, |it| it == node).await;
+                    wait_for(|| group.leader() == Some(node)).await;
                 }
                 Err(failure) => {
                     last = failure;

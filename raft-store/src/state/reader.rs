@@ -214,8 +214,8 @@ impl StateReader {
     }
 
     /// Lets `look` read uploads and preferences.
-    pub fn kept<T>(&self, look: impl FnOnce(&crate::Kept<'_>) -> Result<T>) -> Result<T> {
-        self.read(|db, partition| look(&crate::Kept { db, partition }))
+    pub fn kept<T>(&self, look: impl FnOnce(&crate::KeptRows<'_>) -> Result<T>) -> Result<T> {
+        self.read(|db, partition| look(&crate::KeptRows { db, partition }))
     }
 
     /// Entries of the audit with their numbers.

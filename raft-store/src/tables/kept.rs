@@ -12,7 +12,7 @@ use crate::rows::{Rows, Then};
 const COUNTED_BYTES_MIN: u64 = 64 * 1024;
 
 /// The uploads and preferences of a partition.
-pub struct Kept<'a> {
+pub struct KeptRows<'a> {
     pub(crate) db: &'a Rows<'a>,
     pub(crate) partition: Partition,
 }
@@ -42,7 +42,7 @@ fn counted(upload: &Upload) -> u64 {
 }
 
 /// Reads fail if the disk does, or if a row can't be decoded.
-impl Kept<'_> {
+impl KeptRows<'_> {
     /// The upload of an owner with a digest, whole or not.
     pub fn upload_of(&self, owner: &str, digest: &str) -> Result<Option<Upload>> {
         match super::get(self.db, &owned(self.partition, owner).raw(digest.as_bytes()))? {
@@ -157,7 +157,9 @@ fn begin(
 }
 
 fn remove(db: &mut Rows<'_>, partition: Partition, owner: &str, digest: &str) -> Result<()> {
-    let Some(upload) = (Kept { db, partition }).upload_of(owner, digest)? else { return Ok(()) };
+    let Some(upload) = (KeptRows { db, partition }).upload_of(owner, digest)? else {
+        return Ok(());
+    };
     for number in 0..=upload.bytes / PIECE_BYTES as u64 {
         db.delete(piece(partition, upload.id, number as u8));
     }
