@@ -1,5 +1,7 @@
 //! The entries of the replicated log, and the answers to applying them.
 
+pub(crate) mod kept;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -61,6 +63,8 @@ pub enum Record {
     Order(Uuid, crate::OrderChange),
     /// A change of tokens, roles, passwords, holds or the audit. Only partition 0 has them.
     Access(AccessChange),
+    /// Partition 0 only: a change of uploads or preferences.
+    Kept(crate::KeptChange),
 }
 
 /// A finished instance that has nothing left to deliver.
