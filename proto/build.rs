@@ -62,6 +62,7 @@ fn call(code: &mut String, method: &MethodDescriptor) -> std::fmt::Result {
             "    fn request_id(&mut self) -> Option<&mut Option<String>> {{ \
                 Some(&mut self.act.get_or_insert_default().request_id) }}
     fn asked_ack_token(&self) -> Option<String> {{ self.act.as_ref()?.ack_token.clone() }}
+    fn is_dry_run(&self) -> bool {{ self.act.as_ref().is_some_and(|act| act.dry_run) }}
     fn known_version(&self) -> Option<u64> {{ self.act.as_ref()?.known_version }}
     fn asked_view(&self) -> i32 {{ self.act.as_ref().map_or(0, |act| act.view) }}"
         )?;
@@ -77,6 +78,9 @@ fn call(code: &mut String, method: &MethodDescriptor) -> std::fmt::Result {
             "    fn freshness(&mut self) -> Option<&mut v1::Freshness> {{ \
                 Some(self.freshness.get_or_insert_default()) }}"
         )?;
+    }
+    if has(&input, "dry_run") {
+        writeln!(code, "    fn is_dry_run(&self) -> bool {{ self.dry_run }}")?;
     }
     if has(&input, "view") {
         writeln!(code, "    fn asked_view(&self) -> i32 {{ self.view }}")?;

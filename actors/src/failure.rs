@@ -183,14 +183,18 @@ mod tests {
         let rejection = Rejection::ReturnTargetNotAllowed {
             target: "c".into(),
             allowed: vec!["b".into(), "a".into()],
-            refused: vec![("c".into(), "it is not on the active path".into())],
+            refused: vec![engine::RefusedNode {
+                node: "c".into(),
+                reason: "it was never visited".into(),
+                cause: "not_passed".into(),
+            }],
         };
         let Failure::Rejected { remedy, .. } = rejected(&rejection, None) else {
             panic!("a refusal stays a refusal");
         };
         let remedy = remedy.expect("it says what would be accepted");
         assert_eq!(remedy.allowed, ["b", "a"]);
-        assert_eq!(remedy.refused[0].0, "c");
+        assert_eq!(remedy.refused[0].node, "c");
     }
 
     #[test]

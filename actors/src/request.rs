@@ -383,8 +383,8 @@ pub struct Finding {
 pub struct Remedy {
     /// Ids of the nodes that the flow may be returned to, nearest first.
     pub allowed: Vec<String>,
-    /// Ids of other nodes, with the reason why each is refused.
-    pub refused: Vec<(String, String)>,
+    /// Other nodes, with the reason why each is refused.
+    pub refused: Vec<engine::RefusedNode>,
     /// Names of the variables that are missing.
     pub missing: Vec<String>,
     /// The token with which the command goes on after a weak block.

@@ -37,8 +37,11 @@ pub const ADMIN_GROUP: &str = "admin";
 pub const ADMIN_OF: &str = "admin:";
 /// The decision of a vote of several people that passes.
 pub const APPROVE: &str = "approve";
+/// The decision under which a return is kept, as long as others still have to decide.
+pub const RETURN: &str = "return";
 
-pub use back::{ReturnTarget, Returnable, returnable};
+pub use approval::vote::{EqualVoters, Voice, Voting, voting};
+pub use back::{RefusedNode, ReturnTarget, Returnable, returnable};
 pub use command::*;
 pub use ctx::Warning;
 pub use data::divergence::divergences;
@@ -73,11 +76,12 @@ pub use record::{
 pub use rejection::Rejection;
 pub use step::{Effect, Step, Terms, step, step_with};
 pub use time::retention::Retention;
+pub use view::actions::{actions, demands};
 pub use view::ahead::{Tried, Way, WayKind, WayStep, WayStop, ahead};
 pub use view::check::check;
 pub use view::graph::{Graph, GraphLine, GraphNode, NodeState, graph};
 pub use view::lines::{Line, lines};
 pub use view::standing::{
-    CURRENT_MAX, Closed, ClosedKind, Current, Ending, LastTransition, Plan, PlanVisit, Reply,
-    Standing, Trouble, View, WaitsFor, WorkFacts,
+    CURRENT_MAX, Closed, ClosedKind, Current, Ending, Forgotten, LastTransition, Plan, PlanVisit,
+    Reply, Standing, Trouble, View, WaitsFor, WorkFacts,
 };

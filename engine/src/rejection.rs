@@ -2,6 +2,7 @@
 
 use bpmn::ElementIndex;
 
+use crate::back::RefusedNode;
 use crate::event::Outcome;
 use crate::key::LocalId;
 
@@ -155,8 +156,8 @@ pub enum Rejection {
         target: String,
         /// Ids of the nodes that the flow may return to, nearest first.
         allowed: Vec<String>,
-        /// Ids of other nodes, with the reason why each is refused.
-        refused: Vec<(String, String)>,
+        /// Other nodes, with the reason why each is refused.
+        refused: Vec<RefusedNode>,
     },
     /// A token would leave a parallel region, and nobody says what happens to the other branches.
     #[error(
@@ -406,9 +407,9 @@ fn node_mismatch(node: &str, known: bool) -> String {
     }
 }
 
-fn return_refused(target: &str, allowed: &[String], refused: &[(String, String)]) -> String {
-    let why = refused.iter().find(|(node, _)| node == target);
-    let why = why.map_or("it is not on the active path", |(_, reason)| reason.as_str());
+fn return_refused(target: &str, allowed: &[String], refused: &[RefusedNode]) -> String {
+    let why = refused.iter().find(|it| it.node == target);
+    let why = why.map_or("it is not on the active path", |it| it.reason.as_str());
     let nodes = if allowed.is_empty() { "no node".to_owned() } else { allowed.join(", ") };
     format!("{target} cannot be returned to: {why}; allowed from here: {nodes}")
 }

@@ -236,7 +236,12 @@ fn go_on(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) -> Result<(), 
     Ok(())
 }
 
-fn carry_out(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) -> Result<(), Rejection> {
+/// Checks a command and records what it does. No token has moved yet afterwards.
+pub(crate) fn carry_out(
+    ctx: &mut Ctx<'_>,
+    before: &Instance,
+    command: &Command,
+) -> Result<(), Rejection> {
     if before.proposal().is_some() && !matches!(command, Command::Start(_) | Command::Dispatch(..))
     {
         let reason = "the instance has not started, because a pre-event has not passed".to_owned();

@@ -3,10 +3,12 @@
 mod decision;
 pub(crate) mod json;
 mod plan;
+mod voting;
 mod wait;
 
 pub(crate) use decision::{decision, deployed_decision};
 pub(crate) use plan::{plan, refused, warning};
+pub(crate) use voting::voting;
 pub(crate) use wait::current;
 
 use actors::request::{Deployed, Finding, LeasedJob};
@@ -234,6 +236,9 @@ pub(crate) fn order(order: &Order, state: &str, items: usize) -> v1::Order {
         OrderAction::Mend(_) => "retry incidents",
         OrderAction::RetryDispatch => "retry dispatches",
         OrderAction::SkipDispatch => "skip dispatches",
+        OrderAction::Suspend => "suspend instances",
+        OrderAction::Resume => "resume instances",
+        OrderAction::Terminate => "terminate instances",
         OrderAction::Migrate(it) => &format!("migrate to version {}", it.version),
     };
     v1::Order {

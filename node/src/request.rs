@@ -9,6 +9,7 @@
 
 mod access;
 mod lists;
+mod report;
 mod search;
 
 use actors::request::Failure;
@@ -19,6 +20,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::access::*;
 pub use self::lists::*;
+pub use self::report::*;
 pub use self::search::*;
 
 /// A query, and how fresh its answer must be.
@@ -64,8 +66,8 @@ pub enum Query {
     Task {
         /// Its key.
         task: Key,
-        /// The person who asks. The holder also gets the draft.
-        user: Option<String>,
+        /// The person who asks, and gets their actions. The holder also gets the draft.
+        user: Option<engine::Operator>,
     },
     /// The history of an instance, or `INSTANCE_NOT_FOUND`.
     Trace {
@@ -172,6 +174,10 @@ pub enum Query {
     Search(Box<Search>),
     /// Groups of incidents.
     IncidentGroups(Box<Search>),
+    /// Numbers of instances, by version.
+    VersionCounts(Box<Search>),
+    /// The work of people in these instances of a definition.
+    Report(String, Vec<Key>),
     /// An order, or `ORDER_NOT_FOUND`.
     Order(OrderQuery),
     /// All orders.
@@ -334,6 +340,10 @@ pub enum Found {
     Hits(Ranked<Hit>),
     /// Groups of incidents.
     IncidentGroups(v1::GroupIncidentsReply),
+    /// Numbers of instances.
+    VersionCounts(VersionCounts),
+    /// The work of people.
+    Report(Report),
     /// An order, the digest of its request, and the number of the item after its page.
     Order(Box<v1::OrderReply>, engine::Digest, Option<usize>),
     /// Orders.
@@ -413,6 +423,8 @@ pub struct Paged<T> {
 pub struct InstanceView {
     /// Its state.
     pub standing: Standing,
+    /// Its title.
+    pub title: Option<String>,
     /// Process variables, if requested.
     pub variables: Option<Variables>,
 }

@@ -25,6 +25,11 @@ pub trait ApiRequest: prost::Message + prost::Name + Clone + Default + 'static {
         None
     }
 
+    /// True if it only asks what would happen.
+    fn is_dry_run(&self) -> bool {
+        false
+    }
+
     /// Version of the instance that the caller knows.
     fn known_version(&self) -> Option<u64> {
         None

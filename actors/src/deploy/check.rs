@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bpmn::{Problem, Severity, SourcePosition};
+use bpmn::{Definition, Problem, Severity, SourcePosition};
 use engine::mailbox::{StartRow, starts_of, timers_of};
 use engine::{Digest, Millis, Model, ModelProblem};
 
@@ -141,22 +141,30 @@ impl File<'_> {
     fn processes(&self, checked: &mut Checked) {
         let options = &self.context.options;
         let file = bpmn::examine(self.xml, &options.import);
+        let first = checked.findings.len();
+        let endpoints = self.context.ports.outside.endpoints();
+        let wrong = file.definitions.iter().flat_map(|it| receivers::of_definition(&endpoints, it));
+        checked.findings.extend(wrong.map(|it| Finding { is_notice: false, ..self.misread(it) }));
         if file.has_errors() {
             checked.findings.extend(self.all_findings(file));
-            return;
+        } else {
+            self.compile(&file.problems, file.definitions, checked);
+            if checked.findings.len() > first {
+                checked.findings.extend(file.problems.iter().map(|notice| self.found(notice)));
+            }
         }
-        let mut notices: Vec<Finding> =
-            file.problems.iter().map(|notice| self.found(notice)).collect();
-        for definition in file.definitions {
+        checked.findings[first..].sort_by_key(|finding| (finding.line, finding.column));
+    }
+
+    /// Compiles the processes of a file that was read without errors.
+    fn compile(&self, notices: &[Problem], definitions: Vec<Definition>, checked: &mut Checked) {
+        let options = &self.context.options;
+        let mut notices: Vec<Finding> = notices.iter().map(|notice| self.found(notice)).collect();
+        for definition in definitions {
             let (key, name) = (definition.key.clone(), definition.name.clone());
             let version_tag = definition.version_tag.clone();
             let model = Model::new(definition, &options.limits);
             let starts = model.and_then(|model| {
-                let wrong = receivers::of_model(&self.context.ports.outside.endpoints(), &model)
-                    .into_iter();
-                checked
-                    .findings
-                    .extend(wrong.map(|it| Finding { is_notice: false, ..self.misread(it) }));
                 let timers = timers_of(&model, &options.limits, self.now);
                 let starts = match (timers, starts_of(&model, &options.limits)) {
                     (Err(timers), Err(starts)) => Err([timers, starts].concat()),
@@ -190,10 +198,7 @@ impl File<'_> {
         let misread = file.definitions.into_iter().filter_map(|it| Model::new(it, limits).err());
         let misread = misread.flatten().filter(|problem| !told.contains(&problem.position));
         let misread: Vec<Finding> = misread.map(|problem| self.misread(problem)).collect();
-        let mut findings: Vec<Finding> =
-            file.problems.iter().map(|problem| self.found(problem)).chain(misread).collect();
-        findings.sort_by_key(|finding| (finding.line, finding.column));
-        findings
+        file.problems.iter().map(|problem| self.found(problem)).chain(misread).collect()
     }
 
     fn decisions(&self, checked: &mut Checked) {

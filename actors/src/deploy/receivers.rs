@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use bpmn::{ENDPOINT_JOB, ElementIndex, Handler, Receiver, Text};
-use engine::{Model, ModelProblem};
+use bpmn::{Definition, ENDPOINT_JOB, ElementIndex, Handler, Receiver, Text};
+use engine::ModelProblem;
 
 /// Rule: the configuration has no such endpoint.
 const UNKNOWN: &str = "endpoint-unknown";
@@ -43,16 +43,20 @@ pub(super) fn of_handler(known: &BTreeMap<String, bool>, handler: &Handler) -> O
     of_endpoint(known, name, handler.has_pre_events())
 }
 
-/// What is wrong with the endpoints of a model.
-pub(super) fn of_model(known: &BTreeMap<String, bool>, model: &Model) -> Vec<ModelProblem> {
-    let definition = model.definition();
+/// What is wrong with the endpoints of a definition.
+pub(super) fn of_definition(
+    known: &BTreeMap<String, bool>,
+    definition: &Definition,
+) -> Vec<ModelProblem> {
     let handlers = definition.handlers.iter().filter_map(|it| {
         let wrong = of_handler(known, &it.handler)?;
         let owner = definition.elements.iter().find(|element| Some(element.position) == it.owner);
         Some((owner.map_or(&definition.key, |element| &element.id), it.position, wrong))
     });
     let tasks = (0..).map(ElementIndex).zip(&definition.elements).filter_map(|(index, element)| {
-        let Text::Literal(job_type) = &model.job_of(index, None)?.job_type else { return None };
+        let Text::Literal(job_type) = &definition.job_of(index, None)?.job_type else {
+            return None;
+        };
         Some((
             &element.id,
             element.position,

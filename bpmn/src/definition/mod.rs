@@ -353,6 +353,30 @@ impl Element {
 }
 
 impl Definition {
+    /// The settings of a job: of the element's own work, or of one of its handlers.
+    #[must_use]
+    pub fn job_of(&self, element: ElementIndex, handler: Option<u32>) -> Option<&JobTask> {
+        let element = self.element(element);
+        if let Some(handler) = handler {
+            return element.extras().handlers.get(handler as usize).map(|handler| &handler.job);
+        }
+        let throws = match &element.kind {
+            ElementKind::ServiceTask(service) => {
+                return match service.as_ref() {
+                    ServiceTask::Job(job) => Some(job),
+                    ServiceTask::Expression { .. } => None,
+                };
+            }
+            ElementKind::ThrowEvent(throws) => throws,
+            ElementKind::EndEvent(end) => &end.throws,
+            _ => return None,
+        };
+        throws.iter().find_map(|throw| match throw {
+            Throw::Job(job) => Some(job.as_ref()),
+            _ => None,
+        })
+    }
+
     /// The element at `index`.
     #[must_use]
     pub fn element(&self, index: ElementIndex) -> &Element {

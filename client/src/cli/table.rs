@@ -61,7 +61,7 @@ const fn order(words: &'static str, method: &'static str) -> Entry {
 }
 
 const TASKS: &str = "key, definition_key as definition, node, business_key, title, fields, assignee, \
-     candidate_groups as groups, votes.decided as voted, votes.pending, priority, opened_at as opened, \
+     candidate_groups as groups, votes.decided as voted, votes.pending, votes.needed, priority, opened_at as opened, \
      due_at as due";
 const OPEN_JOBS: &str = "key, job_type as type, state, definition_key as definition, node, business_key, title, priority, \
      attempts_left as left, worker, opened_at as opened, until, message";
@@ -76,10 +76,10 @@ const INSTANCES: &str = "key, definition_key as definition, definition_version a
 const INBOX: &str = "key, node, name, business_key, title, fields, instance_key as instance, assignee, \
     candidate_groups as groups, opened_at as opened, due_at as due";
 
-const DONE: &str = "key, node, name, business_key, instance_key as instance, decision, returned, at, \
+const DONE: &str = "key, node, name, business_key, title, fields, instance_key as instance, decision, returned, at, \
     outcome_code as outcome";
 
-const COPIES: &str = "instance_key as instance, business_key, node, sent_by as from, text, sent_at as sent, \
+const COPIES: &str = "instance_key as instance, business_key, title, fields, node, sent_by as from, text, sent_at as sent, \
     read_at as read, outcome_code as outcome";
 
 const JOBS: &str = "key, attempt, attempts_left as left, node, instance_key as instance, business_key, deadline, \
@@ -113,10 +113,15 @@ pub(super) const TABLE: &[Entry] = &[
         table(&it["definitions"], "key, version, name, unrestricted")
     }),
     entry("definition starters", "GetStarters", |it| list(it, "users, groups, unrestricted")),
+    entry("definition counts", "CountInstances", |it| {
+        table(&it["versions"], "version, running") + more_than_counted(it)
+    }),
+    entry("definition report", "GetReport", views::report),
     act("start", "StartInstance").places(&["definition_key"]),
     entry("instance get", "GetInstance", views::instance),
     entry("instance list", "ListInstances", |it| table(&it["instances"], INSTANCES)),
     order("instance migrate", "MigrateInstances").flags(&[("mapping", "map")]).must("definition"),
+    order("instance govern", "GovernInstances").must("action"),
     entry("instance current", "GetCurrentNodes", views::waiting),
     entry("instance lines", "InstanceService.GetNodeLines", |it| table(&it["lines"], LINES)),
     entry("instance variables", "GetInstance", views::variables).part("variables"),
@@ -179,8 +184,7 @@ pub(super) const TABLE: &[Entry] = &[
     entry("job update", "UpdateJob", |_| "updated".to_owned()),
     entry("incident list", "ListIncidents", |it| table(&it["incidents"], INCIDENTS)),
     entry("incident groups", "GroupIncidents", |it| {
-        table(&it["groups"], GROUPS)
-            + if it["capped"] == true { "\nthere are more than were counted" } else { "" }
+        table(&it["groups"], GROUPS) + more_than_counted(it)
     }),
     order("incident mend", "MendIncidents"),
     act("incident resolve", "ResolveIncident"),
@@ -252,6 +256,10 @@ pub(super) const TABLE: &[Entry] = &[
     entry("hold list", "ListHolds", |it| table(&it["holds"], "person_id as person, reason")),
     entry("hold release", "ReleaseHold", done),
 ];
+
+fn more_than_counted(reply: &Value) -> &'static str {
+    if reply["capped"] == true { "\nthere are more than were counted" } else { "" }
+}
 
 fn done(_: &Value) -> String {
     "done".to_owned()

@@ -87,6 +87,10 @@ pub(super) fn state(standing: &Value) -> String {
 fn plan(plan: &Value) -> String {
     let mut said = table_below(plan, "closed", "node as closes, kind, holder, key");
     said += &table_below(plan, "path", "node as undoes, visit, operators as by, decision");
+    said += &table_below(plan, "forgotten", "node as forgets, operator as by, decision");
+    if !rows(plan, "compensated").is_empty() {
+        said += &format!("\ncompensates: {}", plan["compensated"]);
+    }
     if !rows(plan, "missing").is_empty() {
         said += &format!("\nmissing variables: {}", plan["missing"]);
     }
@@ -152,8 +156,17 @@ pub(super) fn task(reply: &Value) -> String {
         task.definition_key as definition, task.business_key, task.initiator, task.assignee, \
         task.candidate_users, task.candidate_groups, task.form_key as form, fields, draft, \
         task.opened_at as opened, task.due_at as due, task.priority, task.auto_skip_failed, \
-                  task.instance_version";
+                  task.instance_version, voting.mode, voting.needed, actions, opinion_for, signature_for";
     format!("{}\nvariables\n{}", list(reply, fields), pretty(&reply["variables"]))
+}
+
+/// The figures for each step, and for each person.
+pub(super) fn report(reply: &Value) -> String {
+    let figures = "done, rejected, returned, late, open, overdue, mean_ms, longest_ms";
+    let more = if reply["capped"] == true { "; there are more" } else { "" };
+    format!("instances: {}{more}", reply["instances"])
+        + &table_below(reply, "steps", &format!("id as step, name, {figures}"))
+        + &table_below(reply, "people", &format!("id as person, {figures}"))
 }
 
 /// The nodes that a work item may be returned to.

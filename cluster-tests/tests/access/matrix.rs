@@ -16,6 +16,7 @@ pub(super) fn request(method: &MethodDescriptor, (instance, task): &(Value, Valu
             "definition_key" | "activity_key" | "key" if names.contains(&"instance_key") => {
                 return None;
             }
+            "text" if names.contains(&"conditions") => return None,
             "to" if method.name() == "ReturnTask" => json!("previous"),
             "instance_key" => instance.clone(),
             "task_key" | "activity_key" | "job_key" | "incident_key" | "dispatch_key"

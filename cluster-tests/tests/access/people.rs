@@ -259,3 +259,29 @@ fn nobody_gives_themselves_a_part() {
     }
     ann.good("CompleteTask", json!({"task_key": task, "variables": {"initiator": "ines"}}));
 }
+
+#[test]
+fn a_dry_run_is_no_act_and_a_text_finds_nothing_hidden() {
+    let (site, (instance, task)) = site("");
+    let (boss, reader) =
+        (site.caller("boss", "administer:raise"), site.caller("reader", "see:raise"));
+    let ann = site.caller("ann", "");
+    assert_eq!(ann.good("GetTask", json!({"task_key": task}))["actions"][0], "approve");
+    assert_eq!(reader.good("GetTask", json!({"task_key": task}))["actions"], json!([]));
+    let found = |caller: &Caller, text: &str| {
+        caller.good("ListInstances", json!({"text": text}))["instances"].as_array().unwrap().len()
+    };
+    assert_eq!([found(&reader, "MERIT"), found(&reader, CANARY), found(&boss, CANARY)], [1, 0, 1]);
+    for method in ["GetReport", "CountInstances"] {
+        let code = |key| reader.code(method, json!({"definition_key": key}));
+        assert_eq!([code("raise"), code("other")], ["OK", "NOT_AUTHORIZED"]);
+    }
+    let before = site.audit();
+    let tried = json!({"instance_key": instance, "reason": "r", "dry_run": true});
+    ann.good("TerminateInstance", tried.clone());
+    boss.good("SuspendInstance", tried);
+    boss.good("GovernInstances", json!({"text": "merit", "action": "suspend", "dry_run": true}));
+    assert_eq!(site.audit(), before);
+    boss.good("SuspendInstance", json!({"instance_key": instance}));
+    assert_eq!(site.audit().last().unwrap(), "boss SuspendInstance OK");
+}

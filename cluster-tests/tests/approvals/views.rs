@@ -66,9 +66,15 @@ fn a_worker_gets_a_brief_standing_unless_it_asks() {
 #[test]
 fn a_row_of_the_inbox_follows_the_votes_of_others_and_the_instance() {
     let case = alone("views-votes", &people("a", &names("w", 3), r#"mode="all""#, ""));
-    assert_eq!(listed(&case, "w0")["votes"], json!({ "decided": 0, "rejected": 0, "pending": 3 }));
+    assert_eq!(
+        listed(&case, "w0")["votes"],
+        json!({ "decided": 0, "rejected": 0, "pending": 3, "needed": 3 })
+    );
     case.approve("a", "w1");
-    assert_eq!(listed(&case, "w0")["votes"], json!({ "decided": 1, "rejected": 0, "pending": 2 }));
+    assert_eq!(
+        listed(&case, "w0")["votes"],
+        json!({ "decided": 1, "rejected": 0, "pending": 2, "needed": 3 })
+    );
     good(case.govern("root", "suspend", json!({ "reason": "audit" })));
     assert_eq!(listed(&case, "w0")["suspended"], true);
 }

@@ -5,7 +5,7 @@ use bpmn::{Approval, ElementIndex, ElementKind, OnReject};
 
 use super::copies::copies_decided;
 use super::outdated_votes::{ask_again, note_what_is_seen};
-use super::vote::{self, RETURN};
+use super::vote;
 use super::{absent_holder, steps};
 use crate::back;
 use crate::command::{Operator, Variables};
@@ -17,7 +17,7 @@ use crate::instance::{Activity, ActivityState, ItemState, Task};
 use crate::key::LocalId;
 use crate::model::Model;
 use crate::rejection::Rejection;
-use crate::{APPROVE, REJECT};
+use crate::{APPROVE, REJECT, RETURN};
 
 /// The effect of a return.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,12 +31,22 @@ pub(crate) enum ReturnVote {
 /// The rules for an open task. A temporary step, or a task of another element than a user task, has
 /// the rules of a plain task.
 pub(crate) fn rules_of<'m>(model: &'m Model, activity: &Activity) -> &'m Approval {
-    if let ActivityState::Task(task) = &activity.state
-        && matches!(task.origin, TaskOrigin::Inserted { .. })
-    {
+    match &activity.state {
+        ActivityState::Task(task) => rules_at(model, activity.element, &task.origin),
+        _ => rules_at(model, activity.element, &TaskOrigin::Flow),
+    }
+}
+
+/// The rules for a task that has opened at a node for this reason.
+pub(crate) fn rules_at<'m>(
+    model: &'m Model,
+    element: ElementIndex,
+    origin: &TaskOrigin,
+) -> &'m Approval {
+    if matches!(origin, TaskOrigin::Inserted { .. }) {
         return Approval::PLAIN;
     }
-    match &model.definition().element(activity.element).kind {
+    match &model.definition().element(element).kind {
         ElementKind::UserTask(task) => task.rules(),
         _ => Approval::PLAIN,
     }

@@ -54,14 +54,14 @@ pub(crate) fn delegate(
     note: Option<&str>,
 ) -> Result<(), Rejection> {
     check_text(ctx, "the note", note.unwrap_or(""))?;
-    let (found, seat) = check_hands(ctx, item, operator, to)?;
     let helpers_max = ctx.limits.helpers_max;
-    if found.duties.len() >= helpers_max {
+    if ctx.state().item(item).is_some_and(|(_, found)| found.duties.len() >= helpers_max) {
         return Err(Rejection::OperationNotPossible {
             operation: "delegate",
             reason: format!("{helpers_max} helpers stand between it and its owner; resolve it"),
         });
     }
+    let (found, seat) = check_hands(ctx, item, operator, to)?;
     let mut duties = found.duties.clone();
     duties.push(Duty { owner: operator.user.clone(), since: ctx.now });
     let mut assigned = Assigned { duties, ..assigned(AssignedHow::Delegated, seat, note) };

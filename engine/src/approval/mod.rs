@@ -31,7 +31,7 @@ pub(crate) use comments::{comment, drop_draft, mark_read, save_draft};
 pub(crate) use copies::{copies_at, copies_at_end, copies_decided, read_copy, send_copy};
 pub(crate) use decide::{
     ReturnVote, check_decision, conclude, decide, if_silence_approves, is_plain, leave,
-    return_vote, rules_of, take_turns,
+    return_vote, rules_at, rules_of, take_turns,
 };
 pub(crate) use delegation::{check_owner, delegate, resolve, transfer};
 pub(crate) use lost_reject::{

@@ -13,6 +13,8 @@
 //! Decisions that were made before a task opened again count too, but they never decide the task
 //! alone: somebody was asked again, and decides first.
 
+mod voting;
+
 use std::sync::Arc;
 
 use bpmn::{Approval, Mode, ReturnStrategy, Threshold, Veto};
@@ -20,10 +22,10 @@ use bpmn::{Approval, Mode, ReturnStrategy, Threshold, Veto};
 use crate::event::{ClosedHow, ItemUnit, VotePart};
 use crate::instance::{Carried, ItemState, Task, WorkItem};
 use crate::key::{LocalId, Millis};
-use crate::{APPROVE, REJECT};
+use crate::{APPROVE, REJECT, RETURN};
 
-/// The decision under which a return is kept, as long as others still have to decide.
-pub(crate) const RETURN: &str = "return";
+pub(crate) use voting::VOICES_MAX;
+pub use voting::{EqualVoters, Voice, Voting, voting};
 
 /// A ratio of 1, in hundredths of a percent.
 const WHOLE: u64 = 10_000;
@@ -129,10 +131,15 @@ fn is_vetoed(rules: &Approval, task: &Task) -> bool {
         ItemState::Decided { decision, .. } => decision.as_deref() == Some(REJECT),
         _ => false,
     };
-    let vetoes =
-        |item: &WorkItem| (item.has_veto || rules.veto == Veto::Everybody) && rejected(item);
-    let voting = task.units.iter().filter(|unit| unit.part != VotePart::Assist);
-    voting.flat_map(|unit| &unit.items).any(|id| task.items.get(id).is_some_and(|it| vetoes(it)))
+    task.units.iter().any(|unit| {
+        let mut items = unit.items.iter().filter_map(|id| task.items.get(id));
+        items.any(|item| is_veto(rules, unit, item) && rejected(item))
+    })
+}
+
+/// True if a reject of this work item decides the task at once.
+fn is_veto(rules: &Approval, unit: &ItemUnit, item: &WorkItem) -> bool {
+    unit.part != VotePart::Assist && (item.has_veto || rules.veto == Veto::Everybody)
 }
 
 /// True for a person with a veto by the rules of a node.
@@ -169,10 +176,22 @@ impl Sum {
 
     /// True if this reaches the threshold out of `all`.
     fn reaches(self, threshold: Threshold, all: Self) -> bool {
+        self.against(threshold) >= all.share(threshold)
+    }
+
+    /// The number that a threshold looks at.
+    fn against(self, threshold: Threshold) -> u64 {
         match threshold {
-            Threshold::Count(count) => self.units >= u64::from(count),
-            Threshold::Ratio(ratio) => self.units * WHOLE >= u64::from(ratio) * all.units,
-            Threshold::Weight(weight) => self.weight >= u64::from(weight),
+            Threshold::Count(_) | Threshold::Ratio(_) => self.units,
+            Threshold::Weight(_) => self.weight,
+        }
+    }
+
+    /// How much of this a threshold asks for.
+    fn share(self, threshold: Threshold) -> u64 {
+        match threshold {
+            Threshold::Count(wanted) | Threshold::Weight(wanted) => u64::from(wanted),
+            Threshold::Ratio(ratio) => (u64::from(ratio) * self.units).div_ceil(WHOLE),
         }
     }
 }

@@ -228,7 +228,7 @@ impl Reachable {
             Rejection::ReturnTargetNotAllowed {
                 target: id.to_owned(),
                 allowed: reachable.map(|(_, it)| it.id.clone()).collect(),
-                refused: vec![(id.to_owned(), why)],
+                refused: vec![super::RefusedNode::new(id, "other", why)],
             }
         })
     }

@@ -37,7 +37,7 @@ pub(crate) use return_task::{reject, return_task, rules_of};
 pub(crate) use return_to_caller::{
     caller_path, child_returned, end as end_undone, undone_by_caller,
 };
-pub use returnable::{ReturnTarget, Returnable, returnable};
+pub use returnable::{RefusedNode, ReturnTarget, Returnable, returnable};
 pub(crate) use rework::forget;
 pub(crate) use set_aside::{awaited, give_up_one, pass_again, pass_by, who_comes_back};
 pub(crate) use straight_back::resume as resume_straight_back;

@@ -4,6 +4,7 @@
 
 use bpmn::{Approval, ElementIndex};
 
+use super::RefusedNode;
 use super::target::targets;
 use crate::approval;
 use crate::command::{Operator, Variables};
@@ -56,10 +57,11 @@ pub(super) fn before<'t>(
 fn refused(ctx: &Ctx<'_>, branch: LocalId, rules: &Approval, why: &str) -> Rejection {
     let id = |element: ElementIndex| ctx.element(element).id.clone();
     let found = targets(ctx.model, ctx.state(), branch, rules);
+    let cause = if rules.back.to_signer { "not_passed" } else { "not_allowed" };
     Rejection::ReturnTargetNotAllowed {
         target: SIGNER.to_owned(),
         allowed: found.allowed.iter().map(|it| id(it.element)).collect(),
-        refused: vec![(SIGNER.to_owned(), why.to_owned())],
+        refused: vec![RefusedNode::new(SIGNER, cause, why.to_owned())],
     }
 }
 

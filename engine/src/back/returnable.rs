@@ -3,9 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::ElementIndex;
+use bpmn::{ElementIndex, Resubmit};
+use serde::{Deserialize, Serialize};
 
 use crate::approval;
+use crate::event::TaskOrigin;
 use crate::instance::Instance;
 use crate::key::LocalId;
 use crate::model::Model;
@@ -20,8 +22,29 @@ pub struct Returnable {
     pub allowed: Vec<ReturnTarget>,
     /// Person who decided before in the same task and may get it back, if there is one.
     pub signer: Option<String>,
-    /// Ids of other nodes, with the reason why each is refused.
-    pub refused: Vec<(String, String)>,
+    /// Other nodes.
+    pub refused: Vec<RefusedNode>,
+    /// True if a return needs a reason.
+    pub reason_required: bool,
+    /// True if the flow goes straight back after the next submit, unless the request says otherwise.
+    pub straight_back: bool,
+}
+
+/// A node that the flow may not go to.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RefusedNode {
+    /// Its id.
+    pub node: String,
+    /// Why, in words.
+    pub reason: String,
+    /// Why, as one stable word.
+    pub cause: String,
+}
+
+impl RefusedNode {
+    pub(crate) fn new(node: &str, cause: &str, reason: String) -> Self {
+        Self { node: node.to_owned(), reason, cause: cause.to_owned() }
+    }
 }
 
 /// A node that a work item may be returned to.
@@ -48,7 +71,8 @@ pub fn returnable(model: &Model, instance: &Instance, item: LocalId) -> Option<R
     let task = instance.item(item).map_or(item, |(task, _)| task);
     instance.task(task)?;
     let activity = instance.activity(task)?;
-    let rules = approval::rules_of(model, activity);
+    // A temporary step returns by the rules of its node.
+    let rules = approval::rules_at(model, activity.element, &TaskOrigin::Flow);
     let found = targets(model, instance, activity.branch, rules);
     let source = |element: ElementIndex| model.definition().element(element);
     let own = found.allowed.iter().map(|it| ReturnTarget {
@@ -59,24 +83,30 @@ pub fn returnable(model: &Model, instance: &Instance, item: LocalId) -> Option<R
     });
     let mut allowed: Vec<ReturnTarget> = own.collect();
     let refused = found.refused(model, instance);
-    let mut refused: Vec<(String, String)> = refused
-        .into_iter()
-        .map(|(element, why)| (source(element).id.clone(), why.text(model)))
-        .collect();
+    let mut refused: Vec<_> =
+        refused.iter().map(|(element, why)| why.of(model, *element)).collect();
     if let Some(path) = instance.caller_path() {
         let known: BTreeSet<String> = allowed.iter().map(|it| it.node.clone()).collect();
         for node in path.nodes.iter().filter(|node| !known.contains(*node)) {
-            refused.retain(|(refused, _)| refused != node);
+            refused.retain(|it| it.node != *node);
             if path.runs > 1 {
                 let why = format!("{} runs {} times", path.call, path.runs);
-                refused.push((node.clone(), why));
+                refused.push(RefusedNode::new(node, "loop", why));
                 continue;
             }
             let (node, name, handlers) = (node.clone(), None, Vec::new());
             allowed.push(ReturnTarget { node, name, visit: 0, handlers });
         }
     }
-    let signer = previous_signer::before(rules, instance.task(task)?, item).ok();
+    let signer =
+        previous_signer::before(approval::rules_of(model, activity), instance.task(task)?, item)
+            .ok();
     let signer = signer.map(|(_, by)| by.to_owned());
-    Some(Returnable { allowed, signer, refused })
+    Some(Returnable {
+        allowed,
+        signer,
+        refused,
+        reason_required: rules.back.reason_required,
+        straight_back: rules.back.resubmit == Resubmit::StraightBack,
+    })
 }

@@ -15,7 +15,7 @@ use crate::key::LocalId;
 use crate::model::Model;
 use crate::rejection::Rejection;
 
-use super::leave;
+use super::{RefusedNode, leave};
 
 /// A visit on the path of a branch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -98,8 +98,26 @@ pub(crate) enum Refusal {
 }
 
 impl Refusal {
+    /// This refusal of a node, as callers see it.
+    pub(crate) fn of(&self, model: &Model, element: ElementIndex) -> RefusedNode {
+        let cause = match self {
+            Self::NotListed => "not_allowed",
+            Self::NeverVisited => "not_passed",
+            Self::Erased => "undone",
+            Self::OtherBranch | Self::Over(None) => "other_branch",
+            Self::BeforeFork | Self::BeforeJoin | Self::GoneOn(_) => "parallel",
+            Self::Repeated { .. } => "loop",
+            Self::Here
+            | Self::OutsideHandler
+            | Self::Automatic
+            | Self::NotManual
+            | Self::Over(Some(_)) => "other",
+        };
+        RefusedNode::new(&model.definition().element(element).id, cause, self.text(model))
+    }
+
     /// The reason as text.
-    pub(crate) fn text(&self, model: &Model) -> String {
+    fn text(&self, model: &Model) -> String {
         match self {
             Self::Here => "it is the node itself".to_owned(),
             Self::BeforeFork => "it lies before a fork, and the rules of the node do not let it \
@@ -224,7 +242,7 @@ impl Targets {
             BackTo::Previous => wanted.map_or_else(|| "previous".to_owned(), id),
             BackTo::Signer => "signer".to_owned(),
         };
-        let refused = refused.iter().map(|(element, why)| (id(*element), why.text(model)));
+        let refused = refused.iter().map(|(element, why)| why.of(model, *element));
         Rejection::ReturnTargetNotAllowed {
             target,
             allowed: self.allowed.iter().map(|it| id(it.element)).collect(),

@@ -12,6 +12,7 @@ use crate::event::{ActivityCompensable, BranchEnded, BranchOpened};
 use crate::flow::region;
 use crate::instance::{ActivityState, Compensable, Instance, Place};
 use crate::key::LocalId;
+use crate::model::Model;
 
 use super::leave;
 use super::target::Spot;
@@ -219,8 +220,7 @@ pub(crate) struct Held {
 
 impl Held {
     /// Visits on the paths of all branches that the process leads to, or will lead to again.
-    pub(crate) fn of(ctx: &Ctx<'_>) -> Self {
-        let state = ctx.state();
+    pub(crate) fn of(model: &Model, state: &Instance) -> Self {
         let mut held = Self { visits: BTreeSet::new(), hidden: BTreeMap::new() };
         // A region that is set aside is on no path until its fork is passed again.
         let aside = state.kept().keys().filter(|region| state.is_aside(**region));
@@ -234,7 +234,7 @@ impl Held {
                     continue;
                 };
                 todo.extend(&region.branches);
-                let repeats = ctx.element(visit.element).extras().repeat.is_some();
+                let repeats = model.definition().element(visit.element).extras().repeat.is_some();
                 if repeats && region.activity.is_none() {
                     held.hidden.entry(visit.element).or_default().push(visit.number);
                 }

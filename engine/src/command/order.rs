@@ -37,6 +37,12 @@ pub enum OrderAction {
     SkipDispatch,
     /// Moves an instance to another version.
     Migrate(Migration),
+    /// Suspends an instance.
+    Suspend,
+    /// Resumes an instance.
+    Resume,
+    /// Terminates an instance.
+    Terminate,
 }
 
 /// One item of an order.
@@ -69,6 +75,9 @@ impl Order {
         let action = match &self.action {
             OrderAction::Mend(mending) => InstanceAction::Mend(id, mending.clone()),
             OrderAction::Migrate(migration) => InstanceAction::Migrate(migration.clone()),
+            OrderAction::Suspend => InstanceAction::Suspend { timers_run: false },
+            OrderAction::Resume => InstanceAction::Resume,
+            OrderAction::Terminate => InstanceAction::Terminate,
             OrderAction::RetryDispatch => {
                 InstanceAction::Dispatch(id, DispatchAction::Retry(operator.clone()))
             }

@@ -162,7 +162,7 @@ pub(crate) fn advance(ctx: &mut Ctx<'_>, region: LocalId) {
     else {
         return;
     };
-    let target = if is_going_back(ctx, element) {
+    let target = if is_going_back(ctx.model, element) {
         undone_target(ctx, ctx.state().scope_of(branch))
     } else {
         next_target(ctx, branch, only_activity(ctx, element))
@@ -249,7 +249,7 @@ fn undone_target(ctx: &Ctx<'_>, scope: LocalId) -> Option<Target> {
     if ctx.state().region(scope).compensable.is_empty() {
         return None;
     }
-    let held = Held::of(ctx);
+    let held = Held::of(ctx.model, ctx.state());
     target_in(ctx, scope, |done| !held.holds(done), None)
 }
 
@@ -266,14 +266,38 @@ pub(super) fn is_being_undone(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     if !has_handler(ctx, element) || open().next().is_none() {
         return false;
     }
-    let held = Held::of(ctx);
+    let held = Held::of(ctx.model, state);
     open().any(|(open, of)| {
         let is_next = || {
             let scope = state.scope_of(open.branch);
             target_in(ctx, scope, |done| !held.holds(done), Some(element)).is_some()
         };
-        of == Some(element) || (is_going_back(ctx, open.element) && is_next())
+        of == Some(element) || (is_going_back(ctx.model, open.element) && is_next())
     })
+}
+
+/// The completions that returns have left behind and whose handlers have not begun, each as its
+/// element and its visit, in the order in which they are undone.
+pub(crate) fn still_to_undo(model: &Model, state: &Instance) -> Vec<(ElementIndex, u32)> {
+    let undoing = state.activities().values().filter(|it| {
+        matches!(it.state, ActivityState::Compensation { .. }) && is_going_back(model, it.element)
+    });
+    let mut todo: Vec<&Compensable> =
+        undoing.flat_map(|it| &state.region(state.scope_of(it.branch)).compensable).collect();
+    if !todo.is_empty() {
+        let held = Held::of(model, state);
+        todo.retain(|done| !held.holds(done));
+    }
+    let mut found = Vec::new();
+    while let Some(done) = todo.pop() {
+        match done.inner {
+            Some(inner) if !has_own_handler(model, done.element) => {
+                todo.extend(&state.region(inner).compensable);
+            }
+            _ => found.push((done.element, done.visit)),
+        }
+    }
+    found
 }
 
 /// The handler for the newest activity that a return has left behind in a scope.
@@ -283,8 +307,12 @@ pub(crate) fn undone_handler(ctx: &Ctx<'_>, scope: LocalId) -> Option<ElementInd
 
 /// True for an activity with a handler of its own, attached to it or inside it.
 pub(crate) fn has_handler(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
-    ctx.element(element).extras().compensated_by.is_some()
-        || handler_inside(ctx.model, element).is_some()
+    has_own_handler(ctx.model, element)
+}
+
+fn has_own_handler(model: &Model, element: ElementIndex) -> bool {
+    model.definition().element(element).extras().compensated_by.is_some()
+        || handler_inside(model, element).is_some()
 }
 
 /// True for an element that is only used to undo an activity.
@@ -295,8 +323,11 @@ pub(crate) fn is_only_for_it(model: &Model, element: ElementIndex) -> bool {
 }
 
 /// True if a return causes the compensation, and not an event of the process at `element`.
-fn is_going_back(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
-    !matches!(ctx.element(element).kind, ElementKind::ThrowEvent(_) | ElementKind::EndEvent(_))
+fn is_going_back(model: &Model, element: ElementIndex) -> bool {
+    !matches!(
+        model.definition().element(element).kind,
+        ElementKind::ThrowEvent(_) | ElementKind::EndEvent(_)
+    )
 }
 
 /// The newest activity to undo in a scope, of any element or of a given one. If a sub-process has
@@ -349,7 +380,7 @@ fn complete(
     };
     ctx.emit(RegionClosed { region });
     ctx.emit(CompensationCompleted { activity, at: ctx.now });
-    if is_going_back(ctx, element) {
+    if is_going_back(ctx.model, element) {
         ctx.emit(BranchEnded { branch });
         region::branch_ended(ctx, branch, element);
     } else if cancels {

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use bpmn::{ElementIndex, FlowIndex};
 use serde::{Deserialize, Serialize};
 
+use crate::approval::vote::{Voting, voting};
 use crate::back::visits_from;
 use crate::event::{
     ActivityEvent, Automatic, BackEvent, BackKind, Event, InstanceEvent, ItemChange, NodeEntered,
@@ -16,6 +17,9 @@ use crate::event::{
 use crate::instance::{Instance, Place};
 use crate::key::{Key, LocalId, Millis};
 use crate::model::Model;
+
+/// Most open tasks of a node whose votings are shown.
+const VOTINGS_MAX: usize = 20;
 
 /// An instance on its diagram.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -47,6 +51,8 @@ pub struct GraphNode {
     pub decision: Option<String>,
     /// When that visit began.
     pub at: Millis,
+    /// The rule and the votes of its first open tasks.
+    pub votings: Vec<Voting>,
 }
 
 /// State of a node.
@@ -338,6 +344,7 @@ impl Drawing {
         for join in waiting.keys() {
             by_element.entry(*join).or_default();
         }
+        let mut votings = votings(model, &self.state);
         let nodes = by_element.into_iter().map(|(element, records)| {
             let found = model.definition().element(element);
             let bare = GraphNode {
@@ -349,6 +356,7 @@ impl Drawing {
                 operators: Vec::new(),
                 decision: None,
                 at: waiting.get(&element).copied().unwrap_or_default(),
+                votings: votings.remove(&element).unwrap_or_default(),
             };
             match newest(&records) {
                 Some((record, state)) if !waiting.contains_key(&element) => GraphNode {
@@ -374,6 +382,18 @@ impl Drawing {
         });
         Graph { nodes, lines: lines.collect(), version: self.state.version() }
     }
+}
+
+/// The votings of the open tasks, by node.
+fn votings(model: &Model, state: &Instance) -> BTreeMap<ElementIndex, Vec<Voting>> {
+    let mut all: BTreeMap<ElementIndex, Vec<Voting>> = BTreeMap::new();
+    for (id, activity) in state.activities().iter() {
+        let of_node = all.entry(activity.element).or_default();
+        if of_node.len() < VOTINGS_MAX {
+            of_node.extend(voting(model, state, *id));
+        }
+    }
+    all
 }
 
 /// The visit that decides the state of a node: one where a token is, otherwise the newest one that

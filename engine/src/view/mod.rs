@@ -4,4 +4,5 @@ pub(crate) mod standing;
 pub(crate) mod lines;
 pub(crate) mod graph;
 pub(crate) mod ahead;
+pub(crate) mod actions;
 pub(crate) mod check;

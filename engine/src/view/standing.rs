@@ -20,7 +20,7 @@ use crate::step::Step;
 pub(super) use current::{current, current_count};
 use plan::plan;
 
-pub use plan::{Closed, ClosedKind, Plan, PlanVisit};
+pub use plan::{Closed, ClosedKind, Forgotten, Plan, PlanVisit};
 
 /// Most waiting places in a standing.
 pub const CURRENT_MAX: usize = 1_000;

@@ -92,6 +92,8 @@ fn planned() -> Reply {
         closed: vec![closed],
         path: Vec::new(),
         missing: vec!["cost".into()],
+        forgotten: Vec::new(),
+        compensated: Vec::new(),
     };
     let warning = Warning {
         code: "ROUTE_DIVERGENCE".into(),
@@ -251,7 +253,11 @@ pub(crate) fn api(ready: bool) -> Api {
             standing: Some(Box::new(standing())),
             remedy: Some(Box::new(Remedy {
                 allowed: vec!["b".into(), "a".into()],
-                refused: vec![("c".into(), "it was never visited".into())],
+                refused: vec![engine::RefusedNode {
+                    node: "c".into(),
+                    reason: "it was never visited".into(),
+                    cause: "not_passed".into(),
+                }],
                 ..Remedy::default()
             })),
         }),
@@ -269,7 +275,8 @@ pub(crate) fn api(ready: bool) -> Api {
             Query::Instance { .. } => {
                 let json = r#"{"amount":12345678901234567890.10}"#;
                 let variables = check::variables("variables", json).expect("it is an object");
-                let view = InstanceView { standing: standing(), variables: Some(variables) };
+                let view =
+                    InstanceView { standing: standing(), title: None, variables: Some(variables) };
                 Found::Instance(Box::new(view))
             }
             Query::Inbox(query) if query.sort.is_some() => {

@@ -1,6 +1,6 @@
 //! Converts the effects of a command that moves tokens, and the lines that the flow can take.
 
-use engine::{Closed, ClosedKind, Plan, PlanVisit, Warning};
+use engine::{Closed, ClosedKind, Forgotten, Plan, PlanVisit, RefusedNode, Warning};
 use proto::v1;
 
 use super::key;
@@ -17,7 +17,13 @@ pub(crate) fn plan(plan: Plan) -> v1::Plan {
         closed: plan.closed.into_iter().map(closed).collect(),
         path: plan.path.into_iter().map(undone).collect(),
         missing: plan.missing,
+        forgotten: plan.forgotten.into_iter().map(forgotten).collect(),
+        compensated: plan.compensated,
     }
+}
+
+fn forgotten(Forgotten { node, operator, decision }: Forgotten) -> v1::ForgottenDecision {
+    v1::ForgottenDecision { node, operator, decision }
 }
 
 fn closed(closed: Closed) -> v1::ClosedPlace {
@@ -50,6 +56,6 @@ fn undone(visit: PlanVisit) -> v1::UndoneVisit {
 }
 
 /// A node that is refused as a target, and why.
-pub(crate) fn refused((node, reason): (String, String)) -> v1::RefusedNode {
-    v1::RefusedNode { node, reason }
+pub(crate) fn refused(RefusedNode { node, reason, cause }: RefusedNode) -> v1::RefusedNode {
+    v1::RefusedNode { node, reason, cause }
 }

@@ -1,22 +1,25 @@
 //! Reads an open task with its form, and the form that a signature is bound to.
 
-use engine::{Key, Variables};
+use actors::Deployed;
+use actors::ports::Clock;
+use engine::{Instance, Key, Limits, Model, Operator, Variables};
 use proto::v1;
 
-use super::{Answered, Reading, no_task, task_view};
+use super::{Answered, Reading, no_task, task_view, unreadable};
 use crate::convert;
 use crate::request::Found;
+use crate::store::GroupStore;
 
 impl Reading<'_> {
     /// An open task with the variables that its holder sees. If `user` is the holder, the draft is
     /// included.
-    pub(super) fn task(&self, task: Key, user: Option<&str>) -> Answered<Found> {
+    pub(super) fn task(&self, task: Key, user: Option<&Operator>) -> Answered<Found> {
         let missing = || no_task(task);
         let (instance, model) = self.loaded_of_task(task)?;
         let view = task_view(&model, &instance, task).ok_or_else(missing)?;
         let variables = engine::visible(&model, &instance, task.local()).ok_or_else(missing)?;
         let (of, item) = instance.item(task.local()).ok_or_else(missing)?;
-        let is_holder = user.is_some() && item.data.assignee.as_deref() == user;
+        let is_holder = user.is_some_and(|it| item.data.assignee.as_ref() == Some(&it.user));
         let draft = item.draft.clone().filter(|_| is_holder).map(convert::draft);
         let activity = instance.activity(of).ok_or_else(missing)?;
         let fields = engine::fields_of(&model, activity.element);
@@ -24,14 +27,43 @@ impl Reading<'_> {
             name: name.clone(),
             access: convert::access(*access).into(),
         };
+        let (opinion_for, signature_for) =
+            engine::demands(&model, &instance, of).ok_or_else(missing)?;
+        let actions = user.map(|it| self.actions(&model, &instance, task, it.clone()));
         Ok(Found::Task(Box::new(v1::GetTaskReply {
             task: Some(view),
             variables_json: convert::json::text(variables),
             fields: fields.named.iter().map(field).collect(),
             other_fields: convert::access(fields.others).into(),
             draft,
+            voting: engine::voting(&model, &instance, of).map(convert::voting),
+            actions: actions.transpose()?.unwrap_or_default(),
+            opinion_for: opinion_for.to_vec(),
+            signature_for: signature_for.to_vec(),
             position: None,
         })))
+    }
+
+    /// What a person may do with a work item. Whoever comes without groups has those of the directory.
+    fn actions(
+        &self,
+        model: &Model,
+        instance: &Instance,
+        item: Key,
+        mut person: Operator,
+    ) -> Answered<Vec<String>> {
+        if person.groups.is_empty()
+            && let Some(known) =
+                self.reader.directory().map_err(unreadable)?.people.get(&person.user)
+        {
+            person.groups.extend(known.groups.iter().chain(&known.roles).cloned());
+        }
+        let store = GroupStore(self.reader.clone());
+        let library = Deployed::new(&store, &self.reads.models);
+        let (now, limits) = (self.reads.clock.now(), Limits::default());
+        let all = engine::actions(model, &library, instance, item.local(), &person, now, &limits);
+        library.outcome()?;
+        Ok(all.into_iter().map(str::to_owned).collect())
     }
 
     /// The form that a person would sign to decide an open task.

@@ -202,7 +202,8 @@ pub(super) fn task_of(model: &Model, key: Key, row: ItemRow) -> v1::Task {
     let is_shown = |name: &str| {
         engine::fields_of(model, row.element).access(name) != bpmn::FieldAccess::Hidden
     };
-    let (title, fields_json) = super::search::described(&row.about, is_shown);
+    let (title, fields_json) = super::search::described(row.about.description.as_deref(), is_shown);
+    let needed = row.voters.map(|it| it.needed(model, row.element, &row.origin));
     v1::Task {
         title,
         fields_json,
@@ -237,6 +238,7 @@ pub(super) fn task_of(model: &Model, key: Key, row: ItemRow) -> v1::Task {
             decided,
             rejected,
             pending,
+            needed,
         }),
     }
 }

@@ -13,6 +13,7 @@ mod inbox;
 mod orders;
 mod merge;
 mod people;
+mod report;
 mod route;
 mod search;
 mod starters;
@@ -153,9 +154,10 @@ impl Reading<'_> {
                 let (instance, model) = self.loaded(*instance)?;
                 let variables = with_variables.then(|| instance.variables());
                 let standing = Standing::of(&model, &instance);
-                Ok(Found::Instance(Box::new(InstanceView { standing, variables })))
+                let title = instance.description().and_then(|it| it.title.clone());
+                Ok(Found::Instance(Box::new(InstanceView { standing, title, variables })))
             }
-            Query::Task { task, user } => self.task(*task, user.as_deref()),
+            Query::Task { task, user } => self.task(*task, user.as_ref()),
             Query::Form { task, user, decision, variables } => {
                 self.form(*task, user, decision.as_deref(), variables)
             }
@@ -194,6 +196,8 @@ impl Reading<'_> {
             Query::Feed(feed) => self.feed(feed),
             Query::Search(search) => self.search(search),
             Query::IncidentGroups(search) => self.incident_groups(search),
+            Query::VersionCounts(search) => self.version_counts(search),
+            Query::Report(_, keys) => self.report(keys),
             Query::Order(query) => orders::one(reader, query),
             Query::Access(query) => access::find(reader, query),
             Query::Sight(key, person) => {

@@ -7,10 +7,11 @@ use proto::v1;
 use raft_store::{Card, CardKind, DoneRow, ListPlace, TasksOf, Thing};
 
 use super::inbox::offered_to;
+use super::search::described;
 use super::{Answered, Reading, unreadable};
 use crate::convert;
 use crate::request::{
-    COUNT_MAX, CountsQuery, CountsView, Found, Page, Paged, PersonQuery, Rank, Ranked,
+    COUNT_MAX, CountsQuery, CountsView, Found, Page, Paged, PersonQuery, Rank, Ranked, Shown,
 };
 
 /// The rank of a position. The newest one is the first.
@@ -26,6 +27,10 @@ fn outcome(instance: &Instance) -> (i32, Option<String>) {
     let outcome = instance.outcome();
     let class = outcome.map(|outcome| convert::outcome_class(outcome.class));
     (class.unwrap_or_default().into(), outcome.map(|outcome| outcome.code.clone()))
+}
+
+fn title_and_fields(instance: &Instance, shown: &Shown) -> (Option<String>, String) {
+    described(instance.description().map(Arc::as_ref), |name| shown.has(name))
 }
 
 /// Turns rows into items. Rows without an item are left out.
@@ -71,7 +76,11 @@ impl Reading<'_> {
         let model = self.model(&row.definition)?;
         let element = model.definition().element(row.element);
         let (outcome_class, outcome_code) = outcome(instance);
+        let shown = Shown::by(engine::fields_of(&model, row.element));
+        let (title, fields_json) = title_and_fields(instance, &shown);
         Ok(v1::DoneItem {
+            title,
+            fields_json,
             key: convert::key(place.key),
             instance_key: convert::key(place.key.instance()),
             definition_key: row.definition.key.as_ref().to_owned(),
@@ -111,7 +120,12 @@ impl Reading<'_> {
         let sent = &copy.sent;
         let element = sent.element.map(|element| model.definition().element(element));
         let (outcome_class, outcome_code) = outcome(&instance);
+        // A copy has no form, so it shows what no form hides.
+        let (title, fields_json) =
+            title_and_fields(&instance, &self.open_to_all(&instance, Shown::by)?);
         Ok(Some(v1::CopyItem {
+            title,
+            fields_json,
             instance_key: convert::key(place.key),
             definition_key: instance.definition().key.as_ref().to_owned(),
             definition_version: instance.definition().version,

@@ -21,6 +21,8 @@ impl Reading<'_> {
             refused: found.refused.into_iter().map(convert::refused).collect(),
             version: instance.version(),
             signer: found.signer,
+            reason_required: found.reason_required,
+            straight_back: found.straight_back,
             position: None,
         }))
     }

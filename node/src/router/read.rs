@@ -16,7 +16,7 @@ use crate::raft::Group;
 use crate::reads::{merge, merge_groups, merge_ranked, unreadable};
 use crate::request::{
     Consistency, CountsView, DefinitionName, Found, Freshness, LinesOf, Paged, Query, Ranked, Read,
-    ReadAnswer, Search,
+    ReadAnswer, Report, Search, VersionCounts,
 };
 
 /// The result of one partition, with its log position.
@@ -67,6 +67,8 @@ impl Router {
             | Query::Remarks(_)
             | Query::Copies(..)
             | Query::Unacknowledged(_)
+            | Query::VersionCounts(_)
+            | Query::Report(..)
             | Query::IncidentGroups(_) => return self.read_all(&read, until).await,
             Query::Feed(query) => {
                 let query = query.clone();
@@ -214,13 +216,22 @@ impl Router {
     }
 
     /// Cards that lie far apart cost a block each. Such a search gets a thread, so that partitions are
-    /// searched side by side. For others the thread would cost more than it saves.
+    /// searched side by side. So does a query that may read very many rows. For others the thread would
+    /// cost more than it saves.
     async fn find(&self, group: &Group, query: &Query) -> Result<Found, Failure> {
-        let Query::Search(search) = query else { return self.reads.find(&group.reader, query) };
-        if search.kind == CardKind::Job {
-            self.note_busy_workers();
-        }
-        if search.filter.initiator.is_none() && search.scale != Some(Scale::Priority) {
+        let is_long = match query {
+            Query::Search(search) => {
+                if search.kind == CardKind::Job {
+                    self.note_busy_workers();
+                }
+                let filter = &search.filter;
+                filter.initiator.is_some()
+                    || filter.text.is_some()
+                    || search.scale == Some(Scale::Priority)
+            }
+            other => matches!(other, Query::Report(..) | Query::VersionCounts(_)),
+        };
+        if !is_long {
             return self.reads.find(&group.reader, query);
         }
         let (reads, reader, query) = (self.reads.clone(), group.reader.clone(), query.clone());
@@ -303,6 +314,14 @@ fn merged(query: &Query, all: Vec<(Partition, Found)>) -> Result<Found, Failure>
         Query::IncidentGroups(_) => Found::IncidentGroups(merge_groups(
             parts!(IncidentGroups).into_iter().map(|(_, part)| part).collect(),
         )),
+        Query::VersionCounts(_) => Found::VersionCounts(
+            parts!(VersionCounts)
+                .into_iter()
+                .fold(VersionCounts::default(), |all, it| all.and(it.1)),
+        ),
+        Query::Report(..) => Found::Report(
+            parts!(Report).into_iter().fold(Report::default(), |all, it| all.and(it.1)),
+        ),
         Query::Done(query) => ranked!(Done, query.items_max),
         Query::Remarks(query) => ranked!(Remarks, query.items_max),
         Query::Search(query) => ranked!(Hits, query.items_max),

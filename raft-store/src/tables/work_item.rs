@@ -3,7 +3,8 @@
 use bpmn::ElementIndex;
 use bytes::Bytes;
 use engine::{
-    Instance, ItemState, Key, LocalId, Millis, Partition, REJECT, Task, TaskData, TaskOrigin,
+    EqualVoters, Instance, ItemState, Key, LocalId, Millis, Partition, REJECT, Task, TaskData,
+    TaskOrigin,
 };
 use serde::{Deserialize, Serialize};
 
@@ -39,6 +40,8 @@ pub struct ItemRow {
     pub origin: TaskOrigin,
     /// Work items of its task that are decided, that of these are rejects, and that are not decided yet.
     pub votes: Option<[u32; 3]>,
+    /// The voters of its task, if it shows votes and they are alike.
+    pub voters: Option<EqualVoters>,
     /// Person who delegated it.
     pub delegated_by: Option<String>,
     /// Person who was meant to have it.
@@ -63,6 +66,7 @@ impl ItemRow {
     pub fn of(instance: &Instance, item: LocalId) -> Option<Self> {
         let (id, item) = instance.item(item).filter(|(_, item)| item.is_open())?;
         let (activity, task) = (instance.activity(id)?, instance.task(id)?);
+        let votes = votes(task);
         Some(Self {
             opened_at: activity.opened_at,
             task: id,
@@ -73,7 +77,8 @@ impl ItemRow {
             visit: activity.visit,
             data: item.data.clone(),
             origin: task.origin.clone(),
-            votes: votes(task),
+            votes,
+            voters: votes.and_then(|_| EqualVoters::of(task)),
             delegated_by: item.duties.last().map(|duty| duty.owner.clone()),
             substituted_from: item.substituted_from.clone(),
             added_by: item.added.as_ref().map(|added| added.by.clone()),

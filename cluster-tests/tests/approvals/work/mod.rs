@@ -10,6 +10,7 @@ mod combined;
 mod rejects;
 mod notices;
 mod zeebe;
+mod console;
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, Command, Stdio};

@@ -1,10 +1,14 @@
 //! Describes what a command does, or would do, if it moves tokens without following the flow.
 
+use std::collections::BTreeSet;
+
 use bpmn::ElementIndex;
 use serde::{Deserialize, Serialize};
 
+use crate::approval::valid_decisions::held;
 use crate::back::all_undone;
-use crate::event::{BackEvent, Cause, Event, InstanceEvent, WentBack};
+use crate::element::compensation::still_to_undo;
+use crate::event::{BackEvent, Cause, Event, InstanceEvent, ThrowEvent, WentBack};
 use crate::instance::{ActivityState, Instance};
 use crate::key::{Key, LocalId};
 use crate::model::Model;
@@ -22,6 +26,21 @@ pub struct Plan {
     pub path: Vec<PlanVisit>,
     /// Variables that the target needs but that are not set.
     pub missing: Vec<String>,
+    /// Decisions of people that no longer count, oldest first.
+    pub forgotten: Vec<Forgotten>,
+    /// Ids of the nodes whose work compensation undoes, each once, in the order of the handlers.
+    pub compensated: Vec<String>,
+}
+
+/// A decision that no longer counts.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Forgotten {
+    /// Node id.
+    pub node: String,
+    /// The person who made it.
+    pub operator: String,
+    /// Decision.
+    pub decision: Option<String>,
 }
 
 /// Something that a move closes.
@@ -108,7 +127,46 @@ pub(super) fn plan(
     });
     let path = path.collect();
     let closed = closed.iter().filter_map(|id| closed_one(model, before, *id)).collect();
-    Some(Plan { dry_run, closed, path, missing: step.missing.clone() })
+    Some(Plan {
+        dry_run,
+        closed,
+        path,
+        missing: step.missing.clone(),
+        forgotten: forgotten(model, before, step, concluded.map(|it| it.cause)),
+        compensated: if went.is_empty() { Vec::new() } else { compensated(model, before, step) },
+    })
+}
+
+/// The decisions that counted before a step and no longer do. If somebody ends the instance or takes
+/// its result away, these are all.
+fn forgotten(model: &Model, before: &Instance, step: &Step, end: Option<Cause>) -> Vec<Forgotten> {
+    let is_void =
+        matches!(end, Some(Cause::Withdraw | Cause::Terminate | Cause::Void | Cause::Revoke));
+    let undoes = |event: &Event| matches!(event, Event::Back(BackEvent::DecisionsUndone(_)));
+    if !is_void && !step.events.iter().any(undoes) {
+        return Vec::new();
+    }
+    let stay = if is_void { Default::default() } else { held(model, &step.after) };
+    let gone = held(model, before).into_values().filter(|it| !stay.contains_key(&it.revision));
+    gone.map(|it| Forgotten {
+        node: model.definition().element(it.element).id.clone(),
+        operator: it.operator.clone(),
+        decision: it.decision.clone(),
+    })
+    .collect()
+}
+
+/// The nodes whose handlers a step has begun or queued. What an earlier move has queued is left out.
+fn compensated(model: &Model, before: &Instance, step: &Step) -> Vec<String> {
+    let earlier = BTreeSet::from_iter(still_to_undo(model, before));
+    let begun = step.events.iter().filter_map(|event| match event {
+        Event::Throw(ThrowEvent::Compensating(it)) => Some((it.element, it.visit)),
+        _ => None,
+    });
+    let mut named = BTreeSet::new();
+    let all = begun.chain(still_to_undo(model, &step.after));
+    let new = all.filter(|it| !earlier.contains(it) && named.insert(it.0));
+    new.map(|(element, _)| model.definition().element(element).id.clone()).collect()
 }
 
 fn closed_one(model: &Model, before: &Instance, id: LocalId) -> Option<Closed> {

@@ -62,6 +62,8 @@ pub(crate) struct Call {
     pub(super) has_person: bool,
     /// True if that person acts as an administrator.
     is_by_admin: bool,
+    /// True if it only asks what would happen. Like a read, that is no act for the audit.
+    is_dry_run: bool,
     /// Why the call is refused.
     refusal: Option<ApiError>,
     /// What the audit says beside the request, as JSON.
@@ -87,7 +89,7 @@ where
 {
     let call =
         if api.is_guarded { Some(Call::begin(pass, rule, request.person()).await?) } else { None };
-    match call {
+    match call.map(|call| Call { is_dry_run: request.is_dry_run(), ..call }) {
         Some(call) if !call.is_plain() || request.wait_ms() > 0 => {
             let asked = request.encode_to_vec();
             let work: Work =
@@ -234,6 +236,7 @@ impl Call {
             acts_for: None,
             has_person: person.is_some(),
             is_by_admin: false,
+            is_dry_run: false,
             refusal: None,
             sights: Mutex::default(),
             effect: OnceLock::new(),
@@ -312,6 +315,7 @@ impl Call {
             .max_by_key(|it| it.is_audited())
             .or(all.last());
         self.rule.changes
+            && !self.is_dry_run
             && (used.is_some_and(|it| it.is_audited())
                 || (self.is_by_admin && (all.is_empty() || self.refusal.is_some())))
     }

@@ -384,9 +384,14 @@ impl Call {
             | Query::Decisions { id: Some(key), .. }
             | Query::Decision { id: key, .. }
             | Query::Evaluate { id: key, .. }
+            | Query::Report(key, _)
             | Query::Handlers(key) => self.need(Some(&**key).filter(|it| !it.is_empty())),
             Query::Feed(feed) => self.need(feed.definition.as_deref()),
-            Query::Search(search) | Query::IncidentGroups(search) if !self.rule.is_for_self => {
+            Query::Search(search)
+            | Query::IncidentGroups(search)
+            | Query::VersionCounts(search)
+                if !self.rule.is_for_self =>
+            {
                 self.narrow(search).await
             }
             _ => self.check_own_list(query),

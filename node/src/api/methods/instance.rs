@@ -41,6 +41,7 @@ async fn get_instance(api: Api, request: v1::GetInstanceRequest) -> Answered<v1:
     since(&mut view.standing, request.known_version);
     Ok(v1::GetInstanceReply {
         standing: Some(convert::standing(view.standing)),
+        title: view.title,
         variables_json: convert::json::text(view.variables.unwrap_or_default()),
         position,
     })

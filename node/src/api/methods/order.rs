@@ -54,6 +54,7 @@ pub(super) fn methods(to: &mut Methods) {
     to.method(mend_incidents)
         .method(mend_dispatches)
         .method(migrate)
+        .method(govern)
         .method(get)
         .method(list)
         .method(cancel);
@@ -107,6 +108,28 @@ async fn migrate(api: Api, it: v1::MigrateInstancesRequest) -> Answered<v1::Orde
         placing!(it),
     )
     .await
+}
+
+async fn govern(api: Api, it: v1::GovernInstancesRequest) -> Answered<v1::OrderReply> {
+    let (action, state) = match check::word("action", it.action)? {
+        v1::Governing::Suspend => (OrderAction::Suspend, "running"),
+        v1::Governing::Resume => (OrderAction::Resume, "suspended"),
+        v1::Governing::Terminate => (OrderAction::Terminate, "running"),
+        v1::Governing::Unspecified => {
+            return Err(ApiError::invalid("action is missing; send suspend, resume or terminate"));
+        }
+    };
+    // Otherwise each item would be refused.
+    if action == OrderAction::Terminate && it.reason.as_ref().is_none_or(|it| it.trim().is_empty())
+    {
+        return Err(ApiError::new("REASON_REQUIRED", "say in reason why the instances end"));
+    }
+    let mut search = search(CardKind::Instance, it.filter, None, None)?;
+    // An empty filter stays empty, and is refused. Whoever names one instance hears what it says.
+    if search.instance.is_none() && search.filter != v1::Filter::default() {
+        search.filter.state.get_or_insert_with(|| state.to_owned());
+    }
+    place(api, search, action, placing!(it)).await
 }
 
 async fn place(

@@ -140,5 +140,6 @@ fn node(node: GraphNode) -> v1::GraphNode {
         operators: node.operators,
         decision: node.decision,
         at_ms: convert::millis(node.at),
+        votings: node.votings.into_iter().map(convert::voting).collect(),
     }
 }

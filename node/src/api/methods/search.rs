@@ -188,6 +188,7 @@ fn check_fields(it: &v1::Filter, can: &Abilities) -> Answered<()> {
         ("initiator", &it.initiator),
         ("business_key", &it.business_key),
         ("business_key_prefix", &it.business_key_prefix),
+        ("text", &it.text),
     ];
     let own = [
         ("state", &it.state),

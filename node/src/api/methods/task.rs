@@ -1,7 +1,7 @@
 //! `quorate.v1.TaskService`: the inbox of a person, and claiming and completing tasks.
 
 use actors::request::Ask;
-use engine::{Command, CompleteTask, Millis, Signature, SignatureKind};
+use engine::{Command, CompleteTask, Millis, Operator, Signature, SignatureKind};
 use proto::v1;
 
 use super::{Acting, Answered, Methods, acting, command_of, found, operator, page, task_of};
@@ -92,7 +92,12 @@ fn time(field: &str, millis: Option<i64>) -> Answered<Option<Millis>> {
 
 async fn get_task(api: Api, request: v1::GetTaskRequest) -> Answered<v1::GetTaskReply> {
     let task = check::inner_key("task_key", request.task_key)?;
-    let query = Query::Task { task, user: check::optional_id("user", request.user)? };
+    let groups = check::groups("groups", request.groups)?;
+    let user = check::optional_id("user", request.user)?;
+    if user.is_none() && !groups.is_empty() {
+        return Err(ApiError::invalid("groups belong to a person; send user too"));
+    }
+    let query = Query::Task { task, user: user.map(|user| Operator { user, groups }) };
     let (position, found) = api.read(query, request.freshness).await?;
     Ok(v1::GetTaskReply { position, ..*found!(found, Task) })
 }

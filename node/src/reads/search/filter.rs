@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use actors::request::Failure;
 use engine::DefinitionRef;
+use expr::Value;
 use raft_store::{Card, CardKind, Drawer, Thing};
 
 use super::Searching;
@@ -19,6 +20,11 @@ const NAMES_MAX: usize = 30;
 
 fn is(wanted: &Option<String>, found: Option<&str>) -> bool {
     wanted.is_none() || wanted.as_deref() == found
+}
+
+/// A text in which the case of letters makes no difference.
+fn folded(text: &str) -> String {
+    text.chars().flat_map(char::to_uppercase).collect()
 }
 
 impl Reading<'_> {
@@ -115,20 +121,46 @@ impl Searching<'_> {
     }
 
     /// Nothing is found by what is hidden: a task by its own form, and for most callers by any form.
-    fn asks_for_hidden(&self, card: &Card) -> Answered<bool> {
+    fn shown(&self, card: &Card) -> Answered<Shown> {
         let model = || self.reading.model(&card.head().1.definition);
-        let shown = match &card.thing {
-            _ if self.search.comparisons.is_empty() => return Ok(false),
+        Ok(match &card.thing {
             _ if self.search.respects_forms => {
                 match self.reading.reader.instance(card.key).map_err(unreadable)? {
                     Some(instance) => self.reading.open_to_all(&instance, Shown::by)?,
-                    None => return Ok(true),
+                    None => Shown::default(),
                 }
             }
             Thing::Task(row) => Shown::by(engine::fields_of(&*model()?, row.element)),
-            _ => return Ok(false),
-        };
+            _ => Shown::ALL,
+        })
+    }
+
+    fn asks_for_hidden(&self, card: &Card) -> Answered<bool> {
+        if self.search.comparisons.is_empty() {
+            return Ok(false);
+        }
+        let shown = self.shown(card)?;
         Ok(self.search.comparisons.iter().any(|it| !shown.has(&it.name)))
+    }
+
+    /// True unless the filter has a text that the card does not show.
+    fn has_text(&self, card: &Card) -> Answered<bool> {
+        let Some(wanted) = &self.search.filter.text else { return Ok(true) };
+        let (about, wanted) = (card.head().1, folded(wanted));
+        let (has, description) =
+            (|text: &str| folded(text).contains(&wanted), about.description.iter());
+        let title = description.clone().flat_map(|it| &it.title);
+        if title.chain(&about.business_key).any(|it| has(it)) {
+            return Ok(true);
+        }
+        let fields = description.flat_map(|it| &it.fields);
+        let fitting: Vec<_> =
+            fields.filter(|(_, value)| matches!(value, Value::String(text) if has(text))).collect();
+        if fitting.is_empty() {
+            return Ok(false);
+        }
+        let shown = self.shown(card)?;
+        Ok(fitting.iter().any(|(name, _)| shown.has(name)))
     }
 
     pub(super) fn accepts(&self, card: &Card) -> Answered<bool> {
@@ -168,6 +200,7 @@ impl Searching<'_> {
                 .comparisons
                 .iter()
                 .all(|it| field(&it.name).is_some_and(|value| it.holds(value)))
+            && self.has_text(card)?
             && !self.asks_for_hidden(card)?;
         if !is_wanted || !self.names_drawers() {
             return Ok(is_wanted);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bpmn::{ElementKind, SubProcessKind};
-use engine::{Ending, Key, Millis, Model};
+use engine::{Description, Ending, Key, Millis, Model};
 use proto::v1;
 use raft_store::{About, Card, InstanceCard, Thing};
 
@@ -13,10 +13,10 @@ use crate::request::Hit;
 
 /// The title of an instance, and those of its searchable variables that are shown, as JSON.
 pub(crate) fn described(
-    about: &About,
+    description: Option<&Description>,
     is_shown: impl Fn(&str) -> bool,
 ) -> (Option<String>, String) {
-    let Some(description) = &about.description else { return (None, "{}".to_owned()) };
+    let Some(description) = description else { return (None, "{}".to_owned()) };
     let mut fields = description.fields.clone();
     fields.retain(|path, _| is_shown(path.split('.').next().unwrap_or(path)));
     (description.title.clone(), convert::json::text(fields))
@@ -42,7 +42,7 @@ impl Reading<'_> {
             }
             Thing::Task(row) => Hit::Task(Box::new(inbox::task_of(&model, card.key, row))),
             Thing::Job(about, element, state, job) => {
-                let (title, fields_json) = described(&about, |_| true);
+                let (title, fields_json) = described(about.description.as_deref(), |_| true);
                 let (worker, deadline) = job.lease.map(|it| (it.worker, it.deadline)).unzip();
                 let until = deadline.or(job.retry_at).filter(|_| job.attempts_left > 0);
                 Hit::Job(Box::new(v1::JobItem {
@@ -66,7 +66,7 @@ impl Reading<'_> {
                 }))
             }
             Thing::Incident(about, it) => {
-                let (title, fields_json) = described(&about, |_| true);
+                let (title, fields_json) = described(about.description.as_deref(), |_| true);
                 let incident = v1::Incident {
                     key,
                     code: it.code.as_str().to_owned(),
@@ -100,7 +100,7 @@ pub(crate) fn summary(
     about: About,
     it: InstanceCard,
 ) -> v1::InstanceSummary {
-    let (title, fields_json) = described(&about, |_| true);
+    let (title, fields_json) = described(about.description.as_deref(), |_| true);
     let nodes = it.nodes.iter().map(|element| model.definition().element(*element));
     // The tokens of a sub-process are inside it.
     let nodes = nodes.filter(|it| !matches!(&it.kind, ElementKind::SubProcess { kind, .. } if !matches!(kind, SubProcessKind::AdHoc(_))));

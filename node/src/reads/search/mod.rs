@@ -7,6 +7,7 @@
 mod filter;
 mod groups;
 mod hit;
+mod versions;
 
 use engine::Key;
 use raft_store::{
