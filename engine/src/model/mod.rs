@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use bpmn::{
     Approval, Definition, ElementIndex, ElementKind, Expression, ExpressionLanguage, JobTask,
-    Mapping, OnReject, ServiceTask, SourcePosition, SubProcessKind, Throw, Trigger,
+    Mapping, OnReject, SourcePosition, SubProcessKind, Trigger,
 };
 use expr::Program;
 
