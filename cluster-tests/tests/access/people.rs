@@ -269,7 +269,10 @@ fn a_dry_run_is_no_act_and_a_text_finds_nothing_hidden() {
     assert_eq!(ann.good("GetTask", json!({"task_key": task}))["actions"][0], "approve");
     assert_eq!(reader.good("GetTask", json!({"task_key": task}))["actions"], json!([]));
     let found = |caller: &Caller, text: &str| {
-        caller.good("ListInstances", json!({"text": text}))["instances"].as_array().unwrap().len()
+        caller.good("ListInstances", json!({"definition_key": "raise", "text": text}))["instances"]
+            .as_array()
+            .unwrap()
+            .len()
     };
     assert_eq!([found(&reader, "MERIT"), found(&reader, CANARY), found(&boss, CANARY)], [1, 0, 1]);
     for method in ["GetReport", "CountInstances"] {

@@ -226,6 +226,11 @@ fn feed(after: u64) -> v1::FeedPage {
     v1::FeedPage { entries, next_after, ..v1::FeedPage::default() }
 }
 
+fn unvisited() -> engine::RefusedNode {
+    let (reason, cause) = ("it was never visited".into(), "not_passed".into());
+    engine::RefusedNode { node: "c".into(), reason, cause }
+}
+
 /// An answer at the position that all answers here have.
 fn at(body: AnswerBody) -> Result<(Partition, Answer), Failure> {
     Ok((Partition(0), Answer { position: 7, body }))
@@ -253,11 +258,7 @@ pub(crate) fn api(ready: bool) -> Api {
             standing: Some(Box::new(standing())),
             remedy: Some(Box::new(Remedy {
                 allowed: vec!["b".into(), "a".into()],
-                refused: vec![engine::RefusedNode {
-                    node: "c".into(),
-                    reason: "it was never visited".into(),
-                    cause: "not_passed".into(),
-                }],
+                refused: vec![unvisited()],
                 ..Remedy::default()
             })),
         }),
@@ -275,9 +276,8 @@ pub(crate) fn api(ready: bool) -> Api {
             Query::Instance { .. } => {
                 let json = r#"{"amount":12345678901234567890.10}"#;
                 let variables = check::variables("variables", json).expect("it is an object");
-                let view =
-                    InstanceView { standing: standing(), title: None, variables: Some(variables) };
-                Found::Instance(Box::new(view))
+                let (standing, variables) = (standing(), Some(variables));
+                Found::Instance(Box::new(InstanceView { standing, title: None, variables }))
             }
             Query::Inbox(query) if query.sort.is_some() => {
                 Found::Sorted(ranked(task_of(Key(INSTANCE.0 + 3))))

@@ -10,7 +10,7 @@ use engine::{
 };
 
 use super::{Answered, Facts, Reading, unreadable};
-use crate::request::{Figures, Found, Report, Step};
+use crate::request::{Figures, Found, NodeWork, Report};
 
 /// A partition begins no further instance of a query once it has read this many facts.
 const FACTS_MAX: u64 = 200_000;
@@ -143,6 +143,6 @@ fn add_open(report: &mut Report, model: &Model, instance: &Instance, now: Millis
 fn add_step(report: &mut Report, model: &Model, version: u32, element: ElementIndex) -> String {
     let node = model.definition().element(element);
     let (name, figures) = (node.name.clone(), Figures::default());
-    report.add_step(node.id.clone(), Step { version, place: element.0, name, figures });
+    report.add_step(node.id.clone(), NodeWork { version, place: element.0, name, figures });
     node.id.clone()
 }

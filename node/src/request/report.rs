@@ -12,14 +12,14 @@ pub struct Report {
     /// True if some were left out.
     pub capped: bool,
     /// The nodes, by id.
-    pub steps: BTreeMap<String, Step>,
+    pub steps: BTreeMap<String, NodeWork>,
     /// The people, by name.
     pub people: BTreeMap<String, Figures>,
 }
 
 /// The work at one node.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct Step {
+pub struct NodeWork {
     /// The newest version in which it had work. Its place and its name are those of that version.
     pub version: u32,
     /// Its place in the file.
@@ -73,11 +73,11 @@ impl Report {
         }
     }
 
-    pub(crate) fn add_step(&mut self, node: String, step: Step) {
+    pub(crate) fn add_step(&mut self, node: String, step: NodeWork) {
         let known = self.steps.entry(node).or_default();
         known.figures.add(&step.figures);
         if step.version > known.version {
-            *known = Step { figures: known.figures, ..step };
+            *known = NodeWork { figures: known.figures, ..step };
         }
     }
 

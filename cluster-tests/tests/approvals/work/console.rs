@@ -112,7 +112,7 @@ fn a_dry_run_says_who_gets_work_and_what_no_longer_counts() {
 #[test]
 fn a_plan_names_all_work_that_is_compensated_and_not_what_is_queued_already() {
     let undoable = |draft: Draft, id: &str| {
-        draft.expression(id, "1", id).node(&format!(
+        draft.expression(id, "= 1", id).node(&format!(
             r#"<boundaryEvent id="{id}-b" attachedToRef="{id}"><compensateEventDefinition/></boundaryEvent>
             <serviceTask id="{id}-undo" isForCompensation="true" quorate:jobType="planned-undo"/>
             <association id="{id}-a" sourceRef="{id}-b" targetRef="{id}-undo"/>"#
@@ -261,6 +261,7 @@ fn a_report_counts_decisions_returns_and_late_work_through_a_migration() {
 
 #[test]
 fn a_report_goes_on_over_portions() {
+    let _own = own_cluster(Settings::quick(1));
     good(deploy(&serial("portions", &["n1"])));
     (0..260).for_each(|_| drop(Case::of("portions", json!({}))));
     let report = good(get("/v1/definitions/portions/report"));
@@ -276,7 +277,7 @@ fn a_check_of_a_file_finds_everything_at_once() {
         let vote = format!(r#"mode="vote" passAt="{threshold}" autoSkip="= 1 +""#);
         let draft = Draft::new("all-at-once").node(&people("m", "bob, mia", &vote, ""));
         let draft = draft.node(r#"<userTask id="slip" quorate:candidateGroup="finance"/>"#);
-        let draft = draft.job("call", "endpoint:nowhere", "").expression("sum", "2 +", "sum");
+        let draft = draft.job("call", "endpoint:nowhere", "").expression("sum", "= 2 +", "sum");
         let (name, content) =
             draft.end("done").path("start -> m -> slip -> call -> sum -> done").file();
         let url = format!("{}/v1/definitions?resource={name}&dry_run=true", base());

@@ -2,13 +2,14 @@
 
 use std::cmp::Reverse;
 
+use engine::Key;
 use proto::v1;
 use raft_store::CardKind;
 
 use super::search::search;
 use super::{Answered, Methods, found};
 use crate::api::{Api, check, reply};
-use crate::request::{Figures, Found, Query, Report};
+use crate::request::{Figures, Found, Hit, Query, Report};
 
 /// Most instances of a report.
 const INSTANCES_MAX: u32 = 5_000;
@@ -32,8 +33,11 @@ async fn get_report(api: Api, request: v1::GetReportRequest) -> Answered<v1::Get
     for _ in 0..INSTANCES_MAX / PORTION_INSTANCES {
         let (_, found) = api.read_all(Query::Search(search.clone()), freshness.clone()).await?;
         let page = found!(found, Hits);
-        let keys = page.items.into_iter().map(|(rank, _)| rank.key).collect();
-        let query = Query::Report(definition.clone(), keys);
+        let keys = page.items.into_iter().filter_map(|(_, hit)| match hit {
+            Hit::Instance(it) => Some(Key(it.key.cast_unsigned())),
+            _ => None,
+        });
+        let query = Query::Report(definition.clone(), keys.collect());
         report = report.and(found!(api.read_all(query, freshness.clone()).await?.1, Report));
         search.behind = page.next;
         if report.capped || page.next.is_none() {
