@@ -239,6 +239,8 @@ fn a_report_counts_decisions_returns_and_late_work_through_a_migration() {
         json!({"instance_key": one.instance, "definition_key": "reported", "mapping": ["n1=k1"]}),
     );
     one.walk(&["k1"]);
+    good(one.back("m", "bob", "k1"));
+    one.walk(&["k1"]);
     let report = good(get("/v1/definitions/reported/report"));
     let lines = |name: &str| {
         let line = |it: &Value| {
@@ -247,8 +249,8 @@ fn a_report_counts_decisions_returns_and_late_work_through_a_migration() {
         };
         Vec::from_iter(report[name].as_array().unwrap().iter().map(line))
     };
-    assert_eq!(lines("steps"), ["k1 1 0 0 1 0 0", "n1 2 0 0 2 1 1", "m 5 1 2 0 1 0"]);
-    assert_eq!(lines("people"), ["ann 3 0 0 3 1 1", "bob 3 0 1 0 1 0", "mia 2 1 1 0 0 0"]);
+    assert_eq!(lines("steps"), ["k1 1 0 0 1 0 0", "n1 3 0 0 3 1 1", "m 6 1 3 0 1 0"]);
+    assert_eq!(lines("people"), ["ann 4 0 0 4 1 1", "bob 4 0 2 0 1 0", "mia 2 1 1 0 0 0"]);
     let [first, decided] =
         [&two.standing()["started_at"], &two.standing()["decisions"][0]["at"]].map(ms);
     assert!(report["steps"][1]["longest_ms"].as_i64().unwrap() >= decided - first);
@@ -282,10 +284,12 @@ fn a_check_of_a_file_finds_everything_at_once() {
             draft.end("done").path("start -> m -> slip -> call -> sum -> done").file();
         let url = format!("{}/v1/definitions?resource={name}&dry_run=true", base());
         let answer = rest::post_bytes(&url, "application/xml", &content).unwrap();
+        let findings = answer.json["findings"].as_array().unwrap();
+        assert!(findings.windows(2).all(|it| it[0] != it[1]), "{findings:#?}");
         let mut elements = each(&answer.json["findings"], "element");
         elements.sort();
         elements
     };
-    assert_eq!(faulty("1"), ["call", "m", "slip", "sum"]);
+    assert_eq!(faulty("1"), ["call", "m", "slip", "slip", "sum"]);
     assert_eq!(faulty("many"), ["call", "m", "m", "slip", "sum"]);
 }
