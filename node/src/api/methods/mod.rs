@@ -23,6 +23,7 @@ mod lists;
 mod message;
 mod order;
 mod preference;
+mod report;
 mod route;
 mod search;
 mod task;
@@ -175,6 +176,7 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
         job_stream::methods,
         order::methods,
         preference::methods,
+        report::methods,
         route::methods,
         search::methods,
         task::methods,
