@@ -19,7 +19,8 @@ pub(crate) fn is_not_written(code: &str) -> bool {
 }
 
 /// A refusal of the engine, with the instance that it was decided on.
-pub(crate) fn rejected(rejection: &Rejection, on: Option<(&Model, &Instance, View)>) -> Failure {
+#[must_use]
+pub fn rejected(rejection: &Rejection, on: Option<(&Model, &Instance, View)>) -> Failure {
     let retryable = matches!(
         rejection,
         Rejection::ExclusiveBusy(_)
@@ -54,6 +55,9 @@ fn remedy(rejection: &Rejection) -> Option<Remedy> {
     match rejection {
         Rejection::ReturnTargetNotAllowed { allowed, refused, .. } => {
             Some(Remedy { allowed: allowed.clone(), refused: refused.clone(), ..Remedy::default() })
+        }
+        Rejection::FieldInvalid { problems } => {
+            Some(Remedy { problems: problems.clone(), ..Remedy::default() })
         }
         Rejection::WeakBlocked { ack_token, .. } => {
             Some(Remedy { ack_token: Some(ack_token.clone()), ..Remedy::default() })

@@ -31,9 +31,11 @@ mod deploy;
 mod effect;
 mod mailbox;
 
+pub use failure::rejected;
 pub use figures::Figures;
 pub use library::Deployed;
 pub use models::Models;
 pub use options::Options;
 pub use partition::{PartitionHandle, SpawnError};
 pub use retry::text_of;
+pub use start::check_starter;

@@ -59,6 +59,17 @@ impl Models {
         }
     }
 
+    /// The model of a process in a file that is not stored. It is compiled each time.
+    ///
+    /// # Errors
+    /// If the file has no such process that compiles.
+    pub fn of_file(&self, file: &[u8], key: &str) -> Result<Arc<Model>, Failure> {
+        let model = self.compile(file).and_then(|(mut all, _)| {
+            all.remove(key).unwrap_or_else(|| Err(format!("the file has no process {key}")))
+        });
+        model.map_err(|message| Failure::Invalid { message })
+    }
+
     /// The file of a stored decision. `definition` has the key under which the decision is stored.
     ///
     /// # Errors

@@ -387,6 +387,8 @@ pub struct Remedy {
     pub refused: Vec<(String, String)>,
     /// Names of the variables that are missing.
     pub missing: Vec<String>,
+    /// What is wrong with each field of a form.
+    pub problems: Vec<engine::FieldProblem>,
     /// The token with which the command goes on after a weak block.
     pub ack_token: Option<String>,
     /// The instance of a start that was blocked.

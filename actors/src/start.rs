@@ -56,13 +56,13 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
         return Ok(answer);
     }
     let version = version(context, &start)?;
-    check_starter(context, &start, version)?;
+    check_start(context, &start, version)?;
     // An old version must not be a way round the starters of the newest one.
     if start.version.is_some()
         && let Some(newest) =
             context.ports.store.latest(&start.definition).map_err(failure::unreadable)?
     {
-        check_starter(context, &start, newest)?;
+        check_start(context, &start, newest)?;
     }
     let proposal = proposal(context, &start, generation)?;
     let beginning = Beginning {
@@ -86,20 +86,29 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
 }
 
 /// Refuses a person whom the definition does not let start it.
-fn check_starter(context: &Context, start: &Start, version: u32) -> Result<(), Failure> {
+fn check_start(context: &Context, start: &Start, version: u32) -> Result<(), Failure> {
     let Some(groups) = &start.groups else { return Ok(()) };
     let (store, key, user) =
         (context.ports.store.as_ref(), start.definition.as_str(), start.initiator.as_deref());
     let model = context.ports.models.get(store, &DefinitionRef { key: key.into(), version })?;
-    let starters = &model.definition().starters;
-    if *starters == Default::default()
-        || engine::may_start(
-            starters,
-            &*store.directory().map_err(failure::unreadable)?,
-            user,
-            groups,
-        )
-    {
+    if model.definition().starters == Default::default() {
+        return Ok(());
+    }
+    check_starter(&model, &*store.directory().map_err(failure::unreadable)?, user, groups)
+}
+
+/// Does the same for a model.
+///
+/// # Errors
+/// `NOT_AUTHORIZED_TO_START`.
+pub fn check_starter(
+    model: &engine::Model,
+    directory: &engine::Directory,
+    user: Option<&str>,
+    groups: &[String],
+) -> Result<(), Failure> {
+    let bpmn::Definition { key, starters, .. } = model.definition();
+    if engine::may_start(starters, directory, user, groups) {
         return Ok(());
     }
     let user = user.unwrap_or("a request without an initiator");

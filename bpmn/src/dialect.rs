@@ -152,7 +152,8 @@ pub(crate) fn extensions<'a, 'i>(node: Node<'a, 'i>) -> impl Iterator<Item = Nod
     all_extensions(node).filter(|child| is_dialect(child.tag_name().namespace()))
 }
 
-fn all_extensions<'a, 'i>(node: Node<'a, 'i>) -> impl Iterator<Item = Node<'a, 'i>> {
+/// Extension elements of any namespace.
+pub(crate) fn all_extensions<'a, 'i>(node: Node<'a, 'i>) -> impl Iterator<Item = Node<'a, 'i>> {
     elements(node)
         .filter(|child| {
             let name = child.tag_name();

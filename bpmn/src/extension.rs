@@ -130,7 +130,7 @@ fn hint(name: &str) -> &'static str {
         "onTransaction" => "Handlers are jobs: they run when their step is on a majority's disk.",
         "field" => "Workers read variables, or the headers of a zeebe:taskHeaders.",
         "formKey" | "formProperty" | "formData" | "formDefinition" => {
-            "Clients show forms. A formKey on a user task names the form."
+            "Put the form on a user task, or on a start event of the process."
         }
         _ => {
             "Only the engine that it was written for knows it. Remove it if no other engine runs the file."

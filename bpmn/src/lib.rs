@@ -21,6 +21,8 @@
 //!
 //! The elements `approval`, `return`, `deadline`, `copy` and `policies` become [`Approval`] and
 //! [`Policies`]. `docs/approval-rules.md` describes them.
+//!
+//! The form of a process has the namespace `https://quorate.dev/form`; see `docs/forms.md`.
 
 mod import;
 mod dialect;
@@ -31,6 +33,7 @@ mod event;
 mod gateway;
 mod extras;
 mod data;
+mod form;
 mod lane;
 mod condition;
 mod timer;

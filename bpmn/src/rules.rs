@@ -136,6 +136,16 @@ xml::rules! {
     MERGE_NOT_SYNCHRONISED Error "merge-not-synchronised" "Tokens of a fork come together without a join, although the policies of the process forbid it."
     UNSYNCHRONISED_MERGE Notice "unsynchronised-merge" "Tokens of a fork come together without a join, so what follows runs once for each."
 
+    // Forms.
+    FORM_ELEMENT_UNKNOWN Error "form-element-unknown" "A form has an element that does not belong there, or stands elsewhere than at the process."
+    FORM_ATTRIBUTE_NOT_ALLOWED Error "form-attribute-not-allowed" "An attribute of a form is unknown, or does not fit the type of its field or the other attributes."
+    FORM_TYPE_UNKNOWN Error "form-type-unknown" "A field of a form has no type, or an unknown one."
+    FORM_NAME_INVALID Error "form-name-invalid" "A field of a form has no name, or one that no variable of a form can have."
+    FORM_NAME_DUPLICATE Error "form-name-duplicate" "Two fields of a form, or two columns of a table, have the same name."
+    FORM_OPTION_INVALID Error "form-option-invalid" "An option of a choice has no value, or the value of another one."
+    FORM_COUNT_INVALID Error "form-count-invalid" "A form has no fields, a table no columns or a choice no options, or there are more than an import accepts."
+    FORM_NOT_OBEYED Notice "form-not-obeyed" "A part of a form has no effect here."
+
     // Timers and tasks.
     TIMER_INVALID Error "timer-invalid" "A timer has no time, several, or one that cannot be read."
     TIMER_CYCLE_FIRES_ONCE Notice "timer-cycle-fires-once" "A repeating timer is used where a timer fires only once. Its first time counts."

@@ -162,6 +162,11 @@ fn events_are_true_with_the_handler_in_java() {
 }
 
 #[test]
+fn examples_of_forms_are_true() {
+    examples_run("docs/forms.md", 4);
+}
+
+#[test]
 fn the_first_approval_is_true() {
     examples_run("docs/first-approval.md", 5);
 }

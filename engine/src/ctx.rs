@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::command::{Command, Variables};
 use crate::data::data_object;
 use crate::data::evaluate::DECISIONS;
+use crate::data::fields::calculate;
 use crate::event::{
     BranchStopped, Event, IncidentCode, IncidentRaised, IncidentResolved, LocalsCleared, LocalsSet,
     Parcel, ParcelQueued, Purpose, TaskEvent, ValuesKept, VariableEvent, VariablesSet, Wait,
@@ -128,6 +129,8 @@ pub(crate) struct Ctx<'a> {
     pub(crate) kept_timers: Vec<KeptTimer>,
     /// True if only a plan is wanted.
     pub(crate) dry_run: bool,
+    /// True if the step belongs to a way ahead.
+    pub(crate) is_preview: bool,
     /// What else the caller should know.
     pub(crate) warnings: Vec<Warning>,
     /// Variables that a target lacks. Only a plan continues without them.
@@ -189,6 +192,7 @@ impl<'a> Ctx<'a> {
             loop_runs: 0,
             kept_timers: Vec::new(),
             dry_run: command.is_dry_run(),
+            is_preview: false,
             warnings: Vec::new(),
             missing: Vec::new(),
         }
@@ -409,7 +413,11 @@ impl<'a> Ctx<'a> {
     }
 
     /// Sets variables in their holder. `by` is the branch, or none if they come from outside.
-    pub(crate) fn write(&mut self, by: Option<LocalId>, holder: Holder, variables: Variables) {
+    /// Calculated fields change with them.
+    pub(crate) fn write(&mut self, by: Option<LocalId>, holder: Holder, mut variables: Variables) {
+        if holder == Holder::Region(Instance::ROOT_REGION) {
+            calculate::follow(self, &mut variables);
+        }
         if self.model.gives_back() {
             let names = variables.keys().cloned().collect();
             self.emit(ValuesKept { by, holder, names });

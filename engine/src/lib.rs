@@ -42,6 +42,8 @@ pub use back::{ReturnTarget, Returnable, returnable};
 pub use command::*;
 pub use ctx::Warning;
 pub use data::divergence::divergences;
+pub use data::fields::FieldProblem;
+pub use data::fields::calculate::add_calculated;
 pub use data::form::{Form, fields_of, form_of, visible};
 pub use directory::contact::{Contact, problem_of_muted};
 pub use directory::{
@@ -73,7 +75,9 @@ pub use record::{
 pub use rejection::Rejection;
 pub use step::{Effect, Step, Terms, step, step_with};
 pub use time::retention::Retention;
-pub use view::ahead::{Tried, Way, WayKind, WayStep, WayStop, ahead};
+pub use view::ahead::{
+    Assumed, Tried, TriedStart, Way, WayKind, WayReason, WayStep, WayStop, ahead, preview,
+};
 pub use view::check::check;
 pub use view::graph::{Graph, GraphLine, GraphNode, NodeState, graph};
 pub use view::lines::{Line, lines};

@@ -55,7 +55,8 @@ pub struct Limits {
     pub ahead_rounds_max: usize,
     /// Most people of one temporary step.
     pub step_users_max: usize,
-    /// Limits of one decision, with everything that it requires.
+    /// Limits of one decision, with everything that it requires. The calculations of a form share
+    /// as much fuel, and so do its checks.
     pub decision: expr::Limits,
     /// Limits of expressions.
     pub expr: expr::Limits,

@@ -2,6 +2,7 @@
 
 use bpmn::ElementIndex;
 
+use crate::data::fields::FieldProblem;
 use crate::event::Outcome;
 use crate::key::LocalId;
 
@@ -204,6 +205,12 @@ pub enum Rejection {
         /// Names of the fields.
         fields: Vec<String>,
     },
+    /// Values break the rules of the form.
+    #[error("the form does not take these values: {}", told(problems))]
+    FieldInvalid {
+        /// What is wrong with each field.
+        problems: Vec<FieldProblem>,
+    },
     /// The decision needs a signature.
     #[error("node {node} wants a signature under this decision")]
     SignatureRequired {
@@ -370,6 +377,7 @@ impl Rejection {
             Self::OpinionRequired { .. } => "OPINION_REQUIRED",
             Self::FieldNotAllowed { .. } => "FIELD_NOT_ALLOWED",
             Self::FieldRequired { .. } => "FIELD_REQUIRED",
+            Self::FieldInvalid { .. } => "FIELD_INVALID",
             Self::SignatureRequired { .. } => "SIGNATURE_REQUIRED",
             Self::SignatureMismatch { .. } => "SIGNATURE_MISMATCH",
             Self::DuplicateApprover { .. } => "DUPLICATE_APPROVER",
@@ -396,6 +404,11 @@ impl Rejection {
 fn listed(fields: &[(String, &'static str)]) -> String {
     let fields: Vec<String> = fields.iter().map(|(name, why)| format!("{name} ({why})")).collect();
     fields.join(", ")
+}
+
+fn told(problems: &[FieldProblem]) -> String {
+    let told = problems.iter().map(|it| format!("{} ({})", it.field, it.message));
+    told.collect::<Vec<_>>().join(", ")
 }
 
 fn node_mismatch(node: &str, known: bool) -> String {

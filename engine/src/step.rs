@@ -191,7 +191,7 @@ impl<'a> Stepper<'a> {
         // Each round stops one more automatism, and a step has only so many.
         let (ctx, awaits) = loop {
             let mut ctx = begin();
-            (ctx.held, ctx.stopped) = (terms.held, stopped);
+            (ctx.held, ctx.stopped, ctx.is_preview) = (terms.held, stopped, terms.calls_nobody);
             work(&mut ctx)?;
             go_on(&mut ctx, before, command)?;
             match dispatch::follow(&mut ctx, before, command, terms)? {

@@ -41,7 +41,7 @@ const WALKS: usize = 60;
 const STEPS_MAX: usize = 200;
 
 /// What forms and workers of these processes answer: a variable and its possible values.
-const ANSWERS: [(&str, &[&str]); 8] = [
+const ANSWERS: [(&str, &[&str]); 12] = [
     ("approved", &["true", "false"]),
     ("clarified", &["true", "false"]),
     ("creditApproved", &["true", "false"]),
@@ -50,11 +50,21 @@ const ANSWERS: [(&str, &[&str]); 8] = [
     ("resendRequest", &["\"true\"", "\"false\""]),
     ("reviewer", &["ines"]),
     ("foo", &["1"]),
+    ("customerName", &["acme"]),
+    ("details", &["many"]),
+    ("Amount", &["5"]),
+    ("Do you agree?", &["yes"]),
 ];
 
 /// What the start forms ask for.
-const STARTS: [&str; 5] =
-    ["amount=900", "invoiceCategory=Misc", "creditor=acme", "numberOfDays=3", "a=1"];
+const STARTS: [&str; 6] = [
+    "amount=900",
+    "invoiceCategory=Misc",
+    "creditor=acme",
+    "numberOfDays=3",
+    "startDate=01-05-2027 08:00",
+    "a=1",
+];
 
 /// The decision that the invoice process calls.
 const APPROVERS: &str = r#"

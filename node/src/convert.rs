@@ -1,6 +1,7 @@
 //! Converts types of the engine and the router to types of the API. It decides nothing.
 
 mod decision;
+pub(crate) mod form;
 pub(crate) mod json;
 mod plan;
 mod wait;

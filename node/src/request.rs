@@ -9,6 +9,7 @@
 
 mod access;
 mod lists;
+mod preview;
 mod search;
 
 use actors::request::Failure;
@@ -19,6 +20,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::access::*;
 pub use self::lists::*;
+pub use self::preview::*;
 pub use self::search::*;
 
 /// A query, and how fresh its answer must be.
@@ -128,6 +130,8 @@ pub enum Query {
         /// Variables that it reads.
         variables: Variables,
     },
+    /// The way that a new instance would take, or `DEFINITION_NOT_FOUND`.
+    Preview(Box<Preview>),
     /// The form that a signature on an open task is bound to, or `TASK_NOT_FOUND`.
     Form {
         /// Its key.
@@ -302,8 +306,10 @@ pub enum Found {
     Trace(Vec<v1::TraceEntry>, bool),
     /// Lines.
     NodeLines(v1::NodeLinesReply),
-    /// A definition or decision, with its file if requested.
-    Definition(v1::Definition, Option<Vec<u8>>),
+    /// A definition or decision, with its file and the fields of its form if requested.
+    Definition(v1::Definition, Option<Vec<u8>>, Vec<v1::FormField>),
+    /// The way of a start.
+    Way(Box<engine::Way>),
     /// Definitions or decisions, and whether there are more. A decision has its id as the key.
     Definitions(Vec<v1::Definition>, bool),
     /// The result of a decision.

@@ -248,7 +248,7 @@ impl File<'_> {
 
     fn misread(&self, problem: ModelProblem) -> Finding {
         Finding {
-            is_notice: problem.rule != ModelProblem::RULE,
+            is_notice: problem.is_notice(),
             resource: self.resource.to_owned(),
             rule: problem.rule.to_owned(),
             element: problem.element,

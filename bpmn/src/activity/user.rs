@@ -32,6 +32,8 @@ pub(crate) const UNDERSTOOD: Understood = Understood {
         "assignmentDefinition",
         "taskSchedule",
         "formDefinition",
+        "formData",
+        "formProperty",
         "priorityDefinition",
         approval::ELEMENTS[0],
         approval::ELEMENTS[1],
@@ -58,6 +60,7 @@ pub(crate) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> UserT
         follow_up: None,
         priority: None,
         approval: None,
+        form: None,
     };
     read_performers(context, (node, spot), &mut task);
     let mut date = |name| {

@@ -71,6 +71,7 @@ pub(crate) fn compile<'a>(
         starters,
         lanes,
         data_objects: process.data_objects,
+        form: process.form.fields,
         policies,
         handlers: process.handlers,
     };

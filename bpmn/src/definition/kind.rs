@@ -124,6 +124,8 @@ pub struct UserTask {
     pub priority: Option<Text>,
     /// Approval rules. `None` if the file has none.
     pub approval: Option<Box<Approval>>,
+    /// The rights on fields, if the task has a form of another engine. They include those of its rules.
+    pub form: Option<super::Fields>,
 }
 
 impl UserTask {
@@ -131,6 +133,12 @@ impl UserTask {
     #[must_use]
     pub fn rules(&self) -> &Approval {
         self.approval.as_deref().unwrap_or(Approval::PLAIN)
+    }
+
+    /// What its holder may do with the fields of the form.
+    #[must_use]
+    pub fn fields(&self) -> &super::Fields {
+        self.form.as_ref().unwrap_or(&self.rules().fields)
     }
 
     /// True if the file names people for this task in any way. Otherwise the task is open to

@@ -5,11 +5,13 @@
 
 mod approval;
 mod event;
+mod form;
 mod handler;
 mod kind;
 
 pub use approval::*;
 pub use event::*;
+pub use form::*;
 pub use handler::*;
 pub use kind::*;
 
@@ -48,6 +50,8 @@ pub struct Definition {
     pub lanes: Vec<Lane>,
     /// Data objects of the process and its sub-processes, in document order.
     pub data_objects: Vec<DataObject>,
+    /// The fields of its form, in order. Most processes have none.
+    pub form: Vec<FormField>,
     /// Rules for the whole process.
     pub policies: Policies,
     /// Handlers of the process, its elements and its flows, in document order.

@@ -25,7 +25,7 @@ use catch::{EventPosition, triggers};
 /// What the start event of a process understands of the dialects.
 pub(crate) const START: Understood = Understood {
     attributes: &["initiator", "formKey", "formRef", "correlationKey"],
-    elements: &["formDefinition"],
+    elements: &["formDefinition", "formData", "formProperty"],
 };
 /// What the start event of a sub-process understands.
 pub(crate) const INNER_START: Understood =

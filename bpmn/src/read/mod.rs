@@ -17,7 +17,6 @@ pub(crate) use policies::ReadPolicies;
 use roxmltree::Node;
 
 use crate::activity::approval::Named;
-use crate::data;
 use crate::definition::{
     DataObject, Element, ElementIndex, ElementKind, Listener, PlacedHandler, ServiceTask, Starters,
     SubProcessKind, Text, Throw,
@@ -25,6 +24,7 @@ use crate::definition::{
 use crate::dialect::{Context, Spot, attribute, bpmn_name};
 use crate::extras::handler;
 use crate::lane::{self, LaneDraft};
+use crate::{data, form};
 use known_elements::{is_beside_the_flow, is_marker, is_sub_process, unknown};
 
 /// A process as read.
@@ -41,6 +41,7 @@ pub(crate) struct Process<'a> {
     pub(crate) associations: Vec<Association<'a>>,
     pub(crate) lanes: Vec<LaneDraft<'a>>,
     pub(crate) data_objects: Vec<DataObject>,
+    pub(crate) form: form::foreign::FormDraft,
     pub(crate) policies: policies::ReadPolicies<'a>,
     pub(crate) data_names: data::DataNames<'a>,
     pub(crate) initiator_variable: Option<String>,
@@ -180,6 +181,9 @@ fn read_flow_node<'a>(
         u32::try_from(process.elements.len()).expect("a file of a few MiB holds fewer elements");
     let scope = Scope::of(process, parent);
     let mut draft = node::read(context, child, tag, parent, scope);
+    let at = (child, Spot { id: attribute(child, "id"), position: draft.element.position });
+    form::refuse_at(context, at);
+    process.form.read(context, at, &mut draft.element);
     if let Some(priority) = &process.priority {
         inherit_priority(&mut draft.element, priority);
     }

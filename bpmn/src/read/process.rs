@@ -10,7 +10,7 @@ use crate::extension::{self, Understood};
 use crate::extras::{continuation, handler};
 use crate::text::split;
 use crate::uel::has_uel;
-use crate::{data, rules};
+use crate::{data, form, rules};
 
 const UNDERSTOOD: Understood = Understood {
     attributes: &[
@@ -43,6 +43,7 @@ pub(super) fn read<'a>(context: &mut Context<'a>, node: Node<'a, 'a>) -> Process
         associations: Vec::new(),
         lanes: Vec::new(),
         data_objects: Vec::new(),
+        form: form::foreign::FormDraft::of(form::read(context, (node, spot))),
         policies: policies::read(context, (node, spot)),
         data_names: data::DataNames::new(),
         initiator_variable: None,

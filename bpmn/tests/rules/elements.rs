@@ -21,7 +21,7 @@ pub(super) fn rows() -> Vec<(Expected, String)> {
         (&[("quantity-not-executed", "x")], through("<task id='x' startQuantity='2' completionQuantity='1'/>")),
         (&[("boolean-invalid", "p")], file("<process id='p' isExecutable='yes'><startEvent id='s'/><sequenceFlow sourceRef='s' targetRef='e'/><endEvent id='e'/></process>")),
         (&[("extension-not-executed", "x")], through("<task id='x' c:jobPriority='5' c:variableMappingClass='A' x:other='1'/>")),
-        (&[("extension-not-executed", "x")], through("<userTask id='x'><extensionElements><c:formData/><x:any/><z:properties/></extensionElements></userTask>")),
+        (&[("extension-not-executed", "x")], through("<userTask id='x'><extensionElements><c:connector/><x:any/><z:properties/></extensionElements></userTask>")),
         (&[("extension-not-executed", "x")], through("<serviceTask id='x' q:jobType='j'><extensionElements><c:errorEventDefinition errorRef='e'/></extensionElements></serviceTask>")),
         (&[("extension-not-executed", "x")], through("<task id='x'><extensionElements><c:failedJobRetryTimeCycle>often</c:failedJobRetryTimeCycle></extensionElements></task>")),
         (&[("java-reference-becomes-job", "x"), ("extension-not-executed", "x")], through("<task id='x'><extensionElements><f:executionListener event='end' class='A'><f:field name='a' expression='${b}'/></f:executionListener></extensionElements></task>")),

@@ -12,6 +12,7 @@ mod scopes;
 mod tasks;
 mod activities;
 mod approvals;
+mod forms;
 
 use std::collections::BTreeSet;
 
@@ -37,6 +38,7 @@ fn rows() -> Vec<(Expected, String)> {
         tasks::rows(),
         activities::rows(),
         approvals::rows(),
+        forms::rows(),
     ]
     .concat()
 }

@@ -237,6 +237,9 @@ fn argument(entry: &Entry, field: &Field, places: &[String]) -> Arg {
     }
     match field.name.as_str() {
         "business_key" if !has_place => arg = arg.short('k'),
+        "variables" if entry.flags.iter().any(|(_, own)| *own == field.flag) => {
+            return arg.value_name("NAME=VALUE").action(ArgAction::Append);
+        }
         "variables" => return variables(arg),
         "request_id" => arg = arg.value_parser(value_parser!(Uuid)),
         "page_size" => {

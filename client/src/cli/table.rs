@@ -109,6 +109,10 @@ pub(super) const TABLE: &[Entry] = &[
         .places(&["definition_key"]),
     entry("definition get", "GetDefinition", |it| list(&it["definition"], DEFINITIONS)),
     entry("definition lines", "DefinitionService.GetNodeLines", |it| table(&it["lines"], LINES)),
+    entry("definition preview", "PreviewStart", views::preview)
+        .places(&["definition_key"])
+        .flags(&[("decisions.variables_json", "with")])
+        .needs(&[("node", "user"), ("user", "node")]),
     entry("definition startable", "ListStartable", |it| {
         table(&it["definitions"], "key, version, name, unrestricted")
     }),
@@ -144,8 +148,7 @@ pub(super) const TABLE: &[Entry] = &[
         table(&it["divergences"], columns)
     }),
     entry("instance graph", "GetGraph", views::graph),
-    entry("instance preview", "PreviewRoute", |it| views::way(&it["way"]))
-        .places(&["instance_key", "node"]),
+    entry("instance preview", "PreviewRoute", views::preview).places(&["instance_key", "node"]),
     entry("task inbox", "ListInbox", |it| table(&it["tasks"], INBOX))
         .switches("filter")
         .needs(&[("descending", "sort")]),

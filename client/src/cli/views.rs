@@ -165,8 +165,13 @@ pub(super) fn returnable(reply: &Value) -> String {
     said + &table_below(reply, "refused", "node as refused, reason as why")
 }
 
+/// The way of a preview, and what its form would refuse.
+pub(super) fn preview(reply: &Value) -> String {
+    way(&reply["way"]) + &table_below(reply, "problems", "field, rule, message")
+}
+
 /// The nodes on the way ahead, and where it ends.
-pub(super) fn way(way: &Value) -> String {
+fn way(way: &Value) -> String {
     let mut parts = Vec::new();
     if !rows(way, "steps").is_empty() {
         parts.push(table(&way["steps"], "node, name, kind, people, groups, certain, doubt"));

@@ -5,6 +5,7 @@ mod people;
 mod sessions;
 mod tenants;
 mod wire;
+mod forms;
 mod ldap;
 
 use std::path::{Path, PathBuf};

@@ -8,6 +8,7 @@ mod case;
 mod deciding;
 mod drawn;
 mod facts;
+mod fields;
 mod form;
 mod going_back;
 mod rerouting;

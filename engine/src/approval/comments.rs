@@ -6,6 +6,8 @@ use super::decide::change_item;
 use super::permissions::refused;
 use crate::command::{AddComment, Operator, TaskRef};
 use crate::ctx::Ctx;
+use crate::data::fields;
+use crate::data::fields::examine::Occasion;
 use crate::data::form::written;
 use crate::event::{Attachment, Commented, Draft, ItemChange};
 use crate::key::LocalId;
@@ -37,7 +39,8 @@ pub(crate) fn save_draft(
             reason: "its variables are no JSON object".to_owned(),
         });
     };
-    written(ctx, task, &variables)?;
+    let variables = written(ctx, task, &variables)?;
+    fields::check_work(ctx, task, Occasion::Types, &variables)?;
     let draft = Draft {
         decision: decision.clone(),
         opinion: opinion.clone(),

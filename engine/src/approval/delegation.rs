@@ -11,6 +11,8 @@ use super::decide::{change_item, rules_of};
 use super::permissions::{check_person, refused};
 use crate::command::{Operator, Variables};
 use crate::ctx::Ctx;
+use crate::data::fields;
+use crate::data::fields::examine::Occasion;
 use crate::data::form::written;
 use crate::event::{Assigned, AssignedHow, ItemChange};
 use crate::instance::{Duty, WorkItem};
@@ -100,6 +102,7 @@ pub(crate) fn resolve(
     let duties = found.duties[..kept].to_vec();
     let (users, groups) = (found.data.candidate_users.clone(), found.data.candidate_groups.clone());
     let variables = &written(ctx, id, variables)?;
+    fields::check_work(ctx, id, Occasion::Change, variables)?;
     check_variables(ctx, ctx.place_of_results(branch, element), variables)?;
     let seat = opening(ctx, id, item)?.seat(ctx, &owner)?;
     let mut assigned = Assigned { duties, ..assigned(AssignedHow::Resolved, seat, opinion) };

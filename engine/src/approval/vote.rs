@@ -292,6 +292,24 @@ pub(crate) fn can_still_pass(rules: &Approval, task: &Task) -> bool {
     }
 }
 
+/// How many more units must approve. None unless several count, and their votes weigh the same.
+pub(crate) fn approvals_needed(rules: &Approval, task: &Task) -> Option<u32> {
+    let tally = Tally::of(rules, task);
+    let (everybody, pending) = (tally.everybody(), tally.pending.units);
+    let mut weights = task.units.iter().filter(|it| it.part == tally.counts).map(|it| it.weight);
+    let weight =
+        weights.next().filter(|first| everybody.units > 1 && weights.all(|it| it == *first))?;
+    let passes = |units: &u64| match tally.mode(rules) {
+        Mode::Any => *units > 0,
+        Mode::All => *units == pending,
+        Mode::Vote { pass_at, .. } => {
+            let more = Sum { units: *units, weight: units * u64::from(weight) };
+            tally.approved.and(more).reaches(pass_at, everybody)
+        }
+    };
+    (0..=pending).find(passes).and_then(|units| u32::try_from(units).ok())
+}
+
 /// Work items that were closed because their unit had decided, and that it needs again.
 pub(crate) fn needed_again(rules: &Approval, task: &Task) -> Vec<LocalId> {
     let undecided = task

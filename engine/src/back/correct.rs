@@ -20,7 +20,7 @@ use crate::event::{BackKind, BranchEnded, BranchOpened, InstanceReopened, WentBa
 use crate::flow::region;
 use crate::instance::{ActivityState, Instance, Place, Status, Visit};
 use crate::key::LocalId;
-use crate::operation::check_variables;
+use crate::operation::check_entered;
 use crate::rejection::Rejection;
 
 /// Who moves tokens, how, and why.
@@ -282,7 +282,7 @@ pub(super) fn check_data(
         Part::Branch(branch) => Holder::Around(branch),
         Part::Scope(scope) => Holder::Scope(scope),
     };
-    check_variables(ctx, holder, variables)?;
+    check_entered(ctx, holder, variables)?;
     let target = ctx.element(site.target());
     let ElementKind::UserTask(task) = &target.kind else { return Ok(()) };
     let has = |name: &str| {

@@ -9,7 +9,9 @@ use expr::Value;
 
 use super::return_task::{GoBack, rules_of};
 use super::{leave, set_aside};
+use crate::command::Variables;
 use crate::ctx::Ctx;
+use crate::data::fields::calculate::add_calculated;
 use crate::event::{LocalsSet, SiblingPolicy, VariablesReplaced, WritesUndone};
 use crate::instance::{Holder, Instance};
 use crate::key::LocalId;
@@ -96,6 +98,13 @@ impl GivenBack {
                     Some(value) => variables.insert(name, value),
                     None => variables.remove(&name),
                 };
+            }
+            if holder == Holder::Region(Instance::ROOT_REGION) {
+                // Other branches may have written fields that stay.
+                let mut calculated = Variables::new();
+                add_calculated(ctx.model, ctx.limits, &variables, &mut calculated);
+                ctx.changes.names.extend(calculated.keys().cloned());
+                variables.extend(calculated);
             }
             match holder {
                 Holder::Region(region) => ctx.emit(VariablesReplaced { region, variables }),

@@ -11,6 +11,8 @@ use crate::approval::{self, ReturnVote};
 use crate::command::{Operator, Resubmission, ReturnTask, Variables};
 use crate::ctx::{Ctx, Move};
 use crate::data::data_object::Place;
+use crate::data::fields;
+use crate::data::fields::examine::Occasion;
 use crate::data::form;
 use crate::element::repetition;
 use crate::event::{
@@ -80,6 +82,7 @@ pub(crate) fn return_task(
         return Err(Rejection::ReasonRequired);
     }
     let variables = &form::written(ctx, task, variables)?;
+    fields::check_work(ctx, task, Occasion::Change, variables)?;
     if *to == BackTo::Signer {
         return previous_signer::step_back(ctx, item, operator, reason, variables);
     }

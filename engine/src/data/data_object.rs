@@ -14,10 +14,13 @@ use crate::rejection::Rejection;
 pub(crate) fn declare(ctx: &mut Ctx<'_>, region: LocalId, scope: Option<ElementIndex>) {
     let objects = ctx.model.definition().data_objects.iter().filter(|it| it.scope == scope);
     let held = &ctx.state().region(region).variables;
-    let variables: Variables = objects
+    let mut variables: Variables = objects
         .filter(|object| !held.contains_key(object.name.as_str()))
         .map(|object| (object.name.as_str().into(), default_of(object)))
         .collect();
+    if scope.is_none() {
+        super::fields::calculate::follow(ctx, &mut variables);
+    }
     if !variables.is_empty() {
         ctx.emit(VariablesSet { region, variables });
     }
@@ -64,12 +67,14 @@ pub(crate) fn check(ctx: &Ctx<'_>, place: Place, variables: &Variables) -> Resul
     }
 }
 
-/// Does the same as [`check`] for values that the process itself has computed.
+/// Does the same as [`check`] for values that the process itself has computed. The types of the form
+/// hold for them too.
 pub(crate) fn check_computed(
     ctx: &Ctx<'_>,
     place: Place,
     variables: &Variables,
 ) -> Result<(), String> {
+    super::fields::check_types(ctx, place, variables).map_err(|wrong| wrong.to_string())?;
     match wrong(ctx, place, variables) {
         None => Ok(()),
         Some((object, value)) => Err(format!(
@@ -95,7 +100,7 @@ fn wrong<'a>(
 }
 
 /// The element of the scope whose variable is written. None for a variable of the branch itself.
-fn scope_of(ctx: &Ctx<'_>, place: Place, name: &str) -> Option<Option<ElementIndex>> {
+pub(super) fn scope_of(ctx: &Ctx<'_>, place: Place, name: &str) -> Option<Option<ElementIndex>> {
     let state = ctx.state();
     let process = Holder::Region(Instance::ROOT_REGION);
     let holder = match place {

@@ -16,6 +16,7 @@ use bpmn::{Definition, ElementIndex, FlowIndex};
 use crate::command::{Command, CompleteTask, SetVariables, Variables};
 use crate::ctx::Ctx;
 use crate::data::computed::ByNow;
+use crate::data::fields::calculate::add_calculated;
 use crate::event::{Divergence, Event, VariableEvent};
 use crate::flow::{join, reach, route};
 use crate::instance::{DECISION, Decision, Instance, Place, Visit};
@@ -46,7 +47,8 @@ pub fn divergences(
     let own = instance.variables();
     let is_news = |(name, value): &(&Arc<str>, &expr::Value)| own.get(*name) != Some(*value);
     let news = variables.iter().filter(is_news);
-    let news = news.map(|(name, value)| (name.clone(), value.clone())).collect();
+    let mut news = news.map(|(name, value)| (name.clone(), value.clone())).collect();
+    add_calculated(model, &limits, &own, &mut news);
     found(&mut ctx, &news, None)
 }
 
@@ -67,7 +69,10 @@ pub(crate) fn warn(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) {
                 matches!(event, Event::Variable(VariableEvent::Set(set)) if set.variables.contains_key(*name))
             })
     };
-    let names = variables.keys().filter(|name| name.as_ref() != DECISION);
+    let (fields, order) = (&ctx.model.definition().form, &ctx.model.form().order);
+    let calculated: Vec<Arc<str>> =
+        order.iter().map(|it| fields[it.0].name.as_str().into()).collect();
+    let names = variables.keys().chain(&calculated).filter(|name| name.as_ref() != DECISION);
     let written: BTreeSet<Arc<str>> = names.filter(is_written).cloned().collect();
     if written.is_empty() {
         return;

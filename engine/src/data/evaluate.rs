@@ -21,7 +21,7 @@ const NOTHING: &Variables = &Variables::new();
 const EXECUTION: &str = "execution";
 
 /// The name by which every expression can read who started the instance.
-const INITIATOR: &str = "initiator";
+pub(crate) const INITIATOR: &str = "initiator";
 
 /// The name by which expressions read the decision of each task, by node. A variable with that name
 /// is never visible, so nobody can hide a refusal with it.

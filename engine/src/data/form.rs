@@ -4,6 +4,7 @@
 //! These rules only hold for work items. They do not hold for starting, correcting and repairing an
 //! instance, or for workers.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
@@ -13,11 +14,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sha2::{Digest, Sha256};
 
+use super::fields::calculate::add_calculated;
+use super::fields::types::is_empty;
 use crate::REJECT;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::instance::{DECISION, Instance};
 use crate::key::LocalId;
+use crate::limits::Limits;
 use crate::model::Model;
 use crate::rejection::Rejection;
 
@@ -48,7 +52,7 @@ struct Signed<'a> {
 #[must_use]
 pub fn fields_of(model: &Model, element: ElementIndex) -> &Fields {
     match &model.definition().element(element).kind {
-        ElementKind::UserTask(task) => &task.rules().fields,
+        ElementKind::UserTask(task) => task.fields(),
         _ => &Approval::PLAIN.fields,
     }
 }
@@ -69,6 +73,23 @@ pub fn visible(model: &Model, instance: &Instance, item: LocalId) -> Option<Vari
     Some(seen)
 }
 
+/// The same once the holder has submitted these variables, with the fields that are calculated from them.
+pub(crate) fn visible_with(
+    model: &Model,
+    instance: &Instance,
+    item: LocalId,
+    variables: &Variables,
+) -> Option<Variables> {
+    let activity = instance.activity(instance.item(item)?.0)?;
+    let rules = fields_of(model, activity.element);
+    let mut set = variables.clone();
+    set.retain(|name, _| !matches!(rules.access(name), FieldAccess::Read | FieldAccess::Hidden));
+    add_calculated(model, &Limits::default(), &instance.variables_seen(activity.branch), &mut set);
+    let mut seen = visible(model, instance, item)?;
+    seen.extend(set.into_iter().filter(|(name, _)| rules.access(name) != FieldAccess::Hidden));
+    Some(seen)
+}
+
 /// The text that a signature is bound to if `user` decides an open work item and sets these
 /// variables. None if there is no such work item.
 #[must_use]
@@ -82,11 +103,7 @@ pub fn form_of(
 ) -> Option<Form> {
     let (task, _) = instance.item(item)?;
     let activity = instance.activity(task)?;
-    let mut fields = visible(model, instance, item)?;
-    let rules = fields_of(model, activity.element);
-    let is_written = |name: &str| rules.access(name) != FieldAccess::Read;
-    let written = variables.iter().filter(|(name, _)| is_written(name));
-    fields.extend(written.map(|(name, value)| (name.clone(), value.clone())));
+    let fields = visible_with(model, instance, item, variables)?;
     let signed = Signed {
         decision,
         fields: fields.iter().map(|(name, value)| (&**name, value.to_json())).collect(),
@@ -120,6 +137,7 @@ pub(crate) fn written(
         names.any(|changed| changed.as_ref() == name)
     };
     let fields = fields_of(ctx.model, element);
+    let is_calculated = |name: &str| ctx.model.field(name).is_some_and(|it| it.calculate.is_some());
     let seen = ctx.state().variables_seen(branch);
     let (mut written, mut changed, mut refused) = (Variables::new(), Vec::new(), Vec::new());
     for (name, value) in variables {
@@ -129,7 +147,13 @@ pub(crate) fn written(
             }
             FieldAccess::Hidden => refused.push((name.to_string(), "hidden")),
             FieldAccess::Read if seen.get(name) == Some(value) => {}
-            FieldAccess::Read if is_newer(name) => changed.push(name),
+            FieldAccess::Read if is_newer(name) && !is_calculated(name) => changed.push(name),
+            // It follows from fields that may have changed without this holder.
+            FieldAccess::Read if is_newer(name) => {}
+            // The form compares it with its result.
+            FieldAccess::Read if is_calculated(name) => {
+                written.insert(name.clone(), value.clone());
+            }
             FieldAccess::Read => refused.push((name.to_string(), "read only")),
         }
     }
@@ -173,9 +197,14 @@ fn missing(
     element: ElementIndex,
     variables: &Variables,
 ) -> Vec<String> {
-    let has_value = |name: &str| {
-        let value = variables.get(name).or_else(|| ctx.state().variable(branch, name));
-        !matches!(value, None | Some(Value::Null)) && value != Some(&Value::from(""))
+    let mut set = Cow::Borrowed(variables);
+    if !ctx.model.form().order.is_empty() {
+        add_calculated(ctx.model, ctx.limits, &ctx.state().variables_seen(branch), set.to_mut());
+    }
+    let has_value = |name: &str| match set.get(name).or_else(|| ctx.state().variable(branch, name))
+    {
+        Some(value) if ctx.model.field(name).is_some() => !is_empty(value),
+        value => !matches!(value, None | Some(Value::Null)) && value != Some(&Value::from("")),
     };
     let named = fields_of(ctx.model, element).named.iter();
     let required = named.filter(|(_, access)| **access == FieldAccess::Required);

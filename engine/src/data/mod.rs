@@ -3,6 +3,7 @@
 pub(crate) mod evaluate;
 pub(crate) mod data_object;
 pub(crate) mod form;
+pub(crate) mod fields;
 pub(crate) mod computed;
 pub(crate) mod description;
 pub(crate) mod divergence;

@@ -69,6 +69,8 @@ fn written(definition: &Definition) -> BTreeSet<&str> {
     let mut names: BTreeSet<&str> = BTreeSet::new();
     names.extend(definition.initiator_variable.as_deref());
     names.extend(definition.data_objects.iter().map(|object| object.name.as_str()));
+    let fields = definition.form.iter().flat_map(|it| it.columns.iter().chain([it]));
+    names.extend(fields.map(|field| field.name.as_str()));
     for element in &definition.elements {
         of_kind(element, &mut names);
         let extras = element.extras();
@@ -86,7 +88,7 @@ fn of_kind<'d>(element: &'d Element, names: &mut BTreeSet<&'d str>) {
     let result = |job: &'d JobTask| job.result.as_deref();
     match &element.kind {
         ElementKind::UserTask(task) => {
-            names.extend(task.rules().fields.named.keys().map(String::as_str));
+            names.extend(task.fields().named.keys().map(String::as_str));
         }
         ElementKind::ServiceTask(service) => names.extend(match service.as_ref() {
             ServiceTask::Job(job) => result(job),

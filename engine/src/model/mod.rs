@@ -1,5 +1,6 @@
 //! A definition with its parsed expressions. [`crate::step`] works with it.
 
+pub(crate) mod form;
 mod misspelt_names;
 mod refusals;
 mod sources;
@@ -15,6 +16,7 @@ use expr::Program;
 
 use crate::limits::Limits;
 
+use form::ReadyForm;
 use refusals::Refusals;
 
 /// A compiled definition whose expressions are parsed. It never changes; share it behind an `Arc`.
@@ -30,13 +32,14 @@ pub struct Model {
     refusals: Refusals,
     /// True if a node restores variables when the flow returns to it.
     gives_back: bool,
+    form: ReadyForm,
 }
 
 /// An expression of a file that has a syntax error, or probably does not mean what its author
 /// intended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ModelProblem {
-    /// Id of the rule. All rules except [`ModelProblem::RULE`] are notices.
+    /// Id of the rule.
     pub rule: &'static str,
     /// The element or flow it belongs to.
     pub element: Option<String>,
@@ -55,20 +58,27 @@ impl ModelProblem {
     pub const DOUBT: &'static str = "variable-unknown";
     /// Rule of the notice for tasks whose reject ends the instance.
     pub const REFUSAL: &'static str = "reject-ends-instance";
+
+    /// True if the file can be deployed in spite of it.
+    #[must_use]
+    pub fn is_notice(&self) -> bool {
+        self.rule != Self::RULE && !form::RULES.contains(&self.rule)
+    }
 }
 
 impl Model {
     /// Parses every expression of a definition.
     ///
     /// # Errors
-    /// All expressions with a syntax error, in document order.
+    /// All expressions with a syntax error, in document order. If there are none, what is wrong with the form.
     pub fn new(definition: Definition, limits: &Limits) -> Result<Self, Vec<ModelProblem>> {
         let event_starts = event_starts(&definition);
         let (feel, uel) = (BTreeMap::new(), BTreeMap::new());
         let guarded = guarded(&definition);
         let gives_back = rules(&definition).any(|rules| rules.back.restore);
-        let refusals = Refusals::default();
-        let mut model = Self { definition, feel, uel, event_starts, guarded, refusals, gives_back };
+        let (refusals, form) = (Refusals::default(), ReadyForm::default());
+        let mut model =
+            Self { definition, feel, uel, event_starts, guarded, refusals, gives_back, form };
         let mut problems = Vec::new();
         for (owner, expression) in sources::expressions(&model.definition) {
             let language = language(expression.language);
@@ -100,6 +110,7 @@ impl Model {
         if !problems.is_empty() {
             return Err(problems);
         }
+        model.form = ReadyForm::of(&model)?;
         model.refusals = Refusals::of(&model);
         Ok(model)
     }

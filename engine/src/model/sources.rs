@@ -25,6 +25,9 @@ pub(super) fn expressions(definition: &Definition) -> Vec<(String, Expression)> 
     definition.policies.copies.iter().for_each(|copy| of_process.copy(copy));
     let timers = definition.handlers.iter().filter_map(|it| it.timer.as_ref());
     timers.for_each(|timer| of_process.text(source_of(timer)));
+    for field in definition.form.iter().flat_map(|it| it.columns.iter().chain([it])) {
+        of_process.expressions.extend(field.calculate.iter().chain(&field.check));
+    }
     let named = of_process.expressions.into_iter();
     found.extend(named.map(|it| (definition.key.clone(), it.clone())));
     for flow in &definition.flows {

@@ -2,7 +2,7 @@
 
 use bpmn::ElementIndex;
 
-use super::check_variables;
+use super::check_entered;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::data_object::Place;
@@ -19,7 +19,7 @@ pub(crate) fn activate(
     variables: &Variables,
 ) -> Result<(), Rejection> {
     let scope = scope_of(ctx, id)?;
-    check_variables(ctx, Place::Scope(scope), variables)?;
+    check_entered(ctx, Place::Scope(scope), variables)?;
     let element = ctx.state().activity(id).ok_or(Rejection::NotAdHoc(id))?.element;
     let known = ctx.model.ad_hoc_activities(element);
     let find = |name: &String| -> Result<ElementIndex, Rejection> {

@@ -11,7 +11,8 @@ use crate::approval;
 use crate::command::{CompleteTask, Variables};
 use crate::ctx::Ctx;
 use crate::data::data_object::Place;
-use crate::data::form;
+use crate::data::fields::examine::Occasion;
+use crate::data::{fields, form};
 use crate::event::TaskDecided;
 use crate::flow::region;
 use crate::instance::DECISION;
@@ -49,9 +50,11 @@ pub(crate) fn complete(ctx: &mut Ctx<'_>, command: &CompleteTask) -> Result<(), 
         Some(_) => Place::Seen(branch),
         None => ctx.place_of_results(branch, element),
     };
-    check_variables(ctx, place, variables)?;
     let (decision, brought) = word_of(ctx, element, decision.as_deref(), variables);
     let word = decision.as_deref();
+    let checked = fields::check_work(ctx, task, Occasion::of(word), variables);
+    unless_planned(ctx, element, checked)?;
+    check_variables(ctx, place, variables)?;
     let checked = approval::check_decision(ctx, task, word, opinion.as_deref());
     unless_planned(ctx, element, checked)?;
     if approval::step_of(ctx.state(), task).is_none() {
@@ -106,12 +109,15 @@ fn unless_planned<T>(
     element: ElementIndex,
     checked: Result<T, Rejection>,
 ) -> Result<Option<T>, Rejection> {
+    let only_asks = |refusal: &Rejection| match refusal {
+        Rejection::FieldInvalid { problems } => fields::only_asks(problems),
+        Rejection::OpinionRequired { .. }
+        | Rejection::SignatureRequired { .. }
+        | Rejection::FieldRequired { .. } => true,
+        _ => false,
+    };
     match checked {
-        Err(
-            refusal @ (Rejection::OpinionRequired { .. }
-            | Rejection::SignatureRequired { .. }
-            | Rejection::FieldRequired { .. }),
-        ) if ctx.dry_run => {
+        Err(refusal) if ctx.dry_run && only_asks(&refusal) => {
             ctx.warn(refusal.code(), Some(element), refusal.to_string());
             Ok(None)
         }

@@ -2,7 +2,7 @@
 
 use bpmn::ElementKind;
 
-use super::{check_admin, check_variables, dispatch};
+use super::{check_admin, check_entered, dispatch};
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move, OnFailure};
 use crate::data::data_object::Place;
@@ -20,7 +20,7 @@ pub(crate) fn resolve(
     variables: &Variables,
 ) -> Result<(), Rejection> {
     let incident = ctx.state().incidents().get(&id).ok_or(Rejection::IncidentNotOpen(id))?.clone();
-    check_variables(ctx, Place::Seen(incident.branch), variables)?;
+    check_entered(ctx, Place::Seen(incident.branch), variables)?;
 
     ctx.emit(IncidentResolved { incident: id });
     ctx.set_variables(incident.branch, variables);
@@ -73,7 +73,7 @@ pub(crate) fn mend(
     if !mending.skips {
         return resolve(ctx, id, &mending.variables);
     }
-    check_variables(ctx, Place::Seen(incident.branch), &mending.variables)?;
+    check_entered(ctx, Place::Seen(incident.branch), &mending.variables)?;
     ctx.emit(IncidentResolved { incident: id });
     // The next service that fails gets an incident of its own. Otherwise nobody could skip two in a row.
     ctx.on_failure = OnFailure::Incident;

@@ -21,6 +21,7 @@ pub(crate) mod work;
 use crate::command::{Operator, TaskRef, Variables};
 use crate::ctx::Ctx;
 use crate::data::data_object::{self, Place};
+use crate::data::fields;
 use crate::event::{ClosedHow, TaskData};
 use crate::instance::{ItemState, Measure, Task, WorkItem};
 use crate::key::LocalId;
@@ -237,6 +238,7 @@ pub(crate) fn check_variables(
         return Ok(());
     }
     data_object::check(ctx, place, variables)?;
+    fields::check_types(ctx, place, variables)?;
     let limits = ctx.limits;
     let mut added = 0;
     for (name, value) in variables {
@@ -261,6 +263,16 @@ pub(crate) fn check_variables(
         .map(|(name, value)| name.len() + value.size_bytes())
         .sum();
     check_bytes("all variables of the instance", kept + added, limits.variables_bytes_max)
+}
+
+/// Does the same as [`check_variables`] for an administrator, who must keep all rules of the form.
+pub(crate) fn check_entered(
+    ctx: &Ctx<'_>,
+    place: Place,
+    variables: &Variables,
+) -> Result<(), Rejection> {
+    fields::check_set(ctx, place, variables)?;
+    check_variables(ctx, place, variables)
 }
 
 /// Refuses unless the instance still has the version that the caller expects, if it expects one. A

@@ -8,11 +8,13 @@ use crate::approval;
 use crate::command::{StartInstance, Variables};
 use crate::ctx::{Ctx, Move};
 use crate::data::data_object;
+use crate::data::fields::{self, calculate};
 use crate::element::event_sub_process;
 use crate::event::{
     InstanceRestarted, InstanceStarted, LocalsSet, NodeEntered, RootCaller, VariablesSet,
 };
 use crate::instance::Instance;
+use crate::model::Model;
 use crate::rejection::Rejection;
 
 pub(crate) fn start(ctx: &mut Ctx<'_>, command: &StartInstance) -> Result<(), Rejection> {
@@ -35,8 +37,13 @@ pub(crate) fn start(ctx: &mut Ctx<'_>, command: &StartInstance) -> Result<(), Re
     let bytes = |text: &Option<String>| text.as_ref().map_or(0, String::len);
     check_bytes("the business key", bytes(business_key), id_bytes_max)?;
     check_bytes("the initiator", bytes(initiator), id_bytes_max)?;
-    check_variables(ctx, data_object::Place::PROCESS, variables)?;
     let element = entrance(ctx, at.as_deref())?;
+    let given = completed(ctx.model, initiator.as_deref(), variables);
+    // Nobody could fill in the form for an event or a call.
+    if parent.is_none() && (at.is_none() || ctx.model.definition().start == Some(element)) {
+        fields::check_start(ctx, initiator.as_deref(), &given)?;
+    }
+    check_variables(ctx, data_object::Place::PROCESS, variables)?;
     // A called instance needs no acknowledgement, because its caller waits for it.
     let acknowledge = match parent {
         None => approval::acknowledge_due(ctx)?,
@@ -45,11 +52,6 @@ pub(crate) fn start(ctx: &mut Ctx<'_>, command: &StartInstance) -> Result<(), Re
 
     let (key, definition) = (*key, definition.clone());
     let (business_key, initiator) = (business_key.clone(), initiator.clone());
-    let mut variables = variables.clone();
-    let model = ctx.model.definition();
-    if let (Some(name), Some(user)) = (&model.initiator_variable, &initiator) {
-        variables.insert(name.as_str().into(), Value::from(user.as_str()));
-    }
     let (parent, at) = (*parent, ctx.now);
     ctx.emit(InstanceStarted { key, definition, business_key, initiator, parent, at });
     if *generation > 1 {
@@ -61,25 +63,39 @@ pub(crate) fn start(ctx: &mut Ctx<'_>, command: &StartInstance) -> Result<(), Re
     if let Some(root) = *root_caller {
         ctx.emit(RootCaller { root });
     }
-    begin(ctx, element, variables);
+    begin(ctx, element, given);
     if let Some(due) = acknowledge {
         approval::await_acknowledge(ctx, element, due);
     }
     Ok(())
 }
 
+/// The variables of a start, with the defaults of the form and the name of the initiator.
+pub(crate) fn completed(model: &Model, initiator: Option<&str>, given: &Variables) -> Variables {
+    let mut variables = given.clone();
+    for (name, value) in &model.form().defaults {
+        variables.entry(name.clone()).or_insert_with(|| value.clone());
+    }
+    if let (Some(name), Some(user)) = (&model.definition().initiator_variable, initiator) {
+        variables.insert(name.as_str().into(), Value::from(user));
+    }
+    variables
+}
+
 /// Sets the variables that came with an event. If the file keeps them for the mappings of the start
 /// event, they are set in its branch, otherwise in the process.
-fn begin(ctx: &mut Ctx<'_>, element: ElementIndex, variables: Variables) {
+fn begin(ctx: &mut Ctx<'_>, element: ElementIndex, mut variables: Variables) {
     let (region, branch) = (Instance::ROOT_REGION, Instance::ROOT_BRANCH);
     if !variables.is_empty() {
         if ctx.element(element).extras().results_stay_local {
             ctx.emit(LocalsSet { branch, variables });
         } else {
+            calculate::follow(ctx, &mut variables);
             ctx.emit(VariablesSet { region, variables });
         }
     }
     data_object::declare(ctx, region, None);
+    calculate::renew(ctx);
     event_sub_process::arm_all(ctx, region);
     match &ctx.element(element).kind {
         ElementKind::StartEvent(_) => ctx.push(Move::Enter { branch, element }),

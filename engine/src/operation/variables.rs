@@ -1,6 +1,6 @@
 //! Sets variables of a running instance.
 
-use super::{activity_of, check_variables, check_version};
+use super::{activity_of, check_entered, check_version};
 use crate::command::SetVariables;
 use crate::ctx::Ctx;
 use crate::data::data_object::Place;
@@ -25,7 +25,7 @@ pub(crate) fn set(ctx: &mut Ctx<'_>, command: &SetVariables) -> Result<(), Rejec
             }
         }
     };
-    check_variables(ctx, place, variables)?;
+    check_entered(ctx, place, variables)?;
     let variables = variables.clone();
     match place {
         Place::Scope(region) => ctx.write(None, Holder::Region(region), variables),

@@ -6,13 +6,19 @@
 
 mod next;
 mod note;
+mod rounds;
+mod start;
+
+pub use start::{Assumed, TriedStart, preview};
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Command, Operator, TaskRef, Variables};
-use crate::event::TaskData;
+use crate::data::fields::FieldProblem;
+use crate::data::form::visible_with;
+use crate::event::{Automatic, TaskData};
 use crate::instance::{Instance, Status};
 use crate::key::{LocalId, Millis};
 use crate::library::Library;
@@ -51,6 +57,10 @@ pub struct Way {
     pub stops: Vec<WayStop>,
     /// Version of the instance at this time.
     pub version: u64,
+    /// The variables of the task or start that is tried, with calculated fields.
+    pub variables: Variables,
+    /// What its form would refuse. The way is worked out without these values.
+    pub problems: Vec<FieldProblem>,
 }
 
 /// A node on the way.
@@ -71,6 +81,29 @@ pub struct WayStep {
     pub groups: Vec<String>,
     /// What this node depends on and nobody knows yet. None if it is certain.
     pub doubt: Option<String>,
+    /// The lines with a condition that its branch has taken since the step before.
+    pub because: Vec<WayReason>,
+    /// Each person who would get the work of an absent one, with that one.
+    pub stand_ins: Vec<(String, String)>,
+    /// How many must approve, if there are several and their votes weigh the same.
+    pub needed: Option<u32>,
+    /// True if several people decide one after the other.
+    pub sequential: bool,
+    /// Steps of one round are open at the same time. The first round is 1.
+    pub round: u32,
+    /// Why no person has to decide it.
+    pub passed_by: Option<Automatic>,
+}
+
+/// A line whose condition is true.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WayReason {
+    /// Line id.
+    pub line: String,
+    /// Line name.
+    pub name: Option<String>,
+    /// Source of its condition.
+    pub condition: String,
 }
 
 /// What happens at a node on the way.
@@ -112,23 +145,12 @@ pub fn ahead(
     now: Millis,
     limits: &Limits,
 ) -> Result<Way, Rejection> {
-    let way = Way { version: instance.version(), ..Way::default() };
-    let state = instance.clone();
-    let mut walk = Walk {
-        model,
-        library,
-        limits,
-        now,
-        state,
-        doubts: BTreeMap::new(),
-        stopped: BTreeSet::new(),
-        way,
-    };
+    let mut walk = Walk::new(model, library, instance.clone(), now, limits);
     if let Some(tried) = tried {
         walk.try_out(tried)?;
     }
     walk.on();
-    Ok(walk.way)
+    Ok(walk.finish())
 }
 
 /// A copy of the instance that goes ahead.
@@ -142,10 +164,42 @@ struct Walk<'a> {
     doubts: BTreeMap<LocalId, String>,
     /// Activities where the way stops.
     stopped: BTreeSet<LocalId>,
+    /// How often it has tried to go past an open place.
+    commands: usize,
+    reasons: rounds::Reasons,
+    /// The present wave, and the first id that was given out in it.
+    wave: u32,
+    wave_from: LocalId,
+    /// One for each step of the way.
+    marks: Vec<rounds::Mark>,
     way: Way,
 }
 
-impl Walk<'_> {
+impl<'a> Walk<'a> {
+    fn new(
+        model: &'a Model,
+        library: &'a dyn Library,
+        state: Instance,
+        now: Millis,
+        limits: &'a Limits,
+    ) -> Self {
+        Self {
+            model,
+            library,
+            limits,
+            now,
+            doubts: BTreeMap::new(),
+            stopped: BTreeSet::new(),
+            commands: 0,
+            reasons: rounds::Reasons::default(),
+            wave: 0,
+            wave_from: LocalId(0),
+            marks: Vec::new(),
+            way: Way { version: state.version(), ..Way::default() },
+            state,
+        }
+    }
+
     /// Tries out the completion that the caller asks about.
     fn try_out(&mut self, tried: &Tried) -> Result<(), Rejection> {
         let found = self.holder(&tried.node);
@@ -155,8 +209,16 @@ impl Walk<'_> {
             (TaskRef::Node(tried.node.clone()), nobody)
         });
         let user = operator.user.clone();
-        let (decision, variables) = (tried.decision.clone(), tried.variables.clone());
-        let command = next::completion(task, operator, decision, variables);
+        // Whoever sees the instance may ask, so no check reads what any node hides.
+        let model = self.model;
+        let is_secret = |name: &str| model.hides(name);
+        let variables = self.sound(&task, tried.decision.as_deref(), &tried.variables, &is_secret);
+        if let TaskRef::Task(item) = task {
+            self.reach(item);
+            self.way.variables =
+                visible_with(model, &self.state, item, &variables).unwrap_or_default();
+        }
+        let command = next::completion(task, operator, tried.decision.clone(), variables);
         let before = self.state.clone();
         let done = self.carry_out(&command, None)?;
         self.way.tried =
@@ -177,7 +239,7 @@ impl Walk<'_> {
 
     /// Goes on until nothing more can be assumed.
     fn on(&mut self) {
-        for _ in 0..self.limits.ahead_commands_max {
+        while self.commands < self.limits.ahead_commands_max {
             if self.state.status() == Status::Finished {
                 self.way.outcome = Standing::of(self.model, &self.state).outcome;
                 return;
@@ -188,25 +250,32 @@ impl Walk<'_> {
                 }
                 return;
             };
-            if self.rounds(open) > self.limits.ahead_rounds_max {
-                let max = self.limits.ahead_rounds_max;
-                self.stop(open, format!("the way comes here more than {max} times"));
-                continue;
-            }
-            match self.pretend(open) {
-                Ok((command, doubt)) => {
-                    let branch = self.state.activity(open).map(|activity| activity.branch);
-                    let known = branch.and_then(|branch| self.doubts.get(&branch).cloned());
-                    if let Err(refusal) = self.carry_out(&command, known.or(doubt)) {
-                        self.stop(open, refusal.to_string());
-                    }
-                }
-                Err(reason) => self.stop(open, reason),
-            }
+            self.reach(open);
+            self.pass(open);
         }
         if let Some(open) = self.next() {
             let max = self.limits.ahead_commands_max;
             self.stop(open, format!("the way has more than {max} steps"));
+        }
+    }
+
+    /// Goes past one open place, or stops the way there.
+    fn pass(&mut self, open: LocalId) {
+        self.commands += 1;
+        if self.rounds(open) > self.limits.ahead_rounds_max {
+            let max = self.limits.ahead_rounds_max;
+            self.stop(open, format!("the way comes here more than {max} times"));
+            return;
+        }
+        match self.pretend(open) {
+            Ok((command, doubt)) => {
+                let branch = self.state.activity(open).map(|activity| activity.branch);
+                let known = branch.and_then(|branch| self.doubts.get(&branch).cloned());
+                if let Err(refusal) = self.carry_out(&command, known.or(doubt)) {
+                    self.stop(open, refusal.to_string());
+                }
+            }
+            Err(reason) => self.stop(open, reason),
         }
     }
 

@@ -45,9 +45,8 @@ pub(crate) fn class_of(code: &str) -> Class {
         INVALID_ARGUMENT => (tonic::Code::InvalidArgument, 400),
         "UNAUTHENTICATED" => (tonic::Code::Unauthenticated, 401),
         "NOT_AUTHORIZED" | "NOT_AUTHORIZED_TO_START" => (tonic::Code::PermissionDenied, 403),
-        "REASON_REQUIRED" | "OPINION_REQUIRED" | "SIGNATURE_REQUIRED" | "FIELD_REQUIRED" => {
-            (tonic::Code::InvalidArgument, 422)
-        }
+        "REASON_REQUIRED" | "OPINION_REQUIRED" | "SIGNATURE_REQUIRED" | "FIELD_REQUIRED"
+        | "FIELD_INVALID" => (tonic::Code::InvalidArgument, 422),
         TOO_LARGE => (tonic::Code::InvalidArgument, 413),
         "DEFINITION_INVALID" | "DIRECTORY_INVALID" => (tonic::Code::InvalidArgument, 422),
         "IDEMPOTENCY_CONFLICT" => (tonic::Code::AlreadyExists, 409),
@@ -151,6 +150,7 @@ impl From<Failure> for ApiError {
                     allowed: remedy.allowed,
                     refused: remedy.refused.into_iter().map(convert::refused).collect(),
                     missing: remedy.missing,
+                    problems: convert::form::problems(remedy.problems),
                     ack_token: remedy.ack_token,
                     instance_key: remedy.proposed.map(convert::key),
                     ..v1::ErrorDetail::default()

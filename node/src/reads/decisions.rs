@@ -85,7 +85,7 @@ pub(super) fn one(reader: &StateReader, id_or_name: &str, version: Option<u32>) 
     let DefinitionRow { name, resource, deployed_at, .. } = row;
     let deployed_at_ms = convert::millis(deployed_at);
     let view = v1::Definition { key: id, version, name, resource, deployed_at_ms };
-    Ok(Found::Definition(view, Some(xml)))
+    Ok(Found::Definition(view, Some(xml), Vec::new()))
 }
 
 /// The newest version of every decision, or every version of one decision, newest first.

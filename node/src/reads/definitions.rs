@@ -6,9 +6,9 @@ use engine::{DefinitionRef, DefinitionRow};
 use proto::v1;
 use raft_store::StateReader;
 
-use super::{Answered, unreadable};
+use super::{Answered, Reading, unreadable};
 use crate::convert;
-use crate::request::Found;
+use crate::request::{DefinitionName, Found};
 
 /// Definitions read at a time when searching for a name.
 const NAMES_PAGE: usize = 1_000;
@@ -40,17 +40,30 @@ fn missing(key: &str, version: Option<u32>) -> Failure {
     Failure::NotFound { code: "DEFINITION_NOT_FOUND".into(), message }
 }
 
-/// One version, with its file if requested.
-pub(super) fn one(
-    reader: &StateReader,
-    definition: &DefinitionRef,
-    with_file: bool,
-) -> Answered<Found> {
+/// The row of a version.
+pub(super) fn row(reader: &StateReader, definition: &DefinitionRef) -> Answered<DefinitionRow> {
     let (key, version) = (&definition.key, definition.version);
     let row = reader.definition(key, version).map_err(unreadable)?;
-    let row = row.ok_or_else(|| missing(key, Some(version)))?;
-    let file = if with_file { Some(file(reader, &row)?) } else { None };
-    Ok(Found::Definition(view(row), file))
+    row.ok_or_else(|| missing(key, Some(version)))
+}
+
+impl Reading<'_> {
+    /// One version, with its file and its form if requested.
+    pub(super) fn definition(&self, which: &DefinitionName, with_file: bool) -> Answered<Found> {
+        let definition = self.name(which)?;
+        let row = row(self.reader, &definition)?;
+        if !with_file {
+            return Ok(Found::Definition(view(row), None, Vec::new()));
+        }
+        let form = match self.model(&definition) {
+            Ok(model) => model.definition().form.iter().map(convert::form::field).collect(),
+            // The file of a version that no longer compiles can still be read.
+            Err(Failure::Quarantined { .. }) => Vec::new(),
+            Err(failure) => return Err(failure),
+        };
+        let file = file(self.reader, &row)?;
+        Ok(Found::Definition(view(row), Some(file), form))
+    }
 }
 
 /// The file of a version.

@@ -13,6 +13,7 @@ mod inbox;
 mod orders;
 mod merge;
 mod people;
+mod preview;
 mod route;
 mod search;
 mod starters;
@@ -165,9 +166,8 @@ impl Reading<'_> {
             Query::NodeLines { of, node, variables } => {
                 self.node_lines(of, node, variables.as_ref())
             }
-            Query::Definition { which, with_file } => {
-                definitions::one(reader, &self.name(which)?, *with_file)
-            }
+            Query::Definition { which, with_file } => self.definition(which, *with_file),
+            Query::Preview(preview) => self.preview(preview),
             Query::Definitions { key, after, definitions_max } => {
                 let (key, count_max) = (key.as_deref(), *definitions_max as usize);
                 definitions::list(reader, Kind::Process, key, after.as_ref(), count_max)
@@ -240,7 +240,7 @@ impl Reading<'_> {
         node: &str,
         given: Option<&engine::Variables>,
     ) -> Answered<Found> {
-        let (definition, variables) = match of {
+        let (definition, mut variables) = match of {
             LinesOf::Definition { key, version } => {
                 (definitions::resolve(self.reader, key, *version)?, given.cloned())
             }
@@ -252,6 +252,9 @@ impl Reading<'_> {
             }
         };
         let model = self.model(&definition)?;
+        if let Some(variables) = &mut variables {
+            engine::add_calculated(&model, &Default::default(), &Default::default(), variables);
+        }
         let element = model.definition().find(node).ok_or_else(|| Failure::NotFound {
             code: "NODE_NOT_FOUND".into(),
             message: format!(

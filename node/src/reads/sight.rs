@@ -53,9 +53,12 @@ impl Work {
             Event::Call(CallEvent::ChildStarted(it)) => self.called.push(it.child),
             Event::Token(_) => self.is_submitting = false,
             Event::Variable(VariableEvent::Set(it)) if std::mem::take(&mut self.is_submitting) => {
+                // After the start, a field may be calculated from what others have entered.
+                let is_start = self.resubmits.is_empty();
                 self.submitted.extend(
                     it.variables
                         .iter()
+                        .filter(|(name, _)| is_start || model.follows_from(name, &it.variables))
                         .map(|(name, value)| (name.to_string(), json::value_text(value))),
                 );
             }
@@ -64,7 +67,7 @@ impl Work {
                     (TaskOrigin::Inserted { .. }, _) => {}
                     (_, ElementKind::UserTask(task)) => self.forms.extend([(
                         it.task,
-                        [Shown::by, Shown::writable].map(|by| by(&task.rules().fields)).into(),
+                        [Shown::by, Shown::writable].map(|by| by(task.fields())).into(),
                     )]),
                     _ => self.resubmits.extend(it.items.iter().map(|it| it.id)),
                 }

@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 /// The names of the rows of holds begin with this.
 pub(crate) const HOLDS: &str = "hold/";
 
+/// It stands in the place of a text that may quote a hidden variable.
+pub(crate) const HIDDEN: &str = "(only administrators see this text)";
+
 /// A query about access.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum AccessQuery {

@@ -50,6 +50,7 @@ impl Router {
             | Query::Decision { .. }
             | Query::Decisions { .. }
             | Query::Evaluate { .. }
+            | Query::Preview(_)
             | Query::Directory(_)
             | Query::Handlers(_)
             | Query::Order(_)
@@ -216,11 +217,15 @@ impl Router {
     /// Cards that lie far apart cost a block each. Such a search gets a thread, so that partitions are
     /// searched side by side. For others the thread would cost more than it saves.
     async fn find(&self, group: &Group, query: &Query) -> Result<Found, Failure> {
-        let Query::Search(search) = query else { return self.reads.find(&group.reader, query) };
-        if search.kind == CardKind::Job {
-            self.note_busy_workers();
+        // A preview compiles a file, and tries up to a thousand steps.
+        let mut is_long = matches!(query, Query::Preview(_));
+        if let Query::Search(search) = query {
+            if search.kind == CardKind::Job {
+                self.note_busy_workers();
+            }
+            is_long = search.filter.initiator.is_some() || search.scale == Some(Scale::Priority);
         }
-        if search.filter.initiator.is_none() && search.scale != Some(Scale::Priority) {
+        if !is_long {
             return self.reads.find(&group.reader, query);
         }
         let (reads, reader, query) = (self.reads.clone(), group.reader.clone(), query.clone());

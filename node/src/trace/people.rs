@@ -339,7 +339,7 @@ fn closed_words(how: ClosedHow) -> (&'static str, &'static str) {
     }
 }
 
-fn automatic_word(automatic: &Automatic) -> &'static str {
+pub(crate) fn automatic_word(automatic: &Automatic) -> &'static str {
     match automatic {
         Automatic::Repeated { .. } => "repeated",
         Automatic::Initiator => "initiator",

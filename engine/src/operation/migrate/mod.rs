@@ -62,6 +62,7 @@ pub(crate) fn step(
     let second = stepper.run(&model, ctx.state(), &|ctx| {
         ctx.kept_timers = kept_timers.clone();
         ctx.on_failure = OnFailure::Incident;
+        crate::data::fields::calculate::renew(ctx);
         versions.renew_inputs(ctx, before).map_err(refusal)?;
         versions.open(ctx, &closed);
         description::renew(ctx);

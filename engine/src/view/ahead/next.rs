@@ -40,6 +40,11 @@ type Pretended = (Command, Option<String>);
 impl Walk<'_> {
     /// The oldest open place that holds a token and where the way has not stopped.
     pub(super) fn next(&self) -> Option<LocalId> {
+        self.next_among(|_| true)
+    }
+
+    /// The same among some activities.
+    pub(super) fn next_among(&self, counts: impl Fn(LocalId) -> bool) -> Option<LocalId> {
         let waits = |id: &LocalId, state: &ActivityState| match state {
             ActivityState::Job(job) => job.continues.is_none() || job.retry_at.is_some(),
             ActivityState::Task(_) | ActivityState::Gate | ActivityState::Call(_) => true,
@@ -56,7 +61,7 @@ impl Walk<'_> {
             ActivityState::Compensation { .. } => false,
         };
         let open = self.state.activities().iter();
-        let mut open = open.filter(|(id, _)| !self.stopped.contains(id));
+        let mut open = open.filter(|(id, _)| !self.stopped.contains(id) && counts(**id));
         open.find(|(id, activity)| waits(id, &activity.state)).map(|(id, _)| *id)
     }
 

@@ -4,11 +4,13 @@ use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
 use super::next::NOBODY;
+use super::rounds::Mark;
 use super::{Walk, WayKind, WayStep};
+use crate::approval::{rules_of, vote};
 use crate::event::{
-    CallEvent, Event, InstanceEvent, JobEvent, RouteDecided, TaskData, TaskEvent, TokenEvent,
-    WaitEvent,
+    CallEvent, Event, InstanceEvent, JobEvent, RouteDecided, TaskEvent, TokenEvent, WaitEvent,
 };
+use crate::instance::ItemState;
 use crate::key::LocalId;
 use crate::people::resolver_in;
 use crate::step::Step;
@@ -20,13 +22,22 @@ impl Walk<'_> {
         for event in &step.events {
             self.state.apply(event);
             match event {
-                Event::Token(event) => self.note_move(event, &mut doubt),
+                Event::Token(event) => {
+                    self.note_move(event, &mut doubt);
+                    self.note_reason(event);
+                }
+                // Earlier approvals may decide a task as soon as it has opened.
+                Event::Task(TaskEvent::Decided(decided)) if decided.task >= step.next_id_before => {
+                    let at = self.marks.iter().rposition(|it| it.activity == Some(decided.task));
+                    at.into_iter()
+                        .for_each(|at| self.way.steps[at].passed_by.clone_from(&decided.automatic));
+                }
                 Event::Instance(InstanceEvent::Finished(_)) => {
                     self.way.doubt = doubt.clone().or_else(|| self.doubts.values().next().cloned());
                 }
                 _ => {}
             }
-            self.way.steps.extend(self.place(event, &doubt));
+            self.note_place(event, &doubt);
         }
     }
 
@@ -59,45 +70,71 @@ impl Walk<'_> {
         };
     }
 
-    /// The node that a fact opens or passes, if it does.
-    fn place(&self, event: &Event, doubt: &Option<String>) -> Option<WayStep> {
-        let bare = |kind, element: ElementIndex| {
-            let found = self.model.definition().element(element);
-            WayStep {
-                node: found.id.clone(),
-                name: found.name.clone(),
-                visit: self.state.visits(element),
-                kind,
-                people: Vec::new(),
-                groups: Vec::new(),
-                doubt: doubt.clone(),
-            }
+    /// Adds the node that a fact opens or passes, if it does.
+    fn note_place(&mut self, event: &Event, doubt: &Option<String>) {
+        let Some((kind, branch, element, activity)) = place(event) else { return };
+        let found = self.model.definition().element(element);
+        let mut step = WayStep {
+            node: found.id.clone(),
+            name: found.name.clone(),
+            visit: self.state.visits(element),
+            kind,
+            people: Vec::new(),
+            groups: Vec::new(),
+            doubt: doubt.clone(),
+            because: self.take_reasons(branch),
+            stand_ins: Vec::new(),
+            needed: None,
+            sequential: false,
+            round: 0,
+            passed_by: None,
         };
         match event {
-            Event::Task(TaskEvent::Opened(task)) => {
-                let data = task.items.iter().map(|new| &new.item.data);
-                Some(with_people(bare(WayKind::Task, task.element), data))
+            Event::Task(TaskEvent::Opened(opened)) => step = self.with_people(step, opened.task),
+            Event::Task(TaskEvent::NodePassed(passed)) => {
+                step.people.extend(passed.by.clone());
+                step.passed_by = Some(passed.automatic.clone());
             }
-            Event::Task(TaskEvent::NodePassed(passed)) => Some(WayStep {
-                people: passed.by.iter().cloned().collect(),
-                ..bare(WayKind::Passed, passed.element)
-            }),
-            Event::Job(JobEvent::Created(job)) => {
-                let is_own = job.handler.is_none()
-                    && job.continues.is_none()
-                    && resolver_in(&job.job_type).is_none();
-                is_own.then(|| bare(WayKind::Job, job.element))
-            }
-            Event::Wait(WaitEvent::TimerArmed(timer)) if timer.host.is_none() => {
-                Some(bare(WayKind::Timer, timer.element))
-            }
-            Event::Wait(WaitEvent::SubscriptionOpened(opened)) if opened.host.is_none() => {
-                Some(bare(WayKind::Event, opened.element))
-            }
-            Event::Wait(WaitEvent::GateOpened(gate)) => Some(bare(WayKind::Event, gate.element)),
-            Event::Call(CallEvent::Opened(call)) => Some(bare(WayKind::Call, call.element)),
-            _ => None,
+            _ => {}
         }
+        self.way.steps.push(step);
+        self.marks.push(Mark { activity, wave: self.wave });
+    }
+
+    /// Says who has not decided a task yet, and how they decide. Another activity has no people.
+    pub(super) fn with_people(&self, step: WayStep, id: LocalId) -> WayStep {
+        let (Some(activity), Some(task)) = (self.state.activity(id), self.state.task(id)) else {
+            return step;
+        };
+        let rules = rules_of(self.model, activity);
+        let mut step = WayStep {
+            people: Vec::new(),
+            groups: Vec::new(),
+            stand_ins: Vec::new(),
+            needed: vote::approvals_needed(rules, task),
+            sequential: rules.sequential && task.units.len() > 1,
+            ..step
+        };
+        for item in task.items.values().filter(|it| !matches!(it.state, ItemState::Decided { .. }))
+        {
+            let mut people = item.data.assignee.iter().chain(&item.data.candidate_users);
+            step.people.extend(people.clone().cloned());
+            let absent = item.substituted_from.as_ref();
+            let stand_in = people.find(|it| Some(*it) != absent).cloned();
+            step.stand_ins.extend(stand_in.zip(absent.cloned()));
+            for group in &item.data.candidate_groups {
+                if !step.groups.contains(group) {
+                    step.groups.push(group.clone());
+                }
+            }
+        }
+        let known = step.people.len();
+        step.people.retain(|person| person != NOBODY);
+        if step.people.len() < known {
+            let doubt = "somebody of a group has it who acts before";
+            step.doubt.get_or_insert_with(|| doubt.to_owned());
+        }
+        step
     }
 
     /// The doubt if a gateway read a variable without a value, because it may get one before.
@@ -130,21 +167,29 @@ impl Walk<'_> {
     }
 }
 
-fn with_people<'d>(step: WayStep, data: impl IntoIterator<Item = &'d TaskData>) -> WayStep {
-    let mut step = step;
-    for data in data {
-        step.people.extend(data.assignee.iter().chain(&data.candidate_users).cloned());
-        for group in &data.candidate_groups {
-            if !step.groups.contains(group) {
-                step.groups.push(group.clone());
-            }
+/// What a fact opens or passes: its kind, its branch, its node, and the activity that waits there.
+fn place(event: &Event) -> Option<(WayKind, LocalId, ElementIndex, Option<LocalId>)> {
+    let (kind, branch, element, activity) = match event {
+        Event::Task(TaskEvent::NodePassed(it)) => {
+            return Some((WayKind::Passed, it.branch, it.element, None));
         }
-    }
-    let known = step.people.len();
-    step.people.retain(|person| person != NOBODY);
-    if step.people.len() < known {
-        let doubt = "somebody of a group has it who acts before";
-        step.doubt.get_or_insert_with(|| doubt.to_owned());
-    }
-    step
+        Event::Task(TaskEvent::Opened(it)) => (WayKind::Task, it.branch, it.element, it.task),
+        Event::Job(JobEvent::Created(it))
+            if it.handler.is_none()
+                && it.continues.is_none()
+                && resolver_in(&it.job_type).is_none() =>
+        {
+            (WayKind::Job, it.branch, it.element, it.job)
+        }
+        Event::Wait(WaitEvent::TimerArmed(it)) if it.host.is_none() => {
+            (WayKind::Timer, it.branch, it.element, it.timer)
+        }
+        Event::Wait(WaitEvent::SubscriptionOpened(it)) if it.host.is_none() => {
+            (WayKind::Event, it.branch, it.element, it.subscription)
+        }
+        Event::Wait(WaitEvent::GateOpened(it)) => (WayKind::Event, it.branch, it.element, it.gate),
+        Event::Call(CallEvent::Opened(it)) => (WayKind::Call, it.branch, it.element, it.call),
+        _ => return None,
+    };
+    Some((kind, branch, element, Some(activity)))
 }

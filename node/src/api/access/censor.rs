@@ -16,7 +16,7 @@ use serde_json::Map;
 use super::Call;
 use super::call::broken;
 use crate::api::error::{Answered, ApiError};
-use crate::request::Sight;
+use crate::request::{HIDDEN, Sight};
 
 /// Fields with variables by name. Every other field with JSON is left out as a whole.
 const VARIABLES: [&str; 3] = ["variables_json", "fields_json", "inputs_json"];
@@ -25,7 +25,6 @@ const QUOTES: [&str; 5] = ["message", "problem", "doubt", "auto_skip_failed", "c
 /// Refusals that may do so.
 const QUOTING: [&str; 4] =
     ["SERVICE_FAILED", "PRE_EVENT_FAILED", "NO_ROUTE_MATCHED", "NO_PARTICIPANT"];
-const HIDDEN: &str = "(only administrators see this text)";
 
 type Sights = BTreeMap<Key, Option<Arc<Sight>>>;
 
@@ -153,6 +152,7 @@ fn quoting_fields(message: &DynamicMessage) -> &'static [&'static str] {
     };
     match message.descriptor().name() {
         "WayStop" => &["reason"],
+        "FieldProblem" => &[],
         "ErrorDetail" | "ItemResult" if !QUOTING.contains(&&*text("code")) => &[],
         "TraceEntry"
             if !text("operator").is_empty()

@@ -16,7 +16,7 @@ use crate::api::error::{Answered, ApiError};
 use crate::api::methods::found;
 use crate::api::{Api, check, reply};
 use crate::request::{
-    DefinitionName, Found, LinesOf, Query, Read, ReadAnswer, Search, Shown, Sight,
+    DefinitionName, Found, LinesOf, Preview, Query, Read, ReadAnswer, Search, Shown, Sight,
 };
 
 const INITIATOR: &str = "initiator";
@@ -188,6 +188,10 @@ impl Call {
             }
             Ask::Ahead { instance, tried } => {
                 self.trial(*instance, tried.as_ref().map(|it| &it.variables)).await
+            }
+            // The right to start is enough for a preview, but not for its file.
+            Ask::Deploy { .. } if !self.pass.caller.rights.has_somewhere(Right::Deploy) => {
+                Err(lacks(&self.pass.caller.user, Right::Deploy.name()))
             }
             Ask::Deploy { resources, .. } if !self.may(None) => {
                 Box::pin(self.check_files(resources.clone())).await
@@ -385,12 +389,28 @@ impl Call {
             | Query::Decision { id: key, .. }
             | Query::Evaluate { id: key, .. }
             | Query::Handlers(key) => self.need(Some(&**key).filter(|it| !it.is_empty())),
+            Query::Preview(preview) => self.check_preview(preview),
             Query::Feed(feed) => self.need(feed.definition.as_deref()),
             Query::Search(search) | Query::IncidentGroups(search) if !self.rule.is_for_self => {
                 self.narrow(search).await
             }
             _ => self.check_own_list(query),
         }
+    }
+
+    fn check_preview(&self, preview: &mut Preview) -> Answered<()> {
+        let (key, user) = (Some(preview.key.as_str()), &self.pass.caller.user);
+        self.need(key)?;
+        if preview.file.is_some() && !self.has(Right::Deploy, key) {
+            return Err(lacks(user, &format!("deploy for {}", preview.key)));
+        }
+        preview.respects_forms = !self.sees_all(key);
+        if !preview.respects_forms {
+            return Ok(());
+        }
+        let later = preview.tried.decisions.iter().map(|it| &it.variables);
+        let mut all = later.chain([&preview.tried.variables]);
+        all.try_for_each(|variables| self.check_initiator(variables, INITIATOR, Some(user)))
     }
 
     fn check_own_list(&self, query: &mut Query) -> Answered<()> {

@@ -35,7 +35,7 @@ async fn get_decision(api: Api, request: v1::GetDecisionRequest) -> Answered<v1:
     let id = check::id("decision_id", request.decision_id)?;
     let query = Query::Decision { id, version: version(request.version)? };
     let (position, found) = api.read(query, request.freshness).await?;
-    let Found::Definition(view, xml) = found else { return Err(reply::mismatch()) };
+    let Found::Definition(view, xml, _) = found else { return Err(reply::mismatch()) };
     let (decision, xml) = (Some(convert::decision(view)), xml.unwrap_or_default());
     Ok(v1::GetDecisionReply { decision, xml, position })
 }

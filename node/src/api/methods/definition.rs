@@ -96,10 +96,11 @@ async fn get_definition(
     };
     let query = Query::Definition { which, with_file: true };
     let (position, found) = api.read(query, request.freshness).await?;
-    let Found::Definition(definition, xml) = found else { return Err(reply::mismatch()) };
+    let Found::Definition(definition, xml, form) = found else { return Err(reply::mismatch()) };
     Ok(v1::GetDefinitionReply {
         definition: Some(definition),
         xml: xml.unwrap_or_default(),
+        form,
         position,
     })
 }

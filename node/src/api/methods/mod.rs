@@ -19,6 +19,7 @@ mod job_stream;
 mod lists;
 mod message;
 mod order;
+mod preview;
 mod route;
 mod search;
 mod task;
@@ -167,6 +168,7 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
         message::methods,
         job_stream::methods,
         order::methods,
+        preview::methods,
         route::methods,
         search::methods,
         task::methods,

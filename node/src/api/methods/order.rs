@@ -81,7 +81,7 @@ async fn migrate(api: Api, it: v1::MigrateInstancesRequest) -> Answered<v1::Orde
     let key =
         check::id("definition_key", search.filter.definition_key.clone().unwrap_or_default())?;
     let which = DefinitionName::Key { key, version: version(it.to_version)? };
-    let (_, Found::Definition(target, _)) =
+    let (_, Found::Definition(target, ..)) =
         api.read(Query::Definition { which, with_file: false }, None).await?
     else {
         return Err(reply::mismatch());

@@ -5,13 +5,14 @@
 use std::collections::BTreeSet;
 
 use actors::request::{AnswerBody, Ask};
-use engine::{Graph, GraphNode, Key, NodeState, Tried, Way, WayKind, WayStep};
+use engine::{Graph, GraphNode, Key, NodeState, Tried, Way, WayKind, WayReason, WayStep};
 use proto::v1;
 
 use super::{Answered, Methods, found};
 use crate::api::{Api, check, reply};
 use crate::convert;
 use crate::request::{Found, Query};
+use crate::trace::automatic_word;
 
 pub(super) fn methods(to: &mut Methods) {
     to.method(get_returnable).method(check_route).method(preview_route).method(get_graph);
@@ -56,6 +57,8 @@ async fn preview_route(
         outcome: after.outcome.map(convert::outcome),
         version: ahead.version,
         warnings: reply.warnings.into_iter().map(convert::warning).collect(),
+        variables_json: convert::json::text(std::mem::take(&mut ahead.variables)),
+        problems: convert::form::problems(std::mem::take(&mut ahead.problems)),
         way: Some(way(ahead)),
     })
 }
@@ -90,7 +93,8 @@ async fn look_ahead(api: &Api, instance: Key, tried: Option<Tried>) -> Answered<
     }
 }
 
-fn way(way: Way) -> v1::Way {
+pub(super) fn way(mut way: Way) -> v1::Way {
+    way.steps.sort_by_key(|step| step.round);
     let stop = |stop: engine::WayStop| v1::WayStop { node: stop.node, reason: stop.reason };
     v1::Way {
         steps: way.steps.into_iter().map(step).collect(),
@@ -110,7 +114,15 @@ fn step(step: WayStep) -> v1::WayStep {
         WayKind::Event => v1::WayKind::Event,
         WayKind::Call => v1::WayKind::Call,
     };
+    let reason = |WayReason { line, name, condition }| v1::WayReason { line, name, condition };
+    let stand_in = |(person, absent)| v1::StandIn { person, absent };
     v1::WayStep {
+        because: step.because.into_iter().map(reason).collect(),
+        stand_ins: step.stand_ins.into_iter().map(stand_in).collect(),
+        needed: step.needed,
+        sequential: step.sequential,
+        round: step.round,
+        passed_by: step.passed_by.map(|why| automatic_word(&why).to_owned()),
         node: step.node,
         name: step.name,
         visit: step.visit,

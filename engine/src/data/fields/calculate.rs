@@ -1,0 +1,151 @@
+//! Calculates fields. They follow from the entered fields alone, and they are stored with the same fact
+//! that changes one of those. So they are true after every fact.
+//!
+//! A calculation never stops an instance. What can't be calculated is null.
+
+use std::sync::Arc;
+
+use bpmn::{Expression, FormField};
+use expr::{Fuel, Value};
+
+use super::types::{self, ROWS_MAX};
+use crate::command::Variables;
+use crate::ctx::Ctx;
+use crate::instance::{Holder, Instance};
+use crate::key::Millis;
+use crate::limits::Limits;
+use crate::model::Model;
+
+/// Evaluates the expressions of a form. They share one fuel, however many rows there are.
+pub(super) struct Evaluator<'a> {
+    model: &'a Model,
+    limits: &'a Limits,
+    fuel: Fuel,
+    /// Only checks know the time.
+    now: Option<Millis>,
+}
+
+/// What an expression sees: the columns of its row, then the fields.
+struct Seen<'a> {
+    values: &'a Variables,
+    row: Option<(&'a FormField, &'a Value)>,
+    now: Option<Millis>,
+}
+
+impl expr::Scope for Seen<'_> {
+    fn get(&self, name: &str) -> Option<Value> {
+        let row = self.row.filter(|(table, _)| table.columns.iter().any(|it| it.name == name));
+        row.map(|(_, row)| types::member(row, name)).or_else(|| self.values.get(name)).cloned()
+    }
+
+    fn now_millis(&self) -> Option<i64> {
+        i64::try_from(self.now?.0).ok()
+    }
+}
+
+impl<'a> Evaluator<'a> {
+    pub(super) fn new(model: &'a Model, limits: &'a Limits, now: Option<Millis>) -> Self {
+        Self { model, limits, fuel: Fuel::new(&limits.decision), now }
+    }
+
+    /// The value of an expression. None if it is beyond the limits.
+    pub(super) fn value(
+        &self,
+        expression: &Expression,
+        values: &Variables,
+        row: Option<(&FormField, &Value)>,
+    ) -> Option<Value> {
+        let (program, seen) = (self.model.program(expression), Seen { values, row, now: self.now });
+        expr::evaluate_with(program, &seen, &self.limits.expr, &self.fuel).ok()
+    }
+}
+
+/// The value of every field: from the first of these that has it, or else null.
+pub(super) fn values_of(model: &Model, layers: &[&Variables]) -> Variables {
+    let value = |name: &str| layers.iter().find_map(|it| it.get(name)).cloned().unwrap_or_default();
+    model.definition().form.iter().map(|it| (it.name.as_str().into(), value(&it.name))).collect()
+}
+
+/// Calculates within the values of all fields. Returns the first field that is beyond the limits.
+pub(super) fn calculate(model: &Model, limits: &Limits, values: &mut Variables) -> Option<usize> {
+    let (fields, evaluator) = (&model.definition().form, Evaluator::new(model, limits, None));
+    let (mut failed, mut bytes) = (None, 0);
+    // What somebody has sent for a calculated column must not go into any result.
+    for is_clearing in [true, false] {
+        for &(at, column) in &model.form().order {
+            let field = &fields[at];
+            let mut result = |of: &FormField, row: Option<&Value>| {
+                let Some(expression) = of.calculate.as_ref().filter(|_| !is_clearing) else {
+                    return Value::Null;
+                };
+                let found = evaluator.value(expression, values, row.map(|row| (field, row)));
+                let found = found.map(|it| types::of_result(of, it));
+                bytes += found.as_ref().map_or(0, Value::size_bytes);
+                found.filter(|_| bytes <= limits.variable_bytes_max).unwrap_or_else(|| {
+                    failed.get_or_insert(at);
+                    Value::Null
+                })
+            };
+            let value = match (column.map(|it| &field.columns[it]), &values[field.name.as_str()]) {
+                (None, _) => result(field, None),
+                (Some(column), Value::List(rows)) if rows.len() <= ROWS_MAX => {
+                    let rows =
+                        rows.iter().map(|row| with(row, &column.name, result(column, Some(row))));
+                    Value::List(Arc::new(rows.collect()))
+                }
+                (Some(_), _) => continue,
+            };
+            values.insert(field.name.as_str().into(), value);
+        }
+    }
+    failed
+}
+
+/// A row with another value in one cell.
+pub(super) fn with(row: &Value, column: &str, value: Value) -> Value {
+    let mut row = row.clone();
+    if let Value::Context(cells) = &mut row {
+        Arc::make_mut(cells).insert(column.into(), value);
+    }
+    row
+}
+
+/// Adds to `set` the calculated values that change when it is written over `held`. A calculated value
+/// in `set` itself is replaced.
+pub fn add_calculated(model: &Model, limits: &Limits, held: &Variables, set: &mut Variables) {
+    if model.form().order.is_empty() {
+        return;
+    }
+    let mut values = values_of(model, &[set, held]);
+    calculate(model, limits, &mut values);
+    for (at, column) in &model.form().order {
+        let name = model.definition().form[*at].name.as_str();
+        let Some((name, value)) = values.remove_entry(name) else { continue };
+        let is_no_table = column.is_some() && value == Value::Null;
+        if !is_no_table && (set.contains_key(&name) || held.get(&name) != Some(&value)) {
+            set.insert(name, value);
+        }
+    }
+}
+
+/// Does the same for variables that are about to be written into the process.
+pub(crate) fn follow(ctx: &Ctx<'_>, set: &mut Variables) {
+    let model = ctx.model;
+    if !model.form().order.is_empty() && set.keys().any(|name| model.field(name).is_some()) {
+        add_calculated(
+            model,
+            ctx.limits,
+            &ctx.state().region(Instance::ROOT_REGION).variables,
+            set,
+        );
+    }
+}
+
+/// Calculates all fields anew: at the start, and when the form is another one.
+pub(crate) fn renew(ctx: &mut Ctx<'_>) {
+    let (held, mut set) = (&ctx.state().region(Instance::ROOT_REGION).variables, Variables::new());
+    add_calculated(ctx.model, ctx.limits, held, &mut set);
+    if !set.is_empty() {
+        ctx.write(None, Holder::Region(Instance::ROOT_REGION), set);
+    }
+}

@@ -1,0 +1,273 @@
+//! Finds everything that is wrong with the values that somebody has entered.
+//!
+//! After the start it looks only at what changes. So an old value never blocks a person.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use bpmn::{FieldType, FormField};
+use expr::Value;
+
+use super::FieldProblem;
+use super::calculate::{Evaluator, calculate, values_of, with};
+use super::types::{self, is_empty, items, member};
+use crate::command::Variables;
+use crate::data::evaluate::INITIATOR;
+use crate::directory::Directory;
+use crate::key::Millis;
+use crate::library::Library;
+use crate::limits::Limits;
+use crate::model::Model;
+
+/// Most problems that are told at once.
+const PROBLEMS_MAX: usize = 100;
+/// The rule of a field without a value.
+pub(super) const REQUIRED: &str = "required";
+
+/// Why values are sent. This decides which rules hold.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Occasion {
+    /// An instance starts: all rules hold for all fields.
+    Start,
+    /// All rules hold for what changes.
+    Change,
+    /// The same, but nothing is required.
+    Reject,
+    /// Only the types hold.
+    Types,
+}
+
+impl Occasion {
+    /// The occasion of a decision.
+    pub(crate) fn of(decision: Option<&str>) -> Self {
+        if decision == Some(crate::REJECT) { Self::Reject } else { Self::Change }
+    }
+}
+
+/// What values are judged by.
+pub(crate) struct Examiner<'a> {
+    pub(crate) model: &'a Model,
+    pub(crate) library: &'a dyn Library,
+    pub(crate) limits: &'a Limits,
+    pub(crate) now: Millis,
+    pub(crate) initiator: Option<&'a str>,
+    pub(crate) occasion: Occasion,
+    /// True for a field whose stored value the sender must not learn.
+    pub(crate) is_secret: &'a dyn Fn(&str) -> bool,
+}
+
+/// A field, with the row and the column if it is about a cell.
+type Cell = (usize, Option<(usize, usize)>);
+
+/// What is wrong, and the values without the wrong ones.
+pub(crate) struct Examined {
+    pub(crate) problems: Vec<FieldProblem>,
+    pub(crate) sound: Variables,
+}
+
+/// One examination.
+struct Findings<'a> {
+    by: &'a Examiner<'a>,
+    fields: &'a [FormField],
+    told: BTreeSet<Cell>,
+    found: Examined,
+}
+
+/// The values of all fields before and after.
+struct Change<'a> {
+    old: &'a Variables,
+    new: &'a Variables,
+    directory: Arc<Directory>,
+    checks: Evaluator<'a>,
+}
+
+impl Examiner<'_> {
+    /// Examines values that are about to be written over those that are held.
+    pub(crate) fn examine(&self, held: &Variables, sent: &Variables) -> Examined {
+        let (model, fields) = (self.model, &self.model.definition().form[..]);
+        let found = Examined { problems: Vec::new(), sound: sent.clone() };
+        let mut findings = Findings { by: self, fields, told: BTreeSet::new(), found };
+        findings.types(held, sent);
+        if self.occasion == Occasion::Types || fields.is_empty() {
+            return findings.found;
+        }
+        let old = values_of(model, &[held]);
+        let mut new = values_of(model, &[&findings.found.sound, held]);
+        let failed = calculate(model, self.limits, &mut new);
+        if let Some(field) = failed.filter(|_| new != old) {
+            findings.tell(
+                (field, None),
+                "calculated",
+                "It is too large to be calculated".to_owned(),
+            );
+        }
+        // A result from mistyped values would differ for that reason alone.
+        if findings.told.is_empty() {
+            findings.results(sent, &new);
+        }
+        new.insert(INITIATOR.into(), self.initiator.map_or(Value::Null, Value::from));
+        let checks = Evaluator::new(model, self.limits, Some(self.now));
+        let change = Change { old: &old, new: &new, directory: self.library.directory(), checks };
+        (0..fields.len()).for_each(|field| findings.rules(&change, field));
+        findings.found
+    }
+}
+
+impl Findings<'_> {
+    /// True if a rule that reads this field would tell the sender something that the sender has not sent.
+    fn is_secret(&self, name: &str) -> bool {
+        let is_entered = || self.by.model.field(name).is_some_and(|it| it.calculate.is_none());
+        !(self.found.sound.contains_key(name) && is_entered()) && (self.by.is_secret)(name)
+    }
+
+    /// Notes the first problem of a field or cell, and takes its value out.
+    fn tell(&mut self, (at, cell): Cell, rule: &str, message: String) {
+        let field = &self.fields[at];
+        let is_told = self.found.problems.len() < PROBLEMS_MAX && !self.is_secret(&field.name);
+        let (name, sound) = (field.name.as_str(), &mut self.found.sound);
+        if !self.told.insert((at, cell)) {
+            return;
+        }
+        match (cell, sound.get_mut(name)) {
+            _ if rule == REQUIRED => {}
+            (Some((row, column)), Some(Value::List(rows))) => {
+                let row = &mut Arc::make_mut(rows)[row];
+                *row = with(row, &field.columns[column].name, Value::Null);
+            }
+            (Some(_), _) => {}
+            (None, _) => drop(sound.remove(name)),
+        }
+        if is_told {
+            let field = match cell {
+                Some((row, column)) => format!("{name}.{row}.{}", field.columns[column].name),
+                None => name.to_owned(),
+            };
+            self.found.problems.push(FieldProblem { field, rule: rule.to_owned(), message });
+        }
+    }
+
+    fn types(&mut self, held: &Variables, sent: &Variables) {
+        let enter = |field| format!("Enter {}", types::expected(field));
+        for (at, field) in self.fields.iter().enumerate().filter(|(_, it)| it.calculate.is_none()) {
+            let name = field.name.as_str();
+            let Some(value) = sent.get(name).filter(|it| held.get(name) != Some(it)) else {
+                continue;
+            };
+            if !types::fits(field, value) {
+                self.tell((at, None), "type", enter(field));
+                continue;
+            }
+            for (row, column) in types::wrong_cells(field, value) {
+                self.tell((at, Some((row, column))), "type", enter(&field.columns[column]));
+            }
+        }
+    }
+
+    /// Compares what was sent for calculated fields and columns with the results.
+    fn results(&mut self, sent: &Variables, new: &Variables) {
+        let differs = |sent: &Value, result: &Value| *sent != Value::Null && sent != result;
+        for &(at, column) in &self.by.model.form().order {
+            let name = self.fields[at].name.as_str();
+            let Some(value) = sent.get(name).filter(|_| !self.is_secret(name)) else { continue };
+            let wrong: Vec<_> = match column {
+                None => Vec::from_iter(differs(value, &new[name]).then_some(None)),
+                Some(column) => {
+                    let cell = |row| member(row, &self.fields[at].columns[column].name);
+                    let rows = items(value).iter().zip(items(&new[name])).enumerate();
+                    let rows = rows.filter(|(_, (sent, result))| differs(cell(sent), cell(result)));
+                    rows.map(|(row, _)| Some((row, column))).collect()
+                }
+            };
+            for cell in wrong {
+                self.tell((at, cell), "calculated", "It is calculated; leave it out".to_owned());
+            }
+        }
+    }
+
+    /// Applies the rules of a field and of its columns.
+    fn rules(&mut self, change: &Change<'_>, at: usize) {
+        let (field, is_start) = (&self.fields[at], self.by.occasion == Occasion::Start);
+        let (old, new) = (&change.old[field.name.as_str()], &change.new[field.name.as_str()]);
+        if is_start && field.later && is_empty(new) {
+            return;
+        }
+        if types::fits(field, new) && !field.columns.is_empty() {
+            for (number, row) in items(new).iter().enumerate() {
+                let is_new = old != new && !items(old).contains(row);
+                for (column, of) in field.columns.iter().enumerate() {
+                    let cell = (at, Some((number, column)));
+                    self.judge(
+                        change,
+                        (cell, of),
+                        member(row, &of.name),
+                        is_new,
+                        Some((field, row)),
+                    );
+                }
+            }
+        }
+        self.judge(change, ((at, None), field), new, is_start || old != new, None);
+    }
+
+    /// Applies the rules of one field or cell.
+    fn judge(
+        &mut self,
+        change: &Change<'_>,
+        (cell, field): (Cell, &FormField),
+        value: &Value,
+        is_new: bool,
+        row: Option<(&FormField, &Value)>,
+    ) {
+        if is_new && field.required && is_empty(value) && self.by.occasion != Occasion::Reject {
+            return self.tell(cell, REQUIRED, "Enter a value".to_owned());
+        }
+        if let Some(message) = unknown(field, value, &change.directory).filter(|_| is_new) {
+            return self.tell(cell, "option", message.to_owned());
+        }
+        let Some(check) = &field.check else { return };
+        let is_column =
+            |name: &str| row.is_some_and(|it| it.0.columns.iter().any(|it| it.name == name));
+        let names = self.by.model.program(check).names().iter().map(|it| &**it);
+        let (columns, fields): (Vec<&str>, Vec<&str>) = names.partition(|it| is_column(it));
+        let fields = || fields.iter().filter(|it| change.old.contains_key(**it));
+        let is_touched = is_new || fields().any(|it| change.old[*it] != change.new[*it]);
+        let is_secret = |name: &str| self.is_secret(name);
+        if !is_touched || is_secret(&self.fields[cell.0].name) || fields().any(|it| is_secret(it)) {
+            return;
+        }
+        let cells = columns.iter().filter_map(|name| Some(member(row?.1, name)));
+        let mut read = fields().map(|it| &change.new[*it]).chain(cells).chain([value]);
+        let holds = match change.checks.value(check, change.new, row) {
+            Some(Value::Bool(holds)) => holds,
+            // It can't be judged before everything that it reads is filled in.
+            Some(_) => read.any(is_empty),
+            None => false,
+        };
+        if !holds {
+            let message = field.message.clone();
+            self.tell(
+                cell,
+                "check",
+                message.unwrap_or_else(|| format!("This must hold: {}", check.source)),
+            );
+        }
+    }
+}
+
+/// Why a value is nothing that can be chosen. Without a directory, every id can.
+fn unknown(field: &FormField, value: &Value, directory: &Directory) -> Option<&'static str> {
+    let all =
+        |is_known: &dyn Fn(&str) -> bool| items(value).iter().all(|it| is_known(&it.to_text()));
+    let Directory { people, departments, .. } = directory;
+    let is_person = |id: &str| people.get(id).is_some_and(|it| !it.disabled);
+    if field.kind == FieldType::People && !people.is_empty() && !all(&is_person) {
+        return Some("Choose somebody who is in the directory and has not left");
+    }
+    if field.kind == FieldType::Department
+        && !departments.is_empty()
+        && !all(&|id| departments.contains_key(id))
+    {
+        return Some("Choose a department of the directory");
+    }
+    (!types::is_offered(field, value)).then_some("Choose one of the options")
+}

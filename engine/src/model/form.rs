@@ -1,0 +1,247 @@
+//! Makes a form ready: the order of its calculations, its defaults, and what only parsed expressions
+//! can show to be wrong.
+
+use std::collections::BTreeSet;
+
+use bpmn::{ElementKind, Expression, FieldAccess, FieldType, FormField, SourcePosition};
+use expr::Value;
+
+use super::{Model, ModelProblem};
+use crate::command::Variables;
+use crate::data::evaluate::INITIATOR;
+use crate::data::fields::types;
+
+/// Rule: an expression of a form reads something that is no field.
+const NAME_UNKNOWN: &str = "form-reads-unknown";
+/// Rule: calculations need each other.
+const CIRCLE: &str = "form-circle";
+/// Rule: a default is no value of its field.
+const DEFAULT_INVALID: &str = "form-default-invalid";
+/// Rule: a check would tell a person about a hidden field.
+const CHECK_HIDDEN: &str = "form-check-hidden";
+
+/// The rules of forms. All are errors.
+pub(super) const RULES: [&str; 4] = [NAME_UNKNOWN, CIRCLE, DEFAULT_INVALID, CHECK_HIDDEN];
+
+/// A field, or a column of it, by their indexes.
+pub(crate) type Slot = (usize, Option<usize>);
+
+/// What the engine knows of a form beside its fields.
+#[derive(Debug, Default)]
+pub(crate) struct ReadyForm {
+    /// The calculated fields and columns. Each stands behind those that it reads.
+    pub(crate) order: Vec<Slot>,
+    /// The values that a start gets if it gives none.
+    pub(crate) defaults: Variables,
+    /// For each field, the entered fields that its value follows from. An entered field is among its own.
+    sources: Vec<BTreeSet<usize>>,
+}
+
+impl ReadyForm {
+    pub(super) fn of(model: &Model) -> Result<Self, Vec<ModelProblem>> {
+        let fields = &model.definition.form;
+        let mut checker = Checker { model, fields, problems: Vec::new() };
+        if fields.is_empty() {
+            return Ok(Self::default());
+        }
+        slots(fields).for_each(|slot| checker.names(slot));
+        let order = checker.order();
+        let entered = |(at, field): (usize, &FormField)| field.calculate.is_none().then_some(at);
+        let own = fields.iter().enumerate().map(|it| BTreeSet::from_iter(entered(it)));
+        let mut sources: Vec<_> = own.collect();
+        for slot in &order {
+            let read = checker.fields_read(*slot, at(fields, *slot).calculate.as_ref());
+            let more: Vec<usize> = read.iter().flat_map(|it| &sources[*it]).copied().collect();
+            sources[slot.0].extend(more);
+        }
+        slots(fields).for_each(|slot| checker.hidden(slot, &sources));
+        let defaults = fields.iter().filter_map(|field| checker.default(field)).collect();
+        match checker.problems {
+            none if none.is_empty() => Ok(Self { order, defaults, sources }),
+            problems => Err(problems),
+        }
+    }
+}
+
+/// All fields and columns.
+fn slots(fields: &[FormField]) -> impl Iterator<Item = Slot> {
+    fields.iter().enumerate().flat_map(|(at, field)| {
+        let columns = (0..field.columns.len()).map(Some);
+        std::iter::once(None).chain(columns).map(move |column| (at, column))
+    })
+}
+
+/// The field or column of a slot.
+fn at(fields: &[FormField], (field, column): Slot) -> &FormField {
+    column.map_or(&fields[field], |column| &fields[field].columns[column])
+}
+
+struct Checker<'a> {
+    model: &'a Model,
+    fields: &'a [FormField],
+    problems: Vec<ModelProblem>,
+}
+
+impl Checker<'_> {
+    fn report(
+        &mut self,
+        rule: &'static str,
+        position: SourcePosition,
+        message: String,
+        hint: &str,
+    ) {
+        let (element, hint) = (Some(self.model.definition.key.clone()), hint.to_owned());
+        self.problems.push(ModelProblem { rule, element, position, message, hint });
+    }
+
+    /// What a name means in an expression of a slot. A column of its row comes first.
+    fn meant(&self, (field, column): Slot, name: &str) -> Option<Slot> {
+        let find = |among: &[FormField]| among.iter().position(|it| it.name == name);
+        let sibling = column.and_then(|_| find(&self.fields[field].columns));
+        sibling.map(|it| (field, Some(it))).or_else(|| Some((find(self.fields)?, None)))
+    }
+
+    fn read(&self, slot: Slot, expression: Option<&Expression>) -> Vec<Slot> {
+        let names = expression.into_iter().flat_map(|it| self.model.program(it).names());
+        names.filter_map(|name| self.meant(slot, name)).collect()
+    }
+
+    fn fields_read(&self, slot: Slot, expression: Option<&Expression>) -> BTreeSet<usize> {
+        self.read(slot, expression).into_iter().map(|(field, _)| field).collect()
+    }
+
+    /// Reports names that are no fields. A filter also reads the members of what it filters.
+    fn names(&mut self, slot: Slot) {
+        let field = at(self.fields, slot);
+        for (expression, is_check) in [(&field.calculate, false), (&field.check, true)] {
+            let Some(expression) = expression else { continue };
+            let read = self.read(slot, Some(expression));
+            let is_member = |name: &str| {
+                read.iter().map(|it| at(self.fields, *it)).any(|it| {
+                    it.columns.iter().any(|column| column.name == name)
+                        || (it.kind == FieldType::Files && types::OF_FILE.contains(&name))
+                })
+            };
+            let is_known = |name: &str| {
+                self.meant(slot, name).is_some()
+                    || is_member(name)
+                    || (name == "item" && expression.source.contains('['))
+                    || (name == INITIATOR && is_check)
+            };
+            let mut names = self.model.program(expression).names().iter().map(|it| &**it);
+            let tight = expression.source.replace(' ', "");
+            let clock = ["now()", "today()"].into_iter().find(|it| !is_check && tight.contains(it));
+            if let Some(name) = names.find(|name| !is_known(name)).or(clock) {
+                let message =
+                    format!("an expression of {} reads {name}, which is no field", field.name);
+                let hint = "Name a field, or a column of the same row. A value that comes from the \
+                            process needs a field with later=\"true\".";
+                self.report(NAME_UNKNOWN, expression.position, message, hint);
+            }
+        }
+    }
+
+    /// What must be calculated before a slot. Of a table, these are the columns that it names.
+    fn needs(&self, slot: Slot) -> Vec<Slot> {
+        let calculate = at(self.fields, slot).calculate.as_ref();
+        let words = calculate.iter().flat_map(|it| {
+            it.source.split(|letter: char| !letter.is_alphanumeric() && letter != '_')
+        });
+        let words: BTreeSet<&str> = words.collect();
+        let mut needs = self.read(slot, calculate);
+        for (field, _) in needs.clone().into_iter().filter(|(_, column)| column.is_none()) {
+            let columns = self.fields[field].columns.iter().enumerate();
+            let named = columns.filter(|(_, it)| words.contains(it.name.as_str()));
+            needs.extend(named.map(|(column, _)| (field, Some(column))));
+        }
+        needs.retain(|it| at(self.fields, *it).calculate.is_some());
+        needs
+    }
+
+    fn order(&mut self) -> Vec<Slot> {
+        let calculated = slots(self.fields).filter(|it| at(self.fields, *it).calculate.is_some());
+        let mut open: Vec<_> = calculated.map(|it| (it, self.needs(it))).collect();
+        let (mut order, mut done) = (Vec::new(), BTreeSet::new());
+        while let Some(next) = open.iter().position(|it| it.1.iter().all(|it| done.contains(it))) {
+            let (slot, _) = open.remove(next);
+            order.push(slot);
+            done.insert(slot);
+        }
+        if let Some((first, _)) = open.first() {
+            let names = Vec::from_iter(open.iter().map(|it| at(self.fields, it.0).name.as_str()));
+            let message =
+                format!("a circle of calculations leaves no value for {}", names.join(", "));
+            let hint = "Let people enter one of the fields, or calculate it from others.";
+            self.report(CIRCLE, at(self.fields, *first).position, message, hint);
+        }
+        order
+    }
+
+    /// Reports a check that a person could fail because of a hidden value. Guesses would show that value.
+    fn hidden(&mut self, slot: Slot, sources: &[BTreeSet<usize>]) {
+        let Some(check) = &at(self.fields, slot).check else { return };
+        let mut read = self.fields_read(slot, Some(check));
+        read.insert(slot.0);
+        let inputs: BTreeSet<usize> = read.iter().flat_map(|it| &sources[*it]).copied().collect();
+        let name = |field: &usize| self.fields[*field].name.as_str();
+        let found = self.model.definition.elements.iter().find_map(|element| {
+            let ElementKind::UserTask(task) = &element.kind else { return None };
+            let access = |name: &str| task.fields().access(name);
+            let hidden = read.iter().map(name).find(|it| access(it) == FieldAccess::Hidden)?;
+            let writes =
+                |it: &&str| matches!(access(it), FieldAccess::Write | FieldAccess::Required);
+            Some((&element.id, hidden, inputs.iter().map(name).find(writes)?))
+        });
+        if let Some((node, hidden, written)) = found {
+            let message = format!(
+                "this check would tell the holder of {node} about the hidden field {hidden}, \
+                 because the holder can change {written}"
+            );
+            let hint = format!("At {node}, show {hidden} or give {written} the access read.");
+            self.report(CHECK_HIDDEN, check.position, message, &hint);
+        }
+    }
+
+    fn default(&mut self, field: &FormField) -> Option<(std::sync::Arc<str>, Value)> {
+        let json = field.default.as_ref()?;
+        match Value::parse_json(json).ok().filter(|it| types::takes(field, it)) {
+            Some(value) => Some((field.name.as_str().into(), value)),
+            None => {
+                let message = format!("the default of {} is no value of that field", field.name);
+                let hint = format!("Write {}.", types::expected(field));
+                self.report(DEFAULT_INVALID, field.position, message, &hint);
+                None
+            }
+        }
+    }
+}
+
+impl Model {
+    /// The form, made ready.
+    pub(crate) fn form(&self) -> &ReadyForm {
+        &self.form
+    }
+
+    /// The field of the form with this name.
+    pub(crate) fn field(&self, name: &str) -> Option<&FormField> {
+        self.definition.form.iter().find(|it| it.name == name)
+    }
+
+    /// True if some node hides this variable.
+    pub(crate) fn hides(&self, name: &str) -> bool {
+        self.definition.elements.iter().any(|it| {
+            matches!(&it.kind, ElementKind::UserTask(task) if task.fields().access(name) == FieldAccess::Hidden)
+        })
+    }
+
+    /// True if a variable that was set together with these tells nothing beyond what was entered with them.
+    /// A calculated field may follow from other fields, and so may a table with a calculated column.
+    #[must_use]
+    pub fn follows_from(&self, name: &str, set: &Variables) -> bool {
+        let (fields, sources) = (&self.definition.form, &self.form.sources);
+        let is_entered =
+            |it: &usize| sources[*it].len() == 1 && set.contains_key(&*fields[*it].name);
+        let field = fields.iter().position(|it| it.name == name);
+        field.is_none_or(|field| sources[field].iter().all(is_entered))
+    }
+}
