@@ -56,6 +56,9 @@ const ANSWERS: [(&str, &[&str]); 12] = [
     ("Do you agree?", &["yes"]),
 ];
 
+/// Goes into the number that picks the next command. With it, every walk leaves the cycles of these models.
+const CHOICE: usize = 8;
+
 /// What the start forms ask for.
 const STARTS: [&str; 6] = [
     "amount=900",
@@ -145,7 +148,7 @@ fn walk(model: &Arc<Model>, number: usize) -> String {
             let is_timer = matches!(choice.command, Command::FireTimer { .. });
             choice.is_progress || (is_timer && number % 2 == 1)
         });
-        let choice = possible[mixed(number, step, ANSWERS.len()) % possible.len()].clone();
+        let choice = possible[mixed(number, step, CHOICE) % possible.len()].clone();
         if let Command::FireTimer { due, .. } | Command::ReleaseJob { due, .. } = &choice.command {
             driver.now = driver.now.max(*due);
         }

@@ -10,7 +10,6 @@ use std::collections::BTreeSet;
 use roxmltree::Node;
 use serde_json::Value as Json;
 
-use crate::activity::approval::{flag, repeated};
 use crate::definition::{Expression, ExpressionLanguage, FieldOption, FieldType, FormField};
 use crate::dialect::{At, Context, Spot, all_extensions, attribute, elements, shown};
 use crate::rules;
@@ -71,7 +70,8 @@ pub(crate) fn read<'a>(context: &mut Context<'a>, (process, spot): At<'a>) -> Ve
         if node.tag_name().name() != "fields" {
             misplaced(context, (node, spot));
         } else if form.is_some() {
-            repeated(context, here, "fields");
+            let (message, hint) = ("The element fields is here twice.", "Put all fields into one.");
+            context.report(rules::ELEMENT_REPEATED, here, message, hint);
         } else {
             check_attributes(context, (node, here), &[]);
             let fields = fields(context, (node, here), false);
@@ -157,9 +157,9 @@ fn field<'a>(context: &mut Context<'a>, at: At<'a>, in_table: bool) -> FormField
         kind: kind.unwrap_or_default(),
         section: text("section"),
         help: text("help"),
-        multiple: flag(context, at, "multiple", false),
-        required: flag(context, at, "required", false),
-        later: flag(context, at, "later", false),
+        multiple: flag(context, at, "multiple"),
+        required: flag(context, at, "required"),
+        later: flag(context, at, "later"),
         currency: text("currency"),
         calculate: feel(context, at, "calculate"),
         check: feel(context, at, "check"),
@@ -184,6 +184,10 @@ fn field<'a>(context: &mut Context<'a>, at: At<'a>, in_table: bool) -> FormField
         context.report(rules::FORM_NOT_OBEYED, spot.at(found.position), message, hint);
     }
     field
+}
+
+fn flag<'a>(context: &mut Context<'a>, (node, spot): At<'a>, name: &str) -> bool {
+    context.boolean(spot, name, attribute(node, name), false)
 }
 
 fn kind<'a>(context: &mut Context<'a>, (node, spot): At<'a>, in_table: bool) -> Option<FieldType> {

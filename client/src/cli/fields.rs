@@ -237,9 +237,6 @@ fn argument(entry: &Entry, field: &Field, places: &[String]) -> Arg {
     }
     match field.name.as_str() {
         "business_key" if !has_place => arg = arg.short('k'),
-        "variables" if entry.flags.iter().any(|(_, own)| *own == field.flag) => {
-            return arg.value_name("NAME=VALUE").action(ArgAction::Append);
-        }
         "variables" => return variables(arg),
         "request_id" => arg = arg.value_parser(value_parser!(Uuid)),
         "page_size" => {
@@ -300,6 +297,10 @@ fn argument(entry: &Entry, field: &Field, places: &[String]) -> Arg {
 }
 
 fn variables(arg: Arg) -> Arg {
+    // The table gives a second set of variables a flag of its own.
+    if arg.get_id() != "variables" {
+        return arg.value_name("NAME=VALUE").action(ArgAction::Append);
+    }
     let how = "A variable, as NAME=VALUE: the value is JSON, or else taken as a text; NAME=@FILE reads the \
         JSON from a file, and @FILE alone reads an object with several variables";
     arg.long("variable").short('v').value_name("NAME=VALUE").action(ArgAction::Append).help(how)

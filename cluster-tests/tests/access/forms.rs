@@ -33,11 +33,10 @@ fn problems_previews_and_calculations_keep_a_hidden_field_hidden() {
             json!({"instance_key": instance, "node": node, "variables": variables}),
         )
     };
-    complete(&bob, "b", json!({"budget": 70_707})).unwrap();
+    let task = complete(&bob, "b", json!({"budget": 70_707})).unwrap()["opened_keys"][0].take();
     let refusal = complete(&ann, "a", json!({"note": "too long"})).unwrap_err();
     assert_eq!(refusal.problems[0].message, "Shorter");
-    let back = json!({"instance_key": instance, "node": "a", "to": "initiator"});
-    ann.good("ReturnTask", back);
+    ann.good("ReturnTask", json!({"task_key": task, "to": "initiator"}));
     complete(&ines, "start", json!({"amount": 7})).unwrap();
     let guess = json!({"instance_key": instance, "node": "b", "variables": {"amount": 80_000}});
     let guessed = ines.good("PreviewRoute", guess);

@@ -122,10 +122,9 @@ fn a_calculated_field_follows_its_inputs_into_gateways_and_titles() {
     assert_eq!(preview["way"]["steps"][0]["because"][0]["condition"], "amount > 100");
     more["amount"] = json!(200);
     good(complete(more));
-    assert_eq!(
-        (case.open(), &case.item("n3", "carl")["title"]),
-        (vec!["n3:carl".into()], &json!("200"))
-    );
+    assert_eq!(case.open(), ["n3:carl"]);
+    let found = &good(get("/v1/instances?definition_key=form-follows"))["instances"][0];
+    assert_eq!((&found["title"], &found["fields"]["amount"]), (&json!("200"), &json!(200)));
     let warned = good(set(&case, pens(1)));
     assert_eq!(each(&warned["warnings"], "code"), ["ROUTE_DIVERGENCE"]);
 }
@@ -185,7 +184,7 @@ fn a_calculated_field_is_true_after_a_return_and_after_a_migration() {
     good(case.back("n2", "bob", "n1"));
     assert_eq!(case.variables(), json!({ "a": 2, "b": 5, "both": 7 }));
     good(deploy(&draft(&SUM.replace('+', "*"))));
-    let order = json!({ "operator": operator("root"), "reason": "new", "definition_key": "form-back", "to_version": 2 });
+    let order = json!({ "operator": operator("root"), "reason": "new", "definition_key": "form-back", "version": 1 });
     good(post("/v1/orders/migrate", &order));
     wait_for("the new calculation", || (case.variables()["both"] == 10).then_some(()));
 }
@@ -253,7 +252,7 @@ fn a_preview_tells_the_way_of_a_form_that_is_not_complete() {
     let draft = with_form("form-preview", PURCHASE, "")
         .parallel("fork")
         .node(&people("skipped", "eve", r#"autoSkip="= true""#, ""))
-        .node(&people("vote", "ann, bob, carl", r#"mode="vote" passAt="2" sequential="true""#, ""))
+        .node(&people("vote", "ann, bob, carl", r#"mode="vote" passAt="2" order="sequential""#, ""))
         .user("law", "lawyers")
         .parallel("join")
         .choice("x", "done")

@@ -1,6 +1,7 @@
 //! Tries a start out. Nothing is kept.
 
 use actors::Deployed;
+use actors::ports::Clock;
 use bpmn::ElementIndex;
 use engine::{DefinitionRef, Limits, fields_of};
 

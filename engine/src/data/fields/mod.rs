@@ -59,7 +59,7 @@ pub(crate) fn check_work(
     let is_secret = |name: &str| match ctx.element(element).kind {
         ElementKind::UserTask(_) => fields_of(model, element).access(name) == FieldAccess::Hidden,
         // The initiator submits again, and must not learn what others have filled in.
-        _ => model.field(name).is_some_and(|it| it.later) && model.hides(name),
+        _ => model.comes_later(name) && model.hides(name),
     };
     let examiner = Examiner { is_secret: &is_secret, ..examiner(ctx, occasion) };
     check(&examiner, &ctx.state().variables_seen(activity.branch), variables)

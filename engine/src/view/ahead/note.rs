@@ -187,8 +187,10 @@ fn place(event: &Event) -> Option<(WayKind, LocalId, ElementIndex, Option<LocalI
         Event::Wait(WaitEvent::SubscriptionOpened(it)) if it.host.is_none() => {
             (WayKind::Event, it.branch, it.element, it.subscription)
         }
-        Event::Wait(WaitEvent::GateOpened(it)) => (WayKind::Event, it.branch, it.element, it.gate),
-        Event::Call(CallEvent::Opened(it)) => (WayKind::Call, it.branch, it.element, it.call),
+        Event::Wait(WaitEvent::GateOpened(it)) => {
+            (WayKind::Event, it.branch, it.element, it.activity)
+        }
+        Event::Call(CallEvent::Opened(it)) => (WayKind::Call, it.branch, it.element, it.activity),
         _ => return None,
     };
     Some((kind, branch, element, Some(activity)))

@@ -31,7 +31,7 @@ impl Reading<'_> {
         };
         let newest = definitions::resolve(self.reader, key, None)?;
         if let Some(version) = search.filter.version {
-            definitions::one(self.reader, &DefinitionRef { version, ..newest.clone() }, false)?;
+            definitions::row(self.reader, &DefinitionRef { version, ..newest.clone() })?;
         }
         let mut models = Vec::new();
         for version in (1..=newest.version).rev().take(VERSIONS_MAX) {
