@@ -407,8 +407,10 @@ fn listed(fields: &[(String, &'static str)]) -> String {
 }
 
 fn told(problems: &[FieldProblem]) -> String {
-    let told = problems.iter().map(|it| format!("{} ({})", it.field, it.message));
-    told.collect::<Vec<_>>().join(", ")
+    const NAMED_MAX: usize = 5;
+    let named = problems.iter().take(NAMED_MAX).map(|it| format!("{} ({})", it.field, it.message));
+    let more = (problems.len() > NAMED_MAX).then(|| "and more in problems".to_owned());
+    named.chain(more).collect::<Vec<_>>().join(", ")
 }
 
 fn node_mismatch(node: &str, known: bool) -> String {

@@ -19,8 +19,8 @@ use crate::library::Library;
 use crate::limits::Limits;
 use crate::model::Model;
 
-/// Most problems that are told at once.
-const PROBLEMS_MAX: usize = 100;
+/// The list of problems ends with the one that brings so many bytes. It travels in a header of gRPC.
+const PROBLEMS_BYTES_MAX: usize = 4 * 1024;
 /// The rule of a field without a value.
 pub(super) const REQUIRED: &str = "required";
 
@@ -123,7 +123,9 @@ impl Findings<'_> {
     /// Notes the first problem of a field or cell, and takes its value out.
     fn tell(&mut self, (at, cell): Cell, rule: &str, message: String) {
         let field = &self.fields[at];
-        let is_told = self.found.problems.len() < PROBLEMS_MAX && !self.is_secret(&field.name);
+        let bytes =
+            self.found.problems.iter().map(|it| it.field.len() + it.rule.len() + it.message.len());
+        let is_told = bytes.sum::<usize>() < PROBLEMS_BYTES_MAX && !self.is_secret(&field.name);
         let (name, sound) = (field.name.as_str(), &mut self.found.sound);
         if !self.told.insert((at, cell)) {
             return;
