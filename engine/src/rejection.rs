@@ -3,6 +3,7 @@
 use bpmn::ElementIndex;
 
 use crate::back::RefusedNode;
+use crate::data::fields::FieldProblem;
 use crate::event::Outcome;
 use crate::key::LocalId;
 
@@ -205,6 +206,12 @@ pub enum Rejection {
         /// Names of the fields.
         fields: Vec<String>,
     },
+    /// Values break the rules of the form.
+    #[error("the form does not take these values: {}", told(problems))]
+    FieldInvalid {
+        /// What is wrong with each field.
+        problems: Vec<FieldProblem>,
+    },
     /// The decision needs a signature.
     #[error("node {node} wants a signature under this decision")]
     SignatureRequired {
@@ -371,6 +378,7 @@ impl Rejection {
             Self::OpinionRequired { .. } => "OPINION_REQUIRED",
             Self::FieldNotAllowed { .. } => "FIELD_NOT_ALLOWED",
             Self::FieldRequired { .. } => "FIELD_REQUIRED",
+            Self::FieldInvalid { .. } => "FIELD_INVALID",
             Self::SignatureRequired { .. } => "SIGNATURE_REQUIRED",
             Self::SignatureMismatch { .. } => "SIGNATURE_MISMATCH",
             Self::DuplicateApprover { .. } => "DUPLICATE_APPROVER",
@@ -397,6 +405,13 @@ impl Rejection {
 fn listed(fields: &[(String, &'static str)]) -> String {
     let fields: Vec<String> = fields.iter().map(|(name, why)| format!("{name} ({why})")).collect();
     fields.join(", ")
+}
+
+fn told(problems: &[FieldProblem]) -> String {
+    const NAMED_MAX: usize = 5;
+    let named = problems.iter().take(NAMED_MAX).map(|it| format!("{} ({})", it.field, it.message));
+    let more = (problems.len() > NAMED_MAX).then(|| "and more in problems".to_owned());
+    named.chain(more).collect::<Vec<_>>().join(", ")
 }
 
 fn node_mismatch(node: &str, known: bool) -> String {

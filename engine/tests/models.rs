@@ -41,7 +41,7 @@ const WALKS: usize = 60;
 const STEPS_MAX: usize = 200;
 
 /// What forms and workers of these processes answer: a variable and its possible values.
-const ANSWERS: [(&str, &[&str]); 8] = [
+const ANSWERS: [(&str, &[&str]); 12] = [
     ("approved", &["true", "false"]),
     ("clarified", &["true", "false"]),
     ("creditApproved", &["true", "false"]),
@@ -50,11 +50,24 @@ const ANSWERS: [(&str, &[&str]); 8] = [
     ("resendRequest", &["\"true\"", "\"false\""]),
     ("reviewer", &["ines"]),
     ("foo", &["1"]),
+    ("customerName", &["acme"]),
+    ("details", &["many"]),
+    ("Amount", &["5"]),
+    ("Do you agree?", &["yes"]),
 ];
 
+/// Goes into the number that picks the next command. With it, every walk leaves the cycles of these models.
+const CHOICE: usize = 8;
+
 /// What the start forms ask for.
-const STARTS: [&str; 5] =
-    ["amount=900", "invoiceCategory=Misc", "creditor=acme", "numberOfDays=3", "a=1"];
+const STARTS: [&str; 6] = [
+    "amount=900",
+    "invoiceCategory=Misc",
+    "creditor=acme",
+    "numberOfDays=3",
+    "startDate=01-05-2027 08:00",
+    "a=1",
+];
 
 /// The decision that the invoice process calls.
 const APPROVERS: &str = r#"
@@ -135,7 +148,7 @@ fn walk(model: &Arc<Model>, number: usize) -> String {
             let is_timer = matches!(choice.command, Command::FireTimer { .. });
             choice.is_progress || (is_timer && number % 2 == 1)
         });
-        let choice = possible[mixed(number, step, ANSWERS.len()) % possible.len()].clone();
+        let choice = possible[mixed(number, step, CHOICE) % possible.len()].clone();
         if let Command::FireTimer { due, .. } | Command::ReleaseJob { due, .. } = &choice.command {
             driver.now = driver.now.max(*due);
         }

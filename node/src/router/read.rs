@@ -51,6 +51,7 @@ impl Router {
             | Query::Decision { .. }
             | Query::Decisions { .. }
             | Query::Evaluate { .. }
+            | Query::Preview(_)
             | Query::Directory(_)
             | Query::Handlers(_)
             | Query::Order(_)
@@ -231,7 +232,7 @@ impl Router {
                     || filter.text.is_some()
                     || search.scale == Some(Scale::Priority)
             }
-            other => matches!(other, Query::Report(..) | Query::VersionCounts(_)),
+            other => matches!(other, Query::Report(..) | Query::VersionCounts(_) | Query::Preview(_)),
         };
         if !is_long {
             return self.reads.find(&group.reader, query);

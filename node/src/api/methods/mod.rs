@@ -23,6 +23,7 @@ mod lists;
 mod message;
 mod order;
 mod preference;
+mod preview;
 mod report;
 mod route;
 mod search;
@@ -176,6 +177,7 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
         job_stream::methods,
         order::methods,
         preference::methods,
+        preview::methods,
         report::methods,
         route::methods,
         search::methods,
