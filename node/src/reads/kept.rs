@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use engine::{Event, Key, NoteEvent, VariableEvent};
+use engine::{Event, ItemChange, ItemChanged, Key, NoteEvent, TaskEvent, VariableEvent};
 use expr::Value;
 use raft_store::StateReader;
 
@@ -52,7 +52,7 @@ fn collect(value: &Value, digests: &mut BTreeSet<String>) {
 }
 
 impl Reading<'_> {
-    /// The digests in the attachments of comments, in the drafts of `user`, and in present and past
+    /// The digests in the attachments of comments, in signatures, in the drafts of `user`, and in present and past
     /// values of the variables that `limit` shows.
     pub(super) fn named_uploads(
         &self,
@@ -77,6 +77,13 @@ impl Reading<'_> {
                 Event::Variable(VariableEvent::LocalsSet(it)) => it.variables,
                 Event::Note(NoteEvent::Commented(it)) => {
                     digests.extend(it.attachments.iter().filter_map(|it| digest_of(&it.reference)));
+                    continue;
+                }
+                Event::Task(TaskEvent::ItemChanged(ItemChanged {
+                    change: ItemChange::Signed { signature, .. },
+                    ..
+                })) => {
+                    digests.extend(digest_of(&signature.reference));
                     continue;
                 }
                 _ => continue,
