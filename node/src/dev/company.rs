@@ -83,8 +83,9 @@ async fn play(client: &Client, request: Request) -> Result<(), Error> {
             let holder = it["waits_for"]["assignee"].as_str();
             it["node"] == act.node && holder.is_none_or(|holder| holder == act.user)
         };
-        let task = waiting.find(is_theirs).map(|it| it["key"].clone());
-        let mut body = json!({"task_key": task, "operator": {"user": act.user}});
+        let task = waiting.find(is_theirs).unwrap_or(&Value::Null);
+        let operator = json!({"user": act.user, "groups": task["waits_for"]["candidate_groups"]});
+        let mut body = json!({"task_key": task["key"], "operator": operator});
         let method = if let Some(reason) = act.returns {
             (body["to"], body["reason"]) = ("initiator".into(), reason.into());
             "ReturnTask"
