@@ -88,8 +88,7 @@ test('an incident shows its cause, is replayed, and is mended with other data', 
   await isAccessible(page);
 
   await page.keyboard.press('Shift+ArrowLeft');
-  await sees(page.locator('aside'), '· incident.raised');
-  await page.keyboard.press('ArrowLeft');
+  await sees(page.locator('aside'), '· job.failed');
   await isDrawn(page, 'check-receipts', 'current');
   await page.getByRole('slider').fill('1');
   await sees(page.locator('aside'), 'There are none.');

@@ -54,28 +54,38 @@ function Counterparts({
   return <>{[...old.values()].filter(it => isNode(it) && !now.has(it.id)).map(choice)}</>;
 }
 
-function Results({ reply: { order, results } }: { reply: OrderReply }) {
-  const { items, done, refused, state } = order!;
-  const words =
-    state === 'dry_run'
-      ? t(
-          `${number(items - refused)} of ${count(items, 'instance')} can move`,
-          `${number(items)}个实例中有${number(items - refused)}个可以迁移`,
-        )
-      : t(`${number(done)} of ${count(items, 'instance')} moved`, `${number(items)}个实例中已迁移${number(done)}个`);
-  const cells = results
-    .slice(0, CELLS_MAX)
-    .map(it => (it.refusal ? 'n' : it.state === 'done' ? 'y' : '-'))
-    .sort()
-    .reverse();
+function Results({ reply: { order, results, truncated } }: { reply: OrderReply }) {
   const failures = results.filter(it => it.refusal);
+  // A dry run tries only one page, and its order has no numbers.
+  const isDry = order!.state === 'dry_run';
+  const [items, refused] = isDry ? [results.length, failures.length] : [order!.items, order!.refused];
+  const words = isDry
+    ? t(
+        `${number(items - refused)} of ${count(items, 'instance')} can move`,
+        `${number(items)}个实例中有${number(items - refused)}个可以迁移`,
+      )
+    : t(
+        `${number(order!.done)} of ${count(items, 'instance')} moved`,
+        `${number(items)}个实例中已迁移${number(order!.done)}个`,
+      );
+  const others = results.filter(it => !it.refusal).map(it => (it.state === 'done' ? 'y' : '-'));
+  const cells = [...failures.map(() => 'n'), ...others].slice(0, CELLS_MAX);
+  const untried = number(order!.items - items);
   const reasons = [...new Set(failures.map(it => it.message))].slice(0, REASONS_MAX);
   return (
     <>
-      <div class="moved">
+      <div>
         <h3>{words}</h3>
         <Quorum cells={cells.join('')} label={words} />
       </div>
+      {isDry && truncated && (
+        <p class="q">
+          {t(
+            `${untried} more were not tried. They move too, if they can.`,
+            `另有${untried}个没有试算，能迁移的也会迁移。`,
+          )}
+        </p>
+      )}
       {refused > 0 && (
         <h3>{t(`${count(refused, 'stays', 'stay')} on the old version`, `${number(refused)}个留在原版本`)}</h3>
       )}
@@ -127,7 +137,7 @@ export function Migrate({ of, from }: { of: Deployed; from: number }) {
     setBusy(false);
   };
   const [title, shown] = [t(`Move the instances of version ${from}`, `迁移第${from}版的实例`), placed ?? dry.data];
-  const possible = dry.data ? dry.data.order!.items - dry.data.order!.refused : 0;
+  const possible = dry.data ? dry.data.order!.items - dry.data.results.filter(it => it.refusal).length : 0;
   const newer = Array.from({ length: of.version - from }, (_, at) => of.version - at);
   return (
     <Dialog title={title} class="halves migrate">

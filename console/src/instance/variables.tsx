@@ -52,6 +52,9 @@ function json(text: string): unknown {
   }
 }
 
+/** A longer value gets a field of several lines. */
+const LINE_LENGTH_MAX = 40;
+
 const textOf = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value));
 
 /**
@@ -72,19 +75,16 @@ export function useChanges({ standing, variables }: Instance, about = '') {
   const lacksName = Boolean(added.text && !added.name.trim());
   const field = (name: string) => {
     const isWrong = changed.includes(name) && valueOf(name) === undefined;
-    const text = typed[name] ?? textOf(variables[name]);
+    const before = textOf(variables[name]);
+    const isLong = before.length > LINE_LENGTH_MAX || before.includes('\n');
+    const onInput = (event: Event) => setTyped({ ...typed, [name]: (event.currentTarget as HTMLInputElement).value });
+    const control = { class: 'in mono', 'aria-invalid': isWrong, value: typed[name] ?? before, onInput };
     return (
       <label key={name}>
         <span class="cut">
           {labelOf(name) ?? name} {labelOf(name) && <small class="mono q">{name}</small>}
         </span>
-        <textarea
-          class="in mono"
-          rows={text.length > 40 || text.includes('\n') ? 3 : 1}
-          aria-invalid={isWrong}
-          value={text}
-          onInput={it => setTyped({ ...typed, [name]: it.currentTarget.value })}
-        />
+        {isLong ? <textarea rows={3} {...control} /> : <input autocomplete="off" {...control} />}
         {isWrong && (
           <small class="ci" role="alert">
             {t('This is not JSON. A text needs "quotes" here.', '这不是JSON。文本在这里需要加英文双引号。')}
