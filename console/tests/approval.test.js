@@ -66,7 +66,7 @@ test('a purchase is started, returned once, and approved by three people', async
   await button(page, 'Return').click();
   const dialog = page.getByRole('dialog');
   await dialog.getByRole('radio', { name: 'Request' }).check();
-  await sees(dialog, '1 decision no longer counts');
+  await sees(dialog.locator('.effects'), 'Ines Lind');
   assert.match(
     await dialog.locator('.effects').innerText(),
     /Gets work[^]*Ines Lind[^]*2 people need not decide[^]*Fin Okafor[^]*Mia Young/,
@@ -151,7 +151,7 @@ test('help is asked for and given, with a comment, a diagram and a record', asyn
   const key = await keyOf('PO-1192');
   const page = await server.open(t, `/instances/${key}`, { user: 'max', theme: 'dark' });
   await button(page, 'Diagram').click();
-  await page.locator('[data-element-id="heads"].current').waitFor();
+  await page.locator('[data-element-id="heads"][data-state=current]').waitFor();
   await button(page, 'Comments').click();
   await page.getByRole('textbox', { name: 'Comment' }).fill('<b>See</b> the sheet');
   await page

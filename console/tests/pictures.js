@@ -15,9 +15,9 @@ function pagesOf(sensors, hanging) {
     ['work', 'mia', '/', '.item', page => page.locator('.item', { hasText: '-1187' }).click()],
     ['approval', 'mia', approval, '.now'],
     ['return', 'mia', approval, '.now', page => page.keyboard.press('t')],
-    ['diagram', 'mia', `${approval}?tab=diagram`, '.djs-element.current'],
+    ['diagram', 'mia', `${approval}?tab=diagram`, '[data-state=current]'],
     ['start', 'ines', `/start/purchase?from=${sensors}`, '.ahead'],
-    ['instance', 'dora', `/operate/instances/${hanging}`, '.djs-element.incident'],
+    ['instance', 'dora', `/operate/instances/${hanging}`, '[data-state=incident]'],
     ['lists', 'dora', '/operate/incidents', '.rows'],
     ['reports', 'dora', '/reports/purchase', 'table'],
     ['definitions', 'dora', '/definitions/purchase', '.djs-element'],
@@ -32,7 +32,8 @@ async function take(server, language, [name, user, path, selector, act, size]) {
   const ends = [];
   const page = await server.open({ after: it => ends.push(it) }, path, { user, language, ...size });
   let [open, changedAt] = [0, Date.now()];
-  const count = step => it => it.url().includes('/v1/changes') || ((open = Math.max(0, open + step)), (changedAt = Date.now()));
+  const count = step => it =>
+    it.url().includes('/v1/changes') || ((open = Math.max(0, open + step)), (changedAt = Date.now()));
   page.on('request', count(1)).on('requestfinished', count(-1)).on('requestfailed', count(-1));
   const isQuiet = () => until(`${name} is quiet`, () => !open && Date.now() - changedAt > 500);
   await page.locator(selector).first().waitFor();
@@ -59,7 +60,10 @@ for (const language of ['en', 'zh']) {
 if (!ONLY.length || ONLY.includes('cluster') || ONLY.includes('access')) {
   const [guarded] = await cluster(1, { signsIn: true });
   await guarded.call('PUT', '/v1/roles/staff', { rights: ['start'], groups: ['*'] });
-  await guarded.call('PUT', '/v1/roles/process-owners', { rights: ['deploy', 'administer:purchase'], groups: ['heads'] });
+  await guarded.call('PUT', '/v1/roles/process-owners', {
+    rights: ['deploy', 'administer:purchase'],
+    groups: ['heads'],
+  });
   await guarded.call('PUT', '/v1/roles/operators', { rights: ['operate', 'manage-people', 'audit'], people: ['dora'] });
   await guarded.call('PUT', '/v1/users/dora', { password: 'only for pictures' });
   const signIn = async page => {
@@ -70,7 +74,9 @@ if (!ONLY.length || ONLY.includes('cluster') || ONLY.includes('access')) {
   };
   const nodes = await cluster(3);
   await nodes[2].kill();
-  await until('the others lead', async () => (await nodes[0].get('/v1/cluster/status')).partitions.every(it => it.leader && it.leader !== 3));
+  await until('the others lead', async () =>
+    (await nodes[0].get('/v1/cluster/status')).partitions.every(it => it.leader && it.leader !== 3),
+  );
   for (const language of ['en', 'zh']) {
     await take(guarded, language, ['access', null, '/access', '[name=password]', signIn]);
     await take(nodes[0], language, ['cluster', 'dora', '/cluster', '.quorum']);

@@ -53,7 +53,7 @@ test('a decision by key can be undone, and is sent when the page is left', async
   await sees(pane(page), 'Then it ends');
   assert.deepEqual(await decisions('held'), []);
   await page.keyboard.press('a');
-  await page.goto('about:blank');
+  await page.goto('/v1/cluster/status');
   await until('it is sent', async () => (await instance('held')).outcome);
 });
 
@@ -96,8 +96,7 @@ test('many are decided at once, each with its result', async t => {
 test('work comes and goes by itself, and can be claimed', async t => {
   const page = await server.open(t, '/', { user: 'max' });
   await button(row(page, 'TR-0017'), 'Claim').waitFor();
-  await leave('live', 'max').then(() =>
-    server.post('/v1/instances', {
+  await (server.post('/v1/instances', {
       definition_key: 'travel',
       business_key: 'live',
       initiator: 'ann',
@@ -107,7 +106,7 @@ test('work comes and goes by itself, and can be claimed', async t => {
   await button(row(page, 'Lisbon'), 'Claim').click();
   await until('max has it', async () => (await server.get('/v1/tasks?holder=max&business_key=live')).tasks.length);
   const [task] = (await server.get('/v1/tasks?business_key=TR-0017')).tasks;
-  await server.post(`/v1/tasks/${task.key}/claim`, { operator: { user: 'mia' } });
+  await server.post(`/v1/tasks/${task.key}/claim`, { operator: { user: 'mia', groups: ['managers'] } });
   await row(page, 'TR-0017').waitFor({ state: 'detached' });
 });
 

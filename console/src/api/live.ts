@@ -45,6 +45,8 @@ export interface Loaded<T> {
   /** The last answer. It stays while the next one is on its way, or fails. */
   data?: T;
   problem?: Problem;
+  /** True while the answer is still that of earlier inputs. */
+  isStale: boolean;
   reload(): void;
 }
 
@@ -65,12 +67,12 @@ export function useLoad<T>(load: () => Promise<T> | null, inputs: unknown[], opt
   const [state, setState] = useState<{ key: string; data?: T; problem?: Problem }>({ key });
   const reload = useRef(() => {});
   useEffect(() => {
-    let [isOver, isBusy, isStale, timer, endedAt] = [false, false, false, 0, 0];
+    let [isOver, isBusy, isWanted, timer, endedAt] = [false, false, false, 0, 0];
     const later = (ms: number) => (timer ||= setTimeout(run, ms));
     const run = async () => {
       clearTimeout(timer);
       timer = 0;
-      isStale = isBusy;
+      isWanted = isBusy;
       if (isBusy) return;
       isBusy = true;
       try {
@@ -84,7 +86,7 @@ export function useLoad<T>(load: () => Promise<T> | null, inputs: unknown[], opt
       }
       [isBusy, endedAt] = [false, Date.now()];
       if (isOver) return;
-      if (isStale) run();
+      if (isWanted) run();
       else if (options.everyMs) later(options.everyMs);
     };
     const listener: Listener = keys => {
@@ -105,6 +107,7 @@ export function useLoad<T>(load: () => Promise<T> | null, inputs: unknown[], opt
   return {
     data: holds ? state.data : undefined,
     problem: holds ? state.problem : undefined,
+    isStale: state.key !== key,
     reload: () => reload.current(),
   };
 }

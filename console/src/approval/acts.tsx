@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks';
 import { command, get, type Schema } from '../api/client';
 import { definitionOf, nameOf } from '../api/known';
-import { useLoad } from '../api/live';
+
 import { asMe, session } from '../api/session';
 import { openDialog, toast, toastProblem } from '../kit/dialog';
 import { EffectDialog, type Sending } from '../kit/effect';
@@ -26,21 +26,21 @@ const CAUSES: Record<string, string> = {
   loop: t('it is outside this repeated part', '在重复部分之外'),
 };
 
-function Return({ of, onDone }: Props) {
+function Return({ of, onDone, ways }: Props & { ways: Schema['GetReturnableReply'] }) {
   const task_key = of.work!.task!.key;
-  const ways = useLoad(() => get('/v1/tasks/{task_key}/returnable', { task_key }), []).data;
+
   const [chosen, choose] = useState<string>();
   const [straight, setStraight] = useState<boolean>();
   const [siblings, setSiblings] = useState<'cancel' | 'keep'>();
   const [asksSiblings, askSiblings] = useState(false);
   const nodeName = (id: string) => definitionOf(of.standing)?.nameOf(id) ?? id;
   // No node has an empty id, so that stands for the person who signed before.
-  const targets = [
-    ...(ways?.signer ? [{ node: '', name: nameOf(ways.signer), handlers: [] }] : []),
-    ...(ways?.allowed ?? []),
-  ];
-  const target = targets.find(it => it.node === chosen) ?? targets[0];
-  const isStraight = straight ?? ways?.straight_back;
+  const targets = [...(ways.signer ? [{ node: '', name: nameOf(ways.signer), handlers: [] }] : []), ...ways.allowed];
+  const target =
+    targets.find(it => it.node === chosen) ??
+    targets.find(it => !it.handlers.some(id => id === session.value.user)) ??
+    targets[0];
+  const isStraight = straight ?? ways.straight_back;
   const resubmit = straight === undefined ? undefined : straight ? 'straight_back' : 'replay';
   const send = (sending: Sending) =>
     command('/v1/tasks/{task_key}/return', {
@@ -62,9 +62,9 @@ function Return({ of, onDone }: Props) {
       done={t(`Returned to ${name}`, `已退回给${name}`)}
       standing={of.standing}
       send={target ? send : null}
-      hint={ways && t('There is no step to which this can be returned.', '没有可以退回的环节。')}
+      hint={t('There is no step to which this can be returned.', '没有可以退回的环节。')}
       inputs={[target?.node, resubmit, siblings]}
-      reason={ways?.reason_required ? 'required' : 'optional'}
+      reason={ways.reason_required ? 'required' : 'optional'}
       onDone={onDone}
     >
       <div role="radiogroup" aria-label={t('To', '退回到')}>
@@ -75,10 +75,10 @@ function Return({ of, onDone }: Props) {
             <p>{joined(it.handlers.map(nameOf))}</p>
           </Pick>
         ))}
-        {Boolean(ways?.refused.length) && (
+        {ways.refused.length > 0 && (
           <details class="why-not">
             <summary>{t('Why other steps can’t be chosen', '为什么不能退回到其他环节')}</summary>
-            {ways!.refused.map(it => (
+            {ways.refused.map(it => (
               <p>
                 {nodeName(it.node)}
                 {t(': ', '：')}
@@ -207,7 +207,11 @@ function RemoveApprover({ of }: Props) {
   );
 }
 
-export const openReturn = (of: Case, onDone?: () => void) => openDialog(<Return of={of} onDone={onDone} />);
+export const openReturn = (of: Case, onDone?: () => void) =>
+  get('/v1/tasks/{task_key}/returnable', { task_key: of.work!.task!.key }).then(
+    ways => openDialog(<Return of={of} onDone={onDone} ways={ways} />),
+    toastProblem,
+  );
 
 export const claim = (task_key: string) =>
   command('/v1/tasks/{task_key}/claim', { task_key, ...asMe() }).catch(toastProblem);

@@ -91,7 +91,7 @@ const TOLD = [
 export const isDecision = (fact: Fact) => DECISIONS.includes(fact.kind);
 export const visitOf = (it: { node?: string | null; visit?: number | null }) => `${it.visit} ${it.node}`;
 
-export function deedsOf(trace: Fact[]): Deed[] {
+export function deedsOf({ trace, standing }: Case): Deed[] {
   const deeds: Deed[] = [];
   const openedAt = new Map<string, string>();
   const voted = new Set<string>();
@@ -107,9 +107,14 @@ export function deedsOf(trace: Fact[]): Deed[] {
     const began = (isDecision(fact) || fact.kind === 'task.returned') && openedAt.get(visit);
     deeds.push({ fact, isUndone: false, tookMs: began ? Date.parse(fact.at) - Date.parse(began) : undefined });
   }
-  return deeds.map(it =>
-    isDecision(it.fact) ? { ...it, signature: signatures.get(`${visitOf(it.fact)} ${it.fact.operator}`) } : it,
-  );
+  for (const deed of deeds.filter(it => isDecision(it.fact))) {
+    const { node, operator, at } = deed.fact;
+    deed.signature = signatures.get(`${visitOf(deed.fact)} ${operator}`);
+    // The standing has only the newest decisions, but it also knows those that count again after "straight back".
+    const known = standing.decisions.find(it => it.node === node && it.operator === operator && it.at === at);
+    if (known) deed.isUndone = Boolean(known.undone) && (deed.isUndone || !standing.outcome);
+  }
+  return deeds;
 }
 
 /** Marks the decisions that a move undoes. Who takes a vote back leaves the other votes of that task as they are. */

@@ -43,9 +43,17 @@ export async function effectOf(work: Work, { decision, variables }: Decision) {
   if (outcome)
     return t(`Then it ends: ${outcomeWords(outcome.class)[0]}.`, `之后流程结束：${outcomeWords(outcome.class)[0]}。`);
   const { voting } = work;
-  const own = voting?.voices.find(it => it.key === task.key)?.weight ?? 0;
-  const votes = (voting?.approved ?? 0) + (decision === 'reject' ? 0 : own);
-  if (voting && voting.voices.length > 1 && nodes.some(it => it.task_key === task.task_key) && votes < voting.needed) {
+  const votes = (voting?.approved ?? 0) + (decision === 'reject' ? 0 : 1);
+  const isPlain = voting?.voices.every(
+    (it, _, all) => it.weight === 1 && all.find(other => other.unit === it.unit) === it,
+  );
+  if (
+    voting &&
+    isPlain &&
+    voting.voices.length > 1 &&
+    nodes.some(it => it.task_key === task.task_key) &&
+    votes < voting.needed
+  ) {
     const left = voting.needed - votes;
     return t(
       `With your vote it is ${votes} of ${voting.needed}. ${count(left, 'more is', 'more are')} needed.`,

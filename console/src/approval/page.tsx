@@ -160,6 +160,8 @@ function Opened({ of, definition }: Props) {
     setProblem(refusal);
     if (Object.keys(problemsOf(refusal.body)).length) (setTab('form'), showFirstProblem());
   };
+  const side = useRef<HTMLElement>(null);
+  useEffect(() => side.current!.querySelector('.now')?.scrollIntoView({ block: 'center' }), []);
   const timeline = <Timeline of={of} way={typing.preview?.way ?? undefined} />;
   return (
     <div class="approval">
@@ -186,7 +188,7 @@ function Opened({ of, definition }: Props) {
           {tab === 'comments' && <Comments of={of} definition={definition} />}
           {tab === 'record' && <RecordOfActs of={of} definition={definition} />}
         </section>
-        <aside class="scroll" tabIndex={0} aria-label={t('Progress', '进度')}>
+        <aside ref={side} class="scroll" tabIndex={0} aria-label={t('Progress', '进度')}>
           {timeline}
         </aside>
       </div>
@@ -215,6 +217,9 @@ function Document({
     it =>
       !isTyped(it) && !isEmpty(of.variables[it.name]) && !(it.type === 'text' && of.variables[it.name] === of.title),
   );
+  // The amount is what people look for first.
+  const amount = read.findIndex(it => it.type === 'money' && !it.section);
+  if (amount > 0) read.unshift(...read.splice(amount, 1));
   const written = fields.filter(isTyped);
   const department = standing.initiator && person(standing.initiator)?.department;
   const returned = work?.task!.origin === 'return' && of.trace.findLast(it => it.kind === 'task.returned');

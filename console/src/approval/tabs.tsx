@@ -99,7 +99,7 @@ export function Comments({ of }: Props) {
 }
 
 export function RecordOfActs({ of, definition }: Props) {
-  const told = new Set(deedsOf(of.trace).map(it => it.fact));
+  const told = new Set(deedsOf(of).map(it => it.fact));
   const facts = of.trace.filter(
     it => told.has(it) || (it.kind !== 'task.completed' && didWords(it, definition.nameOf)),
   );
@@ -151,7 +151,7 @@ export function Sheet({ of, definition }: Props) {
           </tr>
         </thead>
         <tbody>
-          {deedsOf(of.trace).map(({ fact, isUndone, signature }) => (
+          {deedsOf(of).map(({ fact, isUndone, signature }) => (
             <tr class={isUndone ? 'f' : ''}>
               <td>
                 {date(fact.at)} {clock(fact.at)}

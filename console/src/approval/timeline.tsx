@@ -87,25 +87,39 @@ function Past({ deed: { fact, isUndone, tookMs }, of }: { deed: Deed; of: Case }
   );
 }
 
-export function Tally({ voting, big }: { voting: Voting; big?: boolean }) {
-  const votes = voting.voices.filter(it => it.weight > 0);
-  if (votes.length < 2) return null;
-  const cellOf = (it: Schema['Voice']) =>
-    ({ approved: 'y', rejected: 'n' })[it.state] ??
-    (it.person === session.value.user && it.state === 'open' ? 'm' : '-');
-  const cells = votes
+/** One cell for each vote. Several people share a vote after one of them has added the others. */
+function cellsOf({ voices }: Voting) {
+  const units = new Set(voices.filter(it => it.weight > 0).map(it => it.unit));
+  const cellOf = (unit: number) => {
+    const all = voices.filter(it => it.unit === unit);
+    if (all.some(it => it.state === 'rejected')) return 'n';
+    if (all.every(it => it.state === 'approved')) return 'y';
+    return all.some(it => it.state === 'open' && it.person === session.value.user) ? 'm' : '-';
+  };
+  return [...units]
     .map(cellOf)
     .sort((a, b) => 'ym-n'.indexOf(a) - 'ym-n'.indexOf(b))
     .join('');
+}
+
+/** Those who have decided come first, unless the order is part of the rule. */
+const voicesOf = ({ voices, sequential }: Voting) =>
+  sequential ? voices : voices.toSorted((a, b) => rankOf(a) - rankOf(b));
+const rankOf = (it: Schema['Voice']) =>
+  it.state === 'waiting' ? 3 : it.state !== 'open' ? 0 : it.person === session.value.user ? 1 : 2;
+
+export function Tally({ voting, big }: { voting: Voting; big?: boolean }) {
+  const cells = cellsOf(voting);
+  if (cells.length < 2) return null;
   const label = t(
     `${voting.approved} of ${count(voting.needed, 'vote')}`,
     `${voting.approved}票，需${voting.needed}票`,
   );
   const rule = voting.sequential ? t(', one after the other', '，依次审批') : '';
-  const isEven = votes.every(it => it.weight === 1);
+  const isEven = voting.voices.every(it => it.weight <= 1);
   return (
     <span class="tally">
-      <Quorum cells={cells} enough={isEven ? voting.needed : null} label={label} big={big && votes.length <= 8} />
+      <Quorum cells={cells} enough={isEven ? voting.needed : null} label={label} big={big && cells.length <= 8} />
       {big && (
         <span class="q">
           {label}
@@ -180,7 +194,7 @@ export function Now({ of }: { of: Case }) {
           ?.votings.map(voting => (
             <>
               <Tally voting={voting} big />
-              {voting.voices.map(it => (
+              {voicesOf(voting).map(it => (
                 <Voice voice={it} opinion={opinionOf(it)} />
               ))}
             </>
@@ -314,9 +328,9 @@ function Step({ step }: { step: Schema['WayStep'] }) {
 }
 
 /** What was done, without the votes of the tasks that are still open. */
-export function pastOf({ standing, trace }: Case) {
-  const open = new Set(standing.current_nodes.map(visitOf));
-  return deedsOf(trace).filter(it => !(isDecision(it.fact) && open.has(visitOf(it.fact))));
+export function pastOf(of: Case) {
+  const open = new Set(of.standing.current_nodes.map(visitOf));
+  return deedsOf(of).filter(it => !(isDecision(it.fact) && open.has(visitOf(it.fact))));
 }
 
 export const PastList = ({ of, deeds }: { of: Case; deeds: Deed[] }) => (

@@ -80,6 +80,7 @@ export function EffectDialog(props: Props) {
                 class="in"
                 rows={3}
                 required={props.reason === 'required'}
+                autofocus={props.reason === 'required' && matchMedia('(hover: hover)').matches}
                 value={reason}
                 onInput={it => setReason(it.currentTarget.value)}
               />
@@ -89,7 +90,7 @@ export function EffectDialog(props: Props) {
         </div>
         <div class="effect">
           <div class="strong">{t('What this does', '会带来什么')}</div>
-          <div class="effects" aria-live="polite">
+          <div class="effects" aria-live="polite" aria-busy={dry.isStale}>
             {!send ? (
               <p class="q">{props.hint}</p>
             ) : dry.data ? (
@@ -102,7 +103,10 @@ export function EffectDialog(props: Props) {
             <button type="button" class="btn" onClick={closeDialog}>
               {t('Cancel', '取消')}
             </button>
-            <button class={`btn ${props.destroys ? 'destroys' : 'go'}`} disabled={!send || isBusy || !dry.data}>
+            <button
+              class={`btn ${props.destroys ? 'destroys' : 'go'}`}
+              disabled={!send || isBusy || !dry.data || dry.isStale}
+            >
               {isWarned ? t('Go on all the same', '仍然继续') : props.confirm}
             </button>
           </div>
