@@ -96,13 +96,12 @@ test('many are decided at once, each with its result', async t => {
 test('work comes and goes by itself, and can be claimed', async t => {
   const page = await server.open(t, '/', { user: 'max' });
   await button(row(page, 'TR-0017'), 'Claim').waitFor();
-  await (server.post('/v1/instances', {
-      definition_key: 'travel',
-      business_key: 'live',
-      initiator: 'ann',
-      variables: { trip: 'Lisbon', amount: 9, cost_centre: '4100' },
-    }),
-  );
+  await server.post('/v1/instances', {
+    definition_key: 'travel',
+    business_key: 'live',
+    initiator: 'ann',
+    variables: { trip: 'Lisbon', amount: 9, cost_centre: '4100' },
+  });
   await button(row(page, 'Lisbon'), 'Claim').click();
   await until('max has it', async () => (await server.get('/v1/tasks?holder=max&business_key=live')).tasks.length);
   const [task] = (await server.get('/v1/tasks?business_key=TR-0017')).tasks;

@@ -14,7 +14,7 @@ import { Icon } from '../kit/icons';
 import { MOD, useKeys, type Key } from '../kit/keys';
 import { IconButton, Menu, Note, Refusal, Tabs, Waiting } from '../kit/parts';
 import { go, parameter, setParameters, useTitle } from '../route';
-import { joined, t, when } from '../words';
+import { t, when } from '../words';
 import { cameFrom, pathOf } from '../work/items';
 import {
   isOwnAndOpen,
@@ -229,7 +229,7 @@ function Document({
       <h1 class="lead">{of.title ?? definition.name}</h1>
       <p class="q started">
         {standing.initiator &&
-          `${joined([nameOf(standing.initiator), ...(department ? [departmentName(department)] : [])])} · `}
+          `${nameOf(standing.initiator)}${department ? t(', ', '，') + departmentName(department) : ''} · `}
         {t(`started ${when(standing.started_at)}`, `${when(standing.started_at)}发起`)}
       </p>
       {returned && (

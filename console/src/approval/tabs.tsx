@@ -32,7 +32,7 @@ export function Way({ of: { graph, standing }, definition }: Props) {
   }
   return (
     <div class="drawn">
-      <Diagram xml={definition.xml} states={statesOf(graph, standing)} notes={notes} />
+      <Diagram xml={definition.xml} process={definition.key} states={statesOf(graph, standing)} notes={notes} />
     </div>
   );
 }
