@@ -16,6 +16,10 @@ test('the page says what works, moves leaders, and keeps its last picture', asyn
   await sees(page, 'Any one node may fail or restart');
   await sees(head(2), /\d+% of disk used/);
 
+  for (const key of ['ArrowDown', 'ArrowDown', 'ArrowRight', 'Enter']) await page.keyboard.press(key);
+  await sees(page, 'Partition 1 on node 2');
+  await page.keyboard.press('Escape');
+
   await click('Drain…', head(2));
   await sees(page, 'It still votes');
   await isAccessible(page);

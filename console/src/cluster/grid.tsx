@@ -25,8 +25,9 @@ export function Grid({ status, isStale }: { status: Status; isStale: boolean }) 
   // Tab stops at one cell only, and the arrows go from there.
   const [at, setAt] = useState(0);
   const move = (step: number) => () => {
-    const cells = body.current!.querySelectorAll('button');
-    cells[body.current!.contains(document.activeElement) ? at + step : at]?.focus();
+    const cells = [...body.current!.querySelectorAll('button')];
+    const from = cells.findIndex(it => it === document.activeElement);
+    cells[from < 0 ? at : from + step]?.focus();
   };
   const steps = { ArrowLeft: -1, ArrowRight: 1, ArrowUp: -nodes.length, ArrowDown: nodes.length };
   useKeys(Object.entries(steps).map(([key, step]): Key => [key, t('another replica', '切换副本'), move(step)]));

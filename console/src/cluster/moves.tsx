@@ -20,6 +20,7 @@ import {
 export const ROLES: Record<Role, [words: string, tone: string, cell: string]> = {
   leader: [t('Leader', '主'), 'strong', 'y'],
   inStep: [t('in step', '同步'), 'q', 'y'],
+  waits: [t('has no leader', '没有主节点'), 'ga', 'y'],
   lags: [t('lags', '落后'), 'ga', 'l'],
   catchesUp: [t('catches up', '追赶中'), 'ga', 'l'],
   away: [t('away', '缺席'), 'ci', 'n'],
@@ -103,8 +104,7 @@ export function Replica({ status, partition, node }: { status: Status; partition
       <dd>{partition.term}</dd>
     </dl>
   );
-  if (role !== 'inStep' || leader === null || node.drained || !may('operate'))
-    return <Telling title={title}>{facts}</Telling>;
+  if (role !== 'inStep' || node.drained || !may('operate')) return <Telling title={title}>{facts}</Telling>;
   const act = async () => {
     await change('post', '/v1/cluster/partitions/{partition}/transfer', { partition: own, to: id });
     return t(`Node ${id} leads partition ${own} now.`, `节点${id}已接管分区${own}。`);

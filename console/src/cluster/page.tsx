@@ -1,7 +1,7 @@
 // The cluster: one sentence that says what works, its partitions and nodes, and what to do next.
 
 import { useRef } from 'preact/hooks';
-import { get } from '../api/client';
+import { send } from '../api/client';
 import { useLoad } from '../api/live';
 import { OWN_CHANGES } from '../kit/asking';
 import { openDialog } from '../kit/dialog';
@@ -13,6 +13,8 @@ import { Grid } from './grid';
 import { changes, majority, verdict, votes, type Change, type Status } from './reading';
 
 const LOOK_MS = 1000;
+/** A node that hangs must not look healthy for long. */
+const ANSWER_MS_MAX = 5000;
 const CHANGES_MAX = 50;
 
 interface Picture {
@@ -30,7 +32,7 @@ const button = (it: Advice, kind = 'btn') => (
 export function Cluster() {
   const last = useRef<Picture>(undefined);
   const look = async () => {
-    const status = await get('/v1/cluster/status');
+    const status = await send<Status>('/v1/cluster/status', { signal: AbortSignal.timeout(ANSWER_MS_MAX) });
     const seen = last.current ? [...changes(last.current.status, status), ...last.current.seen] : [];
     return (last.current = { status, at: Date.now(), seen: seen.slice(0, CHANGES_MAX) });
   };

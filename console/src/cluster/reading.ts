@@ -6,7 +6,7 @@ import { clock, count, t } from '../words';
 export type Status = Schema['GetStatusReply'];
 export type Node = Schema['NodeStatus'];
 export type Partition = Schema['PartitionStatus'];
-export type Role = 'leader' | 'inStep' | 'lags' | 'catchesUp' | 'away';
+export type Role = 'leader' | 'inStep' | 'waits' | 'lags' | 'catchesUp' | 'away';
 
 /** The server counts a replica as in step up to this lag. */
 const LAG_ENTRIES_MAX = 100;
@@ -35,6 +35,7 @@ export function roleOf(status: Status, partition: Partition, node: Node): Role {
   if (!node.reachable) return 'away';
   if (leaderOf(status, partition) === node.node_id) return 'leader';
   if (!replica?.voter) return 'catchesUp';
+  if (leaderOf(status, partition) === null) return 'waits';
   return (replica.lag_entries ?? 0) > LAG_ENTRIES_MAX ? 'lags' : 'inStep';
 }
 

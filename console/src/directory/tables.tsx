@@ -1,14 +1,13 @@
 // The people, the departments and the groups of the directory, each as a table.
 
-import { useMemo, useState } from 'preact/hooks';
+import { useMemo } from 'preact/hooks';
 import type { Schema } from '../api/client';
 import { departmentName, nameOf, type Directory } from '../api/known';
 import { may } from '../api/session';
 import { openDialog } from '../kit/dialog';
-import { useKeys } from '../kit/keys';
 import { Empty, Who } from '../kit/parts';
 import { Rows } from '../kit/rows';
-import { Line, LINE_HEIGHT, type Column } from '../kit/table';
+import { Line, LINE_HEIGHT, useRowKeys, type Column } from '../kit/table';
 import { go, parameter } from '../route';
 import { joined, t } from '../words';
 import type { Person } from './changes';
@@ -34,12 +33,7 @@ function Table<T>({
   label: string;
   isOn?(row: T): boolean;
 }) {
-  const [at, setAt] = useState(-1);
-  useKeys([
-    ['j', t('next row', '下一行'), () => setAt(it => Math.min(it + 1, rows.length - 1))],
-    ['k', t('previous row', '上一行'), () => setAt(it => Math.max(it - 1, 0))],
-    ['Enter', t('open', '打开'), () => rows[at] && go(pathOf(rows[at]))],
-  ]);
+  const at = useRowKeys(rows, it => go(pathOf(it)));
   if (!rows.length) return <Empty title={t('Nothing is found', '没有找到')} />;
   const [first, ...rest] = columns;
   const linked = [{ ...first, draw: (it: T) => <a href={pathOf(it)}>{(first.draw ?? first.value)(it)}</a> }, ...rest];

@@ -1,6 +1,9 @@
 // Dense tables for `Rows`. The same columns give the head, the cells and a CSV file.
 
 import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { t } from '../words';
+import { useKeys } from './keys';
 
 export const LINE_HEIGHT = 34;
 
@@ -37,6 +40,22 @@ export function Line<T>({ columns, row, class: kind = '', children, onClick }: P
       ))}
     </div>
   );
+}
+
+/** The place of the row that the keys have reached; -1 before the first key. */
+export function useRowKeys<T>(rows: T[], open: (row: T) => void) {
+  const [at, setAt] = useState(-1);
+  const move = (step: number) => () => {
+    // A button that has the focus would take the Enter that is meant for the row.
+    (document.activeElement as HTMLElement | null)?.blur();
+    setAt(it => Math.max(0, Math.min(it + step, rows.length - 1)));
+  };
+  useKeys([
+    ['j', t('next row', '下一行'), move(1)],
+    ['k', t('previous row', '上一行'), move(-1)],
+    ['Enter', t('open', '打开'), () => rows[at] && open(rows[at])],
+  ]);
+  return at;
 }
 
 /** A spreadsheet runs a text that begins like a formula, so such a text gets an apostrophe. */

@@ -63,8 +63,8 @@ const skip = { label: t('Skip', '跳过'), past: t('skipped', '已跳过'), resu
 const mend: Act = {
   ...again,
   says: t(
-    'What has failed is tried again. A job gets all its attempts back.',
-    '重新执行失败的步骤，作业的重试次数重新计算。',
+    'What has failed is tried again. A job gets all its attempts back; whether it succeeds shows only afterwards.',
+    '重新执行失败的步骤，作业的重试次数重新计算，能否成功要执行后才知道。',
   ),
   order: it => command('/v1/orders/mend-incidents', { ...it, ...asAdmin() }),
   one: (incident_key, { variables }) =>

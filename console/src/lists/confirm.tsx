@@ -49,7 +49,7 @@ export function Confirm({ kind, act, selection, onRun }: Props) {
     <Dialog title={act.label} class="halves bulk">
       <form onSubmit={submit}>
         <div class="asks">
-          <h2>{t(`${act.label}: ${count} selected`, `${act.label}：共${count}项`)}</h2>
+          <h2>{t(`${act.label}: ${count} in all`, `${act.label}：共${count}项`)}</h2>
           <p class="q">{act.says}</p>
           {act.takesData && <Data sample={selection.items[0]} onChange={setVariables} />}
           {act.reason && (
@@ -69,7 +69,7 @@ export function Confirm({ kind, act, selection, onRun }: Props) {
           <div class="strong">{t('What this does', '会带来什么')}</div>
           <div class="effects" aria-live="polite">
             {tried ? (
-              <Outlook {...tried} items={selection.items} />
+              <Outlook {...tried} selection={selection} />
             ) : dry.problem ? (
               <Refusal problem={dry.problem} withCode />
             ) : (
@@ -109,9 +109,13 @@ function outcomeOf({ state, message = '' }: Result, item?: Item): [string, strin
   return [t(`Would stand at ${nodes}`, `之后位于“${nodes}”`), '', warnings.join('; ')];
 }
 
-function Outlook({ count, results, items }: { count: number; results: Result[]; items: Item[] }) {
+function Outlook({ count, results, selection }: { count: number; results: Result[]; selection: Selection }) {
+  const { items } = selection;
+  const unfit = number(selection.count - count);
+  // An item that was not read has the names of the others, if these are of one process.
+  const alike = items.every(it => it.definition_key === items[0].definition_key) ? items[0] : undefined;
   if (!count) return <p class="q">{t('None of them is left for this.', '其中没有可以这样处理的项。')}</p>;
-  const outcomes = results.map(it => outcomeOf(it, items.find(item => item.key === it.key) ?? items[0]));
+  const outcomes = results.map(it => outcomeOf(it, items.find(item => item.key === it.key) ?? alike));
   const distinct = [...new Map(outcomes.map(it => [it[0], it])).values()].sort((a, b) => b[1].length - a[1].length);
   return (
     <>
@@ -127,6 +131,14 @@ function Outlook({ count, results, items }: { count: number; results: Result[]; 
       ))}
       {distinct.length > OUTCOMES_MAX && (
         <p class="q">{t('The others would stand elsewhere.', '其余的位于其他节点。')}</p>
+      )}
+      {selection.count > count && (
+        <p class="q">
+          {t(
+            `${unfit} of the selected are in no state for this, and stay as they are.`,
+            `所选内容中有${unfit}项不适用，保持不变。`,
+          )}
+        </p>
       )}
       {count > results.length && (
         <p class="q">

@@ -1,13 +1,13 @@
 // The rows of a list, and the keys that move and select in them.
 
-import { useMemo, useRef, useState } from 'preact/hooks';
+import { useMemo, useRef } from 'preact/hooks';
 import { useKeys, type Key } from '../kit/keys';
 import { Rows } from '../kit/rows';
-import { Line, LINE_HEIGHT } from '../kit/table';
+import { Line, LINE_HEIGHT, useRowKeys } from '../kit/table';
 import { go } from '../route';
 import { number, t } from '../words';
 import { rowsOf, type Found, type Group, type Row } from './found';
-import { columnsOf, gistOf, LISTS, pathOf } from './kinds';
+import { columnsOf, gistOf, LISTS, pathOf, processName } from './kinds';
 import type { Kind } from './query';
 import { addressOf } from './search';
 import type { Selecting } from './selection';
@@ -32,12 +32,12 @@ function Tick({ label, isOn, onTick }: { label: string; isOn: boolean; onTick(is
 export function Table({ kind, line, found, onMore, selecting }: Props) {
   const rows = useMemo(() => rowsOf(kind, found), [found]);
   const columns = columnsOf(kind, found.filter, found.items);
-  const [at, setAt] = useState(-1);
   const anchor = useRef(0);
   const causeAddress = (group: Group) =>
     addressOf(kind, `${line.replace(/\bcause:\S+/, '')} cause:${group.first.cause}`.trim());
   const open = ({ item, head, rest }: Row) =>
     item ? go(pathOf(item)) : head || rest ? go(causeAddress((head ?? rest)!)) : onMore();
+  const at = useRowKeys(rows, open);
   const tick = (index: number, isRange: boolean) => {
     const [{ item, head } = {} as Row, from] = [rows[index], anchor.current];
     if (isRange)
@@ -51,12 +51,7 @@ export function Table({ kind, line, found, onMore, selecting }: Props) {
     ['shift+x', t('select a range', '连续选择'), () => at >= 0 && tick(at, true)],
     ['mod+a', t('select all found', '全选'), () => selecting!.all()],
   ];
-  useKeys([
-    ['j', t('next row', '下一行'), () => setAt(it => Math.min(it + 1, rows.length - 1))],
-    ['k', t('previous row', '上一行'), () => setAt(it => Math.max(it - 1, 0))],
-    ['Enter', t('open', '打开'), () => rows[at] && open(rows[at])],
-    ...(selecting ? selects : []),
-  ]);
+  useKeys(selecting ? selects : []);
   const draw = (row: Row, index: number) => {
     const { item, head, rest } = row;
     const group = head ?? rest;
@@ -119,6 +114,7 @@ function Cause({ group: { first, count } }: { group: Group }) {
     <>
       <span class="cut grow" title={first.message}>
         <span class="strong">{gistOf(first.message)}</span>
+        <span class="q">{processName(first)}</span>
         <span class="f mono">{first.code}</span>
       </span>
       <span class="strong">{number(count)}</span>

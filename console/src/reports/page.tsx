@@ -85,6 +85,7 @@ export function Reports({ id }: { id: string }) {
   );
 }
 
+const took = (ms: number) => (ms < 1000 ? `${ms} ms` : duration(ms));
 const stepName = (it: Figures) => it.name ?? it.id;
 const sum = (lines: Figures[], field: 'done' | 'open' | 'overdue' | 'returned') =>
   lines.reduce((all, it) => all + it[field], 0);
@@ -100,19 +101,20 @@ function Report({ name, report, overdue }: { name: string } & Awaited<ReturnType
   const slowestFirst = (lines: Figures[]) => lines.toSorted((a, b) => b.mean_ms - a.mean_ms);
   const [steps, people] = [slowestFirst(report.steps), slowestFirst(report.people)];
   const [done, open, late, returned] = (['done', 'open', 'overdue', 'returned'] as const).map(it => sum(steps, it));
+  const worst = late && stepName(steps.reduce((a, b) => (b.overdue > a.overdue ? b : a)));
   const slowest = steps[0]?.done
     ? t(
-        `${stepName(steps[0])} takes longest: ${duration(steps[0].mean_ms)} on average`,
-        `“${stepName(steps[0])}”用时最长，平均${duration(steps[0].mean_ms)}`,
+        `${stepName(steps[0])} takes longest: ${took(steps[0].mean_ms)} on average`,
+        `“${stepName(steps[0])}”用时最长，平均${took(steps[0].mean_ms)}`,
       )
     : t('Nobody has decided anything yet', '还没有人作出决定');
   return (
     <div class="scroll grow" tabIndex={0} role="region" aria-label={t('Report', '报表')}>
       <div class="gist">
-        <h2>{slowest}</h2>
+        <h2>{late ? t(`Most overdue work waits at ${worst}`, `超时的待办在“${worst}”最多`) : slowest}</h2>
         <p class="q">
           {t(
-            `${count(report.instances, 'instance')}, ${count(done, 'decision')}, ${number(returned)} of them returns. Still open: ${number(open)}, and overdue: ${number(late)}.`,
+            `${count(report.instances, 'instance')}, ${count(done, 'decision')}, ${count(returned, 'return')}. ${count(open, 'task is', 'tasks are')} open, ${number(late)} overdue.`,
             `共${number(report.instances)}个实例，已处理${number(done)}次，其中退回${number(returned)}次。待处理${number(open)}项，其中超时${number(late)}项。`,
           )}
         </p>
@@ -185,7 +187,7 @@ function figures(lines: Figures[]): Shown<Figures>[] {
       unit: HOURS,
       width: 240,
       value: it => (it.done ? hours(it.mean_ms) : null),
-      draw: it => <Bar share={it.mean_ms / slowest}>{it.done ? duration(it.mean_ms) : figure(0)}</Bar>,
+      draw: it => <Bar share={it.mean_ms / slowest}>{it.done ? took(it.mean_ms) : figure(0)}</Bar>,
     },
     {
       label: t('Longest', '最长'),
@@ -193,7 +195,7 @@ function figures(lines: Figures[]): Shown<Figures>[] {
       width: 84,
       class: 'r q',
       value: it => (it.done ? hours(it.longest_ms) : null),
-      draw: it => (it.done ? duration(it.longest_ms) : figure(0)),
+      draw: it => (it.done ? took(it.longest_ms) : figure(0)),
     },
     plain(t('Done', '已处理'), 'done'),
     plain(t('Rejected', '拒绝'), 'rejected'),
