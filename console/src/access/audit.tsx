@@ -43,14 +43,9 @@ async function between(after: number, last: number) {
 const at = (it: Entry) => `${day(it.at)} ${clockWithSeconds(it.at)}`;
 const who = (it: Entry) =>
   nameOf(it.user) + (it.acted_for ? t(` for ${nameOf(it.acted_for)}`, `代表${nameOf(it.acted_for)}`) : '');
-function done(request: unknown) {
-  const { dry_run, act } = (request ?? {}) as { dry_run?: boolean; act?: { dry_run?: boolean } };
-  return dry_run || act?.dry_run ? t('Only tried out', '仅试运行') : t('Done', '成功');
-}
-
-const result = ({ result, request }: Entry) =>
+const result = ({ result }: Entry) =>
   result === 'OK' ? (
-    <span class="q">{done(request)}</span>
+    <span class="q">{t('Done', '成功')}</span>
   ) : result === 'ASKED' ? (
     <span class="tag ga">{t('Outcome not recorded', '没有记录结果')}</span>
   ) : (

@@ -24,8 +24,6 @@ import type { Selection } from './selection';
 const LANES = 8;
 /** Of a larger selection, the dry run tries only the first items. */
 const TRIED_MAX = 100;
-/** Each chosen item needs a request of its own, which the audit records. */
-const CHOSEN_TRIED_MAX = 24;
 const ORDER_ITEMS_MAX = 100_000;
 
 export interface Inputs {
@@ -201,10 +199,7 @@ export async function dryRun(act: Act, { items, filter }: Selection, inputs: Inp
     return { count: reply.order!.items, results: reply.results.map(resultOf) };
   }
   const results: Result[] = [];
-  await inLanes(
-    items.slice(0, CHOSEN_TRIED_MAX),
-    async (item, at) => (results[at] = await doOne(act, item, inputs, true)),
-  );
+  await inLanes(items.slice(0, TRIED_MAX), async (item, at) => (results[at] = await doOne(act, item, inputs, true)));
   return { count: items.length, results };
 }
 

@@ -130,10 +130,10 @@ interface Props {
 const NAMED_MAX = 12;
 
 function Selected({ kind, selection, acts, onAct, onClose }: Props) {
-  const { items, count, isOpenEnded } = selection;
+  const { items, count, isOpenEnded, oldest = [] } = selection;
   const causes =
     kind === 'incidents'
-      ? [...new Map((items as Incident[]).filter(it => it.cause).map(it => [it.cause, it])).values()]
+      ? [...new Map([...(items as Incident[]), ...oldest].filter(it => it.cause).map(it => [it.cause, it])).values()]
       : [];
   const title = isOpenEnded
     ? t(`All found: ${number(count)} or more`, `已全选，至少${number(count)}项`)

@@ -2,7 +2,7 @@
 
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Found, Group } from './found';
-import type { Incident, Item } from './kinds';
+import { incidentOf, type Incident, type Item } from './kinds';
 import type { Filter } from './query';
 
 export interface Selection {
@@ -10,6 +10,8 @@ export interface Selection {
   /** Finds the selected items, if they are all that was found or all of a cause. */
   filter?: Filter;
   count: number;
+  /** The oldest incident of each cause, also of those causes of which `items` has none. */
+  oldest?: Incident[];
   /** True if the filter finds more than `count`. */
   isOpenEnded?: boolean;
 }
@@ -41,6 +43,7 @@ export function useSelection(found: Found | undefined, search: string) {
     set({
       items: (group ?? found).items,
       filter,
+      oldest: group ? [group.first] : found.groups?.map(incidentOf),
       count: counted || found.items.length,
       isOpenEnded: Boolean(found.cursor && !found.groups),
     });
