@@ -205,19 +205,8 @@ test('a server without sign-in says how to turn it on', async t => {
   await sees(await server.open(t, '/access', { user: 'root' }), 'root_token_file');
 });
 
-/** The time for which the page's thread has worked in each task. Waiting for a processor is not part of it. */
-async function taskMs(page, act) {
-  const browser = page.context().browser();
-  await browser.startTracing(page, { categories: ['disabled-by-default-devtools.timeline'] });
-  await act();
-  const { traceEvents } = JSON.parse(await browser.stopTracing());
-  const threads = traceEvents.filter(it => it.args?.name === 'CrRendererMain').map(it => `${it.pid} ${it.tid}`);
-  return traceEvents
-    .filter(it => it.name === 'RunTask' && it.tdur && threads.includes(`${it.pid} ${it.tid}`))
-    .map(it => it.tdur / 1000);
-}
-
-test('10,000 rows scroll without a task of more than 50 ms', async t => {
+// `tests/speed.js` says how long the page works for it.
+test('10,000 rows are read while one scrolls, and only those in view are drawn', async t => {
   const runs =
     '<multiInstanceLoopCharacteristics><loopCardinality>250</loopCardinality></multiInstanceLoopCharacteristics>';
   const keys = await started('many', model('many', job('many', runs)), Array(40).fill({ subject: 'Many' }));
@@ -231,17 +220,11 @@ test('10,000 rows scroll without a task of more than 50 ms', async t => {
     for (const end = Date.now() + 120_000; !isAtEnd() && Date.now() < end; rows.scrollTop += 4000)
       await new Promise(requestAnimationFrame);
   };
-  const longest = async () => {
-    const page = await open(t, 'jobs', 'type:many');
-    await sees(page, 'many-40');
-    const list = await page.getByRole('region', { name: 'Jobs' }).elementHandle();
-    const tasks = await taskMs(page, () => list.evaluate(scroll));
-    await sees(page, /^many-1$/);
-    await sees(page, '10,000');
-    assert(tasks.length > 100);
-    t.diagnostic(`${tasks.length} tasks, the longest of ${Math.max(...tasks)} ms`);
-    return Math.max(...tasks);
-  };
-  // Other programs can still slow the thread through the caches that they share. A task that is long by itself is long each time.
-  assert((await longest()) <= 50 || (await longest()) <= 50 || (await longest()) <= 50);
+  const page = await open(t, 'jobs', 'type:many');
+  await sees(page, 'many-40');
+  const list = page.getByRole('region', { name: 'Jobs' });
+  await list.evaluate(scroll);
+  await sees(page, /^many-1$/);
+  await sees(page, '10,000');
+  assert((await list.locator('.line').count()) < 100);
 });

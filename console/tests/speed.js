@@ -1,8 +1,21 @@
 // Prints how soon pages show their content on loopback, and how a list of 10,000 work items scrolls.
 
-import { company, end, taskMs } from './world.js';
+import { company, end } from './world.js';
 
 const RUNS = 7;
+
+/** The time for which the page's thread has worked in each task. Waiting for a processor is not part of it. */
+async function taskMs(page, act) {
+  const browser = page.context().browser();
+  await browser.startTracing(page, { categories: ['disabled-by-default-devtools.timeline'] });
+  await act();
+  const { traceEvents } = JSON.parse(await browser.stopTracing());
+  const threads = traceEvents.filter(it => it.args?.name === 'CrRendererMain').map(it => `${it.pid} ${it.tid}`);
+  return traceEvents
+    .filter(it => it.name === 'RunTask' && it.tdur && threads.includes(`${it.pid} ${it.tid}`))
+    .map(it => it.tdur / 1000);
+}
+
 const server = await company();
 const [{ key }] = (await server.get('/v1/instances?business_key=PO-1187')).instances;
 const ends = [];
@@ -44,11 +57,20 @@ const start = () =>
     variables: { kind: 'annual', begins: '2027-03-01', days: 1 },
   });
 for (let made = 0; made < 10_000; made += 50) await Promise.all(Array.from({ length: 50 }, start));
-const page = await open('/', 'mia');
-await page.getByText('10,010 open').waitFor();
 const scroll = async rows => {
-  for (let top = 0; top < rows.scrollHeight; rows.scrollTop = top += 1000) await new Promise(requestAnimationFrame);
+  const isAtEnd = () => rows.scrollHeight > 10_000 * 34 && rows.scrollTop + rows.clientHeight >= rows.scrollHeight - 1;
+  for (const end = Date.now() + 120_000; !isAtEnd() && Date.now() < end; rows.scrollTop += 1000)
+    await new Promise(requestAnimationFrame);
 };
-const tasks = await taskMs(page, () => page.locator('.rows').evaluate(scroll));
-console.log(`figure scroll_10k_longest_task_ms ${Math.round(Math.max(...tasks))} (of ${tasks.length} tasks)`);
+for (const [name, path, text] of [
+  ['work', '/', '10,010 open'],
+  ['instances', '/operate/instances', '1 days off'],
+]) {
+  const page = await open(path, 'mia');
+  await page.getByText(text).first().waitFor();
+  const rows = await page.locator('.rows').elementHandle();
+  const tasks = await taskMs(page, () => rows.evaluate(scroll));
+  console.log(`figure scroll_10k_${name}_longest_task_ms ${Math.round(Math.max(...tasks))} (of ${tasks.length} tasks)`);
+  await ends.pop()();
+}
 await end();
