@@ -434,6 +434,7 @@ impl<'a> Ctx<'a> {
         if variables.is_empty() {
             return;
         }
+        let variables = &*calculate::with_results(self, branch, element, variables);
         if self.results_stay_local(element) {
             self.emit(LocalsSet { branch, variables: variables.clone() });
         } else {

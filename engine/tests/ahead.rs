@@ -63,13 +63,15 @@ fn f_68_the_named_task_is_tried_first_with_its_variables() {
         node: "a".into(),
         decision: Some("reject".into()),
         variables: support::variables(&["amount=5"]),
+        sees_less: false,
     };
     let way = look(&driver, Some(&tried)).expect("a way");
     assert_eq!(shown(&way), ["b:bob"]);
     let (operator, reply) = way.tried.expect("it was tried");
     assert_eq!(operator, "ann");
     assert_eq!(reply.standing.nodes(), ["b"]);
-    let elsewhere = Tried { node: "b".into(), decision: None, variables: Variables::new() };
+    let elsewhere =
+        Tried { node: "b".into(), decision: None, variables: Variables::new(), sees_less: false };
     let refusal = look(&driver, Some(&elsewhere)).expect_err("b has no open task");
     assert_eq!(refusal.code(), "NODE_MISMATCH");
     assert_eq!(driver.instance.version(), way.version, "nothing was changed");

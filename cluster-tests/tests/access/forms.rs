@@ -76,3 +76,65 @@ fn a_person_previews_only_as_themselves_and_only_what_they_may_start() {
     assert_eq!(codes("dev", "deploy:budget"), ["OK", no, "OK"]);
     assert_eq!(codes("dev", "deploy act-for"), ["OK"; 3]);
 }
+
+#[test]
+fn an_initiator_keeps_a_check_until_somebody_else_changes_the_hidden_value_that_it_reads() {
+    let site = Site::start(1, "");
+    let draft = Draft::new("limit")
+        .node(r#"<extensionElements><fields xmlns="https://quorate.dev/form">
+              <field name="limit" type="number" default="10"/><field name="price" type="number" check="= price &lt;= limit"/>
+              <field name="is_near" type="yesno" calculate="= price + 1 = limit"/>
+            </fields></extensionElements>
+            <userTask id="b" quorate:assignee="bob"/>
+            <userTask id="a" quorate:assignee="ann"><extensionElements>
+              <quorate:field name="limit, is_near" access="hidden"/><quorate:field name="*" access="read"/>
+            </extensionElements></userTask>"#)
+        .end("done")
+        .path("start -> b -> a -> done");
+    site.root().deploy(&draft).unwrap();
+    let [ines, bob] = ["ines", "bob"].map(|it| site.caller(it, "start"));
+    for (variables, code) in [(json!({}), "FIELD_INVALID"), (json!({"limit": 50}), "OK")] {
+        let started = ines
+            .good("StartInstance", json!({"definition_key": "limit", "variables": {"price": 1}}));
+        let instance = &started["instance_key"];
+        bob.good("ReturnTask", json!({"task_key": started["opened_keys"][0], "to": "initiator", "variables": variables}));
+        let guess = json!({"instance_key": instance, "node": "start", "variables": {"price": 99}, "dry_run": true});
+        assert_eq!(ines.code("CompleteTask", guess), code);
+        assert!(
+            ines.good("GetInstance", json!({"instance_key": instance}))["variables"]["is_near"]
+                .is_null()
+        );
+    }
+}
+
+#[test]
+fn a_preview_runs_no_check_that_reads_what_a_caller_hides() {
+    let site = Site::start(1, "");
+    let called = Draft::new("bonus")
+        .node(r#"<extensionElements><fields xmlns="https://quorate.dev/form">
+              <field name="salary" type="number"/><field name="bonus" type="number" check="= bonus &lt;= salary"/>
+            </fields></extensionElements><userTask id="b" quorate:assignee="bob"/>"#)
+        .end("done")
+        .path("start -> b -> done");
+    let caller = Draft::new("pay")
+        .node(r#"<callActivity id="c"><extensionElements><zeebe:calledElement processId="bonus"/></extensionElements></callActivity>
+            <userTask id="a" quorate:assignee="ann"><extensionElements><quorate:field name="salary" access="hidden"/></extensionElements></userTask>"#)
+        .end("done")
+        .path("start -> c -> a -> done");
+    let root = site.root();
+    for draft in [called, caller] {
+        root.deploy(&draft).unwrap();
+    }
+    root.good("StartInstance", json!({"definition_key": "pay", "variables": {"salary": 10}}));
+    let found = || {
+        root.good("ListInstances", json!({"definition_key": "bonus"}))["instances"][0]["key"]
+            .clone()
+    };
+    wait_for("it is called", || found().is_string());
+    let key = found();
+    let guess = json!({"instance_key": key, "node": "b", "variables": {"bonus": 99}});
+    let problems = |caller: &Caller| {
+        caller.good("PreviewRoute", guess.clone())["problems"].as_array().unwrap().len()
+    };
+    assert_eq!([problems(&root), problems(&site.caller("eve", "see:bonus"))], [1, 0]);
+}

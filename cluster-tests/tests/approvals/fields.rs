@@ -130,7 +130,7 @@ fn a_calculated_field_follows_its_inputs_into_gateways_and_titles() {
 }
 
 #[test]
-fn everybody_keeps_the_rules_for_what_they_change_and_a_reject_needs_nothing() {
+fn everybody_keeps_the_rules_for_what_they_change_and_a_reject_empties_nothing() {
     let mut variables = pens(20);
     (variables["from"], variables["until"]) = (json!("2027-01-01"), json!("2027-01-31"));
     let case = Case::start_with(&purchase("form-change", ""), variables);
@@ -150,7 +150,31 @@ fn everybody_keeps_the_rules_for_what_they_change_and_a_reject_needs_nothing() {
     let mistyped = json!({ "variables": { "from": true } });
     assert_eq!(invalid(case.work("n3", "carl", "draft", mistyped)), ["from type"]);
     let reject = json!({ "decision": "reject", "variables": { "subject": null } });
-    good(case.work("n3", "carl", "complete", reject));
+    assert_eq!(invalid(case.work("n3", "carl", "complete", reject)), ["subject required"]);
+    case.reject("n3", "carl");
+}
+
+#[test]
+fn a_required_result_can_not_be_emptied_where_it_is_hidden() {
+    let fields = SUM.replace("calculate=", r#"required="true" calculate="#);
+    let task = person("n1", "ann", r#"<quorate:field name="both" access="hidden"/>"#);
+    let draft = with_form("form-emptied", &fields, "").node(&task).end("done");
+    let case = Case::start_with(&draft.path("start -> n1 -> done"), json!({ "a": 1, "b": 2 }));
+    let emptied = case.work("n1", "ann", "complete", json!({ "variables": { "a": null } }));
+    assert_eq!(invalid(emptied), ["both required"]);
+}
+
+#[test]
+fn output_mappings_hand_on_only_what_passes_and_see_the_new_results() {
+    let fields = SUM.replace(r#"name="a""#, r#"name="a" check="= a &lt;= b""#);
+    let outputs = r#"<zeebe:ioMapping><zeebe:output source="= a" target="a"/><zeebe:output source="= both" target="seen"/></zeebe:ioMapping>"#;
+    let draft =
+        with_form("form-mapped", &fields, "").node(&person("n1", "ann", outputs)).end("done");
+    let case = Case::start_with(&draft.path("start -> n1 -> done"), json!({ "a": 1, "b": 10 }));
+    let send = |variables| case.work("n1", "ann", "complete", json!({ "variables": variables }));
+    assert_eq!(invalid(send(json!({ "a": 90, "b": 99 }))), ["a check"]);
+    good(send(json!({ "a": 5, "both": null })));
+    assert_eq!([&case.variables()["seen"], &case.variables()["both"]], [15, 15]);
 }
 
 #[test]

@@ -227,13 +227,6 @@ impl Model {
         self.definition.form.iter().find(|it| it.name == name)
     }
 
-    /// True for a field that the start does not ask for, and for one that is calculated from such a field.
-    pub(crate) fn comes_later(&self, name: &str) -> bool {
-        let fields = &self.definition.form;
-        let at = fields.iter().position(|it| it.name == name);
-        at.is_some_and(|at| self.form.sources[at].iter().any(|it| fields[*it].later))
-    }
-
     /// True if some node hides this variable.
     pub(crate) fn hides(&self, name: &str) -> bool {
         self.definition.elements.iter().any(|it| {

@@ -52,7 +52,7 @@ pub(crate) fn complete(ctx: &mut Ctx<'_>, command: &CompleteTask) -> Result<(), 
     };
     let (decision, brought) = word_of(ctx, element, decision.as_deref(), variables);
     let word = decision.as_deref();
-    let checked = fields::check_work(ctx, task, Occasion::of(word), variables);
+    let checked = fields::check_work(ctx, task, Occasion::Change, variables);
     unless_planned(ctx, element, checked)?;
     check_variables(ctx, place, variables)?;
     let checked = approval::check_decision(ctx, task, word, opinion.as_deref());

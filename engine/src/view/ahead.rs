@@ -37,6 +37,9 @@ pub struct Tried {
     pub decision: Option<String>,
     /// Variables to assume.
     pub variables: Variables,
+    /// True if something is hidden from whoever asks, perhaps by a caller or an older version. Then
+    /// checks read only these variables.
+    pub sees_less: bool,
 }
 
 /// A way ahead.
@@ -211,8 +214,8 @@ impl<'a> Walk<'a> {
         let user = operator.user.clone();
         // Whoever sees the instance may ask, so no check reads what any node hides.
         let model = self.model;
-        let is_secret = |name: &str| model.hides(name);
-        let variables = self.sound(&task, tried.decision.as_deref(), &tried.variables, &is_secret);
+        let is_secret = |name: &str| tried.sees_less || model.hides(name);
+        let variables = self.sound(&task, &tried.variables, &is_secret);
         if let TaskRef::Task(item) = task {
             self.reach(item);
             self.way.variables =

@@ -57,9 +57,14 @@ impl Work {
             Event::Variable(VariableEvent::Set(it)) if std::mem::take(&mut self.is_submitting) => {
                 // After the start, a field may be calculated from what others have entered.
                 let is_start = self.resubmits.is_empty();
+                // Nobody has written a calculated field, and previews could guess at what it reads.
+                let form = &model.definition().form;
+                let is_entered =
+                    |name: &str| !form.iter().any(|it| it.name == name && it.calculate.is_some());
                 self.submitted.extend(
                     it.variables
                         .iter()
+                        .filter(|(name, _)| is_entered(name))
                         .filter(|(name, _)| is_start || model.follows_from(name, &it.variables))
                         .map(|(name, value)| (name.to_string(), json::value_text(value))),
                 );

@@ -232,7 +232,9 @@ impl Router {
                     || filter.text.is_some()
                     || search.scale == Some(Scale::Priority)
             }
-            other => matches!(other, Query::Report(..) | Query::VersionCounts(_) | Query::Preview(_)),
+            other => {
+                matches!(other, Query::Report(..) | Query::VersionCounts(_) | Query::Preview(_))
+            }
         };
         if !is_long {
             return self.reads.find(&group.reader, query);

@@ -80,7 +80,11 @@ fn an_order_goes_on_after_a_failover_and_does_each_item_once() {
     let before = wait_for("it has begun", || Some(ask(0)).filter(|it| it["done"] != 0));
     kill_leader();
     assert_eq!(before["state"], "running");
-    let after = wait_for("it ends", || Some(ask(1_000)).filter(|it| it["state"] == "done"));
+    // A slow machine needs long for all items, but the order must never stand still.
+    let mut after = before;
+    while after["state"] != "done" {
+        after = wait_for("it goes on", || Some(ask(1_000)).filter(|it| *it != after));
+    }
     assert_eq!([&after["items"], &after["done"], &after["refused"]], [3_000, 3_000, 0]);
     assert_eq!(
         [list("tasks", "holder=ann").len(), list("incidents", "").len(), list("orders", "").len()],

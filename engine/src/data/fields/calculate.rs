@@ -3,16 +3,17 @@
 //!
 //! A calculation never stops an instance. What can't be calculated is null.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
-use bpmn::{Expression, FormField};
+use bpmn::{ElementIndex, ElementKind, Expression, FormField};
 use expr::{Fuel, Value};
 
 use super::types::{self, ROWS_MAX};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::instance::{Holder, Instance};
-use crate::key::Millis;
+use crate::key::{LocalId, Millis};
 use crate::limits::Limits;
 use crate::model::Model;
 
@@ -139,6 +140,25 @@ pub(crate) fn follow(ctx: &Ctx<'_>, set: &mut Variables) {
             set,
         );
     }
+}
+
+/// What a person has entered at a task, with the results of the form. These variables may stay in a
+/// scope of their own, where nothing else is calculated.
+pub(crate) fn with_results<'a>(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    entered: &'a Variables,
+) -> Cow<'a, Variables> {
+    if ctx.model.form().order.is_empty()
+        || !matches!(ctx.element(element).kind, ElementKind::UserTask(_))
+    {
+        return Cow::Borrowed(entered);
+    }
+    let mut all = entered.clone();
+    add_calculated(ctx.model, ctx.limits, &ctx.state().variables_seen(branch), &mut all);
+    all.retain(|name, _| entered.contains_key(name) || ctx.results_stay_local(element));
+    Cow::Owned(all)
 }
 
 /// Calculates all fields anew: at the start, and when the form is another one.

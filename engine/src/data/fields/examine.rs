@@ -31,17 +31,9 @@ pub(crate) enum Occasion {
     Start,
     /// All rules hold for what changes.
     Change,
-    /// The same, but nothing is required.
-    Reject,
+
     /// Only the types hold.
     Types,
-}
-
-impl Occasion {
-    /// The occasion of a decision.
-    pub(crate) fn of(decision: Option<&str>) -> Self {
-        if decision == Some(crate::REJECT) { Self::Reject } else { Self::Change }
-    }
 }
 
 /// What values are judged by.
@@ -125,7 +117,9 @@ impl Findings<'_> {
         let field = &self.fields[at];
         let bytes =
             self.found.problems.iter().map(|it| it.field.len() + it.rule.len() + it.message.len());
-        let is_told = bytes.sum::<usize>() < PROBLEMS_BYTES_MAX && !self.is_secret(&field.name);
+        // A hidden field can be emptied through those that it is calculated from.
+        let may_be_told = rule == REQUIRED || !self.is_secret(&field.name);
+        let is_told = bytes.sum::<usize>() < PROBLEMS_BYTES_MAX && may_be_told;
         let (name, sound) = (field.name.as_str(), &mut self.found.sound);
         if !self.told.insert((at, cell)) {
             return;
@@ -220,7 +214,7 @@ impl Findings<'_> {
         is_new: bool,
         row: Option<(&FormField, &Value)>,
     ) {
-        if is_new && field.required && is_empty(value) && self.by.occasion != Occasion::Reject {
+        if is_new && field.required && is_empty(value) {
             return self.tell(cell, REQUIRED, "Enter a value".to_owned());
         }
         if let Some(message) = unknown(field, value, &change.directory).filter(|_| is_new) {

@@ -20,6 +20,9 @@ use crate::key::LocalId;
 use crate::operation::check_bytes;
 use crate::rejection::Rejection;
 
+/// The variables of a start are set by one of its first so many facts. What people and workers set comes later.
+const START_FACTS_MAX: u64 = 5;
+
 /// What is wrong with the value of a field.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FieldProblem {
@@ -59,10 +62,21 @@ pub(crate) fn check_work(
     let is_secret = |name: &str| match ctx.element(element).kind {
         ElementKind::UserTask(_) => fields_of(model, element).access(name) == FieldAccess::Hidden,
         // The initiator submits again, and must not learn what others have filled in.
-        _ => model.comes_later(name) && model.hides(name),
+        _ => ctx.state().changed_at(name) > START_FACTS_MAX && model.hides(name),
     };
     let examiner = Examiner { is_secret: &is_secret, ..examiner(ctx, occasion) };
-    check(&examiner, &ctx.state().variables_seen(activity.branch), variables)
+    let seen = ctx.state().variables_seen(activity.branch);
+    check(&examiner, &seen, variables)?;
+    if !ctx.results_stay_local(element) {
+        return Ok(());
+    }
+    // Only what the output mappings hand on reaches the process, so that must pass by itself.
+    let outputs = &ctx.element(element).extras().outputs;
+    let mut handed_on = variables.clone();
+    handed_on.retain(|name, _| {
+        outputs.iter().any(|it| it.target.first().is_some_and(|it| **it == **name))
+    });
+    check(&examiner, &seen, &handed_on)
 }
 
 /// Refuses what an administrator sets, if it breaks a rule.

@@ -111,8 +111,7 @@ impl Walk<'_> {
             None => (TaskRef::Node(node.clone()), Vec::new()),
         };
         let decision = decision.as_deref().unwrap_or(APPROVE);
-        let (sound, held) =
-            (self.sound(&task, Some(decision), variables, &|_| false), &self.way.variables);
+        let (sound, held) = (self.sound(&task, variables, &|_| false), &self.way.variables);
         let mut set = sound.clone();
         add_calculated(self.model, self.limits, held, &mut set);
         self.way.variables.extend(set);
@@ -128,7 +127,6 @@ impl Walk<'_> {
     pub(super) fn sound(
         &mut self,
         task: &TaskRef,
-        decision: Option<&str>,
         variables: &Variables,
         is_secret: &dyn Fn(&str) -> bool,
     ) -> Variables {
@@ -136,7 +134,7 @@ impl Walk<'_> {
         let activity = self.state.item(*item).and_then(|(task, _)| self.state.activity(task));
         let Some(activity) = activity else { return variables.clone() };
         let Self { model, library, limits, now, .. } = *self;
-        let occasion = Occasion::of(decision);
+        let occasion = Occasion::Change;
         let initiator = self.state.initiator();
         let examiner = Examiner { model, library, limits, now, initiator, occasion, is_secret };
         let examined = examiner.examine(&self.state.variables_seen(activity.branch), variables);

@@ -187,6 +187,9 @@ impl Call {
                 }
             }
             Ask::Ahead { instance, tried } => {
+                if let (Some(tried), Some(sight)) = (&mut *tried, self.instance(*instance).await?) {
+                    tried.sees_less = sight.shown != Shown::ALL;
+                }
                 self.trial(*instance, tried.as_ref().map(|it| &it.variables)).await
             }
             // The right to start is enough for a preview, but not for its file.

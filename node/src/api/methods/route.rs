@@ -44,6 +44,7 @@ async fn preview_route(
         node: check::id("node", request.node)?,
         decision: check::optional_id("decision", request.decision)?,
         variables: check::variables("variables", &request.variables_json)?,
+        sees_less: false,
     };
     let instance = check::instance_key("instance_key", request.instance_key)?;
     let mut ahead = look_ahead(&api, instance, Some(tried)).await?;
