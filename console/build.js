@@ -17,6 +17,7 @@ process.chdir(fileURLToPath(new URL('.', import.meta.url)));
 async function bundle() {
   const { outputFiles, metafile } = await build({
     entryPoints: ['src/main.tsx', 'src/style/console.css', 'src/icon.svg'],
+    absWorkingDir: process.cwd(),
     entryNames: '[name]-[hash]',
     loader: { '.svg': 'copy' },
     outdir: 'dist',

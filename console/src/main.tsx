@@ -8,10 +8,10 @@ import { closeDialog, Overlays } from './kit/dialog';
 import { lazy } from './kit/lazy';
 import { Empty, Note } from './kit/parts';
 import { address } from './route';
-import { Side } from './shell/side';
+import { lackedFor, Side } from './shell/side';
 import { applyTheme } from './shell/theme';
 import { clock, isChinese, t } from './words';
-import { Work } from './work/page';
+import { Work } from './inbox/page';
 
 /** A page gets the last part of its path. */
 const PAGES: [RegExp, ComponentType<{ id: string }>][] = [
@@ -29,6 +29,13 @@ const PAGES: [RegExp, ComponentType<{ id: string }>][] = [
 const Door = lazy(async () => (await import('./shell/door')).Door);
 
 function Page() {
+  const needs = lackedFor(address.value.pathname);
+  if (needs)
+    return (
+      <Empty title={t(`This page needs the right “${needs}”`, `这个页面需要“${needs}”权限`)}>
+        {t('Ask an administrator for it.', '请向管理员申请。')}
+      </Empty>
+    );
   for (const [pattern, Shown] of PAGES) {
     const found = pattern.exec(address.value.pathname);
     if (found) return <Shown key={pattern.source} id={decodeURIComponent(found[1])} />;

@@ -158,7 +158,7 @@ test('help is asked for and given, with a comment, a diagram and a record', asyn
     .getByLabel('Attachments')
     .setInputFiles({ name: 'sheet.txt', mimeType: 'text/plain', buffer: Buffer.from('figures') });
   await sees(page, 'sheet.txt');
-  await button(page, 'Send').click();
+  await page.getByRole('textbox', { name: 'Comment' }).press('ControlOrMeta+Enter');
   await sees(page.locator('.talk .time'), '<b>See</b> the sheet');
   await isAccessible(page);
   await button(page, 'Pass on').click();
@@ -172,12 +172,14 @@ test('help is asked for and given, with a comment, a diagram and a record', asyn
   const helper = await server.open(t, `/instances/${key}?tab=record`, { user: 'bob' });
   await sees(helper.locator('.doc'), 'asked Bob Kim for help');
   assert.equal(await button(helper, 'Approve').count(), 0);
+  await helper.getByRole('textbox', { name: 'Opinion' }).fill('It is a fair price');
   await button(helper, 'Give back').click();
   await button(helper.getByRole('dialog'), 'Give back').click();
   await until(
     'max has it again',
     async () => (await server.get(`/v1/tasks?instance_key=${key}&holder=max`)).tasks.length,
   );
+  assert.match(JSON.stringify(await server.get(`/v1/instances/${key}/trace`)), /It is a fair price/);
 });
 
 test('on a phone, in Chinese, leave is asked for and granted', async t => {
@@ -196,7 +198,7 @@ test('on a phone, in Chinese, leave is asked for and granted', async t => {
   await page.getByLabel('Kind').selectOption('private');
   await page.getByLabel('First day').fill('2027-05-03');
   await page.getByLabel('Days').fill('一');
-  await sees(page, '这个值不符合要求。');
+  await sees(page, '格式不正确');
   await page.getByLabel('Days').fill('１７');
   await fits(page);
   await button(page, '提交').tap();
@@ -219,4 +221,28 @@ test('an address that leads nowhere says so', async t => {
   await sees(page, 'There is no such approval');
   await page.goto('/nowhere');
   await sees(page, 'There is no such page');
+});
+
+test('a task for everybody takes a No and a word of its own, and an initiator who approves stays an approver', async t => {
+  await server.deploy(`<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:form="https://quorate.dev/form" xmlns:quorate="https://quorate.dev/bpmn" targetNamespace="t">
+    <process id="sorted" isExecutable="true">
+      <extensionElements><form:fields><form:field name="safe" label="Is it safe" type="yesno" later="true"/></form:fields></extensionElements>
+      <startEvent id="s"/><sequenceFlow id="a" sourceRef="s" targetRef="sort"/>
+      <userTask id="sort"><extensionElements><quorate:field name="safe" access="required"/></extensionElements></userTask>
+      <sequenceFlow id="b" sourceRef="sort" targetRef="which"/><exclusiveGateway id="which"/>
+      <sequenceFlow id="c" sourceRef="which" targetRef="hurry"><conditionExpression>= decision = "urgent"</conditionExpression></sequenceFlow>
+      <userTask id="hurry" quorate:assignee="bob"/><sequenceFlow id="d" sourceRef="hurry" targetRef="e"/><endEvent id="e"/>
+    </process></definitions>`);
+  const { instance_key: key } = await server.post('/v1/instances', { definition_key: 'sorted', initiator: 'moe' });
+  const page = await server.open(t, `/instances/${key}`, { user: 'moe' });
+  await page.getByLabel('Is it safe').selectOption('No');
+  await sees(page, 'Then it hangs');
+  await button(page, 'Decide otherwise').click();
+  await page.getByRole('menuitem', { name: 'urgent' }).click();
+  await waitsAt(key, 'hurry');
+  assert.equal((await read(key)).variables.safe, false);
+  await server.post(`/v1/instances/${key}/retract`, { node: 'sort', operator: { user: 'moe' } });
+  await page.goto(`/instances/${key}`);
+  await page.getByLabel('Is it safe').selectOption('Yes');
+  await button(page, 'Reject').waitFor();
 });

@@ -64,7 +64,7 @@ test('a reject needs its opinion, and a key does nothing while somebody types', 
   await button(pane(page), 'Reject').click();
   await sees(pane(page), 'This decision needs an opinion.');
   await page.keyboard.type('a bad week');
-  await sees(pane(page), 'If you reject: Then it ends: Rejected.');
+  await sees(pane(page), 'You reject it. Then it ends: Rejected.');
   await button(pane(page), 'Reject').click();
   await row(page, 'refused').waitFor({ state: 'detached' });
   assert.equal((await instance('refused')).outcome.class, 'rejected');
@@ -144,4 +144,34 @@ test('the initiator reminds and withdraws; a copy is read; anything is found', a
     'it is read',
     async () => (await server.get('/v1/copies?user=dora')).copies.find(it => it.business_key === 'LV-0409').read_at,
   );
+});
+
+test('when somebody else takes the item away, the rest of an opinion decides no other one', async t => {
+  const { instance_key } = await leave('taken');
+  const page = await server.open(t, '/', { user: 'mia' });
+  await row(page, 'taken').click();
+  await sees(pane(page), 'Leave · taken');
+  await pane(page).getByRole('textbox').pressSequentially('in my opinion');
+  await server.post(`/v1/instances/${instance_key}/withdraw`, { operator: { user: 'ines' } });
+  await row(page, 'taken').waitFor({ state: 'detached' });
+  await sees(pane(page), 'You need not decide this any more.');
+  await page.keyboard.type(' just a bad idea');
+  await sees(pane(page), 'Leave · taken');
+  assert.equal(await button(page, 'Undo').count(), 0);
+});
+
+test('the second click of a double click decides nothing, and a batch leaves out what has changed', async t => {
+  const [{ instance_key }] = await Promise.all([leave('twice-1'), leave('twice-2')]);
+  const page = await server.open(t, '/', { user: 'mia' });
+  await row(page, 'twice-2').click();
+  await sees(pane(page), 'Leave · twice-2');
+  await button(pane(page), 'Approve').dispatchEvent('click', { detail: 2 });
+  await row(page, 'twice-1').getByRole('checkbox').check();
+  await row(page, 'twice-2').getByRole('checkbox').check();
+  await server.post(`/v1/instances/${instance_key}/variables`, { variables: { days: 29 } });
+  await sees(row(page, 'twice-1'), '29 days off');
+  await button(pane(page), 'Reject 2').click();
+  await sees(pane(page), 'This decision needs an opinion.');
+  await sees(pane(page), 'Somebody has changed this meanwhile.');
+  assert.deepEqual([await decisions('twice-1'), await decisions('twice-2')], [[], []]);
 });

@@ -99,7 +99,7 @@ class Server {
       signal: AbortSignal.timeout(PATIENCE_MS),
     });
     const reply = await answer.json();
-    assert(answer.ok, `${path}: ${reply.code} ${reply.detail}`);
+    assert(answer.ok, `${path}: ${reply.code} ${reply.detail} ${reply.findings?.map(it => it.message) ?? ''}`);
     return reply;
   }
 

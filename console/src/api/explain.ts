@@ -1,6 +1,6 @@
 // Says refusals and outcomes in the words of the person.
 
-import { joined, t, when } from '../words';
+import { daysUntil, duration, joined, since, t, when } from '../words';
 import type { Problem, Schema } from './client';
 import { definitionOf, nameOf } from './known';
 import { session } from './session';
@@ -10,6 +10,7 @@ export const you = (id: string) => (id === session.value.user ? t('You', '你') 
 /** The word for a decision, as in "Ann approved". */
 export function decided(decision?: string | null) {
   if (decision === 'reject') return t('rejected', '拒绝');
+  if (decision === 'assist') return t('gave an opinion', '给出意见');
   if (decision === 'submit') return t('submitted', '提交');
   return !decision || decision === 'approve' ? t('approved', '同意') : decision;
 }
@@ -27,6 +28,12 @@ export function outcomeWords(kind?: string | null): [string, string] {
     abandoned: [t('Abandoned', '已放弃'), ''],
   };
   return words[kind ?? ''] ?? [t('Running', '进行中'), ''];
+}
+
+/** A due time in words, and its colour. */
+export function dueWords(at: string): [string, string] {
+  if (since(at) > 0) return [t(`${duration(since(at))} late`, `晚${duration(since(at))}`), 'ci'];
+  return [t(`due ${when(at)}`, `${when(at)}到期`), daysUntil(at) <= 1 ? 'ga' : 'f'];
 }
 
 /** Who has the work at a node. */

@@ -3,6 +3,7 @@
 
 import { signal, type Signal } from '@preact/signals';
 import { change, get, pages, problemOf, type Schema } from './client';
+import { t } from '../words';
 import { session } from './session';
 
 const RETRY_MS = 2000;
@@ -78,13 +79,23 @@ export interface Definition {
   form: Schema['FormField'][];
   /** The name of a node or line; its id if it has none. */
   nameOf(id: string): string;
+  isStart(id: string): boolean;
 }
 
 export function definitionFrom({ definition, xml, form }: Schema['GetDefinitionReply']): Definition {
-  const elements = new DOMParser().parseFromString(xml, 'text/xml').querySelectorAll('[id][name]');
-  const names = new Map([...elements].map(it => [it.id, it.getAttribute('name')]));
+  const file = new DOMParser().parseFromString(xml, 'text/xml');
+  const elements = new Map([...file.querySelectorAll('[id]')].map(it => [it.id, it]));
+  const unnamed: Record<string, string> = { startEvent: t('Start', '发起'), endEvent: t('End', '结束') };
   const { key, version, name } = definition!;
-  return { key, version, name: name ?? key, xml, form, nameOf: id => names.get(id) || id };
+  return {
+    key,
+    version,
+    name: name ?? key,
+    xml,
+    form,
+    nameOf: id => elements.get(id)?.getAttribute('name') || unnamed[elements.get(id)?.localName ?? ''] || id,
+    isStart: id => elements.get(id)?.localName === 'startEvent',
+  };
 }
 
 const definitions = shelf<Definition>();

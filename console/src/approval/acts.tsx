@@ -1,7 +1,7 @@
 // What else a person can do with an approval. Each act that moves work has a dialog with its effect.
 
 import { useState } from 'preact/hooks';
-import { command, get, type Schema } from '../api/client';
+import { command, get, type Schema, type Variables } from '../api/client';
 import { definitionOf, nameOf } from '../api/known';
 
 import { asMe, session } from '../api/session';
@@ -9,12 +9,19 @@ import { openDialog, toast, toastProblem } from '../kit/dialog';
 import { EffectDialog, type Sending } from '../kit/effect';
 import { Pick, type Choice } from '../kit/parts';
 import { Picker } from '../kit/picker';
+import { claim } from '../inbox/items';
 import { joined, t } from '../words';
 import type { Case } from './case';
 
-interface Props {
-  of: Case;
+/** What the person has typed before the act, and what follows it. */
+export interface Before {
+  opinion?: string;
+  variables?: Variables;
   onDone?(): void;
+}
+
+interface Props extends Before {
+  of: Case;
 }
 
 const CAUSES: Record<string, string> = {
@@ -26,7 +33,7 @@ const CAUSES: Record<string, string> = {
   loop: t('it is outside this repeated part', '在重复部分之外'),
 };
 
-function Return({ of, onDone, ways }: Props & { ways: Schema['GetReturnableReply'] }) {
+function Return({ of, onDone, opinion, variables, ways }: Props & { ways: Schema['GetReturnableReply'] }) {
   const task_key = of.work!.task!.key;
 
   const [chosen, choose] = useState<string>();
@@ -48,6 +55,7 @@ function Return({ of, onDone, ways }: Props & { ways: Schema['GetReturnableReply
       ...(target.node ? { node: target.node } : { to: 'signer' }),
       resubmit,
       siblings,
+      variables,
       ...sending,
       ...asMe(),
     }).catch(error => {
@@ -64,6 +72,7 @@ function Return({ of, onDone, ways }: Props & { ways: Schema['GetReturnableReply
       send={target ? send : null}
       hint={t('There is no step to which this can be returned.', '没有可以退回的环节。')}
       inputs={[target?.node, resubmit, siblings]}
+      opinion={opinion}
       reason={ways.reason_required ? 'required' : 'optional'}
       onDone={onDone}
     >
@@ -122,7 +131,7 @@ const PASSING = {
   copy: [t('Send a copy', '抄送'), t('They can read it, and need not decide.', '对方可以查看，不需要做决定。')],
 };
 
-function PassOn({ of, how, onDone }: Props & { how: keyof typeof PASSING }) {
+function PassOn({ of, how, onDone, opinion }: Props & { how: keyof typeof PASSING }) {
   const [users, setUsers] = useState<string[]>([]);
   const [position, setPosition] = useState<'before' | 'parallel' | 'after'>('parallel');
   const [task_key, to] = [of.work?.task!.key ?? '', users[0]];
@@ -154,6 +163,8 @@ function PassOn({ of, how, onDone }: Props & { how: keyof typeof PASSING }) {
       send={to ? send : null}
       hint={t('Choose a person.', '请选择人员。')}
       inputs={[users, position]}
+      opinion={opinion}
+      comesBack={how !== 'transfer'}
       reason="optional"
       onDone={onDone}
     >
@@ -207,14 +218,11 @@ function RemoveApprover({ of }: Props) {
   );
 }
 
-export const openReturn = (of: Case, onDone?: () => void) =>
+export const openReturn = (of: Case, before: Before) =>
   get('/v1/tasks/{task_key}/returnable', { task_key: of.work!.task!.key }).then(
-    ways => openDialog(<Return of={of} onDone={onDone} ways={ways} />),
+    ways => openDialog(<Return of={of} {...before} ways={ways} />),
     toastProblem,
   );
-
-export const claim = (task_key: string) =>
-  command('/v1/tasks/{task_key}/claim', { task_key, ...asMe() }).catch(toastProblem);
 
 export const remind = ({ standing: { instance_key } }: Case) =>
   command('/v1/instances/{instance_key}/remind', { instance_key, ...asMe() }).then(
@@ -223,7 +231,7 @@ export const remind = ({ standing: { instance_key } }: Case) =>
   );
 
 /** The helper's opinion goes back to the owner of the work. */
-export function openGiveBack({ work, standing }: Case, onDone?: () => void, variables = {}) {
+export function openGiveBack({ work, standing }: Case, { onDone, opinion, variables }: Before) {
   const send = ({ reason, ...rest }: Sending) =>
     command('/v1/tasks/{task_key}/resolve', {
       task_key: work!.task!.key,
@@ -238,6 +246,7 @@ export function openGiveBack({ work, standing }: Case, onDone?: () => void, vari
       title={title}
       confirm={title}
       done={t('Given back', '已交回')}
+      opinion={opinion}
       standing={standing}
       send={send}
       reason="optional"
@@ -291,13 +300,20 @@ export function openRetract({ standing }: Case, decision: Schema['LastTransition
 export const isOwnAndOpen = ({ standing }: Case) => standing.initiator === session.value.user && !standing.outcome;
 
 /** The ways to pass the work on that the engine allows now. */
-export function passingChoices(of: Case, onDone?: () => void): Choice[] {
+export function passingChoices(of: Case, { onDone, opinion }: Before = {}): Choice[] {
   const actions = of.work?.actions ?? [];
   const task_key = of.work?.task!.key ?? '';
   const pass = (how: keyof typeof PASSING): Choice => [
     `${PASSING[how][0]} …`,
     () =>
-      openDialog(<PassOn of={of} how={how} onDone={how === 'transfer' || how === 'delegate' ? onDone : undefined} />),
+      openDialog(
+        <PassOn
+          of={of}
+          how={how}
+          opinion={opinion}
+          onDone={how === 'transfer' || how === 'delegate' ? onDone : undefined}
+        />,
+      ),
   ];
   const all: [string, Choice][] = [
     ['transfer', pass('transfer')],

@@ -25,9 +25,10 @@ async function traceOf(instance_key: string) {
 function isMine({ waits_for: wait }: Schema['CurrentNode']) {
   const { user, groups } = session.value;
   if (wait.kind !== 'task') return false;
+  const isForAll = !wait.candidate_users.length && !wait.candidate_groups.length;
   return wait.assignee
     ? wait.assignee === user
-    : wait.candidate_users.includes(user) || wait.candidate_groups.some(it => groups.includes(it));
+    : isForAll || wait.candidate_users.includes(user) || wait.candidate_groups.some(it => groups.includes(it));
 }
 
 /** Null if the task is no longer open. */

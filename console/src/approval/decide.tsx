@@ -3,8 +3,10 @@
 import { useRef, useState } from 'preact/hooks';
 import { ask, command, problemOf, type Problem, type Schema, type Variables } from '../api/client';
 import { explain, outcomeWords, places } from '../api/explain';
+import { definitionOf } from '../api/known';
 import { useLoad } from '../api/live';
 import { asMe, session } from '../api/session';
+import { dropUnsent } from '../api/unsent';
 import { store } from '../form/files';
 import { closeDialog, Dialog, openDialog } from '../kit/dialog';
 import { Labelled, Note, Refusal } from '../kit/parts';
@@ -23,14 +25,42 @@ export const wants = (decisions: string[], decision: string) =>
   decisions.some(it => it === '*' || it === decision || (it === 'approve' && decision !== 'reject'));
 
 /** True if the task is the initiator's own request, which came back. */
-export const isOwnRequest = ({ task }: Work) => task!.initiator === session.value.user && task!.origin !== 'flow';
+export const isOwnRequest = ({ task }: Work) => Boolean(definitionOf(task!)?.isStart(task!.node));
+
+/** What the main button of a work item does. Who submits again, or only assists, has nothing to reject. */
+export function answersOf(work: Work) {
+  const assists = work.voting?.voices.find(it => it.key === work.task!.key)?.weight === 0;
+  if (isOwnRequest(work))
+    return {
+      decision: 'submit',
+      label: t('Submit again', '再次提交'),
+      done: t('Submitted', '已提交'),
+      mayReject: false,
+    };
+  if (assists)
+    return {
+      decision: 'assist',
+      label: t('Give the opinion', '提交意见'),
+      done: t('Opinion given', '已提交意见'),
+      mayReject: false,
+    };
+  return {
+    decision: 'approve',
+    label: t('Approve', '同意'),
+    done: t('Approved', '已同意'),
+    mayReject: work.actions.includes('reject'),
+  };
+}
+
+/** The second click of a double click would decide the next item, whose button is at the same place. */
+export const onlyOnce = { onClickCapture: (event: MouseEvent) => event.detail > 1 && event.stopPropagation() };
 
 /** What a decision would do, in one sentence. A refusal is thrown. */
 export async function effectOf(work: Work, { decision, variables }: Decision) {
   const task = work.task!;
   // The opinion and the signature come later, and change nothing of the effect.
   const signature = wants(work.signature_for, decision) ? { kind: 'picture' as const, reference: 'later' } : undefined;
-  const { standing } = await ask('/v1/tasks/{task_key}/complete', {
+  const { standing, family } = await ask('/v1/tasks/{task_key}/complete', {
     task_key: task.key,
     decision,
     opinion: '…',
@@ -40,6 +70,16 @@ export async function effectOf(work: Work, { decision, variables }: Decision) {
     ...asMe(),
   });
   const { outcome, current_nodes: nodes } = standing!;
+  const hangs = standing!.incidents.find(
+    it => Date.parse(it.raised_at) >= Date.parse(standing!.last_transition?.at ?? ''),
+  );
+  if (hangs) return t(`Then it hangs: ${hangs.message}.`, `之后会出现异常：${hangs.message}`);
+  if (outcome && standing!.parent_key) {
+    const next = joined(places(family.flatMap(it => it.current_nodes)));
+    return next
+      ? t(`Then: ${next}.`, `之后：${next}。`)
+      : t('Then the process that called it goes on.', '之后回到上级流程。');
+  }
   if (outcome)
     return t(`Then it ends: ${outcomeWords(outcome.class)[0]}.`, `之后流程结束：${outcomeWords(outcome.class)[0]}。`);
   const { voting } = work;
@@ -66,7 +106,7 @@ export async function effectOf(work: Work, { decision, variables }: Decision) {
 /** The line under the opinion. It tells of the reject while that button is pointed at. */
 export function EffectLine({ work, of }: { work: Work; of: Decision }) {
   const said = useLoad(() => effectOf(work, of), [work.task!.key, work.task!.instance_version, of], { delayMs: 150 });
-  const lead = of.decision === 'reject' ? t('If you reject: ', '如果拒绝：') : '';
+  const lead = of.decision === 'reject' ? t('You reject it. ', '如果拒绝，') : '';
   return (
     <p class="f effect-line" aria-live="polite">
       {said.data ? lead + said.data : said.problem && !said.problem.isOpen && explain(said.problem)}
@@ -109,6 +149,7 @@ export async function decide(work: Work, { decision, opinion, variables }: Decis
         view: 'none',
         ...asMe(),
       });
+      dropUnsent(`opinion ${task_key}`, `edits ${task_key}`);
       return true;
     } catch (error) {
       const problem = problemOf(error);

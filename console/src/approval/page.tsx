@@ -1,6 +1,6 @@
 // One approval: its form, its time line, and what the person can do with it.
 
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { command, Problem, problemOf } from '../api/client';
 import { outcomeWords, wasTooLate, whereItIs } from '../api/explain';
 import { definitionOf, departmentName, nameOf, person, type Definition } from '../api/known';
@@ -15,7 +15,7 @@ import { MOD, useKeys, type Key } from '../kit/keys';
 import { IconButton, Menu, Note, Refusal, Tabs, Waiting } from '../kit/parts';
 import { go, parameter, setParameters, useTitle } from '../route';
 import { t, when } from '../words';
-import { cameFrom, pathOf } from '../work/items';
+import { cameFrom, pathOf } from '../inbox/items';
 import {
   isOwnAndOpen,
   openGiveBack,
@@ -27,7 +27,8 @@ import {
   remind,
 } from './acts';
 import { loadCase, type Case } from './case';
-import { decide, EffectLine, isOwnRequest, wants } from './decide';
+import { answersOf, decide, EffectLine, isOwnRequest, onlyOnce, wants } from './decide';
+import { otherWords } from './other-words';
 import { Comments, commentsOf, RecordOfActs, Sheet, Way } from './tabs';
 import { Timeline } from './timeline';
 import { useTyping, type Typing } from './typing';
@@ -88,11 +89,13 @@ function Head({ of, definition }: Props) {
     [']', t('next', '下一项'), after],
     ['Escape', t('back to the list', '返回列表'), () => go(cameFrom.path)],
   ]);
-  const [state, tone] = of.work
-    ? [t('Waiting for you', '等你处理'), 'az']
-    : standing.incidents.length
-      ? [t('Hangs', '异常'), 'ci']
-      : outcomeWords(standing.outcome?.class);
+  const [state, tone] = standing.suspension
+    ? [t('Suspended', '已挂起'), 'ga']
+    : of.work
+      ? [t('Waiting for you', '等你处理'), 'az']
+      : standing.incidents.length
+        ? [t('Hangs', '异常'), 'ci']
+        : outcomeWords(standing.outcome?.class);
   const mayStartAgain = standing.initiator === session.value.user && standing.outcome;
   return (
     <header class="top">
@@ -192,7 +195,11 @@ function Opened({ of, definition }: Props) {
           {timeline}
         </aside>
       </div>
-      {of.work ? <Deciding of={of} typing={typing} problem={problem} refuse={refuse} /> : <Watching of={of} />}
+      {of.work && !of.standing.suspension ? (
+        <Deciding of={of} typing={typing} problem={problem} refuse={refuse} />
+      ) : (
+        <Watching of={of} />
+      )}
       <Sheet of={of} definition={definition} />
     </div>
   );
@@ -274,18 +281,18 @@ function Deciding({
     cameFrom.items = cameFrom.items.filter(it => it.key !== work.task!.key);
     go(place.after?.task ? pathOf(place.after) : cameFrom.path, true);
   };
-  const yes = isOwnRequest(work)
-    ? { decision: 'submit', label: t('Submit again', '再次提交'), done: t('Submitted', '已提交') }
-    : { decision: 'approve', label: t('Approve', '同意'), done: t('Approved', '已同意') };
+  const yes = answersOf(work);
+  const before = { opinion: typing.opinion, variables: typing.typed, onDone: leave };
+  const words = useMemo(() => (yes.mayReject ? otherWords(definitionOf(of.standing)!.xml, work.task!.node) : []), []);
   const send = async (decision: string) => {
-    if (isBusy || uploads.value || !can(decision === 'reject' ? 'reject' : 'approve')) return;
+    if (isBusy || uploads.value || !(decision === 'reject' ? yes.mayReject : can('approve'))) return;
     if (wants(work.opinion_for, decision) && !typing.opinion.trim())
       return (refuse(new Problem({ code: 'OPINION_REQUIRED' })), opinionField.current!.focus());
     setBusy(true);
     try {
       if (await decide(work, { decision, opinion: typing.opinion, variables: typing.typed })) {
         toast({
-          words: `${decision === 'reject' ? t('Rejected', '已拒绝') : yes.done}${t(': ', '，')}${of.title ?? work.task!.name}`,
+          words: `${decision === 'reject' ? t('Rejected', '已拒绝') : decision === yes.decision ? yes.done : decision}${t(': ', '，')}${of.title ?? work.task!.name}`,
         });
         leave();
       }
@@ -296,7 +303,7 @@ function Deciding({
     }
     setBusy(false);
   };
-  const back = () => can('return') && openReturn(of, leave);
+  const back = () => can('return') && openReturn(of, before);
   useKeys([
     ['mod+Enter', yes.label, () => send(yes.decision)],
     ['mod+shift+Enter', t('Reject', '拒绝'), () => send('reject')],
@@ -310,7 +317,7 @@ function Deciding({
   };
   const label = wants(work.opinion_for, 'approve')
     ? t('Opinion (needed)', '填写意见（必填）')
-    : wants(work.opinion_for, 'reject') && !isOwnRequest(work)
+    : wants(work.opinion_for, 'reject') && yes.mayReject
       ? t('Opinion (needed to reject)', '填写意见（拒绝时必填）')
       : t('Opinion', '填写意见');
   return (
@@ -329,7 +336,8 @@ function Deciding({
         value={typing.opinion}
         onInput={it => typing.setOpinion(it.currentTarget.value)}
       />
-      <div class="btns">
+      <div class="btns" {...onlyOnce}>
+        {' '}
         {can('approve') && (
           <button class="btn go" disabled={isBusy || uploads.value > 0} onClick={() => send(yes.decision)}>
             {yes.label}{' '}
@@ -339,11 +347,17 @@ function Deciding({
           </button>
         )}
         {can('resolve') && (
-          <button class="btn go" onClick={() => openGiveBack(of, leave, typing.typed)}>
+          <button class="btn go" onClick={() => openGiveBack(of, before)}>
             {t('Give back …', '交回…')}
           </button>
         )}
-        {can('reject') && !isOwnRequest(work) && (
+        {words.length > 0 && (
+          <Menu choices={words.map(it => [it, () => send(it)])}>
+            {t('Decide otherwise', '其他决定')}
+            <Icon name="down" />
+          </Menu>
+        )}
+        {yes.mayReject && (
           <button class="btn no" disabled={isBusy} onClick={() => send('reject')} {...points}>
             {t('Reject', '拒绝')}
           </button>
@@ -353,14 +367,14 @@ function Deciding({
             {t('Return …', '退回…')}
           </button>
         )}
-        <Menu class="btn wide" choices={passingChoices(of, leave)}>
+        <Menu class="btn wide" choices={passingChoices(of, before)}>
           {t('Pass on', '转交')}
           <Icon name="down" />
         </Menu>
         <Menu
           class="btn ic narrow"
           label={t('Other acts', '其他操作')}
-          choices={[can('return') && [t('Return …', '退回…'), back], ...passingChoices(of, leave)]}
+          choices={[can('return') && [t('Return …', '退回…'), back], ...passingChoices(of, before)]}
         >
           <Icon name="more" />
         </Menu>
@@ -381,7 +395,7 @@ function Deciding({
 /** The bar of somebody who has no work in the approval now. */
 function Watching({ of }: { of: Case }) {
   const decision = ownDecision(of);
-  const wasAsked = parameter('task') && !decision;
+  const wasAsked = parameter('task') && !of.standing.suspension && !decision;
   if (!isOwnAndOpen(of) && !decision && !wasAsked) return null;
   return (
     <footer class="act">

@@ -6,6 +6,7 @@ import { command, problemOf, type Problem } from '../api/client';
 import { outcomeWords } from '../api/explain';
 import { nameOf, type Definition } from '../api/known';
 import { asMe } from '../api/session';
+import { useUnsent } from '../api/unsent';
 import { Diagram, statesOf } from '../diagram/diagram';
 import { fieldsOf, isEmpty, type Attachment } from '../form/fields';
 import { addressOf, Files, uploads } from '../form/files';
@@ -41,8 +42,8 @@ export const commentsOf = (of: Case) => of.trace.filter(it => it.kind === 'comme
 
 export function Comments({ of }: Props) {
   const { instance_key } = of.standing;
-  const [text, setText] = useState('');
-  const [attachments, setAttachments] = useState<Attachment[]>([]);
+  const [text, setText] = useUnsent(`comment ${instance_key}`, '');
+  const [attachments, setAttachments] = useUnsent<Attachment[]>(`attachments ${instance_key}`, []);
   const [problem, setProblem] = useState<Problem>();
   const [isBusy, setBusy] = useState(false);
   const submit = async (event: Event) => {
@@ -55,11 +56,18 @@ export function Comments({ of }: Props) {
         attachments,
         ...asMe(),
       });
-      (setText(''), setAttachments([]), setProblem(undefined));
+      (setText(() => ''), setAttachments(() => []), setProblem(undefined));
     } catch (error) {
       setProblem(problemOf(error));
     }
     setBusy(false);
+  };
+  const isReady = !isBusy && !uploads.value && Boolean(text.trim() || attachments.length);
+  // Elsewhere on the page these keys decide.
+  const sendByKey = (event: KeyboardEvent) => {
+    if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return;
+    event.preventDefault();
+    if (isReady) submit(event);
   };
   return (
     <div class="page scroll talk">
@@ -86,11 +94,12 @@ export function Comments({ of }: Props) {
             '所有参与者都能看到，不影响审批结果。',
           )}
           value={text}
-          onInput={it => setText(it.currentTarget.value)}
+          onInput={({ currentTarget: { value } }) => setText(() => value)}
+          onKeyDown={sendByKey}
         />
-        <Files label={t('Attachments', '附件')} files={attachments} onChange={setAttachments} />
+        <Files label={t('Attachments', '附件')} files={attachments} onChange={all => setAttachments(() => all)} />
         <Refusal problem={problem} />
-        <button class="btn" disabled={isBusy || uploads.value > 0 || !(text.trim() || attachments.length)}>
+        <button class="btn" disabled={!isReady}>
           {t('Send', '发送')}
         </button>
       </form>

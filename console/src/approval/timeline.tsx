@@ -1,12 +1,12 @@
 // The time line of an approval: what was decided, who has it now, and who will probably follow.
 
 import type { Schema } from '../api/client';
-import { decided, outcomeWords, you } from '../api/explain';
+import { decided, dueWords, outcomeWords, you } from '../api/explain';
 import { definitionOf, nameOf } from '../api/known';
 import { may, session } from '../api/session';
 import { Icon, type IconName } from '../kit/icons';
 import { Face, Note, Quorum } from '../kit/parts';
-import { briefly, count, daysUntil, duration, joined, since, t, when } from '../words';
+import { briefly, count, duration, joined, t, when } from '../words';
 import { deedsOf, isDecision, visitOf, type Case, type Deed } from './case';
 
 type Voting = Schema['Voting'];
@@ -111,12 +111,12 @@ const rankOf = (it: Schema['Voice']) =>
 export function Tally({ voting, big }: { voting: Voting; big?: boolean }) {
   const cells = cellsOf(voting);
   if (cells.length < 2) return null;
-  const label = t(
-    `${voting.approved} of ${count(voting.needed, 'vote')}`,
-    `${voting.approved}票，需${voting.needed}票`,
-  );
-  const rule = voting.sequential ? t(', one after the other', '，依次审批') : '';
   const isEven = voting.voices.every(it => it.weight <= 1);
+  const label = isEven
+    ? t(`${voting.approved} of ${count(voting.needed, 'vote')}`, `${voting.approved}票，需${voting.needed}票`)
+    : t(`${voting.approved} of ${voting.needed} needed`, `已有${voting.approved}，需${voting.needed}`);
+  const rule = voting.sequential ? t(', one after the other', '，依次审批') : '';
+
   return (
     <span class="tally">
       <Quorum cells={cells} enough={isEven ? voting.needed : null} label={label} big={big && cells.length <= 8} />
@@ -159,11 +159,6 @@ function Voice({ voice, opinion }: { voice: Schema['Voice']; opinion?: string | 
   );
 }
 
-export function dueWords(at: string): [string, string] {
-  if (since(at) > 0) return [t(`${duration(since(at))} late`, `晚${duration(since(at))}`), 'ci'];
-  return [t(`due ${when(at)}`, `${when(at)}到期`), daysUntil(at) <= 1 ? 'ga' : 'f'];
-}
-
 /** A card for each node at which the approval waits. */
 export function Now({ of }: { of: Case }) {
   const { standing, graph, trace } = of;
@@ -185,7 +180,15 @@ export function Now({ of }: { of: Case }) {
             <span class={due[1]}>{due[0]}</span>
           ) : (
             wait.kind !== 'task' && (
-              <span class="f">{wait.kind === 'timer' ? when(wait.due_at) : t('automatic', '自动')}</span>
+              <span class="f">
+                {wait.kind === 'timer'
+                  ? when(wait.due_at)
+                  : wait.kind === 'child'
+                    ? t('another process', '子流程')
+                    : wait.kind === 'repair'
+                      ? t('hangs', '异常')
+                      : t('automatic', '自动')}
+              </span>
             )
           )}
         </div>

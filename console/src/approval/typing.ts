@@ -4,6 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { ask, newId, type Variables } from '../api/client';
 import { useLoad } from '../api/live';
 import { asMe, session } from '../api/session';
+import { dropUnsent, useUnsent } from '../api/unsent';
 import { typedOf, type Field } from '../form/fields';
 import type { Case } from './case';
 
@@ -12,9 +13,15 @@ const READ_MS = 2000;
 
 export type Typing = ReturnType<typeof useTyping>;
 
+/** The variables that have another value now. */
+export const changedSince = (first: Variables, now: Variables): Variables =>
+  Object.fromEntries(
+    Object.entries(now).filter(([name, value]) => JSON.stringify(first[name]) !== JSON.stringify(value)),
+  );
+
 export function useTyping({ work, variables, standing }: Case, fields: Field[]) {
-  const [edits, setEdits] = useState<Variables>(work?.draft?.variables ?? {});
-  const [opinion, setOpinion] = useState(work?.draft?.opinion ?? '');
+  const [edits, setEdits] = useUnsent<Variables>(`edits ${work?.task!.key}`, work?.draft?.variables ?? {});
+  const [opinion, setOpinion] = useUnsent(`opinion ${work?.task!.key}`, work?.draft?.opinion ?? '');
   const [isSaved, setSaved] = useState(Boolean(work?.draft));
   const [first] = useState(variables);
   const task = work?.task;
@@ -29,7 +36,7 @@ export function useTyping({ work, variables, standing }: Case, fields: Field[]) 
   useEffect(() => {
     if (!isHeld || !hasTyped.current) return;
     setSaved(false);
-    // A draft that is refused, such as one with half a number, is simply not kept.
+    // A draft that is refused, such as one with half a number, stays in this tab only.
     save.current = () => {
       save.current = undefined;
       ask('/v1/tasks/{task_key}/draft', {
@@ -74,12 +81,12 @@ export function useTyping({ work, variables, standing }: Case, fields: Field[]) 
     typed,
     set: (name: string, value: unknown) => setEdits(old => ({ ...old, [name]: value })),
     opinion,
-    setOpinion,
+    setOpinion: (text: string) => setOpinion(() => text),
     isSaved,
     /** The engine's answer for the form as it is. */
     preview,
-    changed: fields.map(it => it.name).filter(it => JSON.stringify(first[it]) !== JSON.stringify(variables[it])),
+    changed: changedSince(first, variables),
     /** The work is done, so that no draft is needed. */
-    end: () => void (save.current = undefined),
+    end: () => ((save.current = undefined), dropUnsent(`opinion ${task?.key}`, `edits ${task?.key}`)),
   };
 }

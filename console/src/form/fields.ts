@@ -56,10 +56,18 @@ export function typedOf(fields: Field[], values: Variables): Variables {
     const field = fields.find(it => it.name === name);
     if (field?.calculate) return [];
     if (field?.type !== 'table' || !Array.isArray(value)) return [[name, value]];
-    return [[name, value.map(row => typedOf(field.columns, row ?? {}))]];
+    const rows = value.map(row => typedOf(field.columns, row ?? {}));
+    // Rows at the end in which nothing was typed are not meant.
+    return [[name, rows.slice(0, rows.findLastIndex(row => !Object.values(row).every(isEmpty)) + 1)]];
   });
   return Object.fromEntries(kept);
 }
+
+const CHINESE: Record<string, string> = {
+  type: '格式不正确，请检查数字、小数位或日期。',
+  option: '请从可选项中选择。',
+  calculated: '这一项是自动计算的。',
+};
 
 /** What is wrong with each field, by its name. */
 export function problemsOf(refusal?: {
@@ -68,7 +76,11 @@ export function problemsOf(refusal?: {
 }): Record<string, string> {
   const required = t('This must be filled in.', '请填写这一项。');
   const words = (it: Schema['FieldProblem']) =>
-    it.rule === 'required' ? required : it.rule === 'check' ? it.message : t(it.message, '这个值不符合要求。');
+    it.rule === 'required'
+      ? required
+      : it.rule === 'check'
+        ? it.message
+        : t(it.message, CHINESE[it.rule] ?? it.message);
   return Object.fromEntries([
     ...(refusal?.missing ?? []).map(it => [it, required]),
     ...(refusal?.problems ?? []).map(it => [it.field, words(it)]),

@@ -18,10 +18,13 @@ interface Props {
   onChange?(name: string, value: unknown): void;
   isRequired?(field: Field): boolean;
   problems?: Record<string, string>;
-  /** Names of fields that somebody else has changed since the page was opened. */
-  changed?: string[];
+  /** The values that somebody else has set since the page was opened. */
+  changed?: Variables;
   instance?: string;
 }
+
+/** A browser gives no value for half a date. This one is refused, so that it does not count as empty. */
+const HALF_A_DATE = '?';
 
 const isNumeric = (field: Field) => field.type === 'number' || field.type === 'money';
 const isWide = (field: Field) => !field.type || ['long_text', 'table', 'files'].includes(field.type);
@@ -61,7 +64,12 @@ function Row({
       <label for={id} class="l">
         {field.label}
         {set && isRequired?.(field) && <span class="must">{t('required', '必填')}</span>}
-        {changed?.includes(field.name) && <span class="tag ga">{t('changed by somebody else', '已被他人修改')}</span>}
+        {changed && field.name in changed && (
+          <span class="tag ga cut">
+            {t('changed by somebody else', '已被他人修改')}
+            {set && t(': ', '：') + textOf(field, changed[field.name])}
+          </span>
+        )}
       </label>
       {field.type === 'table' ? (
         <Table
@@ -124,16 +132,22 @@ function Control(props: ControlProps) {
     case 'long_text':
       return <textarea {...text} rows={2} />;
     case 'date':
-      return <input {...text} type="date" max="9999-12-31" />;
-    case 'yes_no':
       return (
         <input
-          id={id}
-          aria-label={label}
-          type="checkbox"
-          checked={value === true}
-          onChange={it => set(it.currentTarget.checked)}
+          {...text}
+          type="date"
+          max="9999-12-31"
+          onBlur={it => it.currentTarget.validity.badInput && set(HALF_A_DATE)}
         />
+      );
+    case 'yes_no':
+      return (
+        <select {...text} onInput={it => set(JSON.parse(it.currentTarget.value || 'null'))}>
+          <option />
+          {[true, false].map(it => (
+            <option value={String(it)}>{textOf(field, it)}</option>
+          ))}
+        </select>
       );
     case 'people':
     case 'department':

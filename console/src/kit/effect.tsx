@@ -34,6 +34,10 @@ interface Props {
   /** What `send` depends on. */
   inputs?: unknown[];
   reason?: 'required' | 'optional';
+  /** What the person has typed before the dialog. It becomes the reason. */
+  opinion?: string;
+  /** True if the work that closes comes back later. */
+  comesBack?: boolean;
   destroys?: boolean;
   onDone?(reply: CommandReply): void;
   children?: ComponentChildren;
@@ -41,7 +45,7 @@ interface Props {
 
 export function EffectDialog(props: Props) {
   const { title, standing, send, inputs = [] } = props;
-  const [reason, setReason] = useState('');
+  const [reason, setReason] = useState(props.opinion ?? '');
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState<Problem>();
   // The effect does not depend on the words of the reason, and is shown before they are typed.
@@ -94,7 +98,7 @@ export function EffectDialog(props: Props) {
             {!send ? (
               <p class="q">{props.hint}</p>
             ) : dry.data ? (
-              <Effect before={standing} reply={dry.data} />
+              <Effect before={standing} reply={dry.data} comesBack={props.comesBack} />
             ) : (
               <Refusal problem={dry.problem} />
             )}
@@ -148,7 +152,15 @@ function Work({ title, nodes }: { title: string; nodes: Waiting[] }) {
 }
 
 /** Who gets work, who need not decide any more, and what no longer counts. */
-export function Effect({ before, reply }: { before: Schema['Standing']; reply: CommandReply }) {
+export function Effect({
+  before,
+  reply,
+  comesBack,
+}: {
+  before: Schema['Standing'];
+  reply: CommandReply;
+  comesBack?: boolean;
+}) {
   const after = reply.standing!;
   const opened = without(
     [after, ...reply.family].flatMap(it => it.current_nodes),
@@ -175,10 +187,14 @@ export function Effect({ before, reply }: { before: Schema['Standing']; reply: C
       )}
       <Work title={t('Gets work', '新增待办')} nodes={opened} />
       <Work
-        title={t(
-          `${count(people.length, 'person', 'people')} need not decide any more`,
-          `${people.length}人不再需要处理`,
-        )}
+        title={
+          comesBack
+            ? t('Gets it back afterwards', '之后再回来处理')
+            : t(
+                `${count(people.length, 'person', 'people')} need not decide any more`,
+                `${people.length}人不再需要处理`,
+              )
+        }
         nodes={people}
       />
       <Work title={t('Stops', '不再执行')} nodes={automatic} />

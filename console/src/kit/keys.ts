@@ -40,7 +40,17 @@ export function capOf(key: string) {
   );
 }
 
+/** The field into which the person types. If others take it away with their work, the next letters are still text. */
+let typedIn: Element | null = null;
+addEventListener('input', event => (typedIn = event.target as Element));
+addEventListener('pointerdown', () => (typedIn = null));
+
 addEventListener('keydown', event => {
+  const endsText =
+    event.key === 'Enter' &&
+    (typedIn?.tagName === 'INPUT' || (typedIn?.isConnected && (event.ctrlKey || event.metaKey)));
+  if (endsText || event.key === 'Escape' || event.key === 'Tab') typedIn = null;
+  if (typedIn?.tagName === 'TEXTAREA' && !typedIn.isConnected) return;
   if (
     event.isComposing ||
     event.altKey ||

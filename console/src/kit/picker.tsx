@@ -1,6 +1,6 @@
 // Chooses people or departments of the directory by typing.
 
-import { useId, useState } from 'preact/hooks';
+import { useEffect, useId, useState } from 'preact/hooks';
 import { departmentName, directory, nameOf } from '../api/known';
 import { t } from '../words';
 import { Icon } from './icons';
@@ -22,6 +22,7 @@ export function Picker({ value, onChange, label, kind = 'people', multiple, exce
   const [typed, setTyped] = useState<string | null>(null);
   const [at, setAt] = useState(0);
   const id = useId();
+  useEffect(() => void (typed !== null && document.getElementById(id)?.scrollIntoView({ block: 'nearest' })), [typed]);
   const name = kind === 'people' ? nameOf : departmentName;
   const entries = typed === null ? [] : [...(directory(true)?.[kind].values() ?? [])];
   const wanted = typed?.trim().toLowerCase() ?? '';
@@ -71,7 +72,7 @@ export function Picker({ value, onChange, label, kind = 'people', multiple, exce
         value={typed ?? ''}
         onInput={it => (setTyped(it.currentTarget.value), setAt(0))}
         onClick={() => setTyped(typed ?? '')}
-        onBlur={() => setTyped(null)}
+        onBlur={() => (wanted && found.length === 1 ? choose(found[0]) : setTyped(null))}
         onKeyDown={onKeyDown}
       />
       <ul id={id} role="listbox" aria-label={label} hidden={!found.length}>

@@ -11,7 +11,7 @@ import { allKeys, capOf } from '../kit/keys';
 import { Labelled } from '../kit/parts';
 import { go } from '../route';
 import { t } from '../words';
-import { hasText, LISTS, loadItems, pathOf, titleOf } from '../work/items';
+import { hasText, LISTS, loadItems, pathOf, titleOf } from '../inbox/items';
 import { ChoosePerson } from './door';
 import { links } from './side';
 import { applyTheme } from './theme';
@@ -174,7 +174,8 @@ function Setting({
 
 export function Myself() {
   const { user, rights } = session.value;
-  const signOut = () => send('/auth/sign-out', { method: 'POST' }).then(() => location.assign('/'), toastProblem);
+  const signOut = () =>
+    send('/auth/sign-out', { method: 'POST' }).then(() => (sessionStorage.clear(), location.assign('/')), toastProblem);
   return (
     <Dialog title={nameOf(user)}>
       <div class="asks">

@@ -57,6 +57,10 @@ const SECTIONS: [string, Link[]][] = [
 const isOffered = (link: Link) => link.needs?.some(it => may(it)) ?? true;
 export const links = () => SECTIONS.flatMap(it => it[1]).filter(isOffered);
 
+/** The right that a page of the side bar needs, if the person lacks it. */
+export const lackedFor = (path: string) =>
+  SECTIONS.flatMap(it => it[1]).find(it => it.path === path && !isOffered(it))?.needs![0];
+
 const Find = lazy(async () => (await import('./dialogs')).Find);
 const AllKeys = lazy(async () => (await import('./dialogs')).AllKeys);
 const Myself = lazy(async () => (await import('./dialogs')).Myself);

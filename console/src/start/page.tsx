@@ -5,6 +5,7 @@ import { ask, command, get, newId, pages, problemOf, type Problem, type Schema, 
 import { definitionFrom, preferences, setPreference, type Definition } from '../api/known';
 import { useLoad } from '../api/live';
 import { me } from '../api/session';
+import { dropUnsent, useUnsent } from '../api/unsent';
 import { Ahead } from '../approval/timeline';
 import { guessed, isEmpty, problemsOf, typedOf, type Field } from '../form/fields';
 import { uploads } from '../form/files';
@@ -15,7 +16,7 @@ import { MOD, useKeys } from '../kit/keys';
 import { Empty, Note, Refusal, Search, Waiting } from '../kit/parts';
 import { go, parameter, useTitle } from '../route';
 import { clock, t } from '../words';
-import { cameFrom } from '../work/items';
+import { cameFrom } from '../inbox/items';
 
 const DEFINITIONS_MAX = 5000;
 const OFTEN_MAX = 3;
@@ -110,7 +111,8 @@ function Chosen({ id }: { id: string }) {
   const [definition, before] = loaded.data;
   const asked = definition.form.filter(it => !it.later);
   const defaults = Object.fromEntries(asked.map(it => [it.name, it.default]));
-  const given = (before?.variables ?? kept[`draft:${id}`] ?? {}) as Variables;
+  const again = before && (definition.form.length ? before.variables : eachValue(before.variables, textOfValue));
+  const given = (again ?? kept[`draft:${id}`] ?? {}) as Variables;
   // An older version of the form may have had other fields.
   const first = Object.entries({ ...defaults, ...given }).filter(
     ([name, value]) => value != null && (!definition.form.length || asked.some(it => it.name === name)),
@@ -155,13 +157,14 @@ function Filling({
   first: Variables;
   businessKey: string | null;
 }) {
-  const [values, setValues] = useState(first);
+  const [unsentName] = useState(`start ${definition.key} ${definition.version} ${parameter('from')}`);
+  const [values, setValues] = useUnsent(unsentName, first);
   const [problem, setProblem] = useState<Problem>();
   const [isTried, setTried] = useState(false);
   const [isBusy, setBusy] = useState(false);
   const draft = useDraft(`draft:${definition.key}`, values);
   const hasForm = definition.form.length > 0;
-  const variables = hasForm ? withoutEmptyRows(asked, typedOf(asked, values)) : valuesOfTexts(values);
+  const variables = hasForm ? typedOf(asked, values) : eachValue(values, valueOfText);
   const start = {
     definition_key: definition.key,
     version: definition.version,
@@ -188,6 +191,7 @@ function Filling({
       if (reply.standing!.unacknowledged)
         await command('/v1/instances/{instance_key}/acknowledge', { instance_key: reply.instance_key, operator: me() });
       draft.drop();
+      dropUnsent(unsentName);
       toast({ words: t('Submitted', '已提交') });
       Object.assign(cameFrom, { path: '/mine', items: [] });
       go(`/instances/${reply.instance_key}`);
@@ -274,32 +278,26 @@ function NotStarted({ problem }: { problem: Problem }) {
   );
 }
 
-/** Rows at the end of a table in which nothing was typed are not meant. */
-function withoutEmptyRows(fields: Field[], values: Variables) {
-  const kept = { ...values };
-  for (const { name, type } of fields) {
-    const rows = kept[name] as Variables[];
-    if (type === 'table' && Array.isArray(rows))
-      kept[name] = rows.slice(0, rows.findLastIndex(row => !Object.values(row).every(isEmpty)) + 1);
+/** Without a form, a text stands for a number, a list or the like only if nothing of it is lost that way. */
+function valueOfText(text: string) {
+  try {
+    return JSON.stringify(JSON.parse(text)) === text.replace(/\s/g, '') || /^[[{"]/.test(text)
+      ? JSON.parse(text)
+      : text;
+  } catch {
+    return text;
   }
-  return kept;
 }
 
-/** Without a form, a text that is JSON stands for its value, as on the command line. */
-function valuesOfTexts(texts: Variables) {
-  const valueOf = (text: unknown) => {
-    try {
-      return typeof text === 'string' ? JSON.parse(text) : text;
-    } catch {
-      return text;
-    }
-  };
-  return Object.fromEntries(
-    Object.entries(texts)
+const textOfValue = (value: unknown) =>
+  typeof value === 'string' && valueOfText(value) === value ? value : JSON.stringify(value);
+
+const eachValue = <T,>(values: Variables, turn: (value: never) => T) =>
+  Object.fromEntries(
+    Object.entries(values)
       .filter(it => !isEmpty(it[1]))
-      .map(([name, text]) => [name, valueOf(text)]),
+      .map(([name, value]) => [name, turn(value as never)]),
   );
-}
 
 function NewVariable({ add }: { add(name: string): void }) {
   const [name, setName] = useState('');

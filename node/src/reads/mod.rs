@@ -153,13 +153,7 @@ impl Reading<'_> {
     fn find(&self, query: &Query) -> Answered<Found> {
         let reader = self.reader;
         match query {
-            Query::Instance { instance, with_variables } => {
-                let (instance, model) = self.loaded(*instance)?;
-                let variables = with_variables.then(|| instance.variables());
-                let standing = Standing::of(&model, &instance);
-                let title = instance.description().and_then(|it| it.title.clone());
-                Ok(Found::Instance(Box::new(InstanceView { standing, title, variables })))
-            }
+            Query::Instance { instance, with_variables } => self.view(*instance, *with_variables),
             Query::Task { task, user } => self.task(*task, user.as_ref()),
             Query::Form { task, user, decision, variables } => {
                 self.form(*task, user, decision.as_deref(), variables)
@@ -192,7 +186,6 @@ impl Reading<'_> {
                 Ok(Found::IsAnswered(self.reader.request(*id).map_err(unreadable)?.is_some()))
             }
             Query::Remarks(person) => self.remarks(person),
-
             Query::Copies(person, unread) => self.copies(person, *unread),
             Query::Unacknowledged(page) => self.unacknowledged(page),
             Query::Feed(feed) => self.feed(feed),
@@ -221,6 +214,14 @@ impl Reading<'_> {
                 Err(Failure::Invalid { message: "a status is of no partition".into() })
             }
         }
+    }
+
+    fn view(&self, key: Key, with_variables: bool) -> Answered<Found> {
+        let (instance, model) = self.loaded(key)?;
+        let variables = with_variables.then(|| instance.variables());
+        let standing = Standing::of(&model, &instance);
+        let title = instance.description().and_then(|it| it.title.clone());
+        Ok(Found::Instance(Box::new(InstanceView { standing, title, variables })))
     }
 
     fn trace(&self, key: Key, after: u64, entries_max: u32) -> Answered<Found> {

@@ -3,10 +3,12 @@
 import { useState } from 'preact/hooks';
 import { command, Problem, problemOf } from '../api/client';
 import { explain } from '../api/explain';
+import { definitionOf } from '../api/known';
 import { useLoad } from '../api/live';
 import { asMe } from '../api/session';
+import { unsent } from '../api/unsent';
 import { taskOf } from '../approval/case';
-import { effectOf } from '../approval/decide';
+import { effectOf, onlyOnce } from '../approval/decide';
 import { Icon } from '../kit/icons';
 import { useKeys } from '../kit/keys';
 import { count, t } from '../words';
@@ -22,8 +24,23 @@ interface Result {
   problem?: Problem;
 }
 
-async function decideAll(items: Item[], decision: string, opinion: string, report: (results: Result[]) => void) {
-  const results: Result[] = [];
+/** What the row of an item shows. */
+const shownOf = (item: Item) => JSON.stringify([item.title, item.fields]);
+
+/** Why an item must be opened. `seen` is what its row showed when it was selected. */
+function whyAlone(item: Item, seen?: string) {
+  if (shownOf(item) !== seen) return new Problem({ code: 'VERSION_CONFLICT' });
+  const isTypedIn = item.task!.has_draft || unsent(`edits ${item.key}`) || definitionOf(item)?.isStart(item.task!.node);
+  if (isTypedIn)
+    return new Problem({
+      code: 'FIELD_TYPED',
+      detail: t('You have a form to submit here.', '这一项有你要提交的表单。'),
+    });
+}
+
+async function decideAll(all: Result[], decision: string, opinion: string, report: (results: Result[]) => void) {
+  const [results, items] = [all.filter(it => it.problem), all.filter(it => !it.problem).map(it => it.item)];
+  report([...results]);
   for (let at = 0; at < items.length; at += PART_ITEMS_MAX) {
     const part = items.slice(at, at + PART_ITEMS_MAX);
     const asked = part.map(it => ({ task_key: it.key, decision, opinion: opinion.trim() || undefined }));
@@ -53,9 +70,17 @@ function Effect({ item }: { item: Item }) {
 export function Batch({ items, onBegin, onEnd }: { items: Item[]; onBegin(): void; onEnd(): void }) {
   const [opinion, setOpinion] = useState('');
   const [sent, setSent] = useState<{ decision: string; size: number; results: Result[] }>();
+  const [seen] = useState(new Map<string, string>());
+  for (const item of items) if (!seen.has(item.key)) seen.set(item.key, shownOf(item));
   const send = (decision: string) => {
     const report = (results: Result[]) => setSent({ decision, size: items.length, results });
-    (onBegin(), report([]), decideAll(items, decision, opinion, report));
+    onBegin();
+    decideAll(
+      items.map(item => ({ item, problem: whyAlone(item, seen.get(item.key)) })),
+      decision,
+      opinion,
+      report,
+    );
   };
   useKeys([['Escape', t('end the selection', '取消选择'), onEnd]]);
   if (sent) return <Results {...sent} onEnd={onEnd} />;
@@ -156,7 +181,8 @@ function Results({
         <div>{[...failed, ...results.filter(it => !it.problem).slice(0, PART_ITEMS_MAX)].map(line)}</div>
       </div>
       <div class="decide">
-        <div class="btns">
+        <div class="btns" {...onlyOnce}>
+          {' '}
           <button class="btn go grow" onClick={onEnd}>
             {t('Done', '完成')} <kbd aria-hidden="true">Esc</kbd>
           </button>

@@ -1,12 +1,11 @@
 // One row of a person's list.
 
-import { outcomeWords } from '../api/explain';
+import { dueWords, outcomeWords } from '../api/explain';
 import { definitionOf, nameOf } from '../api/known';
-import { claim } from '../approval/acts';
-import { dueWords } from '../approval/timeline';
+
 import { Face, Quorum } from '../kit/parts';
 import { briefly, clock, count, daysUntil, joined, since, t } from '../words';
-import { amountIn, pathOf, processOf, titleOf, type Item } from './items';
+import { amountIn, claim, pathOf, processOf, titleOf, type Item } from './items';
 
 interface Props {
   item: Item;

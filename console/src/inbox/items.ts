@@ -1,10 +1,11 @@
 // The four lists of a person as rows of one kind, and the filters over them.
 
-import { get, pages, type Schema, type Variables } from '../api/client';
+import { command, get, pages, type Schema, type Variables } from '../api/client';
 import { decided } from '../api/explain';
 import { definitionOf, nameOf } from '../api/known';
-import { me, session } from '../api/session';
+import { asMe, me, session } from '../api/session';
 import { amountOf } from '../form/fields';
+import { toastProblem } from '../kit/dialog';
 import { day, daysUntil, joined, since, t } from '../words';
 
 export const LISTS = ['', 'done', 'mine', 'copies'] as const;
@@ -174,3 +175,6 @@ export function grouped(list: List, items: Item[], isNewestFirst: boolean): (Ite
     (groups.get(heading) ?? groups.set(heading, []).get(heading)!).push(item);
   return [...groups].flatMap(([heading, all]) => [{ heading, size: all.length, isLate: heading === LATE }, ...all]);
 }
+
+export const claim = (task_key: string) =>
+  command('/v1/tasks/{task_key}/claim', { task_key, ...asMe() }).catch(toastProblem);

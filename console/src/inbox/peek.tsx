@@ -5,6 +5,7 @@ import { Problem, problemOf } from '../api/client';
 import { wasTooLate, whereItIs } from '../api/explain';
 import { definitionOf } from '../api/known';
 import { useLoad } from '../api/live';
+import { dropUnsent, unsent, useUnsent } from '../api/unsent';
 import {
   isOwnAndOpen,
   openGiveBack,
@@ -15,9 +16,10 @@ import {
   remind,
 } from '../approval/acts';
 import { loadCase, type Case } from '../approval/case';
-import { decide, EffectLine, isOwnRequest, wants } from '../approval/decide';
+import { answersOf, decide, EffectLine, isOwnRequest, onlyOnce, wants } from '../approval/decide';
 import { Now, PastList, pastOf } from '../approval/timeline';
-import { fieldsOf, isEmpty, textOf } from '../form/fields';
+import { changedSince } from '../approval/typing';
+import { fieldsOf, isEmpty, textOf, type Field } from '../form/fields';
 import { toast, toastProblem } from '../kit/dialog';
 import { useKeys } from '../kit/keys';
 import { Refusal, Waiting } from '../kit/parts';
@@ -68,7 +70,7 @@ export function Peek({ item, next }: { item: Item; next?: Item }) {
         (item.task && of.work?.task!.key === item.key ? (
           <Deciding of={of} item={item} open={open} />
         ) : (
-          <Watching of={of} open={open} />
+          <Watching of={of} open={open} wasAsked={Boolean(item.task) && !of.standing.suspension} />
         ))}
     </>
   );
@@ -79,7 +81,9 @@ function Summary({ of }: { of: Case }) {
   const fields = fieldsOf(definitionOf(of.standing)?.form ?? [], variables).filter(
     it => !isEmpty(variables[it.name]) && variables[it.name] !== of.title,
   );
-  const moneyFirst = fields.toSorted((a, b) => Number(b.type === 'money') - Number(a.type === 'money'));
+  const changed = changedSince(useState(variables)[0], variables);
+  const weightOf = (it: Field) => (it.name in changed ? 2 : Number(it.type === 'money'));
+  const moneyFirst = fields.toSorted((a, b) => weightOf(b) - weightOf(a));
   return (
     <>
       <dl class="facts">
@@ -88,7 +92,10 @@ function Summary({ of }: { of: Case }) {
             <dt class="cut" title={it.label}>
               {it.label}
             </dt>
-            <dd class={it.type === 'money' ? 'strong' : ''}>{textOf(it, variables[it.name])}</dd>
+            <dd class={it.type === 'money' ? 'strong' : ''}>
+              {textOf(it, variables[it.name])}{' '}
+              {it.name in changed && <span class="tag ga">{t('changed', '已被修改')}</span>}
+            </dd>
           </>
         ))}
       </dl>
@@ -108,28 +115,30 @@ function Summary({ of }: { of: Case }) {
 function Deciding({ of, item, open }: { of: Case; item: Item; open: preact.VNode }) {
   const work = of.work!;
   const can = (action: string) => work.actions.includes(action);
-  const [opinion, setOpinion] = useState(work.draft?.opinion ?? '');
+  const [opinion, setOpinion] = useUnsent(`opinion ${item.key}`, work.draft?.opinion ?? '');
+  const yes = answersOf(work);
   const [rejects, setRejects] = useState(false);
   const [pointsAtReject, pointAtReject] = useState(false);
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState<Problem>();
   const field = useRef<HTMLTextAreaElement>(null);
-  const hasDraft = Object.keys(work.draft?.variables ?? {}).length > 0;
+  const hasDraft = Object.keys(unsent<object>(`edits ${item.key}`) ?? work.draft?.variables ?? {}).length > 0;
   const needsForm =
     isOwnRequest(work) ||
     hasDraft ||
     work.fields.some(it => it.access === 'required' && isEmpty(work.variables[it.name]));
   const leave = () => markDecided([item.key]);
-  const send = async (decision: 'approve' | 'reject', isByKey = false) => {
-    if (isBusy || !can(decision)) return;
-    if (decision === 'approve' && needsForm) return go(pathOf(item));
+  const before = { opinion, onDone: () => (dropUnsent(`opinion ${item.key}`), leave()) };
+  const send = async (decision: string, isByKey = false) => {
+    if (isBusy || !(decision === 'reject' ? yes.mayReject : can('approve'))) return;
+    if (decision !== 'reject' && needsForm) return go(pathOf(item));
     if (wants(work.opinion_for, decision) && !opinion.trim())
       return (
         setProblem(new Problem({ code: 'OPINION_REQUIRED' })),
         setRejects(decision === 'reject'),
         field.current!.focus()
       );
-    const words = `${decision === 'reject' ? t('Rejected', '已拒绝') : t('Approved', '已同意')}${t(': ', '，')}${titleOf(item)}`;
+    const words = `${decision === 'reject' ? t('Rejected', '已拒绝') : yes.done}${t(': ', '，')}${titleOf(item)}`;
     if (isByKey && !wants(work.signature_for, decision))
       return hold(item.key, words, () => decide(work, { decision, opinion }));
     setBusy(true);
@@ -142,10 +151,10 @@ function Deciding({ of, item, open }: { of: Case; item: Item; open: preact.VNode
     setBusy(false);
   };
   useKeys([
-    ['a', t('approve', '同意'), () => send('approve', true)],
-    ['r', t('reject', '拒绝'), () => can('reject') && (setRejects(true), field.current!.focus())],
-    ['mod+Enter', t('send the opinion', '提交意见'), () => send(rejects ? 'reject' : 'approve', true)],
-    ['t', t('return', '退回'), () => can('return') && openReturn(of, leave)],
+    ['a', t('approve', '同意'), () => send(yes.decision, true)],
+    ['r', t('reject', '拒绝'), () => yes.mayReject && (setRejects(true), field.current!.focus())],
+    ['mod+Enter', t('send the opinion', '提交意见'), () => send(rejects ? 'reject' : yes.decision, true)],
+    ['t', t('return', '退回'), () => can('return') && openReturn(of, before)],
   ]);
   const label = rejects
     ? t('Why do you reject it?', '为什么拒绝？')
@@ -162,22 +171,23 @@ function Deciding({ of, item, open }: { of: Case; item: Item; open: preact.VNode
         aria-label={label}
         placeholder={label}
         value={opinion}
-        onInput={it => (setOpinion(it.currentTarget.value), setProblem(undefined))}
+        onInput={({ currentTarget: { value } }) => (setOpinion(() => value), setProblem(undefined))}
         onKeyDown={it => it.key === 'Escape' && setRejects(false)}
       />
       {can('approve') && <EffectLine work={work} of={{ decision: rejects || pointsAtReject ? 'reject' : 'approve' }} />}
-      <div class="btns">
+      <div class="btns" {...onlyOnce}>
+        {' '}
         {can('resolve') && (
-          <button class="btn go grow" onClick={() => openGiveBack(of, leave)}>
+          <button class="btn go grow" onClick={() => openGiveBack(of, before)}>
             {t('Give back …', '交回…')}
           </button>
         )}
         {can('approve') && (
-          <button class={`btn grow ${rejects ? '' : 'go'}`} disabled={isBusy} onClick={() => send('approve')}>
-            {needsForm ? t('Fill in', '去填写') : t('Approve', '同意')} <kbd aria-hidden="true">A</kbd>
+          <button class={`btn grow ${rejects ? '' : 'go'}`} disabled={isBusy} onClick={() => send(yes.decision)}>
+            {needsForm ? t('Fill in', '去填写') : yes.label} <kbd aria-hidden="true">A</kbd>
           </button>
         )}
-        {can('reject') && !isOwnRequest(work) && (
+        {yes.mayReject && (
           <button
             class={`btn ${rejects ? 'destroys' : 'no'}`}
             disabled={isBusy}
@@ -194,14 +204,17 @@ function Deciding({ of, item, open }: { of: Case; item: Item; open: preact.VNode
   );
 }
 
-function Watching({ of, open }: { of: Case; open: preact.VNode }) {
+function Watching({ of, open, wasAsked }: { of: Case; open: preact.VNode; wasAsked: boolean }) {
   const decision = ownDecision(of);
   useKeys([['e', t('remind', '催办'), () => isOwnAndOpen(of) && remind(of)]]);
   return (
     <div class="decide">
-      <p class="q">{whereItIs(of.standing)}</p>
+      <p class="q" role="status">
+        {wasAsked && t('You need not decide this any more. ', '这一项已不需要你处理。')}
+        {whereItIs(of.standing)}
+      </p>
       <div class="btns">
-        {isOwnAndOpen(of) ? (
+        {isOwnAndOpen(of) && !decision ? (
           <>
             <button class="btn go grow" onClick={() => remind(of)}>
               {t('Remind', '催办')} <kbd aria-hidden="true">E</kbd>

@@ -2,20 +2,35 @@
 
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { useLoad } from '../api/live';
-import { claim } from '../approval/acts';
+
 import { Icon } from '../kit/icons';
 import { useKeys, type Key } from '../kit/keys';
+import { lazy } from '../kit/lazy';
 import { Empty, Search, Waiting } from '../kit/parts';
 import { Rows } from '../kit/rows';
 import { address, go, useTitle } from '../route';
 import { openAllKeys } from '../shell/side';
 import { number, since, t } from '../words';
-import { Batch } from './batch';
+
 import { Filters } from './filters';
 import { decidedHere, sendHeld, undoLast } from './held';
-import { cameFrom, fits, grouped, loadItems, pathOf, type Filter, type Heading, type Item, type List } from './items';
-import { Peek } from './peek';
+import {
+  cameFrom,
+  claim,
+  fits,
+  grouped,
+  loadItems,
+  pathOf,
+  type Filter,
+  type Heading,
+  type Item,
+  type List,
+} from './items';
+
 import { Row } from './row';
+
+const Peek = lazy(async () => (await import('./peek')).Peek);
+const Batch = lazy(async () => (await import('./batch')).Batch);
 
 const FIRST_ITEMS = 200;
 const ITEMS_MAX = 20_000;
@@ -69,14 +84,17 @@ function useItems(list: List, filter: Filter) {
 }
 
 /** The row at which the person is, and those that they have selected. */
-function useCursor(shown: Item[], first?: string) {
+function useCursor(items: Item[], shown: Item[], first?: string) {
   const [key, setKey] = useState(first);
   const [picks, setPicks] = useState<ReadonlySet<string>>(new Set());
-  const last = useRef({ index: 0, picked: 0 });
-  // If its row has gone, the cursor stays in place and so comes to the next one.
+  const last = useRef<{ index: number; picked: number; at?: Item }>({ index: 0, picked: 0 });
+  // After a decision the cursor stays in place, and so comes to the next row.
   const found = shown.findIndex(it => it.key === key);
   const index = (last.current.index = found >= 0 ? found : Math.max(0, Math.min(last.current.index, shown.length - 1)));
-  const at = shown[index] as Item | undefined;
+  // If somebody else was quicker, it stays with that item. No key must decide one that the person has not come to.
+  const isTaken =
+    key && last.current.at?.key === key && !decidedHere.value.has(key) && !items.some(it => it.key === key);
+  const at = (last.current.at = isTaken ? last.current.at : (shown[index] as Item | undefined));
   useEffect(() => void (at && setKey(at.key)), [at?.key]);
   const pick = (item: Item, isRange: boolean) => {
     const [from, to] = [isRange ? last.current.picked : shown.indexOf(item), shown.indexOf(item)];
@@ -90,7 +108,8 @@ function useCursor(shown: Item[], first?: string) {
   };
   const move = (step: number) => {
     if (document.activeElement?.closest('.item')) (document.activeElement as HTMLElement).blur();
-    if (shown[index + step]) setKey(shown[index + step].key);
+    const to = shown[isTaken && step > 0 ? index : index + step] ?? shown[index];
+    if (to) setKey(to.key);
   };
   return { at, next: shown[index + 1], setKey, move, picks, setPicks, pick };
 }
@@ -110,7 +129,7 @@ function OneList({ list }: { list: List }) {
     [items, filter, isNewestFirst],
   );
   const shown = useMemo(() => rows.filter((it): it is Item => 'key' in it), [rows]);
-  const { at, next, setKey, move, picks, setPicks, pick } = useCursor(shown, left[list]?.at);
+  const { at, next, setKey, move, picks, setPicks, pick } = useCursor(items, shown, left[list]?.at);
   const picked = picks.size ? shown.filter(it => picks.has(it.key)) : [];
   const [title] = WORDS[list];
   useTitle(title);
@@ -118,8 +137,8 @@ function OneList({ list }: { list: List }) {
   left[list] = { filter, at: at?.key ?? '' };
   Object.assign(cameFrom, { path: address.value.pathname, items: shown });
   const forWork: Key[] = [
-    ['x', t('select', '选中'), () => at && pick(at, false)],
-    ['shift+x', t('select up to here', '选中到这里'), () => at && pick(at, true)],
+    ['x', t('select', '选中'), () => at && shown.includes(at) && pick(at, false)],
+    ['shift+x', t('select up to here', '选中到这里'), () => at && shown.includes(at) && pick(at, true)],
     ['mod+a', t('select all', '全选'), () => setPicks(new Set(shown.map(it => it.key)))],
     ['c', t('claim', '领取'), () => at && !at.task!.assignee && claim(at.key)],
     ['z', t('undo a decision that is not sent yet', '撤销还未发出的决定'), undoLast],
