@@ -231,6 +231,7 @@ test('a task for everybody takes a No and a word of its own, and an initiator wh
       <userTask id="sort"><extensionElements><quorate:field name="safe" access="required"/></extensionElements></userTask>
       <sequenceFlow id="b" sourceRef="sort" targetRef="which"/><exclusiveGateway id="which"/>
       <sequenceFlow id="c" sourceRef="which" targetRef="hurry"><conditionExpression>= decision = "urgent"</conditionExpression></sequenceFlow>
+      <sequenceFlow id="f" sourceRef="which" targetRef="e"><conditionExpression>= decision = "normal"</conditionExpression></sequenceFlow>
       <userTask id="hurry" quorate:assignee="bob"/><sequenceFlow id="d" sourceRef="hurry" targetRef="e"/><endEvent id="e"/>
     </process></definitions>`);
   const { instance_key: key } = await server.post('/v1/instances', { definition_key: 'sorted', initiator: 'moe' });
