@@ -33,7 +33,7 @@ async function take(server, language, [name, user, path, selector, act, size]) {
   const page = await server.open({ after: it => ends.push(it) }, path, { user, language, ...size });
   let [open, changedAt] = [0, Date.now()];
   const count = step => it =>
-    it.url().includes('/v1/changes') || ((open = Math.max(0, open + step)), (changedAt = Date.now()));
+    /\/v1\/changes|\/auth\//.test(it.url()) || ((open = Math.max(0, open + step)), (changedAt = Date.now()));
   page.on('request', count(1)).on('requestfinished', count(-1)).on('requestfailed', count(-1));
   const isQuiet = () => until(`${name} is quiet`, () => !open && Date.now() - changedAt > 500);
   await page.locator(selector).first().waitFor();
