@@ -247,3 +247,28 @@ test('who may only see gets no acts, here and among the definitions', async it =
   await isDrawn(page, 'look', 'plain');
   assert.equal(await page.getByRole('button', { name: /Deploy|Drop/ }).count(), 0);
 });
+
+test('a changed variable keeps long numbers, and does not overwrite what somebody has changed since', async it => {
+  const key = await start();
+  const path = `/v1/instances/${key}`;
+  const body = '{"variables":{"order":{"id":1234567890123456789,"pieces":1}}}';
+  await fetch(`${server.url}${path}/variables`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body,
+  });
+  const page = await open(it, key);
+  const dialog = page.getByRole('dialog');
+  await button(page, 'Change …').click();
+  const order = dialog.getByLabel('order');
+  await order.fill((await order.inputValue()).replace('"pieces":1', '"pieces":2'));
+  await dialog.getByLabel('amount').fill('99');
+  await server.post(`${path}/variables`, { variables: { amount: 50 } });
+  await sees(dialog, 'Somebody has changed this to 50.');
+  await button(dialog, 'Save').click();
+  await sees(dialog, 'A variable is not right yet.');
+  await dialog.getByLabel('amount').fill('51');
+  await button(dialog, 'Save').click();
+  await sees(page, 'The variables are changed.');
+  assert.match(await (await fetch(server.url + path)).text(), /"amount":51.*"id":1234567890123456789,"pieces":2/s);
+});

@@ -228,3 +228,18 @@ test('10,000 rows are read while one scrolls, and only those in view are drawn',
   await sees(page, '10,000');
   assert((await list.locator('.line').count()) < 100);
 });
+
+test('an act on all found is not begun if more are found than its dialog says', async t => {
+  const keys = await started('more', model('more', TASK), Array(3).fill({ subject: 'More', clerk: 'bob' }));
+  const suspend = key => server.post(`/v1/instances/${key}/suspend`, { operator: { user: 'root', groups: ['admin'] } });
+  await Promise.all(keys.slice(1).map(suspend));
+  const page = await open(t, 'instances', 'process:more state:suspended');
+  await tick(page, 'Select all found');
+  await click(page, 'Resume…');
+  await sees(page, 'Would stand at');
+  await suspend(keys[0]);
+  await click(page, 'Resume');
+  await sees(page, 'More are found by now.');
+  await sees(page, 'Resume: 3 in all');
+  assert.equal((await found('instances', 'definition_key=more&state=suspended')).length, 3);
+});

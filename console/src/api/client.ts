@@ -1,6 +1,7 @@
 // Calls the API. Paths, arguments and answers get their types from its OpenAPI document.
 
 import { signal } from '@preact/signals';
+import { parseExact } from './exact';
 import type { components, paths } from './schema';
 
 export type Schema = components['schemas'];
@@ -59,7 +60,7 @@ export async function send<R>(url: string, init: RequestInit = {}): Promise<R> {
   try {
     const headers = { 'x-requested-with': 'console', ...init.headers };
     answer = await fetch(url, { signal: AbortSignal.timeout(ANSWER_MS_MAX), ...init, headers });
-    body = answer.status === 204 ? null : await answer.json();
+    body = answer.status === 204 ? null : parseExact(await answer.text());
   } catch {
     body = { code: 'UNAVAILABLE' };
   }

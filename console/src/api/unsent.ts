@@ -1,6 +1,7 @@
 // What a person has typed and not sent. The tab keeps it through a reload, also what the server takes as no draft.
 
 import { useState } from 'preact/hooks';
+import { parseExact } from './exact';
 import { session } from './session';
 
 const keyOf = (name: string) => `${session.value.user} ${name}`;
@@ -8,7 +9,7 @@ const keyOf = (name: string) => `${session.value.user} ${name}`;
 export const dropUnsent = (...names: string[]) => names.forEach(it => sessionStorage.removeItem(keyOf(it)));
 
 export function unsent<T>(name: string): T | null {
-  return JSON.parse(sessionStorage.getItem(keyOf(name)) ?? 'null');
+  return parseExact(sessionStorage.getItem(keyOf(name)) ?? 'null');
 }
 
 /** Like `useState`. The name must not change while the component lives. */

@@ -30,6 +30,9 @@ export function useTyping({ work, variables, standing }: Case, fields: Field[]) 
 
   const save = useRef<() => void>(undefined);
   const words = JSON.stringify([typed, opinion]);
+  const latest = useRef(words);
+  latest.current = words;
+  const forget = () => dropUnsent(`opinion ${task?.key}`, `edits ${task?.key}`);
   const [opened] = useState(words);
   const hasTyped = useRef(false);
   hasTyped.current ||= words !== opened;
@@ -47,7 +50,8 @@ export function useTyping({ work, variables, standing }: Case, fields: Field[]) 
         view: 'none',
         ...asMe(),
       }).then(
-        () => setSaved(true),
+        // A newer draft from another browser must win over the copy of this tab.
+        () => words === latest.current && (setSaved(true), forget()),
         () => {},
       );
     };
@@ -87,6 +91,6 @@ export function useTyping({ work, variables, standing }: Case, fields: Field[]) 
     preview,
     changed: changedSince(first, variables),
     /** The work is done, so that no draft is needed. */
-    end: () => ((save.current = undefined), dropUnsent(`opinion ${task?.key}`, `edits ${task?.key}`)),
+    end: () => ((save.current = undefined), forget()),
   };
 }

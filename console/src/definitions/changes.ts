@@ -41,12 +41,29 @@ function elementsOf(xml: string, id: string) {
   return new Map((whole ? [whole, ...all(whole, '*').filter(isPart)] : []).map(it => [it.id, it]));
 }
 
+/** A gateway tries its lines in the order of the file, and takes the first that fits. */
+function linesOf(node: Element) {
+  return [...node.parentElement!.children].filter(it => isLine(it) && it.getAttribute('sourceRef') === node.id);
+}
+
 function differences(before: Element, after: Element): Change['settings'] {
   const [old, now] = [before, after].map(it =>
     settingsOf(it).set('kind', it.localName).set('in', it.parentElement!.id),
   );
   // The file around a process may get another id.
   if (!isPart(after)) [old, now].forEach(it => it.delete('in'));
+  const lines = [before, after].map(linesOf);
+  const isKept = (line: Element) => lines.every(some => some.some(it => it.id === line.id));
+  if (after.localName === 'exclusiveGateway')
+    [old, now].forEach((it, at) =>
+      it.set(
+        'order of lines',
+        lines[at]
+          .filter(isKept)
+          .map(line => line.id)
+          .join(', '),
+      ),
+    );
   const names = [...new Set([...old.keys(), ...now.keys()])];
   return names.filter(it => old.get(it) !== now.get(it)).map(it => [it, old.get(it), now.get(it)]);
 }

@@ -131,7 +131,7 @@ export function RemovePerson({ id }: { id: string }) {
       <ul class="told">
         <li>
           {t(
-            'They get no new work, and can’t sign in. Their password, tokens and roles are gone.',
+            'They get no new work, and can’t sign in. Their password, tokens and roles no longer work.',
             '此人不再收到待办，也不能登录；密码、令牌和角色随之失效。',
           )}
         </li>

@@ -30,11 +30,15 @@ const shownOf = (item: Item) => JSON.stringify([item.title, item.fields]);
 /** Why an item must be opened. `seen` is what its row showed when it was selected. */
 function whyAlone(item: Item, seen?: string) {
   if (shownOf(item) !== seen) return new Problem({ code: 'VERSION_CONFLICT' });
-  const isTypedIn = item.task!.has_draft || unsent(`edits ${item.key}`) || definitionOf(item)?.isStart(item.task!.node);
+  const isTypedIn =
+    item.task!.has_draft ||
+    unsent(`edits ${item.key}`) ||
+    unsent(`opinion ${item.key}`) ||
+    definitionOf(item)?.isStart(item.task!.node);
   if (isTypedIn)
     return new Problem({
       code: 'FIELD_TYPED',
-      detail: t('You have a form to submit here.', '这一项有你要提交的表单。'),
+      detail: t('You have a form or an opinion to submit here.', '这一项有你要提交的表单或意见。'),
     });
 }
 

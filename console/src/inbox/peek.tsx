@@ -117,7 +117,9 @@ function Deciding({ of, item, open }: { of: Case; item: Item; open: preact.VNode
   const can = (action: string) => work.actions.includes(action);
   const [opinion, setOpinion] = useUnsent(`opinion ${item.key}`, work.draft?.opinion ?? '');
   const yes = answersOf(work);
-  const [rejects, setRejects] = useState(false);
+  // A reason to reject must not be sent as an approval when the person comes back to it.
+  const [rejects, keepRejects] = useUnsent(`rejects ${item.key}`, false);
+  const setRejects = (is: boolean) => keepRejects(() => is);
   const [pointsAtReject, pointAtReject] = useState(false);
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState<Problem>();
@@ -139,6 +141,7 @@ function Deciding({ of, item, open }: { of: Case; item: Item; open: preact.VNode
         field.current!.focus()
       );
     const words = `${decision === 'reject' ? t('Rejected', '已拒绝') : yes.done}${t(': ', '，')}${titleOf(item)}`;
+    setRejects(decision === 'reject');
     if (isByKey && !wants(work.signature_for, decision))
       return hold(item.key, words, () => decide(work, { decision, opinion }));
     setBusy(true);
@@ -154,7 +157,7 @@ function Deciding({ of, item, open }: { of: Case; item: Item; open: preact.VNode
     ['a', t('approve', '同意'), () => send(yes.decision, true)],
     ['r', t('reject', '拒绝'), () => yes.mayReject && (setRejects(true), field.current!.focus())],
     ['mod+Enter', t('send the opinion', '提交意见'), () => send(rejects ? 'reject' : yes.decision, true)],
-    ['t', t('return', '退回'), () => can('return') && openReturn(of, before)],
+    ['t', t('return', '退回'), () => can('return') && (hasDraft ? go(pathOf(item)) : openReturn(of, before))],
   ]);
   const label = rejects
     ? t('Why do you reject it?', '为什么拒绝？')
@@ -178,7 +181,7 @@ function Deciding({ of, item, open }: { of: Case; item: Item; open: preact.VNode
       <div class="btns" {...onlyOnce}>
         {' '}
         {can('resolve') && (
-          <button class="btn go grow" onClick={() => openGiveBack(of, before)}>
+          <button class="btn go grow" onClick={() => (hasDraft ? go(pathOf(item)) : openGiveBack(of, before))}>
             {t('Give back …', '交回…')}
           </button>
         )}

@@ -2,6 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import { command, get, type Variables } from '../api/client';
+import { parseExact } from '../api/exact';
 import { definitionOf } from '../api/known';
 import { useLoad } from '../api/live';
 import { Asking, refusal } from '../kit/asking';
@@ -46,7 +47,7 @@ export function VariableList({ variables }: { variables: Variables }) {
 
 function json(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return parseExact(text);
   } catch {
     return undefined;
   }
@@ -63,6 +64,7 @@ const textOf = (value: unknown) => (typeof value === 'string' ? value : JSON.str
  */
 export function useChanges({ standing, variables }: Instance, about = '') {
   const [typed, setTyped] = useState<Record<string, string>>({});
+  const [begunOn] = useState(new Map<string, string>());
   const [added, setAdded] = useState({ name: '', text: '' });
   const labelOf = (name: string) => definitionOf(standing)?.form?.find(it => it.name === name)?.label;
   const valueOf = (name: string) => (typeof variables[name] === 'string' ? typed[name] : json(typed[name]));
@@ -72,12 +74,17 @@ export function useChanges({ standing, variables }: Instance, about = '') {
   const entries = changed.map(it => [it, valueOf(it)]);
   if (added.name.trim())
     entries.push([added.name.trim(), json(added.text) === undefined ? added.text : json(added.text)]);
+  // Somebody else has changed it since the last key was typed into it.
+  const isOvertaken = (name: string) => changed.includes(name) && begunOn.get(name) !== textOf(variables[name]);
   const lacksName = Boolean(added.text && !added.name.trim());
   const field = (name: string) => {
     const isWrong = changed.includes(name) && valueOf(name) === undefined;
     const before = textOf(variables[name]);
     const isLong = before.length > LINE_LENGTH_MAX || before.includes('\n');
-    const onInput = (event: Event) => setTyped({ ...typed, [name]: (event.currentTarget as HTMLInputElement).value });
+    const onInput = (event: Event) => {
+      begunOn.set(name, before);
+      setTyped({ ...typed, [name]: (event.currentTarget as HTMLInputElement).value });
+    };
     const control = { class: 'in mono', 'aria-invalid': isWrong, value: typed[name] ?? before, onInput };
     return (
       <label key={name}>
@@ -85,6 +92,14 @@ export function useChanges({ standing, variables }: Instance, about = '') {
           {labelOf(name) ?? name} {labelOf(name) && <small class="mono q">{name}</small>}
         </span>
         {isLong ? <textarea rows={3} {...control} /> : <input autocomplete="off" {...control} />}
+        {isOvertaken(name) && (
+          <small class="ci" role="alert">
+            {t(
+              `Somebody has changed this to ${before}. Edit yours to go on.`,
+              `已被他人改为${before}。请修改你填的内容后再继续。`,
+            )}
+          </small>
+        )}
         {isWrong && (
           <small class="ci" role="alert">
             {t('This is not JSON. A text needs "quotes" here.', '这不是JSON。文本在这里需要加英文双引号。')}
@@ -118,7 +133,9 @@ export function useChanges({ standing, variables }: Instance, about = '') {
     </div>
   );
   const changes: Variables | null =
-    lacksName || entries.some(it => it[1] === undefined) ? null : Object.fromEntries(entries);
+    lacksName || changed.some(isOvertaken) || entries.some(it => it[1] === undefined)
+      ? null
+      : Object.fromEntries(entries);
   return { fields, changes };
 }
 

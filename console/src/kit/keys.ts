@@ -43,7 +43,7 @@ export function capOf(key: string) {
 /** The field into which the person types. If others take it away with their work, the next letters are still text. */
 let typedIn: Element | null = null;
 addEventListener('input', event => (typedIn = event.target as Element));
-addEventListener('pointerdown', () => (typedIn = null));
+for (const name of ['pointerdown', 'popstate']) addEventListener(name, () => (typedIn = null));
 
 addEventListener('keydown', event => {
   const endsText =

@@ -2,7 +2,9 @@
 
 import { useId, useState } from 'preact/hooks';
 import { get, problemOf, type Problem, type Variables } from '../api/client';
+import { parseExact } from '../api/exact';
 import { useLoad } from '../api/live';
+import { refusal } from '../kit/asking';
 import { closeDialog, Dialog } from '../kit/dialog';
 import { Icon } from '../kit/icons';
 import { Labelled, Refusal } from '../kit/parts';
@@ -25,11 +27,12 @@ export function Confirm({ kind, act, selection, onRun }: Props) {
   const [variables, setVariables] = useState<Variables>();
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState<Problem>();
-  const dry = useLoad(
-    async () => ({ ...(await dryRun(act, selection, { variables, reason: act.reason && '…' })), variables }),
-    [variables],
-    { delayMs: 300 },
-  );
+  const [round, setRound] = useState(0);
+  const tryOut = async () => ({
+    ...(await dryRun(act, selection, { variables, reason: act.reason && '…' })),
+    variables,
+  });
+  const dry = useLoad(tryOut, [variables, round], { delayMs: 300 });
   const tried = dry.data;
   const isPossible = tried && (tried.count > tried.results.length || tried.results.some(it => it.state === 'done'));
   const isReady = isPossible && !isBusy && JSON.stringify(tried.variables) === JSON.stringify(variables);
@@ -38,7 +41,17 @@ export function Confirm({ kind, act, selection, onRun }: Props) {
     if (!isReady) return;
     setBusy(true);
     const run = new Run(kind, act, selection);
-    await run.start({ variables, reason: reason.trim() || undefined }).then(
+    const start = async () => {
+      // A filter may find more by now than the dialog says.
+      if (selection.filter && (await tryOut()).count > tried.count) {
+        setRound(round + 1);
+        throw refusal(
+          t('More are found by now. Look at the new number first.', '现在符合条件的更多了，请先确认新的数量。'),
+        );
+      }
+      await run.start({ variables, reason: reason.trim() || undefined });
+    };
+    await start().then(
       () => (closeDialog(), onRun(run)),
       error => setProblem(problemOf(error)),
     );
@@ -155,7 +168,7 @@ function Outlook({ count, results, selection }: { count: number; results: Result
 /** A variable that holds a text keeps that type. Anything else is JSON if it can be, and else a text. */
 function valueOf(typed: string, before: unknown) {
   try {
-    const value: unknown = JSON.parse(typed);
+    const value: unknown = parseExact(typed);
     return typeof before === 'string' && typeof value !== 'string' ? typed : value;
   } catch {
     return typed;

@@ -230,7 +230,8 @@ export function columnsOf(kind: Kind, filter: Filter, items: Item[], most = FIEL
   const { columns } = LISTS[kind];
   if (kind !== 'instances' || !filter.definition_key) return columns;
   const fields = (it: Item) => (it.fields ?? {}) as Record<string, unknown>;
-  const sample = items.slice(0, 100);
+  // A file has every column. The table takes its few from the first rows.
+  const sample = most > FIELD_COLUMNS_MAX ? items : items.slice(0, 100);
   const column = (name: string): Column<Item> => {
     const value = (it: Item) =>
       typeof fields(it)[name] === 'number' ? (fields(it)[name] as number) : fields(it)[name]?.toString();

@@ -87,6 +87,8 @@ export function filterOf(kind: Kind, line: string): { filter?: Filter; fault?: s
   for (const { name, sign, value } of wordsOf(line)) {
     if (!value)
       return { fault: t(`Write a value behind “${name}${sign}”.`, `请在“${shownName(name)}${sign}”后面写上值。`) };
+    if (!sign && value.includes('!=') && !line.includes('"'))
+      return { fault: t('There is no “!=”. Compare with =, <, <=, > or >=.', '不支持“!=”，请使用=、<、<=、>或>=。') };
     if (!sign) filter.text = value;
     else if (sign !== ':') filter.conditions = [...(filter.conditions ?? []), name + sign + value];
     else if (!namesOf(kind).includes(name)) return { fault: unknown(kind, name) };

@@ -2,6 +2,7 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { ask, command, get, newId, pages, problemOf, type Problem, type Schema, type Variables } from '../api/client';
+import { parseExact } from '../api/exact';
 import { definitionFrom, preferences, setPreference, type Definition } from '../api/known';
 import { useLoad } from '../api/live';
 import { me } from '../api/session';
@@ -123,7 +124,9 @@ function Chosen({ id }: { id: string }) {
 }
 
 /** Keeps what is typed on the server. The result says when it last did so. */
-function useDraft(name: string, values: Variables) {
+function useDraft(name: string, values: Variables, onSaved: () => void) {
+  const latest = useRef(values);
+  latest.current = values;
   const [savedAt, setSavedAt] = useState<number>();
   const [first] = useState(values);
   const save = useRef<() => void>(undefined);
@@ -133,7 +136,7 @@ function useDraft(name: string, values: Variables) {
     (sending.current = sending.current
       .then(() => setPreference(name, value))
       .then(
-        () => setSavedAt(Date.now()),
+        () => (setSavedAt(Date.now()), value === latest.current && onSaved()),
         () => setSavedAt(undefined),
       ));
   useEffect(() => {
@@ -158,11 +161,13 @@ function Filling({
   businessKey: string | null;
 }) {
   const [unsentName] = useState(`start ${definition.key} ${definition.version} ${parameter('from')}`);
+  const [isAgain] = useState(Boolean(parameter('from')));
   const [values, setValues] = useUnsent(unsentName, first);
   const [problem, setProblem] = useState<Problem>();
   const [isTried, setTried] = useState(false);
   const [isBusy, setBusy] = useState(false);
-  const draft = useDraft(`draft:${definition.key}`, values);
+  // Once the server has the draft, a newer one from another browser must win over the copy of this tab.
+  const draft = useDraft(`draft:${definition.key}`, values, () => isAgain || dropUnsent(unsentName));
   const hasForm = definition.form.length > 0;
   const variables = hasForm ? typedOf(asked, values) : eachValue(values, valueOfText);
   const start = {
@@ -282,7 +287,7 @@ function NotStarted({ problem }: { problem: Problem }) {
 function valueOfText(text: string) {
   try {
     return JSON.stringify(JSON.parse(text)) === text.replace(/\s/g, '') || /^[[{"]/.test(text)
-      ? JSON.parse(text)
+      ? parseExact(text)
       : text;
   } catch {
     return text;
