@@ -54,7 +54,7 @@ struct Dev {
     config: Option<PathBuf>,
     /// Language of the invented company that a new data folder gets
     #[arg(long, default_value = "en")]
-    lang: dev::Language,
+    lang: dev::CompanyLanguage,
     /// Leave the invented company out
     #[arg(long, conflicts_with = "lang")]
     empty: bool,

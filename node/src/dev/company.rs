@@ -16,14 +16,14 @@ const PROCESSES: [(&str, &str); 3] = [
 
 /// The language of the company.
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub enum Language {
+pub enum CompanyLanguage {
     /// English
     En,
     /// Chinese
     Zh,
 }
 
-impl Language {
+impl CompanyLanguage {
     /// The files have both languages, as in `«English|Chinese»`.
     fn choose(self, text: &str) -> String {
         let parts = text.split(['«', '»']).enumerate();
@@ -58,7 +58,7 @@ struct Act {
 }
 
 /// Fills an empty server.
-pub(super) async fn found(client: &Client, language: Language) -> Result<(), Error> {
+pub(super) async fn found(client: &Client, language: CompanyLanguage) -> Result<(), Error> {
     let (resource, content) = ("people.json".to_owned(), language.choose(PEOPLE).into());
     client.call(api::ImportDirectoryRequest { resource, content, ..Default::default() }).await?;
     let resource = |(name, text): (&str, &str)| api::Resource {

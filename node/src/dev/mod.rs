@@ -8,7 +8,7 @@ use quorate_client::{Client, Options, api};
 use raft_store::FatalHook;
 use tokio::task::JoinSet;
 
-pub use self::company::Language;
+pub use self::company::CompanyLanguage;
 use crate::config::{Config, Source, load};
 use crate::exit_error::Coded;
 use crate::server::{Listeners, Server, ServerHandle};
@@ -72,7 +72,7 @@ pub struct Dev {
 /// If the node can't start or be filled.
 pub async fn start(
     config: Config,
-    company: Option<Language>,
+    company: Option<CompanyLanguage>,
     fatal: FatalHook,
 ) -> Result<Dev, Coded> {
     let addresses = config.check(false)?;

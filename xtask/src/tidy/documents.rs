@@ -24,7 +24,7 @@ const CODE_SOURCES: [&str; 7] = [
 const CODE_LISTS: [&str; 3] = ["docs/errors.md", "docs/operators.md", "docs/decisions.md"];
 
 /// Texts in those files that only look like codes: environment variables and names of arguments.
-const NOT_CODES: [&str; 5] = ["ASKED", "POST", "CARGO_PKG_VERSION", "NO_COLOR", "FILE"];
+const NOT_CODES: [&str; 6] = ["ASKED", "POST", "CARGO_PKG_VERSION", "OUT_DIR", "NO_COLOR", "FILE"];
 
 /// Relative links in Markdown without a target.
 pub(super) fn links(root: &Path, files: &[File]) -> Problems {
