@@ -67,7 +67,7 @@ test('a person sets their own absence and notices, and nothing of others', async
   );
   await isAccessible(page);
   await page.goto('/access');
-  await sees(page, 'needs the right manage-people or audit');
+  await sees(page, 'needs the right “manage-people”');
 });
 
 test('people, a file and the calendar are kept', async t => {

@@ -177,20 +177,20 @@ test('the second click of a double click decides nothing, and a batch leaves out
 });
 
 test('a reject that was undone is still a reject when it is sent again', async t => {
-  await leave('twice');
+  await leave('undone');
   const page = await server.open(t, '/', { user: 'mia' });
   await page.clock.install();
-  await row(page, 'twice').click();
+  await row(page, 'undone').click();
   await sees(pane(page), 'Then it ends');
   await page.clock.pauseAt(Date.now() + 60_000);
   await page.keyboard.press('r');
   await page.keyboard.type('too long');
   await page.keyboard.press('Control+Enter');
-  await row(page, 'twice').waitFor({ state: 'detached' });
+  await row(page, 'undone').waitFor({ state: 'detached' });
   await button(page, 'Undo').click();
   await page.clock.resume();
-  await row(page, 'twice').click();
+  await row(page, 'undone').click();
   await pane(page).getByLabel('Why do you reject it?').press('Control+Enter');
   await page.goto('/v1/cluster/status');
-  await until('it is rejected', async () => (await instance('twice')).outcome?.class === 'rejected');
+  await until('it is rejected', async () => (await instance('undone')).outcome?.class === 'rejected');
 });
