@@ -188,6 +188,8 @@ export const sees = (within, text) => within.getByText(text).filter({ visible: t
 
 /** Fails if axe finds something serious on the page as it is now. */
 export async function isAccessible(page) {
+  // A button fades into its colour. Without motion, axe reads the colour that stays.
+  await page.emulateMedia({ reducedMotion: 'reduce' });
   await page.evaluate(axe.source);
   const { violations } = await page.evaluate(() => axe.run({ resultTypes: ['violations'] }));
   const serious = violations.filter(it => ['serious', 'critical'].includes(it.impact));
