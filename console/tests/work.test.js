@@ -24,6 +24,8 @@ test('a newcomer chooses a person, and sees the work by its due time', async t =
   await isAccessible(page);
   await button(page, 'Mia Young').click();
   await sees(page, /10 open, 1 late/);
+  // The currency comes with the definition, after the rows.
+  await sees(row(page, 'PO-1183'), '€1,260,000');
   assert.match(
     await page.locator('.rows').innerText(),
     /^Late\s1\s+Air conditioning[^]*€1,260,000[^]*Up for grabs: managers/,
