@@ -5,6 +5,7 @@
 //! between nodes, and `reads` the queries. `server` starts and stops everything. Modules stand in
 //! the order in which a request passes them.
 
+pub mod program;
 pub mod exit_error;
 pub mod config;
 pub mod logging;

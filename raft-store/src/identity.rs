@@ -8,9 +8,9 @@ use crate::error::OpenError;
 use crate::keys;
 
 /// Version of the layout of the data folder. Newer ones are refused.
-const FORMAT_VERSION: u32 = 13;
+const FORMAT_VERSION: u32 = 14;
 /// Oldest version that is read. Formats 1 to 7 were never released.
-const FORMAT_VERSION_MIN: u32 = 13;
+const FORMAT_VERSION_MIN: u32 = 14;
 
 /// Which cluster and node a data folder belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -122,6 +122,7 @@ impl State {
     fn launch(&mut self) -> Result<Instant, StoreError> {
         let context = self.context.clone();
         let (now, moment) = (context.now(), Instant::now());
+        let now = if planted::is(planted::Bug::EarlyTimer) { Millis(now.0 + 500) } else { now };
         let tick_ms = self.tick_ms();
         let in_ms = |due: Millis| moment + Duration::from_millis(due.0.saturating_sub(now.0));
         self.left_behind = false;

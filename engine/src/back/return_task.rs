@@ -256,7 +256,7 @@ pub(crate) fn go_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) {
     }
     ctx.set_variables(branch, back.variables);
     undo::start(ctx, scope);
-    if !is_there {
+    if !is_there && !planted::is(planted::Bug::TokenLostOnReturn) {
         open(ctx, branch, back, vote);
     }
     if let Some(plan) = plan {

@@ -34,6 +34,9 @@ pub(crate) fn wait(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, fl
     if has_gone_on(ctx, branch, element) {
         return region::take_in(ctx, branch, element);
     }
+    if planted::is(planted::Bug::DoubleJoin) {
+        return pass(ctx, branch, element);
+    }
     ctx.emit(JoinReached { branch, element, flow });
     if let ElementKind::ParallelGateway = ctx.element(element).kind {
         let scope = ctx.state().scope_of(branch);

@@ -15,7 +15,8 @@ use crate::time::deadline;
 pub(crate) fn fire(ctx: &mut Ctx<'_>, id: LocalId, due: Millis) -> Result<(), Rejection> {
     let activity = ctx.state().activity(id).ok_or(Rejection::NotDue(id))?;
     let ActivityState::Timer(state) = &activity.state else { return Err(Rejection::NotDue(id)) };
-    if state.due != due || due > ctx.now {
+    let is_early = due > ctx.now && !planted::is(planted::Bug::EarlyTimer);
+    if state.due != due || is_early {
         return Err(Rejection::NotDue(id));
     }
     match state.purpose {

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use uuid::Uuid;
 
 /// Version of this protocol. Both sides of a connection must speak the same.
-pub(crate) const PROTOCOL: u32 = 8;
+pub(crate) const PROTOCOL: u32 = 9;
 
 /// Largest payload of one frame. Everything that is sent can also be read.
 pub(crate) const FRAME_BYTES_MAX: usize = raft_store::VALUE_BYTES_MAX;

@@ -20,13 +20,14 @@ struct Allowed {
 /// The crates in reading order. A new dependency changes the architecture, so change this table and
 /// ARCHITECTURE.md together.
 const ALLOWED: &[Allowed] = &[
+    Allowed { name: "planted", uses: &[], tests_use: &[] },
     Allowed { name: "xml", uses: &[], tests_use: &[] },
     Allowed { name: "bpmn", uses: &["xml"], tests_use: &[] },
     Allowed { name: "expr", uses: &[], tests_use: &[] },
     Allowed { name: "dmn", uses: &["xml", "expr"], tests_use: &[] },
-    Allowed { name: "engine", uses: &["bpmn", "expr", "dmn"], tests_use: &[] },
-    Allowed { name: "raft-store", uses: &["engine", "bpmn"], tests_use: &["expr"] },
-    Allowed { name: "actors", uses: &["engine", "bpmn", "expr", "dmn"], tests_use: &[] },
+    Allowed { name: "engine", uses: &["planted", "bpmn", "expr", "dmn"], tests_use: &[] },
+    Allowed { name: "raft-store", uses: &["planted", "engine", "bpmn"], tests_use: &["expr"] },
+    Allowed { name: "actors", uses: &["planted", "engine", "bpmn", "expr", "dmn"], tests_use: &[] },
     Allowed { name: "proto", uses: &[], tests_use: &[] },
     Allowed { name: "quorate-client", uses: &["proto"], tests_use: &[] },
     Allowed { name: "endpoints", uses: &["proto"], tests_use: &[] },
@@ -35,6 +36,7 @@ const ALLOWED: &[Allowed] = &[
     Allowed {
         name: "node",
         uses: &[
+            "planted",
             "bpmn",
             "expr",
             "dmn",
@@ -51,7 +53,7 @@ const ALLOWED: &[Allowed] = &[
     },
     Allowed {
         name: "cluster-tests",
-        uses: &["quorate-client", "proto", "engine", "bpmn", "expr"],
+        uses: &["planted", "node", "quorate-client", "proto", "engine", "bpmn", "expr"],
         tests_use: &[],
     },
     Allowed {

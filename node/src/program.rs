@@ -1,0 +1,386 @@
+//! The `quorate` program: the server's commands and the client's.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::sync::Arc;
+
+use clap::{Args, Parser, Subcommand};
+use tokio::signal::unix::{Signal, SignalKind, signal};
+
+use crate::config::{Config, Source, dump, load};
+use crate::exit_error::{Coded, EXIT_FATAL};
+use crate::handler_check::HandlerCheck;
+use crate::server::{FatalHook, Listeners, Server, ServerHandle};
+use crate::{dev, logging};
+
+/// A replicated BPMN engine in one program.
+#[derive(Debug, Parser)]
+#[command(name = "quorate", version, propagate_version = true, arg_required_else_help = true)]
+struct Cli {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Run a node on this machine with the console and a small invented company; data is kept between runs
+    Dev(Dev),
+    /// Run a node of a cluster
+    Server(StartArguments),
+    /// Look at the configuration of a node without starting it
+    #[command(subcommand)]
+    Config(ConfigCommand),
+    /// Test a handler of events, without a cluster
+    #[command(subcommand)]
+    Handler(HandlerCommand),
+    /// Make a private authority, and certificates for nodes and clients
+    Cert(crate::cert::Cert),
+    #[command(flatten)]
+    Client(Box<quorate_client::cli::Command>),
+}
+
+#[derive(Debug, Args)]
+struct Dev {
+    /// Data folder
+    #[arg(long, value_name = "DIR", default_value = "./quorate-data")]
+    data: PathBuf,
+    /// Port for clients; metrics are two ports above; 0 uses free ports
+    #[arg(long, default_value_t = 7400)]
+    port: u16,
+    /// File with the sections `endpoints`, `outbound`, `inbound`, `engine` and `console` (TOML)
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// Language of the invented company that a new data folder gets
+    #[arg(long, default_value = "en")]
+    lang: dev::CompanyLanguage,
+    /// Leave the invented company out
+    #[arg(long, conflicts_with = "lang")]
+    empty: bool,
+}
+
+#[derive(Debug, Args)]
+struct StartArguments {
+    #[command(flatten)]
+    server: ServerArguments,
+    /// Vote with the present data folder, though acknowledged work may be missing: only for the
+    /// first start after all nodes with newer data are lost
+    #[arg(long)]
+    accept_loss: bool,
+}
+
+#[derive(Debug, Args)]
+struct ServerArguments {
+    #[command(flatten)]
+    source: SourceArguments,
+    /// Listen on addresses that other machines can reach, without authentication
+    #[arg(long)]
+    insecure: bool,
+}
+
+#[derive(Debug, Args)]
+struct SourceArguments {
+    /// Configuration file (TOML)
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// A setting that overrides file and environment, as in node.id=2; may be repeated
+    #[arg(long = "set", value_name = "SECTION.KEY=VALUE")]
+    settings: Vec<String>,
+}
+
+#[derive(Debug, Subcommand)]
+enum ConfigCommand {
+    /// Check it and report what is wrong
+    Check(ServerArguments),
+    /// Print the effective configuration as TOML
+    Dump(SourceArguments),
+}
+
+#[derive(Debug, Subcommand)]
+enum HandlerCommand {
+    /// Call it twice with one key, late, out of order and after a cancel, and say what it does wrong
+    Check(HandlerCheck),
+}
+
+/// Most tasks that a busy thread runs before it looks at its sockets again. With more of them, more
+/// commands share one entry of the log and more replies share one write.
+const TASKS_BETWEEN_POLLS: u32 = 256;
+
+/// Carries out the command of the command line.
+#[must_use]
+pub fn main() -> ExitCode {
+    let cli = Cli::parse();
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .event_interval(TASKS_BETWEEN_POLLS)
+        .enable_all()
+        .build();
+    let runtime = match runtime {
+        Ok(runtime) => runtime,
+        Err(error) => {
+            failed(&Coded::unavailable("RUNTIME", format!("no runtime: {error}")));
+        }
+    };
+    let outcome = runtime.block_on(async {
+        let outcome = match cli.command {
+            Command::Client(command) => return Ok(quorate_client::cli::run(*command).await),
+            Command::Handler(HandlerCommand::Check(check)) => {
+                let (report, has_passed) = Box::pin(check.run()).await?;
+                logging::print(std::io::stdout(), report);
+                return Ok(if has_passed { ExitCode::SUCCESS } else { ExitCode::FAILURE });
+            }
+            Command::Dev(arguments) => tokio::spawn(run_dev(arguments)).await,
+            Command::Server(arguments) => tokio::spawn(run_server(arguments)).await,
+            Command::Cert(command) => {
+                Ok(command.run().map(|said| logging::print(std::io::stdout(), said)))
+            }
+            Command::Config(command) => Ok(config(command)),
+        };
+        let outcome = outcome.unwrap_or_else(|error| {
+            let message = format!("the program failed: {error}");
+            Err(Coded { code: "FAULT", message, exit: EXIT_FATAL })
+        });
+        outcome.map(|()| ExitCode::SUCCESS)
+    });
+    runtime.shutdown_background();
+    logging::finish();
+    outcome.unwrap_or_else(|error| failed(&error))
+}
+
+fn failed(error: &Coded) -> ! {
+    logging::print(std::io::stderr(), format!("error: {error}\n"));
+    end(error.exit)
+}
+
+/// Ends the process at once. The databases have threads of their own, which may still run or hang
+/// on a broken disk. A normal exit would destroy data that they use, and then crash or wait for
+/// them.
+fn end(code: u8) -> ! {
+    signal_hook::low_level::exit(i32::from(code))
+}
+
+fn read(arguments: SourceArguments) -> Result<Config, Coded> {
+    let split = |setting: String| match setting.split_once('=') {
+        Some((name, value)) => Ok((name.to_owned(), value.to_owned())),
+        None => Err(Coded::config(
+            "CONFIG_INVALID",
+            format!("--set {setting} must be section.key=value, as in node.id=2"),
+        )),
+    };
+    let flags = arguments.settings.into_iter().map(split).collect::<Result<_, _>>()?;
+    // Names and values that are not Unicode can't be settings.
+    let env = std::env::vars_os()
+        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
+        .collect();
+    load(&Source { file: arguments.config, env, flags, tenant: String::new() })
+}
+
+fn config(command: ConfigCommand) -> Result<(), Coded> {
+    match command {
+        ConfigCommand::Check(arguments) => {
+            read(arguments.source)?.check(arguments.insecure)?;
+            logging::print(std::io::stdout(), "the configuration is valid\n".to_owned());
+        }
+        ConfigCommand::Dump(arguments) => {
+            let config = read(arguments)?;
+            config.check_secrets()?;
+            logging::print(std::io::stdout(), dump(&config));
+        }
+    }
+    Ok(())
+}
+
+async fn run_server(arguments: StartArguments) -> Result<(), Coded> {
+    let mut config = read(arguments.server.source)?;
+    config.accepts_loss = arguments.accept_loss;
+    let addresses = config.check(arguments.server.insecure)?;
+    logging::to_stderr(&config.log)?;
+    let mut stop = StopSignal::new()?;
+    let listeners = Listeners::bind(&addresses).await?;
+    let (node, cluster) = (config.node.id, config.cluster.id.clone());
+    let data = config.node.data.display().to_string();
+    let start = Server::start(config, listeners, fatal_hook());
+    let handle = tokio::select! {
+        started = start => started?,
+        () = stop.next() => return Ok(()),
+    };
+    let addresses = handle.addresses();
+    tracing::info!(
+        event = "node_started",
+        version = env!("CARGO_PKG_VERSION"),
+        node,
+        cluster,
+        data,
+        client = %addresses.client,
+        peer = %addresses.peer,
+        admin = %addresses.admin,
+    );
+    stop.next().await;
+    stop_node(handle, stop).await;
+    Ok(())
+}
+
+async fn run_dev(arguments: Dev) -> Result<(), Coded> {
+    let config = dev::with_endpoints(
+        dev::config(arguments.data.clone(), arguments.port)?,
+        arguments.config,
+    )?;
+    std::fs::create_dir_all(&arguments.data).map_err(|error| {
+        let message = format!("{} can't be made: {error}", arguments.data.display());
+        Coded::data("DATA_FOLDER_UNREADABLE", message)
+    })?;
+    logging::to_file(&config.log, &arguments.data.join(dev::LOG_FILE))?;
+    let mut stop = StopSignal::new()?;
+    let company = (!arguments.empty).then_some(arguments.lang);
+    let dev::Dev { handle, erp } = tokio::select! {
+        started = Box::pin(dev::start(config, company, fatal_hook())) => started?,
+        () = stop.next() => return Ok(()),
+    };
+    logging::print(std::io::stdout(), format!("{}\n", dev::greeting(&handle, &arguments.data)));
+    stop.next().await;
+    drop(erp);
+    stop_node(handle, stop).await;
+    Ok(())
+}
+
+/// Stops the node after a signal. A second signal ends the process at once.
+async fn stop_node(handle: ServerHandle, mut stop: StopSignal) {
+    tracing::info!(event = "node_stops", "finishing; a second signal ends the process at once");
+    logging::node_stops();
+    tokio::select! {
+        () = handle.stop() => tracing::info!(event = "node_stopped"),
+        () = stop.next() => {
+            tracing::warn!(event = "node_stopped_at_once");
+            logging::finish();
+            end(0);
+        }
+    }
+}
+
+/// Ends the process when a write has failed. The node must never answer as if something that is not
+/// on disk were safe.
+fn fatal_hook() -> FatalHook {
+    Arc::new(|reason| {
+        tracing::error!(event = "fatal", code = "STORAGE_FAILED", reason);
+        logging::finish();
+        logging::print(std::io::stderr(), format!("error: STORAGE_FAILED: {reason}\n"));
+        end(EXIT_FATAL);
+    })
+}
+
+/// SIGTERM and Ctrl-C.
+struct StopSignal {
+    terminate: Signal,
+    interrupt: Signal,
+}
+
+impl StopSignal {
+    fn new() -> Result<Self, Coded> {
+        let of = |kind| {
+            signal(kind)
+                .map_err(|error| Coded::unavailable("SIGNALS", format!("no signals: {error}")))
+        };
+        Ok(Self {
+            terminate: of(SignalKind::terminate())?,
+            interrupt: of(SignalKind::interrupt())?,
+        })
+    }
+
+    async fn next(&mut self) {
+        tokio::select! {
+            _ = self.terminate.recv() => {}
+            _ = self.interrupt.recv() => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use clap::CommandFactory;
+
+    use super::Cli;
+
+    /// The pieces of code in a document, inline and in blocks.
+    fn code_of(page: &str) -> Vec<String> {
+        let mut in_block = false;
+        let mut code = Vec::new();
+        for line in page.replace("\\\n", " ").lines() {
+            if line.trim_start().starts_with("```") {
+                in_block = !in_block;
+            } else if in_block {
+                code.push(line.to_owned());
+            } else {
+                code.extend(line.split('`').skip(1).step_by(2).map(str::to_owned));
+            }
+        }
+        code
+    }
+
+    /// The words of one command, up to its end in a shell line.
+    fn words(line: &str) -> Vec<&str> {
+        let mut open = 0;
+        let mut words = Vec::new();
+        for word in line.split_whitespace() {
+            if ["|", "||", "&&", ";", "#"].contains(&word) || word.contains("quorate") {
+                break;
+            }
+            open += word.matches('(').count();
+            let closed = word.matches(')').count();
+            words.push(word.trim_matches(|c: char| "\"'();,".contains(c)));
+            if closed > open || word.ends_with(';') {
+                break;
+            }
+            open -= closed;
+        }
+        words
+    }
+
+    /// What is wrong with a command: an unknown name or option.
+    fn fault(program: &clap::Command, words: &[&str]) -> Option<String> {
+        let mut command = program;
+        let mut names = words.iter();
+        for word in names.by_ref() {
+            match command.find_subcommand(word) {
+                Some(found) => command = found,
+                None if command.has_subcommands() && word.starts_with(char::is_alphabetic) => {
+                    return Some(format!("there is no command `{word}`"));
+                }
+                None => break,
+            }
+        }
+        let option = |word: &&str| Some(word.strip_prefix("--")?.split('=').next()?.to_owned());
+        let mut options = words.iter().filter_map(option).filter(|name| !name.is_empty());
+        let known = |name: &str| command.get_arguments().any(|arg| arg.get_long() == Some(name));
+        options.find(|name| !known(name)).map(|name| format!("there is no option --{name}"))
+    }
+
+    #[test]
+    fn commands_in_documents_exist() {
+        let mut program = Cli::command();
+        program.build();
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+        let (mut count, mut faults) = (0, Vec::new());
+        for folder in ["", "docs", "docs/adr", "docs/spec", "docker"] {
+            for file in std::fs::read_dir(root.join(folder)).unwrap() {
+                let path = file.unwrap().path();
+                if path.extension().is_none_or(|end| end != "md") {
+                    continue;
+                }
+                for line in code_of(&std::fs::read_to_string(&path).unwrap()) {
+                    for (at, name) in line.match_indices("quorate ") {
+                        let words = words(&line[at + name.len()..]);
+                        if !words.first().is_some_and(|word| word.starts_with(char::is_alphabetic))
+                        {
+                            continue;
+                        }
+                        count += 1;
+                        let fault = fault(&program, &words);
+                        faults.extend(fault.map(|it| format!("{}: {it}: {line}", path.display())));
+                    }
+                }
+            }
+        }
+        assert!(count > 50, "only {count} commands were found");
+        assert!(faults.is_empty(), "{}", faults.join("\n"));
+    }
+}
