@@ -257,6 +257,14 @@ impl State {
     ) -> Result<(Option<u64>, Ran), Failure> {
         let context = self.context.clone();
         let Waiting { before, after, effects, body, awaits } = waiting;
+        let is_asked = request_of(task).is_some() && awaits.is_none();
+        if planted::is(planted::Bug::AnswerBeforeCommit) && is_asked {
+            tokio::spawn(async move {
+                context.ports.log.propose(record).await.map(|_| context.hint(effects))
+            });
+            self.keep(after);
+            return Ok((None, Ran::Answered(Answered { position: None, body })));
+        }
         let Committed { applied, position } = match context.ports.log.propose(record).await {
             Ok(committed) => committed,
             Err(error) => {
@@ -416,6 +424,7 @@ impl State {
             }
             _ => None,
         };
+        let request = request.filter(|_| !planted::is(planted::Bug::ForgottenRequestIds));
         let record = record_of(&mut step, now, request, start_digest);
         let body = match task {
             Task::Lease { job, .. } if step.after.dispatches().contains_key(job) => {

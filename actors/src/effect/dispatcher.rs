@@ -174,7 +174,10 @@ impl Actor for Caller {
 async fn attempt(context: &Context, key: Key) -> Result<(), ActorProcessingErr> {
     let (store, options) = (&context.ports.store, &context.options);
     let found = store.dispatch(key)?.filter(|(it, _)| it.progress.state == DispatchState::Calling);
-    let Some((dispatch, request)) = found else { return Ok(()) };
+    let Some((mut dispatch, request)) = found else { return Ok(()) };
+    if planted::is(planted::Bug::DispatchWithoutRecord) {
+        dispatch.key = uuid::Uuid::from_u128(dispatch.key.as_u128() ^ u128::from(context.now().0));
+    }
     let is_job = matches!(dispatch.kind, DispatchKind::Call(_));
     if is_job && store.instance(key.instance())?.is_none_or(|it| it.calling(key.local()).is_none())
     {

@@ -28,7 +28,7 @@ impl Voter {
     /// Reads the right to vote from the data folder. The node does not vote yet.
     pub(crate) fn open(data: &Path) -> Self {
         let path = data.join(FILE);
-        let has_right = Mutex::new(path.exists());
+        let has_right = Mutex::new(path.exists() || planted::is(planted::Bug::VoteAfterWipe));
         Self { path, has_right, votes: watch::Sender::new(false) }
     }
 
@@ -58,6 +58,9 @@ impl Voter {
 
     /// Takes the right to vote away. True if the node had it.
     pub(crate) fn forbid(&self) -> bool {
+        if planted::is(planted::Bug::VoteAfterWipe) {
+            return false;
+        }
         let mut has_right = self.lock();
         self.votes.send_replace(false);
         let removed = std::fs::remove_file(&self.path).and_then(|()| self.sync_folder());

@@ -186,7 +186,9 @@ impl Router {
         read: &Read,
         until: Instant,
     ) -> Result<PartFound, Failure> {
-        if read.freshness.consistency == Consistency::Stale {
+        if read.freshness.consistency == Consistency::Stale
+            || planted::is(planted::Bug::StaleLocalRead)
+        {
             return self.read_stale(self.group(partition)?, read, until).await;
         }
         // A read may be repeated without harm.

@@ -53,7 +53,7 @@ struct Counts {
 impl Writer {
     pub(super) fn new(shared: Arc<LogShared>, watermark: Watermark, chains: Vec<u32>) -> Self {
         let mut synced = WriteOptions::default();
-        synced.set_sync(true);
+        synced.set_sync(!planted::is(planted::Bug::NoFsync));
         let chains =
             chains.into_iter().map(|checksum| Chain { checksum, ..Chain::default() }).collect();
         Self { shared, watermark, chains, synced, scratch: Vec::with_capacity(4096) }

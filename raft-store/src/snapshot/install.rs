@@ -111,9 +111,12 @@ fn replace_rows(shared: &StateShared, partition: Partition, data: &SnapshotData)
         return Err(io::Error::other(reason));
     }
     let mut ended = false;
-    for chunk in data.chunks()? {
+    let mut chunks = data.chunks()?.peekable();
+    while let Some(chunk) = chunks.next() {
         let chunk = chunk?;
-        if chunk.last {
+        let is_dropped = planted::is(planted::Bug::SnapshotWithoutLastChunk)
+            && matches!(chunks.peek(), Some(Ok(next)) if next.last);
+        if chunk.last || is_dropped {
             ended = true;
             break;
         }

@@ -63,6 +63,11 @@ impl StateMachine {
                 Err(panic) => return Err(self.cannot_apply(&entry.log_id, &text_of(&*panic))),
             }
         }
+        if planted::is(planted::Bug::AppliedIndexApart) {
+            let mut alone = Rows::of(&shared.db);
+            meta::put_applied(&mut alone, self.partition, &last);
+            shared.write(alone.batch()).and_then(|()| shared.flush())?;
+        }
         meta::put_applied(&mut rows, self.partition, &last);
         shared.write(rows.batch())?;
         if let Some(memory) = &mut self.memory {
