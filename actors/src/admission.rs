@@ -14,8 +14,10 @@ use crate::request::Failure;
 pub(crate) enum Class {
     /// Begins work: starts and deployments. May use three quarters of the room.
     Begin,
-    /// Continues work: everything else. May use all the room.
+    /// Continues work: all other requests of callers. May use all the room.
     Progress,
+    /// Comes from the actors of a partition. Has a quarter more, so callers can't shut it out.
+    Own,
 }
 
 /// Counts the requests in flight of one partition.
@@ -52,6 +54,7 @@ impl Admission {
         let share = |room: usize| match class {
             Class::Begin => room - room / 4,
             Class::Progress => room,
+            Class::Own => room.saturating_add(room.div_ceil(4)),
         };
         let mut used = self.used();
         let full = used.requests >= share(self.requests_max)
@@ -109,8 +112,10 @@ mod tests {
         assert_eq!(refused, Failure::Overloaded { retry_after_ms: 7 });
         let last = admission.admit(Class::Progress, 10).unwrap();
         assert!(admission.admit(Class::Progress, 10).is_err());
-        drop((held, last));
-        assert_eq!(admission.figures(), (0, 0, 2));
+        let own = admission.admit(Class::Own, 10).unwrap();
+        assert!(admission.admit(Class::Own, 10).is_err());
+        drop((held, last, own));
+        assert_eq!(admission.figures(), (0, 0, 3));
     }
 
     #[test]

@@ -306,10 +306,21 @@ fn class(ask: &Ask) -> Class {
         | Ask::Deploy { .. }
         | Ask::Directory(_)
         | Ask::Mail(MailAsk::Publish(_)) => Class::Begin,
+        Ask::Install(_)
+        | Ask::Mail(MailAsk::Subscribe { .. } | MailAsk::Unsubscribe { .. })
+        | Ask::Command {
+            command:
+                Command::CatchMessage { .. }
+                | Command::CatchSignal { .. }
+                | Command::ChildNews(_)
+                | Command::Cancel
+                | Command::Undo { .. }
+                | Command::Redo,
+            ..
+        } => Class::Own,
         Ask::Command { .. }
         | Ask::Ahead { .. }
         | Ask::ActivateJobs { .. }
-        | Ask::Install(_)
         | Ask::Order(..)
         | Ask::Access(_)
         | Ask::Mail(_)

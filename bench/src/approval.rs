@@ -180,19 +180,12 @@ pub(crate) async fn start_all(
     all.await.map_err(|error| format!("start: {error}"))
 }
 
+fn failed(what: &'static str) -> impl Fn(quorate_client::Error) -> String {
+    move |error| format!("{what}: {error}")
+}
+
 pub(crate) async fn approve(client: &Client, user: &str) -> Result<(), String> {
-    let failed =
-        |what: &'static str| move |error: quorate_client::Error| format!("{what}: {error}");
-    let manager = || v1::Operator::new(user, &["managers"]);
-    let started = client.call(start_request()).await.map_err(failed("start"))?;
-    // A start that was repeated after a change of leader has opened nothing itself.
-    let task_key = started
-        .standing
-        .unwrap_or_default()
-        .current_nodes
-        .first()
-        .ok_or("the start opened no task")?
-        .key;
+    let task_key = begin(client).await.map_err(failed("start"))?;
     let inbox = v1::ListInboxRequest {
         user: user.to_owned(),
         groups: vec!["managers".into()],
@@ -200,6 +193,19 @@ pub(crate) async fn approve(client: &Client, user: &str) -> Result<(), String> {
         ..v1::ListInboxRequest::default()
     };
     client.call(inbox).await.map_err(failed("inbox"))?;
+    finish(client, user, task_key).await
+}
+
+/// Starts an approval. Returns the key of its task, or 0, which no claim accepts.
+pub(crate) async fn begin(client: &Client) -> Result<i64, quorate_client::Error> {
+    // A start that was repeated after a change of leader has opened nothing itself.
+    let standing = client.call(start_request()).await?.standing.unwrap_or_default();
+    Ok(standing.current_nodes.first().map_or(0, |node| node.key))
+}
+
+/// Claims the first task of an approval, and completes both.
+pub(crate) async fn finish(client: &Client, user: &str, task_key: i64) -> Result<(), String> {
+    let manager = || v1::Operator::new(user, &["managers"]);
     let claim = v1::ClaimTaskRequest {
         task: Some(task_key.into()),
         operator: Some(manager()),

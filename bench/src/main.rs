@@ -9,12 +9,14 @@ mod secure;
 mod commit;
 mod disk;
 mod dispatch;
+mod failover;
 mod figure;
 mod idle;
 mod inbox;
 mod jobs;
 mod lists;
 mod multi;
+mod overload;
 mod ready;
 mod server;
 mod waiting;
@@ -62,6 +64,9 @@ pub(crate) struct Options {
     /// Instances of the `idle`, `inbox`, `jobs` and `disk` measurements.
     #[arg(long, default_value_t = 100_000)]
     instances: usize,
+    /// Faults of each kind in the `failover` measurement.
+    #[arg(long, default_value_t = 20)]
+    faults: usize,
     /// Program of the server, if it is not next to this one
     #[arg(long)]
     server: Option<PathBuf>,
@@ -104,6 +109,10 @@ enum What {
     Jobs,
     /// Pages of all lists among a million things of each kind, and the memory of a million timers.
     Lists,
+    /// The gap after a leader is killed or hands over, and elections under load.
+    Failover,
+    /// Ten times the load that three nodes can do, for `--seconds`.
+    Overload,
     /// Room of finished approvals on disk.
     Disk,
     /// Memory of waiting instances.
@@ -164,6 +173,8 @@ fn measure(what: What, options: &Options) -> Result<(), String> {
             What::Lists => lists::measure(options).await,
             What::Multi => multi::measure(options).await,
             What::Waiting => waiting::measure(options).await,
+            What::Failover => failover::measure(options).await,
+            What::Overload => overload::measure(options).await,
             What::Disk => disk::measure(options).await,
             What::Idle => idle::measure(options).await,
             What::Ready => ready::measure(options).await,

@@ -103,6 +103,7 @@ async fn load(
                 attempt_timeout: ANSWER_MAX,
                 connect_timeout: ANSWER_MAX,
                 credentials,
+                ..Default::default()
             },
         )
     };

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
 use crate::Options;
@@ -94,12 +95,26 @@ impl Servers {
     /// Kills the first node, starts it again and waits until it is ready. Returns when it was started.
     pub(crate) async fn restart(&mut self, options: &Options) -> Result<Instant, String> {
         stop(&mut self.children[0]);
-        let (config, log) = (self.data().with_extension("toml"), self.data().with_extension("log"));
         let since = Instant::now();
-        self.children[0] =
+        self.start_again(0, options).await.map(|()| since)
+    }
+
+    /// Sends a signal to the node at this index.
+    pub(crate) fn signal(&self, at: usize, signal: Signal) -> Result<(), String> {
+        kill_process(Pid::from_child(&self.children[at]), signal).map_err(|error| error.to_string())
+    }
+
+    /// Waits for the end of the node at this index, starts it again and waits until it is ready.
+    pub(crate) async fn start_again(&mut self, at: usize, options: &Options) -> Result<(), String> {
+        // The clients must go on meanwhile, because a node that stops waits for their connections.
+        while self.children[at].try_wait().map_err(|error| error.to_string())?.is_none() {
+            tokio::time::sleep(Duration::from_millis(2)).await;
+        }
+        let data = self.folder.path().join(format!("node-{}", at + 1));
+        let (config, log) = (data.with_extension("toml"), data.with_extension("log"));
+        self.children[at] =
             spawn(options, &["server", "--config", &config.to_string_lossy()], &log)?;
-        wait_ready(self.admin[0], &mut self.children[0], &log).await?;
-        Ok(since)
+        wait_ready(self.admin[at], &mut self.children[at], &log).await
     }
 
     /// Waits until the servers have finished their work in the background.

@@ -29,6 +29,7 @@ pub(crate) struct Endpoints {
     nodes: Vec<(String, Channel)>,
     preferred: AtomicUsize,
     authorization: Option<AsciiMetadataValue>,
+    waits_when_overloaded: bool,
 }
 
 /// How long a call may take.
@@ -56,6 +57,7 @@ impl Endpoints {
             nodes,
             preferred: AtomicUsize::new(0),
             authorization: options.credentials.header()?,
+            waits_when_overloaded: options.waits_when_overloaded,
         })
     }
 
@@ -155,11 +157,12 @@ impl Endpoints {
             {
                 error.detail.message += "; if the node has TLS, begin the endpoint with https://";
             }
-            if !is_open(&status, &error) {
+            let gives_way = status.code() == Code::ResourceExhausted && !self.waits_when_overloaded;
+            if gives_way || !is_open(&status, &error) {
                 self.preferred.store(at % self.nodes.len(), Ordering::Relaxed);
                 return Err(error);
             }
-            let wait = jittered(backoff).max(error.retry_after());
+            let wait = error.retry_after() + jittered(backoff);
             if Instant::now() + wait >= deadline {
                 return Err(error.given_up(patience.total));
             }

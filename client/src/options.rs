@@ -24,6 +24,9 @@ pub struct Options {
     pub attempt_timeout: Duration,
     /// How long opening a connection may take.
     pub connect_timeout: Duration,
+    /// If true, a call that gets `OVERLOADED` is repeated after the time that the server names. A program that
+    /// would rather drop such work gets the refusal at once.
+    pub waits_when_overloaded: bool,
     /// What the client shows, and whom it trusts.
     pub credentials: crate::Credentials,
 }
@@ -34,6 +37,7 @@ impl Default for Options {
             call_timeout: Duration::from_secs(10),
             attempt_timeout: Duration::from_secs(3),
             connect_timeout: Duration::from_secs(2),
+            waits_when_overloaded: true,
             credentials: Default::default(),
         }
     }

@@ -98,17 +98,20 @@ impl Engine {
                 answered => return answered.map_err(translated),
             };
             is_unknown |= changes && code_of(&status) == "UNAVAILABLE";
-            if Instant::now() >= until {
+            // To repeat new work here would add to an overload. The client knows how to slow down.
+            let is_of_job = R::PATH.contains("JobService");
+            let is_too_much = code_of(&status) == "OVERLOADED" && !is_unknown && !is_of_job;
+            if is_too_much || Instant::now() >= until {
                 // A second result of a job is refused, but a second start or message would count. The word
                 // "partition" keeps the JavaScript client from sending it.
-                return Err(match is_unknown && !R::PATH.contains("JobService") {
+                return Err(match is_unknown && !is_of_job {
                     true => {
                         Status::unavailable("a partition has no leader; the outcome is unknown")
                     }
                     false => Status::resource_exhausted(status.message()),
                 });
             }
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(PAUSE.max(retry_after(&status))).await;
         }
     }
 }
@@ -116,6 +119,11 @@ impl Engine {
 /// True if the cluster can't answer just now.
 pub(crate) fn is_passing(status: &Status) -> bool {
     matches!(status.code(), Code::Unavailable | Code::ResourceExhausted)
+}
+
+/// How long a refusal asks its caller to wait.
+pub(crate) fn retry_after(status: &Status) -> Duration {
+    Duration::from_millis(proto::detail_of(status).and_then(|it| it.retry_after_ms).unwrap_or(0))
 }
 
 pub(crate) fn code_of(status: &Status) -> String {

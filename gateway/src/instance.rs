@@ -9,7 +9,8 @@ use tonic::{Code, Status};
 
 use crate::definition::{key_of, named_by};
 use crate::engine::{
-    Answered, Engine, NO_VIEW, PAUSE, code_of, is_passing, key, number_of, translated, variables,
+    Answered, Engine, NO_VIEW, PAUSE, code_of, is_passing, key, number_of, retry_after, translated,
+    variables,
 };
 use crate::wire;
 
@@ -97,7 +98,7 @@ async fn result(engine: &Engine, instance_key: i64) -> Answered<String> {
                     "instance {instance_key} goes on, but this node can't wait for it"
                 )));
             }
-            Err(status) if is_passing(&status) => {}
+            Err(status) if is_passing(&status) => pause = pause.max(retry_after(&status)),
             Err(status) => return Err(translated(status)),
         }
         tokio::time::sleep(pause).await;

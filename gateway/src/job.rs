@@ -10,7 +10,8 @@ use tonic::Status;
 
 use crate::definition::key_of;
 use crate::engine::{
-    Answered, Engine, NO_VIEW, PAUSE, code_of, is_passing, key, natural, translated, variables,
+    Answered, Engine, NO_VIEW, PAUSE, code_of, is_passing, key, natural, retry_after, translated,
+    variables,
 };
 use crate::{Replies, wire};
 
@@ -89,7 +90,7 @@ impl Unsent {
         match self.engine.once(&self.request).await {
             Ok(reply) => self.jobs.extend(reply.jobs),
             Err(status) if is_passing(&status) => {
-                tokio::time::sleep(PAUSE).await;
+                tokio::time::sleep(PAUSE.max(retry_after(&status))).await;
                 return Ok(code_of(&status) != "NODE_NOT_READY");
             }
             Err(status) => return Err(translated(status)),

@@ -16,6 +16,7 @@ use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 use raft_store::Store;
 
+use crate::api::overload::Class;
 use crate::clock::ClusterClock;
 use crate::logging::lines_dropped;
 use crate::outside::NodeOutside;
@@ -39,6 +40,7 @@ struct Timed {
 pub(crate) struct Metrics {
     requests: Family<Operation, Counter>,
     request_seconds: Family<Timed, Histogram, fn() -> Histogram>,
+    turned_away: Family<[(&'static str, &'static str); 1], Counter>,
     pub(crate) commit_seconds: Histogram,
 }
 
@@ -50,7 +52,12 @@ fn seconds() -> Histogram {
 impl Metrics {
     /// Starts with all counts at zero.
     pub(crate) fn new() -> Self {
+        let turned_away = Family::<_, Counter>::default();
+        for class in [Class::Completion, Class::Start, Class::Read] {
+            turned_away.get_or_create(&[("class", class.name())]).inc_by(0);
+        }
         Self {
+            turned_away,
             requests: Family::default(),
             request_seconds: Family::new_with_constructor(seconds),
             commit_seconds: seconds(),
@@ -58,7 +65,16 @@ impl Metrics {
     }
 
     /// Counts one request of a client.
-    pub(crate) fn request(&self, operation: &'static str, code: &str, took: Duration) {
+    pub(crate) fn request(
+        &self,
+        operation: &'static str,
+        class: Class,
+        code: &str,
+        took: Duration,
+    ) {
+        if code == "OVERLOADED" {
+            self.turned_away.get_or_create(&[("class", class.name())]).inc();
+        }
         let labels = Operation { operation, code: code.to_owned() };
         self.requests.get_or_create(&labels).inc();
         self.request_seconds.get_or_create(&Timed { operation }).observe(took.as_secs_f64());
@@ -76,6 +92,8 @@ impl Metrics {
         let mut registry = Registry::with_prefix("quorate");
         registry.register("requests", "Requests by operation and code", self.requests.clone());
         registry.register("request_seconds", "Time to answer", self.request_seconds.clone());
+        let turned_away = self.turned_away.clone();
+        registry.register("requests_turned_away", "Requests answered with OVERLOADED", turned_away);
         let commits = self.commit_seconds.clone();
         registry.register("commit_seconds", "Time to commit and apply", commits);
         registry.register_collector(Box::new(NodeState { groups, store, clock, voter, outside }));

@@ -15,6 +15,7 @@ pub(crate) mod inbound;
 mod local;
 mod methods;
 pub(crate) mod order_item;
+pub(crate) mod overload;
 mod reply;
 mod rest;
 
@@ -38,6 +39,7 @@ use tokio::sync::watch;
 use tower::{Service, ServiceExt, service_fn};
 
 use crate::api::error::{Answered, ApiError};
+use crate::api::overload::Class;
 use crate::convert;
 use crate::request::{Found, Freshness, Query, Read, ReadAnswer};
 
@@ -47,7 +49,7 @@ type ReadFn = dyn Fn(Read) -> BoxFuture<'static, Result<ReadAnswer, Failure>> + 
 /// An answer, and the position of the log at which it is true.
 type Replied = (Option<v1::Position>, AnswerBody);
 
-type CountFn = dyn Fn(&'static str, &str, Duration) + Send + Sync;
+type CountFn = dyn Fn(&'static str, Class, &str, Duration) + Send + Sync;
 
 /// A command with the token of a weak block that the person has read.
 fn with_ack_token(mut ask: Ask, token: Option<String>) -> Answered<Ask> {
@@ -88,7 +90,7 @@ impl Api {
             ask: Arc::new(move |request| Box::pin(ask(request))),
             read: Arc::new(move |request| Box::pin(read(request))),
             ready,
-            count: Arc::new(|_, _, _| ()),
+            count: Arc::new(|_, _, _, _| ()),
             inbound: Arc::default(),
             local: None,
             is_guarded: false,
@@ -96,11 +98,11 @@ impl Api {
         }
     }
 
-    /// Also calls `count` with the name, code and duration of every answered call.
+    /// Also calls `count` with the name, class, code and duration of every answered call.
     #[must_use]
-    pub fn counted(
+    pub(crate) fn counted(
         self,
-        count: impl Fn(&'static str, &str, Duration) + Send + Sync + 'static,
+        count: impl Fn(&'static str, Class, &str, Duration) + Send + Sync + 'static,
     ) -> Self {
         Self { count: Arc::new(count), ..self }
     }

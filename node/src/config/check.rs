@@ -168,6 +168,7 @@ fn limits(config: &Config) -> Result<(), Coded> {
         ("limits.requests_per_s", limits.requests_per_s.into(), 1..=u64::MAX),
         ("limits.connections_per_address", limits.connections_per_address, 1..=u64::MAX),
         ("limits.read_timeout_ms", limits.read_timeout_ms, 100..=3_600_000),
+        ("limits.requests_at_once", limits.requests_at_once.into(), 1..=u64::MAX),
         ("limits.in_flight_max", limits.in_flight_max, 1..=u64::MAX),
         ("limits.requests_kept_hours", limits.requests_kept_hours, REQUESTS_KEPT_HOURS),
     ] {

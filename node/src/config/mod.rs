@@ -181,6 +181,8 @@ impl Default for RaftConfig {
 pub struct LimitsConfig {
     /// How long a request may take in all, if its caller does not set a shorter time.
     pub request_timeout_ms: u64,
+    /// Requests of clients that one node works on at a time. More wait for their turn, or are turned away.
+    pub requests_at_once: u32,
     /// Requests that one partition works on at a time. More are refused with `OVERLOADED`.
     pub in_flight_max: u64,
     /// Free space on the disk of the data folder below which writes are refused.
@@ -201,6 +203,7 @@ impl Default for LimitsConfig {
     fn default() -> Self {
         Self {
             request_timeout_ms: 10_000,
+            requests_at_once: 256,
             in_flight_max: 4_096,
             disk_free_bytes_min: 256 * 1024 * 1024,
             poll_wait_ms_max: 60_000,

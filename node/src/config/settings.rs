@@ -69,6 +69,11 @@ const SETTINGS: &[Setting] = &[
         "how long a request may take if its caller names no shorter time",
     ),
     of(
+        "limits.requests_at_once",
+        "a whole number from 1",
+        "requests of clients that one node works on at a time; more wait, or are `OVERLOADED`",
+    ),
+    of(
         "limits.in_flight_max",
         NUMBER,
         "requests one partition works on at a time; more are `OVERLOADED`",

@@ -13,7 +13,7 @@ const NAME_BYTES_MAX: usize = 32;
 /// Sections that a tenant never gets from the server.
 const OWN: [&str; 6] = ["access", "oidc", "ldap", "endpoints", "inbound", "outbound"];
 /// Sections and keys that a tenant can't have for itself.
-const SHARED: [&str; 9] = [
+const SHARED: [&str; 10] = [
     "node",
     "listen",
     "tls",
@@ -21,6 +21,7 @@ const SHARED: [&str; 9] = [
     "raft",
     "cluster.id",
     "cluster.peers",
+    "limits.requests_at_once",
     "limits.connections_per_address",
     "limits.read_timeout_ms",
 ];

@@ -41,6 +41,11 @@ impl Guests {
         Self { cluster, node, boot, known, connected: Mutex::default(), logged: Mutex::default() }
     }
 
+    /// True while the node has a stream to this one.
+    pub(crate) fn has(&self, node: u64) -> bool {
+        self.connected.lock().expect("no code panics while it holds the guests").contains_key(&node)
+    }
+
     /// Logs a refusal. The same one is not logged again for a while, because the other node keeps
     /// trying.
     pub(super) fn log_refusal(&self, peer: u64, reason: &str) {

@@ -114,3 +114,21 @@ pub(crate) enum Kind {
     /// The call was not served. The payload is a text that says why.
     Refused = 101,
 }
+
+/// Frames of the first lane go before those of the second. Each lane keeps its order, and has its own room.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Lane {
+    /// What keeps the groups alive. If it waited behind requests, load would cause elections.
+    Raft,
+    /// Everything else.
+    Requests,
+}
+
+impl Kind {
+    /// The lane of such a call, and of its answer.
+    pub(super) fn lane(self) -> Lane {
+        let is_raft =
+            matches!(self, Self::Append | Self::Vote | Self::PreVote | Self::TransferLeader);
+        if is_raft { Lane::Raft } else { Lane::Requests }
+    }
+}

@@ -71,6 +71,8 @@ pub(crate) struct Link {
 #[derive(Default)]
 struct Wire {
     outbox: Option<Outbox>,
+    /// True if the last attempt to connect has failed.
+    has_failed: bool,
     waiting: HashMap<u64, oneshot::Sender<Result<Bytes, CallError>>>,
 }
 
@@ -118,6 +120,11 @@ impl Link {
         *self.state.borrow() == LinkState::Up
     }
 
+    /// True if the connection is not only lost: a new one has failed too.
+    pub(crate) fn fails_to_connect(&self) -> bool {
+        self.lock().has_failed
+    }
+
     /// Sends a call and waits for its answer, but not longer than `timeout`.
     ///
     /// # Errors
@@ -141,7 +148,7 @@ impl Link {
         let timeout_ms = u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX);
         let frame =
             Frame { id, kind: kind as u32, partition: u32::from(partition), timeout_ms, payload };
-        outbox.push(frame).map_err(|error| {
+        outbox.push(frame, kind.lane()).map_err(|error| {
             self.unreachable(match error {
                 PushError::Closed => "the connection was lost",
                 PushError::Full => "too much is waiting to be sent",
@@ -179,13 +186,17 @@ impl Link {
 
     /// The stream is open. Calls go to `outbox` from now on.
     pub(super) fn connected(&self, outbox: Outbox) {
-        self.lock().outbox = Some(outbox);
+        *self.lock() = Wire { outbox: Some(outbox), ..Wire::default() };
         self.state.send_replace(LinkState::Up);
     }
 
     /// The stream is closed, so every waiting call is lost. True if this reason is new.
     pub(super) fn disconnected(&self, reason: String) -> bool {
-        let wire = std::mem::take(&mut *self.lock());
+        let wire = {
+            let mut wire = self.lock();
+            let has_failed = wire.outbox.is_none();
+            std::mem::replace(&mut *wire, Wire { has_failed, ..Wire::default() })
+        };
         if let Some(outbox) = wire.outbox {
             outbox.close();
         }

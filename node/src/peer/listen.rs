@@ -20,7 +20,7 @@ use tonic_prost::ProstCodec;
 
 use super::connect::Greeter;
 use super::connected_nodes::{Guests, Seat};
-use super::frame::{FRAME_BYTES_MAX, Frame, Frames, Hello, Kind};
+use super::frame::{FRAME_BYTES_MAX, Frame, Frames, Hello, Kind, Lane};
 use super::outbox::{Outbox, Outgoing};
 
 /// Path of the only method.
@@ -146,8 +146,8 @@ impl PeerService {
         loop {
             tokio::select! {
                 biased;
-                Some(answer) = running.next(), if !running.is_empty() => {
-                    if outbox.push(answer).is_err() {
+                Some((answer, lane)) = running.next(), if !running.is_empty() => {
+                    if outbox.push(answer, lane).is_err() {
                         return;
                     }
                 }
@@ -162,9 +162,10 @@ impl PeerService {
         }
     }
 
-    fn start(&self, frame: Frame) -> impl Future<Output = Frame> + Send + use<> {
+    fn start(&self, frame: Frame) -> impl Future<Output = (Frame, Lane)> + Send + use<> {
         let id = frame.id;
         let kind = Kind::try_from(frame.kind.cast_signed()).ok();
+        let lane = kind.map_or(Lane::Requests, Kind::lane);
         let call = kind.zip(u16::try_from(frame.partition).ok()).map(|(kind, partition)| Call {
             kind,
             partition,
@@ -185,7 +186,7 @@ impl PeerService {
                 Ok(payload) => (Kind::Answer, payload),
                 Err(reason) => (Kind::Refused, Bytes::from(reason)),
             };
-            Frame { id, kind: kind as u32, partition: 0, timeout_ms: 0, payload }
+            (Frame { id, kind: kind as u32, partition: 0, timeout_ms: 0, payload }, lane)
         }
     }
 }

@@ -8,9 +8,9 @@ use std::task::{Context, Poll, Waker};
 
 use futures::Stream;
 
-use super::frame::{Frame, Frames, Hello, MESSAGE_BYTES_MAX};
+use super::frame::{Frame, Frames, Hello, Lane, MESSAGE_BYTES_MAX};
 
-/// Most payload bytes that wait in one outbox.
+/// Most payload bytes that wait in one lane of an outbox.
 const OUTBOX_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// The sending end.
@@ -20,10 +20,15 @@ pub(super) struct Outbox(Arc<Mutex<Waiting>>);
 #[derive(Default)]
 struct Waiting {
     hello: Option<Hello>,
-    frames: VecDeque<Frame>,
-    bytes: usize,
+    lanes: [Queue; 2],
     closed: bool,
     waker: Option<Waker>,
+}
+
+#[derive(Default)]
+struct Queue {
+    frames: VecDeque<Frame>,
+    bytes: usize,
 }
 
 /// Why a frame was not accepted.
@@ -42,18 +47,18 @@ impl Outbox {
     }
 
     /// Adds a frame.
-    pub(super) fn push(&self, frame: Frame) -> Result<(), PushError> {
+    pub(super) fn push(&self, frame: Frame, lane: Lane) -> Result<(), PushError> {
         let waker = {
             let mut waiting = self.lock();
             if waiting.closed {
                 return Err(PushError::Closed);
             }
-            if waiting.bytes + frame.payload.len() > OUTBOX_BYTES_MAX && !waiting.frames.is_empty()
-            {
+            let lane = &mut waiting.lanes[lane as usize];
+            if lane.bytes + frame.payload.len() > OUTBOX_BYTES_MAX && !lane.frames.is_empty() {
                 return Err(PushError::Full);
             }
-            waiting.bytes += frame.payload.len();
-            waiting.frames.push_back(frame);
+            lane.bytes += frame.payload.len();
+            lane.frames.push_back(frame);
             waiting.waker.take()
         };
         if let Some(waker) = waker {
@@ -92,25 +97,23 @@ impl Outgoing {
     fn take(&self, context: &Context<'_>) -> Poll<Option<Frames>> {
         let mut waiting = self.0.lock();
         let hello = waiting.hello.take();
-        if hello.is_none() && waiting.frames.is_empty() {
+        if hello.is_none() && waiting.lanes.iter().all(|lane| lane.frames.is_empty()) {
             if waiting.closed {
                 return Poll::Ready(None);
             }
             waiting.waker = Some(context.waker().clone());
             return Poll::Pending;
         }
-        let mut bytes = 0;
-        let mut count = 0;
-        for frame in &waiting.frames {
-            bytes += frame.payload.len();
-            if count > 0 && bytes > MESSAGE_BYTES_MAX {
-                bytes -= frame.payload.len();
-                break;
+        let (mut frames, mut bytes) = (Vec::new(), 0);
+        for lane in &mut waiting.lanes {
+            while let Some(size) = lane.frames.front().map(|frame| frame.payload.len())
+                && (frames.is_empty() || bytes + size <= MESSAGE_BYTES_MAX)
+            {
+                bytes += size;
+                lane.bytes -= size;
+                frames.extend(lane.frames.pop_front());
             }
-            count += 1;
         }
-        waiting.bytes -= bytes;
-        let frames = waiting.frames.drain(..count).collect();
         Poll::Ready(Some(Frames { hello, frames }))
     }
 }
@@ -127,8 +130,7 @@ impl Drop for Outgoing {
     fn drop(&mut self) {
         let mut waiting = self.0.lock();
         waiting.closed = true;
-        waiting.frames.clear();
-        waiting.bytes = 0;
+        waiting.lanes = Default::default();
     }
 }
 
@@ -147,8 +149,8 @@ mod tests {
     fn what_waits_goes_out_together_up_to_a_message() {
         let outbox = Outbox::new(Hello::default());
         let mut stream = outbox.stream();
-        outbox.push(frame(1, 10)).unwrap();
-        outbox.push(frame(2, MESSAGE_BYTES_MAX)).unwrap();
+        outbox.push(frame(1, 10), Lane::Requests).unwrap();
+        outbox.push(frame(2, MESSAGE_BYTES_MAX), Lane::Requests).unwrap();
         let first = stream.next().now_or_never().unwrap().unwrap();
         assert!(first.hello.is_some());
         assert_eq!(first.frames.iter().map(|f| f.id).collect::<Vec<_>>(), vec![1]);
@@ -159,12 +161,23 @@ mod tests {
     }
 
     #[test]
+    fn frames_of_raft_overtake_requests_and_have_their_own_room() {
+        let outbox = Outbox::new(Hello::default());
+        let mut stream = outbox.stream();
+        outbox.push(frame(1, OUTBOX_BYTES_MAX), Lane::Requests).unwrap();
+        outbox.push(frame(2, 10), Lane::Raft).unwrap();
+        outbox.push(frame(3, 10), Lane::Raft).unwrap();
+        let first = stream.next().now_or_never().unwrap().unwrap();
+        assert_eq!(first.frames.iter().map(|f| f.id).collect::<Vec<_>>(), vec![2, 3]);
+    }
+
+    #[test]
     fn an_outbox_is_bounded_and_ends_with_its_stream() {
         let outbox = Outbox::new(Hello::default());
         let stream = outbox.stream();
-        outbox.push(frame(1, OUTBOX_BYTES_MAX)).unwrap();
-        assert_eq!(outbox.push(frame(2, 1)), Err(PushError::Full));
+        outbox.push(frame(1, OUTBOX_BYTES_MAX), Lane::Requests).unwrap();
+        assert_eq!(outbox.push(frame(2, 1), Lane::Requests), Err(PushError::Full));
         drop(stream);
-        assert_eq!(outbox.push(frame(3, 1)), Err(PushError::Closed));
+        assert_eq!(outbox.push(frame(3, 1), Lane::Requests), Err(PushError::Closed));
     }
 }

@@ -1,7 +1,7 @@
 //! One group, in the form that the rest of the node uses.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, RwLock};
 use std::time::Duration;
 
@@ -40,6 +40,8 @@ pub(crate) struct Group {
     term: AtomicU64,
     /// When this node last heard from the leader.
     heard: Mutex<Option<Instant>>,
+    /// True while the process of the leader seems to be gone.
+    pub(super) is_vacant: AtomicBool,
     actors: RwLock<Option<PartitionHandle>>,
 }
 
@@ -98,6 +100,7 @@ impl Group {
             leader: AtomicU64::new(0),
             term: AtomicU64::new(0),
             heard: Mutex::default(),
+            is_vacant: AtomicBool::new(false),
             actors: RwLock::new(None),
         }
     }
@@ -121,12 +124,14 @@ impl Group {
                 return self.leader();
             }
             ServerState::Leader => now.last_quorum_acked.map(|at| at.elapsed()),
-            _ => {
-                let heard = self.heard.lock().expect("no code panics while it holds the time");
-                heard.map(|at| at.elapsed())
-            }
+            _ => self.silence(),
         };
         self.leader().filter(|_| silence.is_some_and(|silence| silence < SILENCE_MAX))
+    }
+
+    /// Time since this node last heard from a leader.
+    pub(super) fn silence(&self) -> Option<Duration> {
+        self.heard.lock().expect("no code panics while it holds the time").map(|at| at.elapsed())
     }
 
     /// Notes that the leader was heard now.

@@ -13,6 +13,7 @@ mod network;
 mod room;
 mod serve;
 mod snapshot;
+mod vacancy;
 mod voter;
 
 pub(crate) use founding::Founding;
@@ -22,4 +23,5 @@ pub(crate) use placement::Placement;
 pub(crate) use remembered_disks::Memory;
 pub(crate) use room::make_room;
 pub(crate) use serve::serve;
+pub(crate) use vacancy::fill_vacancies;
 pub(crate) use voter::Voter;

@@ -7,6 +7,7 @@ use openraft::raft::{
 use raft_store::TypeConfig;
 
 use super::group::Group;
+use super::vacancy;
 use super::voter::Voter;
 use crate::codec;
 use crate::peer::{Call, Kind};
@@ -33,6 +34,10 @@ pub(crate) async fn serve(group: &Group, voter: &Voter, call: &Call) -> Result<B
         }
         Kind::PreVote => {
             let request: VoteRequest<TypeConfig> = codec::decode(&call.payload)?;
+            // A pre-vote with this mark asks whether the leader is gone.
+            if request.leadership_transfer {
+                return Ok(codec::encode(&vacancy::answer(group, &request)));
+            }
             Ok(codec::encode(&raft.pre_vote(request).await.map_err(text)?))
         }
         Kind::TransferLeader => {

@@ -264,6 +264,10 @@ impl Router {
                 None => Attempt::ElseWhere(None),
             };
             match tried {
+                // That refusal would say that nothing was done.
+                Attempt::Done(Err(Failure::Overloaded { .. })) if unknown.is_some() => {
+                    return Err(Failure::Unavailable { message: timed_out(partition, unknown) });
+                }
                 Attempt::Done(outcome) => return outcome,
                 Attempt::ElseWhere(other) => hint = other.filter(|other| Some(*other) != target),
                 Attempt::Unknown(reason) if may_repeat => unknown = Some(reason),

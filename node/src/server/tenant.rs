@@ -103,6 +103,7 @@ impl Greeting {
     }
 
     pub(super) fn run(self, groups: Arc<Groups>, tasks: &mut Tasks) -> Running {
+        let guests = self.peer_service.guests.clone();
         let Self { config, outside, store, voter, links, memory, serving_peers, .. } = self;
         memory.groups_opened(groups.clone());
         let disk = Arc::new(Disk::new(config.node.data.clone(), config.limits.disk_free_bytes_min));
@@ -130,6 +131,10 @@ impl Greeting {
         let running = Running { router: router.clone(), readiness, api, registry, outside, store };
         running.lead(tasks, &metrics);
         serving_peers.begin(Serving { router, founding: founding.clone() });
+        let vacancies = raft::fill_vacancies(founding.clone(), guests);
+        tasks
+            .serving
+            .spawn(tasks.stop_serving.clone().run_until_cancelled_owned(vacancies).map(drop));
         tasks.serving.spawn(founding.run(tasks.stop_serving.clone()));
         running.serve(&mut tasks.serving, &tasks.stop_serving);
         running
@@ -337,6 +342,6 @@ fn api(router: &Arc<Router>, metrics: &Arc<Metrics>, serves: watch::Receiver<boo
         let router = reads.clone();
         async move { router.read(read).await }
     };
-    let count = move |name, code: &str, took| metrics.request(name, code, took);
+    let count = move |name, class, code: &str, took| metrics.request(name, class, code, took);
     Api::new(ask, read, serves).counted(count)
 }

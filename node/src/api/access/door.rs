@@ -23,6 +23,7 @@ use tower::ServiceExt;
 use super::keeper::{Keeper, MARK, Pass, Proof};
 use super::{audit, browser, lacks, not_valid, strangers, too_often, unauthenticated};
 use crate::api::error::{Answered, ApiError};
+use crate::api::overload::Permits;
 use crate::api::rest::problem::problem;
 use crate::api::{check, console};
 
@@ -46,6 +47,7 @@ pub(crate) struct Door {
     /// That of the server itself comes first.
     tenants: Vec<(Arc<Keeper>, Service)>,
     sign_ins: Rate,
+    permits: Arc<Permits>,
 }
 
 fn is_grpc(request: &Parts) -> bool {
@@ -75,6 +77,7 @@ impl Door {
             )
         };
         Self {
+            permits: Permits::new(keepers[0].config.limits.requests_at_once as usize),
             tenants: keepers.into_iter().map(served).collect(),
             sign_ins: Rate::new(SIGN_INS_MAX, Duration::from_secs(60)),
         }
@@ -93,15 +96,18 @@ impl Door {
     pub(crate) fn answer(
         self: &Arc<Self>,
         visitor: &Arc<Visitor>,
-        request: Request,
+        mut request: Request,
     ) -> BoxFuture<'static, Response> {
         if let Some(page) = console::answer(&request) {
             return std::future::ready(page).boxed();
         }
-        let path = request.uri().path();
         if !self.is_guarded() {
+            request
+                .extensions_mut()
+                .insert(self.permits.share(visitor.address.ip(), visitor.address));
             return self.tenants[0].1(request);
         }
+        let path = request.uri().path();
         // The signature of a webhook is its credentials.
         let webhook = path
             .strip_prefix("/inbound/")
@@ -153,6 +159,8 @@ impl Door {
             if request.uri.path().contains(gateway::SERVICE) {
                 request.extensions.insert(gateway::SignedIn(keeper.tenant().into()));
             }
+            let caller = (keeper.tenant(), &pass.caller.user);
+            request.extensions.insert(self.permits.share(caller, visitor.address));
             request.extensions.insert(pass);
             service(Request::from_parts(request, body)).await
         };

@@ -58,6 +58,7 @@ use tower::service_fn;
 
 use crate::api::access::{self, Pass, Rule};
 use crate::api::error::{Answered, ApiError, INTERNAL};
+use crate::api::overload::{self, Treatment};
 use crate::api::rest::file_bytes_max;
 use crate::api::{Api, CountFn, check, cursor, with_ack_token};
 use crate::request::Page;
@@ -211,14 +212,15 @@ pub(super) fn standard_services(api: &Api) -> axum::Router {
     others.into_axum_router()
 }
 
-/// The paths of all methods, each with its name in the metrics.
-static NAMES: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
-    http::methods().map(|it| (http::path_of(&it), http::name_of(it.name()))).collect()
+/// The paths of all methods, each with its name in the metrics and its treatment under load.
+static NAMES: LazyLock<BTreeMap<String, (String, Treatment)>> = LazyLock::new(|| {
+    let named = |it| (http::path_of(&it), (http::name_of(it.name()), Treatment::of(&it)));
+    http::methods().map(named).collect()
 });
 
 /// All methods over gRPC, by path, each with its name in the metrics.
 pub(super) struct Services {
-    methods: HashMap<String, (&'static str, Handler)>,
+    methods: HashMap<String, (&'static str, Treatment, Handler)>,
     count: Arc<CountFn>,
 }
 
@@ -226,8 +228,8 @@ impl Services {
     pub(super) fn of(api: Api) -> Self {
         let count = api.count.clone();
         let named = |(path, handler): (String, Handler)| {
-            let name = NAMES[&path].as_str();
-            (path, (name, handler))
+            let (name, treatment) = &NAMES[&path];
+            (path, (name.as_str(), *treatment, handler))
         };
         Self { methods: handlers(api).into_iter().map(named).collect(), count }
     }
@@ -239,9 +241,16 @@ impl Services {
 
     /// Answers a call of a method, and counts it. A stream counts when it begins.
     pub(super) fn answer(&self, request: Request) -> impl Future<Output = Response> + use<> {
-        let (name, handler) = &self.methods[request.uri().path()];
-        let (name, count, since) = (*name, self.count.clone(), Instant::now());
-        handler(request).inspect(move |response| {
+        let (name, treatment, handler) = self.methods[request.uri().path()].clone();
+        let (count, since) = (self.count.clone(), Instant::now());
+        overload::in_turn(treatment, request, move |it| handler(it)).map(move |answered| {
+            let response = match answered {
+                Ok(response) => response,
+                Err(error) => {
+                    count(name, treatment.class, &error.0.code, since.elapsed());
+                    return Status::from(error).into_http();
+                }
+            };
             let status =
                 Status::from_header_map(response.headers()).filter(|it| it.code() != Code::Ok);
             let detail = status.as_ref().and_then(proto::detail_of);
@@ -250,8 +259,21 @@ impl Services {
                 (_, Some(detail)) => &detail.code,
                 (Some(_), None) => INTERNAL,
             };
-            count(name, code, since.elapsed());
+            count(name, treatment.class, code, since.elapsed());
+            response
         })
+    }
+
+    /// Lets `work` read a request of REST and call the method at `path`, once it is the turn of that request.
+    pub(super) async fn in_turn<F: Future>(
+        &self,
+        path: &str,
+        request: Request,
+        work: impl FnOnce(Request) -> F,
+    ) -> Answered<F::Output> {
+        let ((name, treatment, _), since) = (&self.methods[path], Instant::now());
+        let answered = overload::in_turn(*treatment, request, work).await;
+        answered.inspect_err(|it| (self.count)(name, treatment.class, &it.0.code, since.elapsed()))
     }
 }
 

@@ -67,14 +67,14 @@ fn pattern(route: &Route) -> String {
 }
 
 fn handler(services: Arc<Services>, route: Route) -> MethodRouter {
-    let bytes_max =
-        file_bytes_max(&http::path_of(&route.method)).unwrap_or(check::COMMAND_BYTES_MAX);
+    let method: Arc<str> = http::path_of(&route.method).into();
+    let bytes_max = file_bytes_max(&method).unwrap_or(check::COMMAND_BYTES_MAX);
     let verb = route.verb.parse::<Method>().ok().and_then(|it| MethodFilter::try_from(it).ok());
     let filter = verb.expect("the rules have verbs of HTTP");
     let route = Arc::new(route);
     let answer = async move |request: Request| {
         let path = request.uri().path().to_owned();
-        let answer = async {
+        let answer = |request: Request| async {
             let caller = request.extensions().clone();
             let last_id = request.headers().get("last-event-id").cloned();
             let message = read(&route, request, bytes_max).await?;
@@ -83,11 +83,12 @@ fn handler(services: Arc<Services>, route: Route) -> MethodRouter {
                 "WatchChanges" => return raw::changes(&services, &message, last_id, caller).await,
                 _ => {}
             }
-            let reply = call(services, &route.method, &message, caller).await?;
+            let reply = call(&services, &route.method, &message, caller).await?;
             let text = serde_json::to_vec(&json::Json(&reply)).expect("a reply is valid JSON");
             Ok(([(CONTENT_TYPE, "application/json")], text).into_response())
         };
-        answer.await.unwrap_or_else(|status| problem(&status, path))
+        let answered = services.in_turn(&method, request, answer).await.map_err(Status::from);
+        answered.and_then(|it| it).unwrap_or_else(|status| problem(&status, path))
     };
     on(filter, answer).layer(DefaultBodyLimit::max(bytes_max))
 }
@@ -158,13 +159,13 @@ fn invalid(message: impl Into<String>) -> Status {
 
 /// Calls a method of the services like a gRPC client.
 async fn call(
-    services: Arc<Services>,
+    services: &Services,
     method: &MethodDescriptor,
     message: &DynamicMessage,
     caller: Extensions,
 ) -> Result<DynamicMessage, Status> {
     let reply =
-        call_encoded(&services, &http::path_of(method), &message.encode_to_vec(), caller).await?;
+        call_encoded(services, &http::path_of(method), &message.encode_to_vec(), caller).await?;
     DynamicMessage::decode(method.output(), reply)
         .map_err(|error| broken(format!("the reply can't be read: {error}")))
 }

@@ -1,0 +1,187 @@
+//! Keeps a node useful under too much load: it works on few requests at a time, and the others wait for their
+//! turn or are turned away. All this happens before a request is decoded.
+//!
+//! A request that is forwarded keeps its permit on the node that took it. So a leader gets only what the nodes
+//! let in, in their fair order. The work of the partitions themselves and the traffic of Raft never come here.
+
+mod queues;
+
+pub(crate) use queues::Class;
+
+use std::hash::{BuildHasher, Hash, RandomState};
+use std::net::SocketAddr;
+use std::pin::pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use actors::request::Failure;
+use axum::extract::Request;
+use proto::http;
+use proto::reflect::MethodDescriptor;
+use tokio::sync::oneshot;
+use tokio::time::timeout;
+
+use self::queues::{Arrival, Queues, Sender};
+use super::error::{Answered, ApiError};
+
+/// Longest wait for a permit.
+const WAIT_MAX: Duration = Duration::from_secs(1);
+/// Shortest time that a refused caller is told to wait.
+const RETRY_AFTER_MIN: Duration = Duration::from_millis(100);
+/// After this time a request goes on without its permit. It waits for something else than this node: a slow
+/// client, a handler or an election.
+const HOLD_MAX: Duration = Duration::from_secs(1);
+/// The same for a stream, and for a request that can ask to wait.
+const POLL_HOLD_MAX: Duration = Duration::from_millis(25);
+/// How much of a refused request is read, and for how long. HTTP ends a connection with many unread bodies.
+const DISCARD_MAX: (usize, Duration) = (1024 * 1024, Duration::from_millis(100));
+
+/// The methods that bring new work.
+const STARTS: [&str; 6] =
+    ["StartInstance", "PublishMessage", "BroadcastSignal", "Deploy", "ImportDirectory", "PutFile"];
+
+impl Class {
+    /// Its name in the metrics.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Completion => "completion",
+            Self::Start => "start",
+            Self::Read => "read",
+        }
+    }
+}
+
+/// How the requests of one method are treated.
+#[derive(Clone, Copy)]
+pub(crate) struct Treatment {
+    pub(crate) class: Class,
+    hold_max: Duration,
+}
+
+impl Treatment {
+    pub(crate) fn of(method: &MethodDescriptor) -> Self {
+        let method = &http::same_as(method).unwrap_or_else(|| method.clone());
+        // An operator must be able to look at a node that is overloaded.
+        let class =
+            if http::only_reads(method) && method.parent_service().name() != "ClusterService" {
+                Class::Read
+            } else if STARTS.contains(&method.name()) {
+                Class::Start
+            } else {
+                Class::Completion
+            };
+        let polls =
+            method.is_server_streaming() || method.input().get_field_by_name("wait_ms").is_some();
+        Self { class, hold_max: if polls { POLL_HOLD_MAX } else { HOLD_MAX } }
+    }
+}
+
+/// The permits of a node. All tenants share them, as they share its processors.
+pub(super) struct Permits {
+    queues: Mutex<Queues<oneshot::Sender<()>>>,
+    callers: RandomState,
+}
+
+/// Says of a request whose share it uses. A request without one needs no permit.
+#[derive(Clone)]
+pub(super) struct Share {
+    permits: Arc<Permits>,
+    caller: u64,
+    connection: SocketAddr,
+}
+
+impl Permits {
+    pub(super) fn new(count: usize) -> Arc<Self> {
+        Arc::new(Self { queues: Mutex::new(Queues::new(count)), callers: RandomState::new() })
+    }
+
+    pub(super) fn share(self: &Arc<Self>, caller: impl Hash, connection: SocketAddr) -> Share {
+        Share { permits: self.clone(), caller: self.callers.hash_one(caller), connection }
+    }
+
+    fn queues(&self) -> MutexGuard<'_, Queues<oneshot::Sender<()>>> {
+        self.queues.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Works on a request when it is its turn.
+///
+/// # Errors
+/// `OVERLOADED` if it is turned away. Nothing was done then.
+pub(super) async fn in_turn<F: Future>(
+    treatment: Treatment,
+    mut request: Request,
+    work: impl FnOnce(Request) -> F,
+) -> Answered<F::Output> {
+    let permit = match request.extensions_mut().remove::<Share>() {
+        Some(share) => Ticket::permit(share, treatment.class).await.map(Some),
+        None => Ok(None),
+    };
+    let permit = match permit {
+        Ok(permit) => permit,
+        Err(waited) => {
+            let body = axum::body::to_bytes(request.into_body(), DISCARD_MAX.0);
+            let _discarded = timeout(DISCARD_MAX.1, body).await;
+            let retry_after_ms = waited.clamp(RETRY_AFTER_MIN, WAIT_MAX).as_millis() as u64;
+            return Err(ApiError::from(Failure::Overloaded { retry_after_ms }));
+        }
+    };
+    let mut work = pin!(work(request));
+    if let Ok(done) = timeout(treatment.hold_max, &mut work).await {
+        return Ok(done);
+    }
+    drop(permit);
+    Ok(work.await)
+}
+
+/// A request that waits or works. When it is dropped, it leaves its queue or passes its permit on.
+struct Ticket {
+    permits: Arc<Permits>,
+    from: Sender,
+    number: Option<u64>,
+}
+
+impl Ticket {
+    /// Waits for a permit. The error says how long requests of this sender wait now.
+    async fn permit(share: Share, class: Class) -> Result<Self, Duration> {
+        let Share { permits, caller, connection } = share;
+        let (from, (waker, woken)) = (Sender { class, caller, connection }, oneshot::channel());
+        let arrival = permits.queues().arrive(from, Instant::now(), waker);
+        match arrival {
+            Arrival::Works => Ok(Self { permits, from, number: None }),
+            Arrival::Waits(number) => {
+                let ticket = Self { permits, from, number: Some(number) };
+                timeout(WAIT_MAX, woken).await.map(|_| ticket).map_err(|_| WAIT_MAX)
+            }
+            Arrival::TurnedAway(waited) => Err(waited),
+        }
+    }
+}
+
+impl Drop for Ticket {
+    fn drop(&mut self) {
+        let next = self.permits.queues().leave(self.from, self.number);
+        // If that request has just given up, its own ticket passes the permit on.
+        let _gone = next.map(|waker| waker.send(()));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_method_has_its_class_and_polls_give_their_permit_back() {
+        let of = |name: &str| Treatment::of(&http::find(name).unwrap());
+        for name in STARTS.into_iter().chain(["CreateProcess"]) {
+            assert_eq!(of(name).class, Class::Start, "{name}");
+        }
+        for name in ["CompleteTask", "CompleteJob", "ActivateJobs", "GetStatus"] {
+            assert_eq!(of(name).class, Class::Completion, "{name}");
+        }
+        assert_eq!(of("ListInbox").class, Class::Read);
+        for name in ["ActivateJobs", "ReadFeed", "StreamJobs", "WatchChanges"] {
+            assert_eq!(of(name).hold_max, POLL_HOLD_MAX, "{name}");
+        }
+    }
+}
