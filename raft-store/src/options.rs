@@ -47,6 +47,9 @@ pub struct Options {
     pub pinned_bytes_max: u64,
     /// For tests: makes chosen writes fail.
     pub fault: Option<FaultHook>,
+    /// For the simulation: no thread writes or flushes. The owner says when, by
+    /// [`crate::Store::sync_log`] and [`crate::Store::flush_state`]. A store that is dropped loses the rest.
+    pub is_stepped: bool,
 }
 
 impl Default for Options {
@@ -64,6 +67,7 @@ impl Default for Options {
             instance_cache_bytes_max: 2 * MIB,
             pinned_bytes_max: MIB as u64,
             fault: None,
+            is_stepped: false,
         }
     }
 }

@@ -18,8 +18,8 @@ mod watermark;
 mod writer;
 
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 
 use engine::Partition;
 use rocksdb::{DB, DBCompressionType, Options as DbOptions};
@@ -71,6 +71,8 @@ pub(crate) struct Log {
     /// Bytes that the log of each group had when it was opened.
     pub(crate) found_bytes: Vec<u64>,
     writer: Option<std::thread::JoinHandle<()>>,
+    /// The writer of a stepped store, which has no thread.
+    stepped: Option<Mutex<Writer>>,
 }
 
 impl Log {
@@ -104,9 +106,20 @@ impl Log {
             figures: LogFigures::default(),
         });
         let writer = Writer::new(shared.clone(), watermark, chains);
+        if options.is_stepped {
+            let stepped = Some(Mutex::new(writer));
+            return Ok(Self { shared, found_bytes, writer: None, stepped });
+        }
         let writer =
             std::thread::Builder::new().name("log-writer".into()).spawn(move || writer.run())?;
-        Ok(Self { shared, found_bytes, writer: Some(writer) })
+        Ok(Self { shared, found_bytes, writer: Some(writer), stepped: None })
+    }
+
+    /// Lets the writer of a stepped store write what is queued.
+    pub(crate) fn step(&self) {
+        if let Some(writer) = self.stepped.as_ref().filter(|_| self.shared.queue.depth() > 0) {
+            crate::state::lock(writer).round(&mut Default::default());
+        }
     }
 
     /// Writes what is queued and stops the writer. Later writes are refused.

@@ -62,13 +62,18 @@ impl Writer {
     /// Writes until the queue is closed and empty.
     pub(super) fn run(mut self) {
         let mut taken = VecDeque::new();
-        while self.shared.queue.take(&mut taken) {
-            while !taken.is_empty() {
-                let batch = self.next_batch(&mut taken);
-                self.write(batch);
-            }
-        }
+        while self.round(&mut taken) {}
         self.write_committed();
+    }
+
+    /// Waits for writes, and writes all that are queued. False if the queue is closed and empty.
+    pub(super) fn round(&mut self, taken: &mut VecDeque<Write>) -> bool {
+        let is_open = self.shared.queue.take(taken);
+        while !taken.is_empty() {
+            let batch = self.next_batch(taken);
+            self.write(batch);
+        }
+        is_open
     }
 
     /// Takes the writes of the next batch from the front of `taken`.

@@ -39,9 +39,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
     async fn build_snapshot(&mut self) -> Result<Snapshot, io::Error> {
         let (shared, snapshots) = (self.shared.clone(), self.snapshots.clone());
         let partition = self.partition;
-        tokio::task::spawn_blocking(move || build(&shared, &snapshots, partition))
-            .await
-            .map_err(io::Error::other)?
+        self.shared.blocking(move || build(&shared, &snapshots, partition)).await?
     }
 }
 

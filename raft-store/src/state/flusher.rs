@@ -83,6 +83,9 @@ pub(super) struct Flusher {
 
 impl Flusher {
     pub(super) fn start(shared: Arc<StateShared>) -> io::Result<Self> {
+        if shared.options.is_stepped {
+            return Ok(Self { shared, thread: None });
+        }
         let for_thread = shared.clone();
         let thread = std::thread::Builder::new().name("state-flusher".into()).spawn(move || {
             let mut compaction = None;
@@ -147,6 +150,6 @@ impl FlushedState {
             return Ok(());
         }
         let shared = self.0.clone();
-        tokio::task::spawn_blocking(move || shared.flush()).await.map_err(io::Error::other)?
+        self.0.blocking(move || shared.flush()).await?
     }
 }

@@ -165,7 +165,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         self.memory = None;
         let (shared, snapshots) = (self.shared.clone(), self.snapshots.clone());
         let (partition, meta) = (self.partition, meta.clone());
-        let installed = tokio::task::spawn_blocking(move || {
+        let installed = self.shared.blocking(move || {
             let installs = &shared.group(partition).installs;
             installs.fetch_add(1, Ordering::AcqRel);
             lock(&shared.group(partition).instances).forget();
@@ -176,7 +176,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             installs.fetch_add(1, Ordering::AcqRel);
             installed
         });
-        let installed = installed.await.map_err(io::Error::other)?;
+        let installed = installed.await?;
         installed.map_err(|error| {
             let partition = self.partition;
             self.shared

@@ -2,6 +2,7 @@
 
 mod cluster;
 mod network;
+mod stepped;
 
 pub use cluster::{Cluster, Member};
 pub use network::{Link, Links, Network};

@@ -57,6 +57,11 @@ const ALLOWED: &[Allowed] = &[
         tests_use: &[],
     },
     Allowed {
+        name: "simulation",
+        uses: &["planted", "engine", "raft-store", "actors", "bpmn"],
+        tests_use: &[],
+    },
+    Allowed {
         name: "bench",
         uses: &["quorate-client", "proto", "engine", "bpmn", "expr", "raft-store"],
         tests_use: &[],

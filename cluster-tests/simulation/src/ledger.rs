@@ -1,0 +1,96 @@
+//! What the clients and the endpoint asked, heard and saw. It is plain data: `check.rs` judges it.
+
+use std::collections::BTreeMap;
+
+use bpmn::ElementIndex;
+use engine::Key;
+use uuid::Uuid;
+
+#[derive(Default)]
+pub(crate) struct Ledger {
+    /// Number of purchases whose start was sent.
+    pub(crate) starts: u64,
+    /// The purchases whose start was acknowledged.
+    pub(crate) purchases: Vec<Purchase>,
+    pub(crate) operations: Vec<Operation>,
+    /// What reads showed: instance, revision and the nodes that waited.
+    pub(crate) seen: Vec<(Key, u64, Vec<ElementIndex>)>,
+    /// The highest version of each instance that any client has heard of.
+    versions: BTreeMap<Key, u64>,
+    /// Each call to the endpoint: the dispatch, and the key that the endpoint got.
+    pub(crate) calls: Vec<(Key, Uuid)>,
+}
+
+impl Ledger {
+    pub(crate) fn known(&self, instance: Key) -> u64 {
+        self.versions.get(&instance).copied().unwrap_or(0)
+    }
+
+    pub(crate) fn hear(&mut self, instance: Key, version: u64) {
+        self.versions.insert(instance, version.max(self.known(instance)));
+    }
+}
+
+/// An instance of the process `purchase`.
+#[derive(Clone)]
+pub(crate) struct Purchase {
+    /// The correlation key of its messages.
+    pub(crate) name: String,
+    pub(crate) instance: Key,
+    /// Whether its payment was sent, and what became of that.
+    pub(crate) payment: Option<Outcome>,
+    /// True once a client has seen its end.
+    pub(crate) is_finished: bool,
+}
+
+/// A command to an instance. Its facts carry a mark that no other command has.
+pub(crate) struct Operation {
+    pub(crate) kind: Kind,
+    pub(crate) instance: Key,
+    pub(crate) mark: String,
+    /// The version of the instance that was known before the command was first sent.
+    pub(crate) after: u64,
+    pub(crate) outcome: Outcome,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Outcome {
+    /// It may have happened or not, also later.
+    Unknown,
+    /// It was refused for good.
+    Refused,
+    /// It was acknowledged with this version of its instance. A message has none.
+    Done(u64),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kind {
+    Start,
+    Decision,
+    Vote,
+    Return,
+    Comment,
+    Job,
+    Message,
+    Read,
+    Repeat,
+}
+
+impl Kind {
+    pub(crate) const ALL: [Self; 9] = [
+        Self::Start,
+        Self::Decision,
+        Self::Vote,
+        Self::Return,
+        Self::Comment,
+        Self::Job,
+        Self::Message,
+        Self::Read,
+        Self::Repeat,
+    ];
+
+    /// The name under which its acknowledged operations are counted.
+    pub(crate) fn counted_as(self) -> String {
+        format!("acknowledged: {self:?}").to_lowercase()
+    }
+}

@@ -1,0 +1,34 @@
+//! A whole cluster in one thread, with a seed, virtual time and faults. docs/simulation.md says
+//! what is real and what is modelled.
+//!
+//! Everything that a seed does must follow from the seed: no real time, no other thread, and no
+//! random number but those of [`world::World`] and of `system.c`. Modules stand in reading order.
+
+mod seeds;
+mod report;
+mod run;
+mod faults;
+mod world;
+mod network;
+mod machine;
+mod node;
+mod replication;
+mod router;
+mod clients;
+mod ledger;
+mod check;
+
+// These two files of the server need nothing else of it, so the simulation runs them as they are.
+#[path = "../../../node/src/raft/barrier.rs"]
+mod barrier;
+#[path = "../../../node/src/store.rs"]
+mod store;
+
+use std::process::ExitCode;
+
+use clap::Parser;
+
+fn main() -> ExitCode {
+    planted::plant_from_environment();
+    seeds::main(&seeds::Wish::parse())
+}

@@ -1,0 +1,141 @@
+//! Sends the messages of openraft over the simulated network.
+
+use std::error::Error;
+use std::sync::Arc;
+use std::time::Duration;
+
+use engine::Partition;
+use openraft::OptionalSend;
+use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
+use openraft::raft::{
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
+};
+use raft_store::{
+    NodeId, Peer, Snapshot, SnapshotChunk, SnapshotData, SnapshotMeta, TypeConfig, Vote,
+};
+
+use crate::network::{self, Serve, Unanswered, serve};
+use crate::node::Node;
+use crate::report::Wrong;
+use crate::world::World;
+
+/// How long another node may take to answer.
+const TIMEOUT: Duration = Duration::from_millis(500);
+
+type Called<T> = Result<T, RPCError<TypeConfig>>;
+
+/// The link of one group to another node. It also makes the links to further nodes.
+#[derive(Clone)]
+pub(crate) struct Links {
+    pub(crate) world: World,
+    pub(crate) from: NodeId,
+    pub(crate) to: NodeId,
+    pub(crate) partition: Partition,
+}
+
+impl RaftNetworkFactory<TypeConfig> for Links {
+    type Network = Self;
+
+    async fn new_client(&mut self, to: NodeId, _: &Peer) -> Self {
+        Self { to, ..self.clone() }
+    }
+}
+
+impl Links {
+    async fn call<T, E>(&self, what: &str, serve: Serve<Result<T, E>>) -> Called<T>
+    where
+        T: Send + 'static,
+        E: ToString + Send + 'static,
+    {
+        let what = format!("partition {}: {what}", self.partition);
+        match network::call(&self.world, (self.from, self.to), &what, TIMEOUT, &serve).await {
+            Ok(answer) => answer.map_err(|error| Unreachable::from_string(error).into()),
+            Err(Unanswered::Down) => Err(Unreachable::from_string("it is down").into()),
+            Err(Unanswered::Silent) => Err(NetworkError::from_string("no answer").into()),
+        }
+    }
+}
+
+impl RaftNetworkV2<TypeConfig> for Links {
+    type SnapshotData = SnapshotData;
+
+    async fn append_entries(
+        &mut self,
+        request: AppendEntriesRequest<TypeConfig>,
+        _: RPCOption,
+    ) -> Called<AppendEntriesResponse<TypeConfig>> {
+        let after = request.prev_log_id.map(|id| id.index);
+        let what = format!("{} appends {} after {after:?}", request.vote, request.entries.len());
+        let work = serve((self.partition, request), |node, (partition, request)| async move {
+            node.raft(partition).append_entries(request).await
+        });
+        self.call(&what, work).await
+    }
+
+    async fn vote(
+        &mut self,
+        request: VoteRequest<TypeConfig>,
+        _: RPCOption,
+    ) -> Called<VoteResponse<TypeConfig>> {
+        let what = format!("vote for {}", request.vote);
+        let work = serve((self.partition, request), |node, (partition, request)| async move {
+            node.raft(partition).vote(request).await
+        });
+        self.call(&what, work).await
+    }
+
+    async fn pre_vote(
+        &mut self,
+        request: VoteRequest<TypeConfig>,
+        _: RPCOption,
+    ) -> Called<VoteResponse<TypeConfig>> {
+        let what = format!("pre-vote for {}", request.vote);
+        let work = serve((self.partition, request), |node, (partition, request)| async move {
+            node.raft(partition).pre_vote(request).await
+        });
+        self.call(&what, work).await
+    }
+
+    async fn transfer_leader(
+        &mut self,
+        request: TransferLeaderRequest<TypeConfig>,
+        _: RPCOption,
+    ) -> Called<TransferLeaderResponse<TypeConfig>> {
+        let work = serve((self.partition, request), |node, (partition, request)| async move {
+            node.raft(partition).handle_transfer_leader(request).await
+        });
+        self.call("transfer", work).await
+    }
+
+    /// All chunks travel in one packet.
+    async fn full_snapshot(
+        &mut self,
+        vote: Vote,
+        snapshot: Snapshot,
+        _: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
+        _: RPCOption,
+    ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
+        let chunks: Vec<_> =
+            snapshot.snapshot.chunks().and_then(Iterator::collect).map_err(|why| {
+                let text = format!("node {} can't read its snapshot: {why}", self.from);
+                self.world.lock().violate(Wrong::NodeStopped, text);
+                Unreachable::new(&why)
+            })?;
+        let what = format!("snapshot at {:?}", snapshot.meta.last_log_id.map(|id| id.index));
+        let work = serve((self.partition, vote, snapshot.meta, chunks), install);
+        Ok(self.call(&what, work).await?)
+    }
+}
+
+async fn install(
+    node: Arc<Node>,
+    (partition, vote, meta, chunks): (Partition, Vote, SnapshotMeta, Vec<SnapshotChunk>),
+) -> Result<SnapshotResponse<TypeConfig>, Box<dyn Error + Send + Sync>> {
+    let mut receiver = node.store.receive_snapshot(partition)?;
+    chunks.iter().try_for_each(|chunk| receiver.push(chunk))?;
+    let snapshot = Snapshot { meta, snapshot: receiver.finish()? };
+    node.world.lock().count("snapshots received", 1);
+    Ok(node.raft(partition).install_full_snapshot(vote, snapshot).await?)
+}

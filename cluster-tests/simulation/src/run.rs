@@ -1,0 +1,197 @@
+//! The course of one seed: the cluster is founded, clients work during faults, everything heals,
+//! and the result is checked.
+
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::{Arc, Mutex};
+
+use engine::Partition;
+use raft_store::{NodeId, Peer};
+use tokio::task::JoinHandle;
+
+use crate::check::{self, Histories};
+use crate::clients::{self, Client};
+use crate::machine::{Machine, Timeline};
+use crate::node::Node;
+use crate::report::{Report, Wrong};
+use crate::world::World;
+
+/// How long there are faults.
+const FAULTS_MS: u64 = 20_000;
+/// Time without faults in which a cluster must be founded, and in which everything must heal.
+const HEAL_MS_MAX: u64 = 30_000;
+/// Time between two comparisons of the replicas.
+const COMPARE_MS: u64 = 2_000;
+const PEOPLE: usize = 5;
+
+/// What panicked. Actors catch panics, so only the hook sees them all.
+static PANICS: Mutex<Vec<String>> = Mutex::new(Vec::new());
+
+pub(crate) struct Cluster {
+    pub(crate) world: World,
+    pub(crate) machines: BTreeMap<NodeId, Machine>,
+    /// Where the clients and the operator run. It has no faults.
+    pub(crate) outside: Timeline,
+    /// The change of members, once it has begun.
+    pub(crate) change: Option<JoinHandle<()>>,
+}
+
+/// Runs a seed. The nodes have their folders in the current one.
+pub(crate) fn run(seed: u64, is_verbose: bool) -> Report {
+    let usual = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |panic| {
+        usual(panic);
+        PANICS.lock().expect("nothing panics here").push(panic.to_string().replace('\n', " "));
+    }));
+    let world = World::new(seed, is_verbose);
+    let machines = world.lock().nodes.iter().map(|id| (*id, Machine::new(*id))).collect();
+    let mut cluster =
+        Cluster { world: world.clone(), machines, outside: Timeline::new(0), change: None };
+    cluster.found();
+    let model = clients::model();
+    let people: Vec<_> = (0..PEOPLE)
+        .map(|_| cluster.outside.runtime.spawn(Client::new(&world).person(model.clone())))
+        .collect();
+    cluster.outside.runtime.spawn(Client::new(&world).worker());
+    cluster.suffer();
+    cluster.wait("not all has healed", |cluster| {
+        let is_done = people.iter().chain(&cluster.change).all(JoinHandle::is_finished);
+        is_done && cluster.is_at_rest()
+    });
+    cluster.compare();
+    let histories = cluster.histories();
+    let mut world = world.lock();
+    for (wrong, text) in check::all(&world.ledger, &histories, &model) {
+        world.violate(wrong, text);
+    }
+    let seconds = world.now_ms / 1_000;
+    world.count("virtual seconds", seconds);
+    world.report()
+}
+
+impl Cluster {
+    fn found(&mut self) {
+        self.wait("the nodes do not start", |it| it.nodes().count() == it.machines.len());
+        let members: BTreeMap<_, _> =
+            self.machines.keys().map(|id| (*id, Peer::default())).collect();
+        for partition in self.partitions() {
+            let founder = &self.machines[&self.world.lock().any_node()];
+            let (timeline, node) = founder.life.as_ref().expect("all nodes run");
+            let (raft, members) = (node.raft(partition).clone(), members.clone());
+            timeline.runtime.spawn(async move { raft.initialize(members).await });
+        }
+        let deployment = self.outside.runtime.spawn(Client::new(&self.world).deploy());
+        self.wait("the model is not deployed", |_| deployment.is_finished());
+    }
+
+    /// The time of faults. It ends early at a violation.
+    fn suffer(&mut self) {
+        let mut now_ms = self.world.lock().now_ms;
+        let end_ms = now_ms + FAULTS_MS;
+        self.world.lock().faults_end_ms = end_ms;
+        // Some seeds have fault upon fault, others let more work through.
+        let pause_ms_max = self.world.lock().within(1_500..5_000);
+        let (mut fault_ms, mut compare_ms) = (now_ms + 500, now_ms);
+        while now_ms < end_ms && !self.world.lock().has_violations() {
+            if now_ms >= fault_ms {
+                self.strike();
+                fault_ms = now_ms + self.world.lock().within(0..pause_ms_max);
+            }
+            if now_ms >= compare_ms {
+                self.compare();
+                compare_ms += COMPARE_MS;
+            }
+            now_ms = self.step();
+        }
+    }
+
+    /// Runs until something is true, or until a violation.
+    fn wait(&mut self, otherwise: &str, is_reached: impl Fn(&Self) -> bool) {
+        let until_ms = self.world.lock().now_ms + HEAL_MS_MAX;
+        while !is_reached(self) && !self.world.lock().has_violations() {
+            if self.step() > until_ms {
+                let text = format!("{otherwise} after {HEAL_MS_MAX} ms without faults");
+                self.world.lock().violate(Wrong::Stuck, text);
+            }
+        }
+    }
+
+    /// Delivers what has arrived, and lets everybody work for a few milliseconds. Returns the new time.
+    fn step(&mut self) -> u64 {
+        while let Some(packet) = { self.world.lock().arrived() } {
+            let life = self.machines.get(&packet.to).and_then(|it| it.life.as_ref());
+            match life.filter(|(_, node)| node.is_open()) {
+                Some((timeline, node)) => {
+                    timeline.runtime.spawn((packet.arrive)(Some(node.clone())))
+                }
+                None => self.outside.runtime.spawn((packet.arrive)(None)),
+            };
+        }
+        let mut world = self.world.lock();
+        self.machines.retain(|id, _| world.nodes.contains(id));
+        let (from_ms, until_ms) = (world.now_ms, world.now_ms + world.within(1..8));
+        drop(world);
+        self.machines.values_mut().for_each(|it| it.run(&self.world, from_ms, until_ms));
+        self.outside.run(from_ms, until_ms);
+        let mut world = self.world.lock();
+        for panic in PANICS.lock().expect("nothing panics here").drain(..) {
+            world.violate(Wrong::Panic, panic);
+        }
+        world.now_ms = until_ms;
+        until_ms
+    }
+
+    fn partitions(&self) -> impl Iterator<Item = Partition> + use<> {
+        (0..self.world.lock().partitions).map(Partition)
+    }
+
+    /// The nodes that run.
+    fn nodes(&self) -> impl Iterator<Item = &Arc<Node>> {
+        self.machines.values().filter_map(Machine::node).filter(|node| node.is_open())
+    }
+
+    /// True if all nodes have applied the same, and no instance has anything left to do.
+    fn is_at_rest(&self) -> bool {
+        let rests = |partition| {
+            let readers: Vec<_> = self.nodes().map(|node| node.store.reader(partition)).collect();
+            readers.len() == self.machines.len()
+                && readers.iter().all(|it| it.applied() == readers[0].applied())
+                && check::keys(&readers[0]).all(|key| {
+                    readers[0].instance(key).is_ok_and(|it| it.is_none_or(|it| it.is_over()))
+                })
+        };
+        self.partitions().all(rests)
+    }
+
+    /// Compares the rows of those replicas that have applied the same entry.
+    fn compare(&self) {
+        for partition in self.partitions() {
+            let mut found = BTreeMap::new();
+            for node in self.nodes() {
+                let applied = node.store.reader(partition).applied().map(|id| id.index);
+                let mut digest = DefaultHasher::new();
+                node.store.all_rows(partition).expect("the state can be read").hash(&mut digest);
+                let (id, digest) = (node.id, digest.finish());
+                let at = format!("partition {partition} after entry {applied:?}");
+                self.world.lock().note(&format!("node {id} has {digest:x} in {at}"));
+                let (other, wanted) = *found.entry(applied).or_insert((id, digest));
+                if digest != wanted {
+                    let text = format!("nodes {other} and {id} have different rows in {at}");
+                    self.world.lock().violate(Wrong::Diverged, text);
+                }
+            }
+        }
+    }
+
+    /// The history of every instance, from the replicas that have applied most. After a violation
+    /// the faults are not over, so these replicas may lack what was acknowledged.
+    fn histories(&self) -> Histories {
+        let mut histories = Histories::default();
+        histories.is_whole = !self.world.lock().has_faults();
+        for partition in self.partitions() {
+            let readers = self.nodes().map(|node| node.store.reader(partition));
+            readers.max_by_key(|it| it.applied()).inspect(|reader| histories.read(reader));
+        }
+        histories
+    }
+}
