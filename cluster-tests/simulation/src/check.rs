@@ -161,15 +161,18 @@ fn reads(ledger: &Ledger, histories: &Histories, found: &mut Found) {
 
 /// Each dispatch has a key of its own. The endpoint got only that, and got it if it counts as told.
 fn dispatches(ledger: &Ledger, histories: &Histories, found: &mut Found) {
-    let (mut keys, mut taken) = (BTreeMap::new(), BTreeSet::new());
+    let (mut keys, mut taken) = (BTreeMap::new(), BTreeMap::new());
     let called = BTreeSet::from_iter(ledger.calls.iter().map(|(dispatch, _)| *dispatch));
     for (instance, facts) in &histories.facts {
         for row in facts {
             match &row.event {
                 Event::Dispatch(DispatchEvent::Opened(it)) => {
-                    keys.insert(instance.with_local(it.id), it.dispatch.key);
-                    if !taken.insert(it.dispatch.key) {
-                        let text = format!("two dispatches have the key {}", it.dispatch.key);
+                    // A try that failed is opened again, as the same dispatch.
+                    let (id, key) = (instance.with_local(it.id), it.dispatch.key);
+                    if *keys.entry(id).or_insert(key) != key
+                        || *taken.entry(key).or_insert(id) != id
+                    {
+                        let text = format!("dispatch {id} and the key {key} are no pair");
                         found.push((Wrong::WrongKey, text));
                     }
                 }
