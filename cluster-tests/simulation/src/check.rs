@@ -23,7 +23,7 @@ type Found = Vec<(Wrong, String)>;
 #[derive(Default)]
 pub(crate) struct Histories {
     facts: BTreeMap<Key, Vec<HistoryRow>>,
-    /// True if they must have everything that was acknowledged.
+    /// False if a violation ended the seed early. Then they may lack what was acknowledged.
     pub(crate) is_whole: bool,
 }
 

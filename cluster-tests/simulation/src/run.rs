@@ -54,12 +54,12 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Report {
         .collect();
     cluster.outside.runtime.spawn(Client::new(&world).worker());
     cluster.suffer();
-    cluster.wait("not all has healed", |cluster| {
+    let is_whole = cluster.wait("not all has healed", |cluster| {
         let is_done = people.iter().chain(&cluster.change).all(JoinHandle::is_finished);
         is_done && cluster.is_at_rest()
     });
     cluster.compare();
-    let histories = cluster.histories();
+    let histories = cluster.histories(is_whole);
     let mut world = world.lock();
     for (wrong, text) in check::all(&world.ledger, &histories, &model) {
         world.violate(wrong, text);
@@ -105,15 +105,20 @@ impl Cluster {
         }
     }
 
-    /// Runs until something is true, or until a violation.
-    fn wait(&mut self, otherwise: &str, is_reached: impl Fn(&Self) -> bool) {
+    /// Runs until something is true or its time is over. False if a violation ends the wait early.
+    fn wait(&mut self, otherwise: &str, is_reached: impl Fn(&Self) -> bool) -> bool {
         let until_ms = self.world.lock().now_ms + HEAL_MS_MAX;
-        while !is_reached(self) && !self.world.lock().has_violations() {
+        while !self.world.lock().has_violations() {
+            if is_reached(self) {
+                return true;
+            }
             if self.step() > until_ms {
                 let text = format!("{otherwise} after {HEAL_MS_MAX} ms without faults");
                 self.world.lock().violate(Wrong::Stuck, text);
+                return true;
             }
         }
+        false
     }
 
     /// Delivers what has arrived, and lets everybody work for a few milliseconds. Returns the new time.
@@ -183,11 +188,10 @@ impl Cluster {
         }
     }
 
-    /// The history of every instance, from the replicas that have applied most. After a violation
-    /// the faults are not over, so these replicas may lack what was acknowledged.
-    fn histories(&self) -> Histories {
+    /// The history of every instance, from the replicas that have applied most.
+    fn histories(&self, is_whole: bool) -> Histories {
         let mut histories = Histories::default();
-        histories.is_whole = !self.world.lock().has_faults();
+        histories.is_whole = is_whole;
         for partition in self.partitions() {
             let readers = self.nodes().map(|node| node.store.reader(partition));
             readers.max_by_key(|it| it.applied()).inspect(|reader| histories.read(reader));

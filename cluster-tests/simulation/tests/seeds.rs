@@ -63,3 +63,14 @@ fn a_double_join_is_found() {
 fn an_early_timer_is_found() {
     finds(Bug::EarlyTimer, 1, &["EarlyTimer"]);
 }
+
+/// The two bugs that are missing here lie in code of the server that the simulation does not run.
+#[test]
+fn the_bugs_of_the_store_and_of_the_actors_are_found() {
+    finds(Bug::NoFsync, 20, &["NodeStopped", "Lost"]);
+    finds(Bug::ForgottenRequestIds, 20, &["Doubled"]);
+    finds(Bug::AnswerBeforeCommit, 20, &["Lost", "StaleRead", "Doubled"]);
+    finds(Bug::AppliedIndexApart, 20, &["Diverged", "NodeStopped"]);
+    finds(Bug::DispatchWithoutRecord, 1, &["WrongKey"]);
+    finds(Bug::SnapshotWithoutLastChunk, 20, &["Diverged", "NodeStopped"]);
+}
