@@ -6,7 +6,7 @@ SHELL := /bin/bash
 CARGO := cargo
 TARGET := $(if $(CARGO_TARGET_DIR),$(CARGO_TARGET_DIR),target)
 
-.PHONY: help setup build demo test pictures bench dependencies
+.PHONY: help setup build demo test pictures bench dependencies package image
 
 help:
 	@echo 'make setup             install what the build needs (Debian, Ubuntu)'
@@ -17,6 +17,8 @@ help:
 	@echo 'make test              run every test'
 	@echo 'make pictures          take the pictures of the console in docs/pictures'
 	@echo 'make bench ARGS=...    run the load generator'
+	@echo 'make package           a .deb and a tar in target/package'
+	@echo 'make image             the container image quorate:latest'
 	@echo 'make dependencies      check licences and advisories, and write the bill of materials'
 
 # Quick and offline when nothing is missing.
@@ -48,6 +50,18 @@ pictures: build
 
 bench: build
 	$(TARGET)/release/bench $(ARGS)
+
+# What is shipped is built apart from the tests, because they turn the planted bugs on.
+.PHONY: shipped
+shipped: setup $(CONSOLE)
+	$(CARGO) build --locked --release --package node --bin quorate
+
+package: shipped
+	packaging/build.sh $(TARGET)/release/quorate $(TARGET)/package
+
+image: shipped
+	docker/base.sh make
+	docker/build.sh $(TARGET)/release/quorate
 
 dependencies: build
 	@.ci/dependencies

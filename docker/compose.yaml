@@ -1,25 +1,20 @@
 # Three nodes on one machine, to try a cluster. Clients reach them on ports 7410, 7420 and 7430 of
-# the loopback interface only, because there is no authentication yet.
-name: quorate
+# the loopback interface only, because nobody has to sign in.
 
 x-node: &node
-  image: quorate:latest
+  image: ${QUORATE_IMAGE:-quorate:latest}
   # The network of the containers is closed to others, hence --insecure.
   command: ["server", "--config", "/etc/quorate/quorate.toml", "--insecure"]
   restart: on-failure
   stop_grace_period: 60s
   read_only: true
+  mem_limit: 2g
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  ulimits:
-    nofile: 65536
 
 services:
   quorate-1:
     <<: *node
-    build:
-      context: ..
-      dockerfile: docker/Dockerfile
     environment: { QUORATE_NODE__ID: "1" }
     ports: ["127.0.0.1:7410:7400", "127.0.0.1:7412:7402"]
     volumes: ["data-1:/var/lib/quorate", "./quorate.toml:/etc/quorate/quorate.toml:ro"]

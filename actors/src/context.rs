@@ -14,6 +14,7 @@ use tokio::sync::{Semaphore, broadcast, oneshot};
 use uuid::Uuid;
 
 use crate::admission::Permit;
+use crate::cause::{Causes, SpanCause};
 use crate::encoding;
 use crate::failure;
 use crate::figures::Counters;
@@ -43,6 +44,14 @@ pub(crate) struct Work {
     pub(crate) reply: oneshot::Sender<Outcome>,
     /// The permit of a caller's request. It is given back when the work is done.
     pub(crate) permit: Option<Permit>,
+    pub(crate) cause: Option<SpanCause>,
+}
+
+impl Work {
+    /// It has the cause of the work that makes it.
+    pub(crate) fn new(task: Task, reply: oneshot::Sender<Outcome>, permit: Option<Permit>) -> Self {
+        Self { task, reply, permit, cause: SpanCause::current() }
+    }
 }
 
 /// The work that an instance actor can do.
@@ -114,6 +123,7 @@ pub(crate) struct Context {
     pub(crate) mail: Slot<MailMsg>,
     pub(crate) dispatch: Slot<DispatchMsg>,
     pub(crate) parked: Parking,
+    pub(crate) causes: Causes,
     /// Keys of parcels whose delivery was confirmed. Only a hint.
     pub(crate) arrived: broadcast::Sender<Key>,
 }
@@ -163,7 +173,7 @@ impl Context {
             ack_token: None,
             made: None,
         };
-        self.deliver(instance, Work { task, reply, permit: None });
+        self.deliver(instance, Work::new(task, reply, None));
         answer.await.unwrap_or_else(|_| Err(failure::lost()))
     }
 

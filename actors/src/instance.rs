@@ -22,6 +22,7 @@ use engine::{
 use futures::FutureExt;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 
+use crate::cause::SpanCause;
 use crate::context::{
     Answered, Beginning, Context, Outcome, Parked, Task, Work, repeated, replied,
 };
@@ -129,7 +130,10 @@ impl State {
         at: usize,
         work: Parked,
     ) -> Result<(), String> {
-        match AssertUnwindSafe(self.run(&work)).catch_unwind().await {
+        match AssertUnwindSafe(SpanCause::within(work.work.cause, self.run(&work)))
+            .catch_unwind()
+            .await
+        {
             Ok(ran) => {
                 self.settle(at, work, ran);
                 Ok(())
@@ -265,6 +269,7 @@ impl State {
             self.keep(after);
             return Ok((None, Ran::Answered(Answered { position: None, body })));
         }
+        context.causes.note(&record);
         let Committed { applied, position } = match context.ports.log.propose(record).await {
             Ok(committed) => committed,
             Err(error) => {

@@ -27,10 +27,12 @@ mod payload;
 mod failure;
 mod retry;
 mod figures;
+mod cause;
 mod deploy;
 mod effect;
 mod mailbox;
 
+pub use cause::SpanCause;
 pub use failure::rejected;
 pub use figures::Figures;
 pub use library::Deployed;

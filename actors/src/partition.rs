@@ -175,7 +175,7 @@ impl PartitionHandle {
             return Err(Failure::Invalid { message });
         }
         let (reply, answer) = oneshot::channel();
-        context.deliver(instance, Work { task, reply, permit });
+        context.deliver(instance, Work::new(task, reply, permit));
         answer.await.unwrap_or_else(|_| Err(failure::lost()))
     }
 

@@ -208,11 +208,8 @@ pub(crate) async fn start_child(
 async fn begin(context: &Context, beginning: Beginning, permit: Option<Permit>) -> Outcome {
     let (reply, answer) = oneshot::channel();
     let proposed = context.ports.store.proposed(beginning.proposal).map_err(failure::unreadable)?;
-    let work = Work {
-        task: Task::Start { start: Box::new(beginning), is_proposed: proposed.is_some() },
-        reply,
-        permit,
-    };
+    let task = Task::Start { start: Box::new(beginning), is_proposed: proposed.is_some() };
+    let work = Work::new(task, reply, permit);
     match proposed {
         Some(key) => context.deliver(key, work),
         // If sending fails, the reply channel is dropped, which is noticed below.

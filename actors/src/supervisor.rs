@@ -15,6 +15,7 @@ use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef, MessagingErr, Supervi
 use tokio::sync::{Semaphore, broadcast, oneshot, watch};
 use tokio::time::Instant;
 
+use crate::cause::Causes;
 use crate::context::{Context, Outcome, Parking, Slot, Work};
 use crate::deploy::Deployer;
 use crate::effect::dispatcher::Dispatcher;
@@ -198,6 +199,7 @@ fn context_of(
         mail: Slot::default(),
         dispatch: Slot::default(),
         parked: Parking::open(),
+        causes: Causes::default(),
         arrived: broadcast::Sender::new(ARRIVALS_MAX),
         ports,
         options,

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs programs that use the real clients of Zeebe. LANGUAGE is python, node, java or go;
-# or s3, which is Python with a server of S3.
+# or s3, which is Python with a server of S3; or otlp, which is Python with the protocol of OpenTelemetry.
 #
 #   run.sh fetch LANGUAGE        gets its client, unless it is there
 #   run.sh has LANGUAGE          fails if the language or its client is missing
@@ -11,6 +11,7 @@ language=$2
 case $language in
 python) tool=python3 packages='pyzeebe==4.7.0 aiosmtpd==1.4.6' ;;
 s3) tool=python3 packages='moto[server]==5.2.7' ;;
+otlp) tool=python3 packages='opentelemetry-proto==1.46.2 grpcio==1.86.1' ;;
 node) tool=npm packages='@camunda8/sdk@8.8.13 tsx@4.23.16 oidc-provider@8.8.1' ;;
 java) tool=mvn packages='8.7.26' ;;
 go) tool=go packages='github.com/camunda/zeebe/clients/go/v8/pkg/zbc@v8.3.0' ;;
@@ -20,6 +21,7 @@ home=${QUORATE_CACHE:-$HOME/.cache/quorate}/$language-$(cksum <<<"$packages" | c
 
 fetch_python() { python3 -m venv . && bin/pip install --quiet --disable-pip-version-check $packages; }
 fetch_s3() { fetch_python; }
+fetch_otlp() { fetch_python; }
 fetch_node() { npm install --prefix . --silent --ignore-scripts --no-audit --no-fund $packages; }
 fetch_go() { echo 'module clients' >go.mod && go get "$packages" && go build "${packages%@*}"; }
 fetch_java() {
@@ -33,6 +35,7 @@ POM
 # Each ends in exec, so that whoever kills this process kills the program.
 run_python() { exec "$home/bin/python" -u "$@"; }
 run_s3() { run_python "$@"; }
+run_otlp() { run_python "$@"; }
 run_node() { NODE_PATH=$home/node_modules exec node --require "$home/node_modules/tsx/dist/cjs/index.cjs" "$@"; }
 run_java() { exec java -XX:TieredStopAtLevel=1 -cp "$home/*" "$@"; }
 run_go() {

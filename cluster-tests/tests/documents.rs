@@ -3,10 +3,13 @@
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
+use std::net::TcpListener;
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use cluster_tests::{Cluster, Settings, is_installed, ports, rest, server_binary};
+use rustix::process::{Pid, Signal, kill_process_group};
 
 /// Begins the first line of a block that is run.
 const MARK: &str = "# test: ";
@@ -54,14 +57,8 @@ fn examples_run_after(before: &str, settings: Settings, page: &str, blocks_min: 
     let blocks = script.matches(MARK).count();
     assert!(blocks >= blocks_min, "{page} has {blocks} marked blocks");
     let cluster = Cluster::start_with(settings);
-    let binary = server_binary();
-    let folder = binary.parent().expect("the program is in a folder").to_owned();
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let path = std::env::join_paths([folder].into_iter().chain(std::env::split_paths(&path)));
-    let output = Command::new("bash")
-        .args(["-c", &script])
+    let output = bash(&script)
         .current_dir(root())
-        .env("PATH", path.expect("folders without colons"))
         .env("QUORATE_ENDPOINT", cluster.rest(1))
         .output()
         .expect("bash can be run");
@@ -71,6 +68,47 @@ fn examples_run_after(before: &str, settings: Settings, page: &str, blocks_min: 
         String::from_utf8_lossy(&output.stdout),
         String::from_utf8_lossy(&output.stderr)
     );
+}
+
+/// A shell that finds the program under test.
+fn bash(script: &str) -> Command {
+    let folder = server_binary().parent().expect("the program is in a folder").to_owned();
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let path = std::env::join_paths([folder].into_iter().chain(std::env::split_paths(&path)));
+    let mut bash = Command::new("bash");
+    bash.args(["-c", script]).env("PATH", path.expect("folders without colons"));
+    bash
+}
+
+/// The guide starts its own nodes, in an empty folder. Its ports from 7400 are moved to a free hundred.
+#[test]
+fn the_guide_for_operators_runs_from_top_to_bottom() {
+    let guide = std::fs::read_to_string(root().join("docs/operators.md")).expect("it is there");
+    // `ports::free` gives out none of these, so no other test takes one meanwhile.
+    let is_free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok();
+    let hundred = (75..100).find(|it| (it * 100..it * 100 + 100).all(is_free)).expect("ports");
+    let script = script(&guide).replace("127.0.0.1:74", &format!("127.0.0.1:{hundred}"));
+    assert!(script.matches(MARK).count() >= 4, "{script}");
+    let folder = tempfile::tempdir().expect("a folder");
+    let mut shell = bash(&format!("exec >said 2>&1\n{script}"));
+    shell.current_dir(&folder).env("no_proxy", "*").process_group(0);
+    let mut shell = shell.spawn().expect("bash can be run");
+    let status = shell.wait().expect("it ends");
+    let _none_left = kill_process_group(Pid::from_child(&shell), Signal::KILL);
+    let said = bash("tail --lines 10 node-*.log; cat said").current_dir(&folder).output();
+    assert!(status.success(), "{}", String::from_utf8_lossy(&said.expect("it runs").stdout));
+}
+
+#[test]
+fn the_guide_names_the_ports_of_the_program() {
+    let dump = Command::new(server_binary()).args(["config", "dump"]).output().expect("it runs");
+    let settings = String::from_utf8(dump.stdout).expect("settings are text");
+    let guide = std::fs::read_to_string(root().join("docs/operators.md")).expect("it is there");
+    for port in ["client", "peer", "admin"] {
+        let address = settings.lines().find_map(|line| line.strip_prefix(&format!("{port} = ")));
+        let row = format!("| {port} | {} |", address.expect("it can be set").trim_matches('"'));
+        assert!(guide.contains(&row), "docs/operators.md should say: {row}");
+    }
 }
 
 #[test]

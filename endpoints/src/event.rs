@@ -28,6 +28,8 @@ pub struct CloudEvent {
     pub time: jiff::Timestamp,
     /// A JSON object.
     pub data: String,
+    /// The span of this call, if it is recorded.
+    pub traceparent: Option<String>,
 }
 
 impl CloudEvent {
@@ -69,14 +71,15 @@ impl CloudEvent {
         format!("{},\"data\":{}}}", all.to_string().trim_end_matches('}'), self.data)
     }
 
-    /// The key, the trace, and the signature of `body` as Standard Webhooks defines it. All calls of an
-    /// instance are in one trace.
+    /// The key, the trace, and the signature of `body` as Standard Webhooks defines it. The calls of an
+    /// instance that are not recorded share one trace.
     pub(crate) fn headers(&self, body: &str, secret: Option<&Secret>) -> Headers {
         let trace = Uuid::new_v5(
             &Uuid::NAMESPACE_URL,
             format!("{}/{}", self.cluster, self.subject).as_bytes(),
         );
         let traceparent = format!("00-{}-{:016x}-01", trace.simple(), self.id.as_u64_pair().1);
+        let traceparent = self.traceparent.clone().unwrap_or(traceparent);
         let mut headers =
             vec![("idempotency-key", self.id.to_string()), ("traceparent", traceparent)];
         if let Some(secret) = secret {

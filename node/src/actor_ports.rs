@@ -8,6 +8,7 @@ use actors::request::{Answer, Ask, Failure, Install};
 use engine::{Partition, RECORD_BYTES_MAX, Record};
 use futures::future::BoxFuture;
 use openraft::async_runtime::WatchReceiver;
+use opentelemetry::trace::SpanKind;
 use raft_store::{LeaderId, LogId, NotCommitted, Payload, Proposer, Unreadable};
 use tokio::time::Instant;
 
@@ -15,6 +16,7 @@ use crate::config::Config;
 use crate::metrics::Metrics;
 use crate::raft::Group;
 use crate::router::Router;
+use crate::spans::Span;
 use crate::store::GroupStore;
 
 /// Starts the actors of one leadership of a group.
@@ -60,15 +62,20 @@ struct GroupLog {
 
 impl Log for GroupLog {
     fn propose(&self, record: Record) -> BoxFuture<'_, Result<Committed, ProposeError>> {
-        let payload = Payload::of(&record);
+        let (payload, span) = (Payload::of(&record), span_of(self.group.partition, &record));
         Box::pin(async move {
             let payload = payload.map_err(unwritten)?;
             let started = Instant::now();
-            let (position, applied) =
-                self.proposer.propose(payload).await.map_err(|error| match error {
-                    NotCommitted::NotLeader(leader) => ProposeError::NotLeader { leader },
-                    NotCommitted::Unknown(why) => ProposeError::Unknown(why),
-                })?;
+            let proposed = self.proposer.propose(payload).await;
+            match (span, &proposed) {
+                (Some(mut span), Ok((at, _))) => span.set("quorate.position", at.cast_signed()),
+                (Some(mut span), Err(_)) => span.fail(),
+                (None, _) => {}
+            }
+            let (position, applied) = proposed.map_err(|error| match error {
+                NotCommitted::NotLeader(leader) => ProposeError::NotLeader { leader },
+                NotCommitted::Unknown(why) => ProposeError::Unknown(why),
+            })?;
             self.metrics.commit_seconds.observe(started.elapsed().as_secs_f64());
             Ok(Committed { applied, position })
         })
@@ -83,6 +90,18 @@ impl Log for GroupLog {
             Ok(reached.index)
         })
     }
+}
+
+/// The span of a commit. It says where the facts stand in the trace of their instance.
+fn span_of(partition: Partition, record: &Record) -> Option<Span> {
+    let mut span = Span::child("commit", SpanKind::Internal)?;
+    span.set("quorate.partition", i64::from(partition.0));
+    if let Record::Batch(batch) = record {
+        span.set("quorate.instance", batch.instance.to_string());
+        span.set("quorate.base_revision", batch.base_revision.cast_signed());
+        span.set("quorate.facts", batch.events.len() as i64);
+    }
+    Some(span)
 }
 
 /// The error for a record that was not written because it could not be read back.

@@ -187,6 +187,7 @@ impl Case<'_> {
             subject: instance.to_string(),
             time,
             data: data.to_string(),
+            traceparent: None,
         };
         let answer = self.connections.send(NAME, &event, Patience::default()).await;
         answer.map_err(|failed| format!("the {phase} failed: {}", failed.message))

@@ -31,3 +31,4 @@ mod peer;
 mod codec;
 mod disk;
 mod metrics;
+mod spans;

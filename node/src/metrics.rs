@@ -1,5 +1,9 @@
 //! Counts and measurements of the node, as text for Prometheus. Ids are never labels.
 
+mod vitals;
+
+pub(crate) use vitals::Vitals;
+
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -4,16 +4,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use actors::SpanCause;
 use actors::ports::Outside;
 use bpmn::Receiver;
 use endpoints::{Bucket, CallFailed, CloudEvent, Connections, Patience, Sources};
 use engine::{AttemptFailed, Attempted, Dispatch, Key};
 use futures::future::BoxFuture;
+use opentelemetry::trace::SpanKind;
 use tokio_util::sync::CancellationToken;
 
 use crate::config::{Config, load};
 use crate::convert;
 use crate::exit_error::Coded;
+use crate::spans::{self, Span};
 
 /// Pause between two looks at the configuration file and the files of secrets.
 const RELOAD_PAUSE: Duration = Duration::from_secs(1);
@@ -72,6 +75,7 @@ impl NodeOutside {
         key: Key,
         dispatch: &Dispatch,
         request: &str,
+        cause: Option<SpanCause>,
     ) -> Result<String, CallFailed> {
         let patience = Patience {
             timeout_ms: dispatch.options.timeout_ms,
@@ -97,6 +101,7 @@ impl NodeOutside {
                 .unwrap_or_default(),
             // The request is an object with members, and may be large, so it is not parsed for this.
             data: format!("{{{added},{}", &request[1..]),
+            traceparent: cause.map(spans::traceparent),
         };
         self.connections.send(name, &event, patience).await
     }
@@ -131,7 +136,18 @@ impl Outside for NodeOutside {
     ) -> BoxFuture<'a, Attempted> {
         Box::pin(async move {
             let since = Instant::now();
-            let answer = self.send(key, dispatch, &request).await;
+            let span = Span::child("call", SpanKind::Client);
+            let cause = span.as_ref().and_then(Span::cause);
+            let answer = self.send(key, dispatch, &request, cause).await;
+            if let Some(mut span) = span {
+                span.set("quorate.instance", key.instance().to_string());
+                span.set("quorate.endpoint", dispatch.receiver.name().to_owned());
+                span.set("quorate.event", CloudEvent::kind_of(&dispatch.event, dispatch.phase()));
+                span.set("quorate.attempt", i64::from(dispatch.progress.attempts) + 1);
+                if answer.is_err() {
+                    span.fail();
+                }
+            }
             if let Err(failed) = &answer
                 && dispatch.progress.failures >= dispatch.retries()
             {

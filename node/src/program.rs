@@ -5,13 +5,14 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use clap::{Args, Parser, Subcommand};
+use sd_notify::NotifyState;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::config::{Config, Source, dump, load};
 use crate::exit_error::{Coded, EXIT_FATAL};
 use crate::handler_check::HandlerCheck;
 use crate::server::{FatalHook, Listeners, Server, ServerHandle};
-use crate::{dev, logging};
+use crate::{dev, logging, spans};
 
 /// A replicated BPMN engine in one program.
 #[derive(Debug, Parser)]
@@ -193,6 +194,7 @@ async fn run_server(arguments: StartArguments) -> Result<(), Coded> {
     config.accepts_loss = arguments.accept_loss;
     let addresses = config.check(arguments.server.insecure)?;
     logging::to_stderr(&config.log)?;
+    spans::begin(&config)?;
     let mut stop = StopSignal::new()?;
     let listeners = Listeners::bind(&addresses).await?;
     let (node, cluster) = (config.node.id, config.cluster.id.clone());
@@ -213,9 +215,28 @@ async fn run_server(arguments: StartArguments) -> Result<(), Coded> {
         peer = %addresses.peer,
         admin = %addresses.admin,
     );
-    stop.next().await;
+    // A node can't serve before a majority runs, and systemd must not wait for other machines.
+    tell_systemd(&[NotifyState::Ready, NotifyState::Status("waits for its cluster")]);
+    let serves = async {
+        handle.ready().await;
+        tell_systemd(&[NotifyState::Status("has joined its cluster")]);
+        std::future::pending().await
+    };
+    tokio::select! {
+        () = serves => {}
+        () = stop.next() => {}
+    }
+    tell_systemd(&[NotifyState::Stopping, NotifyState::Status("hands its leaderships over")]);
     stop_node(handle, stop).await;
+    spans::finish().await;
     Ok(())
+}
+
+/// Does nothing unless systemd has started the process.
+fn tell_systemd(state: &[NotifyState]) {
+    if let Err(error) = sd_notify::notify(state) {
+        tracing::warn!(event = "systemd_not_told", error = %error);
+    }
 }
 
 async fn run_dev(arguments: Dev) -> Result<(), Coded> {

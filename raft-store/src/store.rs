@@ -35,6 +35,8 @@ pub struct Figures {
     pub log_queue_depth: usize,
     /// Synced writes of the log.
     pub log_syncs: u64,
+    /// Microseconds that they took.
+    pub log_sync_us: u64,
     /// Entries written to the log.
     pub log_entries: u64,
     /// Bytes of entries written to the log.
@@ -140,6 +142,7 @@ impl Store {
         Figures {
             log_queue_depth: self.log.shared.queue.depth(),
             log_syncs: log.syncs.load(Ordering::Relaxed),
+            log_sync_us: log.sync_us.load(Ordering::Relaxed),
             log_entries: log.entries.load(Ordering::Relaxed),
             log_bytes: log.bytes.load(Ordering::Relaxed),
             state_entries: state.entries.load(Ordering::Relaxed),

@@ -12,6 +12,7 @@ use std::time::Duration;
 use engine::{Command, Dispatch, DispatchAction, DispatchKind, DispatchLane, DispatchState, Key};
 use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 
+use crate::cause::SpanCause;
 use crate::context::Context;
 use crate::messages::DispatchMsg;
 use crate::retry;
@@ -165,7 +166,7 @@ impl Actor for Caller {
         key: Key,
         context: &mut Arc<Context>,
     ) -> Result<(), ActorProcessingErr> {
-        Box::pin(attempt(context, key)).await?;
+        SpanCause::within(context.causes.of(key), Box::pin(attempt(context, key))).await?;
         myself.stop(None);
         Ok(())
     }

@@ -173,7 +173,7 @@ impl State {
             ack_token: None,
             made: None,
         };
-        self.context.deliver(due.key.instance(), Work { task, reply, permit: None });
+        self.context.deliver(due.key.instance(), Work::new(task, reply, None));
         let limit = Duration::from_millis(self.context.options.due_answer_ms);
         let myself = self.myself.clone();
         tokio::spawn(async move {

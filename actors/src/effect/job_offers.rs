@@ -368,7 +368,7 @@ fn lease(
     let (reply, answer) = oneshot::channel();
     let task =
         Task::Lease { job: key.local(), wish: poll.wish.clone(), caller: poll.caller.clone() };
-    context.deliver(key.instance(), Work { task, reply, permit: None });
+    context.deliver(key.instance(), Work::new(task, reply, None));
     async move {
         let answered = answer.await.map_err(|_| failure::lost())??;
         match answered {

@@ -59,7 +59,7 @@ pub(crate) async fn correlate_to(
         ack_token: None,
         made: None,
     };
-    context.deliver(key, Work { task, reply, permit });
+    context.deliver(key, Work::new(task, reply, permit));
     answer.await.unwrap_or_else(|_| Err(failure::lost()))
 }
 

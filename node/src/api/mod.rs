@@ -40,8 +40,8 @@ use tower::{Service, ServiceExt, service_fn};
 
 use crate::api::error::{Answered, ApiError};
 use crate::api::overload::Class;
-use crate::convert;
 use crate::request::{Found, Freshness, Query, Read, ReadAnswer};
+use crate::{convert, spans};
 
 type AskFn = dyn Fn(Ask) -> BoxFuture<'static, Result<(Partition, Answer), Failure>> + Send + Sync;
 type ReadFn = dyn Fn(Read) -> BoxFuture<'static, Result<ReadAnswer, Failure>> + Send + Sync;
@@ -131,7 +131,8 @@ impl Api {
             .fallback(rest::fallback)
             .with_state(());
         service_fn(move |request: Request<B>| {
-            let request = request.map(Body::new);
+            let mut request = request.map(Body::new);
+            spans::note_parent(&mut request);
             if services.serve(&request) {
                 services.answer(request).map(Ok).left_future()
             } else {

@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use endpoints::{Connections, Inbound, Sources};
 use engine::{Partition, Retention};
 
-use super::{Addresses, Config, PeerConfig, RaftConfig, log_filter};
+use super::{Addresses, Config, PeerConfig, RaftConfig, log_filter, telemetry};
 use crate::exit_error::Coded;
 
 /// Most nodes of a cluster.
@@ -43,7 +43,7 @@ impl Config {
 
     fn check_tenant(&self) -> Result<(), Coded> {
         self.check_sign_in()?;
-        for check in [node, cluster, peers, raft, limits, retention, log] {
+        for check in [node, cluster, peers, raft, limits, retention, log, telemetry::check] {
             check(self)?;
         }
         self.connections()?;

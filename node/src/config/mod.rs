@@ -9,12 +9,14 @@ mod settings;
 mod security;
 mod tenants;
 mod files;
+mod telemetry;
 
 pub use files::FilesConfig;
 pub use load::{Source, load};
 pub use log_filter::log_filter;
 pub use security::AccessConfig;
 pub use settings::dump;
+pub use telemetry::TelemetryConfig;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -45,6 +47,8 @@ pub struct Config {
     pub files: FilesConfig,
     /// Logging.
     pub log: LogConfig,
+    /// Spans for OpenTelemetry.
+    pub telemetry: TelemetryConfig,
     /// What may be called.
     pub outbound: OutboundConfig,
     /// Systems that are called, by the name that models use.

@@ -122,6 +122,16 @@ const SETTINGS: &[Setting] = &[
         "how it is logged; `auto` is JSON unless on a terminal",
     ),
     of(
+        "telemetry.collector",
+        "`http://host:port`; empty records nothing",
+        "collector that takes spans by OTLP over gRPC",
+    ),
+    of(
+        "telemetry.sample_one_in",
+        "a whole number; 0 records none of them",
+        "one in so many requests without a `traceparent` is recorded",
+    ),
+    of(
         "outbound.allow_networks",
         "a list of networks such as `10.1.0.0/16`",
         "private, loopback and link-local addresses that may be called",

@@ -1,5 +1,6 @@
 //! The messages between nodes. Field numbers never change.
 
+use actors::SpanCause;
 use bytes::Bytes;
 use uuid::Uuid;
 
@@ -66,6 +67,18 @@ pub(crate) struct Frame {
     /// The encoded call or answer.
     #[prost(bytes = "bytes", tag = "5")]
     pub payload: Bytes,
+    /// The two ids of the span that has caused the call. Empty if it is not recorded.
+    #[prost(bytes = "bytes", tag = "15")]
+    pub cause: Bytes,
+}
+
+pub(super) fn cause_bytes(cause: SpanCause) -> Bytes {
+    [&cause.trace_id[..], &cause.span_id].concat().into()
+}
+
+pub(super) fn cause_of(bytes: &[u8]) -> Option<SpanCause> {
+    let (trace_id, span_id) = bytes.split_first_chunk()?;
+    Some(SpanCause { trace_id: *trace_id, span_id: span_id.try_into().ok()? })
 }
 
 /// Frames that are sent together.

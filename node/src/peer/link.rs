@@ -7,10 +7,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
+use actors::SpanCause;
 use bytes::Bytes;
 use tokio::sync::{oneshot, watch};
 
-use super::frame::{FRAME_BYTES_MAX, Frame, Kind};
+use super::frame::{FRAME_BYTES_MAX, Frame, Kind, cause_bytes};
 use super::outbox::{Outbox, PushError};
 
 /// Most calls on one stream that wait for an answer.
@@ -146,8 +147,15 @@ impl Link {
         let outbox = self.enlist(id, sender)?;
         let _forget = Forget { link: self, id };
         let timeout_ms = u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX);
-        let frame =
-            Frame { id, kind: kind as u32, partition: u32::from(partition), timeout_ms, payload };
+        let cause = SpanCause::current().map(cause_bytes).unwrap_or_default();
+        let frame = Frame {
+            id,
+            kind: kind as u32,
+            partition: u32::from(partition),
+            timeout_ms,
+            payload,
+            cause,
+        };
         outbox.push(frame, kind.lane()).map_err(|error| {
             self.unreachable(match error {
                 PushError::Closed => "the connection was lost",

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use actors::SpanCause;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
@@ -20,7 +21,7 @@ use tonic_prost::ProstCodec;
 
 use super::connect::Greeter;
 use super::connected_nodes::{Guests, Seat};
-use super::frame::{FRAME_BYTES_MAX, Frame, Frames, Hello, Kind, Lane};
+use super::frame::{FRAME_BYTES_MAX, Frame, Frames, Hello, Kind, Lane, cause_of};
 use super::outbox::{Outbox, Outgoing};
 
 /// Path of the only method.
@@ -163,7 +164,7 @@ impl PeerService {
     }
 
     fn start(&self, frame: Frame) -> impl Future<Output = (Frame, Lane)> + Send + use<> {
-        let id = frame.id;
+        let (id, cause) = (frame.id, cause_of(&frame.cause));
         let kind = Kind::try_from(frame.kind.cast_signed()).ok();
         let lane = kind.map_or(Lane::Requests, Kind::lane);
         let call = kind.zip(u16::try_from(frame.partition).ok()).map(|(kind, partition)| Call {
@@ -179,14 +180,14 @@ impl PeerService {
         });
         async move {
             let answer = match served {
-                Some(served) => served.await,
+                Some(served) => SpanCause::within(cause, served).await,
                 None => Err("PEER_PROTOCOL: unknown call".to_owned()),
             };
             let (kind, payload) = match answer {
                 Ok(payload) => (Kind::Answer, payload),
                 Err(reason) => (Kind::Refused, Bytes::from(reason)),
             };
-            (Frame { id, kind: kind as u32, partition: 0, timeout_ms: 0, payload }, lane)
+            (Frame { id, kind: kind as u32, payload, ..Frame::default() }, lane)
         }
     }
 }

@@ -20,9 +20,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use actors::SpanCause;
 use actors::request::{Answer, Ask, Failure, MailAsk, home_of};
 use engine::Partition;
 use futures::future::try_join_all;
+use opentelemetry::trace::SpanKind;
 use raft_store::NodeId;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -38,6 +40,7 @@ use crate::peer::{CallError, Kind, Links};
 use crate::raft::{Group, Groups, Memory};
 use crate::reads::Reads;
 use crate::request::rejected;
+use crate::spans::Span;
 
 /// Pause before a request looks for a leader again, if no change wakes it earlier.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
@@ -338,7 +341,17 @@ impl Router {
         left: Duration,
     ) -> Result<bytes::Bytes, Attempt<T>> {
         let link = self.links.get(&to).ok_or(Attempt::ElseWhere(None))?;
-        link.call(kind, partition.0, payload, left).await.map_err(|error| match error {
+        let span = Span::child("forward", SpanKind::Client);
+        let call = link.call(kind, partition.0, payload, left);
+        let answer = SpanCause::within(span.as_ref().and_then(Span::cause), call).await;
+        if let Some(mut span) = span {
+            span.set("quorate.partition", i64::from(partition.0));
+            span.set("quorate.leader", to.cast_signed());
+            if answer.is_err() {
+                span.fail();
+            }
+        }
+        answer.map_err(|error| match error {
             CallError::Unreachable { .. } | CallError::Refused { .. } => Attempt::ElseWhere(None),
             CallError::Lost { .. } => Attempt::Unknown(error.to_string()),
         })

@@ -20,7 +20,7 @@ use crate::api::{Api, Local, access::ldap, inbound};
 use crate::config::Config;
 use crate::disk::Disk;
 use crate::exit_error::Coded;
-use crate::metrics::Metrics;
+use crate::metrics::{Metrics, Vitals};
 use crate::outside::NodeOutside;
 use crate::peer::{Greeter, Guests, Hello, Link, Links, PROTOCOL, PeerService, Serve};
 use crate::raft::{self, Founding, Group, Groups, Memory, Voter, open_groups};
@@ -104,6 +104,7 @@ impl Greeting {
 
     pub(super) fn run(self, groups: Arc<Groups>, tasks: &mut Tasks) -> Running {
         let guests = self.peer_service.guests.clone();
+        let tls = self.peer_service.greeter.tls.clone();
         let Self { config, outside, store, voter, links, memory, serving_peers, .. } = self;
         memory.groups_opened(groups.clone());
         let disk = Arc::new(Disk::new(config.node.data.clone(), config.limits.disk_free_bytes_min));
@@ -117,13 +118,18 @@ impl Greeting {
         let readiness =
             Arc::new(Readiness::new(groups.clone(), links.clone(), disk, voter.clone()));
         let (metrics, clock) = (Arc::new(Metrics::new()), router.accounts.clock.clone());
-        let registry = Arc::new(metrics.registry(
-            groups.clone(),
-            store.clone(),
-            clock,
-            voter.clone(),
-            outside.clone(),
-        ));
+        let mut registry =
+            metrics.registry(groups.clone(), store.clone(), clock, voter.clone(), outside.clone());
+        registry.register_collector(Box::new(Vitals {
+            node: config.node.id,
+            groups: groups.clone(),
+            links: links.clone(),
+            accounts: router.accounts.clone(),
+            store: store.clone(),
+            disk: router.disk.clone(),
+            tls,
+        }));
+        let registry = Arc::new(registry);
         let mut api = api(&router, &metrics, readiness.serves());
         (api.inbound, api.is_guarded) = (outside.sources.clone(), config.has_sign_in());
         api.local = Some(Local::new(router.clone(), outside.clone()));

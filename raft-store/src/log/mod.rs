@@ -43,12 +43,14 @@ const FOLDER: &str = "log";
 #[derive(Debug, Default)]
 pub(crate) struct LogFigures {
     pub(crate) syncs: AtomicU64,
+    pub(crate) sync_us: AtomicU64,
     pub(crate) entries: AtomicU64,
     pub(crate) bytes: AtomicU64,
 }
 
 impl LogFigures {
-    fn count(&self, entries: u64, bytes: u64) {
+    fn count(&self, entries: u64, bytes: u64, took: std::time::Duration) {
+        self.sync_us.fetch_add(took.as_micros() as u64, Ordering::Relaxed);
         self.syncs.fetch_add(1, Ordering::Relaxed);
         self.entries.fetch_add(entries, Ordering::Relaxed);
         self.bytes.fetch_add(bytes, Ordering::Relaxed);

@@ -8,6 +8,7 @@
 use std::collections::VecDeque;
 use std::io;
 use std::sync::Arc;
+use std::time::Instant;
 
 use engine::Partition;
 use rocksdb::{WriteBatch, WriteOptions};
@@ -159,9 +160,10 @@ impl Writer {
         if let Some(reason) = self.shared.options.fault(FaultPoint::LogWrite) {
             return Err(reason);
         }
+        let since = Instant::now();
         self.shared.db.write_opt(batch, &self.synced).map_err(rocksdb::Error::into_string)?;
         self.mark(writes).map_err(|error| format!("the watermark: {error}"))?;
-        self.shared.figures.count(counts.entries, counts.bytes);
+        self.shared.figures.count(counts.entries, counts.bytes, since.elapsed());
         Ok(())
     }
 

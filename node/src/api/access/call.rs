@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, LazyLock, Mutex, OnceLock};
 
 use access::Right;
+use actors::SpanCause;
 use engine::{ADMIN_GROUP, ADMIN_OF, Key};
 use futures::future::BoxFuture;
 use futures::{FutureExt, TryFutureExt};
@@ -122,13 +123,12 @@ fn watched(
         let api = Api { call: Some(call.clone()), ..api };
         let answered = match refusal {
             // The result is recorded even if the caller goes away.
-            _ if is_audited => tokio::spawn(audited(
-                call.clone(),
-                asked,
-                refusal.map_or_else(|| Ok(work(api)), Err),
-            ))
-            .await
-            .map_err(broken)?,
+            _ if is_audited => {
+                let work = refusal.map_or_else(|| Ok(work(api)), Err);
+                let work =
+                    SpanCause::within(SpanCause::current(), audited(call.clone(), asked, work));
+                tokio::spawn(work).await.map_err(broken)?
+            }
             Some(refusal) => return Err(refusal),
             None if !asked.has_field_by_name("wait_ms") => work(api).await,
             None => tokio::select! {

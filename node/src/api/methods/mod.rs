@@ -36,6 +36,7 @@ use std::marker::PhantomData;
 use std::sync::{Arc, LazyLock};
 use std::time::Instant;
 
+use actors::SpanCause;
 use actors::request::Ask;
 use axum::body::Body;
 use axum::extract::Request;
@@ -62,6 +63,7 @@ use crate::api::overload::{self, Treatment};
 use crate::api::rest::file_bytes_max;
 use crate::api::{Api, CountFn, check, cursor, with_ack_token};
 use crate::request::Page;
+use crate::spans::Span;
 
 /// Largest message that is decoded, in bytes. It is more than any request may have, so that a
 /// request that is a little too large gets a refusal with a code.
@@ -243,14 +245,10 @@ impl Services {
     pub(super) fn answer(&self, request: Request) -> impl Future<Output = Response> + use<> {
         let (name, treatment, handler) = self.methods[request.uri().path()].clone();
         let (count, since) = (self.count.clone(), Instant::now());
-        overload::in_turn(treatment, request, move |it| handler(it)).map(move |answered| {
-            let response = match answered {
-                Ok(response) => response,
-                Err(error) => {
-                    count(name, treatment.class, &error.0.code, since.elapsed());
-                    return Status::from(error).into_http();
-                }
-            };
+        let span = Span::of_request(name, &request);
+        let answer = overload::in_turn(treatment, request, move |it| handler(it));
+        SpanCause::within(span.as_ref().and_then(Span::cause), answer).map(move |answered| {
+            let response = answered.unwrap_or_else(|error| Status::from(error).into_http());
             let status =
                 Status::from_header_map(response.headers()).filter(|it| it.code() != Code::Ok);
             let detail = status.as_ref().and_then(proto::detail_of);
@@ -260,6 +258,12 @@ impl Services {
                 (Some(_), None) => INTERNAL,
             };
             count(name, treatment.class, code, since.elapsed());
+            if let Some(mut span) = span {
+                span.set("quorate.code", code.to_owned());
+                if status.is_some() {
+                    span.fail();
+                }
+            }
             response
         })
     }

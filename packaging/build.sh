@@ -1,0 +1,54 @@
+#!/usr/bin/env bash
+# build.sh PROGRAM FOLDER packs a program that is built already as a .deb and as a tar. `make package` calls it.
+set -euo pipefail
+usage='usage: build.sh PROGRAM FOLDER'
+program=$(realpath "${1:?$usage}")
+mkdir -p "${2:?$usage}"
+out=$(realpath "$2")
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+umask 022
+version=$("$program" --version | cut -d' ' -f2) architecture=$(dpkg --print-architecture)
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+# Both have the documents, and what these link to for operators.
+add_documents() {
+    mkdir -p "$1/docs" "$1/packaging"
+    cp LICENSE README.md "$1/"
+    cp docs/*.md "$1/docs/"
+    cp -r monitoring "$1/"
+    cp -r packaging/{README.md,chart,quorate.service,quorate.toml} "$1/packaging/"
+}
+
+name=quorate-$version-linux-$architecture
+install -D --mode=0755 "$program" "$work/$name/quorate"
+add_documents "$work/$name"
+tar --create --gzip --owner=0 --group=0 --directory "$work" --file "$out/$name.tar.gz" "$name"
+
+deb=$work/deb
+install -D --mode=0755 "$program" "$deb/usr/bin/quorate"
+install -D --mode=0644 packaging/quorate.service "$deb/lib/systemd/system/quorate.service"
+install -D --mode=0644 packaging/quorate.toml "$deb/etc/quorate/quorate.toml"
+add_documents "$deb/usr/share/doc/quorate"
+mv "$deb/usr/share/doc/quorate/"{LICENSE,copyright}
+size=$(du --summarize --block-size=1K "$deb" | cut -f1)
+install -D --mode=0755 --target-directory "$deb/DEBIAN" packaging/debian/{postinst,prerm}
+install --mode=0644 packaging/debian/conffiles "$deb/DEBIAN/"
+cat >"$deb/DEBIAN/control" <<END
+Package: quorate
+Version: $version
+Architecture: $architecture
+Maintainer: ${MAINTAINER:-The authors of Quorate}
+Installed-Size: $size
+Depends: libc6 (>= $(getconf GNU_LIBC_VERSION | cut -d' ' -f2)), libstdc++6 (>= $(c++ -dumpversion)), libgcc-s1, passwd
+Recommends: ca-certificates
+Section: database
+Priority: optional
+Description: replicated BPMN engine
+ Quorate runs approvals and other processes. Three nodes form a cluster
+ that loses nothing when one of them fails.
+END
+dpkg-deb --build --root-owner-group -Zgzip -z6 "$deb" "$out/quorate_${version}_$architecture.deb" >/dev/null
+
+cd "$out"
+sha256sum "$name.tar.gz" "quorate_${version}_$architecture.deb" | tee SHA256SUMS
