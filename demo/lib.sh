@@ -51,19 +51,19 @@ said() {
     check "$what, exit code" "$found" "$expected"
 }
 
-# Ten ports that nobody listens on.
+# Ports that nobody listens on: for seven nodes, and for the ERP.
 choose_ports() {
     local port found=()
-    while [[ ${#found[@]} -lt 10 ]]; do
+    while [[ ${#found[@]} -lt 22 ]]; do
         port=$((20000 + RANDOM % 10000))
         if [[ " ${found[*]} " != *" $port "* ]] && ! (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then
             found+=("$port")
         fi
     done
-    client_port=(0 "${found[@]:0:3}")
-    peer_port=(0 "${found[@]:3:3}")
-    admin_port=(0 "${found[@]:6:3}")
-    erp_port=${found[9]}
+    client_port=(0 "${found[@]:0:7}")
+    peer_port=(0 "${found[@]:7:7}")
+    admin_port=(0 "${found[@]:14:7}")
+    erp_port=${found[21]}
 }
 
 write_config() {
@@ -134,31 +134,36 @@ kill_node() {
 
 # Ends a node in order; it must say that all went well.
 stop_node() {
+    say "kill ${pids[$1]}"
+    kill -TERM "${pids[$1]}"
+    node_ends "$1" 0
+}
+
+# node_ends NODE CODE: the node must end with this exit code.
+node_ends() {
     local pid=${pids[$1]} status=0 end=$((SECONDS + 20))
-    say "kill $pid"
-    kill -TERM "$pid"
     while kill -0 "$pid" 2>/dev/null; do
         [[ $SECONDS -lt $end ]] || fail "node $1 did not stop within 20 s"
         sleep 0.1
     done
     wait "$pid" || status=$?
     pids[$1]=0
-    check "node $1 stopped, exit code" "$status" 0
+    check "node $1 stopped, exit code" "$status" "$2"
 }
 
 clean_up() {
-    local status=$? node
+    local status=$? node log
     trap - EXIT
-    for node in 0 1 2 3; do
+    for node in "${!pids[@]}"; do
         [[ ${pids[node]} == 0 ]] || kill -KILL "${pids[node]}" 2>/dev/null || true
         [[ ${pids[node]} == 0 ]] || wait "${pids[node]}" 2>/dev/null || true
     done
     if [[ $status -eq 0 || $is_fault == no ]]; then
         rm -rf "$folder"
     else
-        for node in 1 2 3; do
-            printf '\nlast lines of %s\n' "$folder/node-$node.log" >&2
-            tail -n 5 "$folder/node-$node.log" >&2 2>/dev/null || true
+        for log in "$folder"/node-*.log; do
+            printf '\nlast lines of %s\n' "$log" >&2
+            tail -n 5 "$log" >&2 2>/dev/null || true
         done
         printf '\nconfigurations, data and logs are kept in %s\n' "$folder" >&2
     fi

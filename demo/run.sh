@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Three nodes on this machine: an expense approval by several people, a killed leader, and a contract that
 # goes back, is taken back, gets one more approver and is corrected. Then a purchase, for which the engine calls an ERP.
+# At last a fourth node joins, and the first one leaves.
 #
 #   demo/run.sh              the demo
 #   demo/run.sh MODEL        the same, and drives the processes of this BPMN file to their ends
@@ -214,6 +215,23 @@ soon "dispatches that are open" 0 quorate dispatch list --receiver erp --get dis
 soon "its books" '{"booked":2000,"noted":2000,"paid":2000}' books
 run quorate dispatch list --instance "$purchase"
 
+step "a fourth node joins: it gets the data as a learner, and then votes"
+run quorate cert node 4 --cluster demo --dir "$folder/certs"
+write_config 4
+start_node 4
+run quorate cluster add 4 --address "127.0.0.1:${peer_port[4]}"
+check "node 4 knows the end of trip-1" "$(quorate instance get "$main" --endpoint "https://127.0.0.1:${client_port[4]}" --get standing.outcome.code)" approved
+
+step "the first node leaves, and ends by itself; its number is never used again"
+export QUORATE_ENDPOINT=https://127.0.0.1:${client_port[2]},https://127.0.0.1:${client_port[3]},https://127.0.0.1:${client_port[4]}
+say "export QUORATE_ENDPOINT=$QUORATE_ENDPOINT"
+run quorate cluster remove 1
+node_ends 1 78
+tail -n 1 "$folder/node-1.log"
+said "a second node 1" 4 quorate cluster add 1 --address "127.0.0.1:${peer_port[1]}"
+run quorate cluster status
+check "the members" "$(quorate cluster status --get nodes.\*.node_id | xargs)" "2 3 4"
+
 step "stopping the nodes"
-for node in 1 2 3; do stop_node "$node"; done
+for node in 2 3 4; do stop_node "$node"; done
 echo "demo: ok"

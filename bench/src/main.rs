@@ -11,6 +11,7 @@ mod disk;
 mod dispatch;
 mod failover;
 mod figure;
+mod fill;
 mod idle;
 mod inbox;
 mod jobs;
@@ -18,6 +19,7 @@ mod lists;
 mod multi;
 mod overload;
 mod ready;
+mod rejoin;
 mod server;
 mod waiting;
 
@@ -67,6 +69,9 @@ pub(crate) struct Options {
     /// Faults of each kind in the `failover` measurement.
     #[arg(long, default_value_t = 20)]
     faults: usize,
+    /// Megabytes of variables in the cluster of the measurements that move all its data
+    #[arg(long, default_value_t = 1_000)]
+    megabytes: u64,
     /// Program of the server, if it is not next to this one
     #[arg(long)]
     server: Option<PathBuf>,
@@ -119,6 +124,8 @@ enum What {
     Idle,
     /// Time until a fresh node serves.
     Ready,
+    /// Time until a wiped node of three votes again, under load.
+    Rejoin,
 }
 
 impl Options {
@@ -178,6 +185,7 @@ fn measure(what: What, options: &Options) -> Result<(), String> {
             What::Disk => disk::measure(options).await,
             What::Idle => idle::measure(options).await,
             What::Ready => ready::measure(options).await,
+            What::Rejoin => rejoin::measure(options).await,
         }
     })
 }

@@ -117,6 +117,21 @@ impl Servers {
         wait_ready(self.admin[at], &mut self.children[at], &log).await
     }
 
+    /// Kills the first node, and starts it again with an empty folder.
+    pub(crate) fn wipe_first(&mut self, options: &Options) -> Result<(), String> {
+        stop(&mut self.children[0]);
+        std::fs::remove_dir_all(self.data()).map_err(|error| error.to_string())?;
+        let (config, log) = (self.data().with_extension("toml"), self.data().with_extension("log"));
+        let arguments = ["server", "--config", &config.to_string_lossy()];
+        self.children[0] = spawn(options, &arguments, &log)?;
+        Ok(())
+    }
+
+    /// True if the first node reports that it is ready.
+    pub(crate) fn is_first_ready(&self) -> bool {
+        is_ready(self.admin[0])
+    }
+
     /// Waits until the servers have finished their work in the background.
     pub(crate) async fn rest(&self) {
         for _ in 0..READY_MAX.as_secs() {

@@ -1,5 +1,6 @@
 //! A cluster of server processes on loopback, in a temporary folder.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
 use std::sync::Mutex;
@@ -30,6 +31,8 @@ pub struct Cluster {
     id: String,
     ports: Vec<Ports>,
     servers: Vec<Mutex<Option<Server>>>,
+    /// The nodes that have a configuration. False for those that were removed.
+    prepared: Mutex<BTreeMap<u64, bool>>,
     reaper: Child,
     keep: bool,
 }
@@ -65,16 +68,17 @@ impl Cluster {
             .keep();
         let keep = std::env::var_os(KEEP).is_some();
         std::fs::create_dir(folder.join("pids")).expect("the folder can be written");
-        let free = ports::free(settings.nodes * 3);
+        let free = ports::free((settings.nodes + settings.spare) * 3);
         let ports =
             free.chunks(3).map(|p| Ports { client: p[0], peer: p[1], admin: p[2] }).collect();
-        let servers = (0..settings.nodes).map(|_| Mutex::new(None)).collect();
+        let servers = free.chunks(3).map(|_| Mutex::new(None)).collect();
+        let prepared = Mutex::new((1..=settings.nodes as u64).map(|it| (it, true)).collect());
         let id = format!("test-{}", uuid::Uuid::now_v7());
         let reaper = reaper(&folder, keep);
         if keep {
             eprintln!("cluster {id} in {}", folder.display());
         }
-        let cluster = Self { folder, settings, id, ports, servers, reaper, keep };
+        let cluster = Self { folder, settings, id, ports, servers, prepared, reaper, keep };
         for node in cluster.ids() {
             cluster.write_config(node, &cluster.id);
         }
@@ -90,9 +94,30 @@ impl Cluster {
         std::fs::write(self.config(node), text).expect("the folder of a test can be written");
     }
 
-    /// Numbers of the nodes.
+    /// Writes the configuration of one more node, and returns its number. Start it, then add it.
+    ///
+    /// # Panics
+    /// If [`Settings::spare`] has no room for it.
+    #[must_use]
+    pub fn prepare_node(&self) -> u64 {
+        let mut prepared = self.prepared();
+        let node = prepared.len() as u64 + 1;
+        self.write_config(node, &self.id);
+        prepared.insert(node, true);
+        node
+    }
+
+    /// Numbers of the nodes, without those that were removed.
     pub fn ids(&self) -> impl Iterator<Item = u64> + use<> {
-        1..=self.settings.nodes as u64
+        self.prepared().clone().into_iter().filter(|(_, stays)| *stays).map(|(node, _)| node)
+    }
+
+    pub(crate) fn forget(&self, node: u64) {
+        self.prepared().entry(node).and_modify(|stays| *stays = false);
+    }
+
+    fn prepared(&self) -> std::sync::MutexGuard<'_, BTreeMap<u64, bool>> {
+        self.prepared.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
     /// Number of partitions.
@@ -291,6 +316,12 @@ impl Cluster {
         self.ports[self.at(node)].peer
     }
 
+    /// `host:port` where the other nodes reach a node.
+    #[must_use]
+    pub fn peer_address(&self, node: u64) -> String {
+        format!("127.0.0.1:{}", self.peer_port(node))
+    }
+
     /// A client that knows every node.
     pub async fn client(&self) -> Client {
         connect(self.ids().map(|node| self.endpoint(node)).collect(), Options::default()).await
@@ -349,9 +380,7 @@ impl Drop for Cluster {
         if std::thread::panicking() {
             self.print_logs();
         }
-        for node in self.ids() {
-            self.kill(node);
-        }
+        self.servers.clear();
         let has_leaked = self.ids().any(|node| self.printed(node).contains(crate::CANARY));
         // The cleaning process notices the end of its input, and removes the folder.
         drop(self.reaper.stdin.take());

@@ -10,6 +10,7 @@ mod clock;
 pub mod ports;
 mod settings;
 mod cluster;
+mod members;
 mod wait;
 pub mod requests;
 pub mod models;

@@ -9,6 +9,8 @@ use std::path::Path;
 pub struct Settings {
     /// Number of nodes.
     pub nodes: usize,
+    /// Number of nodes that may be added later.
+    pub spare: usize,
     /// Number of partitions.
     pub partitions: u16,
     /// Further settings: section, key and value as TOML.
@@ -24,7 +26,7 @@ impl Settings {
         let extra = extra.map(|(key, value)| ("raft", key, value.to_owned())).to_vec();
         let quiet = ("log", "level", "\"info,openraft=error\"".to_owned());
         let extra = extra.into_iter().chain([quiet]).collect();
-        Self { nodes, partitions: 2, extra }
+        Self { nodes, spare: 0, partitions: 2, extra }
     }
 
     /// The same with one more setting.
@@ -45,6 +47,13 @@ impl Settings {
         )
     }
 
+    /// The same with ports for nodes that are added later.
+    #[must_use]
+    pub fn spare(mut self, nodes: usize) -> Self {
+        self.spare = nodes;
+        self
+    }
+
     /// The same with another number of partitions.
     #[must_use]
     pub fn partitions(mut self, partitions: u16) -> Self {
@@ -61,7 +70,7 @@ pub(crate) struct Ports {
     pub(crate) admin: u16,
 }
 
-/// The configuration file of node `id`.
+/// The configuration file of node `id`. It names only the nodes that found the cluster.
 pub(crate) fn file(
     settings: &Settings,
     cluster: &str,
@@ -72,6 +81,7 @@ pub(crate) fn file(
     let mine = ports[usize::try_from(id - 1).expect("a node's number is small")];
     let peers: Vec<String> = ports
         .iter()
+        .take(settings.nodes)
         .zip(1..)
         .map(|(ports, id)| format!("{{ id = {id}, address = \"127.0.0.1:{}\" }}", ports.peer))
         .collect();

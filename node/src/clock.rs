@@ -74,9 +74,10 @@ impl ClusterClock {
     }
 
     /// Reads this machine's clock and compares it with the others. Each of those is given as its
-    /// difference to [`passed_ms`].
-    pub(crate) fn look(&self, others: &[i64]) {
+    /// difference to [`passed_ms`]. The cluster has `nodes` now.
+    pub(crate) fn look(&self, nodes: usize, others: &[i64]) {
         let mut rule = self.rule();
+        rule.nodes = nodes;
         let was_ahead_ms = rule.ahead_ms;
         rule.look(Moment::now(), others);
         let (ahead_ms, is_set) = (rule.ahead_ms, rule.taken.is_some());

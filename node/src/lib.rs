@@ -26,6 +26,7 @@ mod store;
 mod actor_ports;
 mod clock;
 mod node_reports;
+mod members;
 mod raft;
 mod peer;
 mod codec;

@@ -21,6 +21,7 @@ use tokio_util::sync::CancellationToken;
 use crate::clock::{ClusterClock, passed_ms};
 use crate::codec;
 use crate::disk::{Disk, Space};
+use crate::members::Roster;
 use crate::peer::{Kind, Link, Links};
 use crate::raft::{Group, Groups, Memory, Placement};
 
@@ -51,6 +52,10 @@ pub(crate) struct Account {
     pub(crate) disk: Option<Space>,
     /// True while it gives its leaderships away.
     pub(crate) is_drained: bool,
+    /// False while it catches up after it was empty, or had forgotten something.
+    votes: bool,
+    /// The members as it knows them.
+    roster: Roster,
 }
 
 /// Progress of a partition on a node.
@@ -91,7 +96,8 @@ impl Accounts {
     ) -> Self {
         // A read error is ignored here. Those who need the state get the same error and report it.
         let newest = groups.iter().filter_map(|group| group.reader.time().ok()).max();
-        let clock = Arc::new(ClusterClock::new(links.len() + 1, newest.unwrap_or_default()));
+        let nodes = links.members.roster().voters().len();
+        let clock = Arc::new(ClusterClock::new(nodes, newest.unwrap_or_default()));
         let (started_at_ms, placement, heard) = (clock.own_ms(), Arc::default(), Mutex::default());
         Self { clock, placement, started_at_ms, disk, groups, links, memory, heard }
     }
@@ -109,15 +115,19 @@ impl Accounts {
 
     /// Tells every other node about this one, and asks for its account.
     pub(crate) async fn exchange(&self) {
-        let told = self.memory.told();
-        let answers = join_all(self.links.values().map(|link| ask(link, &told))).await;
+        let (told, links, members) = (self.memory.told(), self.links.all(), &self.links.members);
+        let mut answers = join_all(links.iter().map(|link| ask(link, &told))).await;
+        for answer in &mut answers {
+            answer.take_if(|(account, _)| members.hear(&account.roster).is_err());
+        }
         let clocks: Vec<i64> = answers.iter().flatten().map(|(_, clock)| *clock).collect();
-        self.clock.look(&clocks);
+        // A node that joins or leaves may be gone, and the others must still be able to lead.
+        self.clock.look(members.roster().voters().len(), &clocks);
         let at = self.clock.now();
         let mut heard = self.heard();
-        for (node, answer) in self.links.keys().zip(answers) {
+        for (link, answer) in links.iter().zip(answers) {
             if let Some((account, _)) = answer {
-                heard.insert(*node, Heard { account, at });
+                heard.insert(link.node(), Heard { account, at });
             }
         }
     }
@@ -130,13 +140,21 @@ impl Accounts {
     /// True if another node is connected and has answered lately.
     pub(crate) fn reaches(&self, node: NodeId) -> bool {
         let silence_ms = |heard: Heard| self.clock.now().0.saturating_sub(heard.at.0);
-        self.links.get(&node).is_some_and(|link| link.is_up())
+        self.links.get(node).is_some_and(|link| link.is_up())
             && self.heard_from(node).map(silence_ms).is_some_and(|ms| ms <= SILENCE_MS_MAX)
     }
 
-    /// The other nodes that this one reaches.
+    /// True if a node would give its vote now: this one, or one that it reaches.
+    pub(crate) fn votes(&self, node: NodeId) -> bool {
+        match node == self.links.members.node {
+            true => self.memory.votes(),
+            false => self.reaches(node) && self.heard_from(node).is_some_and(|it| it.account.votes),
+        }
+    }
+
+    /// The other nodes that this one reaches, without those that join or leave.
     pub(crate) fn reached(&self) -> impl Iterator<Item = NodeId> {
-        self.links.keys().copied().filter(|it| self.reaches(*it))
+        self.links.members.roster().voters().into_iter().filter(|it| self.reaches(*it))
     }
 
     /// Those of them that are not drained.
@@ -165,6 +183,8 @@ impl Accounts {
             started_at_ms: self.started_at_ms,
             disk: self.disk.space(),
             is_drained: self.placement.is_drained(),
+            votes: self.memory.votes(),
+            roster: Roster::clone(&self.links.members.roster()),
         }
     }
 

@@ -16,6 +16,7 @@ use tokio_util::sync::CancellationToken;
 use crate::config::{Config, load};
 use crate::convert;
 use crate::exit_error::Coded;
+use crate::members::Members;
 use crate::spans::{self, Span};
 
 /// Pause between two looks at the configuration file and the files of secrets.
@@ -28,15 +29,17 @@ pub(crate) struct NodeOutside {
     pub(crate) sources: Arc<Sources>,
     /// Where new uploads go, unless the nodes keep them.
     pub(crate) bucket: Option<Bucket>,
+    members: Arc<Members>,
 }
 
 impl NodeOutside {
-    pub(crate) fn new(config: Arc<Config>) -> Result<Self, Coded> {
+    pub(crate) fn new(config: Arc<Config>, members: Arc<Members>) -> Result<Self, Coded> {
         Ok(Self {
             connections: config.connections()?,
             sources: Arc::new(config.sources()?),
             bucket: config.bucket()?,
             config,
+            members,
         })
     }
 
@@ -125,7 +128,7 @@ impl Outside for NodeOutside {
     }
 
     fn turn<'a>(&'a self, receiver: &'a Receiver) -> BoxFuture<'a, ()> {
-        Box::pin(self.connections.turn(receiver.name(), self.config.cluster.peers.len()))
+        Box::pin(self.connections.turn(receiver.name(), self.members.roster().members.len()))
     }
 
     fn call<'a>(

@@ -222,14 +222,15 @@ async fn run_server(arguments: StartArguments) -> Result<(), Coded> {
         tell_systemd(&[NotifyState::Status("has joined its cluster")]);
         std::future::pending().await
     };
-    tokio::select! {
-        () = serves => {}
-        () = stop.next() => {}
-    }
+    let outcome = tokio::select! {
+        () = serves => Ok(()),
+        () = stop.next() => Ok(()),
+        removed = handle.removed() => removed,
+    };
     tell_systemd(&[NotifyState::Stopping, NotifyState::Status("hands its leaderships over")]);
     stop_node(handle, stop).await;
     spans::finish().await;
-    Ok(())
+    outcome
 }
 
 /// Does nothing unless systemd has started the process.

@@ -54,6 +54,6 @@ pub use tables::request::PAUSE_MS_MAX;
 pub use tables::work_item::{ItemRow, ListedItem, TasksOf};
 pub use tables::{PAGE_ROWS_MAX, Page};
 pub use types::{
-    Entry, LeaderId, LogId, Membership, NodeId, Payload, Peer, Raft, Snapshot, SnapshotMeta,
+    Entry, LeaderId, LogId, Membership, NodeId, Part, Payload, Peer, Raft, Snapshot, SnapshotMeta,
     StoredMembership, TypeConfig, Unreadable, Vote,
 };

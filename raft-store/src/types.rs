@@ -2,6 +2,7 @@
 //!
 //! Must never hold anything but data; behaviour is in `log`, `state` and `snapshot`.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use bytes::Bytes;
@@ -19,6 +20,33 @@ pub type NodeId = u64;
 pub struct Peer {
     /// `host:port` of the peer port.
     pub addr: String,
+    /// Whether it stays, joins or leaves.
+    pub part: Part,
+    /// Revision of the roster that this was copied from. A membership has no room for data of its
+    /// own, so each member carries this field and the next.
+    pub revision: u64,
+    /// Numbers of the nodes that were removed from the cluster.
+    pub removed: BTreeSet<NodeId>,
+}
+
+/// What the present change of the members does with one of them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub enum Part {
+    /// Nothing: it votes, and goes on to.
+    #[default]
+    Stays,
+    /// It gets the data as a learner, and then becomes a voter.
+    Joins,
+    /// It gives up its leaderships and votes, and is then removed.
+    Leaves,
+}
+
+impl Peer {
+    /// A founding member at this address.
+    #[must_use]
+    pub fn at(addr: impl Into<String>) -> Self {
+        Self { addr: addr.into(), ..Self::default() }
+    }
 }
 
 impl fmt::Display for Peer {

@@ -39,8 +39,8 @@ pub(super) struct Status {
 /// Wait until every partition has a leader
 #[derive(Args)]
 pub(super) struct Wait {
-    /// Wait also until every given node answers and has applied everything that the cluster had
-    /// written when the wait began
+    /// Wait also until no node joins or leaves, and every given node answers and has applied
+    /// everything that the cluster had written when the wait began
     #[arg(long)]
     caught_up: bool,
 }
@@ -186,6 +186,9 @@ impl View {
                     return Some(format!("{endpoint} does not answer: {}", error.message));
                 }
             };
+            if let Some(node) = reply.nodes.iter().find(|it| it.joining || it.leaving) {
+                return Some(format!("node {} still joins or leaves", node.node_id));
+            }
             for (number, index) in target {
                 let own = reply.partitions.iter().find(|partition| partition.partition == *number);
                 let applied = own.map_or(0, |partition| partition.applied_index);
@@ -272,6 +275,20 @@ pub(super) fn leaders_text(status: &Value) -> String {
     format!("{nodes}\n\n{}", table(&status["partitions"], "partition, leader, term"))
 }
 
+/// The members after a change, or while it is under way.
+pub(super) fn members_text(status: &Value) -> String {
+    let mut nodes = status["nodes"].as_array().cloned().unwrap_or_default();
+    let is_changing = nodes.iter().any(|it| it["joining"] == true || it["leaving"] == true);
+    for node in &mut nodes {
+        node["standing"] = node_text(node).into();
+    }
+    let text = table(&nodes.into(), "node_id as node, peer_addr as peer address, standing");
+    match is_changing {
+        true => text + "\n\nThe change goes on; `quorate cluster wait --caught-up` waits for it.",
+        false => text,
+    }
+}
+
 /// Whether a node answers, and what is wrong with its clock, if anything.
 fn node_text(node: &Value) -> String {
     let mut text = match (node["reachable"].as_bool(), node["heard_at"].as_str()) {
@@ -279,8 +296,8 @@ fn node_text(node: &Value) -> String {
         (_, Some(at)) => format!("unreachable since {at}"),
         (_, None) => "unreachable".to_owned(),
     };
-    if node["drained"] == true {
-        text += ", drained";
+    for word in ["drained", "joining", "leaving"].into_iter().filter(|it| node[*it] == true) {
+        text = format!("{text}, {word}");
     }
     let ahead_ms = node["clock_ahead_ms"].as_i64().unwrap_or_default();
     if ahead_ms.abs() >= CLOCK_SHOWN_MS {
@@ -293,9 +310,12 @@ fn node_text(node: &Value) -> String {
 /// Each replica with the index that it has applied, or had applied when it was last heard.
 fn replicas_text(partition: &Value) -> String {
     let replicas = partition["replicas"].as_array().into_iter().flatten();
-    let text = replicas.map(|replica| match &replica["applied_index"] {
-        Value::Null => format!("{}:?", replica["node_id"]),
-        index => format!("{}:{index}", replica["node_id"]),
+    let text = replicas.map(|replica| {
+        let learner = if replica["voter"] == true { "" } else { "(learner)" };
+        match &replica["applied_index"] {
+            Value::Null => format!("{}:?{learner}", replica["node_id"]),
+            index => format!("{}:{index}{learner}", replica["node_id"]),
+        }
     });
     text.collect::<Vec<_>>().join(" ")
 }
@@ -375,6 +395,6 @@ mod tests {
         }
         let text = status_text(&view.document());
         assert!(text.contains("unreachable since 1970-01-01T00:00:01Z, clock 86400 s behind"));
-        assert!(text.contains("1:9 3:4"), "{text}");
+        assert!(text.contains("1:9 3:4(learner)"), "{text}");
     }
 }

@@ -60,6 +60,11 @@ const fn order(words: &'static str, method: &'static str) -> Entry {
     entry(words, method, views::order).defaults(&[("wait_ms", "30s")])
 }
 
+/// A command that changes the members, and waits for the end of that.
+const fn members(words: &'static str, method: &'static str) -> Entry {
+    entry(words, method, super::cluster::members_text).defaults(&[("wait_ms", "10m")])
+}
+
 const TASKS: &str = "key, definition_key as definition, node, business_key, title, fields, assignee, \
      candidate_groups as groups, votes.decided as voted, votes.pending, votes.needed, priority, opened_at as opened, \
      due_at as due";
@@ -262,6 +267,9 @@ pub(super) const TABLE: &[Entry] = &[
     entry("preference set", "SetPreference", done).places(&["name"]),
     entry("cluster drain", "DrainNode", super::cluster::leaders_text),
     entry("cluster transfer", "TransferLeader", super::cluster::leaders_text).must("to"),
+    members("cluster add", "AddNode").must("address"),
+    members("cluster remove", "RemoveNode"),
+    members("cluster replace", "ReplaceNode").flags(&[("new_node_id", "with")]).must("with"),
 ];
 
 fn more_than_counted(reply: &Value) -> &'static str {

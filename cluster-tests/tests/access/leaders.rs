@@ -1,4 +1,4 @@
-//! An operator drains a node, and moves a leadership.
+//! An operator drains a node, and moves a leadership, and replaces a node.
 
 use super::*;
 
@@ -88,4 +88,38 @@ fn the_drain_of_the_server_holds_for_its_tenants_and_is_audited() {
     for entry in ["olga DrainNode OK", "olga TransferLeader OK"] {
         assert!(audit.contains(&entry.to_owned()), "{audit:?}");
     }
+}
+
+#[test]
+fn a_node_is_replaced_for_all_tenants_over_tls() {
+    const TENANT: &str = "[tenants.b.access]\nroot_token_file = '@/b'";
+    let site = Site::start(1, TENANT);
+    let (operator, tenant) = (site.caller("olga", "operate"), site.at(1, &root_token("b")));
+    tenant.deploy(&raise("raise")).unwrap();
+    let (instance, _) = ask_for_raise(&tenant, "raise");
+    let new = site.cluster.prepare_node();
+    let address = site.cluster.peer_address(new);
+    let replace = json!({"node_id": 1, "new_node_id": new, "address": address, "wait_ms": 60_000});
+    assert_eq!(tenant.code("ReplaceNode", replace.clone()), "OPERATION_NOT_POSSIBLE");
+
+    site.cert(&format!("node {new} --cluster secure"));
+    let start = |more: &str| {
+        site.cluster.kill(new);
+        site.configure(new, more);
+        site.cluster.spawn(new);
+    };
+    let is_refused = |why: &str| {
+        let refusal = operator.call("ReplaceNode", replace.clone()).unwrap_err();
+        refusal.code == "NODE_UNREACHABLE" && refusal.message.contains(why)
+    };
+    start("");
+    wait_for("a node that lacks a tenant is refused", || is_refused("PEER_OF_ANOTHER_CLUSTER"));
+    start(TENANT);
+    wait_for("it runs", || site.admin(new, "/health/live", "-").contains("live"));
+    assert_eq!(operator.good("ReplaceNode", replace.clone())["nodes"][0]["node_id"], new);
+    assert_eq!(site.cluster.wait_end(1, Duration::from_secs(60)).code(), Some(78));
+    site.wait_ready(new);
+    site.at(new, &root_token("b")).good("GetInstance", json!({"instance_key": instance}));
+    let audit = site.at(new, &root_token("")).good("ReadAudit", json!({"page_size": 1_000}));
+    assert!(audit.to_string().contains("ReplaceNode"), "{audit}");
 }

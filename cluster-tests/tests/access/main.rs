@@ -100,7 +100,7 @@ struct Site {
 impl Site {
     /// `more` are sections of the file. In them, `@` is the folder, which has a root token `b` and a `secret`.
     fn start(nodes: usize, more: &str) -> Self {
-        let cluster = Cluster::prepare(Settings::quick(nodes).with(
+        let cluster = Cluster::prepare(Settings::quick(nodes).spare(1).with(
             "log",
             "level",
             r#""debug,openraft=error,h2=info,tower=info,rustls=info""#,

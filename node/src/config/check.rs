@@ -11,7 +11,7 @@ use super::{Addresses, Config, PeerConfig, RaftConfig, log_filter, telemetry};
 use crate::exit_error::Coded;
 
 /// Most nodes of a cluster.
-const PEERS_MAX: usize = 9;
+pub(crate) const NODES_MAX: usize = 9;
 /// Allowed times for which repeats of requests are noticed: up to a year.
 const REQUESTS_KEPT_HOURS: RangeInclusive<u64> = 1..=366 * 24;
 /// Longest cluster id.
@@ -126,8 +126,8 @@ fn cluster(config: &Config) -> Result<(), Coded> {
 fn peers(config: &Config) -> Result<(), Coded> {
     let peers = &config.cluster.peers;
     let count = peers.len();
-    let message = format!("cluster.peers has {count} nodes; at most {PEERS_MAX} are supported");
-    need(count <= PEERS_MAX, "CONFIG_PEERS", message)?;
+    let message = format!("cluster.peers has {count} nodes; at most {NODES_MAX} are supported");
+    need(count <= NODES_MAX, "CONFIG_PEERS", message)?;
     let mut ids = BTreeSet::new();
     let mut addresses = BTreeSet::new();
     for PeerConfig { id, address } in peers {
@@ -139,11 +139,8 @@ fn peers(config: &Config) -> Result<(), Coded> {
         let message = format!("cluster.peers has the address {address} twice");
         need(addresses.insert(address) || count == 1, "CONFIG_PEER_TWICE", message)?;
     }
-    let own = config.node.id;
-    let message = format!(
-        "cluster.peers has no entry for this node (node.id = {own}); list every node, this one included"
-    );
-    need(ids.contains(&own), "CONFIG_SELF_NOT_IN_PEERS", message)
+    let message = "cluster.peers is empty; list the nodes that found the cluster, or some members";
+    need(count > 0, "CONFIG_PEERS", message)
 }
 
 fn raft(config: &Config) -> Result<(), Coded> {
@@ -202,7 +199,8 @@ fn address(key: &str, text: &str) -> Result<SocketAddr, Coded> {
     text.parse().map_err(|_| Coded::config("CONFIG_ADDRESS", message))
 }
 
-fn host_and_port(text: &str) -> Result<(), Coded> {
+/// Refuses what is no address of a peer port.
+pub(crate) fn host_and_port(text: &str) -> Result<(), Coded> {
     let parts = text.rsplit_once(':').filter(|_| !text.contains(['/', ' ']));
     let is_fine = parts.is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok());
     let message = format!("the peer address `{text}` must be host:port, as in node-1:7401");
@@ -277,7 +275,9 @@ mod tests {
         config.cluster.peers = vec![peer(1, "a:1"), peer(2, "a:1")];
         assert_eq!(code(&config), "CONFIG_PEER_TWICE");
         config.cluster.peers = vec![peer(2, "a:1"), peer(3, "b:1")];
-        assert_eq!(code(&config), "CONFIG_SELF_NOT_IN_PEERS");
+        assert!(config.check(false).is_ok(), "a node that joins names only others");
+        config.cluster.peers.clear();
+        assert_eq!(code(&config), "CONFIG_PEERS");
         config.cluster.peers = vec![peer(1, "http://a:1")];
         assert_eq!(code(&config), "CONFIG_ADDRESS");
 
@@ -320,14 +320,5 @@ mod tests {
         config.listen.client = "0.0.0.0:7400".into();
         assert_eq!(code(&config), "LISTEN_INSECURE");
         assert!(config.check(true).is_ok());
-    }
-
-    #[test]
-    fn leaders_are_spread_over_the_nodes() {
-        let mut config = valid();
-        config.cluster.peers =
-            [3, 1, 2].map(|id| PeerConfig { id, address: format!("n{id}:1") }).to_vec();
-        let leaders: Vec<u64> = (0..4).map(|p| config.preferred_leader(p)).collect();
-        assert_eq!(leaders, vec![1, 2, 3, 1]);
     }
 }

@@ -11,6 +11,7 @@ mod tenants;
 mod files;
 mod telemetry;
 
+pub(crate) use check::{NODES_MAX, host_and_port};
 pub use files::FilesConfig;
 pub use load::{Source, load};
 pub use log_filter::log_filter;
@@ -103,7 +104,7 @@ pub struct ClusterConfig {
     pub id: String,
     /// Number of partitions. It is the same on every node and never changes.
     pub partitions: u16,
-    /// Every node of the cluster, this one included.
+    /// The nodes that found a new cluster. Later they are only nodes to ask for the members.
     pub peers: Vec<PeerConfig>,
 }
 
@@ -303,14 +304,6 @@ impl Config {
             },
             ..Self::default()
         }
-    }
-
-    /// The node that normally leads a partition.
-    #[must_use]
-    pub fn preferred_leader(&self, partition: u16) -> u64 {
-        let mut ids: Vec<u64> = self.cluster.peers.iter().map(|peer| peer.id).collect();
-        ids.sort_unstable();
-        ids[usize::from(partition) % ids.len()]
     }
 
     /// How long a request may take in all.

@@ -39,7 +39,7 @@ const SETTINGS: &[Setting] = &[
     of(
         "cluster.peers",
         "at most 9 of `{ id = 1, address = \"host:port\" }`, in the environment `1=host:port,2=host:port`",
-        "every node of the cluster, this one included",
+        "the nodes that found the cluster; for a node that joins, some members to ask",
     ),
     of("listen.client", ADDRESS, "for clients: gRPC and REST"),
     of("listen.peer", ADDRESS, "for the other nodes"),

@@ -60,7 +60,9 @@ impl Vitals {
     /// A value that this node does not know is left out.
     fn gauges(&self) -> [(&'static str, &'static str, Option<u64>); 8] {
         let (space, own) = (self.disk.space(), self.accounts.account());
-        let (members, reached) = (self.links.len() + 1, self.accounts.reached().count() + 1);
+        let others = self.links.all();
+        let reached = others.iter().filter(|it| self.accounts.reaches(it.node())).count() + 1;
+        let members = others.len() + 1;
         let certificate = self.tls.as_ref().map(|tls| tls.hours_left() * 3_600);
         let started = u64::try_from(own.started_at_ms / 1_000).ok();
         [

@@ -22,9 +22,13 @@ use super::link::Link;
 use super::listen::PATH;
 use super::outbox::Outbox;
 use super::{KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, WINDOW_BYTES};
+use crate::codec;
+use crate::members::Members;
 
 /// First and longest wait before a lost connection is tried again.
-const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(1_000));
+const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(200));
+/// After this time, the running nodes that know a starting node have called it.
+pub(crate) const CALLERS_WAIT: Duration = BACKOFF.1.saturating_add(Duration::from_millis(100));
 /// Longest time to connect and greet.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -33,6 +37,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 pub(crate) struct Greeter {
     /// The certificates of this node, if it has any.
     pub(crate) tls: Option<Arc<Tls>>,
+    /// They learn from each greeting.
+    pub(crate) members: Arc<Members>,
     /// The greeting for the node with this id.
     pub(crate) greet: Arc<dyn Fn(u64) -> Hello + Send + Sync>,
     /// Called with a greeting before the new connection carries any call.
@@ -69,23 +75,17 @@ impl Link {
 
     /// Runs one connection from its start to its end. True if it was established.
     async fn connection(&self, greeter: &Greeter) -> bool {
-        let hello = (greeter.greet)(self.node());
-        let outbox = Outbox::new(hello.clone());
-        // However this future ends, the stream must end too. Otherwise the peer would think that it
-        // is alive.
-        let _closing = Closing(outbox.clone());
-        let open = tokio::time::timeout(
-            CONNECT_TIMEOUT,
-            Box::pin(self.open(greeter.tls.as_deref(), &hello, &outbox)),
-        )
-        .await;
-        let (greeting, mut answers) = match open {
-            Ok(Ok(open)) => open,
-            Ok(Err(reason)) => return self.lost(false, reason),
-            Err(_) => return self.lost(false, "connecting took too long".into()),
+        let (closing, greeting, mut answers) = match self.greet(greeter).await {
+            Ok(open) => open,
+            Err(reason) => {
+                if reason.starts_with("NODE_REMOVED") {
+                    greeter.members.refused_as_removed();
+                }
+                return self.lost(false, reason);
+            }
         };
         (greeter.greeted)(greeting).await;
-        self.connected(outbox);
+        self.connected(closing.0.clone());
         tracing::info!(event = "peer_connected", peer = self.node(), address = self.address());
         loop {
             match answers.next().await {
@@ -98,6 +98,44 @@ impl Link {
                 None => return self.lost(true, "the peer closed the connection".into()),
             }
         }
+    }
+
+    /// Greets a node that is no member yet, until it answers or `patience` is over.
+    ///
+    /// # Errors
+    /// The reason why the last attempt failed.
+    pub(crate) async fn try_out(
+        node: u64,
+        address: &str,
+        greeter: &Greeter,
+        patience: Duration,
+    ) -> Result<(), String> {
+        let link = Self::new(node, address.to_owned());
+        let mut reason = "it does not answer".to_owned();
+        let attempts = async {
+            while let Err(error) = link.greet(greeter).await.map(drop) {
+                reason = error;
+                tokio::time::sleep(BACKOFF.1).await;
+            }
+        };
+        let answered = tokio::time::timeout(patience, attempts).await;
+        answered.map_err(|_| reason)
+    }
+
+    /// Opens a stream, and exchanges greetings on it.
+    async fn greet(
+        &self,
+        greeter: &Greeter,
+    ) -> Result<(Closing, Hello, tonic::Streaming<Frames>), String> {
+        let hello = (greeter.greet)(self.node());
+        // However this future ends, the stream must end too. Otherwise the peer would think that it
+        // is alive.
+        let closing = Closing(Outbox::new(hello.clone()));
+        let open = Box::pin(self.open(greeter.tls.as_deref(), &hello, &closing.0));
+        let open = tokio::time::timeout(CONNECT_TIMEOUT, open).await;
+        let (greeting, answers) = open.map_err(|_| "connecting took too long")??;
+        greeter.members.hear(&codec::decode(&greeting.roster)?)?;
+        Ok((closing, greeting, answers))
     }
 
     /// Logs that the connection is lost, once per reason.

@@ -1,12 +1,14 @@
 //! Remembers which nodes are connected to this one, so that two running nodes can't share an id.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use uuid::Uuid;
 
 use super::frame::{HELLO_TEXT_BYTES_MAX, Hello, PROTOCOL};
+use crate::codec;
+use crate::members::{Members, Roster};
 
 /// Pause before the same refusal is logged again.
 const REFUSAL_LOG_PAUSE: Duration = Duration::from_secs(30);
@@ -14,9 +16,8 @@ const REFUSAL_LOG_PAUSE: Duration = Duration::from_secs(30);
 /// The nodes connected to this one.
 pub(crate) struct Guests {
     pub(super) cluster: String,
-    node: u64,
     boot: Uuid,
-    known: Vec<u64>,
+    members: Arc<Members>,
     connected: Mutex<BTreeMap<u64, Guest>>,
     /// The last refusal that was logged, and when.
     logged: Mutex<Option<(String, Instant)>>,
@@ -31,14 +32,14 @@ struct Guest {
 /// Counts one connection of a node as long as it exists.
 pub(super) struct Seat<'a> {
     guests: &'a Guests,
-    node: u64,
+    pub(super) node: u64,
     boot: Uuid,
 }
 
 impl Guests {
-    /// Creates the list for node `node`. Only `known` nodes may connect.
-    pub(crate) fn new(cluster: String, node: u64, boot: Uuid, known: Vec<u64>) -> Self {
-        Self { cluster, node, boot, known, connected: Mutex::default(), logged: Mutex::default() }
+    /// Creates the list. Only members may connect.
+    pub(crate) fn new(cluster: String, boot: Uuid, members: Arc<Members>) -> Self {
+        Self { cluster, boot, members, connected: Mutex::default(), logged: Mutex::default() }
     }
 
     /// True while the node has a stream to this one.
@@ -59,6 +60,25 @@ impl Guests {
         }
     }
 
+    /// Refuses a node that is no member. It may be one that this node has not heard of yet, so its
+    /// roster counts too.
+    fn check_member(&self, hello: &Hello) -> Result<(), String> {
+        let (node, told): (_, Roster) = (hello.node, codec::decode(&hello.roster)?);
+        let known = self.members.roster();
+        if known.removed.contains(&node)
+            && told.founding.is_none_or(|it| Some(it) == known.founding)
+        {
+            return Err(format!("NODE_REMOVED: node {node} was removed from the cluster"));
+        }
+        self.members.hear(&told)?;
+        match self.members.roster().part_of(node) {
+            Some(_) => Ok(()),
+            None => Err(format!(
+                "PEER_UNKNOWN: node {node} is no member; add it with `quorate cluster add`, or check cluster.peers"
+            )),
+        }
+    }
+
     /// Accepts a connection, or refuses it with a code.
     pub(super) fn admit(&self, hello: &Hello) -> Result<Seat<'_>, String> {
         if hello.protocol != PROTOCOL {
@@ -75,18 +95,13 @@ impl Guests {
             ));
         }
         let boot = hello.boot_id().ok_or("PEER_PROTOCOL: the greeting has no boot id")?;
-        if hello.node == self.node && boot != self.boot {
+        if hello.node == self.members.node && boot != self.boot {
             return Err(format!(
                 "NODE_ID_IN_USE: this is node {}, and it runs already; give every node its own node.id",
-                self.node
+                hello.node
             ));
         }
-        if !self.known.contains(&hello.node) {
-            return Err(format!(
-                "PEER_UNKNOWN: node {} is not in cluster.peers of node {}",
-                hello.node, self.node
-            ));
-        }
+        self.check_member(hello)?;
         let mut connected =
             self.connected.lock().expect("no code panics while it holds the guests");
         let guest = connected.entry(hello.node).or_insert_with(|| Guest {
@@ -130,6 +145,7 @@ mod tests {
     use bytes::Bytes;
 
     use super::*;
+    use crate::config::{Config, PeerConfig};
 
     fn hello(cluster: &str, node: u64, boot: u128) -> Hello {
         Hello {
@@ -140,11 +156,16 @@ mod tests {
             address: "n2:7401".into(),
             remembered: Bytes::new(),
             root: None,
+            roster: codec::encode(&*guests().members.roster()),
         }
     }
 
     fn guests() -> Guests {
-        Guests::new("a".into(), 1, Uuid::from_u128(1), vec![2, 3])
+        let mut config = Config::default();
+        config.node.id = 1;
+        config.cluster.peers = [1, 2, 3].map(|id| PeerConfig { id, address: "a:1".into() }).into();
+        let members = Members::open(&config, Arc::new(drop)).unwrap();
+        Guests::new("a".into(), Uuid::from_u128(1), Arc::new(members))
     }
 
     fn refusal(guests: &Guests, hello: &Hello) -> String {

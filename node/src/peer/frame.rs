@@ -40,6 +40,9 @@ pub(crate) struct Hello {
     /// The beginning of the hash of its root token. None if it asks nobody to sign in.
     #[prost(uint32, optional, tag = "8")]
     pub root: Option<u32>,
+    /// The members as the sender knows them, encoded.
+    #[prost(bytes = "bytes", tag = "9")]
+    pub roster: Bytes,
 }
 
 impl Hello {
@@ -122,6 +125,8 @@ pub(crate) enum Kind {
     Account = 13,
     /// An operator drains a node, or moves a leadership.
     Lead = 14,
+    /// An operator adds, removes or replaces a node.
+    Members = 15,
     /// The answer to a call.
     Answer = 100,
     /// The call was not served. The payload is a text that says why.

@@ -28,6 +28,8 @@ use super::outbox::{Outbox, Outgoing};
 pub(super) const PATH: &str = "/quorate.peer.v1.Peer/Connect";
 /// Longest wait for a greeting.
 const GREETING_TIMEOUT: Duration = Duration::from_secs(2);
+/// For so long, a node that was just removed may finish the requests of its clients.
+const REMOVED_GRACE: Duration = Duration::from_secs(5);
 /// Most calls of one connection that are served at a time.
 const CALLS_MAX: usize = 16_384;
 
@@ -134,7 +136,7 @@ impl PeerService {
             let guests = self.guests.clone();
             if let Ok(seat) = guests.admit(&hello) {
                 (self.greeter.greeted)(hello).await;
-                self.converse(seat, calls, &outbox).await;
+                self.converse(&seat, calls, &outbox).await;
             }
             outbox.close();
         });
@@ -142,8 +144,12 @@ impl PeerService {
     }
 
     /// Serves one connection to its end. Calls that are not finished by then are dropped.
-    async fn converse(&self, _seat: Seat<'_>, mut calls: Streaming<Frames>, outbox: &Outbox) {
+    async fn converse(&self, seat: &Seat<'_>, mut calls: Streaming<Frames>, outbox: &Outbox) {
         let mut running = FuturesUnordered::new();
+        let mut removed = std::pin::pin!(async {
+            self.greeter.members.removal_of(seat.node).await;
+            tokio::time::sleep(REMOVED_GRACE).await;
+        });
         loop {
             tokio::select! {
                 biased;
@@ -159,6 +165,7 @@ impl PeerService {
                     Ok(None) | Err(_) => return,
                 },
                 () = self.stop.cancelled() => return,
+                () = &mut removed => return,
             }
         }
     }

@@ -9,17 +9,17 @@ mod connect;
 mod frame;
 mod connected_nodes;
 mod link;
+mod links;
 mod listen;
 mod outbox;
 
-pub(crate) use connect::Greeter;
+pub(crate) use connect::{CALLERS_WAIT, Greeter};
 pub(crate) use connected_nodes::Guests;
 pub(crate) use frame::{Hello, Kind, PROTOCOL};
 pub(crate) use link::{CallError, Link, LinkState};
+pub(crate) use links::Links;
 pub(crate) use listen::{Call, PeerService, Serve, answer};
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::time::Duration;
 
 /// How often an idle connection is checked.
@@ -28,6 +28,3 @@ pub(crate) const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(2);
 pub(crate) const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Bytes that a stream may send before the other side has read them.
 pub(crate) const WINDOW_BYTES: u32 = 16 * 1024 * 1024;
-
-/// Links to every other node, by id.
-pub(crate) type Links = BTreeMap<u64, Arc<Link>>;

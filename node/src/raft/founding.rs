@@ -5,23 +5,26 @@
 //!
 //! A cluster is founded only when every configured node has confirmed that it is empty. The node
 //! with the lowest id asks them. Each node that agrees may vote from then on. After that the groups
-//! are created. Every step can be repeated, so a crash in the middle does no harm.
+//! are created. Every step can be repeated, so a crash in the middle does no harm. The groups of a
+//! new tenant are founded in the same way, by the members that neither join nor leave.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::join_all;
-use raft_store::NodeId;
+use raft_store::{NodeId, Part};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
+use uuid::Uuid;
 
 use super::group::{Group, Groups};
 use super::remembered_disks::Memory;
 use super::voter::Voter;
 use crate::codec;
 use crate::config::Config;
-use crate::peer::{Kind, Links};
+use crate::members::Roster;
+use crate::peer::{CALLERS_WAIT, Kind, Link, Links};
 
 /// Pause between two looks at the other nodes.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -42,7 +45,11 @@ impl Founding {
     /// forgotten something.
     pub(crate) async fn run(self: Arc<Self>, stop: CancellationToken) {
         let voting = async {
-            self.memory.greetings(self.links.len()).await;
+            let callers = tokio::time::sleep(CALLERS_WAIT);
+            self.memory.greetings(self.links.called().len()).await;
+            if self.may_be_called_by_strangers() {
+                callers.await;
+            }
             self.voter.begin();
             loop {
                 self.rounds().await;
@@ -50,6 +57,14 @@ impl Founding {
             }
         };
         stop.run_until_cancelled(voting).await;
+    }
+
+    /// True if the cluster may have grown beyond the nodes that this one knows, and those would
+    /// be enough to found a second one or to elect a leader. Nobody can call port 0.
+    fn may_be_called_by_strangers(&self) -> bool {
+        let members = &self.links.members;
+        (members.roster().founding.is_none() || self.links.called().is_empty())
+            && !members.addresses().get(&members.node).is_some_and(|it| it.ends_with(":0"))
     }
 
     /// Tries until the node is a voter of existing groups.
@@ -73,20 +88,26 @@ impl Founding {
     /// One attempt. `repeated` is true after the first. Returns true if nothing is left to do.
     async fn round(&self, repeated: bool) -> Result<bool, String> {
         self.stand_for_election();
+        let (node, roster) = (self.config.node.id, self.links.members.roster());
+        if roster.part_of(node).is_none() {
+            return Err(format!(
+                "node {node} is no member yet; add it with `quorate cluster add {node} --address HOST:PORT`"
+            ));
+        }
         let here = self.initialized().await;
         if self.voter.votes() && here.iter().all(|initialized| *initialized) {
             // The only node of a cluster need not wait for the silence of a leader.
-            for group in self.groups.iter().filter(|_| self.links.is_empty()) {
+            for group in self.groups.iter().filter(|_| roster.members.len() == 1) {
                 group.raft.trigger().elect(false).await.map_err(|error| error.to_string())?;
             }
             return Ok(true);
         }
-        let new = self.new_everywhere(&here).await?;
+        let new = self.new_everywhere(&here, &roster).await?;
         if !new.is_empty() {
-            if self.links.keys().any(|peer| *peer < self.config.node.id) {
+            if roster.voters().first() != Some(&node) {
                 return Ok(false);
             }
-            self.found(&new).await?;
+            self.found(&new, &roster).await?;
             return Ok(true);
         }
         if self.voter.votes() {
@@ -105,17 +126,23 @@ impl Founding {
 
     /// Groups that are empty here and on every other node. Fails if a node does not answer and its
     /// answer is needed.
-    async fn new_everywhere(&self, here: &[bool]) -> Result<Vec<usize>, String> {
+    async fn new_everywhere(&self, here: &[bool], roster: &Roster) -> Result<Vec<usize>, String> {
+        let is_server = self.config.source.tenant.is_empty();
+        if is_server && (roster.revision > 0 || !self.links.members.may_found()) {
+            return Ok(Vec::new());
+        }
         let mut new: Vec<usize> = (0..here.len()).filter(|at| !here[*at]).collect();
-        let calls =
-            self.links.values().map(|link| link.call(Kind::State, 0, Bytes::new(), TIMEOUT));
+        let links = self.links_to(roster.ids())?;
+        let calls = links.iter().map(|link| link.call(Kind::State, 0, Bytes::new(), TIMEOUT));
         let mut silent = None;
-        for answer in join_all(calls).await {
+        for (link, answer) in links.iter().zip(join_all(calls).await) {
             match answer {
                 Ok(answer) => {
                     let there: Vec<bool> = codec::decode(&answer)?;
                     new.retain(|at| !there.get(*at).copied().unwrap_or(true));
                 }
+                // A dead node must not keep a new tenant, and with it its own removal, waiting.
+                Err(_) if roster.part_of(link.node()) != Some(Part::Stays) => {}
                 Err(error) => silent = Some(error.to_string()),
             }
         }
@@ -130,15 +157,33 @@ impl Founding {
         }
     }
 
-    async fn found(&self, new: &[usize]) -> Result<(), String> {
-        let calls =
-            self.links.values().map(|link| link.call(Kind::Found, 0, Bytes::new(), TIMEOUT));
+    /// The links to the others of these nodes. They follow a new roster a moment later.
+    fn links_to(&self, nodes: Vec<NodeId>) -> Result<Vec<Arc<Link>>, String> {
+        let others = nodes.into_iter().filter(|it| *it != self.config.node.id);
+        others.map(|it| self.links.get(it).ok_or(format!("node {it} has no link yet"))).collect()
+    }
+
+    /// Founds groups that are empty on all nodes of the `asked` roster.
+    async fn found(&self, new: &[usize], asked: &Roster) -> Result<(), String> {
+        self.links.members.found(Uuid::new_v4());
+        let roster = self.links.members.roster();
+        if (roster.revision, roster.ids()) != (asked.revision, asked.ids()) {
+            return Err("the members have changed".into());
+        }
+        let (links, told) = (self.links_to(roster.voters())?, codec::encode(&*roster));
+        let calls = links.iter().map(|link| link.call(Kind::Found, 0, told.clone(), TIMEOUT));
         for answer in join_all(calls).await {
             answer.map_err(|error| error.to_string())?;
         }
         self.let_vote()?;
+        let mut voters = roster.peers();
+        // With revision 0, the leaders copy a newer roster as a whole afterwards.
+        voters.retain(|_, it| {
+            it.revision = 0;
+            it.part == Part::Stays
+        });
         for at in new {
-            self.groups[*at].initialize(&self.config).await?;
+            self.groups[*at].initialize(voters.clone()).await?;
         }
         let cluster = &self.config.cluster.id;
         tracing::info!(event = "cluster_founded", cluster, partitions = new.len());
@@ -168,7 +213,7 @@ impl Founding {
 
     /// What a node that lacks data waits for, and what to do if that never comes.
     fn advice(&self) -> String {
-        let silent = self.links.values().filter(|link| !link.is_up());
+        let silent = self.links.all().into_iter().filter(|link| !link.is_up());
         let silent: Vec<String> = silent.map(|link| link.node().to_string()).collect();
         let others = match silent.is_empty() {
             true => "All other nodes can be reached, but too few of them vote.".to_owned(),
@@ -185,7 +230,7 @@ impl Founding {
     /// The last index that the leader of a group has committed. This node may itself lead, if the
     /// leadership was handed to it.
     async fn position(&self, group: &Group, leader: NodeId) -> Result<u64, String> {
-        let Some(link) = self.links.get(&leader) else {
+        let Some(link) = self.links.get(leader) else {
             return group.barrier.pass().await.map(|id| id.index).map_err(|e| e.to_string());
         };
         let answer = link.call(Kind::Barrier, group.partition.0, Bytes::new(), TIMEOUT).await;
@@ -211,10 +256,11 @@ impl Founding {
     }
 
     /// Answers [`Kind::Found`]: agrees if this node is empty or already votes.
-    pub(crate) async fn agree(&self) -> Result<Bytes, String> {
+    pub(crate) async fn agree(&self, roster: &[u8]) -> Result<Bytes, String> {
         if !self.voter.votes() && self.initialized().await.contains(&true) {
             return Err("FOUNDING_REFUSED: this node holds groups of an existing cluster".into());
         }
+        self.links.members.hear(&codec::decode(roster)?)?;
         self.let_vote()?;
         Ok(Bytes::new())
     }

@@ -9,7 +9,9 @@ use actors::PartitionHandle;
 use engine::Partition;
 use openraft::async_runtime::WatchReceiver;
 use openraft::{Instant as _, ServerState};
-use raft_store::{NodeId, Peer, Raft, RaftOptions, StateReader, Store, raft_config};
+use raft_store::{
+    NodeId, Peer, Raft, RaftOptions, StateReader, Store, StoredMembership, raft_config,
+};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -185,6 +187,11 @@ impl Group {
         }
     }
 
+    /// The newest members of the group that this node knows to be committed.
+    pub(crate) fn committed_members(&self) -> Arc<StoredMembership> {
+        self.raft.server_metrics().borrow_watched().committed_membership_config.clone()
+    }
+
     /// Index of the newest applied entry.
     pub(crate) fn applied_index(&self) -> u64 {
         self.reader.applied().map_or(0, |id| id.index)
@@ -214,13 +221,7 @@ impl Group {
     }
 
     /// Writes the first entry of a new group, which names its members.
-    pub(crate) async fn initialize(&self, config: &Config) -> Result<(), String> {
-        let members: BTreeMap<NodeId, Peer> = config
-            .cluster
-            .peers
-            .iter()
-            .map(|peer| (peer.id, Peer { addr: peer.address.clone() }))
-            .collect();
+    pub(crate) async fn initialize(&self, members: BTreeMap<NodeId, Peer>) -> Result<(), String> {
         match self.raft.initialize(members).await {
             Ok(()) => Ok(()),
             Err(_) if self.is_initialized().await => Ok(()),

@@ -94,7 +94,7 @@ fn start(group: &Arc<Group>, spawn: &SpawnActors) -> Option<PartitionHandle> {
 
 /// Begins to hand a leadership over. False if this node does not have it, or the other one is not in step.
 pub(crate) async fn give(node: NodeId, group: &Group, to: NodeId) -> bool {
-    let is_possible = group.leader() == Some(node) && is_close_behind(group, to);
+    let is_possible = group.leader() == Some(node) && may_lead(group, to);
     if is_possible {
         tracing::info!(event = "leadership_moves", partition = group.partition.0, to);
         // A group that has stopped has no leadership to hand over.
@@ -103,8 +103,15 @@ pub(crate) async fn give(node: NodeId, group: &Group, to: NodeId) -> bool {
     is_possible
 }
 
+/// True for a follower that is in step, and is no learner.
+fn may_lead(group: &Group, follower: NodeId) -> bool {
+    let members = group.committed_members();
+    members.membership().get_joint_config().iter().all(|voters| voters.contains(&follower))
+        && is_close_behind(group, follower)
+}
+
 /// True if the leader has recently heard from a follower that lacks only few entries.
-fn is_close_behind(group: &Group, follower: NodeId) -> bool {
+pub(crate) fn is_close_behind(group: &Group, follower: NodeId) -> bool {
     let metrics = group.raft.data_metrics();
     let now = metrics.borrow_watched();
     let last = now.last_log.map_or(0, |id| id.index);
@@ -122,7 +129,7 @@ pub(crate) async fn hand_over(node: NodeId, groups: &[Arc<Group>], others: &[Nod
             continue;
         }
         let mut candidates = (0..others.len()).map(|step| others[(at + step) % others.len()]);
-        if let Some(to) = candidates.find(|to| is_close_behind(group, *to)) {
+        if let Some(to) = candidates.find(|to| may_lead(group, *to)) {
             // A group that has stopped has no leadership to hand over.
             let _ = group.raft.trigger().transfer_leader(to).await;
             left.push(group.clone());

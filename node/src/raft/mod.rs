@@ -18,7 +18,7 @@ mod voter;
 
 pub(crate) use founding::Founding;
 pub(crate) use group::{Group, Groups, open_groups};
-pub(crate) use leadership::{BEHIND_MAX, follow, give, hand_over};
+pub(crate) use leadership::{BEHIND_MAX, follow, give, hand_over, is_close_behind};
 pub(crate) use placement::Placement;
 pub(crate) use remembered_disks::Memory;
 pub(crate) use room::make_room;

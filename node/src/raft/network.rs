@@ -28,7 +28,7 @@ use tokio::time::Instant;
 
 use super::snapshot;
 use crate::codec;
-use crate::peer::{CallError, Kind, Link, Links};
+use crate::peer::{CallError, Kind, Links};
 
 /// How long a follower may take to store entries. After that they are sent again.
 const APPEND_TIMEOUT: Duration = Duration::from_secs(2);
@@ -51,7 +51,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
     async fn new_client(&mut self, target: NodeId, _: &Peer) -> ToPeer {
         ToPeer {
             partition: self.partition,
-            link: self.links.get(&target).cloned(),
+            links: self.links.clone(),
             target,
             snapshot_timeout: self.snapshot_timeout,
         }
@@ -61,7 +61,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
 /// Connects one group to one other node.
 pub(crate) struct ToPeer {
     partition: Partition,
-    link: Option<Arc<Link>>,
+    links: Arc<Links>,
     target: NodeId,
     snapshot_timeout: Duration,
 }
@@ -86,8 +86,8 @@ impl ToPeer {
         payload: Bytes,
         timeout: Duration,
     ) -> Result<Bytes, CallError> {
-        let Some(link) = &self.link else {
-            let reason = "it is not in cluster.peers".to_owned();
+        let Some(link) = self.links.get(self.target) else {
+            let reason = "it is no member".to_owned();
             return Err(CallError::Unreachable { node: self.target, reason });
         };
         link.call(kind, self.partition.0, payload, timeout).await

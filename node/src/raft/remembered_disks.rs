@@ -140,6 +140,11 @@ impl Memory {
         let _ = tokio::time::timeout(GREETINGS_TIMEOUT, all).await;
     }
 
+    /// True while this node votes.
+    pub(crate) fn votes(&self) -> bool {
+        self.voter.votes()
+    }
+
     /// What this node tells its peers: what it has on disk.
     pub(crate) fn told(&self) -> Bytes {
         codec::encode(&(self.node, self.store.held()))

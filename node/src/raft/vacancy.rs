@@ -31,7 +31,7 @@ pub(crate) async fn fill_vacancies(node: Arc<Founding>, guests: Arc<Guests>) {
     let heartbeat = Duration::from_millis(node.config.raft.heartbeat_ms);
     let patience = heartbeat * MISSED_HEARTBEATS_MIN;
     let is_gone = |leader: NodeId| {
-        node.links.get(&leader).is_some_and(|link| link.fails_to_connect()) && !guests.has(leader)
+        node.links.get(leader).is_some_and(|link| link.fails_to_connect()) && !guests.has(leader)
     };
     loop {
         tokio::time::sleep(heartbeat / LOOKS_PER_HEARTBEAT).await;
@@ -66,7 +66,7 @@ async fn stand(node: &Founding, group: &Group, old: Vote, timeout: Duration) {
     let asked = voters.into_iter().map(|voter| {
         let request = request.clone();
         async move {
-            let link = node.links.get(&voter)?;
+            let link = node.links.get(voter)?;
             let answer =
                 link.call(Kind::PreVote, group.partition.0, request, timeout).await.ok()?;
             codec::decode::<VoteResponse<TypeConfig>>(&answer).ok()?.vote_granted.then_some(voter)

@@ -211,7 +211,7 @@ impl Router {
 
     fn is_reachable(&self, partition: Partition) -> bool {
         let leader = self.groups[usize::from(partition.0)].leader();
-        leader.is_some_and(|node| self.links.get(&node).is_none_or(|link| link.is_up()))
+        leader.is_some_and(|node| self.links.get(node).is_none_or(|link| link.is_up()))
     }
 
     /// True if this node leads the partition and sees no such job. Then it need not be asked.

@@ -182,7 +182,7 @@ impl Router {
     pub(crate) async fn balance(self: Arc<Self>) {
         let node = self.config.node.id;
         let wanted = |group: &Group| {
-            Some(self.config.preferred_leader(group.partition.0)).filter(|to| {
+            self.links.members.roster().preferred_leader(group.partition).filter(|to| {
                 group.leader() == Some(node)
                     && !self.accounts.placement.is_pinned(group.partition)
                     && self.accounts.undrained().contains(to)
@@ -209,6 +209,6 @@ impl Router {
     }
 
     fn is_majority(&self, nodes: usize) -> bool {
-        2 * nodes > self.config.cluster.peers.len()
+        2 * nodes > self.links.members.roster().voters().len()
     }
 }

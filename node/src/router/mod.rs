@@ -9,6 +9,7 @@ mod changes;
 mod feed;
 mod jobs;
 mod lead;
+mod members;
 mod read;
 mod serve;
 mod status;
@@ -16,8 +17,8 @@ mod status;
 pub(crate) use changes::Looks;
 pub(crate) use lead::LeadAsk;
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use actors::SpanCause;
@@ -36,7 +37,7 @@ use crate::codec;
 use crate::config::Config;
 use crate::disk::Disk;
 use crate::node_reports::Accounts;
-use crate::peer::{CallError, Kind, Links};
+use crate::peer::{CallError, Greeter, Kind, Links};
 use crate::raft::{Group, Groups, Memory};
 use crate::reads::Reads;
 use crate::request::rejected;
@@ -60,6 +61,8 @@ pub(crate) struct Router {
     pub(crate) reads: Arc<Reads>,
     /// Ends parked requests for jobs with an empty answer.
     pub(crate) draining: CancellationToken,
+    /// Those of all tenants, to try out a new node. Only the router of the server itself has them.
+    pub(crate) greeters: OnceLock<Vec<Greeter>>,
     turn: AtomicUsize,
     lookout: changes::Lookout,
 }
@@ -122,6 +125,7 @@ impl Router {
             links,
             disk,
             draining: CancellationToken::new(),
+            greeters: OnceLock::new(),
             turn: AtomicUsize::new(0),
             lookout: changes::Lookout::new(),
         }
@@ -340,7 +344,7 @@ impl Router {
         payload: bytes::Bytes,
         left: Duration,
     ) -> Result<bytes::Bytes, Attempt<T>> {
-        let link = self.links.get(&to).ok_or(Attempt::ElseWhere(None))?;
+        let link = self.links.get(to).ok_or(Attempt::ElseWhere(None))?;
         let span = Span::child("forward", SpanKind::Client);
         let call = link.call(kind, partition.0, payload, left);
         let answer = SpanCause::within(span.as_ref().and_then(Span::cause), call).await;

@@ -15,10 +15,14 @@ impl Router {
     pub(crate) async fn serve(&self, founding: &Founding, call: Call) -> Result<Bytes, String> {
         match call.kind {
             Kind::State => return Ok(founding.state().await),
-            Kind::Found => return founding.agree().await,
+            Kind::Found => return founding.agree(&call.payload).await,
             Kind::Account => return self.accounts.answer(&call.payload),
             Kind::Lead => {
                 let answer = self.lead_here(codec::decode(&call.payload)?).await;
+                return Ok(codec::encode_answer(&answer));
+            }
+            Kind::Members => {
+                let answer = self.change_members_here(&codec::decode(&call.payload)?).await;
                 return Ok(codec::encode_answer(&answer));
             }
             _ => {}

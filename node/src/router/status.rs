@@ -3,10 +3,9 @@
 use actors::ports::Clock;
 use openraft::async_runtime::WatchReceiver;
 use proto::v1;
-use raft_store::NodeId;
+use raft_store::{NodeId, Part};
 
 use super::Router;
-use crate::config::PeerConfig;
 use crate::convert;
 use crate::node_reports::{Heard, Reached};
 use crate::raft::Group;
@@ -15,22 +14,28 @@ use crate::request::{Found, ReadAnswer};
 impl Router {
     pub(super) async fn status(&self) -> ReadAnswer {
         self.accounts.exchange().await;
+        let (roster, mut addresses) = (self.links.members.roster(), self.links.members.addresses());
+        let nodes = roster.members.iter().map(|(node, it)| {
+            self.node_status(*node, addresses.remove(node).unwrap_or_default(), it.part)
+        });
         let status = v1::GetStatusReply {
             node_id: self.config.node.id,
             version: env!("CARGO_PKG_VERSION").into(),
-            nodes: self.config.cluster.peers.iter().map(|peer| self.node_status(peer)).collect(),
+            nodes: nodes.collect(),
             partitions: self.groups.iter().map(|group| self.partition_status(group)).collect(),
         };
         ReadAnswer { positions: Vec::new(), found: Found::Status(status) }
     }
 
-    fn node_status(&self, peer: &PeerConfig) -> v1::NodeStatus {
-        let (node, accounts) = (peer.id, &self.accounts);
+    fn node_status(&self, node: NodeId, peer_addr: String, part: Part) -> v1::NodeStatus {
+        let accounts = &self.accounts;
         let is_own = node == self.config.node.id;
         let own = || Heard { account: accounts.account(), at: accounts.clock.now() };
         let status = v1::NodeStatus {
             node_id: node,
-            peer_addr: peer.address.clone(),
+            peer_addr,
+            joining: part == Part::Joins,
+            leaving: part == Part::Leaves,
             reachable: is_own || accounts.reaches(node),
             ..Default::default()
         };

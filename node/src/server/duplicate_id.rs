@@ -1,4 +1,5 @@
-//! Finds out from the first greetings whether another node uses this node's id.
+//! Finds out from the first greetings whether another node uses this node's id, and whether
+//! this node belongs to the cluster at all.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -6,6 +7,7 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 
 use crate::exit_error::Coded;
+use crate::members::OF_ANOTHER_FOUNDING;
 use crate::peer::{Link, LinkState, Links};
 
 /// Longest wait for the first attempt to reach each peer.
@@ -16,9 +18,21 @@ const GONE_AFTER: Duration = Duration::from_secs(8);
 /// Makes sure that no other running node has this node's id, as far as the peers know.
 ///
 /// # Errors
-/// `NODE_ID_IN_USE`.
+/// `NODE_ID_IN_USE`, `NODE_REMOVED` and `DATA_FOLDER_OF_ANOTHER_CLUSTER`.
 pub(super) async fn id_is_free(links: &Links) -> Result<(), Coded> {
-    let refusals = join_all(links.values().map(refusal)).await;
+    let called = links.called();
+    let refusals = join_all(called.iter().map(refusal)).await;
+    links.members.check_not_removed()?;
+    let is_foreign = |link: &&Arc<Link>| matches!(&*link.state().borrow(), LinkState::Down { reason } if reason == OF_ANOTHER_FOUNDING);
+    // One stranger among the peers must not end a good node.
+    let foreign = Vec::from_iter(called.iter().filter(is_foreign).map(|link| link.node()));
+    if 2 * foreign.len() > links.members.roster().members.len() {
+        let message = format!(
+            "the data folder is of another cluster than the nodes {foreign:?}, although both have \
+             one name; a restored cluster is a new one. Start this node with an empty data folder"
+        );
+        return Err(Coded::data("DATA_FOLDER_OF_ANOTHER_CLUSTER", message));
+    }
     match refusals.into_iter().flatten().next() {
         Some(reason) => Err(Coded::unavailable("NODE_ID_IN_USE", reason)),
         None => Ok(()),

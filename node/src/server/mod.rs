@@ -30,6 +30,7 @@ use self::tenant::{Greeting, Running, Tasks};
 use crate::api::access::{Door, Keeper};
 use crate::config::{Addresses, Config};
 use crate::exit_error::Coded;
+use crate::members::{self, Members};
 use crate::peer::{self};
 use crate::request::{Read, ReadAnswer};
 
@@ -63,13 +64,15 @@ impl Server {
     ) -> Result<ServerHandle, Coded> {
         let (addresses, tls) = (listeners.addresses()?, config.tls()?.map(Arc::new));
         let (mut tasks, mut greeting) = (Tasks::default(), Vec::new());
+        let members = Arc::new(Members::open(&config, fatal.clone())?);
         let listen = |port, stop: &CancellationToken, answer| {
             Listening::new(port, &config, tls.clone(), stop.clone(), answer)
         };
         let opening = async {
             for tenant in config.all_tenants() {
                 let tenant = Config { accepts_loss: config.accepts_loss, ..tenant.clone() };
-                greeting.push(Greeting::begin(tenant, tls.clone(), fatal.clone(), &mut tasks)?);
+                let (tls, fatal) = (tls.clone(), fatal.clone());
+                greeting.push(Greeting::begin(tenant, tls, &members, fatal, &mut tasks)?);
             }
             let services = greeting.iter().map(|it| it.peer_service.clone()).collect();
             tasks.peers.spawn(
@@ -88,14 +91,13 @@ impl Server {
                 return Err(error);
             }
         };
+        let greeters = greeting.iter().map(|it| it.peer_service.greeter.clone()).collect();
         let tenants: Vec<_> = greeting
             .into_iter()
             .zip(groups)
             .map(|(it, groups)| it.run(groups.into(), &mut tasks))
             .collect();
-        for tenant in &tenants[1..] {
-            tenant.router.accounts.placement.obey(&tenants[0].router.accounts.placement);
-        }
+        join_tenants(&tenants, greeters, &mut tasks);
         let keepers = tenants.iter().map(|it| {
             Keeper::new(it.router.config.clone(), it.api.clone(), it.router.accounts.clock.clone())
         });
@@ -113,6 +115,17 @@ impl Server {
         }
         Ok(ServerHandle { addresses, tenants, tasks })
     }
+}
+
+/// Starts what holds for all tenants: the drain of the server, and its members.
+fn join_tenants(tenants: &[Running], greeters: Vec<peer::Greeter>, tasks: &mut Tasks) {
+    let server = &tenants[0].router;
+    for tenant in &tenants[1..] {
+        tenant.router.accounts.placement.obey(&server.accounts.placement);
+    }
+    server.greeters.get_or_init(|| greeters);
+    let follow = members::follow(tenants.iter().map(|it| it.router.clone()).collect());
+    tasks.serving.spawn(tasks.stop_serving.clone().run_until_cancelled_owned(follow).map(drop));
 }
 
 fn for_peers(services: Arc<[peer::PeerService]>) -> port::Answer {
@@ -157,6 +170,16 @@ impl ServerHandle {
     pub async fn ready(&self) {
         // The sender exists as long as this handle.
         let _ = self.tenants[0].readiness.serves().wait_for(|serves| *serves).await;
+    }
+
+    /// Waits until the node learns that it was removed from its cluster. It must be stopped then.
+    ///
+    /// # Errors
+    /// `NODE_REMOVED`, always.
+    pub async fn removed(&self) -> Result<(), Coded> {
+        let members = &self.tenants[0].router.links.members;
+        members.removal_of(members.node).await;
+        members.check_not_removed()
     }
 
     /// Carries out a request, as if a client had sent it to this node.

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use openraft::async_runtime::WatchReceiver;
+use raft_store::Part;
 use serde::Serialize;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -106,6 +107,13 @@ impl Readiness {
                 self.disk.free_bytes_min()
             ));
         }
+        let members = &self.links.members;
+        match members.roster().part_of(members.node) {
+            Some(Part::Stays) => {}
+            Some(Part::Joins) => missing.push("the node is joining the cluster".to_owned()),
+            Some(Part::Leaves) => missing.push("the node is leaving the cluster".to_owned()),
+            None => missing.push("the node is no member of the cluster".to_owned()),
+        }
         missing.extend(self.groups_missing());
         if missing.is_empty() && !*self.serves.borrow() {
             missing.push("the node is about to take requests".to_owned());
@@ -121,8 +129,8 @@ impl Readiness {
                 .push("the node is not a voter yet: it waits for the others or catches up".into());
         }
         // If a leader is cut off, neither the leader nor its followers notice it at once.
-        let nodes = self.links.len() + 1;
-        let reached = self.links.values().filter(|link| link.is_up()).count() + 1;
+        let nodes = self.links.members.roster().voters().len();
+        let reached = self.links.all().iter().filter(|link| link.is_up()).count() + 1;
         if reached * 2 <= nodes {
             missing.push(format!("only {reached} of {nodes} nodes can be reached"));
         }

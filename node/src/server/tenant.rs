@@ -20,13 +20,14 @@ use crate::api::{Api, Local, access::ldap, inbound};
 use crate::config::Config;
 use crate::disk::Disk;
 use crate::exit_error::Coded;
+use crate::members::Members;
 use crate::metrics::{Metrics, Vitals};
 use crate::outside::NodeOutside;
-use crate::peer::{Greeter, Guests, Hello, Link, Links, PROTOCOL, PeerService, Serve};
+use crate::peer::{Greeter, Guests, Hello, Links, PROTOCOL, PeerService, Serve};
 use crate::raft::{self, Founding, Group, Groups, Memory, Voter, open_groups};
 use crate::request::Read;
 use crate::router::Router;
-use crate::{actor_ports, orders, retention};
+use crate::{actor_ports, codec, orders, retention};
 
 /// Longest wait until all parts of a stopped node have released its data folder.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -71,25 +72,28 @@ impl Greeting {
     pub(super) fn begin(
         config: Config,
         tls: Option<Arc<Tls>>,
+        members: &Arc<Members>,
         fatal: FatalHook,
         tasks: &mut Tasks,
     ) -> Result<Self, Coded> {
         let config = Arc::new(config);
-        let outside = Arc::new(NodeOutside::new(config.clone())?);
+        let outside = Arc::new(NodeOutside::new(config.clone(), members.clone())?);
         let store = Arc::new(open_store(&config, fatal)?);
+        if config.source.tenant.is_empty() {
+            members.check_folder(store.held().iter().any(|it| it.newest.is_some()))?;
+            members.check_not_removed()?;
+        }
         let voter = Arc::new(Voter::open(&config.node.data));
         if config.accepts_loss {
             accept_loss(&voter)?;
         }
         let boot = Uuid::new_v4();
-        let links = Arc::new(links(&config));
+        let links = Arc::new(Links::new(members.clone()));
         let memory = Arc::new(Memory::new(&config, store.clone(), voter.clone()));
-        let (greeter, stop) = (greeter(&config, tls, boot, &memory)?, tasks.stop_peers.clone());
-        for link in links.values() {
-            tasks.peers.spawn(link.clone().run(greeter.clone(), stop.clone()));
-        }
-        let (serving_peers, known) = (ServePeers::default(), links.keys().copied().collect());
-        let guests = Arc::new(Guests::new(config.cluster.id.clone(), config.node.id, boot, known));
+        let greeter = greeter(&config, tls, boot, &memory, members.clone())?;
+        let (serving_peers, stop) = (ServePeers::default(), tasks.stop_peers.clone());
+        tasks.peers.spawn(links.clone().run(greeter.clone(), stop.clone()));
+        let guests = Arc::new(Guests::new(config.cluster.id.clone(), boot, members.clone()));
         let peer_service = PeerService { greeter, guests, serve: serving_peers.serve(), stop };
         Ok(Self { config, outside, store, voter, links, memory, serving_peers, peer_service })
     }
@@ -179,31 +183,31 @@ fn greeter(
     tls: Option<Arc<Tls>>,
     boot: Uuid,
     memory: &Arc<Memory>,
+    members: Arc<Members>,
 ) -> Result<Greeter, Coded> {
-    let own = config.cluster.peers.iter().find(|peer| peer.id == config.node.id);
     let hello = Hello {
         cluster: config.cluster.id.clone(),
         node: config.node.id,
         protocol: PROTOCOL,
         boot: Bytes::copy_from_slice(boot.as_bytes()),
-        address: own.map(|peer| peer.address.clone()).unwrap_or_default(),
+        address: members.addresses().remove(&config.node.id).unwrap_or(config.listen.peer.clone()),
         remembered: Bytes::new(),
+        roster: Bytes::new(),
         root: config.root_token()?.map(|[a, b, ..]| u16::from_be_bytes([a, b]).into()),
     };
     let (of, taken) = (memory.clone(), memory.clone());
     Ok(Greeter {
         tls,
-        greet: Arc::new(move |node| Hello { remembered: of.of(node), ..hello.clone() }),
+        members: members.clone(),
+        greet: Arc::new(move |node| {
+            let roster = codec::encode(&*members.roster());
+            Hello { remembered: of.of(node), roster, ..hello.clone() }
+        }),
         greeted: Arc::new(move |hello| {
             let memory = taken.clone();
             Box::pin(async move { memory.greeted(&hello).await })
         }),
     })
-}
-
-fn links(config: &Config) -> Links {
-    let others = config.cluster.peers.iter().filter(|peer| peer.id != config.node.id);
-    others.map(|peer| (peer.id, Arc::new(Link::new(peer.id, peer.address.clone())))).collect()
 }
 
 impl Running {
@@ -254,14 +258,14 @@ impl Running {
                 }
             });
         }
-        if config.raft.balance_ms > 0 && config.cluster.peers.len() > 1 {
+        if config.raft.balance_ms > 0 {
             let (stop, balance) = (tasks.stop_serving.clone(), self.router.clone().balance());
             tasks.serving.spawn(stop.run_until_cancelled_owned(balance).map(drop));
         }
     }
 
     pub(super) async fn hand_over(&self) {
-        let links = self.router.links.values();
+        let links = self.router.links.all().into_iter();
         let others: Vec<NodeId> =
             links.filter(|link| link.is_up()).map(|link| link.node()).collect();
         // A drained node leads only if no other one can.

@@ -70,7 +70,7 @@ impl Cluster {
             cluster.start_member(id).await;
         }
         let peers: BTreeMap<NodeId, Peer> =
-            (1..=size).map(|id| (id, Peer { addr: format!("node-{id}") })).collect();
+            (1..=size).map(|id| (id, Peer::at(format!("node-{id}")))).collect();
         for number in 0..partitions {
             // Another member forms each group and leads it first.
             let founder = u64::from(number) % size + 1;

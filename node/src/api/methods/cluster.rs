@@ -1,12 +1,19 @@
-//! `quorate.v1.ClusterService`: drains a node, and moves a leadership.
+//! `quorate.v1.ClusterService`: changes the members, drains a node, and moves a leadership.
+
+use std::time::Duration;
 
 use engine::Partition;
 use proto::v1;
 
 use super::Methods;
-use crate::api::Api;
 use crate::api::error::{Answered, ApiError};
+use crate::api::{Api, check};
+use crate::config::host_and_port;
+use crate::members::Change;
 use crate::router::LeadAsk;
+
+/// Longest wait of a request for the end of a change of the members.
+const WAIT_MS_MAX: u64 = 10 * 60 * 1_000;
 
 pub(super) fn methods(to: &mut Methods) {
     to.method(async |api: Api, it: v1::DrainNodeRequest| {
@@ -20,12 +27,42 @@ pub(super) fn methods(to: &mut Methods) {
             ApiError::invalid(format!("partition is {}; send 0 to {}", it.partition, count - 1))
         })?;
         lead(&api, ("to", it.to), LeadAsk::Take(Partition(partition))).await
+    })
+    .method(async |api: Api, it: v1::AddNodeRequest| {
+        let joins = Some(new_node(("node_id", it.node_id), it.address)?);
+        change(&api, Change { joins, leaves: None }, it.wait_ms).await
+    })
+    .method(async |api: Api, it: v1::RemoveNodeRequest| {
+        change(&api, Change { joins: None, leaves: Some(it.node_id) }, it.wait_ms).await
+    })
+    .method(async |api: Api, it: v1::ReplaceNodeRequest| {
+        let joins = Some(new_node(("new_node_id", it.new_node_id), it.address)?);
+        if it.new_node_id == it.node_id {
+            return Err(ApiError::invalid(
+                "new_node_id is node_id; to keep the number, start the node with an empty data folder",
+            ));
+        }
+        change(&api, Change { joins, leaves: Some(it.node_id) }, it.wait_ms).await
     });
+}
+
+fn new_node((field, node): (&str, u64), address: String) -> Answered<(u64, String)> {
+    if node == 0 {
+        return Err(ApiError::invalid(format!("{field} is 0; send the node.id of the new node")));
+    }
+    host_and_port(&address).map_err(|error| ApiError::invalid(error.message))?;
+    Ok((node, address))
+}
+
+async fn change(api: &Api, change: Change, wait_ms: u64) -> Answered<v1::GetStatusReply> {
+    let wait = Duration::from_millis(check::number("wait_ms", wait_ms, 0, WAIT_MS_MAX)?);
+    api.local()?.router.change_members(&change, wait).await?;
+    api.status().await
 }
 
 async fn lead(api: &Api, (field, node): (&str, u64), ask: LeadAsk) -> Answered<v1::GetStatusReply> {
     let router = &api.local()?.router;
-    let nodes = Vec::from_iter(router.config.cluster.peers.iter().map(|it| it.id));
+    let nodes = router.links.members.roster().ids();
     if !nodes.contains(&node) {
         return Err(ApiError::invalid(format!("{field} is {node}; send one of {nodes:?}")));
     }

@@ -1,0 +1,195 @@
+//! The members of the cluster, as this node knows them. All tenants have the same members.
+//!
+//! Partition 0 of the server itself decides the [`Roster`]: it is the membership of that group.
+//! Every other group follows it (`follow.rs`). Nodes also tell each other the newest roster, and
+//! keep it in a file. So a node that missed a change finds the members before it has caught up.
+//! Only a committed roster must ever get here.
+
+mod roster;
+mod follow;
+
+pub(crate) use follow::{copy_roster, follow};
+pub(crate) use roster::{Change, Roster, refused, revision_of};
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, Write as _};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use raft_store::{FatalHook, Membership, NodeId};
+use tokio::sync::watch;
+use uuid::Uuid;
+
+use crate::config::Config;
+use crate::exit_error::Coded;
+
+/// The file in the data folder that has the roster. It is written before the first entry of a log.
+const FILE: &str = "members";
+
+/// The refusal of a node whose cluster has the same name, but another founding.
+pub(crate) const OF_ANOTHER_FOUNDING: &str = "PEER_OF_ANOTHER_CLUSTER: the two nodes are of two \
+     clusters with one name, and a restored cluster is a new one; start the node that has the wrong \
+     data folder with an empty one";
+
+/// The newest roster that this node knows.
+pub(crate) struct Members {
+    /// This node.
+    pub(crate) node: NodeId,
+    /// The addresses in `cluster.peers`.
+    configured: BTreeMap<NodeId, String>,
+    path: PathBuf,
+    fatal: FatalHook,
+    /// Locked while the roster is changed.
+    changing: Mutex<()>,
+    roster: watch::Sender<Arc<Roster>>,
+}
+
+impl Members {
+    /// Reads the roster from the data folder. Without one, the configuration counts.
+    ///
+    /// # Errors
+    /// `MEMBERS_DAMAGED`.
+    pub(crate) fn open(config: &Config, fatal: FatalHook) -> Result<Self, Coded> {
+        let (path, peers) = (config.node.data.join(FILE), &config.cluster.peers);
+        let roster = match path.exists() {
+            true => std::fs::read(&path).and_then(|it| Ok(serde_json::from_slice(&it)?)),
+            false => Ok(Roster::configured(peers)),
+        };
+        let roster = roster.map_err(|error| damaged(&path, &format!("can't be read: {error}")))?;
+        Ok(Self {
+            node: config.node.id,
+            configured: peers.iter().map(|it| (it.id, it.address.clone())).collect(),
+            path,
+            fatal,
+            changing: Mutex::default(),
+            roster: watch::Sender::new(Arc::new(roster)),
+        })
+    }
+
+    /// Refuses a folder that has a log, but does not say of which cluster.
+    pub(crate) fn check_folder(&self, has_log: bool) -> Result<(), Coded> {
+        match self.roster().founding {
+            None if has_log => Err(damaged(&self.path, "is missing")),
+            _ => Ok(()),
+        }
+    }
+
+    pub(crate) fn roster(&self) -> Arc<Roster> {
+        self.roster.borrow().clone()
+    }
+
+    pub(crate) fn changes(&self) -> watch::Receiver<Arc<Roster>> {
+        self.roster.subscribe()
+    }
+
+    /// The members and the configured nodes, with the addresses at which this node reaches them.
+    /// The configuration comes first, so an operator can move a node.
+    pub(crate) fn addresses(&self) -> BTreeMap<NodeId, String> {
+        let roster = self.roster();
+        let stored = roster.members.iter().map(|(node, it)| (node, &it.address));
+        let all = stored.chain(&self.configured).filter(|(node, _)| !roster.removed.contains(node));
+        let mut addresses = BTreeMap::new();
+        addresses.extend(all.map(|(node, address)| (*node, address.clone())));
+        addresses
+    }
+
+    /// True if `cluster.peers` names this node. Otherwise it only joins a cluster that exists.
+    pub(crate) fn may_found(&self) -> bool {
+        self.configured.contains_key(&self.node)
+    }
+
+    /// Gives a new cluster its founding id, unless an earlier attempt has done that.
+    pub(crate) fn found(&self, id: Uuid) {
+        self.change(|now| {
+            now.founding.is_none().then(|| Roster { founding: Some(id), ..now.clone() })
+        });
+    }
+
+    /// Takes the roster of another node, if it is newer. It is on disk when this returns.
+    ///
+    /// # Errors
+    /// [`OF_ANOTHER_FOUNDING`].
+    pub(crate) fn hear(&self, told: &Roster) -> Result<(), String> {
+        if told.founding.is_none() {
+            return Ok(());
+        }
+        self.change(|now| {
+            let is_newer = now.founding == told.founding && now.revision < told.revision;
+            (is_newer || now.founding.is_none()).then(|| told.clone())
+        });
+        match self.roster().founding == told.founding {
+            true => Ok(()),
+            false => Err(OF_ANOTHER_FOUNDING.into()),
+        }
+    }
+
+    /// Takes the roster that partition 0 of the server itself has committed, if it is newer.
+    pub(crate) fn committed(&self, group: &Membership) {
+        self.change(|now| {
+            (now.revision < revision_of(group)).then(|| Roster::of(now.founding, group))
+        });
+    }
+
+    /// Notes that a member has refused this node as a removed one.
+    pub(crate) fn refused_as_removed(&self) {
+        self.change(|now| {
+            let mut next = now.clone();
+            next.removed.insert(self.node).then_some(next)
+        });
+    }
+
+    /// Waits until this node knows that `node` was removed.
+    pub(crate) async fn removal_of(&self, node: NodeId) {
+        // The sender exists as long as this value.
+        let _ = self.changes().wait_for(|it| it.removed.contains(&node)).await;
+    }
+
+    /// Refuses to go on as a node that was removed.
+    ///
+    /// # Errors
+    /// `NODE_REMOVED`.
+    pub(crate) fn check_not_removed(&self) -> Result<(), Coded> {
+        if !self.roster().removed.contains(&self.node) {
+            return Ok(());
+        }
+        let message = format!(
+            "node {} was removed from the cluster. Delete its data folder. To use this machine \
+             again, give it a new node.id and add it with `quorate cluster add`",
+            self.node
+        );
+        Err(Coded::config("NODE_REMOVED", message))
+    }
+
+    fn change(&self, next: impl FnOnce(&Roster) -> Option<Roster>) {
+        let _one_at_a_time = self.changing.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some(next) = next(&self.roster()) else { return };
+        if next.founding.is_some()
+            && let Err(error) = self.write(&next)
+        {
+            return (self.fatal)(format!("{} can't be written: {error}", self.path.display()));
+        }
+        tracing::info!(
+            event = "members_known",
+            revision = next.revision,
+            members = ?next.ids(),
+            is_changing = next.is_changing()
+        );
+        self.roster.send_replace(Arc::new(next));
+    }
+
+    /// Replaces the file, so that a crash leaves the old one or the new one.
+    fn write(&self, roster: &Roster) -> io::Result<()> {
+        let new = self.path.with_extension("new");
+        let mut file = File::create(&new)?;
+        file.write_all(&serde_json::to_vec_pretty(roster)?)?;
+        file.sync_all()?;
+        std::fs::rename(new, &self.path)?;
+        self.path.parent().map_or(Ok(()), |folder| File::open(folder)?.sync_all())
+    }
+}
+
+fn damaged(path: &std::path::Path, what: &str) -> Coded {
+    let message = format!("{} {what}; start the node with an empty data folder", path.display());
+    Coded::data("MEMBERS_DAMAGED", message)
+}

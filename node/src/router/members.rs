@@ -1,0 +1,124 @@
+//! Begins a change of the members, and waits for its end. `members/follow.rs` carries it out.
+//!
+//! Only the leader of partition 0 of the server itself begins a change. It must refuse a wrong one
+//! before it writes anything.
+
+use std::time::Duration;
+
+use actors::ports::ProposeError;
+use actors::request::Failure;
+use engine::Partition;
+use futures::future::join_all;
+use raft_store::{NodeId, Part};
+use tokio::time::{Instant, sleep};
+
+use super::Router;
+use crate::members::{Change, Roster, copy_roster, refused, revision_of};
+use crate::peer::{Kind, Link};
+
+/// Pause between two looks at a change that is under way.
+const PAUSE: Duration = Duration::from_millis(100);
+/// How long a new node that was just started may take until it answers.
+const NEW_NODE_TIMEOUT: Duration = Duration::from_secs(3);
+
+impl Router {
+    /// Begins a change, unless it has begun already. Then waits until it is over, or `wait` is.
+    pub(crate) async fn change_members(
+        &self,
+        change: &Change,
+        wait: Duration,
+    ) -> Result<(), Failure> {
+        if !self.config.source.tenant.is_empty() {
+            let message = "all tenants have the same nodes; ask the operator of the server";
+            return Err(refused("OPERATION_NOT_POSSIBLE", message.into()));
+        }
+        let attempt = |group, leader, left| {
+            self.at(group, leader, left, (Kind::Members, change), async move || {
+                self.change_members_here(change).await
+            })
+        };
+        let until = Instant::now() + self.config.request_timeout();
+        let begun: Roster = self.at_leader(Partition(0), until, true, attempt).await?;
+        let (members, until) = (&self.links.members, Instant::now() + wait);
+        members.hear(&begun).map_err(|message| Failure::Unavailable { message })?;
+        while !self.is_over(&begun) && Instant::now() < until && !self.draining.is_cancelled() {
+            sleep(PAUSE).await;
+        }
+        match &change.joins {
+            Some((node, _)) if !members.roster().goal().contains(node) => Err(refused(
+                "NODE_ID_USED",
+                format!("node {node} was removed meanwhile; begin again with another number"),
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// True once the change of this roster has ended, and the groups here show that.
+    fn is_over(&self, begun: &Roster) -> bool {
+        let last = begun.revision + u64::from(begun.is_changing());
+        let now = self.links.members.roster();
+        let is_under_way = |node: NodeId| {
+            begun.part_of(node) != Some(Part::Stays)
+                && now.part_of(node).is_some_and(|it| it != Part::Stays)
+        };
+        now.removed.contains(&self.config.node.id)
+            || !begun.ids().into_iter().any(is_under_way)
+                && self
+                    .groups
+                    .iter()
+                    .all(|it| revision_of(it.committed_members().membership()) >= last)
+    }
+
+    /// Begins a change if this node leads. Returns the roster that has it.
+    pub(super) async fn change_members_here(&self, change: &Change) -> Result<Roster, Failure> {
+        let (group, members) = (&self.groups[0], &self.links.members);
+        group.barrier.pass().await.map_err(|error| match error {
+            ProposeError::NotLeader { leader } => Failure::NotLeader { leader },
+            error => Failure::Unavailable { message: error.to_string() },
+        })?;
+        let committed = group.reader.membership();
+        let committed = committed.map_err(|it| Failure::Unavailable { message: it.to_string() })?;
+        members.committed(committed.membership());
+        let now = members.roster();
+        let Some(next) = now.begin(change)? else { return Ok(Roster::clone(&now)) };
+        if let Some((node, address)) = &change.joins {
+            self.check_new(*node, address).await?;
+        }
+        self.check_majority(&next).await?;
+        // If another change came between, this fails. The next attempt then sees that change.
+        let written = copy_roster(group, &committed, &next).await;
+        written.map_err(|message| Failure::Unavailable { message })?;
+        tracing::info!(event = "members_change", joins = ?change.joins, leaves = change.leaves);
+        Ok(next)
+    }
+
+    /// Greets a new node in the name of every tenant, as its links will.
+    async fn check_new(&self, node: NodeId, address: &str) -> Result<(), Failure> {
+        let starting = || Failure::Unavailable { message: "the leader is starting".into() };
+        let greeters = self.greeters.get().ok_or_else(starting)?;
+        let tried = greeters.iter().map(|it| Link::try_out(node, address, it, NEW_NODE_TIMEOUT));
+        join_all(tried).await.into_iter().collect::<Result<(), _>>().map_err(|reason| {
+            let message = format!(
+                "node {node} can't be reached at {address}: {reason}. Start it first, with an empty \
+                 data folder and with the cluster.id and the tenants of this cluster"
+            );
+            refused("NODE_UNREACHABLE", message)
+        })
+    }
+
+    /// Refuses a roster whose voters would be no working majority.
+    async fn check_majority(&self, next: &Roster) -> Result<(), Failure> {
+        self.accounts.exchange().await;
+        let goal = next.goal();
+        let works = |it: NodeId| next.part_of(it) == Some(Part::Joins) || self.accounts.votes(it);
+        let missing = Vec::from_iter(goal.iter().copied().filter(|it| !works(*it)));
+        if 2 * missing.len() < goal.len() {
+            return Ok(());
+        }
+        let message = format!(
+            "the voters would be {goal:?}, and {missing:?} of them can't be reached or do not vote, \
+             so no majority would be left; start, remove or replace those first"
+        );
+        Err(refused("MAJORITY_AT_RISK", message))
+    }
+}
