@@ -2,6 +2,8 @@
 
 use super::*;
 
+const TENANT: &str = "[tenants.b.access]\nroot_token_file = '@/b'";
+
 fn leaders(status: &Value) -> Vec<u64> {
     let partitions = status["partitions"].as_array().unwrap();
     partitions.iter().map(|it| it["leader"].as_u64().unwrap_or(0)).collect()
@@ -68,7 +70,7 @@ fn a_drain_and_a_transfer_hold_against_the_balancer() {
 
 #[test]
 fn the_drain_of_the_server_holds_for_its_tenants_and_is_audited() {
-    let site = Site::start(3, "[tenants.b.access]\nroot_token_file = '@/b'");
+    let site = Site::start(3, TENANT);
     let (operator, tenant) = (site.caller("olga", "operate"), site.at(2, &root_token("b")));
     let led = |who: &Caller| leaders(&who.good("GetStatus", json!({})));
     wait_for("node 1 leads", || [&operator, &tenant].iter().all(|it| led(it)[0] == 1));
@@ -92,7 +94,6 @@ fn the_drain_of_the_server_holds_for_its_tenants_and_is_audited() {
 
 #[test]
 fn a_node_is_replaced_for_all_tenants_over_tls() {
-    const TENANT: &str = "[tenants.b.access]\nroot_token_file = '@/b'";
     let site = Site::start(1, TENANT);
     let (operator, tenant) = (site.caller("olga", "operate"), site.at(1, &root_token("b")));
     tenant.deploy(&raise("raise")).unwrap();
@@ -122,4 +123,40 @@ fn a_node_is_replaced_for_all_tenants_over_tls() {
     site.at(new, &root_token("b")).good("GetInstance", json!({"instance_key": instance}));
     let audit = site.at(new, &root_token("")).good("ReadAudit", json!({"page_size": 1_000}));
     assert!(audit.to_string().contains("ReplaceNode"), "{audit}");
+}
+
+#[test]
+fn a_replacement_waits_for_every_tenant_and_can_be_called_off_halfway() {
+    let site = Site::start(3, TENANT);
+    let (operator, tenant) = (site.root(), site.at(1, &root_token("b")));
+    let voters = |who: &Caller| {
+        let status = who.good("GetStatus", json!({}));
+        let replicas = status["partitions"][0]["replicas"].as_array().unwrap().iter();
+        Vec::from_iter(replicas.filter(|it| it["voter"] == true).map(|it| it["node_id"].clone()))
+    };
+    site.cluster.kill(3);
+    let new = site.cluster.prepare_node();
+    site.cert(&format!("node {new} --cluster secure"));
+    // At first the new node can't call the others, so it does not catch up.
+    site.configure(new, TENANT);
+    let mut config = std::fs::read_to_string(site.cluster.config(new)).unwrap();
+    for peer in 1..=3 {
+        config = config.replace(&site.cluster.peer_address(peer), &format!("127.0.0.1:{peer}"));
+    }
+    std::fs::write(site.cluster.config(new), config).unwrap();
+    site.cluster.spawn(new);
+    let replace =
+        json!({"node_id": 3, "new_node_id": new, "address": site.cluster.peer_address(new)});
+    wait_for("it begins", || operator.call("ReplaceNode", replace.clone()).is_ok());
+    // Then it can, but it lacks the tenant.
+    site.cluster.kill(new);
+    site.configure(new, "");
+    site.cluster.spawn(new);
+    wait_for("it votes for the server itself", || voters(&operator) == [1, 2, 4]);
+    assert_eq!(voters(&tenant), [1, 2, 3]);
+    assert_eq!(operator.good("GetStatus", json!({}))["nodes"][3]["joining"], true);
+
+    let status = operator.good("RemoveNode", json!({"node_id": new, "wait_ms": 60_000}));
+    assert_eq!(status["nodes"].as_array().unwrap().len(), 3, "{status}");
+    assert_eq!([voters(&operator), voters(&tenant)], [[1, 2, 3], [1, 2, 3]]);
 }

@@ -1,14 +1,12 @@
 //! The members of the cluster, as this node knows them. All tenants have the same members.
 //!
 //! Partition 0 of the server itself decides the [`Roster`]: it is the membership of that group.
-//! Every other group follows it (`follow.rs`). Nodes also tell each other the newest roster, and
+//! Every other group follows it (`router/follow_roster.rs`). Nodes also tell each other the newest roster, and
 //! keep it in a file. So a node that missed a change finds the members before it has caught up.
 //! Only a committed roster must ever get here.
 
 mod roster;
-mod follow;
 
-pub(crate) use follow::{copy_roster, follow};
 pub(crate) use roster::{Change, Roster, refused, revision_of};
 
 use std::collections::BTreeMap;

@@ -150,7 +150,7 @@ impl Roster {
     }
 
     /// The roster after the present change.
-    pub(super) fn finished(&self) -> Self {
+    pub(crate) fn finished(&self) -> Self {
         let mut next = Self { revision: self.revision + 1, ..self.clone() };
         next.removed.extend(self.with(Part::Leaves));
         next.members.retain(|_, it| std::mem::take(&mut it.part) != Part::Leaves);

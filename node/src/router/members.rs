@@ -1,4 +1,4 @@
-//! Begins a change of the members, and waits for its end. `members/follow.rs` carries it out.
+//! Begins a change of the members, and waits for its end. `follow_roster.rs` carries it out.
 //!
 //! Only the leader of partition 0 of the server itself begins a change. It must refuse a wrong one
 //! before it writes anything.
@@ -13,7 +13,8 @@ use raft_store::{NodeId, Part};
 use tokio::time::{Instant, sleep};
 
 use super::Router;
-use crate::members::{Change, Roster, copy_roster, refused, revision_of};
+use super::follow_roster::copy_roster;
+use crate::members::{Change, Roster, refused, revision_of};
 use crate::peer::{Kind, Link};
 
 /// Pause between two looks at a change that is under way.

@@ -10,11 +10,13 @@ mod feed;
 mod jobs;
 mod lead;
 mod members;
+mod follow_roster;
 mod read;
 mod serve;
 mod status;
 
 pub(crate) use changes::Looks;
+pub(crate) use follow_roster::follow_roster;
 pub(crate) use lead::LeadAsk;
 
 use std::sync::atomic::{AtomicUsize, Ordering};

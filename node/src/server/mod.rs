@@ -30,9 +30,10 @@ use self::tenant::{Greeting, Running, Tasks};
 use crate::api::access::{Door, Keeper};
 use crate::config::{Addresses, Config};
 use crate::exit_error::Coded;
-use crate::members::{self, Members};
+use crate::members::Members;
 use crate::peer::{self};
 use crate::request::{Read, ReadAnswer};
+use crate::router::follow_roster;
 
 /// Pause between two looks at the files of `[tls]`.
 const RELOAD_PAUSE: Duration = Duration::from_secs(1);
@@ -124,7 +125,7 @@ fn join_tenants(tenants: &[Running], greeters: Vec<peer::Greeter>, tasks: &mut T
         tenant.router.accounts.placement.obey(&server.accounts.placement);
     }
     server.greeters.get_or_init(|| greeters);
-    let follow = members::follow(tenants.iter().map(|it| it.router.clone()).collect());
+    let follow = follow_roster(tenants.iter().map(|it| it.router.clone()).collect());
     tasks.serving.spawn(tasks.stop_serving.clone().run_until_cancelled_owned(follow).map(drop));
 }
 

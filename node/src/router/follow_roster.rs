@@ -12,9 +12,9 @@ use futures::future::join_all;
 use openraft::{ChangeMembers, Precondition};
 use raft_store::{Membership, NodeId, Part, Peer, StoredMembership};
 
-use super::{Roster, revision_of};
+use super::Router;
+use crate::members::{Roster, revision_of};
 use crate::raft::{self, Group};
-use crate::router::Router;
 
 /// Pause between two looks at the groups.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -22,7 +22,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 const STEP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Follows the roster for ever. The tenant of the server itself comes first.
-pub(crate) async fn follow(tenants: Vec<Arc<Router>>) {
+pub(crate) async fn follow_roster(tenants: Vec<Arc<Router>>) {
     let (members, first) = (&tenants[0].links.members, &tenants[0].groups[0]);
     let groups = || tenants.iter().flat_map(|it| it.groups.iter().map(move |group| (it, group)));
     loop {
@@ -73,7 +73,7 @@ async fn step(router: &Router, group: &Group, roster: &Roster) {
     } else if members.get_joint_config().len() > 1 {
         // A leader died between the two entries that change the voters.
         write(group, &now, ChangeMembers::AddVoterIds(BTreeSet::new())).await
-    } else if voters != goal && may_vote(router, group, &voters, &goal) {
+    } else if voters != goal && may_vote(router, group, roster) {
         write(group, &now, ChangeMembers::ReplaceAllVoters(goal)).await
     } else {
         return;
@@ -83,26 +83,24 @@ async fn step(router: &Router, group: &Group, roster: &Roster) {
     }
 }
 
-/// True if every new voter has caught up, and a majority of the `goal` is at work.
-fn may_vote(
-    router: &Router,
-    group: &Group,
-    voters: &BTreeSet<NodeId>,
-    goal: &BTreeSet<NodeId>,
-) -> bool {
-    let works = |it: &&NodeId| {
-        **it == router.config.node.id
-            || router.accounts.votes(**it) && raft::is_close_behind(group, **it)
+/// True if a majority of the future voters is at work, and so is a node that joins. A node that
+/// stays may be dead: it gets its vote back when its replacement is called off.
+fn may_vote(router: &Router, group: &Group, roster: &Roster) -> bool {
+    let works = |it: &NodeId| {
+        *it == router.config.node.id
+            || router.accounts.votes(*it) && raft::is_close_behind(group, *it)
     };
-    goal.difference(voters).all(|it| works(&it))
-        && 2 * goal.iter().filter(works).count() > goal.len()
+    let goal = roster.goal();
+    let missing = Vec::from_iter(goal.iter().copied().filter(|it| !works(it)));
+    2 * missing.len() < goal.len()
+        && missing.iter().all(|it| roster.part_of(*it) == Some(Part::Stays))
 }
 
 /// Writes a roster into a group whose members are `now`. New nodes become learners.
 ///
 /// # Errors
 /// A text that says why the roster may not be committed.
-pub(crate) async fn copy_roster(
+pub(super) async fn copy_roster(
     group: &Group,
     now: &StoredMembership,
     roster: &Roster,
