@@ -51,7 +51,7 @@ fn decode_stored<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
 
 /// The answer of a mailbox, as it is stored with a request id.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum MailReply {
+pub enum MailReply {
     /// The request was accepted.
     Noted,
     /// An instance took the message.

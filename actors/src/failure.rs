@@ -12,10 +12,12 @@ pub(crate) const TOO_LARGE: &str = "TOO_LARGE";
 pub(crate) const INSTANCE_SUSPENDED: &str = "INSTANCE_SUSPENDED";
 /// Code for something that could not be read back from the log.
 const NOT_STORABLE: &str = "NOT_STORABLE";
+/// Code of a refusal because the level of the partition does not allow what would be written.
+const LEVEL_TOO_LOW: &str = "LEVEL_TOO_LOW";
 
 /// True for the codes of requests that were refused because of the data they would write.
 pub(crate) fn is_not_written(code: &str) -> bool {
-    code == TOO_LARGE || code == NOT_STORABLE
+    [TOO_LARGE, NOT_STORABLE, LEVEL_TOO_LOW].contains(&code)
 }
 
 /// A refusal of the engine, with the instance that it was decided on.
@@ -128,6 +130,10 @@ pub(crate) fn not_proposed(error: ProposeError) -> Failure {
         ProposeError::NotStorable(why) => not_written(
             NOT_STORABLE,
             format!("what this would write could not be read back: {why}; report this"),
+        ),
+        low @ ProposeError::LevelTooLow { .. } => not_written(
+            LEVEL_TOO_LOW,
+            format!("{low}; finish the upgrade of all nodes, and take upgrade.level_max away"),
         ),
         ProposeError::Unknown(why) => Failure::Unavailable {
             message: format!("the outcome is unknown, repeat with the same request id: {why}"),

@@ -195,9 +195,11 @@ async fn remember(context: &Context, id: Uuid, follows: u64, reply: Box<Reply>) 
             repeated(id, first.digest, &first)
         }
         Ok(Committed { position, .. }) => Ok(replied(Some(position), *reply)),
-        Err(ProposeError::TooLarge { .. } | ProposeError::NotStorable(_)) => {
-            proven(context, reply).await
-        }
+        Err(
+            ProposeError::TooLarge { .. }
+            | ProposeError::NotStorable(_)
+            | ProposeError::LevelTooLow { .. },
+        ) => proven(context, reply).await,
         // The command was carried out, so the caller may only repeat it under the same id.
         Err(ProposeError::NotLeader { .. } | ProposeError::Unknown(_)) => Err(failure::lost()),
     }

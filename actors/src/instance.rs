@@ -273,7 +273,7 @@ impl State {
         let Committed { applied, position } = match context.ports.log.propose(record).await {
             Ok(committed) => committed,
             Err(error) => {
-                if matches!(error, ProposeError::TooLarge { .. } | ProposeError::NotStorable(_)) {
+                if !matches!(error, ProposeError::NotLeader { .. } | ProposeError::Unknown(_)) {
                     self.keep(before);
                 } else {
                     context.counters.reloads.add();

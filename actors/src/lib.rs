@@ -33,6 +33,7 @@ mod effect;
 mod mailbox;
 
 pub use cause::SpanCause;
+pub use encoding::MailReply;
 pub use failure::rejected;
 pub use figures::Figures;
 pub use library::Deployed;

@@ -62,6 +62,14 @@ pub enum ProposeError {
     /// Nothing was written, because the record could not be read back.
     #[error("the record can't be read back: {0}")]
     NotStorable(String),
+    /// Nothing was written, because some node may be too old to read the record.
+    #[error("the record needs level {needed}, the partition is at level {level}")]
+    LevelTooLow {
+        /// Level of the record.
+        needed: u32,
+        /// Level of the partition.
+        level: u32,
+    },
     /// The record may still be applied later, or not.
     #[error("the outcome is unknown: {0}")]
     Unknown(String),

@@ -20,6 +20,7 @@ mod multi;
 mod overload;
 mod ready;
 mod rejoin;
+mod removal;
 mod server;
 mod waiting;
 
@@ -120,6 +121,8 @@ enum What {
     Overload,
     /// Room of finished approvals on disk.
     Disk,
+    /// How far the removal of finished approvals is behind under full load.
+    Removal,
     /// Memory of waiting instances.
     Idle,
     /// Time until a fresh node serves.
@@ -183,6 +186,7 @@ fn measure(what: What, options: &Options) -> Result<(), String> {
             What::Failover => failover::measure(options).await,
             What::Overload => overload::measure(options).await,
             What::Disk => disk::measure(options).await,
+            What::Removal => removal::measure(options).await,
             What::Idle => idle::measure(options).await,
             What::Ready => ready::measure(options).await,
             What::Rejoin => rejoin::measure(options).await,

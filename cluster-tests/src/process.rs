@@ -33,6 +33,15 @@ impl Server {
         Self::run(command, append(log), notes)
     }
 
+    /// Starts another program than the one under test.
+    ///
+    /// # Panics
+    /// If it can't be run.
+    #[must_use]
+    pub fn spawn_program(command: Command, log: &Path, notes: &Path) -> Self {
+        Self::run(command, append(log), notes)
+    }
+
     /// Starts a node whose files can't grow beyond `blocks` of 512 bytes. A write beyond that fails
     /// as on a full disk.
     ///

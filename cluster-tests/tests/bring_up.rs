@@ -57,8 +57,11 @@ async fn all_equal(cluster: &Cluster, definition: &str, count: usize) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_with_an_empty_disk_gets_a_snapshot_and_ends_equal() {
-    let settings =
-        Settings::quick(3).with("raft", "snapshot_entries", 300).with("raft", "keep_entries", 20);
+    let settings = Settings::quick(3).with("raft", "snapshot_bytes", 200_000).with(
+        "raft",
+        "keep_bytes",
+        10_000,
+    );
     let cluster = Cluster::start_with(settings);
     let client = patient(&cluster, &[1, 2]).await;
     deploy(&client, &two_steps("wiped")).await;

@@ -37,7 +37,7 @@ async fn nothing_is_lost_or_done_twice_though_leaders_are_killed_a_hundred_times
     println!("seed {}; run it again with {SEED}={}", plan.seed, plan.seed);
     let settings = Settings::quick(3).with("raft", "balance_ms", 1_000);
     let settings =
-        settings.with("raft", "snapshot_entries", 2_000).with("raft", "keep_entries", 200);
+        settings.with("raft", "snapshot_bytes", 1_000_000).with("raft", "keep_bytes", 100_000);
     let erp = ThirdParty::start();
     let cluster = Cluster::start_with(settings.endpoint("endpoints.erp", &erp.url()));
     let report = run(&cluster, &erp, &plan).await;

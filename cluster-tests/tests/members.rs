@@ -139,7 +139,7 @@ async fn begin(cluster: &Cluster, asked: u64, old: Option<u64>, new: u64) -> Res
 async fn one_node_grows_to_three_under_load_and_the_founder_founds_nothing_again() {
     // The new nodes need snapshots.
     let settings =
-        Settings::quick(1).with("raft", "snapshot_entries", 30).with("raft", "keep_entries", 5);
+        Settings::quick(1).with("raft", "snapshot_bytes", 5_000).with("raft", "keep_bytes", 1_000);
     let cluster = Cluster::start_with(settings.spare(2));
     let load = Load::begin(&cluster, 3).await;
     assert_eq!(code(cluster.remove(1).await), "MAJORITY_AT_RISK");

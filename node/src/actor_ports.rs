@@ -9,7 +9,9 @@ use engine::{Partition, RECORD_BYTES_MAX, Record};
 use futures::future::BoxFuture;
 use openraft::async_runtime::WatchReceiver;
 use opentelemetry::trace::SpanKind;
-use raft_store::{LeaderId, LogId, NotCommitted, Payload, Proposer, Unreadable};
+use raft_store::{
+    FIRST_LEVEL, LeaderId, Level, LogId, NotCommitted, Payload, Proposer, Release, Unreadable,
+};
 use tokio::time::Instant;
 
 use crate::config::Config;
@@ -60,10 +62,26 @@ struct GroupLog {
     proposer: Proposer,
 }
 
+impl GroupLog {
+    /// Every record comes through here. The level never falls, so it still holds when the record is applied.
+    fn allows(&self, needed: Level) -> Result<(), ProposeError> {
+        if needed == FIRST_LEVEL {
+            return Ok(());
+        }
+        match self.group.reader.level() {
+            Ok(level) if level >= needed => Ok(()),
+            Ok(level) => Err(ProposeError::LevelTooLow { needed, level }),
+            Err(error) => Err(ProposeError::Unknown(error.to_string())),
+        }
+    }
+}
+
 impl Log for GroupLog {
     fn propose(&self, record: Record) -> BoxFuture<'_, Result<Committed, ProposeError>> {
         let (payload, span) = (Payload::of(&record), span_of(self.group.partition, &record));
+        let needed = (Release::this().level_of)(&record);
         Box::pin(async move {
+            self.allows(needed)?;
             let payload = payload.map_err(unwritten)?;
             let started = Instant::now();
             let proposed = self.proposer.propose(payload).await;

@@ -5,6 +5,7 @@ mod vitals;
 pub(crate) use vitals::Vitals;
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use endpoints::EndpointFigures;
@@ -132,6 +133,11 @@ struct Sample {
     applied_index: u64,
     counts: raft_store::Counts,
     actors: actors::Figures,
+    found: crate::raft::Comparison,
+    level: u64,
+    log_bytes: u64,
+    removal_backlog: u64,
+    removed: u64,
 }
 
 impl Sample {
@@ -139,6 +145,7 @@ impl Sample {
         // This comes before the metrics are borrowed. A second borrow at that time could wait for
         // ever.
         let has_leader = group.leader_at_work().is_some();
+        let found = group.findings.found().clone();
         let raft = group.raft.metrics();
         let now = raft.borrow_watched();
         Self {
@@ -150,16 +157,33 @@ impl Sample {
             applied_index: group.applied_index(),
             counts: group.reader.counts().unwrap_or_default(),
             actors: group.actors().map(|actors| actors.figures()).unwrap_or_default(),
+            found,
+            level: group.reader.level().unwrap_or_default().into(),
+            log_bytes: group.log_bytes(),
+            removal_backlog: group.removal.backlog.load(Ordering::Relaxed),
+            removed: group.removal.removed.load(Ordering::Relaxed),
         }
     }
 }
 
-const GAUGES: [(&str, &str, Value); 22] = [
+const GAUGES: [(&str, &str, Value); 28] = [
     ("partition_term", "Term of the group", |s| s.term),
     ("partition_is_leader", "1 if this node leads the group", |s| s.leads.into()),
     ("partition_has_leader", "1 if a leader is at work", |s| s.has_leader.into()),
     ("partition_last_index", "Last index in the log", |s| s.last_index),
     ("partition_applied_index", "Last index applied", |s| s.applied_index),
+    ("partition_level", "Level, which says what may be written", |s| s.level),
+    ("partition_log_bytes", "Bytes of the entries in the log", |s| s.log_bytes),
+    ("partition_compared_index", "Newest index at which another replica was compared", |s| {
+        s.found.compared.values().map(|it| it.0).max().unwrap_or(0)
+    }),
+    ("partition_replicas_differing", "Other replicas whose rows differ from these", |s| {
+        s.found.differing().count() as u64
+    }),
+    ("partition_disputed", "1 if replicas differ and no majority decides it", |s| {
+        s.found.is_disputed.into()
+    }),
+    ("removal_backlog", "Finished instances that wait for their removal", |s| s.removal_backlog),
     ("instances_running", "Instances without an outcome", |s| s.counts.running),
     ("instances_finished", "Instances with an outcome", |s| s.counts.finished),
     ("tasks_open", "Open tasks", |s| s.counts.tasks),
@@ -179,7 +203,8 @@ const GAUGES: [(&str, &str, Value); 22] = [
     ("leadership_overloads", "Requests turned away in this leadership", |s| s.actors.overloads),
 ];
 
-const COUNTERS: [(&str, &str, Value); 6] = [
+const COUNTERS: [(&str, &str, Value); 7] = [
+    ("instances_removed", "Finished instances that this node removed", |s| s.removed),
     ("steps", "Steps decided, from the start of the leadership", |s| s.actors.steps),
     ("rejections", "Commands refused by the engine", |s| s.actors.rejections),
     ("instance_loads", "Instances loaded from the store", |s| s.actors.loads),

@@ -14,7 +14,7 @@ use bytes::Bytes;
 use engine::Millis;
 use futures::future::join_all;
 use openraft::async_runtime::WatchReceiver;
-use raft_store::NodeId;
+use raft_store::{Level, NodeId, Release};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
@@ -23,7 +23,7 @@ use crate::codec;
 use crate::disk::{Disk, Space};
 use crate::members::Roster;
 use crate::peer::{Kind, Link, Links};
-use crate::raft::{Group, Groups, Memory, Placement};
+use crate::raft::{Checksums, Group, Groups, Memory, Placement};
 
 /// Pause between two rounds.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -35,7 +35,7 @@ const TIMEOUT: Duration = Duration::from_millis(400);
 /// A node counts as unreachable after this silence, even if it is connected.
 const SILENCE_MS_MAX: u64 = 3_000;
 
-/// What a node tells about itself.
+/// What a node tells about itself. A later release may send more behind it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Account {
     /// Its own clock, without jumps.
@@ -56,6 +56,12 @@ pub(crate) struct Account {
     votes: bool,
     /// The members as it knows them.
     roster: Roster,
+    /// Highest level that its program knows.
+    pub(crate) level_known: Level,
+    /// Highest level that its operator allows too.
+    pub(crate) level_allowed: Level,
+    /// The checksums of its replicas, by partition.
+    checksums: Vec<Checksums>,
 }
 
 /// Progress of a partition on a node.
@@ -79,6 +85,7 @@ pub(crate) struct Accounts {
     pub(crate) clock: Arc<ClusterClock>,
     pub(crate) placement: Arc<Placement>,
     started_at_ms: i64,
+    level_allowed: Level,
     disk: Arc<Disk>,
     groups: Arc<Groups>,
     links: Arc<Links>,
@@ -93,13 +100,14 @@ impl Accounts {
         links: Arc<Links>,
         memory: Arc<Memory>,
         disk: Arc<Disk>,
+        level_allowed: Level,
     ) -> Self {
         // A read error is ignored here. Those who need the state get the same error and report it.
         let newest = groups.iter().filter_map(|group| group.reader.time().ok()).max();
         let nodes = links.members.roster().voters().len();
         let clock = Arc::new(ClusterClock::new(nodes, newest.unwrap_or_default()));
         let (started_at_ms, placement, heard) = (clock.own_ms(), Arc::default(), Mutex::default());
-        Self { clock, placement, started_at_ms, disk, groups, links, memory, heard }
+        Self { clock, placement, started_at_ms, level_allowed, disk, groups, links, memory, heard }
     }
 
     /// Asks all nodes again and again until `stop`.
@@ -135,6 +143,12 @@ impl Accounts {
     /// The last answer of another node, if it has answered since this node started.
     pub(crate) fn heard_from(&self, node: NodeId) -> Option<Heard> {
         self.heard().get(&node).cloned()
+    }
+
+    /// The checksums in the last answer of each other node, by partition.
+    pub(crate) fn checksums(&self) -> Vec<(NodeId, std::vec::IntoIter<Checksums>)> {
+        let heard = self.heard();
+        heard.iter().map(|(node, it)| (*node, it.account.checksums.clone().into_iter())).collect()
     }
 
     /// True if another node is connected and has answered lately.
@@ -185,6 +199,9 @@ impl Accounts {
             is_drained: self.placement.is_drained(),
             votes: self.memory.votes(),
             roster: Roster::clone(&self.links.members.roster()),
+            level_known: Release::this().level,
+            level_allowed: self.level_allowed,
+            checksums: self.groups.iter().map(|group| group.checksums()).collect(),
         }
     }
 
@@ -197,7 +214,7 @@ impl Accounts {
 async fn ask(link: &Link, told: &Bytes) -> Option<(Account, i64)> {
     let asked = passed_ms();
     let answer = link.call(Kind::Account, 0, told.clone(), TIMEOUT).await.ok()?;
-    let account: Account = codec::decode(&answer).ok()?;
+    let (account, _): (Account, _) = raft_store::decode_first(&answer).ok()?;
     // The other node read its clock at some moment between the question and now.
     let clock = account.own_ms - (asked + passed_ms()) / 2;
     Some((account, clock))

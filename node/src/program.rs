@@ -281,10 +281,18 @@ async fn stop_node(handle: ServerHandle, mut stop: StopSignal) {
 /// on disk were safe.
 fn fatal_hook() -> FatalHook {
     Arc::new(|reason| {
-        tracing::error!(event = "fatal", code = "STORAGE_FAILED", reason);
+        // These two would also keep the node from starting, and end it with the same exit code.
+        let of_folder = ["REPLICA_DIFFERS", "PROGRAM_TOO_OLD"].into_iter().find_map(|code| {
+            Some(Coded::data(code, reason.strip_prefix(code)?.strip_prefix(": ")?))
+        });
+        let error = of_folder.unwrap_or(Coded {
+            code: "STORAGE_FAILED",
+            message: reason,
+            exit: EXIT_FATAL,
+        });
+        tracing::error!(event = "fatal", code = error.code, reason = error.message);
         logging::finish();
-        logging::print(std::io::stderr(), format!("error: STORAGE_FAILED: {reason}\n"));
-        end(EXIT_FATAL);
+        failed(&error)
     })
 }
 

@@ -147,7 +147,7 @@ async fn a_node_that_lost_its_disk_catches_up_before_it_votes() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_lost_its_disk_gets_a_snapshot_where_the_log_is_gone() {
     let mut cluster = Cluster::new(3).await;
-    (cluster.raft.snapshot_entries, cluster.raft.keep_entries) = (20, 5);
+    (cluster.raft.snapshot_bytes, cluster.raft.keep_bytes) = (5_000, 1_000);
     lose_a_disk(cluster, 200, true).await;
 }
 
@@ -156,6 +156,9 @@ async fn lose_a_disk(mut cluster: Cluster, starts: usize, by_snapshot: bool) {
     cluster.node(0).ask(support::deployment()).await.unwrap();
     for number in 0..starts {
         cluster.node(0).ask(start(&format!("claim-{number}"))).await.unwrap();
+    }
+    for at in (0..2).filter(|_| by_snapshot) {
+        cluster.until_purged(at).await;
     }
     cluster.stop_all().await;
     cluster.wipe(2);

@@ -58,7 +58,7 @@ pub fn name_of(method: &str) -> String {
 }
 
 /// Codes that every method may answer with.
-pub const CODES: [&str; 12] = [
+pub const CODES: [&str; 13] = [
     "INVALID_ARGUMENT",
     "TOO_LARGE",
     "UNAUTHENTICATED",
@@ -70,6 +70,7 @@ pub const CODES: [&str; 12] = [
     "DISK_FULL",
     "INSTANCE_QUARANTINED",
     "NOT_STORABLE",
+    "LEVEL_TOO_LOW",
     "INTERNAL",
 ];
 

@@ -15,11 +15,6 @@ pub struct RaftOptions {
     pub election_min_ms: u64,
     /// Longest silence of the leader after which a follower starts an election.
     pub election_max_ms: u64,
-    /// Entries after which a snapshot is built.
-    pub snapshot_log_entries_max: u64,
-    /// Entries kept behind a snapshot, so that a follower that was away for a moment needs no
-    /// snapshot.
-    pub log_entries_kept: u64,
 }
 
 impl Default for RaftOptions {
@@ -29,16 +24,12 @@ impl Default for RaftOptions {
             heartbeat_ms: 100,
             election_min_ms: 400,
             election_max_ms: 800,
-            snapshot_log_entries_max: 200_000,
-            log_entries_kept: 50_000,
         }
     }
 }
 
 /// Most entries of one message to a follower. The reads of the log limit its bytes.
 const PAYLOAD_ENTRIES_MAX: u64 = 2_048;
-/// Fewest entries of a purge, so that each purge is worth its own write.
-const PURGE_ENTRIES_MIN: u64 = 1_000;
 /// Time for a follower to take and install a snapshot.
 const INSTALL_SNAPSHOT_TIMEOUT_MS: u64 = 120_000;
 
@@ -59,10 +50,9 @@ pub fn raft_config(options: &RaftOptions) -> Result<Arc<Config>, ConfigError> {
         election_timeout_max: options.election_max_ms,
         install_snapshot_timeout: INSTALL_SNAPSHOT_TIMEOUT_MS,
         max_payload_entries: PAYLOAD_ENTRIES_MAX,
-        replication_lag_threshold: options.snapshot_log_entries_max + options.log_entries_kept,
-        snapshot_policy: SnapshotPolicy::LogsSinceLast(options.snapshot_log_entries_max),
-        max_in_snapshot_log_to_keep: options.log_entries_kept,
-        purge_batch_size: PURGE_ENTRIES_MIN.min(options.snapshot_log_entries_max),
+        // openraft counts entries. The node counts bytes, and asks for snapshots and purges itself.
+        snapshot_policy: SnapshotPolicy::Never,
+        max_in_snapshot_log_to_keep: u64::MAX,
         enable_pre_vote: Some(true),
         enable_leader_restore: Some(false),
         allow_log_reversion: Some(false),

@@ -58,6 +58,21 @@ pub enum OpenError {
         /// Oldest format that is read.
         oldest: u32,
     },
+    /// The cluster may write what this program can't read.
+    #[error(
+        "the cluster is at level {level}, this program knows levels up to {known}; a level never falls, so start this node with the release that the other nodes run"
+    )]
+    ProgramTooOld {
+        /// Level of the cluster.
+        level: u32,
+        /// Highest level known.
+        known: u32,
+    },
+    /// A replica has other rows than a majority.
+    #[error(
+        "{0}; keep this data folder for a report, and start the node with an empty one, or replace it"
+    )]
+    Differs(String),
     /// Entries that were on disk are missing or changed. The node must not take part any more, not
     /// even with an empty folder: it may have voted for or acknowledged what it no longer knows.
     #[error(
@@ -88,6 +103,8 @@ impl OpenError {
             Self::InUse(_) => "DATA_FOLDER_IN_USE",
             Self::TooNew { .. } => "DATA_FOLDER_TOO_NEW",
             Self::TooOld { .. } => "DATA_FOLDER_TOO_OLD",
+            Self::ProgramTooOld { .. } => "PROGRAM_TOO_OLD",
+            Self::Differs(_) => "REPLICA_DIFFERS",
             Self::LogDamaged(_) => "LOG_DAMAGED",
             Self::StateDamaged(_) => "STATE_DAMAGED",
             Self::Invalid(_) => "STORE_INVALID",

@@ -6,8 +6,10 @@
 use std::io;
 use std::sync::{Arc, OnceLock};
 
+use crate::error::OpenError;
+
 /// Called once, with the reason, when the node must stop. The node ends its process in this
-/// function.
+/// function. If no write has failed, the reason begins with the code of an [`OpenError`].
 pub type FatalHook = Arc<dyn Fn(String) + Send + Sync>;
 
 /// Remembers whether the node must stop, and why.
@@ -28,6 +30,11 @@ impl Fatal {
             (self.hook)(reason.to_owned());
         }
         io::Error::other(reason.to_owned())
+    }
+
+    /// Stops the node for a reason for which its folder would not be opened.
+    pub(crate) fn refuse(&self, error: &OpenError) -> io::Error {
+        self.raise(&format!("{}: {error}", error.code()))
     }
 
     /// Returns an error if the node must stop.

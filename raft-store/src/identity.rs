@@ -1,5 +1,8 @@
 //! Which cluster and node a data folder belongs to. This is checked before anything else is read.
 
+use std::path::Path;
+use std::{fs, io};
+
 use rocksdb::{DB, WriteBatch, WriteOptions};
 use serde::{Deserialize, Serialize};
 
@@ -11,6 +14,8 @@ use crate::keys;
 const FORMAT_VERSION: u32 = 14;
 /// Oldest version that is read. Formats 1 to 7 were never released.
 const FORMAT_VERSION_MIN: u32 = 14;
+/// A data folder with this file is never opened again. The file says why.
+pub(crate) const DIFFERS_FILE: &str = "replica-differs";
 
 /// Which cluster and node a data folder belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,6 +26,15 @@ pub struct Identity {
     pub node: u64,
     /// Number of partitions, fixed at the cluster's creation.
     pub partitions: u16,
+}
+
+/// Refuses a folder whose replica was found to differ.
+pub(crate) fn check_folder(data: &Path) -> Result<(), OpenError> {
+    match fs::read(data.join(DIFFERS_FILE)) {
+        Ok(why) => Err(OpenError::Differs(String::from_utf8_lossy(&why).trim().to_owned())),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        Err(error) => Err(error.into()),
+    }
 }
 
 /// Compares the stored identity with the wanted one. The format version has its own row, which

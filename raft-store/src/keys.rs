@@ -15,6 +15,7 @@
 //! | `12 partition` | purged log id and the checksum the chain goes on from |
 //! | `13 partition` | newest log id that was on disk when the end of the log was cut last |
 //! | `14 node` | what another node had on its disk, see `held.rs` |
+//! | `15 partition` | index up to which the rows are a copy that is not confirmed, see `sameness.rs` |
 //! | `20 partition index` | entry, see `log/entry.rs` |
 //!
 //! State database: `partition table …`, see [`table`].
@@ -34,6 +35,7 @@ const COMMITTED: u8 = 0x11;
 const PURGED: u8 = 0x12;
 const CUT: u8 = 0x13;
 const PEER_HELD: u8 = 0x14;
+const COPY: u8 = 0x15;
 const ENTRY: u8 = 0x20;
 
 /// Bytes of partition and table, with which every key of the state begins.
@@ -56,6 +58,12 @@ pub(crate) mod table {
     pub(crate) const WORKED: u8 = 0x06;
     /// No further key: the newest log index whose facts the feed has lost to a removal.
     pub(crate) const FEED_REMOVED: u8 = 0x07;
+    /// No further key: the checksum after the newest applied entry.
+    pub(crate) const CHECKSUM: u8 = 0x08;
+    /// No further key: the level, if it has risen.
+    pub(crate) const LEVEL: u8 = 0x09;
+    /// Definition key: the room that its instances take.
+    pub(crate) const USAGE: u8 = 0x0a;
     /// Definition key, version: the definition and the digest of its file.
     pub(crate) const DEFINITION: u8 = 0x10;
     /// Definition key: newest version.
@@ -202,6 +210,11 @@ pub(crate) fn purged(partition: Partition) -> [u8; 3] {
 /// The newest log id that a group had on disk when its end was cut.
 pub(crate) fn cut(partition: Partition) -> [u8; 3] {
     of_group(CUT, partition)
+}
+
+/// The note that the rows of a group are a copy.
+pub(crate) fn copy(partition: Partition) -> [u8; 3] {
+    of_group(COPY, partition)
 }
 
 /// What another node had on its disk.

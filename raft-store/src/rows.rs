@@ -3,6 +3,7 @@
 //! Many records are applied in one write. Each of them must see what the ones before it changed, so
 //! that it does not matter how a replica groups them. A row that changes several times is written once.
 
+pub(crate) mod checksum;
 mod gaps;
 
 use std::collections::BTreeMap;
@@ -21,6 +22,8 @@ pub(crate) type Changes = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 pub(crate) struct Rows<'a> {
     pub(crate) stored: &'a DB,
     pub(crate) changes: Changes,
+    /// The sum of all changes, for the checksum. A row that changes twice counts twice.
+    pub(crate) sum: u64,
     /// Only readers have them.
     pub(crate) gaps: Option<&'a Gaps>,
 }
@@ -37,7 +40,7 @@ pub(crate) enum Then {
 impl<'a> Rows<'a> {
     /// The rows as they are stored.
     pub(crate) fn of(stored: &'a DB) -> Self {
-        Self { stored, changes: Changes::new(), gaps: None }
+        Self { stored, changes: Changes::new(), sum: 0, gaps: None }
     }
 
     /// The value of a row.
@@ -50,12 +53,17 @@ impl<'a> Rows<'a> {
 
     /// Adds or replaces a row.
     pub(crate) fn put(&mut self, key: impl Into<Vec<u8>>, value: impl Into<Vec<u8>>) {
-        self.changes.insert(key.into(), Some(value.into()));
+        self.change(key.into(), Some(value.into()));
     }
 
     /// Removes a row.
     pub(crate) fn delete(&mut self, key: impl Into<Vec<u8>>) {
-        self.changes.insert(key.into(), None);
+        self.change(key.into(), None);
+    }
+
+    fn change(&mut self, key: Vec<u8>, value: Option<Vec<u8>>) {
+        self.sum = self.sum.wrapping_add(checksum::of_row(&key, value.as_deref()));
+        self.changes.insert(key, value);
     }
 
     /// Calls `each` for the rows that begin with `prefix`, in order, starting at `from`.

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
@@ -11,20 +11,24 @@ use engine::Partition;
 
 use crate::error::OpenError;
 use crate::fatal::{Fatal, FatalHook};
-use crate::identity::Identity;
+use crate::identity::{self, Identity};
+use crate::level::{FIRST_LEVEL, Level, Release};
 use crate::log::{Log, LogStore};
 use crate::options::Options;
+use crate::rows::Rows;
 use crate::snapshot::{SnapshotReceiver, Snapshots, install, renew};
 use crate::state::{FlushedState, State, StateMachine, StateReader, lock};
+use crate::tables::meta;
 
 /// An open data folder.
 pub struct Store {
+    pub(crate) folder: PathBuf,
     partitions: u16,
     pub(crate) log: Log,
     pub(crate) state: State,
     snapshots: Arc<Snapshots>,
     pub(crate) fatal: Arc<Fatal>,
-    /// Locked while a row about another node is changed.
+    /// Locked while a row about another node, or about a copy, is changed.
     pub(crate) remembering: Mutex<()>,
 }
 
@@ -69,6 +73,7 @@ impl Store {
             return Err(OpenError::Invalid(format!("a cluster has 1 to {most} partitions")));
         }
         fs::create_dir_all(data)?;
+        identity::check_folder(data)?;
         let fatal = Arc::new(Fatal::new(fatal));
         let log = Log::open(data, identity, options, &fatal)?;
         let state = State::open(data, identity.partitions, options, &fatal)?;
@@ -76,18 +81,34 @@ impl Store {
         let snapshots = Arc::new(Snapshots::open(data, identity.partitions, &markers)?);
         install::redo(&state.shared, &snapshots, &markers)?;
         check_purged(&log, &state)?;
-        for (group, bytes) in state.shared.groups.iter().zip(&log.found_bytes) {
-            group.applied_bytes.store(*bytes, Ordering::Relaxed);
-        }
         let partitions = identity.partitions;
         let remembering = Mutex::default();
-        Ok(Self { partitions, log, state, snapshots, fatal, remembering })
+        let store =
+            Self { folder: data.to_owned(), partitions, log, state, snapshots, fatal, remembering };
+        Release::this().knows(store.level()?)?;
+        Ok(store)
     }
 
     /// Number of partitions.
     #[must_use]
     pub fn partitions(&self) -> u16 {
         self.partitions
+    }
+
+    /// The highest level of any partition here.
+    ///
+    /// # Errors
+    /// If it can't be read.
+    pub fn level(&self) -> Result<Level, OpenError> {
+        let rows = Rows::of(&self.state.shared.db);
+        let mut levels = (0..self.partitions).map(|it| meta::level(&rows, Partition(it)));
+        let highest = levels.try_fold(FIRST_LEVEL, |most, it| it.map(|level| most.max(level)));
+        highest.map_err(|error| OpenError::StateDamaged(error.to_string()))
+    }
+
+    /// Stops the node if its program is too old for a level that another node has.
+    pub fn stop_if_too_old(&self, level: Level) {
+        let _stopped = self.state.shared.need_level(level);
     }
 
     /// Log and state machine of one group, for openraft. Only one `Raft` at a time may have them.

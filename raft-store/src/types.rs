@@ -10,6 +10,7 @@ use engine::{Applied, RECORD_BYTES_MAX, Record};
 use serde::{Deserialize, Serialize};
 
 use crate::codec::{self, CodecError};
+use crate::level::Level;
 use crate::snapshot::SnapshotData;
 
 /// Number of a node in its cluster. Never given to another node later.
@@ -55,7 +56,11 @@ impl fmt::Display for Peer {
     }
 }
 
-/// Encoded [`Record`]s, one after the other: what a log entry carries.
+/// First byte of a payload that raises the level. No record begins with it. Every release can read such an
+/// entry, whatever becomes of the records.
+const RAISES_LEVEL: u8 = 0;
+
+/// Encoded [`Record`]s, one after the other, or a new level: what a log entry carries.
 /// Cloning copies no bytes.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Payload(pub Bytes);
@@ -89,13 +94,24 @@ impl Payload {
         Ok(payload)
     }
 
-    /// Decodes the records.
+    /// Raises the level of a partition. It needs an entry of its own.
+    #[must_use]
+    pub fn raising(level: Level) -> Self {
+        Self([&[RAISES_LEVEL], level.to_be_bytes().as_slice()].concat().into())
+    }
+
+    /// The level to which it raises its partition, if it does.
+    pub(crate) fn level(&self) -> Option<Level> {
+        self.0.strip_prefix(&[RAISES_LEVEL])?.try_into().ok().map(Level::from_be_bytes)
+    }
+
+    /// Decodes the records. An entry that raises the level has none.
     ///
     /// # Errors
     /// If the bytes are not encoded records of a format this program knows.
     pub fn records(&self) -> Result<Vec<Record>, CodecError> {
         let (mut records, mut rest) = (Vec::new(), &self.0[..]);
-        while !rest.is_empty() {
+        while !rest.is_empty() && self.level().is_none() {
             let (record, after) = codec::decode_first(rest)?;
             records.push(record);
             rest = after;

@@ -16,13 +16,13 @@ use common::{P0, done, start};
 const P1: Partition = Partition(1);
 
 async fn cluster(folder: &std::path::Path, size: u64, snapshot_every: u64) -> Cluster {
-    let options = RaftOptions {
-        snapshot_log_entries_max: snapshot_every,
-        log_entries_kept: 5,
-        ..RaftOptions::default()
+    // No node asks for snapshots here, so openraft makes them.
+    let config = openraft::Config {
+        snapshot_policy: openraft::SnapshotPolicy::LogsSinceLast(snapshot_every),
+        max_in_snapshot_log_to_keep: 5,
+        ..openraft::Config::clone(&raft_config(&RaftOptions::default()).expect("valid"))
     };
-    let config = raft_config(&options).expect("valid");
-    Cluster::start(folder, size, 2, config, Options::default()).await
+    Cluster::start(folder, size, 2, config.into(), Options::default()).await
 }
 
 async fn write(raft: &OpenRaft<TypeConfig, StateMachine>, sequence: u64) {

@@ -445,7 +445,7 @@ async fn a_crash_leaves_a_prefix_and_the_log_makes_it_whole() {
     let (mut log, mut machine) = store.group(P0);
     let reader = store.reader(P0);
     let applied = machine.applied_state().await.unwrap().0.expect("something was flushed").index;
-    assert!(reader.applied_bytes() > 95 * 34, "the log counts for the next purge");
+    assert!(store.log_bytes(P0, 0..96) > 95 * 34, "the log counts for the next purge");
     let running = reader.counts().unwrap().running;
     assert_eq!(running, applied, "a prefix, whole");
     assert_eq!(

@@ -1,4 +1,4 @@
-//! Checks that take longer than `verify` may: the fuzzers of `fuzz/`, and many more random
+//! Checks that take longer than `verify` may: an upgrade from the last release, the fuzzers of `fuzz/`, and many more random
 //! processes.
 
 use std::path::Path;
@@ -17,11 +17,12 @@ const MODELS: [&str; 3] = ["active_path", "many_hands", "what_is_drawn"];
 /// Number of sequences for each of these tests.
 const SEQUENCES: &str = "100000";
 
-/// Runs the fuzzers, then the random processes.
+/// Runs the upgrade, the fuzzers, then the random processes.
 ///
 /// # Errors
 /// The first run that failed. A fuzzer leaves the input that caused it in `fuzz/artifacts`.
 pub(crate) fn run(root: &Path) -> Result<(), String> {
+    crate::release::upgrade(root, None)?;
     install_cargo_fuzz(root)?;
     let limit = format!("-max_total_time={FUZZ_SECONDS}");
     for target in TARGETS {

@@ -1,7 +1,7 @@
-//! The project's own tool: `cargo xtask tidy`, `requirements`, `coverage`, `verify` and
-//! `fix`.
+//! The project's own tool: `cargo xtask tidy`, `requirements`, `coverage`, `verify`, `upgrade`,
+//! `freeze` and `fix`.
 //!
-//! Only `coverage` and `fix` write to the tree. Nothing here depends on what the product does, only
+//! Only `coverage`, `freeze` and `fix` write to the tree. Nothing here depends on what the product does, only
 //! on how it is written.
 
 mod tree;
@@ -12,6 +12,7 @@ mod coverage;
 mod sbom;
 mod verify;
 mod long_checks;
+mod release;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -42,10 +43,18 @@ enum Command {
     Sbom,
     /// Runs everything that must pass before a change is merged. Writes nothing.
     Verify {
-        /// Also runs the fuzzers, each for a limited time, and more random processes.
+        /// Also runs the fuzzers, each for a limited time, more random processes, and `upgrade`.
         #[arg(long)]
         long: bool,
     },
+    /// Builds the last release, and runs it in one cluster with this program: up, down and up again.
+    Upgrade {
+        /// Takes this program instead of building the last release.
+        #[arg(long, value_name = "PROGRAM")]
+        old: Option<PathBuf>,
+    },
+    /// Writes the frozen formats anew. Only for a release.
+    Freeze,
     /// Formats the code.
     Fix,
 }
@@ -59,6 +68,8 @@ fn main() -> ExitCode {
         Command::Verify { long: true } => {
             verify::verify(&root).and_then(|()| long_checks::run(&root))
         }
+        Command::Upgrade { old } => release::upgrade(&root, old.as_deref()),
+        Command::Freeze => release::freeze(&root),
         Command::Coverage => coverage::run(&root),
         Command::Sbom => sbom::run(&root),
         Command::Fix => verify::fix(&root),

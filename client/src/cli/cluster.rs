@@ -258,12 +258,12 @@ fn status_text(document: &Value) -> String {
         node["standing"] = node_text(&node).into();
         node
     });
-    let nodes = "node_id as node, peer_addr as peer address, endpoint, standing";
+    let nodes = "node_id as node, peer_addr as peer address, endpoint, version, standing";
     let with_replicas = rows("partitions").map(|mut partition| {
         partition["replicas"] = replicas_text(&partition).into();
         partition
     });
-    let partitions = "partition, leader, term, last_index as last, applied_index as applied, \
+    let partitions = "partition, leader, term, level, last_index as last, applied_index as applied, \
         replicas as replicas (node:applied)";
     let nodes = table(&with_standing.collect(), nodes);
     format!("{nodes}\n\n{}", table(&with_replicas.collect(), partitions))
@@ -299,6 +299,9 @@ fn node_text(node: &Value) -> String {
     for word in ["drained", "joining", "leaving"].into_iter().filter(|it| node[*it] == true) {
         text = format!("{text}, {word}");
     }
+    if node["level_allowed"] != node["level_known"] {
+        text += &format!(", holds level {}", node["level_allowed"]);
+    }
     let ahead_ms = node["clock_ahead_ms"].as_i64().unwrap_or_default();
     if ahead_ms.abs() >= CLOCK_SHOWN_MS {
         let side = if ahead_ms > 0 { "ahead" } else { "behind" };
@@ -311,13 +314,15 @@ fn node_text(node: &Value) -> String {
 fn replicas_text(partition: &Value) -> String {
     let replicas = partition["replicas"].as_array().into_iter().flatten();
     let text = replicas.map(|replica| {
+        let differs = if replica["differs"] == true { " (differs)" } else { "" };
         let learner = if replica["voter"] == true { "" } else { "(learner)" };
         match &replica["applied_index"] {
-            Value::Null => format!("{}:?{learner}", replica["node_id"]),
-            index => format!("{}:{index}{learner}", replica["node_id"]),
+            Value::Null => format!("{}:?{learner}{differs}", replica["node_id"]),
+            index => format!("{}:{index}{learner}{differs}", replica["node_id"]),
         }
     });
-    text.collect::<Vec<_>>().join(" ")
+    let disputed = (partition["disputed"] == true).then(|| "(no majority agrees)".to_owned());
+    text.chain(disputed).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]
@@ -344,6 +349,7 @@ mod tests {
             last_index: applied,
             applied_index: applied,
             replicas: vec![ReplicaStatus { node_id, voter: true, ..ReplicaStatus::default() }],
+            ..Default::default()
         };
         let nodes = (1..=3).map(node).collect();
         (

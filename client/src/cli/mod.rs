@@ -7,6 +7,7 @@
 mod arguments;
 mod access;
 mod cluster;
+mod storage;
 mod fields;
 mod files;
 mod flags;
@@ -35,7 +36,7 @@ Standard output is data, standard error is talk. Colours are off if NO_COLOR is 
 
 /// First words of all commands, in the order of the help. The text describes a first word that has
 /// several commands.
-const FIRST: [(&str, &str); 30] = [
+const FIRST: [(&str, &str); 31] = [
     ("deploy", ""),
     ("definition", "Read what was deployed"),
     ("start", "Start an instance, which runs to its first waiting nodes"),
@@ -65,6 +66,7 @@ const FIRST: [(&str, &str); 30] = [
     ("person", "Hand out and erase the data of a person"),
     ("hold", "Forbid to erase the data of a person"),
     ("cluster", "Look at the nodes and partitions, and move leaderships"),
+    ("storage", ""),
     ("call", ""),
 ];
 

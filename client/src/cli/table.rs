@@ -265,6 +265,7 @@ pub(super) const TABLE: &[Entry] = &[
     entry("hold release", "ReleaseHold", done),
     entry("preference list", "ListPreferences", |it| table(&it["preferences"], "name, value")),
     entry("preference set", "SetPreference", done).places(&["name"]),
+    entry("storage", "GetStorage", super::storage::text),
     entry("cluster drain", "DrainNode", super::cluster::leaders_text),
     entry("cluster transfer", "TransferLeader", super::cluster::leaders_text).must("to"),
     members("cluster add", "AddNode").must("address"),

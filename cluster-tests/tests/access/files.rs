@@ -166,8 +166,8 @@ fn preferences_are_ones_own_and_bounded() {
 
 #[test]
 fn the_largest_file_travels_in_a_snapshot_and_outlives_its_leader() {
-    let settings = Settings::quick(3).with("raft", "snapshot_entries", 30);
-    let cluster = Cluster::start_with(settings.with("raft", "keep_entries", 5));
+    let settings = Settings::quick(3).with("raft", "snapshot_bytes", 2 * MIB);
+    let cluster = Cluster::start_with(settings.with("raft", "keep_bytes", MIB / 2));
     let options = Options { call_timeout: Duration::from_secs(60), ..Options::default() };
     let at = |node| Caller(RUNTIME.block_on(cluster.client_with(&[node], options.clone())));
     cluster.kill(3);

@@ -19,6 +19,8 @@ pub(crate) mod overload;
 mod reply;
 mod rest;
 
+pub(crate) use methods::HandoverPart;
+
 pub(crate) use local::Local;
 
 use std::convert::Infallible;

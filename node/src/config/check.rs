@@ -154,8 +154,8 @@ fn raft(config: &Config) -> Result<(), Coded> {
     let message =
         format!("raft.election_max_ms ({max}) must be more than raft.election_min_ms ({min})");
     need(max > min, "CONFIG_RAFT", message)?;
-    let message = "raft.snapshot_entries is 0; it must be at least 1";
-    need(config.raft.snapshot_entries > 0, "CONFIG_RAFT", message)
+    let message = "raft.snapshot_bytes is 0; it must be at least 1";
+    need(config.raft.snapshot_bytes > 0, "CONFIG_RAFT", message)
 }
 
 fn limits(config: &Config) -> Result<(), Coded> {

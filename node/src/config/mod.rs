@@ -44,6 +44,8 @@ pub struct Config {
     pub limits: LimitsConfig,
     /// What becomes of finished instances.
     pub retention: RetentionConfig,
+    /// How far an upgrade may go.
+    pub upgrade: UpgradeConfig,
     /// What people upload.
     pub files: FilesConfig,
     /// Logging.
@@ -156,10 +158,10 @@ pub struct RaftConfig {
     pub election_min_ms: u64,
     /// Longest silence of the leader after which a follower asks for an election.
     pub election_max_ms: u64,
-    /// Entries after which a group makes a new snapshot.
-    pub snapshot_entries: u64,
-    /// Entries kept behind a snapshot for followers that lag.
-    pub keep_entries: u64,
+    /// Bytes of entries after which a group makes a new snapshot.
+    pub snapshot_bytes: u64,
+    /// Bytes of entries kept behind a snapshot for followers that lag.
+    pub keep_bytes: u64,
     /// Longest wait until a chunk of a snapshot is received.
     pub snapshot_chunk_timeout_ms: u64,
     /// Time between two transfers of leadership to a preferred node; 0 turns them off.
@@ -172,8 +174,8 @@ impl Default for RaftConfig {
             heartbeat_ms: 100,
             election_min_ms: 450,
             election_max_ms: 700,
-            snapshot_entries: 50_000,
-            keep_entries: 20_000,
+            snapshot_bytes: 16 * 1024 * 1024,
+            keep_bytes: 16 * 1024 * 1024,
             snapshot_chunk_timeout_ms: 10_000,
             balance_ms: 2_000,
         }
@@ -234,6 +236,22 @@ pub struct RetentionConfig {
 impl Default for RetentionConfig {
     fn default() -> Self {
         Self { keep_finished: bpmn::FOREVER.into(), export: PathBuf::new() }
+    }
+}
+
+/// `[upgrade]`
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct UpgradeConfig {
+    /// The level does not rise above this; 0 lets it rise.
+    pub level_max: raft_store::Level,
+}
+
+impl UpgradeConfig {
+    /// The highest level that both the program and its operator allow.
+    pub(crate) fn allowed(&self) -> raft_store::Level {
+        let known = raft_store::Release::this().level;
+        if self.level_max == 0 { known } else { known.min(self.level_max) }
     }
 }
 

@@ -48,14 +48,14 @@ const SETTINGS: &[Setting] = &[
     of("raft.election_min_ms", "at least three heartbeats", "shortest silence before an election"),
     of("raft.election_max_ms", "more than `raft.election_min_ms`", "longest such silence"),
     of(
-        "raft.snapshot_entries",
+        "raft.snapshot_bytes",
         "at least 1",
-        "entries after which a partition makes a snapshot; it also makes one after 16 MiB",
+        "bytes of log entries after which a partition makes a snapshot",
     ),
     of(
-        "raft.keep_entries",
+        "raft.keep_bytes",
         NUMBER,
-        "entries kept behind a snapshot for followers that lag, but no more than about 16 MiB",
+        "bytes of log entries kept behind a snapshot for followers that lag",
     ),
     of("raft.snapshot_chunk_timeout_ms", NUMBER, "longest wait for one chunk of a snapshot"),
     of(
@@ -94,6 +94,11 @@ const SETTINGS: &[Setting] = &[
         "retention.export",
         "a path; empty exports nothing",
         "folder into which instances are written as JSON lines before they are removed",
+    ),
+    of(
+        "upgrade.level_max",
+        "a whole number; 0 lets it rise",
+        "the level does not rise above this, so that the older release can come back",
     ),
     of("files.bytes_max", NUMBER, "most bytes of all uploads in the data folder"),
     of(

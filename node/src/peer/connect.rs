@@ -17,7 +17,7 @@ use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::{Channel, Endpoint};
 use tonic_prost::ProstCodec;
 
-use super::frame::{FRAME_BYTES_MAX, Frames, Hello, PROTOCOL};
+use super::frame::{FRAME_BYTES_MAX, Frames, Hello, PROTOCOL_MIN};
 use super::link::Link;
 use super::listen::PATH;
 use super::outbox::Outbox;
@@ -217,8 +217,11 @@ impl Link {
                 self.node()
             ));
         }
-        if greeting.protocol != PROTOCOL {
-            return Err(format!("PEER_PROTOCOL: the peer speaks protocol {}", greeting.protocol));
+        if greeting.protocol < PROTOCOL_MIN {
+            return Err(format!(
+                "PEER_PROTOCOL: the peer speaks protocol {}; upgrade it",
+                greeting.protocol
+            ));
         }
         Ok(())
     }

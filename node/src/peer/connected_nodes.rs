@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use uuid::Uuid;
 
-use super::frame::{HELLO_TEXT_BYTES_MAX, Hello, PROTOCOL};
+use super::frame::{HELLO_TEXT_BYTES_MAX, Hello, PROTOCOL_MIN};
 use crate::codec;
 use crate::members::{Members, Roster};
 
@@ -81,9 +81,9 @@ impl Guests {
 
     /// Accepts a connection, or refuses it with a code.
     pub(super) fn admit(&self, hello: &Hello) -> Result<Seat<'_>, String> {
-        if hello.protocol != PROTOCOL {
+        if hello.protocol < PROTOCOL_MIN {
             return Err(format!(
-                "PEER_PROTOCOL: this node speaks protocol {PROTOCOL}, the other {}; update the older one",
+                "PEER_PROTOCOL: this node speaks protocols from {PROTOCOL_MIN} on, the other {}; upgrade the older one",
                 hello.protocol
             ));
         }
@@ -151,12 +151,12 @@ mod tests {
         Hello {
             cluster: cluster.into(),
             node,
-            protocol: PROTOCOL,
+            protocol: PROTOCOL_MIN,
             boot: Bytes::copy_from_slice(Uuid::from_u128(boot).as_bytes()),
             address: "n2:7401".into(),
             remembered: Bytes::new(),
-            root: None,
             roster: codec::encode(&*guests().members.roster()),
+            ..Hello::default()
         }
     }
 
@@ -178,8 +178,9 @@ mod tests {
         assert!(refusal(&guests, &hello("b", 2, 2)).starts_with("PEER_OF_ANOTHER_CLUSTER"));
         assert!(refusal(&guests, &hello("a", 4, 2)).starts_with("PEER_UNKNOWN"));
         assert!(refusal(&guests, &hello("a", 1, 9)).starts_with("NODE_ID_IN_USE"));
-        let newer = Hello { protocol: PROTOCOL + 1, ..hello("a", 2, 2) };
-        assert!(refusal(&guests, &newer).starts_with("PEER_PROTOCOL"));
+        let speaking = |protocol| refusal(&guests, &Hello { protocol, ..hello("a", 2, 2) });
+        assert!(speaking(PROTOCOL_MIN - 1).starts_with("PEER_PROTOCOL"));
+        assert_eq!(speaking(crate::peer::PROTOCOL + 1), "", "the newer node decides");
         let no_boot = Hello { boot: Bytes::new(), ..hello("a", 2, 2) };
         assert!(refusal(&guests, &no_boot).starts_with("PEER_PROTOCOL"));
     }

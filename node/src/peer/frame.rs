@@ -4,8 +4,11 @@ use actors::SpanCause;
 use bytes::Bytes;
 use uuid::Uuid;
 
-/// Version of this protocol. Both sides of a connection must speak the same.
+/// Version of this protocol.
 pub(crate) const PROTOCOL: u32 = 9;
+/// Oldest version that this program still speaks: that of release 0.1.0. Every newer one is accepted,
+/// because only the newer node can know whether the two understand each other.
+pub(super) const PROTOCOL_MIN: u32 = 9;
 
 /// Largest payload of one frame. Everything that is sent can also be read.
 pub(crate) const FRAME_BYTES_MAX: usize = raft_store::VALUE_BYTES_MAX;
@@ -43,6 +46,9 @@ pub(crate) struct Hello {
     /// The members as the sender knows them, encoded.
     #[prost(bytes = "bytes", tag = "9")]
     pub roster: Bytes,
+    /// The highest level of its partitions. A node whose program does not know it ends.
+    #[prost(uint32, tag = "10")]
+    pub level: u32,
 }
 
 impl Hello {
@@ -127,6 +133,8 @@ pub(crate) enum Kind {
     Lead = 14,
     /// An operator adds, removes or replaces a node.
     Members = 15,
+    /// A node has found that its replica differs, and wants to stop.
+    Differs = 16,
     /// The answer to a call.
     Answer = 100,
     /// The call was not served. The payload is a text that says why.

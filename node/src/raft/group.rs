@@ -16,6 +16,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::barrier::Barrier;
+use super::findings::{Checksums, Findings};
 use super::network::Network;
 use super::snapshot::Incoming;
 use crate::config::Config;
@@ -35,6 +36,9 @@ pub(crate) struct Group {
     pub(crate) reader: StateReader,
     pub(crate) barrier: Barrier,
     pub(crate) incoming: Incoming,
+    pub(crate) store: Arc<Store>,
+    pub(crate) findings: Findings,
+    pub(crate) removal: Removal,
     /// Counts changes of the leader, so that waiting requests look for it again.
     changes: watch::Sender<u64>,
     /// 0 if none is known.
@@ -45,6 +49,15 @@ pub(crate) struct Group {
     /// True while the process of the leader seems to be gone.
     pub(super) is_vacant: AtomicBool,
     actors: RwLock<Option<PartitionHandle>>,
+}
+
+/// Figures of the removal in one partition.
+#[derive(Default)]
+pub(crate) struct Removal {
+    /// Instances whose time is over, as far as the walk has come.
+    pub(crate) backlog: AtomicU64,
+    /// Instances that this node has removed since its start.
+    pub(crate) removed: AtomicU64,
 }
 
 /// Opens every group of the node. No group starts an election before it is allowed to.
@@ -62,8 +75,6 @@ pub(crate) async fn open_groups(
         heartbeat_ms: raft.heartbeat_ms,
         election_min_ms: raft.election_min_ms,
         election_max_ms: raft.election_max_ms,
-        snapshot_log_entries_max: raft.snapshot_entries,
-        log_entries_kept: raft.keep_entries,
     };
     let timing = raft_config(&options)
         .map_err(|error| Coded::config("CONFIG_RAFT", format!("[raft] is not valid: {error}")))?;
@@ -98,6 +109,9 @@ impl Group {
             raft,
             reader: store.reader(partition),
             incoming: Incoming::new(store.clone(), partition),
+            store: store.clone(),
+            findings: Findings::default(),
+            removal: Removal::default(),
             changes: watch::Sender::new(0),
             leader: AtomicU64::new(0),
             term: AtomicU64::new(0),
@@ -195,6 +209,23 @@ impl Group {
     /// Index of the newest applied entry.
     pub(crate) fn applied_index(&self) -> u64 {
         self.reader.applied().map_or(0, |id| id.index)
+    }
+
+    /// What its replica shows to the others.
+    pub(crate) fn checksums(&self) -> Checksums {
+        Checksums::of(&self.store, self.partition)
+    }
+
+    /// Bytes of the entries in its log.
+    pub(crate) fn log_bytes(&self) -> u64 {
+        self.store.log_bytes(self.partition, 0..u64::MAX)
+    }
+
+    /// All nodes that have a replica, and the voters among them.
+    pub(crate) fn nodes(&self) -> (Vec<NodeId>, Vec<NodeId>) {
+        let stored = self.raft.server_metrics().borrow_watched().membership_config.clone();
+        let members = stored.membership();
+        (members.nodes().map(|it| *it.0).collect(), members.voter_ids().collect())
     }
 
     /// Waits until an entry is applied. False if the time is over first.

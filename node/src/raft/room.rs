@@ -1,6 +1,7 @@
 //! Gives back the room on disk that old log entries and old snapshots take.
 //!
-//! openraft counts entries, but an entry may hold one record or hundreds. So the bytes count too.
+//! An entry may hold one record or hundreds, so only bytes count. Nothing is remembered here: each look asks
+//! the log what it has.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,33 +10,47 @@ use openraft::async_runtime::WatchReceiver;
 use raft_store::Store;
 use tokio_util::sync::CancellationToken;
 
-use super::group::Groups;
+use super::group::{Group, Groups};
+use crate::config::RaftConfig;
 
-/// After this many bytes of entries a group makes a snapshot. The log keeps as many behind it for
-/// followers that lag.
-const SNAPSHOT_BYTES: u64 = 16 * 1024 * 1024;
-/// Pause between two looks.
-const PAUSE: Duration = Duration::from_secs(1);
+/// Pause between two looks at the logs.
+const PAUSE: Duration = Duration::from_millis(100);
+/// Looks at the logs for each look at the files of the snapshots.
+const LOOKS_PER_RENEWAL: u32 = 10;
 
 /// Works until `stop`.
-pub(crate) async fn make_room(groups: Arc<Groups>, store: Arc<Store>, stop: CancellationToken) {
-    // The applied bytes and the applied index of each group at its last snapshot.
-    let mut marks = vec![(0, None); groups.len()];
-    while stop.run_until_cancelled(tokio::time::sleep(PAUSE)).await.is_some() {
-        for (group, (bytes, index)) in groups.iter().zip(&mut marks) {
-            if group.reader.applied_bytes() - *bytes < SNAPSHOT_BYTES {
-                continue;
+pub(crate) async fn make_room(
+    groups: Arc<Groups>,
+    store: Arc<Store>,
+    config: RaftConfig,
+    stop: CancellationToken,
+) {
+    loop {
+        for _ in 0..LOOKS_PER_RENEWAL {
+            if stop.run_until_cancelled(tokio::time::sleep(PAUSE)).await.is_none() {
+                return;
             }
-            let found =
-                group.raft.data_metrics().borrow_watched().snapshot.map_or(0, |id| id.index);
-            // A group that has stopped needs no room.
-            let _ = group.raft.trigger().purge_log(index.unwrap_or(found)).await;
-            (*bytes, *index) = (group.reader.applied_bytes(), Some(group.applied_index()));
-            let _ = group.raft.trigger().snapshot().await;
+            for group in groups.iter() {
+                shorten_log(group, &config).await;
+            }
         }
         let store = store.clone();
         if let Ok(Err(error)) = tokio::task::spawn_blocking(move || store.renew_snapshots()).await {
             tracing::warn!(event = "snapshot_not_renewed", error = %error);
         }
+    }
+}
+
+/// Asks for a snapshot and for a purge, if they are due. openraft ignores a wish that it is working on.
+async fn shorten_log(group: &Group, config: &RaftConfig) {
+    let Group { store, partition, raft, .. } = group;
+    let after_snapshot = raft.data_metrics().borrow_watched().snapshot.map_or(0, |id| id.index + 1);
+    let applied_since = after_snapshot..group.applied_index() + 1;
+    // A group that has stopped needs no room.
+    if store.log_bytes(*partition, applied_since) >= config.snapshot_bytes {
+        let _ = raft.trigger().snapshot().await;
+    }
+    if let Some(index) = store.log_excess(*partition, after_snapshot, config.keep_bytes) {
+        let _ = raft.trigger().purge_log(index).await;
     }
 }

@@ -27,7 +27,7 @@ const INSTALL_FACTOR: u32 = 12;
 
 /// One chunk, as it is sent.
 #[derive(Serialize, Deserialize)]
-struct Part {
+pub(crate) struct Part {
     transfer: Uuid,
     vote: Vote,
     meta: SnapshotMeta,
@@ -109,6 +109,8 @@ impl Incoming {
             return Ok(codec::encode(&None::<SnapshotResponse<TypeConfig>>));
         }
         let data = on_disk(move || receiver.finish()).await.map_err(|error| error.to_string())?;
+        let index = meta.last_log_id.map_or(0, |id| id.index);
+        self.store.note_copy(self.partition, index).map_err(|error| error.to_string())?;
         let snapshot = Snapshot { meta, snapshot: data };
         let response = raft.install_full_snapshot(vote, snapshot).await;
         let response = response.map_err(|error| error.to_string())?;

@@ -12,8 +12,10 @@ mod lead;
 mod members;
 mod follow_roster;
 mod read;
+pub(crate) mod sameness;
 mod serve;
 mod status;
+mod storage;
 
 pub(crate) use changes::Looks;
 pub(crate) use follow_roster::follow_roster;
@@ -118,7 +120,13 @@ impl Router {
         disk: Arc<Disk>,
         memory: Arc<Memory>,
     ) -> Self {
-        let accounts = Arc::new(Accounts::new(groups.clone(), links.clone(), memory, disk.clone()));
+        let accounts = Arc::new(Accounts::new(
+            groups.clone(),
+            links.clone(),
+            memory,
+            disk.clone(),
+            config.upgrade.allowed(),
+        ));
         Self {
             config,
             reads: Arc::new(Reads::new(accounts.clock.clone())),

@@ -205,7 +205,9 @@ impl Router {
         let reached = group.barrier.pass().await.map_err(|error| match error {
             ProposeError::NotLeader { leader } => Failure::NotLeader { leader },
             ProposeError::Unknown(message) => Failure::Unavailable { message },
-            written @ (ProposeError::TooLarge { .. } | ProposeError::NotStorable(_)) => {
+            written @ (ProposeError::TooLarge { .. }
+            | ProposeError::NotStorable(_)
+            | ProposeError::LevelTooLow { .. }) => {
                 Failure::Unavailable { message: written.to_string() }
             }
         })?;

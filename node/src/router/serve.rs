@@ -42,6 +42,7 @@ impl Router {
                 Ok(codec::encode_answer(&answer))
             }
             Kind::AwaitJob => self.serve_await_job(group, &call.payload, call.timeout).await,
+            Kind::Differs => super::sameness::witness(self, group, &call.payload),
             _ => raft::serve(group, &founding.voter, &call).await,
         }
     }

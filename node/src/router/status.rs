@@ -51,6 +51,8 @@ impl Router {
             disk_free_bytes: account.disk.map(|it| it.free_bytes),
             disk_bytes: account.disk.map(|it| it.bytes),
             drained: account.is_drained,
+            level_known: Some(account.level_known),
+            level_allowed: Some(account.level_allowed),
             ..status
         }
     }
@@ -59,6 +61,7 @@ impl Router {
         // This comes before the metrics are borrowed. A second borrow at that time could wait for
         // ever.
         let leader_at_work = group.leader_at_work();
+        let found = group.findings.found().clone();
         let metrics = group.raft.metrics();
         let now = metrics.borrow_watched();
         let members = now.membership_config.membership();
@@ -80,6 +83,8 @@ impl Router {
                 voter: voters.contains(node),
                 applied_index,
                 lag_entries: leader.and_then(lag),
+                compared_index: found.compared.get(node).map(|it| it.0),
+                differs: found.differing().any(|it| it == *node),
             }
         });
         v1::PartitionStatus {
@@ -89,6 +94,9 @@ impl Router {
             last_index: own.last_index,
             applied_index: own.applied_index,
             replicas: replicas.collect(),
+            level: group.reader.level().ok(),
+            disputed: found.is_disputed,
+            first_index: now.purged.map_or(0, |id| id.index + 1),
         }
     }
 }

@@ -8,7 +8,7 @@ use actors::request::Ask;
 use bytes::Bytes;
 use futures::FutureExt;
 use prometheus_client::registry::Registry;
-use raft_store::{FatalHook, Identity, NodeId, Store};
+use raft_store::{FIRST_LEVEL, FatalHook, Identity, NodeId, Store};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -26,8 +26,8 @@ use crate::outside::NodeOutside;
 use crate::peer::{Greeter, Guests, Hello, Links, PROTOCOL, PeerService, Serve};
 use crate::raft::{self, Founding, Group, Groups, Memory, Voter, open_groups};
 use crate::request::Read;
-use crate::router::Router;
-use crate::{actor_ports, codec, orders, retention};
+use crate::router::{Router, sameness};
+use crate::{actor_ports, codec, level, orders, retention};
 
 /// Longest wait until all parts of a stopped node have released its data folder.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -83,6 +83,7 @@ impl Greeting {
             members.check_folder(store.held().iter().any(|it| it.newest.is_some()))?;
             members.check_not_removed()?;
         }
+        level::check_hold(&config, &store)?;
         let voter = Arc::new(Voter::open(&config.node.data));
         if config.accepts_loss {
             accept_loss(&voter)?;
@@ -90,7 +91,7 @@ impl Greeting {
         let boot = Uuid::new_v4();
         let links = Arc::new(Links::new(members.clone()));
         let memory = Arc::new(Memory::new(&config, store.clone(), voter.clone()));
-        let greeter = greeter(&config, tls, boot, &memory, members.clone())?;
+        let greeter = greeter(&config, tls, boot, &memory, &store, members.clone())?;
         let (serving_peers, stop) = (ServePeers::default(), tasks.stop_peers.clone());
         tasks.peers.spawn(links.clone().run(greeter.clone(), stop.clone()));
         let guests = Arc::new(Guests::new(config.cluster.id.clone(), boot, members.clone()));
@@ -183,6 +184,7 @@ fn greeter(
     tls: Option<Arc<Tls>>,
     boot: Uuid,
     memory: &Arc<Memory>,
+    store: &Arc<Store>,
     members: Arc<Members>,
 ) -> Result<Greeter, Coded> {
     let hello = Hello {
@@ -194,16 +196,20 @@ fn greeter(
         remembered: Bytes::new(),
         roster: Bytes::new(),
         root: config.root_token()?.map(|[a, b, ..]| u16::from_be_bytes([a, b]).into()),
+        level: FIRST_LEVEL,
     };
     let (of, taken) = (memory.clone(), memory.clone());
+    let (own, store) = (store.clone(), store.clone());
     Ok(Greeter {
         tls,
         members: members.clone(),
         greet: Arc::new(move |node| {
             let roster = codec::encode(&*members.roster());
-            Hello { remembered: of.of(node), roster, ..hello.clone() }
+            let level = own.level().unwrap_or(hello.level);
+            Hello { remembered: of.of(node), roster, level, ..hello.clone() }
         }),
         greeted: Arc::new(move |hello| {
+            store.stop_if_too_old(hello.level);
             let memory = taken.clone();
             Box::pin(async move { memory.greeted(&hello).await })
         }),
@@ -216,7 +222,12 @@ impl Running {
         tasks.spawn(self.readiness.clone().follow(stop.clone()));
         tasks.spawn(router.disk.clone().watch(stop.clone()));
         tasks.spawn(router.accounts.clone().watch(stop.clone()));
-        tasks.spawn(raft::make_room(router.groups.clone(), self.store.clone(), stop.clone()));
+        tasks.spawn(raft::make_room(
+            router.groups.clone(),
+            self.store.clone(),
+            router.config.raft.clone(),
+            stop.clone(),
+        ));
         for group in router.groups.iter() {
             tasks.spawn(retention::run(router.clone(), group.clone(), stop.clone()));
         }
@@ -231,6 +242,8 @@ impl Running {
         for work in [
             inbound::consume(self.api.clone()).boxed(),
             orders::run(router.clone()).boxed(),
+            sameness::run(router.clone()).boxed(),
+            level::run(router.clone()).boxed(),
             ldap.boxed(),
             router.clone().stay_drained().boxed(),
         ] {

@@ -122,6 +122,23 @@ impl Cluster {
         std::fs::remove_dir_all(self.data(at)).unwrap();
     }
 
+    /// Waits until a node has purged the beginning of every log.
+    pub(crate) async fn until_purged(&self, at: usize) {
+        use node::request::{Found, Query, Read};
+        let purged = async {
+            loop {
+                let read = Read { query: Query::Status, freshness: Default::default() };
+                if let Found::Status(status) = self.node(at).read(read).await.unwrap().found
+                    && status.partitions.iter().all(|it| it.first_index > 0)
+                {
+                    return;
+                }
+                tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+            }
+        };
+        tokio::time::timeout(std::time::Duration::from_secs(30), purged).await.unwrap();
+    }
+
     /// True if a node holds a snapshot that another node sent.
     pub(crate) fn has_received_snapshot(&self, at: usize) -> bool {
         let files = std::fs::read_dir(self.data(at).join("snapshots")).unwrap();

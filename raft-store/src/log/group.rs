@@ -11,6 +11,7 @@ use std::sync::{Mutex, MutexGuard};
 use engine::Partition;
 
 use super::entry;
+use super::sizes::Sizes;
 use crate::types::{Entry, LogId, Vote};
 
 /// One group's log.
@@ -38,6 +39,8 @@ pub(crate) struct GroupState {
     /// Number of truncations so far. It tells writes of entries that were cut off from writes of
     /// their successors.
     pub(crate) truncations: u64,
+    /// The sizes of the entries from `first` on.
+    pub(crate) sizes: Sizes,
     tail: VecDeque<Entry>,
     tail_bytes: usize,
 }
@@ -88,6 +91,7 @@ impl GroupState {
         }
         for entry in entries {
             self.tail_bytes += entry::size(entry);
+            self.sizes.push(entry::size(entry));
             self.tail.push_back(entry.clone());
             self.last = Some(entry.log_id);
         }
@@ -142,6 +146,7 @@ impl GroupState {
                 self.tail_bytes -= entry::size(&entry);
             }
         }
+        self.sizes.truncate(end.saturating_sub(self.first));
         self.truncations += 1;
         self.last = last.or(self.purged);
         self.flushed_end = self.flushed_end.min(end);
@@ -155,6 +160,7 @@ impl GroupState {
         if self.last.is_none_or(|last| last.index <= purged.index) {
             self.last = Some(purged);
         }
+        self.sizes.purge((purged.index + 1).saturating_sub(self.first));
         self.first = self.first.max(purged.index + 1);
         self.flushed_end = self.flushed_end.max(purged.index + 1);
         self.purged = Some(purged);

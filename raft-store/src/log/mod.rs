@@ -13,6 +13,7 @@ mod entry;
 mod group;
 mod queue;
 mod recover;
+mod sizes;
 mod store;
 mod watermark;
 mod writer;
@@ -37,7 +38,7 @@ use crate::options::Options;
 /// File next to the database that remembers what was synced.
 const WATERMARK_FILE: &str = "log-synced";
 /// Folder of the database.
-const FOLDER: &str = "log";
+pub(crate) const FOLDER: &str = "log";
 
 /// Counters of the log since it was opened.
 #[derive(Debug, Default)]
@@ -70,8 +71,6 @@ pub(crate) struct LogShared {
 /// The open log of a node.
 pub(crate) struct Log {
     pub(crate) shared: Arc<LogShared>,
-    /// Bytes that the log of each group had when it was opened.
-    pub(crate) found_bytes: Vec<u64>,
     writer: Option<std::thread::JoinHandle<()>>,
     /// The writer of a stepped store, which has no thread.
     stepped: Option<Mutex<Writer>>,
@@ -91,11 +90,9 @@ impl Log {
         let watermark = Watermark::open(&data.join(WATERMARK_FILE), identity.partitions)?;
         let mut groups = Vec::with_capacity(usize::from(identity.partitions));
         let mut chains = Vec::with_capacity(usize::from(identity.partitions));
-        let mut found_bytes = Vec::new();
         for number in 0..identity.partitions {
             let partition = Partition(number);
             let recovered = recover::group(&db, partition, watermark.read(partition)?)?;
-            found_bytes.push(recovered.bytes);
             chains.push(recovered.chain);
             groups.push(Arc::new(Group::new(partition, recovered.state)));
         }
@@ -110,11 +107,11 @@ impl Log {
         let writer = Writer::new(shared.clone(), watermark, chains);
         if options.is_stepped {
             let stepped = Some(Mutex::new(writer));
-            return Ok(Self { shared, found_bytes, writer: None, stepped });
+            return Ok(Self { shared, writer: None, stepped });
         }
         let writer =
             std::thread::Builder::new().name("log-writer".into()).spawn(move || writer.run())?;
-        Ok(Self { shared, found_bytes, writer: Some(writer), stepped: None })
+        Ok(Self { shared, writer: Some(writer), stepped: None })
     }
 
     /// Lets the writer of a stepped store write what is queued.

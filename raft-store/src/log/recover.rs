@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 
 use super::entry;
 use super::group::GroupState;
+use super::sizes::Sizes;
 use super::watermark::Mark;
 use crate::codec;
 use crate::error::OpenError;
@@ -21,8 +22,6 @@ pub(super) struct Recovered {
     pub(super) state: GroupState,
     /// Checksum that the next entry builds on.
     pub(super) chain: u32,
-    /// Bytes of its entries.
-    pub(super) bytes: u64,
 }
 
 /// The row of a purge: the last entry purged, and its checksum.
@@ -42,7 +41,7 @@ pub(super) fn group(
     let mut scan = Scan {
         partition,
         last: purged,
-        bytes: 0,
+        sizes: Sizes::default(),
         chain: purged_row.map_or(0, |row| row.1),
         mark,
         seen: mark.is_none_or(|mark| purged.is_some_and(|purged| mark.index <= purged.index)),
@@ -63,7 +62,8 @@ pub(super) fn group(
     state.last = scan.last;
     state.flushed_end = state.end();
     state.newest = cut.max(scan.last);
-    Ok(Recovered { state, chain: scan.chain, bytes: scan.bytes })
+    state.sizes = scan.sizes;
+    Ok(Recovered { state, chain: scan.chain })
 }
 
 struct Scan {
@@ -72,7 +72,7 @@ struct Scan {
     chain: u32,
     mark: Option<Mark>,
     seen: bool,
-    bytes: u64,
+    sizes: Sizes,
 }
 
 impl Scan {
@@ -109,7 +109,7 @@ impl Scan {
             self.seen = true;
         }
         self.chain = stored.checksum;
-        self.bytes += value.len() as u64;
+        self.sizes.push(entry::size(&stored.entry));
         self.last = Some(stored.entry.log_id);
         Ok(())
     }

@@ -39,7 +39,7 @@ pub struct SnapshotChunk {
 
 /// The totals in the last chunk, for all chunks before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub(super) struct Totals {
+pub(crate) struct Totals {
     pub(super) chunks: u64,
     pub(super) rows: u64,
     pub(super) bytes: u64,

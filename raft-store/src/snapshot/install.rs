@@ -21,7 +21,7 @@ use crate::error::OpenError;
 use crate::keys;
 use crate::options::FaultPoint;
 use crate::rows::Rows;
-use crate::state::{StateShared, lock};
+use crate::state::{StateShared, lock, position};
 use crate::tables::meta;
 use crate::types::{Snapshot, SnapshotMeta};
 
@@ -49,7 +49,7 @@ pub(crate) fn install(
     shared.flush()?;
     replace_rows(shared, partition, &data)?;
     snapshots.replace(Snapshot { meta: found, snapshot: data });
-    Ok(())
+    shared.need_level(meta::level(&Rows::of(&shared.db), partition)?)
 }
 
 /// The marker of each group that has one.
@@ -132,7 +132,9 @@ fn replace_rows(shared: &StateShared, partition: Partition, data: &SnapshotData)
     let mut rows = Rows::of(&shared.db);
     meta::delete_installing(&mut rows, partition);
     shared.write(rows.batch())?;
-    *lock(&shared.group(partition).applied) = meta::applied(&Rows::of(&shared.db), partition)?;
+    let (applied, marks) = position(&shared.db, partition)?;
+    *lock(&shared.group(partition).marks) = marks;
+    *lock(&shared.group(partition).applied) = applied;
     shared.flush()
 }
 

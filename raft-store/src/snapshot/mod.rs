@@ -22,6 +22,7 @@ use rocksdb::DB;
 
 pub use self::build::SnapshotBuilder;
 pub(crate) use self::build::renew;
+pub(crate) use self::chunk::Totals;
 pub use self::chunk::{CHUNK_BYTES_MAX, SnapshotChunk, SnapshotChunks};
 pub use self::file::SnapshotReceiver;
 use crate::error::OpenError;
@@ -32,7 +33,7 @@ use crate::tables::meta;
 use crate::types::{LogId, Snapshot, SnapshotMeta};
 
 /// Folder of the snapshots.
-const FOLDER: &str = "snapshots";
+pub(crate) const FOLDER: &str = "snapshots";
 /// End of the file name of a received snapshot.
 const FILE_END: &str = ".snap";
 /// End of the file name of an incomplete snapshot.

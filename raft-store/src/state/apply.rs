@@ -22,7 +22,7 @@ use crate::tables::instance::{self, Folded};
 use crate::tables::request::{self, Remembered};
 use crate::tables::{
     access, business_key, definition, directory, dispatch, done, family, history, meta, order,
-    remarks,
+    remarks, usage,
 };
 
 /// The partition that decides the versions of definitions and the changes of the directory.
@@ -95,6 +95,10 @@ pub(super) fn entry(
     let answers = answers.collect::<Result<_>>()?;
     if !memory.feed.is_empty() {
         feed::put(db, partition, index, &memory.feed);
+        for steps in memory.feed.chunk_by(|one, next| one.definition == next.definition) {
+            let bytes: u64 = steps.iter().map(|it| it.bytes).sum();
+            usage::add(db, partition, &steps[0].definition, (0, bytes.cast_signed()))?;
+        }
         memory.feed.clear();
     }
     if memory.counts != counts {
@@ -271,7 +275,7 @@ fn write_step(
         0 => Default::default(),
         _ => (touched.rows(instance), Counts::of(instance)),
     };
-    let in_family = family::counts(instance);
+    let (in_family, counted_for) = (family::counts(instance), usage::counted_for(instance));
     for event in &step.events {
         if let Some((row, value)) = done::row(instance, event) {
             db.put(row, value);
@@ -284,6 +288,7 @@ fn write_step(
     }
     index::write(db, rows_before, touched.rows(instance));
     family::put(db, instance, in_family)?;
+    usage::moved(db, key.partition(), counted_for, usage::counted_for(instance))?;
     if instance.gives_key_back() || reopens(step) {
         business_key::set_free(db, instance, instance.gives_key_back())?;
     }

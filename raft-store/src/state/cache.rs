@@ -45,7 +45,7 @@ impl InstanceCache {
     }
 
     /// Drops all instances, because the rows were replaced.
-    pub(super) fn forget(&mut self) {
+    pub(crate) fn forget(&mut self) {
         *self = Self::new(self.generation_bytes_max * 2);
     }
 

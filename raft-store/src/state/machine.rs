@@ -15,9 +15,9 @@ use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
 
 use super::apply::{self, Memory};
-use super::{StateReader, StateShared, lock};
+use super::{Mark, StateReader, StateShared, lock};
 use crate::error::ReadError;
-use crate::rows::Rows;
+use crate::rows::{Rows, checksum};
 use crate::snapshot::{SnapshotBuilder, SnapshotData, Snapshots, install};
 use crate::tables::meta;
 use crate::types::{Entry, LogId, Snapshot, SnapshotMeta, StoredMembership, TypeConfig};
@@ -56,18 +56,29 @@ impl StateMachine {
         let shared = self.shared.clone();
         let mut rows = Rows::of(&shared.db);
         let mut answers = Vec::with_capacity(entries.len());
+        let mut sum = meta::checksum(&rows, self.partition)
+            .map_err(|error| self.cannot_apply(&last, &error.to_string()))?;
+        let mut marks = Vec::with_capacity(entries.len());
         for (entry, _) in &entries {
+            rows.sum = 0;
             match catch_unwind(AssertUnwindSafe(|| self.apply_entry(&mut rows, entry))) {
                 Ok(Ok(applied)) => answers.push(applied),
                 Ok(Err(error)) => return Err(self.cannot_apply(&entry.log_id, &error.to_string())),
                 Err(panic) => return Err(self.cannot_apply(&entry.log_id, &text_of(&*panic))),
             }
+            // openraft writes the other entries, and encodes their rows.
+            if let EntryPayload::Normal(payload) = &entry.payload {
+                payload.level().map_or(Ok(()), |level| shared.need_level(level))?;
+                sum = checksum::after(sum, rows.sum);
+            }
+            marks.push(Mark { entry: entry.log_id, checksum: sum });
         }
         if planted::is(planted::Bug::AppliedIndexApart) {
             let mut alone = Rows::of(&shared.db);
             meta::put_applied(&mut alone, self.partition, &last);
             shared.write(alone.batch()).and_then(|()| shared.flush())?;
         }
+        meta::put_checksum(&mut rows, self.partition, sum);
         meta::put_applied(&mut rows, self.partition, &last);
         shared.write(rows.batch())?;
         if let Some(memory) = &mut self.memory {
@@ -78,6 +89,7 @@ impl StateMachine {
         }
         shared.group(self.partition).open_lists.follow(&rows.changes);
         shared.group(self.partition).gaps.follow(&rows.changes);
+        marks.into_iter().for_each(|mark| lock(&shared.group(self.partition).marks).push(mark));
         shared.set_applied(self.partition, last, &answers);
         for ((_, responder), applied) in entries.into_iter().zip(answers) {
             if let Some(responder) = responder {
@@ -101,8 +113,10 @@ impl StateMachine {
                 Ok(Vec::new())
             }
             EntryPayload::Normal(payload) => {
+                if let Some(level) = payload.level() {
+                    return meta::raise_level(rows, partition, level).map(|()| Vec::new());
+                }
                 let group = self.shared.group(partition);
-                group.applied_bytes.fetch_add(payload.0.len() as u64, Ordering::Relaxed);
                 let memory = match &mut self.memory {
                     Some(memory) => memory,
                     empty => empty.insert(Memory::load(rows, partition, group.instances.clone())?),

@@ -11,6 +11,7 @@ mod directories;
 mod flusher;
 mod machine;
 mod mailbox;
+mod marks;
 mod open_lists;
 mod reader;
 mod remove;
@@ -34,24 +35,27 @@ use self::directories::Directories;
 pub(crate) use self::flusher::FlushedState;
 use self::flusher::Flusher;
 pub use self::machine::StateMachine;
+pub use self::marks::Mark;
+use self::marks::Marks;
 use self::open_lists::OpenLists;
 pub use self::reader::StateReader;
-use crate::error::OpenError;
+use crate::error::{OpenError, ReadError};
 use crate::fatal::Fatal;
+use crate::level::{Level, Release};
 use crate::options::{FaultPoint, Options};
 use crate::rows::{Gaps, Rows};
 use crate::tables::meta;
 use crate::types::LogId;
 
 /// Folder of the database.
-const FOLDER: &str = "state";
+pub(crate) const FOLDER: &str = "state";
 
 /// State of one group that several parts share.
 pub(crate) struct GroupState {
     /// Newest entry written to the database.
     pub(crate) applied: Mutex<Option<LogId>>,
-    /// Bytes of the entries that the log had when it was opened, and of those applied since.
-    pub(crate) applied_bytes: AtomicU64,
+    /// Its latest checksums.
+    pub(crate) marks: Mutex<Marks>,
     /// Newest entry known to be on disk.
     pub(crate) flushed: Mutex<Option<LogId>>,
     /// Odd while a snapshot replaces the group's rows. Reads are refused then.
@@ -148,10 +152,22 @@ impl StateShared {
         tokio::task::spawn_blocking(work).await.map_err(io::Error::other)
     }
 
+    /// Stops the node if this program is too old for a level.
+    pub(crate) fn need_level(&self, level: Level) -> io::Result<()> {
+        Release::this().knows(level).map_err(|error| self.fatal.refuse(&error))
+    }
+
     /// Stops the node and returns the error to answer with.
     pub(crate) fn stop(&self, reason: &str) -> io::Error {
         self.fatal.raise(reason)
     }
+}
+
+/// The newest applied entry of a group, and its mark, as they are stored.
+pub(crate) fn position(db: &DB, partition: Partition) -> Result<(Option<LogId>, Marks), ReadError> {
+    let rows = Rows::of(db);
+    let (applied, checksum) = (meta::applied(&rows, partition)?, meta::checksum(&rows, partition)?);
+    Ok((applied, Marks(applied.map(|entry| Mark { entry, checksum }).into_iter().collect())))
 }
 
 /// Locks a small value. No code can panic while it holds this lock.
@@ -176,12 +192,12 @@ impl State {
         let db = DB::open(&db_options(options), data.join(FOLDER)).map_err(OpenError::state)?;
         let mut groups = Vec::with_capacity(usize::from(partitions));
         for number in 0..partitions {
-            let applied = meta::applied(&Rows::of(&db), Partition(number))
+            let (applied, marks) = position(&db, Partition(number))
                 .map_err(|error| OpenError::StateDamaged(error.to_string()))?;
             let instances = InstanceCache::shared(options.instance_cache_bytes_max);
             groups.push(GroupState {
                 applied: Mutex::new(applied),
-                applied_bytes: AtomicU64::default(),
+                marks: Mutex::new(marks),
                 flushed: Mutex::new(applied),
                 installs: AtomicU64::default(),
                 open_lists: OpenLists::default(),

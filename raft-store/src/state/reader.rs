@@ -33,7 +33,7 @@ use crate::tables::{
     remarks, request, schedule, signal, signal_subscription, unacknowledged, waiting,
 };
 use crate::types::{LogId, StoredMembership};
-use crate::{Card, CardKind, Catalogue, OrderRow, codec};
+use crate::{Card, CardKind, Catalogue, Level, Mark, OrderRow, Usage, codec};
 
 /// Keys of work items, each with the value of its row.
 type Listed = Vec<(Key, bytes::Bytes)>;
@@ -98,10 +98,20 @@ impl StateReader {
         *lock(&self.shared.group(self.partition).applied)
     }
 
-    /// Bytes of the entries that the log had when it was opened, and of those applied since.
+    /// The latest checksums, oldest first, from memory. The last one is that of the newest applied entry.
     #[must_use]
-    pub fn applied_bytes(&self) -> u64 {
-        self.shared.group(self.partition).applied_bytes.load(Ordering::Relaxed)
+    pub fn marks(&self) -> Vec<Mark> {
+        lock(&self.shared.group(self.partition).marks).0.iter().copied().collect()
+    }
+
+    /// The level, which says what may be written.
+    pub fn level(&self) -> Result<Level> {
+        self.read(meta::level)
+    }
+
+    /// What the instances of each definition take.
+    pub fn usage(&self) -> Result<Vec<Usage>> {
+        self.read(crate::tables::usage::all)
     }
 
     /// Members of the group, as applied.

@@ -10,7 +10,7 @@ use super::apply::Memory;
 use crate::error::Result;
 use crate::rows::{Rows, Then};
 use crate::tables::counts::Counts;
-use crate::tables::{dispatch, done, feed, finished, history, index, instance, remarks};
+use crate::tables::{dispatch, done, feed, finished, history, index, instance, remarks, usage};
 
 /// One record stops removing steps once they have this many bytes.
 const STEPS_BYTES_MAX: usize = 16 * 1024;
@@ -27,6 +27,7 @@ pub(super) fn apply(db: &mut Rows<'_>, memory: &mut Memory, listed: &Finished) -
         index::all_rows(&found.instance).into_keys().for_each(|row| db.delete(row));
         instance::delete_checkpoint(db, key);
         memory.counts = memory.counts.changed(&Counts::of(&found.instance), &Counts::default());
+        usage::moved(db, key.partition(), usage::counted_for(&found.instance), None)?;
         memory.feed.retain(|step| step.instance != key);
     }
     let (mut steps, mut bytes) = (Vec::new(), 0);
@@ -43,7 +44,9 @@ pub(super) fn apply(db: &mut Rows<'_>, memory: &mut Memory, listed: &Finished) -
             .flatten()
             .for_each(|row| db.delete(row));
         step.events.iter().for_each(|event| dispatch::delete(db, key, event));
-        feed::remove(db, step.index, key)?;
+        for gone in feed::remove(db, step.index, key)? {
+            usage::add(db, key.partition(), &gone.definition, (0, -gone.bytes.cast_signed()))?;
+        }
         history::delete(db, key, step);
     }
     let revision = steps.last().map_or(listed.revision, |it| it.before + it.events.len() as u64);

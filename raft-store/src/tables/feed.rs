@@ -42,12 +42,12 @@ pub(crate) fn put(db: &mut Rows<'_>, partition: Partition, index: u64, steps: &[
     db.put(prefix(partition).number(index), codec::encode(steps));
 }
 
-/// Takes the steps of an instance out of the entry at `index`.
-pub(crate) fn remove(db: &mut Rows<'_>, index: u64, instance: Key) -> Result<()> {
+/// Takes the steps of an instance out of the entry at `index`, and returns them.
+pub(crate) fn remove(db: &mut Rows<'_>, index: u64, instance: Key) -> Result<Vec<FeedFacts>> {
     let partition = instance.partition();
     let key = prefix(partition).number(index);
     let mut steps: Vec<FeedFacts> = super::get(db, &key)?.unwrap_or_default();
-    steps.retain(|step| step.instance != instance);
+    let gone = steps.extract_if(.., |step| step.instance == instance).collect();
     if steps.is_empty() {
         db.delete(key)
     } else {
@@ -55,7 +55,7 @@ pub(crate) fn remove(db: &mut Rows<'_>, index: u64, instance: Key) -> Result<()>
     }
     let newest = removed_until(db, partition)?.max(index);
     db.put(RowKey::new(partition, table::FEED_REMOVED), codec::encode(&newest));
-    Ok(())
+    Ok(gone)
 }
 
 /// The newest index from which a step was removed; 0 if there is none.

@@ -1,4 +1,4 @@
-//! Rows about a group itself: applied log id, membership, next sequence number.
+//! Rows about a group itself: applied log id, checksum, level, membership, next sequence number.
 
 use engine::Partition;
 
@@ -6,6 +6,7 @@ use super::get;
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{RowKey, table};
+use crate::level::{FIRST_LEVEL, Level};
 use crate::rows::Rows;
 use crate::types::{LogId, StoredMembership};
 
@@ -21,6 +22,28 @@ pub(crate) fn applied(db: &Rows<'_>, partition: Partition) -> Result<Option<LogI
 /// Stores the newest applied entry. This is part of the same batch as its rows.
 pub(crate) fn put_applied(db: &mut Rows<'_>, partition: Partition, id: &LogId) {
     db.put(key(partition, table::APPLIED), codec::encode(id));
+}
+
+/// The checksum after the newest applied entry.
+pub(crate) fn checksum(db: &Rows<'_>, partition: Partition) -> Result<u64> {
+    Ok(get(db, &key(partition, table::CHECKSUM))?.unwrap_or(0))
+}
+
+/// Stores the checksum. This is part of the same batch as the applied entry.
+pub(crate) fn put_checksum(db: &mut Rows<'_>, partition: Partition, checksum: u64) {
+    db.put(key(partition, table::CHECKSUM), codec::encode(&checksum));
+}
+
+/// The level.
+pub(crate) fn level(db: &Rows<'_>, partition: Partition) -> Result<Level> {
+    Ok(get(db, &key(partition, table::LEVEL))?.unwrap_or(FIRST_LEVEL))
+}
+
+/// Raises the level, unless it is higher already.
+pub(crate) fn raise_level(db: &mut Rows<'_>, partition: Partition, to: Level) -> Result<()> {
+    let level = level(db, partition)?.max(to);
+    db.put(key(partition, table::LEVEL), codec::encode(&level));
+    Ok(())
 }
 
 /// The members.

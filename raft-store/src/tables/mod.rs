@@ -34,6 +34,7 @@ pub(crate) mod schedule;
 pub(crate) mod signal;
 pub(crate) mod signal_subscription;
 pub(crate) mod unacknowledged;
+pub(crate) mod usage;
 pub(crate) mod waiting;
 pub(crate) mod work_item;
 

@@ -53,7 +53,16 @@ const ALLOWED: &[Allowed] = &[
     },
     Allowed {
         name: "cluster-tests",
-        uses: &["planted", "node", "quorate-client", "proto", "engine", "bpmn", "expr"],
+        uses: &[
+            "planted",
+            "node",
+            "quorate-client",
+            "proto",
+            "engine",
+            "raft-store",
+            "bpmn",
+            "expr",
+        ],
         tests_use: &[],
     },
     Allowed {

@@ -13,7 +13,7 @@ mod censor;
 mod kept;
 mod audit;
 mod browser;
-pub(super) mod rows;
+pub(crate) mod rows;
 pub(crate) mod ldap;
 
 pub(super) use call::{Call, Rule, guarded};

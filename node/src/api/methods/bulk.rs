@@ -166,7 +166,7 @@ fn result(outcome: Outcome) -> v1::ItemResult {
 /// The instances and work items in one part of a handover. They are remembered, so that a repeat
 /// does not give away work that came later. The instances remember their own replies.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-struct Part {
+pub(crate) struct Part {
     work: Vec<(Key, Vec<Key>)>,
     next: Option<Vec<Key>>,
 }

@@ -20,6 +20,9 @@ pub(super) fn methods(to: &mut Methods) {
         let ask = if it.undo { LeadAsk::Undrain } else { LeadAsk::Drain };
         lead(&api, ("node_id", it.node_id), ask).await
     })
+    .method(async |api: Api, _: v1::GetStorageRequest| {
+        Ok(api.local()?.router.clone().storage().await?)
+    })
     .method(async |api: Api, it: v1::TransferLeaderRequest| {
         let count = api.local()?.router.partitions();
         let partition = u16::try_from(it.partition).ok().filter(|it| *it < count);

@@ -29,6 +29,7 @@ mod route;
 mod search;
 mod task;
 
+pub(crate) use bulk::Part as HandoverPart;
 pub(super) use message::publish_message;
 
 use std::collections::{BTreeMap, HashMap};

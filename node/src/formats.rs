@@ -1,0 +1,32 @@
+//! Names every type that nodes send to each other, or that they put into rows themselves. A test compares
+//! them with those of the last release. A new kind of call, or a new value that is encoded on its own, gets a
+//! line here.
+
+use actors::request::{Answer, Ask, Failure};
+use openraft::raft::{
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
+};
+use raft_store::{Formats, Held, NodeId, TypeConfig};
+
+use crate::api::access::rows::{Hold, Password, Role, Token};
+use crate::request::{Found, Read};
+
+/// Shows the types of the store, of the actors and of the node.
+pub fn formats(to: &mut impl Formats) {
+    raft_store::formats(to);
+    to.add::<engine::Reply>("reply");
+    to.add::<actors::MailReply>("mail-reply");
+    to.add::<crate::api::HandoverPart>("handover");
+    to.add::<(Token, Role, Password, Hold, proto::v1::AuditEntry)>("access");
+    to.add::<(AppendEntriesRequest<TypeConfig>, AppendEntriesResponse<TypeConfig>)>("append");
+    to.add::<(VoteRequest<TypeConfig>, VoteResponse<TypeConfig>)>("vote");
+    to.add::<(TransferLeaderRequest<TypeConfig>, TransferLeaderResponse<TypeConfig>)>("transfer");
+    to.add::<(crate::raft::SnapshotPart, Option<SnapshotResponse<TypeConfig>>)>("chunk");
+    to.add::<(Ask, Result<Answer, Failure>)>("ask");
+    to.add::<(Read, Result<(u64, Found), Failure>)>("read");
+    to.add::<((NodeId, Vec<Held>), crate::node_reports::Account)>("account");
+    to.add::<(crate::members::Roster, crate::members::Change)>("roster");
+    to.add::<crate::router::LeadAsk>("lead");
+    to.add::<(NodeId, crate::raft::Checksums)>("differs");
+}

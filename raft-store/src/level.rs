@@ -1,0 +1,60 @@
+//! Levels say what may be written. A release that adds a record, a fact or a row adds a level.
+//!
+//! Each partition has its level in its state. It rises with an entry of the log, and never falls.
+//! Nothing of a higher level may be proposed, and a program must never use a higher level than it knows.
+
+use std::sync::OnceLock;
+
+use engine::Record;
+
+use crate::error::OpenError;
+
+/// A number that says what may be written.
+pub type Level = u32;
+
+/// The level of release 0.1.0. Every partition begins with it.
+pub const FIRST_LEVEL: Level = 1;
+
+/// The level of a record, with all its facts. This is the one place that says it: whatever is added after
+/// 0.1.0 gets an arm here. The test of the frozen formats fails until it has one.
+fn level_of(_: &Record) -> Level {
+    FIRST_LEVEL
+}
+
+/// What a program can read and write.
+#[derive(Debug, Clone, Copy)]
+pub struct Release {
+    /// The highest level that it knows.
+    pub level: Level,
+    /// The level that a partition needs before a record may be proposed to it.
+    pub level_of: fn(&Record) -> Level,
+}
+
+static RELEASE: OnceLock<Release> = OnceLock::new();
+
+impl Release {
+    /// The release of this program.
+    #[must_use]
+    pub fn this() -> Self {
+        *RELEASE.get_or_init(|| Self { level: FIRST_LEVEL, level_of })
+    }
+
+    /// Lets a test program stand for another release.
+    ///
+    /// # Panics
+    /// If somebody has asked for the release before.
+    pub fn pretend(self) {
+        RELEASE.set(self).expect("a program says first which release it is");
+    }
+
+    /// Checks that it can take part in a cluster at a level.
+    ///
+    /// # Errors
+    /// [`OpenError::ProgramTooOld`].
+    pub fn knows(self, level: Level) -> Result<(), OpenError> {
+        if level > self.level {
+            return Err(OpenError::ProgramTooOld { level, known: self.level });
+        }
+        Ok(())
+    }
+}
