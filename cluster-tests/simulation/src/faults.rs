@@ -4,12 +4,16 @@ use std::collections::BTreeSet;
 
 use engine::Partition;
 use openraft::ChangeMembers;
-use raft_store::{NodeId, Peer};
+use raft_store::{FaultPoint, NodeId, Peer};
 
 use crate::machine::Machine;
 use crate::network::{CLIENTS, serve};
 use crate::router::Router;
 use crate::run::Cluster;
+use crate::world::Inner;
+
+/// The reason of a write that the simulation makes fail.
+pub(crate) const DISK_FAILS: &str = "the simulated disk fails";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Fault {
@@ -50,6 +54,22 @@ const FAULTS: [(Fault, &str, usize); 14] = [
     (Fault::Handover, "handover", 2),
     (Fault::MemberChange, "change of members", 2),
 ];
+
+impl Inner {
+    /// Decides whether a write of a node fails. The node then ends in the middle of its work.
+    pub(crate) fn fails(&mut self, node: NodeId, point: FaultPoint) -> Option<String> {
+        let (name, probability) = match point {
+            FaultPoint::LogWrite | FaultPoint::StateWrite => ("failed write", 0.000_1),
+            FaultPoint::StateFlush => ("failed flush", 0.01),
+            FaultPoint::SnapshotInstall => ("crash inside the installation of a snapshot", 0.25),
+        };
+        (self.has_faults() && self.chance(probability)).then(|| {
+            self.note(&format!("fault: {name}, node {node}"));
+            self.count(&format!("fault: {name}"), 1);
+            DISK_FAILS.to_owned()
+        })
+    }
+}
 
 impl Cluster {
     /// Begins one fault.

@@ -15,8 +15,7 @@ use raft_store::NodeId;
 use tokio::runtime::{Builder, Runtime};
 use tokio::time::Instant;
 
-use crate::node::Node;
-use crate::report::Wrong;
+use crate::node::{Node, judge_stop};
 use crate::world::World;
 
 /// The time of day at which every seed begins.
@@ -95,6 +94,9 @@ impl Machine {
             let _reported = node.store.flush_state();
         }
         timeline.run(from_ms, until_ms);
+        if node.store.has_failed() {
+            self.kill(world, until_ms);
+        }
     }
 
     fn start(&mut self, world: &World, now_ms: u64) {
@@ -105,10 +107,7 @@ impl Machine {
                 timeline.runtime.spawn(node.clone().run(timeline.clock));
                 self.life = Some((timeline, node));
             }
-            Err(error) => {
-                world.lock().violate(Wrong::NodeStopped, format!("node {}: {error}", self.id));
-                self.down_until_ms = u64::MAX;
-            }
+            Err(error) => judge_stop(world, self.id, &error.to_string()),
         }
     }
 

@@ -19,6 +19,7 @@ use raft_store::{
 };
 
 use crate::barrier::Barrier;
+use crate::faults::DISK_FAILS;
 use crate::machine::TrueClock;
 use crate::replication::Links;
 use crate::report::Wrong;
@@ -52,12 +53,13 @@ impl Node {
         let partitions = world.lock().partitions;
         let identity = Identity { cluster: "simulation".into(), node: id, partitions };
         let told = world.clone();
-        let fatal = move |why| told.lock().violate(Wrong::NodeStopped, format!("node {id}: {why}"));
+        let (fatal, disk) = (move |why: String| judge_stop(&told, id, &why), world.clone());
         // Small limits, so that entries and instances are also read from the databases.
         let options = raft_store::Options {
             tail_entries_max: 16,
             read_bytes_max: 8 * 1024,
             instance_cache_bytes_max: 16 * 1024,
+            fault: Some(Arc::new(move |point| disk.lock().fails(id, point))),
             is_stepped: true,
             ..raft_store::Options::default()
         };
@@ -140,14 +142,16 @@ impl Node {
             outside: Arc::new(self.world.clone()),
             models: models.clone(),
         };
-        // Few live instances, so that actors are also loaded again without a fault.
+        // Actors end soon, so that instances are also loaded again without a fault.
         let options = actors::Options { idle_ms: 500, ..actors::Options::default() };
         PartitionHandle::spawn(partition, ports, options).expect("the runtime runs")
     }
 
     fn stopped(&self, partition: Partition, why: &dyn std::fmt::Display) {
-        let text = format!("partition {partition} of node {}: {why}", self.id);
-        self.world.lock().violate(Wrong::NodeStopped, text);
+        // A store that has failed has told its reason already.
+        if !self.store.has_failed() {
+            judge_stop(&self.world, self.id, &format!("partition {partition}: {why}"));
+        }
     }
 
     pub(crate) fn is_open(&self) -> bool {
@@ -179,6 +183,13 @@ impl Node {
         self.group(partition).barrier.pass().await.map_err(|_| self.elsewhere(partition))?;
         let found = self.store.reader(partition).instance(key);
         found.map_err(|error| Failure::Unavailable { message: error.to_string() })
+    }
+}
+
+/// A node may stop only because the simulation made a write fail.
+pub(crate) fn judge_stop(world: &World, id: NodeId, why: &str) {
+    if !why.contains(DISK_FAILS) {
+        world.lock().violate(Wrong::NodeStopped, format!("node {id}: {why}"));
     }
 }
 
