@@ -47,7 +47,7 @@ fn a_seed_repeats_exactly_and_another_one_differs() {
 
 #[test]
 fn a_lost_token_is_found_and_the_printed_command_repeats_the_failure() {
-    let output = finds(Bug::TokenLostOnReturn, 1, &["Stuck"]);
+    let output = finds(Bug::TokenLostOnReturn, 3, &["Stuck"]);
     let printed = output.split_once("`simulation ").unwrap().1.split_once('`').unwrap().0;
     let (_, again) = simulate(Some(Bug::TokenLostOnReturn), printed);
     assert_eq!(row(&again, "digest"), row(&output, "digest"));
