@@ -1,7 +1,7 @@
 # What demo/run.sh needs besides the `quorate` command itself.
 
 # shellcheck shell=bash
-client_port=() instance=()
+client_port=() instance=() founders=(1 2 3) generation=1
 failure='a command failed; see above' is_fault=yes
 
 quorate() { "$program" "$@"; }
@@ -74,11 +74,10 @@ data = "$folder/data-$1"
 
 [cluster]
 id = "demo"
+generation = $generation
 partitions = 4
 peers = [
-    { id = 1, address = "127.0.0.1:${peer_port[1]}" },
-    { id = 2, address = "127.0.0.1:${peer_port[2]}" },
-    { id = 3, address = "127.0.0.1:${peer_port[3]}" },
+$(for peer in "${founders[@]}"; do echo "    { id = $peer, address = \"127.0.0.1:${peer_port[peer]}\" },"; done)
 ]
 
 [listen]

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Three nodes on this machine: an expense approval by several people, a killed leader, and a contract that
 # goes back, is taken back, gets one more approver and is corrected. Then a purchase, for which the engine calls an ERP.
-# At last a fourth node joins, and the first one leaves.
+# At last a fourth node joins, and the first one leaves; the cluster is saved, and restored into a new one.
 #
 #   demo/run.sh              the demo
 #   demo/run.sh MODEL        the same, and drives the processes of this BPMN file to their ends
@@ -232,6 +232,38 @@ said "a second node 1" 4 quorate cluster add 1 --address "127.0.0.1:${peer_port[
 run quorate cluster status
 check "the members" "$(quorate cluster status --get nodes.\*.node_id | xargs)" "2 3 4"
 
-step "stopping the nodes"
+step "a backup of the running cluster, while an expense waits for its director"
+start_expense 7 2500 PT10M
+run quorate task complete --instance "${instance[7]}" --node manager-review --user mia --group managers --decision approve
+run quorate task complete --instance "${instance[7]}" --node finance-objection --user fin --group finance
+complete_jobs check-receipts 1
+task=$(task_of "${instance[7]}" director-approval)
+run quorate backup create "$folder/backup"
+
+step "stopping everything, and deleting the data of all nodes"
 for node in 2 3 4; do stop_node "$node"; done
+run rm -r "$folder"/data-[1-4]
+run quorate backup verify "$folder/backup"
+
+step "restoring the backup into a new cluster: the nodes 5, 6 and 7, of generation 2"
+founders=(5 6 7) generation=2
+for node in 5 6 7; do
+    run quorate cert node "$node" --cluster demo --dir "$folder/certs"
+    write_config "$node"
+    run quorate backup restore "$folder/backup" --config "$folder/node-$node.toml"
+done
+said "a folder that is not empty" 73 quorate backup restore "$folder/backup" --config "$folder/node-5.toml"
+for node in 5 6 7; do start_node "$node"; done
+export QUORATE_ENDPOINT=https://127.0.0.1:${client_port[5]},https://127.0.0.1:${client_port[6]},https://127.0.0.1:${client_port[7]}
+say "export QUORATE_ENDPOINT=$QUORATE_ENDPOINT"
+run quorate cluster wait --timeout 30s
+
+step "the same approval goes on: dora completes the task that was open before"
+run quorate task complete "$task" --user dora --group directors --decision approve
+check "outcome of trip-7" "$(quorate instance get "${instance[7]}" --get standing.outcome.code)" approved
+check "the start of trip-1 again, after the restore" "$("${start_main[@]}" --get created,standing.instance_key)" "false"$'\t'"$main"
+check "the token of mia still counts" "$(QUORATE_TOKEN=$mia quorate whoami --get user)" mia
+
+step "stopping the nodes"
+for node in 5 6 7; do stop_node "$node"; done
 echo "demo: ok"

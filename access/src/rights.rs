@@ -27,9 +27,11 @@ pub enum Right {
     ManagePeople,
     /// Read the audit.
     Audit,
+    /// Take a backup, which holds everything.
+    Backup,
 }
 
-const NAMES: [(Right, &str); 10] = [
+const NAMES: [(Right, &str); 11] = [
     (Right::See, "see"),
     (Right::Start, "start"),
     (Right::ActFor, "act-for"),
@@ -40,6 +42,7 @@ const NAMES: [(Right, &str); 10] = [
     (Right::Operate, "operate"),
     (Right::ManagePeople, "manage-people"),
     (Right::Audit, "audit"),
+    (Right::Backup, "backup"),
 ];
 
 impl Right {
@@ -58,7 +61,10 @@ impl Right {
     /// True if what is done with it stands in the audit.
     #[must_use]
     pub fn is_audited(self) -> bool {
-        matches!(self, Self::Administer | Self::Deploy | Self::Operate | Self::ManagePeople)
+        matches!(
+            self,
+            Self::Administer | Self::Deploy | Self::Operate | Self::ManagePeople | Self::Backup
+        )
     }
 
     fn includes(self, other: Self) -> bool {

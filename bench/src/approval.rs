@@ -37,9 +37,9 @@ const STARTS_MAX: usize = 256;
 pub(crate) struct Sample {
     pub(crate) count: f64,
     cpu_ms: f64,
-    per_s: f64,
+    pub(crate) per_s: f64,
     p50_ms: f64,
-    p99_ms: f64,
+    pub(crate) p99_ms: f64,
 }
 
 /// Measures approvals in a cluster of `nodes` nodes: as many as possible, then at a fixed rate.
@@ -84,9 +84,19 @@ pub(crate) async fn closed_loop(
 
 /// Approvals are due at a fixed rate, however slow the server is. Latency counts from that time.
 async fn open_loop(servers: &Servers, options: &Options, per_s: f64) -> Result<Sample, String> {
+    open_loop_while(servers, options, per_s, |time| time < options.window()).await
+}
+
+/// The same as long as `goes_on` says so. It gets the time since the beginning.
+pub(crate) async fn open_loop_while(
+    servers: &Servers,
+    options: &Options,
+    per_s: f64,
+    goes_on: impl Fn(Duration) -> bool,
+) -> Result<Sample, String> {
     let mut begin = None;
     let times = (0..).map(|number| Duration::from_secs_f64(f64::from(number) / per_s));
-    let times = times.take_while(|time| *time < options.window());
+    let times = times.take_while(|time| goes_on(*time));
     let times = stream::iter(times.map(|time| *begin.get_or_insert_with(Instant::now) + time));
     let times = times.then(async |due| {
         if due > Instant::now() {

@@ -6,6 +6,7 @@
 
 mod approval;
 mod secure;
+mod backup;
 mod commit;
 mod disk;
 mod dispatch;
@@ -119,6 +120,8 @@ enum What {
     Failover,
     /// Ten times the load that three nodes can do, for `--seconds`.
     Overload,
+    /// A backup of three nodes under load.
+    Backup,
     /// Room of finished approvals on disk.
     Disk,
     /// How far the removal of finished approvals is behind under full load.
@@ -182,6 +185,7 @@ fn measure(what: What, options: &Options) -> Result<(), String> {
             What::Jobs => jobs::measure(options).await,
             What::Lists => lists::measure(options).await,
             What::Multi => multi::measure(options).await,
+            What::Backup => backup::measure(options).await,
             What::Waiting => waiting::measure(options).await,
             What::Failover => failover::measure(options).await,
             What::Overload => overload::measure(options).await,

@@ -7,6 +7,7 @@
 //! crate must never contain a rule of processes: only the server decides what is allowed.
 
 pub mod cli;
+mod backup;
 mod changes;
 mod client;
 mod encoded_message;
@@ -20,6 +21,7 @@ mod reconcile;
 mod variables;
 mod worker;
 
+pub use backup::BackupStream;
 pub use changes::ChangeStream;
 pub use client::Client;
 pub use credentials::Credentials;

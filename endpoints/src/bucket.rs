@@ -1,4 +1,4 @@
-//! A bucket of S3 that keeps uploads. Requests are signed with version 4 of the signature of AWS.
+//! A bucket of S3 that keeps uploads or backups. Requests are signed with version 4 of the signature of AWS.
 //!
 //! Only the operator names the bucket, so it may be in any network.
 
@@ -42,6 +42,31 @@ impl Bucket {
     /// # Errors
     /// Which setting is wrong. The text never repeats a value.
     pub fn new(url: &str, region: &str, key_id: &str, secret_file: &Path) -> Result<Self, String> {
+        Self::checked(url, region, key_id, SecretSource::File { file: secret_file.to_owned() })
+    }
+
+    /// The folder `BUCKET/FOLDER`, with the settings that the tools of AWS take from the environment.
+    ///
+    /// # Errors
+    /// What it needs. The text never repeats a value.
+    pub fn of_environment(path: &str) -> Result<Self, String> {
+        let region = std::env::var("AWS_REGION").unwrap_or_else(|_| "us-east-1".to_owned());
+        let host = std::env::var("AWS_ENDPOINT_URL")
+            .unwrap_or_else(|_| format!("https://s3.{region}.amazonaws.com"));
+        let url = format!("{}/{path}", host.trim_end_matches('/'));
+        let key_id = std::env::var("AWS_ACCESS_KEY_ID").unwrap_or_default();
+        let secret = SecretSource::Env { env: "AWS_SECRET_ACCESS_KEY".to_owned() };
+        Self::checked(&url, &region, &key_id, secret).map_err(|_| {
+            "S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and a path of letters, digits and -_./; AWS_REGION is one word, and AWS_ENDPOINT_URL is like https://HOST".to_owned()
+        })
+    }
+
+    fn checked(
+        url: &str,
+        region: &str,
+        key_id: &str,
+        secret: SecretSource,
+    ) -> Result<Self, String> {
         // A path of these letters is signed as it is sent.
         let is_plain =
             |text: &str| text.bytes().all(|it| it.is_ascii_alphanumeric() || b"/-_.".contains(&it));
@@ -65,7 +90,7 @@ impl Bucket {
             url,
             region: region.to_owned(),
             key_id: key_id.to_owned(),
-            secret: SecretSource::File { file: secret_file.to_owned() },
+            secret,
             client: client(&everywhere, roots, Kind::Http),
         };
         bucket.secret().map(|_| bucket)
@@ -85,6 +110,17 @@ impl Bucket {
     /// Why the bucket has not given it.
     pub async fn get(&self, name: &str, bytes_max: usize) -> Result<Bytes, String> {
         self.send(Method::GET, name, Bytes::new(), bytes_max).await
+    }
+
+    /// The same, but None if there is no such object.
+    ///
+    /// # Errors
+    /// Why the bucket has not said whether it has it.
+    pub async fn find(&self, name: &str, bytes_max: usize) -> Result<Option<Bytes>, String> {
+        match self.get(name, bytes_max).await {
+            Err(why) if why.ends_with(" NoSuchKey") => Ok(None),
+            found => found.map(Some),
+        }
     }
 
     /// Removes an object, if it is there.

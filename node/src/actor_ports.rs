@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use crate::config::Config;
 use crate::metrics::Metrics;
 use crate::raft::Group;
-use crate::router::Router;
+use crate::router::{Pause, Router};
 use crate::spans::Span;
 use crate::store::GroupStore;
 
@@ -37,6 +37,7 @@ pub(crate) fn spawn_actors(
         log: Arc::new(GroupLog {
             group: group.clone(),
             metrics: metrics.clone(),
+            pause: router.pause.clone(),
             leader,
             proposer: Proposer::spawn(group.raft.clone(), leader),
         }),
@@ -58,6 +59,7 @@ pub(crate) fn spawn_actors(
 struct GroupLog {
     group: Arc<Group>,
     metrics: Arc<Metrics>,
+    pause: Arc<Pause>,
     leader: LeaderId,
     proposer: Proposer,
 }
@@ -83,6 +85,7 @@ impl Log for GroupLog {
         Box::pin(async move {
             self.allows(needed)?;
             let payload = payload.map_err(unwritten)?;
+            self.pause.passed().await;
             let started = Instant::now();
             let proposed = self.proposer.propose(payload).await;
             match (span, &proposed) {

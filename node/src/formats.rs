@@ -28,5 +28,6 @@ pub fn formats(to: &mut impl Formats) {
     to.add::<((NodeId, Vec<Held>), crate::node_reports::Account)>("account");
     to.add::<(crate::members::Roster, crate::members::Change)>("roster");
     to.add::<crate::router::LeadAsk>("lead");
+    to.add::<(crate::router::BackupAsk, Result<u64, Failure>)>("backup");
     to.add::<(NodeId, crate::raft::Checksums)>("differs");
 }

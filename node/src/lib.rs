@@ -20,6 +20,7 @@ mod router;
 mod reads;
 mod retention;
 mod orders;
+mod backup;
 mod outside;
 pub mod handler_check;
 mod store;

@@ -12,7 +12,7 @@ use crate::config::{Config, Source, dump, load};
 use crate::exit_error::{Coded, EXIT_FATAL};
 use crate::handler_check::HandlerCheck;
 use crate::server::{FatalHook, Listeners, Server, ServerHandle};
-use crate::{dev, logging, spans};
+use crate::{backup, dev, logging, spans};
 
 /// A replicated BPMN engine in one program.
 #[derive(Debug, Parser)]
@@ -31,6 +31,9 @@ enum Command {
     /// Look at the configuration of a node without starting it
     #[command(subcommand)]
     Config(ConfigCommand),
+    /// Take a backup of a cluster, check one, or restore a node from one
+    #[command(subcommand)]
+    Backup(BackupCommand),
     /// Test a handler of events, without a cluster
     #[command(subcommand)]
     Handler(HandlerCommand),
@@ -97,6 +100,29 @@ enum ConfigCommand {
 }
 
 #[derive(Debug, Subcommand)]
+enum BackupCommand {
+    /// Save everything that a running cluster holds at one moment, and verify it
+    Create {
+        /// A new folder, or s3://BUCKET/FOLDER
+        place: String,
+        #[command(flatten)]
+        flags: Box<quorate_client::cli::Flags>,
+    },
+    /// Check every file of a backup, without a cluster
+    Verify {
+        /// Its folder, or s3://BUCKET/FOLDER
+        place: String,
+    },
+    /// Fill the empty data folder of a node; do it for each node of the new cluster, then start them
+    Restore {
+        /// The folder of the backup, or s3://BUCKET/FOLDER
+        place: String,
+        #[command(flatten)]
+        source: SourceArguments,
+    },
+}
+
+#[derive(Debug, Subcommand)]
 enum HandlerCommand {
     /// Call it twice with one key, late, out of order and after a cancel, and say what it does wrong
     Check(HandlerCheck),
@@ -128,6 +154,7 @@ pub fn main() -> ExitCode {
                 logging::print(std::io::stdout(), report);
                 return Ok(if has_passed { ExitCode::SUCCESS } else { ExitCode::FAILURE });
             }
+            Command::Backup(command) => return Box::pin(run_backup(command)).await,
             Command::Dev(arguments) => tokio::spawn(run_dev(arguments)).await,
             Command::Server(arguments) => tokio::spawn(run_server(arguments)).await,
             Command::Cert(command) => {
@@ -187,6 +214,21 @@ fn config(command: ConfigCommand) -> Result<(), Coded> {
         }
     }
     Ok(())
+}
+
+async fn run_backup(command: BackupCommand) -> Result<ExitCode, Coded> {
+    let said = match command {
+        BackupCommand::Create { place, flags } => return backup::create(&place, &flags).await,
+        BackupCommand::Verify { place } => backup::verify(&place).await?,
+        BackupCommand::Restore { place, source } => {
+            let config = read(source)?;
+            // A restore listens nowhere, so it does not matter whether the ports are safe.
+            config.check(true)?;
+            backup::restore(&place, &config, fatal_hook()).await?
+        }
+    };
+    logging::print(std::io::stdout(), format!("{said}\n"));
+    Ok(ExitCode::SUCCESS)
 }
 
 async fn run_server(arguments: StartArguments) -> Result<(), Coded> {

@@ -14,7 +14,7 @@ mod status;
 pub use nearest_name::{distance, near};
 pub use openapi::{comment, openapi};
 pub use prost_reflect as reflect;
-pub use request::{ApiRequest, NamedPerson, STREAM_JOBS, SUBSCRIBE, WATCH_CHANGES};
+pub use request::{ApiRequest, NamedPerson, STREAM_JOBS, SUBSCRIBE, TAKE_BACKUP, WATCH_CHANGES};
 pub use status::{detail_of, status_of};
 
 /// Version 1 of the API.

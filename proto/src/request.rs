@@ -63,6 +63,8 @@ pub const STREAM_JOBS: &str = "/quorate.v1.JobService/StreamJobs";
 /// sends [`v1::FeedPage`]s.
 pub const SUBSCRIBE: &str = "/quorate.v1.FeedService/Subscribe";
 
+/// Path of the stream of a backup. It takes a [`v1::TakeBackupRequest`] and sends [`v1::BackupPart`].
+pub const TAKE_BACKUP: &str = "/quorate.v1.BackupService/TakeBackup";
 /// Path of the stream of changed instances. It takes a [`v1::WatchChangesRequest`] and sends [`v1::Changes`].
 pub const WATCH_CHANGES: &str = "/quorate.v1.FeedService/WatchChanges";
 

@@ -5,6 +5,7 @@
 //! from the log after a crash. Modules stand in the order in which an entry passes them: types,
 //! log, state, snapshot.
 
+mod backup;
 mod codec;
 mod config;
 mod error;
@@ -27,12 +28,13 @@ mod tables;
 pub mod testing;
 mod types;
 
+pub use backup::{Frozen, GENERATION_MAX, is_piece_of};
 pub use codec::{CodecError, VALUE_BYTES_MAX, decode, decode_first, encode};
 pub use config::{RaftOptions, raft_config};
 pub use error::{OpenError, ReadError};
 pub use fatal::FatalHook;
 pub use formats::{Formats, formats};
-pub use identity::Identity;
+pub use identity::{FORMAT_VERSION, Identity};
 pub use level::{FIRST_LEVEL, Level, Release};
 pub use log::{LogReader, LogStore};
 pub use options::{FaultHook, FaultPoint, Options};

@@ -1,12 +1,15 @@
 //! The flags that every command has. They may come before or after the command's own flags.
 
 use std::path::PathBuf;
+use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 
 use crate::cli::arguments::duration;
-use crate::{Credentials, Options};
+use crate::cli::print::show;
+use crate::cli::report::{Failure, report};
+use crate::{Client, Credentials, Error, Options};
 
 /// Flags of every command.
 #[derive(Debug, Clone, Args)]
@@ -88,6 +91,22 @@ pub enum OutputFormat {
 }
 
 impl Flags {
+    /// The client for these flags.
+    ///
+    /// # Errors
+    /// As [`Client::connect`].
+    pub async fn client(&self) -> Result<Client, Error> {
+        Client::connect(self.endpoint.clone(), self.options()).await
+    }
+
+    /// Ends a command of another crate: prints its document or its text for people, or its error.
+    #[must_use]
+    pub fn finish(&self, outcome: Result<(serde_json::Value, String), Error>) -> ExitCode {
+        let outcome = outcome.map_err(Failure::from);
+        let shown = outcome.and_then(|(document, text)| show(self, &document, |_| text));
+        shown.map_or_else(|failure| report(&failure, self), |()| ExitCode::SUCCESS)
+    }
+
     /// The client options for these flags.
     pub(crate) fn options(&self) -> Options {
         let options = Options::default();

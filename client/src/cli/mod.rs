@@ -151,7 +151,7 @@ pub async fn run(command: Command) -> ExitCode {
 }
 
 async fn carry_out(Command { flags, deed, matches }: &Command) -> Result<(), Failure> {
-    let client = Client::connect(flags.endpoint.clone(), flags.options()).await?;
+    let client = flags.client().await?;
     match deed {
         Deed::Method(entry) => {
             let request = fields::request(entry, matches)?;

@@ -17,13 +17,13 @@ fn content(bytes: usize, seed: u8) -> Vec<u8> {
 
 impl Caller {
     /// Returns what a form field or a comment says to name the file.
-    fn put(&self, content: &[u8]) -> Result<Value, Error> {
+    pub(super) fn put(&self, content: &[u8]) -> Result<Value, Error> {
         let file = RUNTIME.block_on(self.0.call(v1::PutFileRequest { content: content.into() }))?;
         Ok(json!({"name": "offer.pdf", "reference": file.reference, "digest": file.digest}))
     }
 
     /// The content, or the code of the refusal.
-    fn get(&self, file: &Value, instance: Option<&Value>) -> Result<Vec<u8>, String> {
+    pub(super) fn get(&self, file: &Value, instance: Option<&Value>) -> Result<Vec<u8>, String> {
         let request = v1::GetFileRequest {
             digest: text(&file["digest"]).into(),
             instance_key: instance.map(|it| text(it).parse().unwrap()),
@@ -206,31 +206,15 @@ fn the_largest_file_travels_in_a_snapshot_and_outlives_its_leader() {
 
 #[test]
 fn s3_keeps_the_content_and_checks_the_signature() {
-    if !is_installed("moto", &format!("'{CLIENTS}/run.sh' has s3")) {
-        return;
-    }
-    let (port, folder) = (ports::free(1)[0], tempfile::tempdir().unwrap());
-    let mut server = Command::new(format!("{CLIENTS}/run.sh"));
-    server.args(["run", "s3", &format!("{CLIENTS}/bucket.py"), &port.to_string()]);
-    let _s3 = Helper::on(port, server.arg(folder.path()).env("no_proxy", "*"));
-    let [key_file, secret_file] = ["s3-key", "s3-secret"].map(|it| folder.path().join(it));
-    wait_for("the bucket is made", || key_file.exists());
-    let [key, secret] = [&key_file, &secret_file].map(|it| std::fs::read_to_string(it).unwrap());
-    let site = Site::start(
-        1,
-        &format!(
-            "[files]\nbytes_max = 0\ns3_url = 'http://127.0.0.1:{port}/files/quorate'\ns3_key_id = '{key}'\ns3_secret_file = {secret_file:?}"
-        ),
-    );
+    let Some(s3) = Bucket::start() else { return };
+    let site = Site::start(1, &(s3.files("quorate") + "bytes_max = 0"));
+    let (secret, secret_file) = (s3.secret.clone(), s3.folder.path().join("s3-secret"));
     site.keep_secret(&secret);
     let (token, bytes) = (site.token("ann", ""), content(MIB, 1));
     let ann = site.at(1, &token);
     let file = ann.put(&bytes).unwrap();
     assert!(ann.get(&file, None).unwrap() == bytes);
-    let list = format!(
-        "-s -m 30 --aws-sigv4 aws:amz:us-east-1:s3 -H x-amz-content-sha256:UNSIGNED-PAYLOAD -u {key}:{secret} 127.0.0.1:{port}/files"
-    );
-    let listed = run("curl", &list);
+    let listed = s3.curl("");
     assert!(listed.contains(&format!("<Key>quorate/{}-", text(&file["digest"]))), "{listed}");
 
     std::fs::write(&secret_file, "wrong").unwrap();
@@ -239,6 +223,6 @@ fn s3_keeps_the_content_and_checks_the_signature() {
     std::fs::write(&secret_file, secret).unwrap();
     assert_eq!(ann.get(&ann.put(b"late").unwrap(), None).unwrap(), b"late");
     site.root().good("ErasePerson", json!({"person_id": "ann"}));
-    let listed = run("curl", &list);
+    let listed = s3.curl("");
     assert!(listed.contains("ListBucketResult") && !listed.contains("<Key>"), "{listed}");
 }

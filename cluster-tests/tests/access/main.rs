@@ -8,6 +8,7 @@ mod wire;
 mod forms;
 mod ldap;
 mod files;
+mod backup;
 mod changes;
 mod leaders;
 
@@ -76,6 +77,44 @@ impl Helper {
 impl Drop for Helper {
     fn drop(&mut self) {
         self.0.kill().and_then(|()| self.0.wait()).unwrap();
+    }
+}
+
+/// A server of S3 with the bucket `files`.
+struct Bucket {
+    _server: Helper,
+    folder: tempfile::TempDir,
+    port: u16,
+    key: String,
+    secret: String,
+}
+
+impl Bucket {
+    fn start() -> Option<Self> {
+        is_installed("moto", &format!("'{CLIENTS}/run.sh' has s3")).then_some(())?;
+        let (port, folder) = (ports::free(1)[0], tempfile::tempdir().unwrap());
+        let mut server = Command::new(format!("{CLIENTS}/run.sh"));
+        server.args(["run", "s3", &format!("{CLIENTS}/bucket.py"), &port.to_string()]);
+        let _server = Helper::on(port, server.arg(folder.path()).env("no_proxy", "*"));
+        let files = ["s3-key", "s3-secret"].map(|it| folder.path().join(it));
+        wait_for("the bucket is made", || files[0].exists());
+        let [key, secret] = files.map(|it| std::fs::read_to_string(it).unwrap());
+        Some(Self { _server, folder, port, key, secret })
+    }
+
+    /// The section that keeps uploads in a folder of the bucket.
+    fn files(&self, folder: &str) -> String {
+        let (Self { port, key, .. }, secret_file) = (self, self.folder.path().join("s3-secret"));
+        format!(
+            "[files]\ns3_url = 'http://127.0.0.1:{port}/files/{folder}'\ns3_key_id = '{key}'\ns3_secret_file = {secret_file:?}\n"
+        )
+    }
+
+    /// Asks the bucket. `more` follows its address.
+    fn curl(&self, more: &str) -> String {
+        let Self { port, key, secret, .. } = self;
+        let signed = "--aws-sigv4 aws:amz:us-east-1:s3 -H x-amz-content-sha256:UNSIGNED-PAYLOAD";
+        run("curl", &format!("-s -m 30 {signed} -u {key}:{secret} 127.0.0.1:{port}/files{more}"))
     }
 }
 

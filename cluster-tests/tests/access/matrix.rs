@@ -58,6 +58,7 @@ pub(super) fn ask(
                 caller.0.feed((text(&keys.0).parse::<u64>().unwrap() >> 55) as u32, 0).next().await
             })
             .map(|it| format!("{it:?}")),
+        "TakeBackup" => RUNTIME.block_on(caller.0.take_backup()).map(|it| format!("{:?}", it.0)),
         "WatchChanges" => RUNTIME
             .block_on(async {
                 caller.0.watch_changes(Some("c1-0-0".into())).await?.receive().await
@@ -175,6 +176,7 @@ fn each_right_opens_its_methods_and_no_others() {
         "publish",
         "operate",
         "audit",
+        "backup",
         "manage-people",
         "administer",
         "work",

@@ -1,7 +1,7 @@
 //! What some methods need of their own node, beside the two functions of the router.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use tokio::sync::Semaphore;
@@ -10,7 +10,7 @@ use super::Api;
 use super::access::too_often;
 use super::error::{Answered, ApiError};
 use crate::outside::NodeOutside;
-use crate::router::Router;
+use crate::router::{Router, Source};
 
 /// One tenant on this node.
 pub(crate) struct Local {
@@ -18,14 +18,25 @@ pub(crate) struct Local {
     pub(super) outside: Arc<NodeOutside>,
     pub(super) streams: Arc<Seats>,
     pub(super) uploads: Arc<Seats>,
+    pub(super) backups: Arc<Seats>,
+    /// All tenants, for backups. Only the server itself has them.
+    pub(crate) tenants: OnceLock<Arc<[Source]>>,
     /// A node sends one piece of an upload at a time. So a command waits behind few of them.
     pub(super) piece_turn: Semaphore,
 }
 
 impl Local {
     pub(crate) fn new(router: Arc<Router>, outside: Arc<NodeOutside>) -> Arc<Self> {
-        let (streams, uploads) = Default::default();
-        Arc::new(Self { router, outside, streams, uploads, piece_turn: Semaphore::new(1) })
+        let (streams, uploads, backups, tenants) = Default::default();
+        Arc::new(Self {
+            router,
+            outside,
+            streams,
+            uploads,
+            backups,
+            tenants,
+            piece_turn: Semaphore::new(1),
+        })
     }
 }
 

@@ -119,6 +119,8 @@ fn cluster(config: &Config) -> Result<(), Coded> {
         "cluster.id must be a name or UUID of 1 to {CLUSTER_ID_BYTES_MAX} bytes, the same on every node"
     );
     need(is_fine && !id.chars().any(char::is_control), "CONFIG_CLUSTER_ID", message)?;
+    let generations = 1..=raft_store::GENERATION_MAX;
+    within("CONFIG_CLUSTER_ID", "cluster.generation", config.cluster.generation, &generations)?;
     let (found, allowed) = (config.cluster.partitions, 1..=Partition::COUNT_MAX.into());
     within("CONFIG_PARTITIONS", "cluster.partitions", found.into(), &allowed)
 }

@@ -104,6 +104,8 @@ impl Default for NodeConfig {
 pub struct ClusterConfig {
     /// Name or UUID of the cluster. It is the same on every node and never changes.
     pub id: String,
+    /// Tells a restored cluster from the one before it. Each restore needs a higher one.
+    pub generation: u64,
     /// Number of partitions. It is the same on every node and never changes.
     pub partitions: u16,
     /// The nodes that found a new cluster. Later they are only nodes to ask for the members.
@@ -112,7 +114,18 @@ pub struct ClusterConfig {
 
 impl Default for ClusterConfig {
     fn default() -> Self {
-        Self { id: String::new(), partitions: 4, peers: Vec::new() }
+        Self { id: String::new(), generation: 1, partitions: 4, peers: Vec::new() }
+    }
+}
+
+impl ClusterConfig {
+    /// The name by which nodes and data folders know their cluster. Each generation has another one.
+    #[must_use]
+    pub fn name(&self) -> String {
+        match self.generation {
+            1 => self.id.clone(),
+            generation => format!("{} (generation {generation})", self.id),
+        }
     }
 }
 
@@ -312,6 +325,7 @@ impl Config {
             node: NodeConfig { id: 1, data },
             cluster: ClusterConfig {
                 id: "dev".into(),
+                generation: 1,
                 partitions: 1,
                 peers: vec![PeerConfig { id: 1, address: "127.0.0.1:0".into() }],
             },

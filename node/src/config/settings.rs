@@ -31,6 +31,7 @@ const SETTINGS: &[Setting] = &[
         "a text of 1 to 128 bytes",
         "name of the cluster, the same on every node, for ever",
     ),
+    of("cluster.generation", "1 to 100", "the same on every node; each restore needs a higher one"),
     of(
         "cluster.partitions",
         "1 to 256",

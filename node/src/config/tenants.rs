@@ -13,7 +13,7 @@ const NAME_BYTES_MAX: usize = 32;
 /// Sections that a tenant never gets from the server.
 const OWN: [&str; 6] = ["access", "oidc", "ldap", "endpoints", "inbound", "outbound"];
 /// Sections and keys that a tenant can't have for itself.
-const SHARED: [&str; 12] = [
+const SHARED: [&str; 13] = [
     "upgrade",
     "node",
     "listen",
@@ -22,6 +22,7 @@ const SHARED: [&str; 12] = [
     "telemetry",
     "raft",
     "cluster.id",
+    "cluster.generation",
     "cluster.peers",
     "limits.requests_at_once",
     "limits.connections_per_address",

@@ -89,7 +89,7 @@ impl Guests {
         }
         if hello.cluster != self.cluster {
             return Err(format!(
-                "PEER_OF_ANOTHER_CLUSTER: this node is of cluster `{}`, the other of `{}`; check cluster.id, cluster.peers and the tenants",
+                "PEER_OF_ANOTHER_CLUSTER: this node is of cluster `{}`, the other of `{}`; check cluster.id, cluster.generation, cluster.peers and the tenants",
                 self.cluster,
                 clip(&hello.cluster)
             ));

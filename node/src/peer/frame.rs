@@ -135,6 +135,8 @@ pub(crate) enum Kind {
     Members = 15,
     /// A node has found that its replica differs, and wants to stop.
     Differs = 16,
+    /// A node looks for the cut of a backup.
+    Backup = 17,
     /// The answer to a call.
     Answer = 100,
     /// The call was not served. The payload is a text that says why.

@@ -6,11 +6,13 @@
 //! request that may have been carried out is repeated only if it has an idempotency key.
 
 mod changes;
+mod cut;
 mod feed;
 mod jobs;
 mod lead;
 mod members;
 mod follow_roster;
+mod pause;
 mod read;
 pub(crate) mod sameness;
 mod serve;
@@ -18,8 +20,10 @@ mod status;
 mod storage;
 
 pub(crate) use changes::Looks;
+pub(crate) use cut::{Content, Source, View, cut, unavailable};
 pub(crate) use follow_roster::follow_roster;
 pub(crate) use lead::LeadAsk;
+pub(crate) use pause::{BackupAsk, Pause};
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -67,6 +71,7 @@ pub(crate) struct Router {
     pub(crate) draining: CancellationToken,
     /// Those of all tenants, to try out a new node. Only the router of the server itself has them.
     pub(crate) greeters: OnceLock<Vec<Greeter>>,
+    pub(crate) pause: Arc<Pause>,
     turn: AtomicUsize,
     lookout: changes::Lookout,
 }
@@ -136,6 +141,7 @@ impl Router {
             disk,
             draining: CancellationToken::new(),
             greeters: OnceLock::new(),
+            pause: Arc::default(),
             turn: AtomicUsize::new(0),
             lookout: changes::Lookout::new(),
         }

@@ -41,6 +41,10 @@ impl Router {
                 let answer: Result<PartFound, Failure> = self.read_here(group, &read).await;
                 Ok(codec::encode_answer(&answer))
             }
+            Kind::Backup => {
+                let answer = self.backup_here(group, codec::decode(&call.payload)?).await;
+                Ok(codec::encode_answer(&answer))
+            }
             Kind::AwaitJob => self.serve_await_job(group, &call.payload, call.timeout).await,
             Kind::Differs => super::sameness::witness(self, group, &call.payload),
             _ => raft::serve(group, &founding.voter, &call).await,

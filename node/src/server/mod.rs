@@ -14,7 +14,9 @@ mod duplicate_id;
 
 pub use listeners::Listeners;
 pub use raft_store::FatalHook;
+pub(crate) use tenant::{open_store, unwritable};
 
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -41,6 +43,9 @@ const RELOAD_PAUSE: Duration = Duration::from_secs(1);
 /// Longest wait for connections to other nodes to end.
 const PEERS_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// This file is in a data folder while a restore fills it.
+pub(crate) const RESTORING: &str = "restoring";
+
 /// A node.
 pub struct Server;
 
@@ -65,6 +70,7 @@ impl Server {
     ) -> Result<ServerHandle, Coded> {
         let (addresses, tls) = (listeners.addresses()?, config.tls()?.map(Arc::new));
         let (mut tasks, mut greeting) = (Tasks::default(), Vec::new());
+        check_not_half_restored(&config.node.data)?;
         let members = Arc::new(Members::open(&config, fatal.clone())?);
         let listen = |port, stop: &CancellationToken, answer| {
             Listening::new(port, &config, tls.clone(), stop.clone(), answer)
@@ -118,13 +124,24 @@ impl Server {
     }
 }
 
-/// Starts what holds for all tenants: the drain of the server, and its members.
+fn check_not_half_restored(data: &Path) -> Result<(), Coded> {
+    if !data.join(RESTORING).exists() {
+        return Ok(());
+    }
+    let what = "a restore has not finished; wait for it, or empty the folder and restore again";
+    Err(Coded::data("DATA_FOLDER_HALF_RESTORED", format!("{}: {what}", data.display())))
+}
+
+/// Starts what holds for all tenants: the drain of the server, its members, and backups.
 fn join_tenants(tenants: &[Running], greeters: Vec<peer::Greeter>, tasks: &mut Tasks) {
     let server = &tenants[0].router;
     for tenant in &tenants[1..] {
         tenant.router.accounts.placement.obey(&server.accounts.placement);
     }
     server.greeters.get_or_init(|| greeters);
+    if let Some(local) = &tenants[0].api.local {
+        local.tenants.get_or_init(|| tenants.iter().map(Running::source).collect());
+    }
     let follow = follow_roster(tenants.iter().map(|it| it.router.clone()).collect());
     tasks.serving.spawn(tasks.stop_serving.clone().run_until_cancelled_owned(follow).map(drop));
 }

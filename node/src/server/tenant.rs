@@ -26,7 +26,7 @@ use crate::outside::NodeOutside;
 use crate::peer::{Greeter, Guests, Hello, Links, PROTOCOL, PeerService, Serve};
 use crate::raft::{self, Founding, Group, Groups, Memory, Voter, open_groups};
 use crate::request::Read;
-use crate::router::{Router, sameness};
+use crate::router::{Router, Source, sameness};
 use crate::{actor_ports, codec, level, orders, retention};
 
 /// Longest wait until all parts of a stopped node have released its data folder.
@@ -94,7 +94,7 @@ impl Greeting {
         let greeter = greeter(&config, tls, boot, &memory, &store, members.clone())?;
         let (serving_peers, stop) = (ServePeers::default(), tasks.stop_peers.clone());
         tasks.peers.spawn(links.clone().run(greeter.clone(), stop.clone()));
-        let guests = Arc::new(Guests::new(config.cluster.id.clone(), boot, members.clone()));
+        let guests = Arc::new(Guests::new(config.cluster.name(), boot, members.clone()));
         let peer_service = PeerService { greeter, guests, serve: serving_peers.serve(), stop };
         Ok(Self { config, outside, store, voter, links, memory, serving_peers, peer_service })
     }
@@ -152,9 +152,9 @@ impl Greeting {
     }
 }
 
-fn open_store(config: &Config, fatal: FatalHook) -> Result<Store, Coded> {
+pub(crate) fn open_store(config: &Config, fatal: FatalHook) -> Result<Store, Coded> {
     let identity = Identity {
-        cluster: config.cluster.id.clone(),
+        cluster: config.cluster.name(),
         node: config.node.id,
         partitions: config.cluster.partitions,
     };
@@ -164,7 +164,7 @@ fn open_store(config: &Config, fatal: FatalHook) -> Result<Store, Coded> {
     })
 }
 
-fn unwritable(error: std::io::Error) -> Coded {
+pub(crate) fn unwritable(error: std::io::Error) -> Coded {
     Coded::data("DATA_FOLDER_UNREADABLE", format!("the data folder can't be written: {error}"))
 }
 
@@ -188,7 +188,7 @@ fn greeter(
     members: Arc<Members>,
 ) -> Result<Greeter, Coded> {
     let hello = Hello {
-        cluster: config.cluster.id.clone(),
+        cluster: config.cluster.name(),
         node: config.node.id,
         protocol: PROTOCOL,
         boot: Bytes::copy_from_slice(boot.as_bytes()),
@@ -275,6 +275,12 @@ impl Running {
             let (stop, balance) = (tasks.stop_serving.clone(), self.router.clone().balance());
             tasks.serving.spawn(stop.run_until_cancelled_owned(balance).map(drop));
         }
+    }
+
+    /// What a backup needs of it.
+    pub(super) fn source(&self) -> Source {
+        let Self { router, store, outside, .. } = self;
+        Source { router: router.clone(), store: store.clone(), outside: outside.clone() }
     }
 
     pub(super) async fn hand_over(&self) {

@@ -55,6 +55,7 @@ impl Cluster {
         Config {
             node: NodeConfig { id: at as u64 + 1, data: self.data(at) },
             cluster: ClusterConfig {
+                generation: 1,
                 id: "test".into(),
                 partitions: 4,
                 peers: peers

@@ -76,19 +76,21 @@ impl SnapshotChunk {
     /// The rows of a chunk.
     pub(super) fn rows(&self) -> io::Result<Vec<(&[u8], &[u8])>> {
         let short = || damaged(&format!("chunk {} ends inside a row", self.number));
-        let mut rest: &[u8] = &self.data;
-        let mut rows = Vec::new();
-        while !rest.is_empty() {
-            let (lengths, after) = rest.split_at_checked(8).ok_or_else(short)?;
-            let key = length(lengths, 0);
-            let value = length(lengths, 4);
-            let (key, after) = after.split_at_checked(key).ok_or_else(short)?;
-            let (value, after) = after.split_at_checked(value).ok_or_else(short)?;
-            rows.push((key, value));
-            rest = after;
-        }
-        Ok(rows)
+        split_rows(&self.data).ok_or_else(short)
     }
+}
+
+/// Keys and values of the rows in some data. None if it ends inside a row.
+pub(crate) fn split_rows(mut rest: &[u8]) -> Option<Vec<(&[u8], &[u8])>> {
+    let mut rows = Vec::new();
+    while !rest.is_empty() {
+        let (lengths, after) = rest.split_at_checked(8)?;
+        let (key, after) = after.split_at_checked(length(lengths, 0))?;
+        let (value, after) = after.split_at_checked(length(lengths, 4))?;
+        rows.push((key, value));
+        rest = after;
+    }
+    Some(rows)
 }
 
 fn length(bytes: &[u8], at: usize) -> usize {
@@ -197,7 +199,7 @@ impl Cut {
     }
 }
 
-fn add_row(data: &mut Vec<u8>, key: &[u8], value: &[u8]) -> io::Result<()> {
+pub(crate) fn add_row(data: &mut Vec<u8>, key: &[u8], value: &[u8]) -> io::Result<()> {
     let too_long = |_| damaged("a row is longer than 4 GiB");
     data.extend_from_slice(&u32::try_from(key.len()).map_err(too_long)?.to_be_bytes());
     data.extend_from_slice(&u32::try_from(value.len()).map_err(too_long)?.to_be_bytes());

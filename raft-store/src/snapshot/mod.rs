@@ -24,6 +24,7 @@ pub use self::build::SnapshotBuilder;
 pub(crate) use self::build::renew;
 pub(crate) use self::chunk::Totals;
 pub use self::chunk::{CHUNK_BYTES_MAX, SnapshotChunk, SnapshotChunks};
+pub(crate) use self::chunk::{add_row, split_rows};
 pub use self::file::SnapshotReceiver;
 use crate::error::OpenError;
 use crate::options::Options;

@@ -6,7 +6,7 @@ use std::sync::{Arc, LazyLock, Mutex, OnceLock};
 use access::Right;
 use actors::SpanCause;
 use engine::{ADMIN_GROUP, ADMIN_OF, Key};
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, ready};
 use futures::{FutureExt, TryFutureExt};
 use prost::Message;
 use proto::reflect::{DynamicMessage, MethodDescriptor};
@@ -199,6 +199,22 @@ impl Api {
         } else {
             Err(call.lacks(None))
         }
+    }
+
+    /// The same for a stream that stands in the audit and whose request is empty. `check` may refuse it too.
+    pub(in crate::api) async fn for_audited_stream(
+        self,
+        pass: Option<Pass>,
+        rule: &'static Rule,
+        check: fn(&Api) -> Answered<()>,
+    ) -> Answered<Self> {
+        if !self.is_guarded {
+            return Ok(self);
+        }
+        let work: Work = Box::new(move |api| ready(check(&api).map(|()| Vec::new())).boxed());
+        let call = Call::begin(pass.clone(), rule, None).await?;
+        watched(self.clone(), call, Vec::new(), work).await?;
+        Ok(Self { call: Some(Call::begin(pass, rule, None).await?.into()), ..self })
     }
 
     /// Ends when the credentials or the rights of its call do.

@@ -165,7 +165,7 @@ fn piece_count(upload: &Upload) -> u8 {
     if upload.in_bucket { 1 } else { upload.bytes.div_ceil(PIECE_BYTES as u64).max(1) as u8 }
 }
 
-async fn digest_of(content: Bytes) -> Answered<String> {
+pub(super) async fn digest_of(content: Bytes) -> Answered<String> {
     let digest = tokio::task::spawn_blocking(move || secret::hex(&secret::fingerprint(content)));
     digest.await.map_err(|error| ApiError::internal(error.to_string()))
 }
@@ -180,16 +180,20 @@ fn bucket(api: &Api) -> Answered<&Bucket> {
     bucket.ok_or_else(|| bucket_failed("this node has no files.s3_url".to_owned()))
 }
 
-/// The name of an upload in the bucket.
 fn object(api: &Api, upload: &Upload) -> Answered<String> {
-    let name = format!("{}-{}", upload.digest, upload.id.simple());
-    Ok(match &*api.local()?.router.config.source.tenant {
-        "" => name,
-        tenant => format!("tenants/{tenant}/{name}"),
-    })
+    Ok(object_name(&api.local()?.router.config.source.tenant, upload))
 }
 
-fn bucket_failed(why: String) -> ApiError {
+/// The name of an upload in the bucket.
+pub(super) fn object_name(tenant: &str, upload: &Upload) -> String {
+    let name = format!("{}-{}", upload.digest, upload.id.simple());
+    match tenant {
+        "" => name,
+        tenant => format!("tenants/{tenant}/{name}"),
+    }
+}
+
+pub(super) fn bucket_failed(why: String) -> ApiError {
     tracing::warn!(event = "bucket_failed", why);
     let message = format!("the bucket of S3 that keeps the files has failed: {why}");
     Failure::Unavailable { message }.into()

@@ -5,6 +5,7 @@ mod credentials;
 mod personal;
 mod activity;
 mod approval;
+mod backup;
 mod bulk;
 mod changes;
 mod cluster;
@@ -163,6 +164,7 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
         personal::methods,
         activity::methods,
         approval::methods,
+        backup::methods,
         bulk::methods,
         changes::methods,
         cluster::methods,

@@ -1,0 +1,99 @@
+//! Who may take a backup, and a backup of two tenants with their uploads that goes through S3.
+
+use super::*;
+
+/// All that `quorate backup` prints, with these variables in its environment.
+fn backup(site: &Site, env: &[(&str, &str)], arguments: &str) -> String {
+    let output = Command::new(server_binary())
+        .arg("backup")
+        .args(site.placed(arguments).split_whitespace())
+        .envs(env.iter().copied())
+        .env("QUORATE_ENDPOINT", site.url(1))
+        .env("QUORATE_AUTHORITY", site.file("authority.pem"))
+        .output()
+        .unwrap();
+    String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+}
+
+#[track_caller]
+fn has(said: &str, words: &str) {
+    assert!(said.contains(words), "{said}");
+}
+
+#[test]
+fn a_backup_needs_its_own_right_and_stands_in_the_audit() {
+    let site = Site::start(1, "");
+    let create = |token: String| backup(&site, &[("QUORATE_TOKEN", &token)], "create @/saved");
+    has(&create(site.token("olga", "operate administer audit")), "lacks the right backup");
+    assert!(!site.file("saved").exists());
+    has(&create(site.token("bea", "backup")), "written and verified");
+    for entry in ["olga TakeBackup NOT_AUTHORIZED", "bea TakeBackup OK"] {
+        assert!(site.audit().contains(&entry.to_owned()), "{entry}");
+    }
+}
+
+#[test]
+fn all_tenants_come_back_from_s3_with_their_uploads_people_and_tokens() {
+    let Some(s3) = Bucket::start() else { return };
+    let tenant = "[tenants.b.access]\nroot_token_file = '@/b'\n";
+    let site = Site::start(1, &(s3.files("old") + tenant));
+    let (token, host) = (site.token("ann", "backup"), format!("http://127.0.0.1:{}", s3.port));
+    let tokens = [token.clone(), root_token("b")];
+    let mut kept = Vec::new();
+    for token in &tokens {
+        let caller = site.at(1, token);
+        wait_for("the tenant serves", || caller.code("WhoAmI", json!({})) == "OK");
+        kept.push(caller.put(&token.as_bytes()[..12]).unwrap());
+    }
+    let content = json!({"people": [{"id": "bob", "name": "Bob of B"}]}).to_string().into_bytes();
+    let import =
+        v1::ImportDirectoryRequest { resource: "b.json".into(), content, ..Default::default() };
+    RUNTIME.block_on(site.at(1, &tokens[1]).0.call(import)).unwrap();
+    let lost = site.root().put(b"lost").unwrap();
+    let listed = s3.curl("");
+    let mut objects = listed.split("<Key>").filter_map(|it| Some(it.split_once('<')?.0));
+    let object = objects.find(|it| it.contains(text(&lost["digest"]))).unwrap();
+    s3.curl(&format!("/{object} -X DELETE"));
+
+    let with = |token: &str, arguments: &str| {
+        let env = [
+            ("QUORATE_TOKEN", token),
+            ("AWS_ENDPOINT_URL", &host),
+            ("AWS_ACCESS_KEY_ID", &s3.key),
+            ("AWS_SECRET_ACCESS_KEY", &s3.secret),
+        ];
+        backup(&site, &env, arguments)
+    };
+    for token in &tokens {
+        has(&with(token, "create s3://files/saved"), "the root token of the server");
+    }
+    let said = with(&root_token(""), "create s3://files/saved");
+    has(&said, "written and verified");
+    has(&said, &format!("lacks the upload {}", text(&lost["digest"])));
+    has(&with(&root_token(""), "create s3://files/saved"), "BACKUP_TARGET_NOT_EMPTY");
+    has(&with("", "verify s3://files/saved"), "is whole");
+    has(&with("", "verify s3://files/other"), "BACKUP_NOT_FOUND");
+    has(&with("", "verify s3://nowhere/saved"), "BACKUP_PLACE_FAILED");
+
+    site.cluster.kill(1);
+    site.cluster.wipe(1);
+    let restore = |more: &str| {
+        site.configure(1, more);
+        let text = std::fs::read_to_string(site.cluster.config(1)).unwrap();
+        let text = text.replace("[cluster]", "[cluster]\ngeneration = 2");
+        std::fs::write(site.cluster.config(1), text).unwrap();
+        with("", "restore s3://files/saved --config @/node-1.toml")
+    };
+    has(&restore(&s3.files("new")), "configure [tenants.b]");
+    has(&restore(tenant), "set files.s3_url");
+    has(&restore(&(s3.files("new") + tenant)), "is restored");
+    site.cluster.spawn(1);
+    site.wait_ready(1);
+    for (token, file) in tokens.iter().zip(&kept) {
+        let caller = site.at(1, token);
+        wait_for("the tenant serves", || caller.code("WhoAmI", json!({})) == "OK");
+        assert_eq!(caller.get(file, None).unwrap(), &token.as_bytes()[..12]);
+    }
+    let bob = site.at(1, &tokens[1]).good("GetPerson", json!({"person_id": "bob"}));
+    has(&bob.to_string(), "Bob of B");
+}

@@ -1,0 +1,121 @@
+//! `quorate backup create`: stores what a node sends, reads it back, and only then writes the manifest.
+
+use std::process::ExitCode;
+
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use proto::v1;
+use quorate_client::cli::Flags;
+use quorate_client::{BackupStream, Error, ErrorKind};
+use serde_json::json;
+use uuid::Uuid;
+
+use super::manifest::{BEGUN, File, MANIFEST, Manifest, Tenant, sha256};
+use super::place::{Place, TRANSFERS_MAX};
+use crate::exit_error::Coded;
+use crate::logging;
+
+/// How often a backup is begun, if it breaks off again and again.
+const ATTEMPTS_MAX: u32 = 3;
+
+/// Takes a backup of the cluster that `flags` name, and prints what it is of or why the cluster refuses.
+///
+/// # Errors
+/// If the place is not empty, or fails.
+pub(crate) async fn create(address: &str, flags: &Flags) -> Result<ExitCode, Coded> {
+    let place = Place::of(address)?;
+    if !place.is_free(&[BEGUN, MANIFEST]).await? {
+        let message = format!("{place} is not empty; name a new folder for each backup");
+        return Err(Coded::data("BACKUP_TARGET_NOT_EMPTY", message));
+    }
+    let manifest = match take(&place, flags).await? {
+        Ok(manifest) => manifest,
+        Err(error) => return Ok(flags.finish(Err(error))),
+    };
+    manifest.check(&place).await?;
+    manifest.write(&place).await?;
+    let manifest = Manifest::read(&place).await?;
+    let mut document = json!(manifest);
+    (document["files"], document["bytes"]) = (json!(manifest.files.len()), json!(manifest.bytes()));
+    let text = format!("{place} is written and verified: {}", manifest.summary());
+    Ok(flags.finish(Ok((document, text))))
+}
+
+/// Stores the files of a backup. If its node fails, it begins again with a new cut, because only that
+/// node had the rows of the old one. The inner error is that of the cluster.
+async fn take(place: &Place, flags: &Flags) -> Result<Result<Manifest, Error>, Coded> {
+    let mut attempt = 1;
+    loop {
+        let (head, stream) = match async { flags.client().await?.take_backup().await }.await {
+            Ok(opened) => opened,
+            Err(error) => return Ok(Err(error)),
+        };
+        let mut manifest = begin(head);
+        place.write(BEGUN, format!("{}\n", manifest.id).into()).await?;
+        match receive(stream, place, &mut manifest).await? {
+            Err(error) if error.kind == ErrorKind::Unavailable && attempt < ATTEMPTS_MAX => {
+                logging::print(std::io::stderr(), format!("{error}; beginning again\n"));
+            }
+            ended => return Ok(ended.map(|()| manifest)),
+        }
+        for file in &manifest.files {
+            place.remove(&file.name).await?;
+        }
+        attempt += 1;
+    }
+}
+
+/// The manifest of a backup that has no files yet.
+fn begin(head: v1::BackupHead) -> Manifest {
+    let tenant = |v1::BackupTenant { name, indexes }| Tenant { name, indexes };
+    let taken_at = jiff::Timestamp::from_millisecond(head.taken_at_ms).unwrap_or_default();
+    Manifest {
+        id: Uuid::now_v7(),
+        cluster: head.cluster_id,
+        generation: head.generation,
+        taken_at: taken_at.to_string(),
+        version: head.version,
+        store_format: head.store_format,
+        level: head.level,
+        tenants: head.tenants.into_iter().map(tenant).collect(),
+        lost_objects: Vec::new(),
+        files: Vec::new(),
+    }
+}
+
+/// Writes each piece to a file, and lists it. No write is under way when this returns with a result.
+async fn receive(
+    mut stream: BackupStream,
+    place: &Place,
+    manifest: &mut Manifest,
+) -> Result<Result<(), Error>, Coded> {
+    let mut writes = FuturesUnordered::new();
+    let ended = loop {
+        // The stream keeps a part that has come in half, so it may be interrupted.
+        let part = tokio::select! {
+            part = stream.receive(), if writes.len() < TRANSFERS_MAX => part,
+            Some(written) = writes.next() => {
+                written?;
+                continue;
+            }
+        };
+        match part {
+            Ok(Some(v1::BackupPiece { tenant, partition, object, content })) => {
+                let name = format!("{:06}.piece", manifest.files.len() + 1);
+                let (bytes, sha256) = (content.len() as u64, sha256(&content));
+                let file = File { name: name.clone(), tenant, partition, object, bytes, sha256 };
+                manifest.files.push(file);
+                writes.push(write(place, name, content));
+            }
+            Ok(None) => break Ok(()),
+            Err(error) => break Err(error),
+        }
+    };
+    while writes.next().await.transpose()?.is_some() {}
+    manifest.lost_objects = stream.end.lost_objects;
+    Ok(ended)
+}
+
+async fn write(place: &Place, name: String, content: Vec<u8>) -> Result<(), Coded> {
+    place.write(&name, content.into()).await
+}
