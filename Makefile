@@ -6,7 +6,7 @@ SHELL := /bin/bash
 CARGO := cargo
 TARGET := $(if $(CARGO_TARGET_DIR),$(CARGO_TARGET_DIR),target)
 
-.PHONY: help setup build demo test pictures bench dependencies package image
+.PHONY: help setup build demo test chaos pictures bench dependencies package image
 
 help:
 	@echo 'make setup             install what the build needs (Debian, Ubuntu)'
@@ -15,6 +15,7 @@ help:
 	@echo 'make demo MODEL=FILE   the same, and drive the processes of FILE to their ends;'
 	@echo "                       MODEL_ARGS='-v amount=12' gives their first variables"
 	@echo 'make test              run every test'
+	@echo 'make chaos HOURS=n     put faults on real servers, and add the result to docs/reliability.md'
 	@echo 'make pictures          take the pictures of the console in docs/pictures'
 	@echo 'make bench ARGS=...    run the load generator'
 	@echo 'make package           a .deb and a tar in target/package'
@@ -44,6 +45,14 @@ test: export CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_RUNNER := timeout --foregroun
 test: setup $(CONSOLE)
 	$(CARGO) test --locked --release --workspace
 	console/test.sh
+
+HOURS := 1
+CLUSTERS := 4
+CHAOS := $(TARGET)/release/chaos --report docs/reliability.md --clusters $(CLUSTERS)
+chaos: build
+	$(CHAOS) faults --hours $(HOURS) $(ARGS)
+	$(CHAOS) simulation --seconds $$(awk 'BEGIN { print int($(HOURS) * 360) + 1 }')
+	$(CHAOS) planted
 
 pictures: build
 	node console/tests/pictures.js

@@ -12,7 +12,7 @@ use rustix::process::Signal;
 
 use crate::clock::Clock;
 use crate::ports;
-use crate::process::{Server, reaper};
+use crate::process::{Server, append, reaper};
 use crate::rest;
 use crate::settings::{Ports, Settings, file};
 
@@ -182,6 +182,13 @@ impl Cluster {
         *slot = Some(Server::spawn_with_clock(&config, clock, &log, &notes));
     }
 
+    /// Starts a node by a command of the test.
+    pub(crate) fn spawn_as(&self, node: u64, command: Command) {
+        let mut slot = self.slot(node);
+        assert!(slot.is_none(), "node {node} runs already");
+        *slot = Some(Server::run(command, append(&self.log(node)), &self.folder.join("pids")));
+    }
+
     /// Starts a second process with the configuration of a node.
     #[must_use]
     pub fn second_process(&self, node: u64) -> Server {
@@ -295,7 +302,7 @@ impl Cluster {
     /// `host:port` where clients reach a node.
     #[must_use]
     pub fn endpoint(&self, node: u64) -> String {
-        format!("127.0.0.1:{}", self.ports[self.at(node)].client)
+        format!("{}:{}", (self.settings.host)(node), self.ports[self.at(node)].client)
     }
 
     /// Base of the REST addresses of a node.
@@ -307,7 +314,7 @@ impl Cluster {
     /// Base of the addresses of a node's admin port.
     #[must_use]
     pub fn admin(&self, node: u64) -> String {
-        format!("http://127.0.0.1:{}", self.ports[self.at(node)].admin)
+        format!("http://{}:{}", (self.settings.host)(node), self.ports[self.at(node)].admin)
     }
 
     /// The peer port of a node.
@@ -392,7 +399,7 @@ impl Drop for Cluster {
 }
 
 fn copy_folder(from: &Path, to: &Path) {
-    let copied = Command::new("cp").arg("-r").arg(from).arg(to).status();
+    let copied = Command::new("cp").arg("-rT").arg(from).arg(to).status();
     assert!(copied.is_ok_and(|status| status.success()), "{} can't be copied", from.display());
 }
 

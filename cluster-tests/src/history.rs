@@ -39,6 +39,34 @@ pub enum Op {
         /// Decision.
         decision: String,
     },
+    /// Decide a work item of a task that has rules.
+    Vote {
+        /// The work item.
+        item: i64,
+        /// Who.
+        user: String,
+        /// Decision.
+        decision: String,
+    },
+    /// Return a work item to the task before.
+    Return {
+        /// The work item.
+        item: i64,
+        /// Who.
+        user: String,
+    },
+    /// Add a comment. Only its request id keeps a repeat from adding it twice.
+    Comment {
+        /// The instance.
+        instance: i64,
+        /// A text that no other comment has.
+        text: String,
+    },
+    /// Send an acknowledged request again, under the same request id.
+    Repeat {
+        /// Line of the first request.
+        first: u64,
+    },
     /// Complete a job.
     CompleteJob {
         /// The job.
@@ -164,6 +192,20 @@ impl Recorder {
     /// Records a fault that the test caused.
     pub fn fault(&self, what: String) {
         self.add(Line { err: Some(what), ..line("nemesis", Kind::Info) });
+    }
+
+    /// Number of the next line.
+    pub(crate) fn next(&self) -> usize {
+        self.inner.lock().expect("nobody panics while writing a line").0.len()
+    }
+
+    /// How many commands were sent from this line on, and acknowledged.
+    pub(crate) fn commands_since(&self, first: usize) -> usize {
+        let lines = &self.inner.lock().expect("nobody panics while writing a line").0;
+        let is_command = |line: &&Line| line.res.as_ref().is_some_and(|it| it.created.is_some());
+        let answers = lines[first..].iter().filter(is_command).filter_map(|line| line.of);
+        let sent = answers.filter(|of| *of >= first as u64).map(|of| &lines[of as usize].op);
+        sent.filter(|op| !matches!(op, Some(Op::Repeat { .. }))).count()
     }
 
     fn add(&self, line: Line) -> u64 {

@@ -1,5 +1,8 @@
 //! Builds BPMN files for tests.
 
+/// The people who vote in [`voted`].
+pub const VOTERS: [&str; 3] = ["ann", "bob", "cy"];
+
 /// A process under construction. Lines keep the order in which they are added.
 #[derive(Debug, Clone)]
 pub struct Draft {
@@ -163,13 +166,46 @@ pub fn chaos(id: &str) -> Draft {
         .path("approve -> approved")
 }
 
+/// A person, a worker and a timer at the same time. Then a check, and a vote of [`VOTERS`], who may
+/// return the work to the check. Two approvals are enough.
+#[must_use]
+pub fn voted(id: &str) -> Draft {
+    let task = |start: &str, rules: &str| {
+        format!("<userTask {start}><extensionElements>{rules}</extensionElements></userTask>")
+    };
+    let vote = format!(
+        r#"<quorate:approval mode="vote" passAt="2" onReject="line"><quorate:participant users="{}"/></quorate:approval>"#,
+        VOTERS.join(", ")
+    );
+    let anybody_again = r#"<quorate:return participant="compete"/>"#;
+    Draft::new(id)
+        .parallel("fork")
+        .user("review", "staff")
+        .job("probe", "probe", "")
+        .timer("pause", "PT0.5S")
+        .parallel("join")
+        .choice("reviewed", "refused")
+        .node(&task(r#"id="check" quorate:candidateGroups="staff""#, anybody_again))
+        .node(&task(r#"id="vote""#, &vote))
+        .choice("counted", "outvoted")
+        .end("approved")
+        .end("refused")
+        .end("outvoted")
+        .path("start -> fork -> review -> join")
+        .path("fork -> probe -> join")
+        .path("fork -> pause -> join -> reviewed")
+        .line_if("reviewed", "check", r#"decision = "approve""#)
+        .path("check -> vote -> counted")
+        .line_if("counted", "approved", r#"decision = "approve""#)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn the_models_of_the_tests_are_valid() {
-        for draft in [two_steps("m1"), two_branches("m2"), chaos("m3")] {
+        for draft in [two_steps("m1"), two_branches("m2"), chaos("m3"), voted("m4")] {
             let (name, content) = draft.file();
             let import = bpmn::import(&content, &bpmn::Limits::default());
             assert!(import.is_ok(), "{name}: {:?}", import.err());

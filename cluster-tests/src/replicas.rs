@@ -79,6 +79,10 @@ pub struct Fact {
     pub branch: Option<u32>,
     /// Branches of a fork or join.
     pub branches: Vec<u32>,
+    /// Target of a return.
+    pub to: Option<String>,
+    /// Text of a comment, or a reason.
+    pub message: Option<String>,
     /// Time.
     pub at_ms: i64,
 }
@@ -91,7 +95,7 @@ pub async fn rest(cluster: &Cluster) {
     let patience = std::time::Duration::from_secs(60);
     let mut before = Vec::new();
     within(patience, "the replicas come to rest", async || {
-        let now = positions(cluster).await?;
+        let now = positions(cluster, cluster.ids()).await?;
         let is_equal = now.iter().all(|of_node| of_node == &now[0]);
         let is_still = before == now;
         before = now;
@@ -102,9 +106,12 @@ pub async fn rest(cluster: &Cluster) {
 }
 
 /// The applied index for each node and partition.
-async fn positions(cluster: &Cluster) -> Option<Vec<Vec<u64>>> {
+pub(crate) async fn positions(
+    cluster: &Cluster,
+    nodes: impl Iterator<Item = u64>,
+) -> Option<Vec<Vec<u64>>> {
     let mut all = Vec::new();
-    for node in cluster.ids() {
+    for node in nodes {
         let status = cluster.status(node).await?;
         all.push(status.partitions.iter().map(|partition| partition.applied_index).collect());
     }
@@ -216,6 +223,8 @@ fn fact(entry: v1::TraceEntry) -> Fact {
         decision: entry.decision,
         branch: entry.branch,
         branches: entry.branches,
+        to: entry.to,
+        message: entry.message,
         at_ms: entry.at_ms,
     }
 }

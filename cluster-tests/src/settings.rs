@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
+use std::net::Ipv4Addr;
 use std::path::Path;
 
 /// Settings of a cluster. For everything else the server uses its defaults.
@@ -15,6 +16,8 @@ pub struct Settings {
     pub partitions: u16,
     /// Further settings: section, key and value as TOML.
     pub extra: Vec<(&'static str, &'static str, String)>,
+    /// The address at which the test reaches a node.
+    pub host: fn(u64) -> Ipv4Addr,
 }
 
 impl Settings {
@@ -26,7 +29,7 @@ impl Settings {
         let extra = extra.map(|(key, value)| ("raft", key, value.to_owned())).to_vec();
         let quiet = ("log", "level", "\"info,openraft=error\"".to_owned());
         let extra = extra.into_iter().chain([quiet]).collect();
-        Self { nodes, spare: 0, partitions: 2, extra }
+        Self { nodes, spare: 0, partitions: 2, extra, host: |_| Ipv4Addr::LOCALHOST }
     }
 
     /// The same with one more setting.

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{Seek, Write};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex};
 
 use axum::body::Body;
@@ -72,7 +73,7 @@ struct Desk {
 
 /// A running third party.
 pub struct ThirdParty {
-    port: u16,
+    address: SocketAddr,
     desk: Arc<Desk>,
     runtime: Mutex<Option<Runtime>>,
 }
@@ -81,8 +82,13 @@ impl ThirdParty {
     /// Starts one on a free port.
     #[must_use]
     pub fn start() -> Self {
-        let party =
-            Self { port: ports::free(1)[0], desk: Arc::default(), runtime: Mutex::default() };
+        Self::start_at(Ipv4Addr::LOCALHOST)
+    }
+
+    /// The same at another address of this machine.
+    pub(crate) fn start_at(host: Ipv4Addr) -> Self {
+        let address = (host, ports::free(1)[0]).into();
+        let party = Self { address, desk: Arc::default(), runtime: Mutex::default() };
         party.come_up();
         party
     }
@@ -90,7 +96,7 @@ impl ThirdParty {
     /// `host:port`.
     #[must_use]
     pub fn address(&self) -> String {
-        format!("127.0.0.1:{}", self.port)
+        self.address.to_string()
     }
 
     /// Its URL for HTTP.

@@ -7,9 +7,11 @@ use std::time::Duration;
 use proto::v1;
 use quorate_client::{ApiRequest, Client, Error};
 use rand::rngs::StdRng;
+use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 
 use crate::history::{Op, Recorder, Res};
+use crate::models::VOTERS;
 use crate::requests::{claim, completion, inbox_of, instances_of, job_done, look, start_of};
 
 /// Group of the people who do the tasks.
@@ -17,7 +19,7 @@ pub const STAFF: &str = "staff";
 /// Type of the jobs.
 pub const JOB_TYPE: &str = "probe";
 /// Length of a lease, in milliseconds.
-pub const LEASE_MS: u64 = 4_000;
+pub const LEASE_MS: u64 = 2_000;
 /// A repeated start uses one of this many newest business keys.
 const RECENT_KEYS: u64 = 40;
 /// Tasks of an inbox page.
@@ -48,6 +50,10 @@ pub struct Worker {
     node: String,
     client: Client,
     random: StdRng,
+    /// The instance of its newest acknowledged command.
+    instance: Option<i64>,
+    /// Its newest acknowledged comment, with the line of the request.
+    comment: Option<(u64, v1::AddCommentRequest)>,
 }
 
 impl Worker {
@@ -56,7 +62,15 @@ impl Worker {
     #[must_use]
     pub fn new(shop: Arc<Shop>, number: u64, node: String, client: Client, seed: u64) -> Self {
         let random = StdRng::seed_from_u64(seed.wrapping_mul(1_000).wrapping_add(number));
-        Self { shop, name: format!("p{number}"), node, client, random }
+        Self {
+            shop,
+            name: format!("p{number}"),
+            node,
+            client,
+            random,
+            instance: None,
+            comment: None,
+        }
     }
 
     /// Works until `stop` is set.
@@ -64,9 +78,11 @@ impl Worker {
         while !self.shop.stop.load(Ordering::Relaxed) {
             let closing = self.shop.closing.load(Ordering::Relaxed);
             match self.random.random_range(0..100) {
-                0..22 if !closing => self.start().await,
-                0..65 => self.work_on_tasks().await,
-                65..90 => self.work_on_jobs().await,
+                0..12 if !closing => self.start().await,
+                12..22 if !closing => self.comment().await,
+                0..52 => self.work_on_tasks().await,
+                52..78 => self.vote().await,
+                78..88 => self.work_on_jobs().await,
                 _ => self.read().await,
             }
             tokio::time::sleep(self.shop.pause).await;
@@ -96,18 +112,10 @@ impl Worker {
     async fn work_on_tasks(&mut self) {
         let user = format!("user-{}", self.name);
         let ann = v1::Operator::new(&user, &[STAFF]);
-        let inbox = self.client.call(inbox_of(ann.clone(), INBOX_TASKS));
-        let op = Op::ListInbox { user: user.clone() };
-        let Some(inbox) = self
-            .record_as(op, inbox, |reply| Res { count: Some(reply.tasks.len()), ..Res::default() })
-            .await
-        else {
-            return;
-        };
-        if inbox.tasks.is_empty() {
-            return;
+        let Some(task) = self.pick(&ann).await else { return };
+        if task.key != task.task_key {
+            return self.decide(task.key, ann, "approve").await;
         }
-        let task = &inbox.tasks[self.random.random_range(0..inbox.tasks.len())];
         if self.random.random_ratio(1, 10) {
             self.complete(task.key, v1::Operator::new("mallory", &[])).await;
         }
@@ -119,6 +127,62 @@ impl Worker {
         if self.random.random_ratio(1, 10) {
             let late = v1::Operator { user: format!("{user}-late"), ..ann };
             self.complete(task.key, late).await;
+        }
+    }
+
+    /// Votes as one of the voters, or sometimes returns the work.
+    async fn vote(&mut self) {
+        let voter = v1::Operator::new(VOTERS[self.random.random_range(0..VOTERS.len())], &[]);
+        let Some(item) = self.pick(&voter).await.map(|item| item.key) else { return };
+        match self.random.random_range(0..8) {
+            0 => {
+                let op = Op::Return { item, user: voter.user.clone() };
+                let back = v1::ReturnTaskRequest {
+                    task: Some(item.into()),
+                    to: v1::ReturnTo::Previous.into(),
+                    act: Some(voter.into()),
+                    ..Default::default()
+                };
+                self.command(op, back).await;
+            }
+            1..3 => self.decide(item, voter, "reject").await,
+            _ => self.decide(item, voter, "approve").await,
+        }
+    }
+
+    /// Reads the inbox of a person, and picks one of its tasks.
+    async fn pick(&mut self, person: &v1::Operator) -> Option<v1::Task> {
+        let inbox = self.client.call(inbox_of(person.clone(), INBOX_TASKS));
+        let op = Op::ListInbox { user: person.user.clone() };
+        let count = |it: &v1::ListInboxReply| Res { count: Some(it.tasks.len()), ..Res::default() };
+        let (_, inbox) = self.record_as(op, inbox, count).await?;
+        inbox.tasks.choose(&mut self.random).cloned()
+    }
+
+    async fn decide(&mut self, item: i64, operator: v1::Operator, decision: &str) {
+        let op = Op::Vote { item, user: operator.user.clone(), decision: decision.to_owned() };
+        let mut complete = completion(item, operator);
+        complete.decision = Some(decision.to_owned());
+        self.command(op, complete).await;
+    }
+
+    /// Comments on the instance that it changed last. Sometimes it repeats its last comment instead.
+    async fn comment(&mut self) {
+        if let Some((first, again)) = self.comment.take_if(|_| self.random.random_ratio(1, 3)) {
+            self.command(Op::Repeat { first }, again).await;
+            return;
+        }
+        let Some(instance) = self.instance else { return };
+        let text = uuid::Uuid::now_v7().to_string();
+        let author = v1::Operator::new("author", &[STAFF]);
+        let comment = v1::AddCommentRequest {
+            instance_key: instance,
+            text: Some(text.clone()),
+            act: Some(v1::Act { request_id: Some(text.clone()), ..author.into() }),
+            ..Default::default()
+        };
+        if let Some(line) = self.command(Op::Comment { instance, text }, comment.clone()).await {
+            self.comment = Some((line, comment));
         }
     }
 
@@ -142,7 +206,7 @@ impl Worker {
             wait_ms: 0,
         });
         let op = Op::ActivateJobs { worker: self.name.clone() };
-        let Some(leased) = self
+        let Some((_, leased)) = self
             .record_as(op, leased, |reply| Res { count: Some(reply.jobs.len()), ..Res::default() })
             .await
         else {
@@ -161,17 +225,19 @@ impl Worker {
         }
     }
 
-    /// Reads an instance that was started recently.
-    async fn read(&mut self) {
-        let newest = self.shop.next_key.load(Ordering::Relaxed);
-        if newest == 0 {
-            return;
-        }
+    /// Finds an instance that was started recently.
+    async fn recent(&mut self) -> Option<i64> {
+        let newest = self.shop.next_key.load(Ordering::Relaxed).max(1);
         let number = self.random.random_range(newest.saturating_sub(RECENT_KEYS)..newest);
         let mut list = instances_of(&self.shop.definition);
         list.filter.get_or_insert_default().business_key = Some(format!("k-{number:06}"));
-        let Ok(found) = self.client.call(list).await else { return };
-        let Some(instance) = found.instances.first().map(|instance| instance.key) else { return };
+        Some(self.client.call(list).await.ok()?.instances.first()?.key)
+    }
+
+    /// Reads the instance that it changed last, or one that was started recently.
+    async fn read(&mut self) {
+        let instance = if self.random.random() { self.instance } else { self.recent().await };
+        let Some(instance) = instance else { return };
         let op = Op::GetInstance { instance };
         self.record_as(op, look(&self.client, instance), |found| Res {
             instance: Some(instance),
@@ -183,8 +249,14 @@ impl Worker {
         .await;
     }
 
-    async fn command<R: ApiRequest<Reply = v1::CommandReply>>(&self, op: Op, request: R) {
-        self.record_as(op, self.client.call(request), res).await;
+    /// Sends a command. Returns the line of the request if it is acknowledged.
+    async fn command<R>(&mut self, op: Op, request: R) -> Option<u64>
+    where
+        R: ApiRequest<Reply = v1::CommandReply>,
+    {
+        let (line, reply) = self.record_as(op, self.client.call(request), res).await?;
+        self.instance = Some(reply.instance_key);
+        Some(line)
     }
 
     async fn record_as<T>(
@@ -192,13 +264,13 @@ impl Worker {
         op: Op,
         call: impl Future<Output = Result<T, Error>>,
         seen: impl Fn(&T) -> Res,
-    ) -> Option<T> {
+    ) -> Option<(u64, T)> {
         let of = self.shop.recorder.invoke(&self.name, &self.node, op);
         let result = call.await;
         match result {
             Ok(value) => {
                 self.shop.recorder.answer(&self.name, of, &Ok(seen(&value)));
-                Some(value)
+                Some((of, value))
             }
             Err(error) => {
                 self.shop.recorder.answer(&self.name, of, &Err(error));

@@ -1,71 +1,108 @@
-//! Leaders die while clients work, again and again; then everything is checked.
+//! Every fault once, and a test that is aimed at each bug that is planted below the engine.
 
-use std::time::Duration;
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
 
-use cluster_tests::chaos::{Plan, run};
-use cluster_tests::third_party::ThirdParty;
-use cluster_tests::{Cluster, Settings};
+use cluster_tests::chaos::{Deck, FAULTS, Fault, Plan, Run};
+use planted::Bug;
 
-/// Another number of kills than the usual one.
-const KILLS: &str = "QUORATE_CHAOS_KILLS";
-/// The seed of an earlier run.
-const SEED: &str = "QUORATE_CHAOS_SEED";
-/// Kills of a leader in a usual run.
-const KILLS_USUAL: usize = 100;
-/// Time that a usual run may take for these kills.
-const FAULTS_MAX: Duration = Duration::from_secs(300);
-/// Acknowledged operations per second below which a run has shown nothing.
-const RATE_MIN_PER_S: f64 = 20.0;
+/// An aimed test must find its bug within this time.
+const AIMED_MAX: Duration = Duration::from_secs(20);
+/// Clusters among which the faults are shared.
+const CLUSTERS: usize = 4;
 
-fn number<T: std::str::FromStr>(name: &str) -> Option<T> {
-    std::env::var(name).ok()?.parse().ok()
+/// Each test runs several clusters, and has a time to keep.
+static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
+
+fn run(clusters: usize) -> Run {
+    Run { program: env!("CARGO_BIN_EXE_chaos").into(), clusters }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nothing_is_lost_or_done_twice_though_leaders_are_killed_a_hundred_times() {
-    let kills = number(KILLS).unwrap_or(KILLS_USUAL);
-    let longer = u32::try_from(kills / KILLS_USUAL).unwrap_or(1).max(1);
-    let plan = Plan {
-        seed: number(SEED).unwrap_or_else(|| rand::random::<u64>() % 1_000_000),
-        kills,
-        faults_max: FAULTS_MAX * longer,
-        pinned_per_node: 2,
-        roaming: 3,
-        pause: Duration::from_millis(20),
-        heal_max: Duration::from_secs(120),
-    };
-    println!("seed {}; run it again with {SEED}={}", plan.seed, plan.seed);
-    let settings = Settings::quick(3).with("raft", "balance_ms", 1_000);
-    let settings =
-        settings.with("raft", "snapshot_bytes", 1_000_000).with("raft", "keep_bytes", 100_000);
-    let erp = ThirdParty::start();
-    let cluster = Cluster::start_with(settings.endpoint("endpoints.erp", &erp.url()));
-    let report = run(&cluster, &erp, &plan).await;
-    println!(
-        "{} kills of a leader in {:.0} s; {} instances; {:.0} operations/s acknowledged: {:?}; history {}",
-        report.leader_kills,
-        report.under_faults.as_secs_f64(),
-        report.instances,
-        report.rate_per_s(),
-        report.acknowledged,
-        report.history.display(),
-    );
-    assert!(
-        report.violations.is_empty(),
-        "{:#?}",
-        &report.violations[..report.violations.len().min(20)]
-    );
-    assert!(report.leader_kills >= kills, "only {} kills of a leader", report.leader_kills);
-    assert!(report.rate_per_s() >= RATE_MIN_PER_S, "too little was done to show anything");
-    for op in [
-        "start",
-        "claim_task",
-        "complete_task",
-        "complete_job",
-        "activate_jobs",
-        "list_inbox",
-        "get_instance",
-    ] {
-        assert!(report.acknowledged.get(op).copied().unwrap_or(0) > kills / 2, "too few {op}");
+#[test]
+fn nothing_is_lost_doubled_or_stuck_under_each_fault() {
+    let _alone = ONE_AT_A_TIME.lock();
+    let seed = rand::random::<u32>().into();
+    let deck = Deck::new(&[(String::new(), 1)], seed, FAULTS.len().div_ceil(CLUSTERS));
+    let tally = run(CLUSTERS).all(deck.take(CLUSTERS), |_| true).unwrap();
+    println!("{tally:?}");
+    assert_eq!(tally.violations, [""; 0]);
+    assert_eq!(tally.too_rare(), [""; 0], "too few of these were acknowledged");
+    for fault in FAULTS {
+        let counts = if fault.is_possible() { &tally.faults } else { &tally.skipped };
+        assert!(counts.contains_key(fault.name), "{} is not counted", fault.name);
     }
+}
+
+#[test]
+fn the_page_explains_each_fault_and_each_bug() {
+    let page = include_str!("../../docs/reliability.md");
+    let page = page.split("<!-- report").next().unwrap();
+    for name in FAULTS.iter().map(|it| it.name).chain(Bug::ALL.iter().map(|it| it.name())) {
+        assert!(page.contains(&format!("`{name}`")), "{name} is missing");
+    }
+}
+
+/// The faults show one of the symptoms if the servers have the bug, and nothing if they have not.
+fn aim(bug: Bug, nodes: usize, faults: &[&str], symptoms: &[&str]) {
+    if !faults.iter().all(|name| Fault::named(name).is_possible()) {
+        return;
+    }
+    let _alone = ONE_AT_A_TIME.lock();
+    let faults = faults.iter().map(|name| (*name).to_owned()).collect();
+    let sound = Plan { seed: rand::random::<u32>().into(), nodes, faults, bug: None };
+    let planted = Plan { bug: Some(bug.name().to_owned()), ..sound.clone() };
+    let shows = |found: &[String]| found.iter().any(|it| symptoms.iter().any(|s| it.contains(s)));
+    std::thread::scope(|scope| {
+        let without = scope.spawn(|| run(1).one(sound));
+        let plans = (planted.seed..).map(|seed| Plan { seed, ..planted.clone() });
+        let since = Instant::now();
+        let with = run(1).all(plans, |sum| !shows(&sum.violations) && since.elapsed() < AIMED_MAX);
+        let (took, found) = (since.elapsed(), with.unwrap().violations);
+        println!("{} after {took:.1?}: {found:#?}", bug.name());
+        assert_eq!(without.join().unwrap().unwrap().violations, [""; 0], "without the bug");
+        assert!(shows(&found), "none of {symptoms:?} was found");
+        assert!(took <= AIMED_MAX, "it was found too late");
+    });
+}
+
+const LOST: &[&str] = &["acknowledged-kept", "start-kept"];
+
+#[test]
+fn a_log_without_fsync_loses_commands_in_a_power_cut() {
+    aim(Bug::NoFsync, 1, &["power-cut-all"], LOST);
+}
+
+#[test]
+fn forgotten_request_ids_let_a_repeat_act_twice() {
+    aim(Bug::ForgottenRequestIds, 3, &["link-reset"], &["happened-once"]);
+}
+
+#[test]
+fn an_answer_before_the_commit_is_lost_with_its_leader() {
+    aim(Bug::AnswerBeforeCommit, 3, &["kill-cut-off-leader"; 2], LOST);
+}
+
+#[test]
+fn a_local_read_is_stale_on_a_node_that_is_cut_off() {
+    aim(Bug::StaleLocalRead, 3, &["link-delay", "link-deaf-leader"], &["no-stale-answer"]);
+}
+
+#[test]
+fn an_applied_index_apart_from_its_rows_makes_a_killed_replica_differ() {
+    aim(Bug::AppliedIndexApart, 3, &["kill-follower"], &["replicas-equal"]);
+}
+
+#[test]
+fn a_vote_after_a_wipe_elects_a_leader_that_lacks_commands() {
+    aim(Bug::VoteAfterWipe, 3, &["folder-wiped-witness"], LOST);
+}
+
+#[test]
+fn a_dispatch_without_its_record_comes_under_two_keys() {
+    aim(Bug::DispatchWithoutRecord, 3, &["kill-leader"], &["one-key"]);
+}
+
+#[test]
+fn a_snapshot_without_its_last_chunk_makes_a_wiped_replica_differ() {
+    aim(Bug::SnapshotWithoutLastChunk, 3, &["folder-wiped"], &["replicas-equal"]);
 }

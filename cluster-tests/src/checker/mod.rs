@@ -4,15 +4,19 @@
 //! A stored history can be checked again.
 
 mod operations;
-mod replicas;
 mod times;
 mod traces;
+mod replay;
+mod handlers;
+mod replicas;
 
 #[cfg(test)]
 mod tests;
 
 use bpmn::Definition;
 
+pub use self::handlers::check as check_handlers;
+pub use self::times::check as check_times;
 use crate::history::{Kind, Line, Op, Res};
 use crate::replicas::Replica;
 
@@ -28,6 +32,7 @@ pub struct Violation {
 /// An operation with its result.
 #[derive(Debug, Clone)]
 pub(crate) struct Done<'a> {
+    pub(crate) line: u64,
     pub(crate) invoked_at: u64,
     pub(crate) op: &'a Op,
     pub(crate) end: End<'a>,
@@ -52,18 +57,23 @@ pub fn check(
     definition: &Definition,
     finished: bool,
 ) -> Vec<Violation> {
-    let done = operations_of(history);
+    // A repeat gets an old answer, so it stays out of the checks of the order.
+    let (repeats, done): (Vec<_>, Vec<_>) =
+        operations_of(history).into_iter().partition(|it| matches!(it.op, Op::Repeat { .. }));
     let mut violations = replicas::equal(replicas);
     let Some(replica) = replicas.first() else { return violations };
     let instances = &replica.instances;
     violations.extend(operations::starts(&done, instances));
     violations.extend(operations::tasks(&done, instances));
     violations.extend(operations::jobs(&done, instances));
+    violations.extend(operations::comments(&done, instances));
+    violations.extend(operations::repeats(&repeats, &done));
     violations.extend(times::versions(&done, instances));
     violations.extend(times::order(&done, instances));
     violations.extend(times::positions(&done));
     for (key, view) in instances {
         violations.extend(traces::check(*key, view, definition, finished));
+        violations.extend(replay::check(*key, view, definition));
     }
     violations
 }
@@ -85,7 +95,7 @@ fn operations_of(history: &[Line]) -> Vec<Done<'_>> {
                 Some(Line { kind: Kind::Fail, .. }) => End::Refused,
                 Some(_) | None => End::Open,
             };
-            Some(Done { invoked_at: line.t, op, end })
+            Some(Done { line: line.n, invoked_at: line.t, op, end })
         })
         .collect()
 }

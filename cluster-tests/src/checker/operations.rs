@@ -2,6 +2,7 @@
 //! happened.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 
 use crate::checker::{Done, End, Violation, violation};
 use crate::history::Op;
@@ -60,27 +61,34 @@ pub(super) fn starts(done: &[Done<'_>], instances: &Instances) -> Vec<Violation>
     violations
 }
 
-/// Claims and completions: each acknowledged one is in the trace once, and each in the trace was
-/// sent.
+/// Claims, decisions and returns: each acknowledged one is in the trace once, and each in the trace
+/// was sent.
 pub(super) fn tasks(done: &[Done<'_>], instances: &Instances) -> Vec<Violation> {
+    let who = |fact: &Fact| fact.operator.clone().unwrap_or_default();
     let claims = done.iter().filter_map(|operation| match operation.op {
         Op::ClaimTask { task, user } => Some((*task, user.clone(), &operation.end)),
         _ => None,
     });
     let completions = done.iter().filter_map(|operation| match operation.op {
-        Op::CompleteTask { task, user, decision } => {
+        Op::CompleteTask { task, user, decision } | Op::Vote { item: task, user, decision } => {
             Some((*task, format!("{user} {decision}"), &operation.end))
         }
         _ => None,
     });
-    let claimed =
-        facts(instances, "task.claimed", |fact| fact.operator.clone().unwrap_or_default());
-    let completed = facts(instances, "task.completed", |fact| {
-        let decision = fact.decision.as_deref().unwrap_or_default();
-        format!("{} {decision}", fact.operator.as_deref().unwrap_or_default())
+    let returns = done.iter().filter_map(|operation| match operation.op {
+        Op::Return { item, user } => Some((*item, user.clone(), &operation.end)),
+        _ => None,
     });
-    let mut violations = once("claim", claims, &claimed);
+    let completed = by_activity(instances.values().flat_map(decisions), |fact| {
+        format!("{} {}", who(fact), fact.decision.as_deref().unwrap_or_default())
+    });
+    let mut violations = once("claim", claims, &by_activity(facts(instances, "task.claimed"), who));
     violations.extend(once("completion", completions, &completed));
+    violations.extend(once(
+        "return",
+        returns,
+        &by_activity(facts(instances, "task.returned"), who),
+    ));
     violations
 }
 
@@ -90,17 +98,67 @@ pub(super) fn jobs(done: &[Done<'_>], instances: &Instances) -> Vec<Violation> {
         Op::CompleteJob { job, .. } => Some((*job, String::new(), &operation.end)),
         _ => None,
     });
-    once("job completion", completions, &facts(instances, "job.completed", |_| String::new()))
+    let completed = by_activity(facts(instances, "job.completed"), |_| String::new());
+    once("job completion", completions, &completed)
+}
+
+/// The same for comments, which are told apart by their texts.
+pub(super) fn comments(done: &[Done<'_>], instances: &Instances) -> Vec<Violation> {
+    let sent = done.iter().filter_map(|operation| match operation.op {
+        Op::Comment { instance, text } => {
+            Some((text.clone(), instance.to_string(), &operation.end))
+        }
+        _ => None,
+    });
+    let mut added: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for (key, view) in instances {
+        for fact in view.facts.iter().filter(|fact| fact.kind == "comment.added") {
+            added
+                .entry(fact.message.clone().unwrap_or_default())
+                .or_default()
+                .push(key.to_string());
+        }
+    }
+    once("comment", sent, &added)
+}
+
+/// A repeat of an acknowledged request gets the first reply, or none.
+pub(super) fn repeats(repeats: &[Done<'_>], done: &[Done<'_>]) -> Vec<Violation> {
+    let version = |end: &End<'_>| match end {
+        End::Ok(res, _) => res.version,
+        End::Refused | End::Open => None,
+    };
+    let wrong = repeats.iter().filter_map(|repeat| {
+        let Op::Repeat { first } = repeat.op else { return None };
+        let at = done.binary_search_by_key(first, |operation| operation.line).ok()?;
+        let (was, is) = (version(&done[at].end), version(&repeat.end));
+        let what = format!("line {first} got the version {was:?}, and its repeat {is:?}");
+        (!matches!(repeat.end, End::Open) && was != is).then(|| violation("first-reply", what))
+    });
+    wrong.collect()
+}
+
+/// The decisions that people sent. If a task has work items, its completion only follows from theirs.
+pub(super) fn decisions(view: &View) -> impl Iterator<Item = &Fact> {
+    let is_vote = |fact: &Fact| fact.kind == "task.decided";
+    let has_items = move |of: &Fact| view.facts.iter().any(|it| is_vote(it) && it.node == of.node);
+    view.facts
+        .iter()
+        .filter(move |it| is_vote(it) || (it.kind == "task.completed" && !has_items(it)))
+}
+
+/// The facts of a kind in all instances.
+pub(super) fn facts<'a>(instances: &'a Instances, kind: &'a str) -> impl Iterator<Item = &'a Fact> {
+    instances.values().flat_map(|view| &view.facts).filter(move |fact| fact.kind == kind)
 }
 
 /// For each activity, the people or workers who did it according to the traces.
-fn facts(
-    instances: &Instances,
-    kind: &str,
+fn by_activity<'a>(
+    facts: impl Iterator<Item = &'a Fact>,
     who: impl Fn(&Fact) -> String,
 ) -> BTreeMap<i64, Vec<String>> {
     let mut found: BTreeMap<i64, Vec<String>> = BTreeMap::new();
-    for fact in instances.values().flat_map(|view| &view.facts).filter(|fact| fact.kind == kind) {
+    for fact in facts {
         if let Some(activity) = fact.activity {
             found.entry(activity).or_default().push(who(fact));
         }
@@ -108,14 +166,14 @@ fn facts(
     found
 }
 
-fn once<'a>(
+fn once<'a, K: Ord + Clone + Display>(
     what: &str,
-    operations: impl Iterator<Item = (i64, String, &'a End<'a>)>,
-    facts: &BTreeMap<i64, Vec<String>>,
+    operations: impl Iterator<Item = (K, String, &'a End<'a>)>,
+    facts: &BTreeMap<K, Vec<String>>,
 ) -> Vec<Violation> {
     let mut violations = Vec::new();
-    let mut acknowledged: BTreeSet<i64> = BTreeSet::new();
-    let mut possible: BTreeSet<(i64, String)> = BTreeSet::new();
+    let mut acknowledged: BTreeSet<K> = BTreeSet::new();
+    let mut possible: BTreeSet<(K, String)> = BTreeSet::new();
     for (activity, who, end) in operations {
         if matches!(end, End::Ok(..)) {
             let found =
@@ -124,7 +182,7 @@ fn once<'a>(
                 let what = format!("the acknowledged {what} of {activity} by `{who}` is lost");
                 violations.push(violation("acknowledged-kept", what));
             }
-            if !acknowledged.insert(activity) {
+            if !acknowledged.insert(activity.clone()) {
                 let what = format!("{activity}: a second {what} was acknowledged, by `{who}`");
                 violations.push(violation("acknowledged-once", what));
             }
@@ -137,7 +195,8 @@ fn once<'a>(
         if all.len() > 1 {
             violations.push(violation("happened-once", format!("{activity}: {what} by {all:?}")));
         }
-        for who in all.iter().filter(|who| !possible.contains(&(*activity, (*who).clone()))) {
+        for who in all.iter().filter(|who| !possible.contains(&(activity.clone(), (*who).clone())))
+        {
             let what =
                 format!("{activity}: {what} by `{who}`, which nobody sent or which was refused");
             violations.push(violation("no-phantom", what));

@@ -264,6 +264,26 @@ fn what_is_planted_in_replicas_and_traces_is_found() {
 }
 
 #[test]
+fn a_repeat_must_get_the_first_reply() {
+    let mut run = good();
+    run.history[12].op = Some(Op::Repeat { first: 4 });
+    assert_eq!(rules(&run, true), ["first-reply"]);
+    res(&mut run, 13).version = Some(11);
+    assert_eq!(rules(&run, true), [""; 0]);
+    run.history[13].kind = Kind::Fail;
+    assert_eq!(rules(&run, true), ["first-reply"]);
+    run.history[13].kind = Kind::Info;
+    assert_eq!(rules(&run, true), [""; 0]);
+}
+
+#[test]
+fn a_fact_with_a_time_outside_the_run_is_found() {
+    let (run, at) = (good(), |second| jiff::Timestamp::from_second(second).unwrap());
+    assert_eq!(check_times(&run.replicas[0], at(0)..at(60)), None);
+    assert!(check_times(&run.replicas[0], at(3_600)..at(3_660)).is_some());
+}
+
+#[test]
 fn an_instance_that_nothing_can_wake_is_found() {
     let mut run = good();
     everywhere(&mut run, |view| {

@@ -2,12 +2,28 @@
 //! acknowledged before them.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use crate::checker::{Done, End, Violation, violation};
 use crate::history::{Op, Res};
-use crate::replicas::View;
+use crate::replicas::{Replica, View};
 
 type Instances = BTreeMap<i64, View>;
+
+/// How far the time of a cluster may differ from the true time.
+const CLOCK_MS_MAX: i64 = 5_000;
+
+/// Every fact has a time at which the run really took place, whatever the clocks of the nodes said.
+/// Only then do the times in a trace show that no timer was early.
+#[must_use]
+pub fn check(replica: &Replica, run: Range<jiff::Timestamp>) -> Option<Violation> {
+    let run = run.start.as_millisecond() - CLOCK_MS_MAX..run.end.as_millisecond() + CLOCK_MS_MAX;
+    replica.instances.iter().find_map(|(key, view)| {
+        let fact = view.facts.iter().find(|fact| !run.contains(&fact.at_ms))?;
+        let what = format!("instance {key}: fact {} has the time {}", fact.sequence, fact.at_ms);
+        Some(violation("true-time", what))
+    })
+}
 
 /// The version in an answer includes the operation. A later answer never has an older version.
 pub(super) fn versions(done: &[Done<'_>], instances: &Instances) -> Vec<Violation> {
@@ -130,12 +146,18 @@ fn effect(op: &Op, res: &Res, view: &View) -> Option<u64> {
     let (kind, activity) = match op {
         Op::ClaimTask { task, .. } => ("task.claimed", *task),
         Op::CompleteTask { task, .. } => ("task.completed", *task),
+        Op::Vote { item, .. } => ("task.decided", *item),
+        Op::Return { item, .. } => ("task.returned", *item),
+        Op::Comment { text, .. } => {
+            let fact = view.facts.iter().find(|fact| fact.message.as_ref() == Some(text));
+            return fact.map(|fact| fact.sequence);
+        }
         Op::CompleteJob { job, .. } => ("job.completed", *job),
         // A repeated start may come at any time and does nothing.
         Op::Start { .. } if res.created == Some(true) => {
             return view.facts.first().map(|fact| fact.sequence);
         }
-        Op::Start { .. } => return None,
+        Op::Start { .. } | Op::Repeat { .. } => return None,
         Op::ActivateJobs { .. } | Op::ListInbox { .. } | Op::GetInstance { .. } => return None,
     };
     let fact = view.facts.iter().find(|fact| fact.kind == kind && fact.activity == Some(activity));

@@ -8,6 +8,9 @@ use bpmn::{Definition, ElementKind};
 use crate::checker::{Violation, violation};
 use crate::replicas::{Fact, View};
 
+/// The kinds of facts that a finished instance still takes.
+const AFTER_THE_END: [&str; 2] = ["comment.", "dispatch."];
+
 /// Violations in one instance.
 pub(super) fn check(
     key: i64,
@@ -69,11 +72,12 @@ fn walk(key: i64, view: &View, definition: &Definition) -> Vec<Violation> {
                         ));
                     }
                 } else if !enters_by_itself(&definition.element(element).kind) {
-                    let after_join = view
-                        .facts
-                        .iter()
-                        .any(|f| f.kind == "join.fired" && f.node.as_deref() == Some(node));
-                    if !after_join {
+                    let leads_here = |it: &Fact| match it.kind.as_str() {
+                        "join.fired" => it.node.as_deref() == Some(node),
+                        "task.returned" => it.to.as_deref() == Some(node),
+                        _ => false,
+                    };
+                    if !view.facts.iter().any(leads_here) {
                         wrong(format!("entered {node} without a line"));
                     }
                 }
@@ -146,7 +150,7 @@ fn joins(key: i64, view: &View) -> Vec<Violation> {
     violations
 }
 
-/// The instance ends once, and nothing happens after that.
+/// The instance ends once, and no token moves after that.
 fn ending(key: i64, view: &View) -> Vec<Violation> {
     let ends: Vec<&Fact> =
         view.facts.iter().filter(|fact| fact.kind == "process.finished").collect();
@@ -156,11 +160,10 @@ fn ending(key: i64, view: &View) -> Vec<Violation> {
         let what = format!("instance {key}: {} ends, outcome {:?}", ends.len(), view.outcome);
         violations.push(violation("one-outcome", what));
     }
-    if let Some(end) = ends.first().filter(|end| end.sequence != view.version) {
-        let what = format!(
-            "instance {key}: finished at {}, but goes on to {}",
-            end.sequence, view.version
-        );
+    let mut later = view.facts.iter().skip_while(|fact| fact.kind != "process.finished").skip(1);
+    if let Some(fact) = later.find(|it| !AFTER_THE_END.iter().any(|kind| it.kind.starts_with(kind)))
+    {
+        let what = format!("instance {key}: finished, but goes on with {}", fact.kind);
         violations.push(violation("one-outcome", what));
     }
     if view.outcome.is_some() && !view.waits.is_empty() {

@@ -1,0 +1,19 @@
+//! Faults on real servers while clients work: [docs/reliability.md](../../../docs/reliability.md).
+//!
+//! A run consists of rounds. A round is a new cluster, some faults one after the other, and a check.
+//! Each round is a process of its own. Its mounts and networks are in namespaces of that process, so
+//! they end with it, however it ends.
+
+mod machine;
+mod proxy;
+mod network;
+mod disk;
+mod rig;
+mod faults;
+mod round;
+mod run;
+pub mod report;
+
+pub use faults::{FAULTS, Fault};
+pub use round::{Plan, Tally, round};
+pub use run::{Deck, Run};

@@ -1,0 +1,252 @@
+//! A cluster with everything that faults take hold of: proxies, disks, networks and clocks.
+
+use std::collections::BTreeMap;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitStatus};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::time::{Duration, Instant};
+
+use rand::rngs::StdRng;
+use rand::seq::SliceRandom as _;
+use rand::{Rng as _, SeedableRng as _};
+
+use super::disk::Disk;
+use super::machine::Need;
+use super::network::{self, Namespace};
+use super::proxy::Proxies;
+use super::round::{DEFINITION, Plan};
+use crate::binary::server_binary;
+use crate::checker::{Violation, violation};
+use crate::history::Recorder;
+use crate::third_party::ThirdParty;
+use crate::workload::Shop;
+use crate::{Clock, Cluster, Server, Settings};
+
+/// When the faults stop, the cluster must heal within this time.
+pub(super) const HEAL_MAX: Duration = Duration::from_secs(30);
+/// Entries after which a partition makes a snapshot. They are few, so that faults hit snapshots too.
+pub(super) const SNAPSHOT_ENTRIES: u64 = 128;
+/// Exit code of a node whose write or sync has failed.
+pub(super) const STORAGE_FAILED: i32 = 70;
+/// Pause between two looks at a condition.
+const LOOK_PAUSE: Duration = Duration::from_millis(30);
+/// Wait of a client between two operations.
+const CLIENT_PAUSE: Duration = Duration::from_millis(40);
+
+/// The round ends at the first step that finds a violation.
+pub(super) type Step<T = ()> = Result<T, Violation>;
+
+/// What one node runs on.
+pub(super) struct Seat {
+    /// Where its peers reach it.
+    pub(super) proxy: SocketAddr,
+    pub(super) clock: Clock,
+    disk: Option<Disk>,
+    namespace: Option<Namespace>,
+}
+
+/// The cluster of a round.
+pub(super) struct Rig {
+    /// The members. Their disks are unmounted before the cluster removes its folder.
+    pub(super) seats: BTreeMap<u64, Seat>,
+    pub(super) cluster: Cluster,
+    pub(super) proxies: Proxies,
+    pub(super) erp: ThirdParty,
+    pub(super) shop: Arc<Shop>,
+    pub(super) random: StdRng,
+    /// The node that may end with [`STORAGE_FAILED`], because a fault has hit its disk.
+    pub(super) excused: Option<u64>,
+    id: String,
+    plan: Plan,
+}
+
+impl Rig {
+    /// Prepares the cluster with what the faults of the plan need. It starts no node.
+    pub(super) async fn new(plan: &Plan) -> Self {
+        let mut settings = Settings::quick(plan.nodes)
+            .with("raft", "balance_ms", 1_000)
+            .with("raft", "snapshot_entries", SNAPSHOT_ENTRIES)
+            .with("raft", "keep_entries", SNAPSHOT_ENTRIES / 4);
+        let mut hub = Ipv4Addr::LOCALHOST;
+        if plan.needs(Need::Networks) {
+            network::make_hub();
+            (hub, settings.host) = (network::HUB, network::host);
+        }
+        let erp = ThirdParty::start_at(hub);
+        let settings = settings.endpoint("endpoints.erp", &erp.url());
+        let cluster =
+            Cluster::prepare(settings.with("outbound", "allow_networks", format!("[\"{hub}\"]")));
+        let shop = Arc::new(Shop {
+            definition: DEFINITION.to_owned(),
+            recorder: Recorder::new(&cluster.folder().join("history.jsonl")),
+            stop: AtomicBool::new(false),
+            closing: AtomicBool::new(false),
+            next_key: AtomicU64::new(0),
+            pause: CLIENT_PAUSE,
+        });
+        let id = format!("chaos-{}", uuid::Uuid::now_v7());
+        let (proxies, random) = (Proxies::new(hub, &id), StdRng::seed_from_u64(plan.seed));
+        let (seats, plan) = (BTreeMap::new(), plan.clone());
+        let mut rig = Self { seats, cluster, proxies, erp, shop, random, excused: None, id, plan };
+        for node in rig.cluster.ids() {
+            rig.seat(node).await;
+        }
+        rig
+    }
+
+    /// Gives a node what it runs on.
+    pub(super) async fn seat(&mut self, node: u64) {
+        let seat = Seat {
+            proxy: self.proxies.open(node, self.peer_address(node)).await,
+            clock: Clock::new(&self.cluster.folder().join(format!("clock-{node}"))),
+            disk: self.plan.needs(Need::Mounts).then(|| Disk::new(self.cluster.data(node))),
+            namespace: self.plan.needs(Need::Networks).then(|| Namespace::new(node)),
+        };
+        self.seats.insert(node, seat);
+    }
+
+    fn peer_address(&self, node: u64) -> SocketAddr {
+        let client: SocketAddr = self.cluster.endpoint(node).parse().expect("it is an address");
+        SocketAddr::new(client.ip(), self.cluster.peer_port(node))
+    }
+
+    /// Numbers of the members.
+    pub(super) fn members(&self) -> Vec<u64> {
+        self.seats.keys().copied().collect()
+    }
+
+    pub(super) fn disk(&self, node: u64) -> &Disk {
+        self.seats[&node].disk.as_ref().expect("the fault says that it needs mounts")
+    }
+
+    /// Starts a node with its own data folder.
+    pub(super) fn start(&self, node: u64) {
+        self.start_in(node, &self.cluster.data(node));
+    }
+
+    /// Starts a node with this data folder.
+    pub(super) fn start_in(&self, node: u64, data: &Path) {
+        let (seat, program) = (&self.seats[&node], self.program());
+        let in_namespace = seat.namespace.as_ref().map(|it| it.command(&program));
+        let mut command = in_namespace.unwrap_or_else(|| Command::new(program));
+        command.args(["server", "--insecure", "--config"]).arg(self.cluster.config(node));
+        let peers = self.seats.iter().map(|(id, seat)| format!("{id}={}", seat.proxy));
+        command
+            .env("QUORATE_NODE__DATA", data)
+            .env("QUORATE_CLUSTER__ID", &self.id)
+            .env("QUORATE_CLUSTER__PEERS", peers.collect::<Vec<_>>().join(","))
+            .env("QUORATE_LISTEN__CLIENT", self.cluster.endpoint(node))
+            .env("QUORATE_LISTEN__PEER", self.peer_address(node).to_string())
+            .env("QUORATE_LISTEN__ADMIN", self.cluster.admin(node).trim_start_matches("http://"))
+            .envs(self.plan.bug.iter().map(|bug| (planted::VARIABLE, bug)));
+        seat.clock.give_to(&mut command);
+        self.cluster.spawn_as(node, command);
+    }
+
+    fn program(&self) -> PathBuf {
+        match self.plan.bug {
+            Some(_) => server_binary().with_file_name("quorate-planted"),
+            None => server_binary().to_owned(),
+        }
+    }
+
+    /// The leader of a random partition, and then the other members in a random order.
+    pub(super) async fn cast(&mut self) -> Step<Vec<u64>> {
+        let partition = self.random.random_range(0..self.cluster.partitions());
+        let mut members = self.members();
+        members.shuffle(&mut self.random);
+        self.until("a partition has a leader", async || {
+            for node in &members {
+                let status = self.cluster.status(*node).await?;
+                if status.partitions.get(usize::from(partition))?.leader == Some(*node) {
+                    let others = members.iter().filter(|other| *other != node);
+                    return Some([node].into_iter().chain(others).copied().collect());
+                }
+            }
+            None
+        })
+        .await
+    }
+
+    /// Lets a fault last for a random time.
+    pub(super) async fn hold(&mut self, ms: std::ops::Range<u64>) {
+        tokio::time::sleep(Duration::from_millis(self.random.random_range(ms))).await;
+    }
+
+    /// Waits until so many commands are acknowledged that are sent from now on.
+    pub(super) async fn serve(&self, commands: usize) -> Step {
+        let (recorder, first) = (&self.shop.recorder, self.shop.recorder.next());
+        let are_enough = async || (recorder.commands_since(first) >= commands).then_some(());
+        self.until("commands are acknowledged", are_enough).await
+    }
+
+    /// Starts the members that are down, and waits until all are ready.
+    pub(super) async fn heal(&self) -> Step {
+        self.until("all nodes are ready", async || {
+            for node in self.members() {
+                if self.cluster.slot(node).is_none() {
+                    self.start(node);
+                }
+            }
+            self.seats.keys().all(|node| self.cluster.is_ready(*node)).then_some(())
+        })
+        .await
+    }
+
+    /// Waits until `probe` finds something. Meanwhile no node may end by itself.
+    pub(super) async fn until<T>(
+        &self,
+        what: &str,
+        mut probe: impl AsyncFnMut() -> Option<T>,
+    ) -> Step<T> {
+        let deadline = Instant::now() + HEAL_MAX;
+        loop {
+            for node in self.members() {
+                let Some(status) = self.ended(node) else { continue };
+                if self.excused != Some(node) || status.code() != Some(STORAGE_FAILED) {
+                    return Err(violation("stays-up", self.last_words(node, status)));
+                }
+            }
+            if let Some(found) = probe().await {
+                return Ok(found);
+            }
+            if Instant::now() > deadline {
+                return Err(violation("heals", format!("not within {HEAL_MAX:?}: {what}")));
+            }
+            tokio::time::sleep(LOOK_PAUSE).await;
+        }
+    }
+
+    /// Waits until a node ends by itself with this exit code.
+    pub(super) async fn must_end(&self, node: u64, code: i32) -> Step {
+        let deadline = Instant::now() + HEAL_MAX;
+        while Instant::now() < deadline {
+            match self.ended(node) {
+                Some(status) if status.code() == Some(code) => return Ok(()),
+                Some(status) => return Err(violation("refuses", self.last_words(node, status))),
+                None => tokio::time::sleep(LOOK_PAUSE).await,
+            }
+        }
+        Err(violation("refuses", format!("node {node} goes on, and must end with {code}")))
+    }
+
+    /// The exit status of a node that has ended by itself. From then on it counts as down.
+    fn ended(&self, node: u64) -> Option<ExitStatus> {
+        let status = self.cluster.slot(node).as_mut().and_then(Server::ended)?;
+        self.cluster.kill(node);
+        Some(status)
+    }
+
+    fn last_words(&self, node: u64, status: ExitStatus) -> String {
+        let printed = self.cluster.printed(node);
+        format!("node {node} ended with {status}: {}", printed.lines().last().unwrap_or_default())
+    }
+}
+
+impl Drop for Rig {
+    fn drop(&mut self) {
+        self.seats.keys().for_each(|node| self.cluster.kill(*node));
+    }
+}
