@@ -5,16 +5,16 @@
 //! cluster. With the question it sends what it has on disk, and the others remember that. The last
 //! answer is kept, so that a node that is gone is shown as it was.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use actors::ports::Clock;
 use bytes::Bytes;
-use engine::Millis;
+use engine::{Millis, Partition};
 use futures::future::join_all;
 use openraft::async_runtime::WatchReceiver;
-use raft_store::{Level, NodeId, Release};
+use raft_store::{LeaderId, Level, NodeId, Part, Release};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
@@ -54,6 +54,8 @@ pub(crate) struct Account {
     pub(crate) is_drained: bool,
     /// False while it catches up after it was empty, or had forgotten something.
     votes: bool,
+    /// The newest leader or candidate that it has on disk, by partition.
+    leaders: Vec<Option<LeaderId>>,
     /// The members as it knows them.
     roster: Roster,
     /// Highest level that its program knows.
@@ -166,6 +168,25 @@ impl Accounts {
         }
     }
 
+    /// True if no newer leader of a partition can exist, as far as a node can tell that has forgotten
+    /// its votes. It may have elected one together with the nodes that it has not heard since.
+    pub(crate) fn is_newest(&self, partition: Partition, leader: LeaderId) -> bool {
+        let (own, roster) = (self.links.members.node, self.links.members.roster());
+        let heard = self.heard();
+        let vote = |it: &Heard| *it.account.leaders.get(usize::from(partition.0))?;
+        let knows_better = |node: &NodeId| heard.get(node).and_then(vote) > Some(leader);
+        let may_hide_one = |voters: BTreeSet<NodeId>| {
+            let others = voters.iter().filter(|it| **it != own).map(|it| heard.get(it));
+            let silent = others.clone().filter(Option::is_none).count();
+            let forgetful = 1 + others.flatten().filter(|it| !it.account.votes).count();
+            voters.contains(&own) && silent > 0 && (silent + forgetful) * 2 > voters.len()
+        };
+        let before = roster.ids().into_iter().filter(|it| roster.part_of(*it) != Some(Part::Joins));
+        roster.part_of(own).is_some()
+            && !roster.ids().iter().any(knows_better)
+            && ![before.collect(), roster.goal()].into_iter().any(may_hide_one)
+    }
+
     /// The other nodes that this one reaches, without those that join or leave.
     pub(crate) fn reached(&self) -> impl Iterator<Item = NodeId> {
         self.links.members.roster().voters().into_iter().filter(|it| self.reaches(*it))
@@ -198,6 +219,7 @@ impl Accounts {
             disk: self.disk.space(),
             is_drained: self.placement.is_drained(),
             votes: self.memory.votes(),
+            leaders: self.memory.leaders(),
             roster: Roster::clone(&self.links.members.roster()),
             level_known: Release::this().level,
             level_allowed: self.level_allowed,

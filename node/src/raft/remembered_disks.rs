@@ -14,7 +14,7 @@ use bytes::Bytes;
 use engine::Partition;
 use openraft::async_runtime::WatchReceiver;
 use openraft::storage::RaftLogStorage;
-use raft_store::{Held, NodeId, Store};
+use raft_store::{Held, LeaderId, NodeId, Store};
 use tokio::sync::watch;
 
 use super::group::Groups;
@@ -143,6 +143,11 @@ impl Memory {
     /// True while this node votes.
     pub(crate) fn votes(&self) -> bool {
         self.voter.votes()
+    }
+
+    /// The newest leader or candidate that this node has on disk, by partition.
+    pub(crate) fn leaders(&self) -> Vec<Option<LeaderId>> {
+        self.store.held().iter().map(|held| held.vote.map(|vote| vote.leader_id)).collect()
     }
 
     /// What this node tells its peers: what it has on disk.

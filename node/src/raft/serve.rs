@@ -4,7 +4,7 @@ use bytes::Bytes;
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest,
 };
-use raft_store::TypeConfig;
+use raft_store::{LeaderId, TypeConfig};
 
 use super::group::Group;
 use super::vacancy;
@@ -12,12 +12,24 @@ use super::voter::Voter;
 use crate::codec;
 use crate::peer::{Call, Kind};
 
-/// Serves one call to a group. The error is a text for the other node.
-pub(crate) async fn serve(group: &Group, voter: &Voter, call: &Call) -> Result<Bytes, String> {
+/// Serves one call to a group. The error is a text for the other node. `is_newest` says whether the
+/// other nodes show that no newer leader can exist.
+pub(crate) async fn serve(
+    group: &Group,
+    voter: &Voter,
+    is_newest: impl FnOnce(LeaderId) -> bool,
+    call: &Call,
+) -> Result<Bytes, String> {
     let raft = &group.raft;
     match call.kind {
         Kind::Append => {
             let request: AppendEntriesRequest<TypeConfig> = codec::decode(&call.payload)?;
+            // With this node, a deposed leader would have a majority again.
+            if !voter.has_right() && !is_newest(request.vote.leader_id) {
+                return Err(
+                    "NODE_REJOINING: the node follows nobody until it has heard the others".into(),
+                );
+            }
             let answer: AppendEntriesResponse<TypeConfig> =
                 raft.append_entries(request).await.map_err(text)?;
             if !matches!(answer, AppendEntriesResponse::HigherVote(_)) {

@@ -5,6 +5,9 @@
 //! without acknowledged entries could elect a leader. So such a node does not vote and does not
 //! start elections until all nodes have founded a new cluster, or until it has everything that was
 //! acknowledged. A file remembers the right to vote.
+//!
+//! Such a node has also forgotten which leaders are deposed. So it takes entries only from a leader
+//! of which the other nodes show that there is no newer one.
 
 use std::fs::File;
 use std::io;
@@ -35,6 +38,11 @@ impl Voter {
     /// True while the node votes.
     pub(crate) fn votes(&self) -> bool {
         *self.votes.borrow()
+    }
+
+    /// True if the node has forgotten nothing, even if it has not begun to vote.
+    pub(crate) fn has_right(&self) -> bool {
+        self.votes() || *self.lock()
     }
 
     /// Starts voting, if the node has the right to. False if it has not.

@@ -47,7 +47,10 @@ impl Router {
             }
             Kind::AwaitJob => self.serve_await_job(group, &call.payload, call.timeout).await,
             Kind::Differs => super::sameness::witness(self, group, &call.payload),
-            _ => raft::serve(group, &founding.voter, &call).await,
+            _ => {
+                let is_newest = |leader| self.accounts.is_newest(group.partition, leader);
+                raft::serve(group, &founding.voter, is_newest, &call).await
+            }
         }
     }
 }
