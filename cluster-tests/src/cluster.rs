@@ -326,7 +326,7 @@ impl Cluster {
     /// `host:port` where the other nodes reach a node.
     #[must_use]
     pub fn peer_address(&self, node: u64) -> String {
-        format!("127.0.0.1:{}", self.peer_port(node))
+        format!("{}:{}", (self.settings.host)(node), self.peer_port(node))
     }
 
     /// A client that knows every node.

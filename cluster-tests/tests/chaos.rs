@@ -66,6 +66,8 @@ fn aim(bug: Bug, nodes: usize, faults: &[&str], symptoms: &[&str]) {
 }
 
 const LOST: &[&str] = &["acknowledged-kept", "start-kept"];
+/// The checker sees it, or the nodes notice it first.
+const DIFFERS: &[&str] = &["replicas-equal", "REPLICA_DIFFERS"];
 
 #[test]
 fn a_log_without_fsync_loses_commands_in_a_power_cut() {
@@ -89,7 +91,7 @@ fn a_local_read_is_stale_on_a_node_that_is_cut_off() {
 
 #[test]
 fn an_applied_index_apart_from_its_rows_makes_a_killed_replica_differ() {
-    aim(Bug::AppliedIndexApart, 3, &["kill-follower"], &["replicas-equal"]);
+    aim(Bug::AppliedIndexApart, 3, &["kill-follower"], DIFFERS);
 }
 
 #[test]
@@ -104,5 +106,5 @@ fn a_dispatch_without_its_record_comes_under_two_keys() {
 
 #[test]
 fn a_snapshot_without_its_last_chunk_makes_a_wiped_replica_differ() {
-    aim(Bug::SnapshotWithoutLastChunk, 3, &["folder-wiped"], &["replicas-equal"]);
+    aim(Bug::SnapshotWithoutLastChunk, 3, &["folder-wiped"], DIFFERS);
 }

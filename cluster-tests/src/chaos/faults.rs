@@ -6,6 +6,8 @@
 use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
+use proto::v1;
+use quorate_client::ApiRequest;
 use rand::Rng as _;
 use rand::seq::IndexedRandom as _;
 use rustix::process::Signal;
@@ -54,7 +56,7 @@ pub const FAULTS: &[Fault] = faults![
     "pause-leader" => |rig, nodes| pause(rig, nodes[0]),
     "pause-follower" => |rig, nodes| pause(rig, nodes[1]),
     "link-delay" => |rig, nodes| delay(rig, nodes),
-    "link-reset" => |rig, nodes| reset(rig, nodes),
+    "link-reset" => |rig, _nodes| reset(rig),
     "link-one-way" => |rig, nodes| cut(rig, vec![(nodes[0], nodes[1])]),
     "link-mute-leader" => |rig, nodes| cut(rig, outward(nodes)),
     "link-deaf-leader" => |rig, nodes| cut(rig, inward(nodes)),
@@ -74,6 +76,9 @@ pub const FAULTS: &[Fault] = faults![
     "folder-wiped-old-leader" => |rig, nodes| wipe_witness(rig, [nodes[1], nodes[2], nodes[0]]),
     "folder-swapped" => |rig, nodes| swap_folders(rig, nodes[0], nodes[1]),
     "folder-old" => |rig, nodes| put_old_folder_back(rig, nodes[0]),
+    "members-replace-dead" => |rig, nodes| replace_dead(rig, nodes),
+    "members-replace-and-kill" => |rig, nodes| replace_and_kill(rig, nodes),
+    "members-add-remove-and-cut" => |rig, nodes| add_and_remove(rig, nodes),
 ];
 
 impl Fault {
@@ -156,8 +161,8 @@ async fn delay(rig: &mut Rig, nodes: &[u64]) -> Step {
     Ok(())
 }
 
-async fn reset(rig: &mut Rig, nodes: &[u64]) -> Step {
-    for node in nodes.iter().cycle().take(8) {
+async fn reset(rig: &mut Rig) -> Step {
+    for node in rig.members().iter().cycle().take(8) {
         rig.proxies.reset(*node);
         rig.hold(20..250).await;
     }
@@ -277,4 +282,69 @@ async fn put_old_folder_back(rig: &mut Rig, node: u64) -> Step {
     // A later power cut must not hit the copy itself.
     shell(&format!("find {:?} -exec sync {{}} +", rig.cluster.data(node)));
     Ok(())
+}
+
+async fn replace_dead(rig: &mut Rig, nodes: &[u64]) -> Step {
+    rig.cluster.kill(nodes[0]);
+    let _old = rig.seats.remove(&nodes[0]);
+    let order = replacement(rig, nodes[0]).await;
+    change(rig, order, reset).await
+}
+
+/// A node that stays is killed while the leader is replaced.
+async fn replace_and_kill(rig: &mut Rig, nodes: &[u64]) -> Step {
+    let order = replacement(rig, nodes[0]).await;
+    let _old = rig.seats.remove(&nodes[0]);
+    let changed = change(rig, order, async |rig| kill(rig, &nodes[1..2]).await).await;
+    rig.cluster.kill(nodes[0]);
+    changed
+}
+
+/// Links are cut one way while a fourth node joins, and while the leader leaves.
+async fn add_and_remove(rig: &mut Rig, nodes: &[u64]) -> Step {
+    let (node_id, address) = new_node(rig).await;
+    let add = v1::AddNodeRequest { node_id, address, wait_ms: 0 };
+    change(rig, add, async |rig| cut(rig, outward(nodes)).await).await?;
+    let _old = rig.seats.remove(&nodes[0]);
+    let remove = v1::RemoveNodeRequest { node_id: nodes[0], wait_ms: 0 };
+    let changed = change(rig, remove, async |rig| cut(rig, inward(&nodes[1..])).await).await;
+    rig.cluster.kill(nodes[0]);
+    changed
+}
+
+async fn replacement(rig: &mut Rig, old: u64) -> v1::ReplaceNodeRequest {
+    let (new_node_id, address) = new_node(rig).await;
+    v1::ReplaceNodeRequest { node_id: old, new_node_id, address, wait_ms: 0 }
+}
+
+/// Starts an empty node. Returns its number and the address for its peers.
+async fn new_node(rig: &mut Rig) -> (u64, String) {
+    let node = rig.cluster.prepare_node();
+    rig.seat(node).await;
+    rig.start(node);
+    (node, rig.seats[&node].proxy.to_string())
+}
+
+/// Gives an order once, and lets another fault strike while the cluster carries it out. In the end,
+/// the members must be the nodes that have a seat.
+async fn change<R: ApiRequest + Clone>(
+    rig: &mut Rig,
+    order: R,
+    meanwhile: impl AsyncFnOnce(&mut Rig) -> Step,
+) -> Step {
+    let members = rig.members();
+    let client = rig.cluster.client_with(&members[..2], Default::default()).await;
+    rig.until("the order is taken", async || client.call(order.clone()).await.ok()).await?;
+    rig.hold(0..300).await;
+    meanwhile(rig).await?;
+    rig.heal().await?;
+    rig.until("the members have changed", async || {
+        for node in &members {
+            let nodes = rig.cluster.status(*node).await?.nodes;
+            let stay = nodes.iter().map(|it| (!it.joining && !it.leaving).then_some(it.node_id));
+            stay.eq(members.iter().copied().map(Some)).then_some(())?;
+        }
+        Some(())
+    })
+    .await
 }

@@ -46,13 +46,19 @@ impl Proxies {
     }
 
     /// Opens the proxy of a node whose peer port is `target`. Returns the address for its peers.
-    pub(super) async fn open(&self, node: u64, target: SocketAddr) -> SocketAddr {
+    pub(super) async fn open(&self, node: u64, target: String) -> SocketAddr {
         let listener = TcpListener::bind((self.host, 0)).await.expect("a port is free");
         let address = listener.local_addr().expect("it listens");
         let (mark, troubles) = (self.mark.clone(), self.troubles.subscribe());
         tokio::spawn(async move {
             while let Ok((caller, _)) = listener.accept().await {
-                tokio::spawn(connection(caller, node, target, mark.clone(), troubles.clone()));
+                tokio::spawn(connection(
+                    caller,
+                    node,
+                    target.clone(),
+                    mark.clone(),
+                    troubles.clone(),
+                ));
             }
         });
         address
@@ -83,7 +89,7 @@ impl Proxies {
 async fn connection(
     mut caller: TcpStream,
     to: u64,
-    target: SocketAddr,
+    target: String,
     mark: Vec<u8>,
     troubles: watch::Receiver<Troubles>,
 ) -> Option<()> {

@@ -66,6 +66,7 @@ impl Rig {
     /// Prepares the cluster with what the faults of the plan need. It starts no node.
     pub(super) async fn new(plan: &Plan) -> Self {
         let mut settings = Settings::quick(plan.nodes)
+            .spare(plan.faults.len())
             .with("raft", "balance_ms", 1_000)
             .with("raft", "snapshot_entries", SNAPSHOT_ENTRIES)
             .with("raft", "keep_entries", SNAPSHOT_ENTRIES / 4);
@@ -99,17 +100,12 @@ impl Rig {
     /// Gives a node what it runs on.
     pub(super) async fn seat(&mut self, node: u64) {
         let seat = Seat {
-            proxy: self.proxies.open(node, self.peer_address(node)).await,
+            proxy: self.proxies.open(node, self.cluster.peer_address(node)).await,
             clock: Clock::new(&self.cluster.folder().join(format!("clock-{node}"))),
             disk: self.plan.needs(Need::Mounts).then(|| Disk::new(self.cluster.data(node))),
             namespace: self.plan.needs(Need::Networks).then(|| Namespace::new(node)),
         };
         self.seats.insert(node, seat);
-    }
-
-    fn peer_address(&self, node: u64) -> SocketAddr {
-        let client: SocketAddr = self.cluster.endpoint(node).parse().expect("it is an address");
-        SocketAddr::new(client.ip(), self.cluster.peer_port(node))
     }
 
     /// Numbers of the members.
@@ -132,13 +128,19 @@ impl Rig {
         let in_namespace = seat.namespace.as_ref().map(|it| it.command(&program));
         let mut command = in_namespace.unwrap_or_else(|| Command::new(program));
         command.args(["server", "--insecure", "--config"]).arg(self.cluster.config(node));
-        let peers = self.seats.iter().map(|(id, seat)| format!("{id}={}", seat.proxy));
+        // A node that was added must never found a cluster.
+        let is_listed = |id: u64| id != node || node <= self.plan.nodes as u64;
+        let peers = self
+            .seats
+            .iter()
+            .filter(|it| is_listed(*it.0))
+            .map(|(id, seat)| format!("{id}={}", seat.proxy));
         command
             .env("QUORATE_NODE__DATA", data)
             .env("QUORATE_CLUSTER__ID", &self.id)
             .env("QUORATE_CLUSTER__PEERS", peers.collect::<Vec<_>>().join(","))
             .env("QUORATE_LISTEN__CLIENT", self.cluster.endpoint(node))
-            .env("QUORATE_LISTEN__PEER", self.peer_address(node).to_string())
+            .env("QUORATE_LISTEN__PEER", self.cluster.peer_address(node))
             .env("QUORATE_LISTEN__ADMIN", self.cluster.admin(node).trim_start_matches("http://"))
             .envs(self.plan.bug.iter().map(|bug| (planted::VARIABLE, bug)));
         seat.clock.give_to(&mut command);

@@ -109,7 +109,8 @@ impl Tally {
             let kind = op.as_ref().and_then(|op| op["f"].as_str()).unwrap_or_default();
             *self.acknowledged.entry(kind.to_owned()).or_default() += 1;
         }
-        self.unknown = history.iter().filter(|it| it.kind == Kind::Info && it.of.is_some()).count();
+        let lines = |kind: Kind| history.iter().filter(|line| line.kind == kind).count();
+        self.unknown = lines(Kind::Invoke) - lines(Kind::Ok) - lines(Kind::Fail);
     }
 }
 
@@ -198,6 +199,10 @@ impl Round {
             self.rig.shop.recorder.fault(format!("{name} is lifted"));
             *self.tally.faults.entry(name.clone()).or_default() += 1;
             let lifted = Instant::now();
+            if nodes.iter().any(|node| !self.rig.seats.contains_key(node)) {
+                self.stop_clients().await;
+                self.start_clients().await;
+            }
             self.rig.heal().await?;
             // After the last fault, the checks come first.
             if left > 0 {
@@ -304,6 +309,9 @@ impl Round {
         let mut held = Vec::new();
         for node in nodes.iter().copied() {
             let read = replicas::read(&cluster.client_of(node).await.stale(), DEFINITION).await;
+            // A node that has lost the model has lost its instances too.
+            let read = read
+                .or_else(|why| (why.code == "DEFINITION_NOT_FOUND").then(BTreeMap::new).ok_or(why));
             let unreadable = |why| violation("replicas-equal", format!("node {node} says {why}"));
             held.push(read.map(|instances| Replica { node, instances }).map_err(unreadable));
         }
