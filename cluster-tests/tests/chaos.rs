@@ -66,6 +66,7 @@ fn aim(bug: Bug, nodes: usize, faults: &[&str], symptoms: &[&str]) {
 }
 
 const LOST: &[&str] = &["acknowledged-kept", "start-kept"];
+const STALE: &[&str] = &["no-stale-answer", "position-kept"];
 /// The checker sees it, or the nodes notice it first.
 const DIFFERS: &[&str] = &["replicas-equal", "REPLICA_DIFFERS"];
 
@@ -86,7 +87,7 @@ fn an_answer_before_the_commit_is_lost_with_its_leader() {
 
 #[test]
 fn a_local_read_is_stale_on_a_node_that_is_cut_off() {
-    aim(Bug::StaleLocalRead, 3, &["link-delay", "link-deaf-leader"], &["no-stale-answer"]);
+    aim(Bug::StaleLocalRead, 3, &["link-delay", "link-deaf-leader"], STALE);
 }
 
 #[test]

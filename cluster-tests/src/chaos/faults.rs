@@ -234,7 +234,7 @@ async fn jump_clocks(rig: &mut Rig, nodes: &[u64]) -> Step {
 
 /// Waits until the beginning of each log is gone, so that the node needs snapshots.
 async fn wipe(rig: &mut Rig, node: u64) -> Step {
-    let enough = SNAPSHOT_ENTRIES + SNAPSHOT_ENTRIES / 4;
+    let enough = SNAPSHOT_ENTRIES * 2 + 8;
     for _ in 0..enough {
         let partitions = rig.cluster.status(node).await.unwrap_or_default().partitions;
         if partitions.iter().all(|it| it.applied_index > enough) {

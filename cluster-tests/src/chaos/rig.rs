@@ -180,8 +180,12 @@ impl Rig {
     /// Waits until so many commands are acknowledged that are sent from now on.
     pub(super) async fn serve(&self, commands: usize) -> Step {
         let (recorder, first) = (&self.shop.recorder, self.shop.recorder.next());
-        let are_enough = async || (recorder.commands_since(first) >= commands).then_some(());
-        self.until("commands are acknowledged", are_enough).await
+        // A slow machine may take long for all of them, but none may take long.
+        for count in 1..=commands {
+            let has_come = async || (recorder.commands_since(first) >= count).then_some(());
+            self.until("a command is acknowledged", has_come).await?;
+        }
+        Ok(())
     }
 
     /// Starts the members that are down, and waits until all are ready.
