@@ -12,7 +12,7 @@ use rustix::process::Signal;
 
 use crate::clock::Clock;
 use crate::ports;
-use crate::process::{Server, append, reaper};
+use crate::process::{Server, reaper};
 use crate::rest;
 use crate::settings::{Ports, Settings, file};
 
@@ -186,7 +186,7 @@ impl Cluster {
     pub(crate) fn spawn_as(&self, node: u64, command: Command) {
         let mut slot = self.slot(node);
         assert!(slot.is_none(), "node {node} runs already");
-        *slot = Some(Server::run(command, append(&self.log(node)), &self.folder.join("pids")));
+        *slot = Some(Server::spawn_program(command, &self.log(node), &self.folder.join("pids")));
     }
 
     /// Starts a second process with the configuration of a node.

@@ -146,7 +146,7 @@ pub fn two_branches(id: &str) -> Draft {
         .path("fork -> c -> join")
 }
 
-/// The process of a chaos run: a person, a worker and a timer at the same time, then a decision.
+/// A person, a worker and a timer at the same time, then a decision.
 #[must_use]
 pub fn chaos(id: &str) -> Draft {
     Draft::new(id)

@@ -76,7 +76,7 @@ impl Server {
         (Self::run(limited(config, &blocks), OwnedFd::from(writer), notes), reader)
     }
 
-    pub(crate) fn run(mut command: Command, out: impl Into<OwnedFd>, notes: &Path) -> Self {
+    fn run(mut command: Command, out: impl Into<OwnedFd>, notes: &Path) -> Self {
         let out = out.into();
         let err = out.try_clone().expect("an open file can be cloned");
         let child = command
@@ -150,7 +150,7 @@ fn limited(config: &Path, blocks: &str) -> Command {
     command
 }
 
-pub(crate) fn append(path: &Path) -> File {
+fn append(path: &Path) -> File {
     OpenOptions::new()
         .create(true)
         .append(true)

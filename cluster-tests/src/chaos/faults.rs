@@ -16,7 +16,7 @@ use super::disk::Tracer;
 use super::machine::{Need, shell};
 use super::network;
 use super::proxy::Direction;
-use super::rig::{Rig, SNAPSHOT_ENTRIES, STORAGE_FAILED, Step};
+use super::rig::{Rig, STORAGE_FAILED, Step};
 
 /// Exit code of a node that can't use its data folder.
 const FOLDER_REFUSED: i32 = 73;
@@ -71,7 +71,7 @@ pub const FAULTS: &[Fault] = faults![
     "fsync-fails" needs Tracing => |rig, nodes| fail_fsync(rig, nodes[0]),
     "clock-leader" => |rig, nodes| jump_clocks(rig, &nodes[..1]),
     "clock-all" => |rig, nodes| jump_clocks(rig, nodes),
-    "folder-wiped" => |rig, nodes| wipe(rig, nodes[0]),
+    "folder-wiped" => |rig, nodes| wipe(rig, nodes[0], &nodes[1..]),
     "folder-wiped-witness" => |rig, nodes| wipe_witness(rig, [nodes[0], nodes[1], nodes[2]]),
     "folder-wiped-old-leader" => |rig, nodes| wipe_witness(rig, [nodes[1], nodes[2], nodes[0]]),
     "folder-swapped" => |rig, nodes| swap_folders(rig, nodes[0], nodes[1]),
@@ -232,15 +232,12 @@ async fn jump_clocks(rig: &mut Rig, nodes: &[u64]) -> Step {
     Ok(())
 }
 
-/// Waits until the beginning of each log is gone, so that the node needs snapshots.
-async fn wipe(rig: &mut Rig, node: u64) -> Step {
-    let enough = SNAPSHOT_ENTRIES * 2 + 8;
-    for _ in 0..enough {
-        let partitions = rig.cluster.status(node).await.unwrap_or_default().partitions;
-        if partitions.iter().all(|it| it.applied_index > enough) {
-            break;
-        }
-        rig.serve(10).await?;
+/// Waits until the others have purged the beginning of a log, so that the node needs a snapshot.
+async fn wipe(rig: &mut Rig, node: u64, others: &[u64]) -> Step {
+    for other in others {
+        let first_index =
+            async || Some(rig.cluster.status(*other).await?.partitions[0].first_index);
+        rig.until("a log is purged", async || first_index().await.filter(|it| *it > 1)).await?;
     }
     rig.cluster.kill(node);
     rig.cluster.wipe(node);

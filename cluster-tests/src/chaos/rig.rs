@@ -26,8 +26,9 @@ use crate::{Clock, Cluster, Server, Settings};
 
 /// When the faults stop, the cluster must heal within this time.
 pub(super) const HEAL_MAX: Duration = Duration::from_secs(30);
-/// Entries after which a partition makes a snapshot. They are few, so that faults hit snapshots too.
-pub(super) const SNAPSHOT_ENTRIES: u64 = 128;
+/// Bytes of entries after which a partition makes a snapshot. They are few, so that faults hit
+/// snapshots too.
+const SNAPSHOT_BYTES: u64 = 64 * 1024;
 /// Exit code of a node whose write or sync has failed.
 pub(super) const STORAGE_FAILED: i32 = 70;
 /// Pause between two looks at a condition.
@@ -68,8 +69,8 @@ impl Rig {
         let mut settings = Settings::quick(plan.nodes)
             .spare(plan.faults.len())
             .with("raft", "balance_ms", 1_000)
-            .with("raft", "snapshot_entries", SNAPSHOT_ENTRIES)
-            .with("raft", "keep_entries", SNAPSHOT_ENTRIES / 4);
+            .with("raft", "snapshot_bytes", SNAPSHOT_BYTES)
+            .with("raft", "keep_bytes", SNAPSHOT_BYTES / 4);
         let mut hub = Ipv4Addr::LOCALHOST;
         if plan.needs(Need::Networks) {
             network::make_hub();
