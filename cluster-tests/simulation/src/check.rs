@@ -10,14 +10,14 @@ use engine::{
 use raft_store::{HistoryRow, PAGE_ROWS_MAX, StateReader};
 
 use crate::ledger::{Kind, Ledger, Operation, Outcome, Purchase};
-use crate::report::Wrong;
+use crate::report::Violation;
 
 /// The duration of the timer `pause`.
 const PAUSE_MS: u64 = 1_000;
 /// The approvals that `review` needs.
 const APPROVALS: usize = 2;
 
-type Found = Vec<(Wrong, String)>;
+type Found = Vec<(Violation, String)>;
 
 /// The facts of all instances.
 #[derive(Default)]
@@ -70,12 +70,14 @@ pub(crate) fn all(ledger: &Ledger, histories: &Histories, model: &Model) -> Foun
     for (key, facts) in &histories.facts {
         let count = |is: fn(&Event) -> bool| facts.iter().filter(|it| is(&it.event)).count();
         if count(|it| matches!(it, Event::Job(JobEvent::Completed(_)))) > 1 {
-            found.push((Wrong::Doubled, format!("the job of {key} was completed twice")));
+            found.push((Violation::Doubled, format!("the job of {key} was completed twice")));
         }
         let ends = count(|it| matches!(it, Event::Instance(InstanceEvent::Finished(_))));
         match ends {
-            0 if !facts.is_empty() => found.push((Wrong::Stuck, format!("{key} has not ended"))),
-            2.. => found.push((Wrong::Doubled, format!("{key} has ended {ends} times"))),
+            0 if !facts.is_empty() => {
+                found.push((Violation::Stuck, format!("{key} has not ended")))
+            }
+            2.. => found.push((Violation::Doubled, format!("{key} has ended {ends} times"))),
             _ => {}
         }
     }
@@ -84,20 +86,20 @@ pub(crate) fn all(ledger: &Ledger, histories: &Histories, model: &Model) -> Foun
 
 /// An acknowledged command is in the history once, at its place. A refused one is not there. One
 /// with an unknown outcome is there once at most.
-fn once(operation: &Operation, facts: &[HistoryRow]) -> Option<(Wrong, String)> {
+fn once(operation: &Operation, facts: &[HistoryRow]) -> Option<(Violation, String)> {
     let Operation { kind, instance, mark, after, outcome } = operation;
     let marked = facts.iter().filter(|it| has_mark(*kind, &it.event, mark));
     let revisions: Vec<u64> = marked.map(|it| it.revision).collect();
-    let wrong = match (outcome, revisions.as_slice()) {
-        (_, [_, _, ..]) => Wrong::Doubled,
-        (Outcome::Done(_), []) => Wrong::Lost,
-        (Outcome::Refused, [_]) => Wrong::Unasked,
-        (_, [at]) if at <= after => Wrong::Reordered,
-        (Outcome::Done(version), [at]) if at > version => Wrong::Reordered,
+    let violation = match (outcome, revisions.as_slice()) {
+        (_, [_, _, ..]) => Violation::Doubled,
+        (Outcome::Done(_), []) => Violation::Lost,
+        (Outcome::Refused, [_]) => Violation::Unasked,
+        (_, [at]) if at <= after => Violation::Reordered,
+        (Outcome::Done(version), [at]) if at > version => Violation::Reordered,
         _ => return None,
     };
     let sent = format!("{kind:?} {mark} at {instance}, sent after version {after}");
-    Some((wrong, format!("{sent}, got {outcome:?} and is at the revisions {revisions:?}")))
+    Some((violation, format!("{sent}, got {outcome:?} and is at the revisions {revisions:?}")))
 }
 
 fn has_mark(kind: Kind, event: &Event, mark: &str) -> bool {
@@ -123,7 +125,7 @@ fn starts(ledger: &Ledger, histories: &Histories, found: &mut Found) {
         let Event::Instance(InstanceEvent::Started(it)) = &row.event else { continue };
         match it.parent {
             Some(parent) if !callers.insert(parent.instance) => {
-                found.push((Wrong::Doubled, format!("{} has called twice", parent.instance)));
+                found.push((Violation::Doubled, format!("{} has called twice", parent.instance)));
             }
             Some(_) => {}
             None => drop(purchases.insert(it.key)),
@@ -131,11 +133,12 @@ fn starts(ledger: &Ledger, histories: &Histories, found: &mut Found) {
     }
     if purchases.len() as u64 > ledger.starts {
         let text = format!("{} starts have made {} purchases", ledger.starts, purchases.len());
-        found.push((Wrong::Doubled, text));
+        found.push((Violation::Doubled, text));
     }
     for purchase in &ledger.purchases {
         if !purchases.remove(&purchase.instance) {
-            found.push((Wrong::Lost, format!("{} is not {}", purchase.name, purchase.instance)));
+            found
+                .push((Violation::Lost, format!("{} is not {}", purchase.name, purchase.instance)));
         }
     }
 }
@@ -154,7 +157,7 @@ fn reads(ledger: &Ledger, histories: &Histories, found: &mut Found) {
         if states.get(&(*key, *revision)) != Some(nodes) {
             let text =
                 format!("the history of {key} lacks what a read showed as revision {revision}");
-            found.push((Wrong::Lost, text));
+            found.push((Violation::Lost, text));
         }
     }
 }
@@ -173,7 +176,7 @@ fn dispatches(ledger: &Ledger, histories: &Histories, found: &mut Found) {
                         || *taken.entry(key).or_insert(id) != id
                     {
                         let text = format!("dispatch {id} and the key {key} are no pair");
-                        found.push((Wrong::WrongKey, text));
+                        found.push((Violation::WrongKey, text));
                     }
                 }
                 Event::Dispatch(DispatchEvent::Changed(it))
@@ -181,7 +184,7 @@ fn dispatches(ledger: &Ledger, histories: &Histories, found: &mut Found) {
                         && !called.contains(&instance.with_local(it.id)) =>
                 {
                     let text = format!("a dispatch of {instance} is delivered without a call");
-                    found.push((Wrong::Lost, text));
+                    found.push((Violation::Lost, text));
                 }
                 _ => {}
             }
@@ -190,7 +193,7 @@ fn dispatches(ledger: &Ledger, histories: &Histories, found: &mut Found) {
     for (dispatch, key) in &ledger.calls {
         if keys.get(dispatch) != Some(key) {
             let text = format!("dispatch {dispatch} has the key {:?}", keys.get(dispatch));
-            found.push((Wrong::WrongKey, format!("{text}, and was called under {key}")));
+            found.push((Violation::WrongKey, format!("{text}, and was called under {key}")));
         }
     }
 }
@@ -198,7 +201,7 @@ fn dispatches(ledger: &Ledger, histories: &Histories, found: &mut Found) {
 /// The laws of the process `purchase`. They hold for every beginning of a history.
 fn laws(purchase: &Purchase, facts: &[HistoryRow], model: &Model, found: &mut Found) {
     let mut broken =
-        |wrong, text: String| found.push((wrong, format!("{}: {text}", purchase.name)));
+        |violation, text: String| found.push((violation, format!("{}: {text}", purchase.name)));
     let (mut approvers, mut armed_ms) = (BTreeSet::new(), 0);
     let (mut branches_done, mut joins) = (0, 0);
     for HistoryRow { at, event, .. } in facts {
@@ -214,7 +217,7 @@ fn laws(purchase: &Purchase, facts: &[HistoryRow], model: &Model, found: &mut Fo
                 branches_done += 1;
                 if at.0 < armed_ms + PAUSE_MS {
                     let early_ms = armed_ms + PAUSE_MS - at.0;
-                    broken(Wrong::EarlyTimer, format!("the timer fired {early_ms} ms early"));
+                    broken(Violation::EarlyTimer, format!("the timer fired {early_ms} ms early"));
                 }
             }
             Event::Wait(WaitEvent::SubscriptionFired(_)) | Event::Call(CallEvent::Completed(_)) => {
@@ -223,16 +226,16 @@ fn laws(purchase: &Purchase, facts: &[HistoryRow], model: &Model, found: &mut Fo
             Event::Token(TokenEvent::Entered(it)) => {
                 match model.definition().elements[it.element.0 as usize].id.as_str() {
                     "fork" if approvers.len() != APPROVALS => {
-                        broken(Wrong::WrongVote, format!("review passed with {approvers:?}"));
+                        broken(Violation::WrongVote, format!("review passed with {approvers:?}"));
                     }
                     "sign" => {
                         joins += 1;
                         if (joins, branches_done) != (1, 4) {
                             let text =
                                 format!("passing {joins} after {branches_done} of 4 branches");
-                            broken(Wrong::WrongJoin, text);
+                            broken(Violation::WrongJoin, text);
                         } else if purchase.payment.is_none() {
-                            broken(Wrong::Unasked, "it got a payment that nobody sent".into());
+                            broken(Violation::Unasked, "it got a payment that nobody sent".into());
                         }
                     }
                     _ => {}

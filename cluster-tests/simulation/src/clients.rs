@@ -17,7 +17,7 @@ use uuid::Uuid;
 
 use crate::ledger::{Kind, Operation, Outcome, Purchase};
 use crate::network::{CLIENTS, serve};
-use crate::report::Wrong;
+use crate::report::Violation;
 use crate::router::Router;
 use crate::world::World;
 
@@ -192,7 +192,7 @@ impl Client {
         world.note(&format!("read {key}: version {version}"));
         if version < known {
             let text = format!("a read of {key} shows version {version}, after {known} was known");
-            world.violate(Wrong::StaleRead, text);
+            world.violate(Violation::StaleRead, text);
         }
         let found = found?;
         world.count(&Kind::Read.counted_as(), 1);
@@ -200,7 +200,7 @@ impl Client {
         world.ledger.seen.push((key, found.revision(), found.current_nodes()));
         let standing = Standing::of(model, &found);
         if standing.outcome.is_none() && standing.current.is_empty() {
-            world.violate(Wrong::Stuck, format!("{key} runs, and waits for nothing"));
+            world.violate(Violation::Stuck, format!("{key} runs, and waits for nothing"));
         }
         Some(standing)
     }
@@ -251,7 +251,7 @@ impl Client {
                 again if again == outcome => self.world.lock().count(&Kind::Repeat.counted_as(), 1),
                 again => {
                     let text = format!("{kind:?} {mark} got {outcome:?}, its repeat {again:?}");
-                    self.world.lock().violate(Wrong::Doubled, text);
+                    self.world.lock().violate(Violation::Doubled, text);
                 }
             }
         }

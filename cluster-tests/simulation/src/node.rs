@@ -22,7 +22,7 @@ use crate::barrier::Barrier;
 use crate::faults::DISK_FAILS;
 use crate::machine::TrueClock;
 use crate::replication::Links;
-use crate::report::Wrong;
+use crate::report::Violation;
 use crate::router::Router;
 use crate::store::GroupStore;
 use crate::world::World;
@@ -189,7 +189,7 @@ impl Node {
 /// A node may stop only because the simulation made a write fail.
 pub(crate) fn judge_stop(world: &World, id: NodeId, why: &str) {
     if !why.contains(DISK_FAILS) {
-        world.lock().violate(Wrong::NodeStopped, format!("node {id}: {why}"));
+        world.lock().violate(Violation::NodeStopped, format!("node {id}: {why}"));
     }
 }
 

@@ -18,7 +18,7 @@ use raft_store::{
 
 use crate::network::{self, Serve, Unanswered, serve};
 use crate::node::Node;
-use crate::report::Wrong;
+use crate::report::Violation;
 use crate::world::World;
 
 /// How long another node may take to answer.
@@ -120,7 +120,7 @@ impl RaftNetworkV2<TypeConfig> for Links {
         let chunks: Vec<_> =
             snapshot.snapshot.chunks().and_then(Iterator::collect).map_err(|why| {
                 let text = format!("node {} can't read its snapshot: {why}", self.from);
-                self.world.lock().violate(Wrong::NodeStopped, text);
+                self.world.lock().violate(Violation::NodeStopped, text);
                 Unreachable::new(&why)
             })?;
         let what = format!("snapshot at {:?}", snapshot.meta.last_log_id.map(|id| id.index));

@@ -13,7 +13,7 @@ const TOLD_MAX: usize = 3;
 
 /// A promise that was broken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Wrong {
+pub(crate) enum Violation {
     /// Something was acknowledged or read, and the history does not have it.
     Lost,
     /// One request took effect twice, or its repeat got another answer.
@@ -48,13 +48,13 @@ pub(crate) struct Report {
     /// Digest of the diary: every packet, fault and answer, and the rows.
     pub(crate) digest: u64,
     pub(crate) counts: BTreeMap<String, u64>,
-    pub(crate) violations: Vec<(Wrong, String)>,
+    pub(crate) violations: Vec<(Violation, String)>,
 }
 
 impl Report {
-    pub(crate) fn violate(&mut self, wrong: Wrong, text: String) {
-        if self.violations.iter().filter(|(found, _)| *found == wrong).count() < TOLD_MAX {
-            self.violations.push((wrong, text));
+    pub(crate) fn violate(&mut self, violation: Violation, text: String) {
+        if self.violations.iter().filter(|(found, _)| *found == violation).count() < TOLD_MAX {
+            self.violations.push((violation, text));
         }
     }
 }
@@ -80,7 +80,7 @@ impl Totals {
         for (name, count) in report.counts {
             *self.counts.entry(name).or_default() += count;
         }
-        let told = |(wrong, text)| format!("`simulation --seed {seed}`: {wrong:?}: {text}");
+        let told = |(violation, text)| format!("`simulation --seed {seed}`: {violation:?}: {text}");
         self.violations.extend(report.violations.into_iter().map(told));
     }
 

@@ -13,7 +13,7 @@ use crate::check::{self, Histories};
 use crate::clients::{self, Client};
 use crate::machine::{Machine, Timeline};
 use crate::node::Node;
-use crate::report::{Report, Wrong};
+use crate::report::{Report, Violation};
 use crate::world::World;
 
 /// How long there are faults.
@@ -61,8 +61,8 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Report {
     cluster.compare();
     let histories = cluster.histories(is_whole);
     let mut world = world.lock();
-    for (wrong, text) in check::all(&world.ledger, &histories, &model) {
-        world.violate(wrong, text);
+    for (violation, text) in check::all(&world.ledger, &histories, &model) {
+        world.violate(violation, text);
     }
     let seconds = world.now_ms / 1_000;
     world.count("virtual seconds", seconds);
@@ -114,7 +114,7 @@ impl Cluster {
             }
             if self.step() > until_ms {
                 let text = format!("{otherwise} after {HEAL_MS_MAX} ms without faults");
-                self.world.lock().violate(Wrong::Stuck, text);
+                self.world.lock().violate(Violation::Stuck, text);
                 return true;
             }
         }
@@ -140,7 +140,7 @@ impl Cluster {
         self.outside.run(from_ms, until_ms);
         let mut world = self.world.lock();
         for panic in PANICS.lock().expect("nothing panics here").drain(..) {
-            world.violate(Wrong::Panic, panic);
+            world.violate(Violation::Panic, panic);
         }
         world.now_ms = until_ms;
         until_ms
@@ -182,7 +182,7 @@ impl Cluster {
                 let (other, wanted) = *found.entry(applied).or_insert((id, digest));
                 if digest != wanted {
                     let text = format!("nodes {other} and {id} have different rows in {at}");
-                    self.world.lock().violate(Wrong::Diverged, text);
+                    self.world.lock().violate(Violation::Diverged, text);
                 }
             }
         }

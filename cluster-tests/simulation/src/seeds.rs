@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::time::{Duration, Instant, SystemTime};
 
-use crate::report::{Report, Totals, Wrong};
+use crate::report::{Report, Totals, Violation};
 use crate::run;
 
 /// Tells a process, and `system.c` in it, which seed it runs.
@@ -83,7 +83,7 @@ fn apart(seed: u64, is_verbose: bool, library: &Path) -> Report {
     command.current_dir(folder.path()).stderr(Stdio::inherit());
     let output = command.output().expect("this program can be started");
     serde_json::from_slice(&output.stdout).unwrap_or_else(|_| Report {
-        violations: vec![(Wrong::Panic, format!("the process ended with {}", output.status))],
+        violations: vec![(Violation::Panic, format!("the process ended with {}", output.status))],
         ..Report::default()
     })
 }

@@ -13,7 +13,7 @@ use rand::{Rng, SeedableRng};
 
 use crate::ledger::Ledger;
 use crate::network::Network;
-use crate::report::{Report, Wrong};
+use crate::report::{Report, Violation};
 
 /// Cloning it gives the same world.
 #[derive(Clone)]
@@ -105,9 +105,9 @@ impl Inner {
         *self.report.counts.entry(name.to_owned()).or_default() += more;
     }
 
-    pub(crate) fn violate(&mut self, wrong: Wrong, text: String) {
-        self.note(&format!("{wrong:?}: {text}"));
-        self.report.violate(wrong, text);
+    pub(crate) fn violate(&mut self, violation: Violation, text: String) {
+        self.note(&format!("{violation:?}: {text}"));
+        self.report.violate(violation, text);
     }
 
     pub(crate) fn has_violations(&self) -> bool {
