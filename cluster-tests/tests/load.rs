@@ -14,6 +14,7 @@ use support::*;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{JoinHandle, JoinSet};
+use tonic::transport::Channel;
 
 /// Requests that the greedy client has under way: more than its queue takes.
 const GREEDY_REQUESTS: usize = 900;
@@ -88,8 +89,9 @@ async fn a_greedy_client_is_turned_away_while_a_modest_one_works_and_timers_fire
 
 /// The bodies of these requests never come, so each would keep the only permit for as long as it may.
 #[tokio::test]
-async fn rest_is_turned_away_before_its_body_is_read_and_slow_bodies_keep_no_permit() {
+async fn rest_and_the_gateway_are_turned_away_too_and_slow_bodies_keep_no_permit() {
     let cluster = Cluster::start_with(Settings::quick(1).with("limits", "requests_at_once", 1));
+    let channel = Channel::from_shared(cluster.rest(1)).unwrap().connect().await.unwrap();
     let (mut open, head) = (Vec::new(), "Content-Type: application/json\r\nContent-Length: 9");
     for _ in 0..8 {
         let mut stream = TcpStream::connect(cluster.endpoint(1)).await.unwrap();
@@ -97,6 +99,10 @@ async fn rest_is_turned_away_before_its_body_is_read_and_slow_bodies_keep_no_per
         stream.write_all(request.as_bytes()).await.unwrap();
         open.push(stream);
     }
+    let signals = join_all((0..300).map(|_| signal_by_gateway(channel.clone()))).await;
+    let refused: Vec<_> = signals.into_iter().filter_map(Result::err).map(|it| it.code()).collect();
+    assert!(!refused.is_empty(), "the gateway does not repeat new work");
+    assert!(refused.iter().all(|it| *it == tonic::Code::ResourceExhausted), "{refused:?}");
     let answers = open.iter_mut().map(|stream| {
         Box::pin(async {
             let mut answer = String::new();
@@ -105,8 +111,16 @@ async fn rest_is_turned_away_before_its_body_is_read_and_slow_bodies_keep_no_per
     });
     let answer = futures::future::select_all(answers).await.0.unwrap();
     assert!(answer.starts_with("HTTP/1.1 429") && answer.contains("retry-after: 1"), "{answer}");
-    assert!(turned_away(&cluster, 1, "start") > 0);
+    assert!(turned_away(&cluster, 1, "start") > refused.len() as u64);
     deploy(&cluster.client().await, &two_steps("after")).await;
+}
+
+/// The request has the name of the signal in its first field, as a plain text has.
+async fn signal_by_gateway(channel: Channel) -> Result<tonic::Response<()>, tonic::Status> {
+    let mut grpc = tonic::client::Grpc::new(channel);
+    grpc.ready().await.unwrap();
+    let path = "/gateway_protocol.Gateway/BroadcastSignal".parse().unwrap();
+    grpc.unary(tonic::Request::new("go".to_owned()), path, tonic_prost::ProstCodec::default()).await
 }
 
 #[tokio::test]

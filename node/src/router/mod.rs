@@ -278,6 +278,8 @@ impl Router {
             if left.is_zero() {
                 return Err(Failure::Unavailable { message: timed_out(partition, unknown) });
             }
+            // During a handover two nodes name each other. So a second hint is not followed at once.
+            let takes_hint = hint.is_none();
             let target = hint.take().or_else(|| group.leader());
             let tried = match target {
                 Some(leader) if may_repeat => {
@@ -292,7 +294,9 @@ impl Router {
                     return Err(Failure::Unavailable { message: timed_out(partition, unknown) });
                 }
                 Attempt::Done(outcome) => return outcome,
-                Attempt::ElseWhere(other) => hint = other.filter(|other| Some(*other) != target),
+                Attempt::ElseWhere(other) => {
+                    hint = other.filter(|other| takes_hint && Some(*other) != target)
+                }
                 Attempt::Unknown(reason) if may_repeat => unknown = Some(reason),
                 Attempt::Unknown(reason) => {
                     let message =

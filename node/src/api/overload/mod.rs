@@ -10,7 +10,7 @@ pub(crate) use queues::Class;
 
 use std::hash::{BuildHasher, Hash, RandomState};
 use std::net::SocketAddr;
-use std::pin::pin;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -19,7 +19,7 @@ use axum::extract::Request;
 use proto::http;
 use proto::reflect::MethodDescriptor;
 use tokio::sync::oneshot;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use self::queues::{Arrival, Queues, Sender};
 use super::error::{Answered, ApiError};
@@ -28,10 +28,11 @@ use super::error::{Answered, ApiError};
 const WAIT_MAX: Duration = Duration::from_secs(1);
 /// Shortest time that a refused caller is told to wait.
 const RETRY_AFTER_MIN: Duration = Duration::from_millis(100);
-/// After this time a request goes on without its permit. It waits for something else than this node: a slow
-/// client, a handler or an election.
-const HOLD_MAX: Duration = Duration::from_secs(1);
-/// The same for a stream, and for a request that can ask to wait.
+/// So often a request that has a permit looks whether it is stuck: on a slow client, a handler or an election.
+const STUCK_PAUSE: Duration = Duration::from_secs(1);
+/// A request is stuck if so many others for each permit have ended meanwhile.
+const OVERTAKEN_TIMES_MAX: usize = 4;
+/// After this time a stream, or a request that can ask to wait, goes on without its permit.
 const POLL_HOLD_MAX: Duration = Duration::from_millis(25);
 /// How much of a refused request is read, and for how long. HTTP ends a connection with many unread bodies.
 const DISCARD_MAX: (usize, Duration) = (1024 * 1024, Duration::from_millis(100));
@@ -55,7 +56,8 @@ impl Class {
 #[derive(Clone, Copy)]
 pub(crate) struct Treatment {
     pub(crate) class: Class,
-    hold_max: Duration,
+    /// True if such a request may wait for long on purpose.
+    polls: bool,
 }
 
 impl Treatment {
@@ -72,13 +74,16 @@ impl Treatment {
             };
         let polls =
             method.is_server_streaming() || method.input().get_field_by_name("wait_ms").is_some();
-        Self { class, hold_max: if polls { POLL_HOLD_MAX } else { HOLD_MAX } }
+        Self { class, polls }
     }
 }
 
 /// The permits of a node. All tenants share them, as they share its processors.
 pub(super) struct Permits {
     queues: Mutex<Queues<oneshot::Sender<()>>>,
+    count: usize,
+    /// Requests that have ended, without polls.
+    ended: AtomicUsize,
     callers: RandomState,
 }
 
@@ -92,11 +97,27 @@ pub(super) struct Share {
 
 impl Permits {
     pub(super) fn new(count: usize) -> Arc<Self> {
-        Arc::new(Self { queues: Mutex::new(Queues::new(count)), callers: RandomState::new() })
+        let queues = Mutex::new(Queues::new(count));
+        Arc::new(Self { queues, count, ended: AtomicUsize::new(0), callers: RandomState::new() })
     }
 
     pub(super) fn share(self: &Arc<Self>, caller: impl Hash, connection: SocketAddr) -> Share {
         Share { permits: self.clone(), caller: self.callers.hash_one(caller), connection }
+    }
+
+    /// Ends when a request that begins now seems to be stuck: many others overtake it, or none ends at all.
+    /// Time alone says nothing. If a slow node gave its permits back by time, it would take more than it can do.
+    async fn stuck(&self) {
+        let first = self.ended.load(Ordering::Relaxed);
+        let mut before = first;
+        loop {
+            sleep(STUCK_PAUSE).await;
+            let now = self.ended.load(Ordering::Relaxed);
+            if now == before || now - first >= OVERTAKEN_TIMES_MAX * self.count {
+                return;
+            }
+            before = now;
+        }
     }
 
     fn queues(&self) -> MutexGuard<'_, Queues<oneshot::Sender<()>>> {
@@ -113,11 +134,11 @@ pub(super) async fn in_turn<F: Future>(
     mut request: Request,
     work: impl FnOnce(Request) -> F,
 ) -> Answered<F::Output> {
-    let permit = match request.extensions_mut().remove::<Share>() {
-        Some(share) => Ticket::permit(share, treatment.class).await.map(Some),
-        None => Ok(None),
+    let Some(share) = request.extensions_mut().remove::<Share>() else {
+        return Ok(work(request).await);
     };
-    let permit = match permit {
+    let permits = share.permits.clone();
+    let permit = match Ticket::permit(share, treatment.class).await {
         Ok(permit) => permit,
         Err(waited) => {
             let body = axum::body::to_bytes(request.into_body(), DISCARD_MAX.0);
@@ -126,12 +147,22 @@ pub(super) async fn in_turn<F: Future>(
             return Err(ApiError::from(Failure::Overloaded { retry_after_ms }));
         }
     };
-    let mut work = pin!(work(request));
-    if let Ok(done) = timeout(treatment.hold_max, &mut work).await {
-        return Ok(done);
-    }
-    drop(permit);
-    Ok(work.await)
+    let hold = async {
+        if treatment.polls {
+            sleep(POLL_HOLD_MAX).await
+        } else {
+            permits.stuck().await
+        }
+        drop(permit);
+        std::future::pending().await
+    };
+    let done = tokio::select! {
+        biased;
+        done = work(request) => done,
+        never = hold => never,
+    };
+    permits.ended.fetch_add(usize::from(!treatment.polls), Ordering::Relaxed);
+    Ok(done)
 }
 
 /// A request that waits or works. When it is dropped, it leaves its queue or passes its permit on.
@@ -181,7 +212,30 @@ mod tests {
         }
         assert_eq!(of("ListInbox").class, Class::Read);
         for name in ["ActivateJobs", "ReadFeed", "StreamJobs", "WatchChanges"] {
-            assert_eq!(of(name).hold_max, POLL_HOLD_MAX, "{name}");
+            assert!(of(name).polls, "{name}");
         }
+    }
+
+    /// Seconds until a request counts as stuck, on a node with ten permits where so many others end in a second.
+    async fn stuck_after(ended_per_s: usize) -> u64 {
+        let (permits, since) = (Permits::new(10), tokio::time::Instant::now());
+        let others = async {
+            sleep(STUCK_PAUSE / 2).await;
+            loop {
+                permits.ended.fetch_add(ended_per_s, Ordering::Relaxed);
+                sleep(STUCK_PAUSE).await;
+            }
+        };
+        tokio::select! {
+            () = permits.stuck() => since.elapsed().as_secs(),
+            never = others => never,
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_slow_node_keeps_its_permits_but_a_stuck_request_does_not() {
+        assert_eq!(stuck_after(2).await, 20, "all requests are slow");
+        assert_eq!(stuck_after(100).await, 1, "only this one is");
+        assert_eq!(stuck_after(0).await, 1, "nothing moves");
     }
 }
