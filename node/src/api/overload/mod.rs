@@ -97,7 +97,7 @@ pub(super) struct Share {
 
 impl Permits {
     pub(super) fn new(count: usize) -> Arc<Self> {
-        let queues = Mutex::new(Queues::new(count));
+        let queues = Mutex::new(Queues::new(count, Instant::now()));
         Arc::new(Self { queues, count, ended: AtomicUsize::new(0), callers: RandomState::new() })
     }
 
@@ -191,7 +191,7 @@ impl Ticket {
 
 impl Drop for Ticket {
     fn drop(&mut self) {
-        let next = self.permits.queues().leave(self.from, self.number);
+        let next = self.permits.queues().leave(self.from, self.number, Instant::now());
         // If that request has just given up, its own ticket passes the permit on.
         let _gone = next.map(|waker| waker.send(()));
     }

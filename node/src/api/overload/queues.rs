@@ -10,6 +10,8 @@ use std::time::{Duration, Instant};
 
 /// Turns of a class in a row while lower ones wait. Then they get one, so that no class starves.
 const TURNS_MAX: u32 = 8;
+/// A class that has had no turn for so long gets the next one. On a slow node, nine turns take too long.
+const TURN_PAUSE_MAX: Duration = Duration::from_millis(100);
 /// A queue with so many requests takes no further ones, unless it is only a burst.
 const QUEUE_REQUESTS_MAX: usize = 256;
 /// A queue is a burst until its first request has waited so long.
@@ -57,6 +59,8 @@ pub(super) struct Queues<W> {
     classes: [Round<u64, Round<SocketAddr, VecDeque<Waiting<W>>>>; 3],
     /// Turns of each class since a lower one had its last.
     turns: [u32; 3],
+    /// When each class had its last turn.
+    turned_at: [Instant; 3],
 }
 
 struct Waiting<W> {
@@ -66,9 +70,9 @@ struct Waiting<W> {
 }
 
 impl<W> Queues<W> {
-    pub(super) fn new(permits: usize) -> Self {
-        let classes = Default::default();
-        Self { permits_free: permits, waiting: 0, last_number: 0, classes, turns: [0; 3] }
+    pub(super) fn new(permits: usize, now: Instant) -> Self {
+        let (classes, turns, turned_at) = (Default::default(), [0; 3], [now; 3]);
+        Self { permits_free: permits, waiting: 0, last_number: 0, classes, turns, turned_at }
     }
 
     /// Takes a request. Unless it is turned away, [`Self::leave`] must follow.
@@ -93,20 +97,31 @@ impl<W> Queues<W> {
 
     /// A request is done, or gives up. It names its number if it has ever waited. Returns the request that
     /// gets its permit.
-    pub(super) fn leave(&mut self, from: Sender, number: Option<u64>) -> Option<W> {
+    pub(super) fn leave(&mut self, from: Sender, number: Option<u64>, now: Instant) -> Option<W> {
         if number.is_some_and(|number| self.remove(from, Some(number)).is_some()) {
             return None;
         }
-        let next = self.next_sender().and_then(|from| self.remove(from, None));
+        let next = self.next_sender(now).and_then(|from| self.remove(from, None));
         self.permits_free += usize::from(next.is_none());
         next
     }
 
     /// The queue whose turn it is.
-    fn next_sender(&mut self) -> Option<Sender> {
+    fn next_sender(&mut self, now: Instant) -> Option<Sender> {
+        let class = self.next_class(now)?;
+        self.turned_at[class as usize] = now;
+        let (caller, connections) = self.classes[class as usize].next()?;
+        Some(Sender { class, caller, connection: connections.next()?.0 })
+    }
+
+    fn next_class(&mut self, now: Instant) -> Option<Class> {
         let mut waiting = [Class::Completion, Class::Start, Class::Read]
             .into_iter()
             .filter(|class| !self.classes[*class as usize].members.is_empty());
+        let longest = waiting.clone().min_by_key(|class| self.turned_at[*class as usize])?;
+        if now - self.turned_at[longest as usize] > TURN_PAUSE_MAX {
+            return Some(longest);
+        }
         let mut class = waiting.next()?;
         for lower in waiting {
             let turns = &mut self.turns[class as usize];
@@ -116,8 +131,7 @@ impl<W> Queues<W> {
             }
             (*turns, class) = (0, lower);
         }
-        let (caller, connections) = self.classes[class as usize].next()?;
-        Some(Sender { class, caller, connection: connections.next()?.0 })
+        Some(class)
     }
 
     /// Takes the request with this number out of its queue, or else the first one. No empty queue stays.
@@ -169,7 +183,7 @@ mod tests {
 
     /// One permit, which is taken, and so many waiting requests of each sender.
     fn busy(senders: &[(char, Sender, usize)], now: Instant) -> Queues<char> {
-        let mut queues = Queues::new(1);
+        let mut queues = Queues::new(1, now);
         assert_eq!(queues.arrive(from(Class::Read, 0, 0), now, '-'), Arrival::Works);
         for (name, sender, count) in senders {
             for _ in 0..*count {
@@ -181,8 +195,9 @@ mod tests {
 
     /// The order in which they work.
     fn order(senders: &[(char, Sender, usize)]) -> String {
-        let mut queues = busy(senders, Instant::now());
-        std::iter::from_fn(|| queues.leave(from(Class::Read, 0, 0), None)).collect()
+        let now = Instant::now();
+        let mut queues = busy(senders, now);
+        std::iter::from_fn(|| queues.leave(from(Class::Read, 0, 0), None, now)).collect()
     }
 
     #[test]
@@ -197,6 +212,14 @@ mod tests {
         assert_eq!(order(&[('r', r, 2), ('s', s, 10)]), "ssssssssrssr");
         let first = &order(&[('r', r, 100), ('s', s, 100), ('c', c, 100)])[..81];
         assert_eq!(['c', 's', 'r'].map(|it| first.matches(it).count()), [72, 8, 1]);
+    }
+
+    #[test]
+    fn on_a_slow_node_a_lower_class_does_not_wait_for_nine_turns() {
+        let ([s, r], now) = ([Class::Start, Class::Read].map(|it| from(it, 1, 1)), Instant::now());
+        let mut queues = busy(&[('r', r, 2), ('s', s, 5)], now);
+        let times = (1..=7).map(|turn| now + TURN_PAUSE_MAX * 2 / 5 * turn);
+        assert_eq!(String::from_iter(times.filter_map(|at| queues.leave(s, None, at))), "ssrssrs");
     }
 
     #[test]
@@ -231,10 +254,10 @@ mod tests {
     fn a_request_that_gives_up_frees_a_permit_only_if_it_has_one() {
         let (one, now) = (from(Class::Read, 1, 1), Instant::now());
         let mut queues = busy(&[('a', one, 1), ('b', one, 1), ('c', one, 1)], now);
-        assert_eq!(queues.leave(one, Some(2)), None, "b still waited");
-        assert_eq!(queues.leave(one, None), Some('a'));
-        assert_eq!(queues.leave(one, Some(1)), Some('c'), "a had the permit");
-        assert_eq!(queues.leave(one, Some(3)), None);
+        assert_eq!(queues.leave(one, Some(2), now), None, "b still waited");
+        assert_eq!(queues.leave(one, None, now), Some('a'));
+        assert_eq!(queues.leave(one, Some(1), now), Some('c'), "a had the permit");
+        assert_eq!(queues.leave(one, Some(3), now), None);
         assert_eq!((queues.permits_free, queues.waiting), (1, 0));
         assert!(queues.classes.iter().all(|class| class.members.is_empty()));
     }
