@@ -24,13 +24,17 @@ use tokio::process::{Child, Command};
 const PATIENCE: Duration = Duration::from_secs(120);
 const PARTITIONS: u16 = 4;
 /// How late [`delayed`] delivers.
-const LAG: Duration = Duration::from_millis(200);
+const LAG: Duration = Duration::from_millis(400);
 /// Bytes of an answer that [`choked`] lets through.
 const CHOKED_BYTES: u64 = 1024 * 1024;
 
 /// A cluster of some generation, whose nodes are not started yet.
 fn prepare(nodes: usize, generation: u64) -> Cluster {
-    let cluster = Cluster::prepare(Settings::quick(nodes).partitions(PARTITIONS));
+    // A read barrier fails after one heartbeat, and the traffic here keeps the nodes busy.
+    let settings = Settings::quick(nodes).partitions(PARTITIONS).with("raft", "heartbeat_ms", 250);
+    let settings =
+        settings.with("raft", "election_min_ms", 750).with("raft", "election_max_ms", 1_200);
+    let cluster = Cluster::prepare(settings);
     for node in cluster.ids() {
         configure(&cluster, node, generation);
     }
@@ -262,16 +266,19 @@ async fn choked(place: &Path, cluster: &Cluster) -> (Child, u64, [TcpStream; 2])
             let ((mut asked, mut back), (answer, mut on)) = (near.split(), far.split());
             let mut answer = answer.take(CHOKED_BYTES);
             tokio::select! {
-                _ = copy(&mut asked, &mut on) => panic!("the command has ended"),
+                // If the command gives this node up, it goes on through the next proxy.
+                _ = copy(&mut asked, &mut on) => std::future::pending().await,
                 copied = copy(&mut answer, &mut back) => assert_eq!(copied.unwrap(), CHOKED_BYTES),
             }
             (node, [near, far])
         }));
     }
     endpoints.extend(cluster.ids().map(|node| cluster.endpoint(node)));
-    let command = create(place, &endpoints.join(","));
-    let (node, connection) = select_all(proxies).await.0;
-    (command, node, connection)
+    let mut command = create(place, &endpoints.join(","));
+    tokio::select! {
+        ((node, connection), ..) = select_all(proxies) => (command, node, connection),
+        _ = command.wait() => panic!("the command has ended: {:?}", said(command).await),
+    }
 }
 
 #[tokio::test]
