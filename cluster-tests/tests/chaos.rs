@@ -92,7 +92,7 @@ fn a_local_read_is_stale_on_a_node_that_is_cut_off() {
 
 #[test]
 fn an_applied_index_apart_from_its_rows_makes_a_killed_replica_differ() {
-    aim(Bug::AppliedIndexApart, 3, &["kill-follower"], DIFFERS);
+    aim(Bug::AppliedIndexApart, 3, &["kill-follower"; 2], DIFFERS);
 }
 
 #[test]
@@ -102,7 +102,7 @@ fn a_vote_after_a_wipe_elects_a_leader_that_lacks_commands() {
 
 #[test]
 fn a_dispatch_without_its_record_comes_under_two_keys() {
-    aim(Bug::DispatchWithoutRecord, 3, &["kill-leader"], &["one-key"]);
+    aim(Bug::DispatchWithoutRecord, 3, &[], &["one-key"]);
 }
 
 #[test]
