@@ -9,12 +9,15 @@ use crate::approval::{MODEL, deploy_model, start_all, start_request};
 const TEXT_BYTES: u64 = 16_000;
 
 /// Starts waiting approvals whose variables have `megabytes` in all. They are random, so that the
-/// store can't compress them away.
+/// store can't compress them away. Also deploys the usual approval, whose inbox stays empty.
 pub(crate) async fn fill(client: &Client, megabytes: u64) -> Result<(), String> {
     deploy_model(client, "approval.bpmn", MODEL).await?;
+    let archive = MODEL.replace(r#"id="approval""#, r#"id="archive""#);
+    deploy_model(client, "archive.bpmn", &archive.replace("managers", "archivists")).await?;
     let count = (megabytes * 1_000_000).div_ceil(TEXT_BYTES);
     let count = usize::try_from(count).map_err(|error| error.to_string())?;
     start_all(std::slice::from_ref(client), count, |_| v1::StartInstanceRequest {
+        definition_key: "archive".into(),
         variables_json: format!(r#"{{"scan":"{}"}}"#, random_text()),
         ..start_request()
     })

@@ -147,6 +147,7 @@ async fn one_node_grows_to_three_under_load_and_the_founder_founds_nothing_again
         let node = new_node(&cluster).await;
         let status = cluster.add(node).await.unwrap();
         assert!(has_voters(&status, voters), "{status:?}");
+        says(&cluster, node, "snapshot_received").await;
     }
     cluster.kill(1);
     load.goes_on().await;

@@ -18,7 +18,7 @@ use tokio::time::Instant;
 use super::barrier::Barrier;
 use super::findings::{Checksums, Findings};
 use super::network::Network;
-use super::snapshot::Incoming;
+use super::snapshot::{Incoming, Outgoing};
 use crate::config::Config;
 use crate::exit_error::Coded;
 use crate::peer::Links;
@@ -36,6 +36,7 @@ pub(crate) struct Group {
     pub(crate) reader: StateReader,
     pub(crate) barrier: Barrier,
     pub(crate) incoming: Incoming,
+    pub(super) outgoing: Outgoing,
     pub(crate) store: Arc<Store>,
     pub(crate) findings: Findings,
     pub(crate) removal: Removal,
@@ -84,11 +85,12 @@ pub(crate) async fn open_groups(
     let timing = Arc::new(timing);
     let mut groups = Vec::new();
     for number in 0..config.cluster.partitions {
-        let partition = Partition(number);
+        let (partition, outgoing) = (Partition(number), Outgoing::default());
         let network = Network {
             partition,
             links: links.clone(),
             snapshot_timeout: Duration::from_millis(raft.snapshot_chunk_timeout_ms),
+            outgoing: outgoing.clone(),
         };
         let (log, machine) = store.group(partition);
         let raft = Raft::new(config.node.id, timing.clone(), network, log, machine).await;
@@ -96,19 +98,20 @@ pub(crate) async fn open_groups(
             let message = format!("partition {partition} can't be opened: {error}");
             Coded::data("GROUP_UNREADABLE", message)
         })?;
-        groups.push(Arc::new(Group::new(partition, raft, store)));
+        groups.push(Arc::new(Group::new(partition, raft, store, outgoing)));
     }
     Ok(groups)
 }
 
 impl Group {
-    fn new(partition: Partition, raft: Raft, store: &Arc<Store>) -> Self {
+    fn new(partition: Partition, raft: Raft, store: &Arc<Store>, outgoing: Outgoing) -> Self {
         Self {
             partition,
             barrier: Barrier::new(raft.clone()),
             raft,
             reader: store.reader(partition),
             incoming: Incoming::new(store.clone(), partition),
+            outgoing,
             store: store.clone(),
             findings: Findings::default(),
             removal: Removal::default(),

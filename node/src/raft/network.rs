@@ -26,7 +26,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
-use super::snapshot;
+use super::snapshot::{self, Outgoing};
 use crate::codec;
 use crate::peer::{CallError, Kind, Links};
 
@@ -43,6 +43,7 @@ pub(crate) struct Network {
     pub(crate) partition: Partition,
     pub(crate) links: Arc<Links>,
     pub(crate) snapshot_timeout: Duration,
+    pub(super) outgoing: Outgoing,
 }
 
 impl RaftNetworkFactory<TypeConfig> for Network {
@@ -54,6 +55,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
             links: self.links.clone(),
             target,
             snapshot_timeout: self.snapshot_timeout,
+            outgoing: self.outgoing.clone(),
         }
     }
 }
@@ -64,6 +66,7 @@ pub(crate) struct ToPeer {
     links: Arc<Links>,
     target: NodeId,
     snapshot_timeout: Duration,
+    outgoing: Outgoing,
 }
 
 impl ToPeer {
@@ -158,6 +161,7 @@ impl RaftNetworkV2<TypeConfig> for ToPeer {
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _: RPCOption,
     ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
+        let _sending = self.outgoing.begin();
         tokio::select! {
             closed = cancel => Err(StreamingError::Closed(closed)),
             sent = snapshot::send(self, vote, snapshot, self.snapshot_timeout) => sent,

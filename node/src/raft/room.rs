@@ -17,6 +17,9 @@ use crate::config::RaftConfig;
 const PAUSE: Duration = Duration::from_millis(100);
 /// Looks at the logs for each look at the files of the snapshots.
 const LOOKS_PER_RENEWAL: u32 = 10;
+/// So much more of a log is kept while a snapshot is on its way. Otherwise a busy leader would purge
+/// what the follower needs next, and would send one snapshot after the other.
+const KEPT_FOR_SNAPSHOT_BYTES_MAX: u64 = 1 << 30;
 
 /// Works until `stop`.
 pub(crate) async fn make_room(
@@ -50,7 +53,9 @@ async fn shorten_log(group: &Group, config: &RaftConfig) {
     if store.log_bytes(*partition, applied_since) >= config.snapshot_bytes {
         let _ = raft.trigger().snapshot().await;
     }
-    if let Some(index) = store.log_excess(*partition, after_snapshot, config.keep_bytes) {
+    let more = if group.outgoing.is_sending() { KEPT_FOR_SNAPSHOT_BYTES_MAX } else { 0 };
+    let keep_bytes = config.keep_bytes.saturating_add(more);
+    if let Some(index) = store.log_excess(*partition, after_snapshot, keep_bytes) {
         let _ = raft.trigger().purge_log(index).await;
     }
 }

@@ -3,6 +3,7 @@
 //! Chunks are sent one by one, and each is acknowledged. A receiver has one transfer per group. A
 //! new transfer replaces an unfinished one.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -85,6 +86,30 @@ fn unreadable(error: std::io::Error) -> StreamingError<TypeConfig> {
     StreamingError::StorageError(StorageError::read_snapshot(None, source))
 }
 
+/// Counts the snapshots that one group is sending.
+#[derive(Clone, Default)]
+pub(super) struct Outgoing(Arc<AtomicUsize>);
+
+/// One of them. It counts until it is dropped.
+pub(super) struct Sending<'a>(&'a AtomicUsize);
+
+impl Outgoing {
+    pub(super) fn begin(&self) -> Sending<'_> {
+        self.0.fetch_add(1, Ordering::Relaxed);
+        Sending(&self.0)
+    }
+
+    pub(super) fn is_sending(&self) -> bool {
+        self.0.load(Ordering::Relaxed) > 0
+    }
+}
+
+impl Drop for Sending<'_> {
+    fn drop(&mut self) {
+        self.0.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
 /// The transfer that one group is receiving.
 pub(crate) struct Incoming {
     store: Arc<Store>,
@@ -114,6 +139,7 @@ impl Incoming {
         let snapshot = Snapshot { meta, snapshot: data };
         let response = raft.install_full_snapshot(vote, snapshot).await;
         let response = response.map_err(|error| error.to_string())?;
+        tracing::info!(event = "snapshot_received", partition = self.partition.0);
         Ok(codec::encode(&Some(response)))
     }
 
