@@ -205,8 +205,9 @@ async fn a_replacement_goes_on_by_itself_while_leaders_are_killed() {
         .await;
         let leader = within(PATIENCE, "a leader", async || cluster.leader(0).await).await;
         cluster.kill(leader);
-        until_voters(&cluster, if leader == new { 2 } else { new }, &voters).await;
+        load.goes_on().await;
         cluster.spawn(leader);
+        until_voters(&cluster, new, &voters).await;
         ends_with(&cluster, old, 78, "NODE_REMOVED");
         assert!(has_voters(&cluster.replace(old, new).await.unwrap(), &voters));
         cluster.wait_ready();
