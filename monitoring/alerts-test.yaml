@@ -22,12 +22,16 @@ tests:
       - { series: 'quorate_certificate_left_seconds{job="quorate"}', values: 9000000+0x70 }
       - { series: 'quorate_requests_total{job="quorate",code="OK"}', values: 0+600x70 }
       - { series: 'quorate_requests_total{job="quorate",code="UNAVAILABLE"}', values: 0+1x70 }
-      - { series: 'quorate_requests_total{job="quorate",code="OVERLOADED"}', values: 0+1x70 }
       - { series: 'quorate_timers_late_seconds{job="quorate"}', values: 0+0x70 }
       - { series: 'quorate_incidents_open{job="quorate"}', values: 3+0x70 }
       - { series: 'quorate_dispatches_dead{job="quorate"}', values: 0+0x70 }
       - { series: 'quorate_endpoint_breaker_open{job="quorate"}', values: 0+0x70 }
       - { series: 'quorate_instance_panics_total{job="quorate"}', values: 0+0x70 }
+      - { series: 'quorate_requests_turned_away_total{job="quorate",class="completion"}', values: 0+0x70 }
+      - { series: 'quorate_partition_replicas_differing{job="quorate"}', values: 0+0x70 }
+      - { series: 'quorate_partition_disputed{job="quorate"}', values: 0+0x70 }
+      - { series: 'quorate_removal_backlog{job="quorate"}', values: 50+0x70 }
+      - { series: 'quorate_node_build{job="quorate",version="a"}', values: 1+0x70 }
     promql_expr_test:
       - { expr: ALERTS, eval_time: 1h, exp_samples: [] }
   - interval: 1m
@@ -51,12 +55,17 @@ tests:
       - { series: 'quorate_certificate_left_seconds{job="quorate"}', values: 3600+0x70 }
       - { series: 'quorate_requests_total{job="quorate",code="OK"}', values: 0+600x70 }
       - { series: 'quorate_requests_total{job="quorate",code="UNAVAILABLE"}', values: 0+600x70 }
-      - { series: 'quorate_requests_total{job="quorate",code="OVERLOADED"}', values: 0+600x70 }
       - { series: 'quorate_timers_late_seconds{job="quorate"}', values: 300+60x70 }
       - { series: 'quorate_incidents_open{job="quorate"}', values: 0+1x70 }
       - { series: 'quorate_dispatches_dead{job="quorate"}', values: 1+0x70 }
       - { series: 'quorate_endpoint_breaker_open{job="quorate"}', values: 1+0x70 }
       - { series: 'quorate_instance_panics_total{job="quorate"}', values: 0+1x70 }
+      - { series: 'quorate_requests_turned_away_total{job="quorate",class="completion"}', values: 0+600x70 }
+      - { series: 'quorate_partition_replicas_differing{job="quorate"}', values: 1+0x70 }
+      - { series: 'quorate_partition_disputed{job="quorate"}', values: 1+0x70 }
+      - { series: 'quorate_removal_backlog{job="quorate"}', values: 10000+0x70 }
+      - { series: 'quorate_node_build{job="quorate",version="a"}', values: 1+0x70 }
+      - { series: 'quorate_node_build{job="quorate",version="b"}', values: 1+0x70 }
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 1h
@@ -67,14 +76,19 @@ tests:
           - { labels: '{alertname="QuorateNodeDoesNotVote"}', value: 1 }
           - { labels: '{alertname="QuorateFrequentElections"}', value: 1 }
           - { labels: '{alertname="QuorateReplicaBehind"}', value: 1 }
+          - { labels: '{alertname="QuorateReplicaDiffers"}', value: 1 }
+          - { labels: '{alertname="QuorateReplicasDisputed"}', value: 1 }
           - { labels: '{alertname="QuorateSlowCommits"}', value: 1 }
           - { labels: '{alertname="QuorateSlowDisk"}', value: 1 }
           - { labels: '{alertname="QuorateDiskFillsUp"}', value: 1 }
           - { labels: '{alertname="QuorateDiskFull"}', value: 1 }
+          - { labels: '{alertname="QuorateRemovalBehind"}', value: 1 }
+          - { labels: '{alertname="QuorateVersionsDiffer"}', value: 1 }
           - { labels: '{alertname="QuorateClockDiffers"}', value: 1 }
           - { labels: '{alertname="QuorateCertificateExpires"}', value: 1 }
           - { labels: '{alertname="QuorateRequestsFail"}', value: 1 }
           - { labels: '{alertname="QuorateOverloaded"}', value: 1 }
+          - { labels: '{alertname="QuorateCompletionsTurnedAway"}', value: 1 }
           - { labels: '{alertname="QuorateTimersLate"}', value: 1 }
           - { labels: '{alertname="QuorateIncidentsRise"}', value: 1 }
           - { labels: '{alertname="QuorateDeadLetters"}', value: 1 }

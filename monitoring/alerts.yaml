@@ -44,6 +44,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is {{ $value }} entries behind in partition {{ $labels.partition }}"
           runbook_url: docs/alerts.md#quoratereplicabehind
+      - alert: QuorateReplicaDiffers
+        expr: max by (job, partition) (quorate_partition_replicas_differing) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "A replica of partition {{ $labels.partition }} has other rows than the rest"
+          runbook_url: docs/alerts.md#quoratereplicadiffers
+      - alert: QuorateReplicasDisputed
+        expr: max by (job, partition) (quorate_partition_disputed) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The replicas of partition {{ $labels.partition }} differ, and no majority agrees"
+          runbook_url: docs/alerts.md#quoratereplicasdisputed
       - alert: QuorateSlowCommits
         expr: histogram_quantile(0.99, rate(quorate_commit_seconds_bucket[5m])) > 0.5
         for: 10m
@@ -72,6 +86,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses writes, because its disk is full"
           runbook_url: docs/alerts.md#quoratediskfull
+      - alert: QuorateRemovalBehind
+        expr: max by (job, partition) (quorate_removal_backlog) >= 10000
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "Partition {{ $labels.partition }} does not keep up with the removal of finished instances"
+          runbook_url: docs/alerts.md#quorateremovalbehind
+      - alert: QuorateVersionsDiffer
+        expr: count by (job) (count by (job, version) (quorate_node_build)) > 1
+        for: 50m
+        labels: { severity: warning }
+        annotations:
+          summary: "The nodes run {{ $value }} different releases"
+          runbook_url: docs/alerts.md#quorateversionsdiffer
       - alert: QuorateClockDiffers
         expr: abs(quorate_clock_ahead_seconds) > 5
         for: 5m
@@ -94,12 +122,19 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the requests fail"
           runbook_url: docs/alerts.md#quoraterequestsfail
       - alert: QuorateOverloaded
-        expr: sum by (job) (rate(quorate_requests_total{code="OVERLOADED"}[5m])) > 1
-        for: 10m
+        expr: sum by (job) (rate(quorate_requests_turned_away_total[2m])) > 0
+        for: 5m
         labels: { severity: warning }
         annotations:
           summary: "The cluster turns {{ $value | humanize }} requests a second away"
           runbook_url: docs/alerts.md#quorateoverloaded
+      - alert: QuorateCompletionsTurnedAway
+        expr: sum by (job) (rate(quorate_requests_turned_away_total{class="completion"}[2m])) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The cluster turns even the completions of tasks and jobs away"
+          runbook_url: docs/alerts.md#quoratecompletionsturnedaway
       - alert: QuorateTimersLate
         expr: min by (job, partition) (quorate_timers_late_seconds) > 60
         for: 5m

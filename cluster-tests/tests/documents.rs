@@ -88,7 +88,7 @@ fn the_guide_for_operators_runs_from_top_to_bottom() {
     let is_free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok();
     let hundred = (75..100).find(|it| (it * 100..it * 100 + 100).all(is_free)).expect("ports");
     let script = script(&guide).replace("127.0.0.1:74", &format!("127.0.0.1:{hundred}"));
-    assert!(script.matches(MARK).count() >= 4, "{script}");
+    assert!(script.matches(MARK).count() >= 12, "{script}");
     let folder = tempfile::tempdir().expect("a folder");
     let mut shell = bash(&format!("exec >said 2>&1\n{script}"));
     shell.current_dir(&folder).env("no_proxy", "*").process_group(0);

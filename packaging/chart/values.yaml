@@ -6,11 +6,13 @@ image:
 
 # The node number of each pod, in the order of the pods. A number that was removed is never used again.
 nodes: [1, 2, 3]
-# So many pods, from the first, found the cluster. Later ones wait for `quorate cluster add`.
+# So many pods, from the first, stand in cluster.peers and found the cluster. Later ones wait for `quorate cluster add`.
 founders: 3
 # Fixed when the cluster is founded. An empty id is the name of the release.
 clusterId: ""
 partitions: 4
+# Each restore needs a higher one.
+generation: 1
 
 # Name of a Secret with authority.pem, root.token, and node-N.pem and node-N.key for each node.
 secret: ""

@@ -21,6 +21,7 @@ data:
 
     [cluster]
     id = {{ $.Values.clusterId | default $.Release.Name | quote }}
+    generation = {{ $.Values.generation }}
     partitions = {{ $.Values.partitions }}
     peers = [
     {{- range $at, $id := slice $.Values.nodes 0 (int $.Values.founders) }}
