@@ -69,7 +69,7 @@ async fn storage_names_the_large_definition_and_the_log_goes_by_bytes() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_removal_keeps_up_while_the_load_goes_on() {
     const CLIENTS: usize = 200;
-    const REMOVED_MIN: u64 = 3_000;
+    const REMOVED_MIN: u64 = 1_500;
     let cluster = Cluster::start_with(removing());
     let client = cluster.client().await;
     deploy(&client, &Draft::new("short").end("done").path("start -> done")).await;

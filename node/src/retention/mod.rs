@@ -49,8 +49,8 @@ struct Sweep {
     due: VecDeque<Finished>,
     /// Instances of the next turn.
     pace: usize,
-    /// Finished instances of the partition before the last turn.
-    finished: u64,
+    /// The fewest finished instances that the partition has had since the backlog was last small.
+    finished_least: u64,
 }
 
 /// Works until `stop`.
@@ -64,7 +64,7 @@ pub(crate) async fn run(router: Arc<Router>, group: Arc<Group>, stop: Cancellati
         in_vain: Duration::ZERO,
         due: VecDeque::new(),
         pace: TURN_INSTANCES_MIN,
-        finished: u64::MAX,
+        finished_least: u64::MAX,
     };
     let turns = async {
         loop {
@@ -133,15 +133,19 @@ impl Sweep {
             }
             tokio::task::yield_now().await;
         }
+        if self.due.len() <= TURN_INSTANCES_MIN {
+            self.finished_least = u64::MAX;
+        }
         self.group.removal.backlog.store(self.due.len() as u64, Ordering::Relaxed);
         Ok(())
     }
 
-    /// Takes more at once while instances finish faster than they are removed, and fewer otherwise.
+    /// Takes more at once until all lost ground is won back, and fewer otherwise. So a backlog never keeps
+    /// growing, and an old one is worked off gently.
     fn set_pace(&mut self) -> Result<(), Failure> {
         let finished = self.group.reader.counts().map_err(unreadable)?.finished;
-        let falls_behind = finished > std::mem::replace(&mut self.finished, finished);
-        let pace = if falls_behind { self.pace * 2 } else { self.pace / 2 };
+        self.finished_least = self.finished_least.min(finished);
+        let pace = if finished > self.finished_least { self.pace * 2 } else { self.pace / 2 };
         self.pace = pace.clamp(TURN_INSTANCES_MIN, TURN_INSTANCES_MAX);
         Ok(())
     }
