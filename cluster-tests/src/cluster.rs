@@ -183,7 +183,10 @@ impl Cluster {
     }
 
     /// Starts a node by a command of the test.
-    pub(crate) fn spawn_as(&self, node: u64, command: Command) {
+    ///
+    /// # Panics
+    /// If it runs already.
+    pub fn spawn_as(&self, node: u64, command: Command) {
         let mut slot = self.slot(node);
         assert!(slot.is_none(), "node {node} runs already");
         *slot = Some(Server::spawn_program(command, &self.log(node), &self.folder.join("pids")));

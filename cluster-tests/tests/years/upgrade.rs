@@ -12,7 +12,7 @@ use std::time::Duration;
 use cluster_tests::checker::check;
 use cluster_tests::history::{Kind, Recorder};
 use cluster_tests::workload::{Shop, Worker};
-use cluster_tests::{Cluster, Server, Settings, models, replicas, server_binary, within};
+use cluster_tests::{Cluster, Settings, models, replicas, server_binary, within};
 use proto::v1;
 use quorate_client::{Client, Error};
 use tokio::task::JoinSet;
@@ -40,9 +40,7 @@ impl Upgrade {
         command.arg("server").arg("--config").arg(cluster.config(node));
         command.args(["--set", &format!("upgrade.level_max={level_max}")]);
         command.env("QUORATE_LATER_RELEASE", "");
-        let server =
-            Server::spawn_program(command, &cluster.log(node), &cluster.folder().join("pids"));
-        *cluster.slot(node) = Some(server);
+        cluster.spawn_as(node, command);
     }
 
     /// Changes the program of a node, and lets it lead a partition while clients work.
