@@ -327,11 +327,11 @@ fn fatal_hook() -> FatalHook {
         let of_folder = ["REPLICA_DIFFERS", "PROGRAM_TOO_OLD"].into_iter().find_map(|code| {
             Some(Coded::data(code, reason.strip_prefix(code)?.strip_prefix(": ")?))
         });
-        let error = of_folder.unwrap_or(Coded {
-            code: "STORAGE_FAILED",
-            message: reason,
-            exit: EXIT_FATAL,
-        });
+        let (code, message) = match reason.strip_prefix("FAULT: ") {
+            Some(message) => ("FAULT", message.to_owned()),
+            None => ("STORAGE_FAILED", reason.clone()),
+        };
+        let error = of_folder.unwrap_or(Coded { code, message, exit: EXIT_FATAL });
         tracing::error!(event = "fatal", code = error.code, reason = error.message);
         logging::finish();
         failed(&error)

@@ -13,6 +13,7 @@ const RIGHTS = {
   work: t('Do jobs of every type', '执行各类作业'),
   publish: t('Send messages and signals, set variables', '发送消息和信号，设置变量'),
   operate: t('Watch the cluster and move its leaders', '查看集群，移交主节点'),
+  backup: t('Take a backup, which holds all data', '创建备份，其中包含全部数据'),
   'manage-people': t('Keep people, and give any right', '管理人员和权限，因此可获得任何权限'),
   audit: t('Read the audit', '查看审计记录'),
 };

@@ -209,6 +209,19 @@ impl Group {
         self.raft.server_metrics().borrow_watched().committed_membership_config.clone()
     }
 
+    /// Ends the node if openraft stops this group after a panic or an error. It never starts it
+    /// again, so the node would stay up and be of no use.
+    pub(crate) async fn end_node_if_stopped(self: Arc<Self>, fatal: raft_store::FatalHook) {
+        let mut metrics = self.raft.server_metrics();
+        while metrics.changed().await.is_ok() {}
+        // A store that has failed ends the node itself, and knows the better reason.
+        if !self.store.has_failed() {
+            let why = self.raft.is_initialized().await.err().map(|error| format!(": {error}"));
+            let (partition, why) = (self.partition, why.unwrap_or_default());
+            fatal(format!("FAULT: the replication of partition {partition} has stopped{why}"));
+        }
+    }
+
     /// Index of the newest applied entry.
     pub(crate) fn applied_index(&self) -> u64 {
         self.reader.applied().map_or(0, |id| id.index)

@@ -55,6 +55,7 @@ pub(super) struct Greeting {
     links: Arc<Links>,
     memory: Arc<Memory>,
     serving_peers: ServePeers,
+    fatal: FatalHook,
     pub(super) peer_service: PeerService,
 }
 
@@ -78,7 +79,7 @@ impl Greeting {
     ) -> Result<Self, Coded> {
         let config = Arc::new(config);
         let outside = Arc::new(NodeOutside::new(config.clone(), members.clone())?);
-        let store = Arc::new(open_store(&config, fatal)?);
+        let store = Arc::new(open_store(&config, fatal.clone())?);
         if config.source.tenant.is_empty() {
             members.check_folder(store.held().iter().any(|it| it.newest.is_some()))?;
             members.check_not_removed()?;
@@ -96,7 +97,17 @@ impl Greeting {
         tasks.peers.spawn(links.clone().run(greeter.clone(), stop.clone()));
         let guests = Arc::new(Guests::new(config.cluster.name(), boot, members.clone()));
         let peer_service = PeerService { greeter, guests, serve: serving_peers.serve(), stop };
-        Ok(Self { config, outside, store, voter, links, memory, serving_peers, peer_service })
+        Ok(Self {
+            config,
+            outside,
+            store,
+            voter,
+            links,
+            memory,
+            serving_peers,
+            fatal,
+            peer_service,
+        })
     }
 
     /// Nodes exchange greetings before anything is opened. So two nodes with one id never both
@@ -110,8 +121,14 @@ impl Greeting {
     pub(super) fn run(self, groups: Arc<Groups>, tasks: &mut Tasks) -> Running {
         let guests = self.peer_service.guests.clone();
         let tls = self.peer_service.greeter.tls.clone();
-        let Self { config, outside, store, voter, links, memory, serving_peers, .. } = self;
+        let Self { config, outside, store, voter, links, memory, serving_peers, fatal, .. } = self;
         memory.groups_opened(groups.clone());
+        for group in groups.iter() {
+            let ends = group.clone().end_node_if_stopped(fatal.clone());
+            tasks
+                .serving
+                .spawn(tasks.stop_serving.clone().run_until_cancelled_owned(ends).map(drop));
+        }
         let disk = Arc::new(Disk::new(config.node.data.clone(), config.limits.disk_free_bytes_min));
         let router = Arc::new(Router::new(
             config.clone(),
