@@ -293,6 +293,10 @@ async fn a_node_with_other_partitions_is_refused_and_a_dead_node_is_replaced_fir
         (!one.nodes[1].reachable && !three.nodes[1].reachable).then_some(())
     })
     .await;
+    let waited = quorate(&cluster, 1, "cluster wait --caught-up --timeout 1s");
+    assert!(waited.contains("NOT_READY"), "{waited}");
+    assert!(quorate(&cluster, 1, "cluster transfer --to 3").contains("required"));
+    assert!(quorate(&cluster, 2, "cluster remove 2 --timeout 1s").contains("UNAVAILABLE"));
     assert_eq!(code(begin(&cluster, 1, Some(3), new).await), "MAJORITY_AT_RISK");
     begin(&cluster, 1, Some(2), new).await.unwrap();
     until_voters(&cluster, 1, &[1, 3, new]).await;

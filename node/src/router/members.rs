@@ -82,6 +82,8 @@ impl Router {
         members.committed(committed.membership());
         let now = members.roster();
         let Some(next) = now.begin(change)? else { return Ok(Roster::clone(&now)) };
+        let has_all = self.config.check_no_tenant_is_left_out();
+        has_all.map_err(|why| refused("OPERATION_NOT_POSSIBLE", why))?;
         if let Some((node, address)) = &change.joins {
             self.check_new(*node, address).await?;
         }
@@ -101,7 +103,8 @@ impl Router {
         join_all(tried).await.into_iter().collect::<Result<(), _>>().map_err(|reason| {
             let message = format!(
                 "node {node} can't be reached at {address}: {reason}. Start it first, with an empty \
-                 data folder and with the [cluster] section and the tenants of this cluster"
+                 data folder and with the [cluster] section and the tenants of this cluster, \
+                 and name the address of its listen.peer"
             );
             refused("NODE_UNREACHABLE", message)
         })
