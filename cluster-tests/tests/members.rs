@@ -276,6 +276,33 @@ async fn one_change_runs_at_a_time_and_a_wrong_one_changes_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_with_other_partitions_is_refused_and_a_dead_node_is_replaced_first() {
+    let cluster = Cluster::start_with(Settings::quick(3).spare(2));
+    let other = cluster.prepare_node();
+    let config = std::fs::read_to_string(cluster.config(other)).unwrap();
+    std::fs::write(cluster.config(other), config.replace("partitions = 2", "partitions = 1"))
+        .unwrap();
+    cluster.spawn(other);
+    says(&cluster, other, "has 1 partitions").await;
+    assert_eq!(code(begin(&cluster, 1, None, other).await), "NODE_UNREACHABLE");
+
+    let new = new_node(&cluster).await;
+    cluster.kill(2);
+    within(PATIENCE, "node 2 is missed", async || {
+        let (one, three) = (cluster.status(1).await?, cluster.status(3).await?);
+        (!one.nodes[1].reachable && !three.nodes[1].reachable).then_some(())
+    })
+    .await;
+    let waited = quorate(&cluster, 1, "cluster wait --caught-up --timeout 1s");
+    assert!(waited.contains("NOT_READY"), "{waited}");
+    assert!(quorate(&cluster, 1, "cluster transfer --to 3").contains("required"));
+    assert!(quorate(&cluster, 2, "cluster remove 2 --timeout 1s").contains("UNAVAILABLE"));
+    assert_eq!(code(begin(&cluster, 1, Some(3), new).await), "MAJORITY_AT_RISK");
+    begin(&cluster, 1, Some(2), new).await.unwrap();
+    until_voters(&cluster, 1, &[1, 3, new]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_folder_of_another_cluster_with_the_same_name_is_refused() {
     let cluster = Cluster::start(3);
     cluster.ids().for_each(|node| cluster.kill(node));

@@ -39,7 +39,7 @@ pub(super) struct Status {
 /// Wait until every partition has a leader
 #[derive(Args)]
 pub(super) struct Wait {
-    /// Wait also until no node joins or leaves, and every given node answers and has applied
+    /// Wait also until no node joins or leaves, and every member answers and has applied
     /// everything that the cluster had written when the wait began
     #[arg(long)]
     caught_up: bool,
@@ -199,7 +199,24 @@ impl View {
                 }
             }
         }
-        None
+        self.other_behind(target)
+    }
+
+    /// A member that was not asked itself, and that the others miss or know to be behind.
+    fn other_behind(&self, target: &BTreeMap<u32, u64>) -> Option<String> {
+        let reply = self.replies().next()?;
+        let was_asked = |node: &&NodeStatus| self.replies().any(|it| it.node_id == node.node_id);
+        let has_applied = |node: &NodeStatus, partition: &PartitionStatus| {
+            let replica = partition.replicas.iter().find(|it| it.node_id == node.node_id);
+            replica.and_then(|it| it.applied_index) >= target.get(&partition.partition).copied()
+        };
+        reply.nodes.iter().filter(|it| !was_asked(it)).find_map(|node| {
+            if !node.reachable {
+                return Some(format!("node {} can't be reached", node.node_id));
+            }
+            let partition = reply.partitions.iter().find(|it| !has_applied(node, it))?.partition;
+            Some(format!("node {} is behind in partition {partition}", node.node_id))
+        })
     }
 
     fn document(&self) -> Value {
@@ -383,6 +400,11 @@ mod tests {
         assert_eq!(target, BTreeMap::from([(0, 9)]));
         assert_eq!(view.behind(&target), Some("n2 has applied 7 of 9 in partition 0".to_owned()));
         view.answers[1] = answer(2, Some(1), 3, 9);
+        assert_eq!(view.behind(&target).unwrap(), "node 3 can't be reached");
+        view.answers[0].1.as_mut().unwrap().nodes[2].reachable = true;
+        assert_eq!(view.behind(&target).unwrap(), "node 3 is behind in partition 0");
+        let third = ReplicaStatus { node_id: 3, applied_index: Some(9), ..Default::default() };
+        view.answers[0].1.as_mut().unwrap().partitions[0].replicas.push(third);
         assert_eq!(view.behind(&target), None);
         view.answers.push(silent(3));
         assert!(view.behind(&target).is_some());

@@ -170,7 +170,13 @@ pub(super) fn command(entry: &Entry) -> clap::Command {
             Form::Switches => command.args(switches(&field)),
             _ => {
                 let is_listed = field.of.is_list() && places.contains(&field.name);
-                let is_needed = is_listed || entry.must == field.flag || json::is_needed(&field.of);
+                // Nodes and partitions are numbers, and a forgotten one would be taken for 0.
+                let is_target = entry.words.starts_with("cluster ")
+                    && places.iter().any(|it| *it == field.of.name() || *it == field.name);
+                let is_needed = is_listed
+                    || is_target
+                    || entry.must == field.flag
+                    || json::is_needed(&field.of);
                 let is_needed = is_needed && default(entry, &field).is_none();
                 command.arg(argument(entry, &field, &places).required(is_needed))
             }

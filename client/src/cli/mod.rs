@@ -65,7 +65,7 @@ const FIRST: [(&str, &str); 31] = [
     ("audit", ""),
     ("person", "Hand out and erase the data of a person"),
     ("hold", "Forbid to erase the data of a person"),
-    ("cluster", "Look at the nodes and partitions, and move leaderships"),
+    ("cluster", "Look at nodes and partitions; add, remove, replace and drain nodes"),
     ("storage", ""),
     ("call", ""),
 ];
@@ -155,6 +155,10 @@ async fn carry_out(Command { flags, deed, matches }: &Command) -> Result<(), Fai
     match deed {
         Deed::Method(entry) => {
             let request = fields::request(entry, matches)?;
+            if entry.words.starts_with("cluster ") && request.contains_key("wait_ms") {
+                // The change would be tried for as long as it may take, also at a wrong address.
+                client.call(proto::v1::GetStatusRequest {}).await?;
+            }
             let reply = pages(&client, entry.method, request).await?;
             print::say_notices(&reply);
             print::say_more(flags, &reply);

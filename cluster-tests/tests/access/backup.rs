@@ -33,6 +33,22 @@ fn a_backup_needs_its_own_right_and_stands_in_the_audit() {
 }
 
 #[test]
+fn no_backup_leaves_out_a_tenant_that_the_configuration_has_lost() {
+    let site = Site::start(1, "[tenants.b.access]\nroot_token_file = '@/b'\n");
+    site.cluster.kill(1);
+    site.configure(1, "");
+    site.cluster.spawn(1);
+    let (token, root) = (root_token(""), site.root());
+    wait_for("the node serves", || root.code("WhoAmI", json!({})) == "OK");
+    let create =
+        |place: &str| backup(&site, &[("QUORATE_TOKEN", &token)], &format!("create {place}"));
+    has(&create("@/saved"), "has data of the tenant `b`");
+    has(&create("s3:/files/saved"), "BACKUP_PLACE_INVALID");
+    std::fs::remove_dir_all(site.cluster.data(1).join("tenants/b")).unwrap();
+    has(&create("@/saved"), "written and verified");
+}
+
+#[test]
 fn all_tenants_come_back_from_s3_with_their_uploads_people_and_tokens() {
     let Some(s3) = Bucket::start() else { return };
     let tenant = "[tenants.b.access]\nroot_token_file = '@/b'\n";

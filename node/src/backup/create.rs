@@ -25,7 +25,9 @@ const ATTEMPTS_MAX: u32 = 3;
 pub(crate) async fn create(address: &str, flags: &Flags) -> Result<ExitCode, Coded> {
     let place = Place::of(address)?;
     if !place.is_free(&[BEGUN, MANIFEST]).await? {
-        let message = format!("{place} is not empty; name a new folder for each backup");
+        let message = format!(
+            "{place} is not empty; name a new folder for each backup, or remove one that was not finished"
+        );
         return Err(Coded::data("BACKUP_TARGET_NOT_EMPTY", message));
     }
     let manifest = match take(&place, flags).await? {

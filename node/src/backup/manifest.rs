@@ -140,6 +140,9 @@ impl Manifest {
             self.bytes(),
             self.files.len()
         );
+        for tenant in self.tenants.iter().filter(|it| !it.name.is_empty()) {
+            text += &format!("\nit has the tenant {}", tenant.name);
+        }
         for name in &self.lost_objects {
             text += &format!("\nwarning: it lacks the upload {name}, which the bucket had lost");
         }

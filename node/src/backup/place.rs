@@ -36,9 +36,11 @@ impl Place {
     /// Reads a path or `s3://BUCKET/FOLDER`. It opens nothing.
     pub(super) fn of(address: &str) -> Result<Self, Coded> {
         let bucket = match address.split_once("://") {
-            None => return Ok(Self::Folder(address.into())),
+            None if !address.is_empty() && !address.starts_with("s3:") => {
+                return Ok(Self::Folder(address.into()));
+            }
             Some(("s3", path)) => Bucket::of_environment(path),
-            Some(_) => Err("name a folder, or s3://BUCKET/FOLDER".to_owned()),
+            _ => Err("name a folder, or s3://BUCKET/FOLDER".to_owned()),
         };
         let bucket = bucket.map_err(|why| Coded::config("BACKUP_PLACE_INVALID", why))?;
         Ok(Self::S3(address.trim_end_matches('/').to_owned(), Box::new(bucket)))

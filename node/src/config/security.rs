@@ -80,6 +80,21 @@ impl Config {
         std::iter::once(self).chain(&self.tenants)
     }
 
+    /// Fails if the data folder has a tenant that is not configured. A backup would lack it, and it
+    /// would not follow a change of the members.
+    pub(crate) fn check_no_tenant_is_left_out(&self) -> Result<(), String> {
+        let folders =
+            std::fs::read_dir(self.node.data.join("tenants")).into_iter().flatten().flatten();
+        let is_configured = |name: &str| self.tenants.iter().any(|it| it.source.tenant == name);
+        let mut names = folders.map(|it| it.file_name().to_string_lossy().into_owned());
+        let Some(name) = names.find(|name| !is_configured(name)) else { return Ok(()) };
+        Err(format!(
+            "node {} has data of the tenant `{name}`, but its configuration lacks that tenant; put it back, \
+             or move tenants/{name} out of the data folders if it is gone for good",
+            self.node.id
+        ))
+    }
+
     pub(super) fn check_sign_in(&self) -> Result<(), Coded> {
         self.ldap.check().map_err(wrong)?;
         let is_wanted = self.provider()?.is_some()

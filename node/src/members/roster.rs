@@ -114,11 +114,11 @@ impl Roster {
     /// If the change is not possible, whichever nodes run.
     pub(crate) fn begin(&self, change: &Change) -> Result<Option<Self>, Failure> {
         let mut next = self.clone();
-        if let Some((node, address)) = &change.joins {
-            next.join(*node, address)?;
-        }
         if let Some(node) = change.leaves {
             next.leave(node)?;
+        }
+        if let Some((node, address)) = &change.joins {
+            next.join(*node, address)?;
         }
         if next == *self {
             return Ok(None);

@@ -209,6 +209,7 @@ impl Link {
                 self.address()
             ));
         }
+        greeting.check_partitions(own.partitions)?;
         if greeting.node != self.node() {
             return Err(format!(
                 "PEER_OF_ANOTHER_ID: {} is node {}, not node {}; check cluster.peers",

@@ -16,6 +16,7 @@ const REFUSAL_LOG_PAUSE: Duration = Duration::from_secs(30);
 /// The nodes connected to this one.
 pub(crate) struct Guests {
     pub(super) cluster: String,
+    partitions: u16,
     boot: Uuid,
     members: Arc<Members>,
     connected: Mutex<BTreeMap<u64, Guest>>,
@@ -38,8 +39,15 @@ pub(super) struct Seat<'a> {
 
 impl Guests {
     /// Creates the list. Only members may connect.
-    pub(crate) fn new(cluster: String, boot: Uuid, members: Arc<Members>) -> Self {
-        Self { cluster, boot, members, connected: Mutex::default(), logged: Mutex::default() }
+    pub(crate) fn new(cluster: String, partitions: u16, boot: Uuid, members: Arc<Members>) -> Self {
+        Self {
+            cluster,
+            partitions,
+            boot,
+            members,
+            connected: Mutex::default(),
+            logged: Mutex::default(),
+        }
     }
 
     /// True while the node has a stream to this one.
@@ -94,6 +102,7 @@ impl Guests {
                 clip(&hello.cluster)
             ));
         }
+        hello.check_partitions(self.partitions.into())?;
         let boot = hello.boot_id().ok_or("PEER_PROTOCOL: the greeting has no boot id")?;
         if hello.node == self.members.node && boot != self.boot {
             return Err(format!(
@@ -151,6 +160,7 @@ mod tests {
         Hello {
             cluster: cluster.into(),
             node,
+            partitions: 4,
             protocol: PROTOCOL_MIN,
             boot: Bytes::copy_from_slice(Uuid::from_u128(boot).as_bytes()),
             address: "n2:7401".into(),
@@ -165,7 +175,7 @@ mod tests {
         config.node.id = 1;
         config.cluster.peers = [1, 2, 3].map(|id| PeerConfig { id, address: "a:1".into() }).into();
         let members = Members::open(&config, Arc::new(drop)).unwrap();
-        Guests::new("a".into(), Uuid::from_u128(1), Arc::new(members))
+        Guests::new("a".into(), 4, Uuid::from_u128(1), Arc::new(members))
     }
 
     fn refusal(guests: &Guests, hello: &Hello) -> String {
@@ -176,6 +186,9 @@ mod tests {
     fn strangers_are_refused_with_a_code() {
         let guests = guests();
         assert!(refusal(&guests, &hello("b", 2, 2)).starts_with("PEER_OF_ANOTHER_CLUSTER"));
+        assert!(
+            refusal(&guests, &Hello { partitions: 2, ..hello("a", 2, 2) }).contains("2 partitions")
+        );
         assert!(refusal(&guests, &hello("a", 4, 2)).starts_with("PEER_UNKNOWN"));
         assert!(refusal(&guests, &hello("a", 1, 9)).starts_with("NODE_ID_IN_USE"));
         let speaking = |protocol| refusal(&guests, &Hello { protocol, ..hello("a", 2, 2) });

@@ -49,9 +49,24 @@ pub(crate) struct Hello {
     /// The highest level of its partitions. A node whose program does not know it ends.
     #[prost(uint32, tag = "10")]
     pub level: u32,
+    /// Number of partitions of its tenant. With another number, it would look for keys in the wrong ones.
+    #[prost(uint32, tag = "11")]
+    pub partitions: u32,
 }
 
 impl Hello {
+    /// Refuses a node that has another number of partitions than this one.
+    pub(super) fn check_partitions(&self, own: u32) -> Result<(), String> {
+        if self.partitions == own {
+            return Ok(());
+        }
+        Err(format!(
+            "PEER_OF_ANOTHER_CLUSTER: node {} has {} partitions, the other node has {own}; give the new one \
+             the cluster.partitions of the cluster, and an empty data folder",
+            self.node, self.partitions
+        ))
+    }
+
     /// The id of this start of the node.
     pub(super) fn boot_id(&self) -> Option<Uuid> {
         Uuid::from_slice(&self.boot).ok()

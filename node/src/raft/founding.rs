@@ -219,6 +219,12 @@ impl Founding {
             true => "All other nodes can be reached, but too few of them vote.".to_owned(),
             false => format!("These nodes can't be reached: {}.", silent.join(", ")),
         };
+        let members = &self.links.members;
+        if members.roster().part_of(members.node) == Some(raft_store::Part::Joins) {
+            return format!(
+                ". This node joins. {others} Start them, or correct their addresses in cluster.peers"
+            );
+        }
         format!(
             ". This node does not vote until it has caught up, because its data folder is empty or an old \
              copy. {others} Start the nodes that hold more. If they are lost for good, start this one once \

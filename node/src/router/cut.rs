@@ -25,8 +25,8 @@ use crate::outside::NodeOutside;
 const PAUSE_FIRST: Duration = Duration::from_millis(250);
 /// Longest pause of any attempt.
 const PAUSE_MAX: Duration = Duration::from_secs(2);
-/// Longest time for all attempts.
-const CUT_TIMEOUT: Duration = Duration::from_secs(10);
+/// Longest time for all attempts. A client waits a little longer, so it hears the reason.
+const CUT_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// What a backup needs of one tenant on this node.
 pub(crate) struct Source {
@@ -90,7 +90,12 @@ async fn catch_up(tenants: &[Source], until: Instant) -> Result<Vec<u64>, Failur
     for Source { router, .. } in tenants {
         for group in router.groups.iter() {
             all.push(async move {
-                let index = router.committed(group, until).await?;
+                let index = router.committed(group, until).await.map_err(|_| {
+                    let (partition, cluster) = (group.partition, &router.config.cluster.id);
+                    unavailable(format!(
+                        "partition {partition} of `{cluster}` has no leader that answers"
+                    ))
+                })?;
                 let is_here = group.wait_applied(index, until).await;
                 is_here.then_some(index).ok_or_else(|| {
                     unavailable("this node is too far behind for a backup; ask another one")

@@ -82,6 +82,8 @@ impl Router {
         members.committed(committed.membership());
         let now = members.roster();
         let Some(next) = now.begin(change)? else { return Ok(Roster::clone(&now)) };
+        let has_all = self.config.check_no_tenant_is_left_out();
+        has_all.map_err(|why| refused("OPERATION_NOT_POSSIBLE", why))?;
         if let Some((node, address)) = &change.joins {
             self.check_new(*node, address).await?;
         }
@@ -101,7 +103,8 @@ impl Router {
         join_all(tried).await.into_iter().collect::<Result<(), _>>().map_err(|reason| {
             let message = format!(
                 "node {node} can't be reached at {address}: {reason}. Start it first, with an empty \
-                 data folder and with the cluster.id and the tenants of this cluster"
+                 data folder and with the [cluster] section and the tenants of this cluster, \
+                 and name the address of its listen.peer"
             );
             refused("NODE_UNREACHABLE", message)
         })
@@ -113,12 +116,15 @@ impl Router {
         let goal = next.goal();
         let works = |it: NodeId| next.part_of(it) == Some(Part::Joins) || self.accounts.votes(it);
         let missing = Vec::from_iter(goal.iter().copied().filter(|it| !works(*it)));
-        if 2 * missing.len() < goal.len() {
+        // A new node follows no leader while it and the silent ones would be a majority.
+        let joins = goal.iter().any(|it| next.part_of(*it) == Some(Part::Joins));
+        let would_wait = joins && !missing.is_empty() && 2 * (missing.len() + 1) > goal.len();
+        if 2 * missing.len() < goal.len() && !would_wait {
             return Ok(());
         }
         let message = format!(
             "the voters would be {goal:?}, and {missing:?} of them can't be reached or do not vote, \
-             so no majority would be left; start, remove or replace those first"
+             so too few would be left; start, remove or replace those first"
         );
         Err(refused("MAJORITY_AT_RISK", message))
     }

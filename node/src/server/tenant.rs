@@ -95,7 +95,8 @@ impl Greeting {
         let greeter = greeter(&config, tls, boot, &memory, &store, members.clone())?;
         let (serving_peers, stop) = (ServePeers::default(), tasks.stop_peers.clone());
         tasks.peers.spawn(links.clone().run(greeter.clone(), stop.clone()));
-        let guests = Arc::new(Guests::new(config.cluster.name(), boot, members.clone()));
+        let (name, partitions) = (config.cluster.name(), config.cluster.partitions);
+        let guests = Arc::new(Guests::new(name, partitions, boot, members.clone()));
         let peer_service = PeerService { greeter, guests, serve: serving_peers.serve(), stop };
         Ok(Self {
             config,
@@ -214,6 +215,7 @@ fn greeter(
         roster: Bytes::new(),
         root: config.root_token()?.map(|[a, b, ..]| u16::from_be_bytes([a, b]).into()),
         level: FIRST_LEVEL,
+        partitions: config.cluster.partitions.into(),
     };
     let (of, taken) = (memory.clone(), memory.clone());
     let (own, store) = (store.clone(), store.clone());

@@ -51,6 +51,8 @@ async fn open(
     let check = |api: &Api| tenants(api).map(drop);
     let api = api.for_audited_stream(pass, Rule::of(proto::TAKE_BACKUP), check).await?;
     let (local, tenants) = (api.local()?, tenants(&api)?);
+    let has_all = tenants[0].router.config.check_no_tenant_is_left_out();
+    has_all.map_err(|why| ApiError::new("OPERATION_NOT_POSSIBLE", why))?;
     let seat = local.backups.take("", "backups", BACKUPS_MAX)?;
     let (views, stops) = (cut(&tenants).await?, local.router.draining.clone());
     let (parts, mut receiver) = mpsc::channel(1);
