@@ -42,6 +42,21 @@ pub struct Shop {
     pub pause: Duration,
 }
 
+impl Shop {
+    /// One that writes its history into the folder of a cluster.
+    #[must_use]
+    pub fn new(definition: &str, cluster: &crate::Cluster, pause: Duration) -> Arc<Self> {
+        Arc::new(Self {
+            definition: definition.to_owned(),
+            recorder: Recorder::new(&cluster.folder().join("history.jsonl")),
+            stop: AtomicBool::new(false),
+            closing: AtomicBool::new(false),
+            next_key: AtomicU64::new(0),
+            pause,
+        })
+    }
+}
+
 /// One client. It does one operation at a time.
 #[derive(Debug)]
 pub struct Worker {

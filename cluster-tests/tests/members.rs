@@ -4,11 +4,11 @@ mod support;
 
 use std::process::Command;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use cluster_tests::checker::check;
-use cluster_tests::history::{Kind, Recorder};
+use cluster_tests::history::Kind;
 use cluster_tests::workload::{Shop, Worker};
 use cluster_tests::{Cluster, Settings, models, replicas, server_binary, within};
 use proto::v1;
@@ -30,14 +30,7 @@ impl Load {
     /// The clients know the nodes up to `last`, also those that come later.
     async fn begin(cluster: &Cluster, last: u64) -> Self {
         deploy(&cluster.client().await, &models::chaos(DEFINITION)).await;
-        let shop = Arc::new(Shop {
-            definition: DEFINITION.to_owned(),
-            recorder: Recorder::new(&cluster.folder().join("history.jsonl")),
-            stop: AtomicBool::new(false),
-            closing: AtomicBool::new(false),
-            next_key: AtomicU64::new(0),
-            pause: Duration::from_millis(10),
-        });
+        let shop = Shop::new(DEFINITION, cluster, Duration::from_millis(10));
         let mut clients = JoinSet::new();
         for first in 1..=last {
             let nodes = Vec::from_iter((first..=last).chain(1..first));

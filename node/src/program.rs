@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use clap::{Args, Parser, Subcommand};
+use raft_store::Stop;
 use sd_notify::NotifyState;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
@@ -218,7 +219,10 @@ fn config(command: ConfigCommand) -> Result<(), Coded> {
 
 async fn run_backup(command: BackupCommand) -> Result<ExitCode, Coded> {
     let said = match command {
-        BackupCommand::Create { place, flags } => return backup::create(&place, &flags).await,
+        BackupCommand::Create { place, flags } => {
+            let ended = backup::create(&place, &flags).await;
+            return Ok(ended.unwrap_or_else(|it| flags.fail(it.code, &it.message, it.exit)));
+        }
         BackupCommand::Verify { place } => backup::verify(&place).await?,
         BackupCommand::Restore { place, source } => {
             let config = read(source)?;
@@ -322,16 +326,12 @@ async fn stop_node(handle: ServerHandle, mut stop: StopSignal) {
 /// Ends the process when a write has failed. The node must never answer as if something that is not
 /// on disk were safe.
 fn fatal_hook() -> FatalHook {
-    Arc::new(|reason| {
-        // These two would also keep the node from starting, and end it with the same exit code.
-        let of_folder = ["REPLICA_DIFFERS", "PROGRAM_TOO_OLD"].into_iter().find_map(|code| {
-            Some(Coded::data(code, reason.strip_prefix(code)?.strip_prefix(": ")?))
-        });
-        let (code, message) = match reason.strip_prefix("FAULT: ") {
-            Some(message) => ("FAULT", message.to_owned()),
-            None => ("STORAGE_FAILED", reason.clone()),
+    Arc::new(|why| {
+        let error = match why {
+            Stop::Storage(message) => Coded { code: "STORAGE_FAILED", message, exit: EXIT_FATAL },
+            Stop::Fault(message) => Coded { code: "FAULT", message, exit: EXIT_FATAL },
+            Stop::Folder(error) => Coded::data(error.code(), error.to_string()),
         };
-        let error = of_folder.unwrap_or(Coded { code, message, exit: EXIT_FATAL });
         tracing::error!(event = "fatal", code = error.code, reason = error.message);
         logging::finish();
         failed(&error)

@@ -7,7 +7,7 @@ use std::io;
 pub enum OpenError {
     /// The folder belongs to another cluster.
     #[error(
-        "the data folder belongs to cluster `{found}`, this node is of cluster `{wanted}`; give the node its own folder"
+        "the data folder belongs to cluster `{found}`, this node is of cluster `{wanted}`; correct cluster.id and cluster.generation, or give the node its own folder"
     )]
     AnotherCluster {
         /// Cluster id in the folder.

@@ -8,9 +8,22 @@ use std::sync::{Arc, OnceLock};
 
 use crate::error::OpenError;
 
-/// Called once, with the reason, when the node must stop. The node ends its process in this
-/// function. If no write has failed, the reason begins with the code of an [`OpenError`].
-pub type FatalHook = Arc<dyn Fn(String) + Send + Sync>;
+/// Called once when the node must stop. The node ends its process in this function.
+pub type FatalHook = Arc<dyn Fn(Stop) + Send + Sync>;
+
+/// Why a node must stop.
+#[derive(Debug, thiserror::Error)]
+pub enum Stop {
+    /// A write or sync has failed.
+    #[error("{0}")]
+    Storage(String),
+    /// Its data folder would not be opened again either.
+    #[error(transparent)]
+    Folder(OpenError),
+    /// The program has a fault.
+    #[error("{0}")]
+    Fault(String),
+}
 
 /// Remembers whether the node must stop, and why.
 pub(crate) struct Fatal {
@@ -23,18 +36,24 @@ impl Fatal {
         Self { hook, reason: OnceLock::new() }
     }
 
-    /// Keeps the reason, calls the hook the first time, and returns the error to answer with.
+    /// Stops the node because a write has failed. Returns the error to answer with.
     pub(crate) fn raise(&self, reason: &str) -> io::Error {
-        if self.reason.set(reason.to_owned()).is_ok() {
-            tracing::error!(reason, "the node stops");
-            (self.hook)(reason.to_owned());
-        }
-        io::Error::other(reason.to_owned())
+        self.stop(Stop::Storage(reason.to_owned()))
     }
 
     /// Stops the node for a reason for which its folder would not be opened.
-    pub(crate) fn refuse(&self, error: &OpenError) -> io::Error {
-        self.raise(&format!("{}: {error}", error.code()))
+    pub(crate) fn refuse(&self, error: OpenError) -> io::Error {
+        self.stop(Stop::Folder(error))
+    }
+
+    /// Keeps the reason, and calls the hook the first time.
+    fn stop(&self, why: Stop) -> io::Error {
+        let reason = why.to_string();
+        if self.reason.set(reason.clone()).is_ok() {
+            tracing::error!(reason, "the node stops");
+            (self.hook)(why);
+        }
+        io::Error::other(reason)
     }
 
     /// Returns an error if the node must stop.

@@ -32,7 +32,7 @@ pub use backup::{Frozen, GENERATION_MAX, is_piece_of};
 pub use codec::{CodecError, VALUE_BYTES_MAX, decode, decode_first, encode};
 pub use config::{RaftOptions, raft_config};
 pub use error::{OpenError, ReadError};
-pub use fatal::FatalHook;
+pub use fatal::{FatalHook, Stop};
 pub use formats::{Formats, formats};
 pub use identity::{FORMAT_VERSION, Identity};
 pub use level::{FIRST_LEVEL, Level, Release};

@@ -23,7 +23,7 @@ impl Store {
             // After its next start the node finds the difference again.
             tracing::error!(event = "difference_not_noted", error = %error);
         }
-        self.fatal.refuse(&OpenError::Differs(why.to_owned()));
+        self.fatal.refuse(OpenError::Differs(why.to_owned()));
     }
 
     /// True if the rows of a partition are a copy of another node's, and not confirmed yet. A copy has the

@@ -107,6 +107,12 @@ impl Flags {
         shown.map_or_else(|failure| report(&failure, self), |()| ExitCode::SUCCESS)
     }
 
+    /// Ends a command of another crate with an error of its own.
+    #[must_use]
+    pub fn fail(&self, code: &str, message: &str, exit: u8) -> ExitCode {
+        super::report::say(self, code, message, exit)
+    }
+
     /// The client options for these flags.
     pub(crate) fn options(&self) -> Options {
         let options = Options::default();

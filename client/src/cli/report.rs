@@ -59,7 +59,7 @@ fn exit_code(kind: ErrorKind) -> u8 {
     }
 }
 
-fn say(flags: &Flags, code: &str, message: &str, exit: u8) -> ExitCode {
+pub(super) fn say(flags: &Flags, code: &str, message: &str, exit: u8) -> ExitCode {
     if flags.output == OutputFormat::Json {
         talk(&pretty(&json!({"error": {"code": code, "message": message}})));
     } else {

@@ -111,6 +111,8 @@ fn carry_out(Arguments { what, report, clusters, seed }: Arguments) -> Result<()
     let program = std::env::current_exe().expect("a program knows its file");
     let run = Run { program, clusters: clusters.into() };
     let (seed, since) = (seed.unwrap_or_else(rand::random).into(), Instant::now());
+    // A long run outlasts the next commit.
+    let commit = commit();
     let (result, wrong) = match what {
         What::Faults(asked) => faults(&run, seed, &asked)?,
         What::Planted { bugs } => planted(&run, seed, &bugs)?,
@@ -127,7 +129,7 @@ fn carry_out(Arguments { what, report, clusters, seed }: Arguments) -> Result<()
         }
     };
     let day = jiff::Timestamp::now().strftime("%F").to_string();
-    let entry = Entry { day, commit: commit(), seconds: since.elapsed().as_secs(), result };
+    let entry = Entry { day, commit, seconds: since.elapsed().as_secs(), result };
     print!("{}", report::render(std::slice::from_ref(&entry)));
     if let Some(page) = report {
         report::add(&page, &entry).map_err(|error| format!("{}: {error}", page.display()))?;

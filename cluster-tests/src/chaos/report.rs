@@ -19,7 +19,7 @@ const RUNS: &str = "reliability-runs.jsonl";
 pub struct Entry {
     /// The day on which it ended, in UTC.
     pub day: String,
-    /// The commit that was checked out.
+    /// The commit that was checked out when it began.
     pub commit: String,
     /// How long it took.
     pub seconds: u64,

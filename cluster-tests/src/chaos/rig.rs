@@ -5,7 +5,6 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::{Duration, Instant};
 
 use rand::rngs::StdRng;
@@ -19,7 +18,6 @@ use super::proxy::Proxies;
 use super::round::{DEFINITION, Plan};
 use crate::binary::server_binary;
 use crate::checker::{Violation, violation};
-use crate::history::Recorder;
 use crate::third_party::ThirdParty;
 use crate::workload::Shop;
 use crate::{Clock, Cluster, Server, Settings};
@@ -80,14 +78,7 @@ impl Rig {
         let settings = settings.endpoint("endpoints.erp", &erp.url());
         let cluster =
             Cluster::prepare(settings.with("outbound", "allow_networks", format!("[\"{hub}\"]")));
-        let shop = Arc::new(Shop {
-            definition: DEFINITION.to_owned(),
-            recorder: Recorder::new(&cluster.folder().join("history.jsonl")),
-            stop: AtomicBool::new(false),
-            closing: AtomicBool::new(false),
-            next_key: AtomicU64::new(0),
-            pause: CLIENT_PAUSE,
-        });
+        let shop = Shop::new(DEFINITION, &cluster, CLIENT_PAUSE);
         let id = format!("chaos-{}", uuid::Uuid::now_v7());
         let (proxies, random) = (Proxies::new(hub, &id), StdRng::seed_from_u64(plan.seed));
         let (seats, plan) = (BTreeMap::new(), plan.clone());

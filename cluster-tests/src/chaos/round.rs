@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use proto::v1;
-use quorate_client::{Client, Options};
+use quorate_client::{Client, ErrorKind, Options};
 use serde::{Deserialize, Serialize};
 use tokio::task::JoinSet;
 
@@ -29,6 +29,8 @@ const COMMANDS_MIN: usize = 10;
 const CLIENTS_PER_NODE: usize = 2;
 /// Longest time that a client tries one operation.
 const CALL_MAX: Duration = Duration::from_secs(6);
+/// Longest time that a check waits for one answer of a node at rest.
+const READ_MAX: Duration = Duration::from_secs(2);
 /// Most violations of one rule that a round tells.
 const TOLD_MAX: usize = 3;
 
@@ -308,7 +310,13 @@ impl Round {
         positions().await.filter(|now| *now == before)?;
         let mut held = Vec::new();
         for node in nodes.iter().copied() {
-            let read = replicas::read(&cluster.client_of(node).await.stale(), DEFINITION).await;
+            let once = Options { call_timeout: READ_MAX, ..Options::default() };
+            let client = cluster.client_with(&[node], once).await.stale();
+            let read = replicas::read(&client, DEFINITION).await;
+            // A node that does not answer is not at rest. If it has ended, the next look tells.
+            if read.as_ref().is_err_and(|why| why.kind == ErrorKind::Unavailable) {
+                return None;
+            }
             // A node that has lost the model has lost its instances too.
             let read = read
                 .or_else(|why| (why.code == "DEFINITION_NOT_FOUND").then(BTreeMap::new).ok_or(why));

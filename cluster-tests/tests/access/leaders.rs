@@ -37,7 +37,7 @@ fn a_drain_and_a_transfer_hold_against_the_balancer() {
     assert!(refusal(transfer(1)).contains("is drained"));
     assert_eq!(leaders(&drain(2, false).unwrap()), [3, 3]);
     assert!(refusal(drain(3, false)).contains("every other node is drained"));
-    assert_eq!(drain(4, false).unwrap_err().code, "INVALID_ARGUMENT");
+    assert_eq!(drain(4, false).unwrap_err().code, "MEMBER_NOT_FOUND");
     drain(2, true).unwrap();
     wait_for("node 2 leads again", || now()[1] == 2);
     assert_eq!([2, 3].map(moves_by), moves);

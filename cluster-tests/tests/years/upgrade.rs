@@ -6,11 +6,11 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use cluster_tests::checker::check;
-use cluster_tests::history::{Kind, Recorder};
+use cluster_tests::history::Kind;
 use cluster_tests::workload::{Shop, Worker};
 use cluster_tests::{Cluster, Settings, models, replicas, server_binary, within};
 use proto::v1;
@@ -105,14 +105,7 @@ async fn two_programs_serve_together_and_the_way_back_is_open_until_the_level_ri
         "keep_bytes",
         5_000,
     ));
-    let shop = Arc::new(Shop {
-        definition: "mixed".into(),
-        recorder: Recorder::new(&cluster.folder().join("history.jsonl")),
-        stop: AtomicBool::new(false),
-        closing: AtomicBool::new(false),
-        next_key: AtomicU64::new(0),
-        pause: Duration::from_millis(20),
-    });
+    let shop = Shop::new("mixed", &cluster, Duration::from_millis(20));
     let it = Upgrade { cluster, old, new, shop };
     let (cluster, mut clients) = (&it.cluster, JoinSet::new());
     cluster.ids().for_each(|node| it.spawn(node, &it.old, 0));

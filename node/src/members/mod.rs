@@ -165,7 +165,8 @@ impl Members {
         if next.founding.is_some()
             && let Err(error) = self.write(&next)
         {
-            return (self.fatal)(format!("{} can't be written: {error}", self.path.display()));
+            let why = format!("{} can't be written: {error}", self.path.display());
+            return (self.fatal)(raft_store::Stop::Storage(why));
         }
         tracing::info!(
             event = "members_known",

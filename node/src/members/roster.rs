@@ -97,6 +97,12 @@ impl Roster {
         self.members.get(&node).map(|it| it.part)
     }
 
+    /// The refusal of an order that names another node than a member.
+    pub(crate) fn no_member(&self, node: NodeId) -> Failure {
+        let message = format!("node {node} is no member; name one of {:?}", self.ids());
+        refused("MEMBER_NOT_FOUND", message)
+    }
+
     /// True while a node joins or leaves.
     pub(crate) fn is_changing(&self) -> bool {
         self.members.values().any(|it| it.part != Part::Stays)
@@ -176,10 +182,7 @@ impl Roster {
         match self.members.get_mut(&node) {
             Some(member) => member.part = Part::Leaves,
             None if self.removed.contains(&node) => {}
-            None => {
-                let message = format!("node {node} is no member; name one of {:?}", self.ids());
-                return Err(refused("MEMBER_NOT_FOUND", message));
-            }
+            None => return Err(self.no_member(node)),
         }
         Ok(())
     }

@@ -218,7 +218,8 @@ impl Group {
         if !self.store.has_failed() {
             let why = self.raft.is_initialized().await.err().map(|error| format!(": {error}"));
             let (partition, why) = (self.partition, why.unwrap_or_default());
-            fatal(format!("FAULT: the replication of partition {partition} has stopped{why}"));
+            let message = format!("the replication of partition {partition} has stopped{why}");
+            fatal(raft_store::Stop::Fault(message));
         }
     }
 

@@ -154,7 +154,7 @@ impl StateShared {
 
     /// Stops the node if this program is too old for a level.
     pub(crate) fn need_level(&self, level: Level) -> io::Result<()> {
-        Release::this().knows(level).map_err(|error| self.fatal.refuse(&error))
+        Release::this().knows(level).map_err(|error| self.fatal.refuse(error))
     }
 
     /// Stops the node and returns the error to answer with.

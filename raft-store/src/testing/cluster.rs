@@ -91,8 +91,8 @@ impl Cluster {
             Identity { cluster: "in-process".into(), node: id, partitions: self.partitions };
         let failure = Arc::new(Mutex::new(None));
         let kept = failure.clone();
-        let fatal = Arc::new(move |reason| {
-            *kept.lock().expect("only set here") = Some(reason);
+        let fatal = Arc::new(move |why: crate::Stop| {
+            *kept.lock().expect("only set here") = Some(why.to_string());
         });
         let store = Store::open(&folder, &identity, fatal, &self.options);
         let store = Arc::new(store.expect("the folder is this member's"));

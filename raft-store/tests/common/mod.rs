@@ -38,7 +38,7 @@ pub(crate) fn never() -> FatalHook {
 pub(crate) fn recorder() -> (FatalHook, Arc<Mutex<Vec<String>>>) {
     let reasons = Arc::new(Mutex::new(Vec::new()));
     let kept = reasons.clone();
-    (Arc::new(move |reason| kept.lock().unwrap().push(reason)), reasons)
+    (Arc::new(move |why| kept.lock().unwrap().push(why.to_string())), reasons)
 }
 
 pub(crate) fn try_open(folder: &Path) -> Result<Store, OpenError> {

@@ -18,7 +18,7 @@ const WAIT_MS_MAX: u64 = 10 * 60 * 1_000;
 pub(super) fn methods(to: &mut Methods) {
     to.method(async |api: Api, it: v1::DrainNodeRequest| {
         let ask = if it.undo { LeadAsk::Undrain } else { LeadAsk::Drain };
-        lead(&api, ("node_id", it.node_id), ask).await
+        lead(&api, it.node_id, ask).await
     })
     .method(async |api: Api, _: v1::GetStorageRequest| {
         Ok(api.local()?.router.clone().storage().await?)
@@ -29,7 +29,7 @@ pub(super) fn methods(to: &mut Methods) {
         let partition = partition.ok_or_else(|| {
             ApiError::invalid(format!("partition is {}; send 0 to {}", it.partition, count - 1))
         })?;
-        lead(&api, ("to", it.to), LeadAsk::Take(Partition(partition))).await
+        lead(&api, it.to, LeadAsk::Take(Partition(partition))).await
     })
     .method(async |api: Api, it: v1::AddNodeRequest| {
         let joins = Some(new_node(("node_id", it.node_id), it.address)?);
@@ -63,11 +63,11 @@ async fn change(api: &Api, change: Change, wait_ms: u64) -> Answered<v1::GetStat
     api.status().await
 }
 
-async fn lead(api: &Api, (field, node): (&str, u64), ask: LeadAsk) -> Answered<v1::GetStatusReply> {
+async fn lead(api: &Api, node: u64, ask: LeadAsk) -> Answered<v1::GetStatusReply> {
     let router = &api.local()?.router;
-    let nodes = router.links.members.roster().ids();
-    if !nodes.contains(&node) {
-        return Err(ApiError::invalid(format!("{field} is {node}; send one of {nodes:?}")));
+    let roster = router.links.members.roster();
+    if roster.part_of(node).is_none() {
+        return Err(roster.no_member(node).into());
     }
     router.lead(node, ask).await?;
     api.status().await

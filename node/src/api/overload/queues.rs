@@ -51,12 +51,15 @@ pub(super) enum Arrival {
     TurnedAway(Duration),
 }
 
+/// The requests of one class, by caller and then by connection.
+type Callers<W> = Round<u64, Round<SocketAddr, VecDeque<Waiting<W>>>>;
+
 /// The permits of a node, and the requests that wait for one. `W` wakes such a request.
 pub(super) struct Queues<W> {
     permits_free: usize,
     waiting: usize,
     last_number: u64,
-    classes: [Round<u64, Round<SocketAddr, VecDeque<Waiting<W>>>>; 3],
+    classes: [Callers<W>; 3],
     /// Turns of each class since a lower one had its last.
     turns: [u32; 3],
     /// When each class had its last turn.
