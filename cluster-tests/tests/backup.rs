@@ -337,11 +337,16 @@ async fn keys_and_positions_go_on_behind_all_that_was_lost_and_requests_are_reme
     let (_old, client, place) =
         saved(async |client| first = instance(&client.call(early.clone()).await.unwrap())).await;
     let mut lost = client.call(start_of("steps", "late")).await.unwrap();
+    let first_message = async |client: &Client, cursor| {
+        client.watch_changes(cursor).await.unwrap().receive().await.unwrap()
+    };
+    let cursor = first_message(&client, None).await.cursor;
     // The second round restores the same backup again, and loses what the first one has done.
     for generation in [2, 3] {
         let (_cluster, client) = restored(&place, 1, generation).await;
         assert_eq!(instance(&client.call(early.clone()).await.unwrap()), first);
         assert_eq!(code(look(&client, instance(&lost)).await), "INSTANCE_NOT_FOUND");
+        assert!(first_message(&client, Some(cursor.clone())).await.missed);
         let again = client.call(start_of("steps", "late")).await.unwrap();
         assert!(again.created && instance(&again) > instance(&lost));
         let v1::Position { partition, index: after } = lost.position.unwrap();

@@ -24,6 +24,8 @@ use crate::secret::{Secret, SecretSource};
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// Most bytes of an answer that is no object.
 const ERROR_BYTES_MAX: usize = 64 * 1024;
+/// Pauses before a request of a backup is sent again. S3 fails now and then, and expects that.
+const BACKUP_PAUSES_MS: [u64; 3] = [200, 1_000, 3_000];
 const SIGNED_HEADERS: &str = "host;x-amz-content-sha256;x-amz-date";
 
 /// A folder in a bucket.
@@ -34,6 +36,16 @@ pub struct Bucket {
     /// It is read for each request, so a new secret needs no restart.
     secret: SecretSource,
     client: Client,
+    /// One for each repeat of a request that has failed. An upload has none: its client repeats it.
+    pauses_ms: &'static [u64],
+}
+
+/// Why a request has failed.
+enum Failed {
+    /// A repeat would fail too.
+    Refused(String),
+    /// A repeat may succeed.
+    ThisTime(String),
 }
 
 impl Bucket {
@@ -56,7 +68,8 @@ impl Bucket {
         let url = format!("{}/{path}", host.trim_end_matches('/'));
         let key_id = std::env::var("AWS_ACCESS_KEY_ID").unwrap_or_default();
         let secret = SecretSource::Env { env: "AWS_SECRET_ACCESS_KEY".to_owned() };
-        Self::checked(&url, &region, &key_id, secret).map_err(|_| {
+        let bucket = Self::checked(&url, &region, &key_id, secret);
+        bucket.map(|it| Self { pauses_ms: &BACKUP_PAUSES_MS, ..it }).map_err(|_| {
             "S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and a path of letters, digits and -_./; AWS_REGION is one word, and AWS_ENDPOINT_URL is like https://HOST".to_owned()
         })
     }
@@ -92,6 +105,7 @@ impl Bucket {
             key_id: key_id.to_owned(),
             secret,
             client: client(&everywhere, roots, Kind::Http),
+            pauses_ms: &[],
         };
         bucket.secret().map(|_| bucket)
     }
@@ -143,23 +157,40 @@ impl Bucket {
         content: Bytes,
         bytes_max: usize,
     ) -> Result<Bytes, String> {
-        let request = self.signed(method, name, content)?;
-        let exchange = async {
-            let answer = self.client.request(request).await;
-            let (head, body) =
-                answer.map_err(|error| CallFailed::unreachable(&error).message)?.into_parts();
-            let body = Limited::new(body, bytes_max.max(ERROR_BYTES_MAX)).collect().await;
-            let body = body.map_err(|error| format!("its answer broke off: {error}"))?.to_bytes();
-            if head.status.is_success() {
-                return Ok(body);
+        let mut pauses_ms = self.pauses_ms.iter();
+        loop {
+            let request = self.signed(method.clone(), name, content.clone())?;
+            let late = |_| Err(Failed::ThisTime(format!("it has not answered within {TIMEOUT:?}")));
+            let answer = tokio::time::timeout(TIMEOUT, self.exchange(request, bytes_max)).await;
+            match (answer.unwrap_or_else(late), pauses_ms.next()) {
+                (Ok(body), _) => return Ok(body),
+                (Err(Failed::ThisTime(_)), Some(ms)) => {
+                    tokio::time::sleep(Duration::from_millis(*ms)).await;
+                }
+                (Err(Failed::ThisTime(why) | Failed::Refused(why)), _) => return Err(why),
             }
-            // The rest of the answer may repeat the request with its signature.
-            let text = String::from_utf8_lossy(&body);
-            let code = text.split_once("<Code>").and_then(|it| it.1.split_once('<'));
-            Err(format!("it answers {} {:.64}", head.status, code.unwrap_or_default().0))
-        };
-        let late = |_| format!("it has not answered within {TIMEOUT:?}");
-        tokio::time::timeout(TIMEOUT, exchange).await.map_err(late)?
+        }
+    }
+
+    async fn exchange(&self, request: Request<Body>, bytes_max: usize) -> Result<Bytes, Failed> {
+        let answer = self.client.request(request).await;
+        let unreachable = |error| Failed::ThisTime(CallFailed::unreachable(&error).message);
+        let (head, body) = answer.map_err(unreachable)?.into_parts();
+        let body = Limited::new(body, bytes_max.max(ERROR_BYTES_MAX)).collect().await;
+        let broke_off = |error| Failed::ThisTime(format!("its answer broke off: {error}"));
+        let body = body.map_err(broke_off)?.to_bytes();
+        if head.status.is_success() {
+            return Ok(body);
+        }
+        // The rest of the answer may repeat the request with its signature.
+        let text = String::from_utf8_lossy(&body);
+        let code = text.split_once("<Code>").and_then(|it| it.1.split_once('<'));
+        let why = format!("it answers {} {:.64}", head.status, code.unwrap_or_default().0);
+        Err(if head.status.is_server_error() {
+            Failed::ThisTime(why)
+        } else {
+            Failed::Refused(why)
+        })
     }
 
     fn signed(&self, method: Method, name: &str, content: Bytes) -> Result<Request<Body>, String> {

@@ -24,7 +24,7 @@ use crate::types::{LogId, Membership, NodeId, Peer, StoredMembership, Vote};
 /// Bytes of rows after which a piece is closed. A piece is larger only by its last row.
 const PIECE_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Indexes of the log that a restore leaves out for each generation. The old cluster may have used them.
-const SKIPPED_ENTRIES: u64 = 10_000_000_000;
+pub const SKIPPED_ENTRIES: u64 = 10_000_000_000;
 /// Numbers of instances that it leaves out for the same reason.
 const SKIPPED_INSTANCES: u64 = 100_000_000;
 /// The highest generation of a cluster. With more, the keys of instances could run out.

@@ -124,6 +124,7 @@ fn hint(error: &Error) -> Option<String> {
         "NOT_AUTHORIZED" if error.message.contains("lacks the right") => {
             "see who you are, and what you may: quorate whoami".to_owned()
         }
+        "NOT_AUTHORIZED" if error.message.contains("root token") => return None,
         "NOT_AUTHORIZED" => {
             "name the person with --user and every group of that person with --group".to_owned()
         }

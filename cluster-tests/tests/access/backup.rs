@@ -43,9 +43,36 @@ fn no_backup_leaves_out_a_tenant_that_the_configuration_has_lost() {
     let create =
         |place: &str| backup(&site, &[("QUORATE_TOKEN", &token)], &format!("create {place}"));
     has(&create("@/saved"), "has data of the tenant `b`");
-    has(&create("s3:/files/saved"), "BACKUP_PLACE_INVALID");
+    for place in ["s3:/files/saved", "s3:///saved"] {
+        has(&create(place), "name a folder, or s3://BUCKET/FOLDER");
+    }
     std::fs::remove_dir_all(site.cluster.data(1).join("tenants/b")).unwrap();
     has(&create("@/saved"), "written and verified");
+}
+
+#[test]
+fn a_request_to_s3_is_repeated_after_a_failure_and_not_after_a_refusal() {
+    use std::io::{BufRead as _, BufReader, Write as _};
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let host = format!("http://{}", listener.local_addr().unwrap());
+    std::thread::spawn(move || {
+        for status in ["503 Slow Down", "", "403 Forbidden", "500 Asked Again"] {
+            let mut stream = listener.accept().unwrap().0;
+            BufReader::new(&stream).lines().map_while(Result::ok).find(String::is_empty);
+            if !status.is_empty() {
+                write!(stream, "HTTP/1.1 {status}\r\nconnection: close\r\n\r\n").unwrap();
+            }
+        }
+    });
+    let output = Command::new(server_binary())
+        .args(["backup", "create", "s3://files/saved", "-o", "json"])
+        .envs([("AWS_ACCESS_KEY_ID", "a"), ("AWS_SECRET_ACCESS_KEY", CANARY)])
+        .env("AWS_ENDPOINT_URL", host)
+        .output()
+        .unwrap();
+    let said: Value = serde_json::from_slice(&output.stderr).unwrap();
+    assert_eq!(said["error"]["code"], "BACKUP_PLACE_FAILED");
+    has(text(&said["error"]["message"]), "it answers 403");
 }
 
 #[test]

@@ -93,7 +93,7 @@ async fn a_leader_that_differs_stops_under_load_and_stays_stopped_until_it_is_re
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_a_majority_nobody_stops_and_a_copy_makes_none() {
+async fn without_a_majority_nobody_stops_or_gives_a_backup_and_a_copy_makes_none() {
     let cluster = cluster().await;
     spoil(&cluster, 2, COUNTS).await;
     spoil(&cluster, 3, WORKED).await;
@@ -107,6 +107,12 @@ async fn without_a_majority_nobody_stops_and_a_copy_makes_none() {
         within(PATIENCE, "the alarm", async || cluster.printed(node).find("REPLICAS_DISPUTED"))
             .await;
     }
+
+    let mut backup = tokio::process::Command::new(cluster_tests::server_binary());
+    backup.args(["backup", "create", "--timeout", "20s", "--endpoint", &cluster.endpoint(2)]);
+    let said = backup.arg(cluster.folder().join("backup")).output().await.unwrap().stderr;
+    let said = String::from_utf8(said).unwrap();
+    assert!(said.contains("no majority has agreed"), "{said}");
 
     // Node 3 gets the wrong rows of node 2. Only node 1 is right now, and it must not give way.
     cluster.kill(3);

@@ -39,7 +39,7 @@ impl Place {
             None if !address.is_empty() && !address.starts_with("s3:") => {
                 return Ok(Self::Folder(address.into()));
             }
-            Some(("s3", path)) => Bucket::of_environment(path),
+            Some(("s3", path)) if path.starts_with(|it| it != '/') => Bucket::of_environment(path),
             _ => Err("name a folder, or s3://BUCKET/FOLDER".to_owned()),
         };
         let bucket = bucket.map_err(|why| Coded::config("BACKUP_PLACE_INVALID", why))?;

@@ -104,7 +104,9 @@ fn config_of<'a>(
     }
     let has_objects = manifest.files.iter().any(|it| it.tenant == *name && it.object.is_some());
     if has_objects && config.bucket()?.is_none() {
-        let message = format!("`{id}` kept uploads in S3; set files.s3_url, which gets them back");
+        let message = format!(
+            "`{id}` kept uploads in S3; set files.s3_url to a folder that no running cluster uses"
+        );
         return Err(Coded::config("CONFIG_FILES", message));
     }
     Ok(config)

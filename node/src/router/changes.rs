@@ -76,6 +76,9 @@ impl Router {
         let until = Instant::now() + RESUME_TIMEOUT;
         for (group, index) in self.groups.iter().zip(&from) {
             group.wait_applied(*index, until).await.then_some(())?;
+            // A restore since then has taken changes back, and no fact says which.
+            let since = group.applied_index().saturating_sub(*index);
+            (since < raft_store::SKIPPED_ENTRIES / 2).then_some(())?;
         }
         let turn = timeout_at(until, self.lookout.resuming.clone().acquire_owned()).await.ok()?;
         let look = self.look(from, RESUME_STEPS_MAX);

@@ -18,7 +18,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::Router;
+use super::{Router, sameness};
 use crate::outside::NodeOutside;
 
 /// Longest pause of the first attempt. It doubles with each further one.
@@ -27,6 +27,8 @@ const PAUSE_FIRST: Duration = Duration::from_millis(250);
 const PAUSE_MAX: Duration = Duration::from_secs(2);
 /// Longest time for all attempts. A client waits a little longer, so it hears the reason.
 const CUT_TIMEOUT: Duration = Duration::from_secs(8);
+/// Pause between two looks at what the replicas have compared.
+const AGREEMENT_PAUSE: Duration = Duration::from_millis(100);
 
 /// What a backup needs of one tenant on this node.
 pub(crate) struct Source {
@@ -58,6 +60,7 @@ pub(crate) async fn cut(tenants: &[Source]) -> Result<Vec<View>, Failure> {
     while Instant::now() < until {
         // Nobody pauses for a partition without a leader, or for a node that is far behind.
         catch_up(tenants, until).await?;
+        wait_until_agreed(tenants, until).await?;
         let (resume, since) = (CancellationToken::new(), Instant::now());
         let paused = resume.clone().drop_guard();
         tenants.iter().for_each(|it| it.router.pause_everywhere(length, &resume));
@@ -70,6 +73,19 @@ pub(crate) async fn cut(tenants: &[Source]) -> Result<Vec<View>, Failure> {
         length = PAUSE_MAX.min(length * 2);
     }
     Err(unavailable("the partitions did not come to rest for a backup; try again"))
+}
+
+/// A restore would make the rows of this node those of all nodes, so a majority must agree with them.
+async fn wait_until_agreed(tenants: &[Source], until: Instant) -> Result<(), Failure> {
+    while !tenants.iter().all(|it| sameness::is_agreed(&it.router)) {
+        if Instant::now() >= until {
+            return Err(unavailable(
+                "no majority has agreed with the rows of this node; ask another one",
+            ));
+        }
+        sleep(AGREEMENT_PAUSE).await;
+    }
+    Ok(())
 }
 
 /// Freezes the rows until no leader has committed more.

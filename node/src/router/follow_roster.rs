@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use openraft::async_runtime::WatchReceiver;
 use openraft::{ChangeMembers, Precondition};
 use raft_store::{Membership, NodeId, Part, Peer, StoredMembership};
 
@@ -56,7 +57,8 @@ fn has_voters(group: &Membership, voters: &BTreeSet<NodeId>) -> bool {
 async fn step(router: &Router, group: &Group, roster: &Roster) {
     let (node, now, goal) = (router.config.node.id, group.committed_members(), roster.goal());
     let members = now.membership();
-    if now.log_id().is_none() || revision_of(members) > roster.revision {
+    let is_committed = group.raft.server_metrics().borrow_watched().membership_config == now;
+    if now.log_id().is_none() || !is_committed || revision_of(members) > roster.revision {
         return;
     }
     if !goal.contains(&node) {

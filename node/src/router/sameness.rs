@@ -36,6 +36,17 @@ pub(crate) async fn run(router: Arc<Router>) {
     }
 }
 
+/// True if a majority had the rows of this node in each partition, when they were last compared.
+pub(super) fn is_agreed(router: &Router) -> bool {
+    router.groups.iter().all(|group| {
+        let (voters, found) = (group.nodes().1, group.findings.found());
+        let agrees = |it: &&NodeId| {
+            **it == router.config.node.id || found.compared.get(it).is_some_and(|it| it.1)
+        };
+        !found.is_disputed && 2 * voters.iter().filter(agrees).count() > voters.len()
+    })
+}
+
 async fn judge(router: &Router, group: &Group, mut others: BTreeMap<NodeId, Checksums>) {
     let (node, own, (members, voters)) = (router.config.node.id, group.checksums(), group.nodes());
     others.retain(|other, _| members.contains(other));
@@ -49,6 +60,8 @@ async fn judge(router: &Router, group: &Group, mut others: BTreeMap<NodeId, Chec
         if may_stop(router, group, &own, &against, majority).await {
             return group.store.stop_as_different(&why);
         }
+        // The majority needs this node. But it must not decide, nor be the source of a copy.
+        router.accounts.placement.set_drained(true);
     }
     let mut found = group.findings.found();
     others.iter().for_each(|(other, shown)| found.compare(&own, *other, shown));
