@@ -53,7 +53,8 @@ impl Node {
         let partitions = world.lock().partitions;
         let identity = Identity { cluster: "simulation".into(), node: id, partitions };
         let told = world.clone();
-        let (fatal, disk) = (move |why: String| judge_stop(&told, id, &why), world.clone());
+        let (fatal, disk) =
+            (move |why: raft_store::Stop| judge_stop(&told, id, &why.to_string()), world.clone());
         // Small limits, so that entries and instances are also read from the databases.
         let options = raft_store::Options {
             tail_entries_max: 16,
