@@ -126,6 +126,8 @@ impl Endpoints {
         let deadline = Instant::now() + patience.total;
         let mut backoff = BACKOFF_MIN;
         let mut at = self.preferred.load(Ordering::Relaxed);
+        // The deadline cuts the last attempt short, so an earlier answer may tell more.
+        let mut told = None;
         loop {
             let (address, channel) = &self.nodes[at % self.nodes.len()];
             let left = patience.attempt.min(deadline.saturating_duration_since(Instant::now()));
@@ -164,7 +166,12 @@ impl Endpoints {
             }
             let wait = error.retry_after() + jittered(backoff);
             if Instant::now() + wait >= deadline {
+                let error = told.filter(|_| !error.has_detail).unwrap_or(error);
                 return Err(error.given_up(patience.total));
+            }
+            // Only this code leaves open whether a later attempt was carried out.
+            if error.has_detail && error.code == "UNAVAILABLE" {
+                told = Some(error);
             }
             tokio::time::sleep(wait).await;
             backoff = (backoff * 2).min(BACKOFF_MAX);

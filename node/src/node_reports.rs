@@ -6,7 +6,7 @@
 //! answer is kept, so that a node that is gone is shown as it was.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use std::time::Duration;
 
 use actors::ports::Clock;
@@ -64,6 +64,8 @@ pub(crate) struct Account {
     pub(crate) level_allowed: Level,
     /// The checksums of its replicas, by partition.
     checksums: Vec<Checksums>,
+    /// True if it is ready in all its tenants.
+    pub(crate) is_ready: bool,
 }
 
 /// Progress of a partition on a node.
@@ -86,6 +88,8 @@ pub(crate) struct Heard {
 pub(crate) struct Accounts {
     pub(crate) clock: Arc<ClusterClock>,
     pub(crate) placement: Arc<Placement>,
+    /// Says whether this node is ready in all its tenants. It is set when all of them run.
+    pub(crate) is_ready: OnceLock<Box<dyn Fn() -> bool + Send + Sync>>,
     started_at_ms: i64,
     level_allowed: Level,
     disk: Arc<Disk>,
@@ -108,8 +112,18 @@ impl Accounts {
         let newest = groups.iter().filter_map(|group| group.reader.time().ok()).max();
         let nodes = links.members.roster().voters().len();
         let clock = Arc::new(ClusterClock::new(nodes, newest.unwrap_or_default()));
-        let (started_at_ms, placement, heard) = (clock.own_ms(), Arc::default(), Mutex::default());
-        Self { clock, placement, started_at_ms, level_allowed, disk, groups, links, memory, heard }
+        Self {
+            started_at_ms: clock.own_ms(),
+            clock,
+            placement: Arc::default(),
+            is_ready: OnceLock::new(),
+            level_allowed,
+            disk,
+            groups,
+            links,
+            memory,
+            heard: Mutex::default(),
+        }
     }
 
     /// Asks all nodes again and again until `stop`.
@@ -217,6 +231,7 @@ impl Accounts {
             version: env!("CARGO_PKG_VERSION").into(),
             started_at_ms: self.started_at_ms,
             disk: self.disk.space(),
+            is_ready: self.is_ready.get().is_some_and(|is_ready| is_ready()),
             is_drained: self.placement.is_drained(),
             votes: self.memory.votes(),
             leaders: self.memory.leaders(),

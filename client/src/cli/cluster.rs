@@ -39,7 +39,7 @@ pub(super) struct Status {
 /// Wait until every partition has a leader
 #[derive(Args)]
 pub(super) struct Wait {
-    /// Wait also until no node joins or leaves, and every member answers and has applied
+    /// Wait also until no node joins or leaves, and every member is ready and has applied
     /// everything that the cluster had written when the wait began
     #[arg(long)]
     caught_up: bool,
@@ -199,7 +199,11 @@ impl View {
                 }
             }
         }
-        self.other_behind(target)
+        self.other_behind(target).or_else(|| {
+            // The partitions above are only those of the tenant that asks.
+            let node = self.replies().next()?.nodes.iter().find(|it| !it.ready)?.node_id;
+            Some(format!("node {node} is not ready; its /health/ready says why"))
+        })
     }
 
     /// A member that was not asked itself, and that the others miss or know to be behind.
@@ -405,6 +409,8 @@ mod tests {
         assert_eq!(view.behind(&target).unwrap(), "node 3 is behind in partition 0");
         let third = ReplicaStatus { node_id: 3, applied_index: Some(9), ..Default::default() };
         view.answers[0].1.as_mut().unwrap().partitions[0].replicas.push(third);
+        assert!(view.behind(&target).unwrap().starts_with("node 1 is not ready"));
+        view.answers[0].1.as_mut().unwrap().nodes.iter_mut().for_each(|it| it.ready = true);
         assert_eq!(view.behind(&target), None);
         view.answers.push(silent(3));
         assert!(view.behind(&target).is_some());

@@ -40,7 +40,7 @@ pub struct Flags {
     /// other, separated by tabs
     #[arg(long, global = true, value_name = "PATH", help_heading = "Flags of every command")]
     pub get: Option<String>,
-    /// How long the command may take with all its retries, such as 500ms, 10s or 2m
+    /// How long the command may take with all its retries, such as 500ms, 10s or 2m; a --wait comes on top
     /// [default: 10s; 60s for `cluster wait`]
     #[arg(
         long,

@@ -175,3 +175,24 @@ fn a_tenant_is_added_node_by_node_and_outlives_one() {
         "a bank that serves both must pay both"
     );
 }
+
+#[test]
+fn a_node_has_not_caught_up_while_another_tenant_is_not_ready() {
+    let site = Site::start(1, B);
+    let wait = |timeout: &str| {
+        let output = Command::new(server_binary())
+            .args(["cluster", "wait", "--caught-up", "--timeout", timeout])
+            .envs([("QUORATE_ENDPOINT", site.url(1)), ("QUORATE_TOKEN", root_token(""))])
+            .env("QUORATE_AUTHORITY", site.file("authority.pem"))
+            .output();
+        output.unwrap().status.success()
+    };
+    assert!(wait("60s"));
+    site.cluster.kill(1);
+    site.configure(1, &format!("{B}\n[tenants.b.limits]\ndisk_free_bytes_min = {}", 1_u64 << 60));
+    site.cluster.spawn(1);
+    for caller in ["", "b"].map(|it| site.at(1, &root_token(it))) {
+        wait_for("the tenant serves", || caller.code("WhoAmI", json!({})) == "OK");
+    }
+    assert!(!wait("1s"));
+}

@@ -51,6 +51,7 @@ impl Router {
             disk_free_bytes: account.disk.map(|it| it.free_bytes),
             disk_bytes: account.disk.map(|it| it.bytes),
             drained: account.is_drained,
+            ready: account.is_ready,
             level_known: Some(account.level_known),
             level_allowed: Some(account.level_allowed),
             ..status

@@ -43,12 +43,7 @@ pub(super) fn answer(door: Arc<Door>, tenants: &[Running]) -> Answer {
 }
 
 async fn ready(State(admin): State<Arc<Admin>>) -> Response {
-    let mut report = admin.readiness[0].report();
-    // A new tenant waits for the other nodes, and their restarts wait for this one.
-    if admin.readiness[1..].iter().any(|it| it.is_founded() && !it.report().ready) {
-        report.ready = false;
-        report.missing.push("a tenant is not ready".to_owned());
-    }
+    let report = super::ready::report(&admin.readiness);
     let status = if report.ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     (status, Json(report)).into_response()
 }

@@ -132,11 +132,15 @@ fn check_not_half_restored(data: &Path) -> Result<(), Coded> {
     Err(Coded::data("DATA_FOLDER_HALF_RESTORED", format!("{}: {what}", data.display())))
 }
 
-/// Starts what holds for all tenants: the drain of the server, its members, and backups.
+/// Starts what holds for all tenants: the drain of the server, its readiness, its members, and backups.
 fn join_tenants(tenants: &[Running], greeters: Vec<peer::Greeter>, tasks: &mut Tasks) {
     let server = &tenants[0].router;
     for tenant in &tenants[1..] {
         tenant.router.accounts.placement.obey(&server.accounts.placement);
+    }
+    for tenant in tenants {
+        let all = Vec::from_iter(tenants.iter().map(|it| it.readiness.clone()));
+        tenant.router.accounts.is_ready.get_or_init(|| Box::new(move || ready::report(&all).ready));
     }
     server.greeters.get_or_init(|| greeters);
     if let Some(local) = &tenants[0].api.local {

@@ -84,7 +84,7 @@ impl Readiness {
     }
 
     /// False for a new tenant, until all nodes have it.
-    pub(super) fn is_founded(&self) -> bool {
+    fn is_founded(&self) -> bool {
         self.voter.votes()
             || self.groups.iter().any(|it| it.leader().is_some() || it.applied_index() > 0)
     }
@@ -143,6 +143,17 @@ impl Readiness {
         }
         missing
     }
+}
+
+/// What is missing in the whole node. The tenant of the server itself comes first.
+pub(super) fn report(tenants: &[Arc<Readiness>]) -> Report {
+    let mut report = tenants[0].report();
+    // A new tenant waits for the other nodes, and their restarts wait for this one.
+    if tenants[1..].iter().any(|it| it.is_founded() && !it.report().ready) {
+        report.ready = false;
+        report.missing.push("a tenant is not ready".to_owned());
+    }
+    report
 }
 
 /// Waits until a group has applied all entries that it had when the node started, if the cluster

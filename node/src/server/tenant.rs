@@ -183,7 +183,11 @@ pub(crate) fn open_store(config: &Config, fatal: FatalHook) -> Result<Store, Cod
 }
 
 pub(crate) fn unwritable(error: std::io::Error) -> Coded {
-    Coded::data("DATA_FOLDER_UNREADABLE", format!("the data folder can't be written: {error}"))
+    let advice = "check node.data, its room and its permissions";
+    Coded::data(
+        "DATA_FOLDER_UNREADABLE",
+        format!("the data folder can't be written: {error}; {advice}"),
+    )
 }
 
 /// Lets the node vote even if it lacks data, because the operator allowed it.
