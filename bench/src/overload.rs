@@ -44,7 +44,7 @@ pub(crate) async fn measure(options: &Options) -> Result<(), String> {
     let (cpu, time) = (servers.cpu(), options.window());
     let ((sent, done), (mut latencies, refused), memory) = futures::try_join!(
         flood(&servers, &patient, TIMES * capacity, time),
-        modest(&servers, time),
+        modest_apart(servers.endpoints[0].clone(), time),
         async { Ok(memory(&servers, time).await) },
     )?;
     let possible = capacity * time.as_secs_f64();
@@ -116,9 +116,18 @@ async fn flood(
     Ok((sent, done))
 }
 
+/// [`modest`] on a thread of its own. On that of the flood, it would measure the queue of the generator.
+async fn modest_apart(endpoint: String, time: Duration) -> Result<(Vec<Duration>, f64), String> {
+    let apart = move || {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+        runtime.map_err(|error| error.to_string())?.block_on(modest(&endpoint, time))
+    };
+    tokio::task::spawn_blocking(apart).await.map_err(|error| error.to_string())?
+}
+
 /// Does one whole approval at a time, and repeats nothing. Returns their times, and how many were turned away.
-async fn modest(servers: &Servers, time: Duration) -> Result<(Vec<Duration>, f64), String> {
-    let client = hasty_client(&servers.endpoints[0]).await?;
+async fn modest(endpoint: &str, time: Duration) -> Result<(Vec<Duration>, f64), String> {
+    let client = hasty_client(endpoint).await?;
     let (end, mut latencies, mut refused) = (Instant::now() + time, Vec::new(), 0.0);
     while Instant::now() < end {
         let since = Instant::now();
