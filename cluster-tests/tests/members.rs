@@ -255,6 +255,10 @@ async fn one_change_runs_at_a_time_and_a_wrong_one_changes_nothing() {
     })
     .await;
     assert!(quorate(&cluster, 3, "cluster wait --caught-up --timeout 1s").contains("NOT_READY"));
+    let again = format!("cluster add {learner} --address {}", cluster.peer_address(learner));
+    assert!(quorate(&cluster, 3, &format!("{again} --wait 1s")).contains("NOT_READY"));
+    let said = quorate(&cluster, 3, &format!("{again} --wait 0s"));
+    assert!(said.contains("The change goes on") && !said.contains("NOT_READY"), "{said}");
     cluster.signal(learner, Signal::STOP);
     assert!(has_voters(&cluster.remove(learner).await.unwrap(), &[1, 2, 3]), "it is called off");
 
@@ -288,6 +292,7 @@ async fn a_node_with_other_partitions_is_refused_and_a_dead_node_is_replaced_fir
     .await;
     let waited = quorate(&cluster, 1, "cluster wait --caught-up --timeout 1s");
     assert!(waited.contains("NOT_READY"), "{waited}");
+    assert!(!cluster.status(1).await.unwrap().nodes[1].ready, "its last answer counts no more");
     assert!(quorate(&cluster, 1, "cluster transfer --to 3").contains("required"));
     assert!(quorate(&cluster, 2, "cluster remove 2 --timeout 1s").contains("UNAVAILABLE"));
     assert_eq!(code(begin(&cluster, 1, Some(3), new).await), "MAJORITY_AT_RISK");

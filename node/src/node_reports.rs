@@ -152,6 +152,9 @@ impl Accounts {
         for (link, answer) in links.iter().zip(answers) {
             if let Some((account, _)) = answer {
                 heard.insert(link.node(), Heard { account, at });
+            } else if let Some(last) = heard.get_mut(&link.node()) {
+                // It may have started again since its last answer.
+                last.account.is_ready = false;
             }
         }
     }

@@ -201,7 +201,7 @@ impl View {
         }
         self.other_behind(target).or_else(|| {
             // The partitions above are only those of the tenant that asks.
-            let node = self.replies().next()?.nodes.iter().find(|it| !it.ready)?.node_id;
+            let node = self.replies().flat_map(|it| &it.nodes).find(|it| !it.ready)?.node_id;
             Some(format!("node {node} is not ready; its /health/ready says why"))
         })
     }
@@ -296,15 +296,20 @@ pub(super) fn leaders_text(status: &Value) -> String {
     format!("{nodes}\n\n{}", table(&status["partitions"], "partition, leader, term"))
 }
 
+/// True while a node joins or leaves.
+pub(super) fn is_changing(status: &Value) -> bool {
+    let mut nodes = status["nodes"].as_array().into_iter().flatten();
+    nodes.any(|it| it["joining"] == true || it["leaving"] == true)
+}
+
 /// The members after a change, or while it is under way.
 pub(super) fn members_text(status: &Value) -> String {
     let mut nodes = status["nodes"].as_array().cloned().unwrap_or_default();
-    let is_changing = nodes.iter().any(|it| it["joining"] == true || it["leaving"] == true);
     for node in &mut nodes {
         node["standing"] = node_text(node).into();
     }
     let text = table(&nodes.into(), "node_id as node, peer_addr as peer address, standing");
-    match is_changing {
+    match is_changing(status) {
         true => text + "\n\nThe change goes on; `quorate cluster wait --caught-up` waits for it.",
         false => text,
     }
@@ -411,6 +416,8 @@ mod tests {
         view.answers[0].1.as_mut().unwrap().partitions[0].replicas.push(third);
         assert!(view.behind(&target).unwrap().starts_with("node 1 is not ready"));
         view.answers[0].1.as_mut().unwrap().nodes.iter_mut().for_each(|it| it.ready = true);
+        assert!(view.behind(&target).is_some(), "every answer counts");
+        view.answers[1].1.as_mut().unwrap().nodes.iter_mut().for_each(|it| it.ready = true);
         assert_eq!(view.behind(&target), None);
         view.answers.push(silent(3));
         assert!(view.behind(&target).is_some());

@@ -155,7 +155,10 @@ async fn carry_out(Command { flags, deed, matches }: &Command) -> Result<(), Fai
     match deed {
         Deed::Method(entry) => {
             let request = fields::request(entry, matches)?;
-            if entry.words.starts_with("cluster ") && request.contains_key("wait_ms") {
+            let members_wait =
+                request.get("wait_ms").filter(|_| entry.words.starts_with("cluster "));
+            let awaits_members = members_wait.is_some_and(|ms| *ms != 0 && *ms != "0");
+            if members_wait.is_some() {
                 // The change would be tried for as long as it may take, also at a wrong address.
                 client.call(proto::v1::GetStatusRequest {}).await?;
             }
@@ -171,6 +174,10 @@ async fn carry_out(Command { flags, deed, matches }: &Command) -> Result<(), Fai
                 }
                 other => other,
             })?;
+            // A script that stops the old node next would take a voter away.
+            if awaits_members && cluster::is_changing(&reply) {
+                return Err(Failure::NotReady("the change has not ended yet; stop no node".into()));
+            }
             match reply["order"]["refused"]
                 .as_u64()
                 .filter(|_| fields::changes(entry) && reply["order"]["id"].is_string())

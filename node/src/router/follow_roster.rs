@@ -9,7 +9,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use openraft::async_runtime::WatchReceiver;
 use openraft::{ChangeMembers, Precondition};
 use raft_store::{Membership, NodeId, Part, Peer, StoredMembership};
 
@@ -34,7 +33,10 @@ pub(crate) async fn follow_roster(tenants: Vec<Arc<Router>>) {
         let leads = |group: &Group| group.leader() == Some(members.node);
         let led = groups().filter(|(_, group)| leads(group));
         join_all(led.map(|(router, group)| step(router, group, &roster))).await;
-        if roster.is_changing() && leads(first) && groups().all(|(_, it)| is_done(it, &roster)) {
+        // If a step above has changed the members, the next look ends the change.
+        let may_end =
+            roster.is_changing() && leads(first) && first.committed_members() == committed;
+        if may_end && groups().all(|(_, it)| is_done(it, &roster)) {
             // The next look tries again if this fails.
             let _ = copy_roster(first, &committed, &roster.finished()).await;
         }
@@ -57,8 +59,7 @@ fn has_voters(group: &Membership, voters: &BTreeSet<NodeId>) -> bool {
 async fn step(router: &Router, group: &Group, roster: &Roster) {
     let (node, now, goal) = (router.config.node.id, group.committed_members(), roster.goal());
     let members = now.membership();
-    let is_committed = group.raft.server_metrics().borrow_watched().membership_config == now;
-    if now.log_id().is_none() || !is_committed || revision_of(members) > roster.revision {
+    if now.log_id().is_none() || revision_of(members) > roster.revision {
         return;
     }
     if !goal.contains(&node) {

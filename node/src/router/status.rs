@@ -14,7 +14,12 @@ use crate::request::{Found, ReadAnswer};
 impl Router {
     pub(super) async fn status(&self) -> ReadAnswer {
         self.accounts.exchange().await;
-        let (roster, mut addresses) = (self.links.members.roster(), self.links.members.addresses());
+        let (mut roster, mut addresses) =
+            (self.links.members.roster(), self.links.members.addresses());
+        // A node may hear that it was removed, and never get the roster that says so.
+        if roster.removed.contains(&self.config.node.id) {
+            roster = roster.finished().into();
+        }
         let nodes = roster.members.iter().map(|(node, it)| {
             self.node_status(*node, addresses.remove(node).unwrap_or_default(), it.part)
         });
