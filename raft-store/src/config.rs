@@ -40,6 +40,10 @@ const INSTALL_SNAPSHOT_TIMEOUT_MS: u64 = 120_000;
 /// log. Linearizable reads must use `ReadPolicy::ReadIndex` only: a paused process would break a
 /// lease.
 ///
+/// A leader believes a follower that has lost entries, each time. To allow that once for each
+/// connection is not enough: a late answer would count as a second loss, and leave the follower
+/// behind for ever. Whether such a node may vote is not decided here.
+///
 /// # Errors
 /// If the times contradict each other.
 pub fn raft_config(options: &RaftOptions) -> Result<Arc<Config>, ConfigError> {
@@ -55,7 +59,7 @@ pub fn raft_config(options: &RaftOptions) -> Result<Arc<Config>, ConfigError> {
         max_in_snapshot_log_to_keep: u64::MAX,
         enable_pre_vote: Some(true),
         enable_leader_restore: Some(false),
-        allow_log_reversion: Some(false),
+        allow_log_reversion: Some(true),
         ..Config::default()
     };
     config.validate().map(Arc::new)

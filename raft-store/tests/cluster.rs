@@ -72,6 +72,24 @@ async fn what_was_committed_outlives_any_one_member() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_follower_that_is_wiped_again_and_again_catches_up_without_a_new_entry() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut cluster = cluster(folder.path(), 3, 1_000_000).await;
+    let leader = cluster.leader(P0).await;
+    write(&leader, 1).await;
+    everybody_has(&cluster, 1).await;
+    let wiped = (1..=3).find(|id| *id != number(&leader)).expect("there are three");
+    drop(leader);
+    for _ in 0..3 {
+        cluster.stop_member(wiped).await;
+        std::fs::remove_dir_all(folder.path().join(format!("node-{wiped}"))).unwrap();
+        cluster.start_member(wiped).await;
+        everybody_has(&cluster, 1).await;
+    }
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_that_was_away_too_long_gets_a_snapshot() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = cluster(folder.path(), 3, 50).await;

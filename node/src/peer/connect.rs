@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use access::Tls;
 use futures::StreamExt;
-use futures::future::BoxFuture;
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -42,7 +41,7 @@ pub(crate) struct Greeter {
     /// The greeting for the node with this id.
     pub(crate) greet: Arc<dyn Fn(u64) -> Hello + Send + Sync>,
     /// Called with a greeting before the new connection carries any call.
-    pub(crate) greeted: Arc<dyn Fn(Hello) -> BoxFuture<'static, ()> + Send + Sync>,
+    pub(crate) greeted: Arc<dyn Fn(Hello) + Send + Sync>,
 }
 
 /// Closes a stream when it is dropped.
@@ -84,7 +83,7 @@ impl Link {
                 return self.lost(false, reason);
             }
         };
-        (greeter.greeted)(greeting).await;
+        (greeter.greeted)(greeting);
         self.connected(closing.0.clone());
         tracing::info!(event = "peer_connected", peer = self.node(), address = self.address());
         loop {

@@ -135,7 +135,7 @@ impl PeerService {
         tokio::spawn(async move {
             let guests = self.guests.clone();
             if let Ok(seat) = guests.admit(&hello) {
-                (self.greeter.greeted)(hello).await;
+                (self.greeter.greeted)(hello);
                 self.converse(&seat, calls, &outbox).await;
             }
             outbox.close();

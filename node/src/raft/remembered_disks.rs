@@ -71,19 +71,10 @@ impl Memory {
     }
 
     /// Handles the greeting of another node. It returns before the two exchange any call.
-    pub(crate) async fn greeted(&self, hello: &Hello) {
+    pub(crate) fn greeted(&self, hello: &Hello) {
         match codec::decode::<Vec<Held>>(&hello.remembered) {
             Ok(had) => self.reminded(hello.node, &had),
             Err(error) => tracing::error!(event = "greeting_unreadable", node = hello.node, error),
-        }
-        // The other node may lack entries that this one knows it had. Without this, a leader would
-        // treat such a follower as broken. A later leader starts without knowledge of its
-        // followers.
-        for group in self.groups.get().into_iter().flat_map(|groups| groups.iter()) {
-            if group.raft.is_leader() {
-                // A group that has stopped or does not lead replicates nothing.
-                let _ = group.raft.trigger().allow_next_revert(&hello.node, true).await;
-            }
         }
         self.greeted.send_modify(|nodes| {
             nodes.insert(hello.node);

@@ -233,8 +233,7 @@ fn greeter(
         }),
         greeted: Arc::new(move |hello| {
             store.stop_if_too_old(hello.level);
-            let memory = taken.clone();
-            Box::pin(async move { memory.greeted(&hello).await })
+            taken.greeted(&hello);
         }),
     })
 }
