@@ -97,7 +97,9 @@ fn an_applied_index_apart_from_its_rows_makes_a_killed_replica_differ() {
 
 #[test]
 fn a_vote_after_a_wipe_elects_a_leader_that_lacks_commands() {
-    aim(Bug::VoteAfterWipe, 3, &["folder-wiped-witness"], LOST);
+    // A node that has more than its new leader ends. Then there may be no majority left to ask.
+    let symptoms = [LOST, &["is appended behind a log"]].concat();
+    aim(Bug::VoteAfterWipe, 3, &["folder-wiped-witness"], &symptoms);
 }
 
 #[test]

@@ -313,8 +313,9 @@ impl Round {
             let once = Options { call_timeout: READ_MAX, ..Options::default() };
             let client = cluster.client_with(&[node], once).await.stale();
             let read = replicas::read(&client, DEFINITION).await;
-            // A node that does not answer is not at rest. If it has ended, the next look tells.
-            if read.as_ref().is_err_and(|why| why.kind == ErrorKind::Unavailable) {
+            // It may be starting or ending. But if others have ended, it may never serve again.
+            let is_silent = read.as_ref().is_err_and(|why| why.kind == ErrorKind::Unavailable);
+            if is_silent && nodes == self.rig.members() {
                 return None;
             }
             // A node that has lost the model has lost its instances too.
