@@ -8,6 +8,8 @@ use planted::Bug;
 
 /// An aimed test must find its bug within this time.
 const AIMED_MAX: Duration = Duration::from_secs(20);
+/// Clusters that have the bug. One round may miss it, and only few rounds fit into that time.
+const AIMED_CLUSTERS: usize = 2;
 /// Clusters among which the faults are shared.
 const CLUSTERS: usize = 4;
 
@@ -55,9 +57,12 @@ fn aim(bug: Bug, nodes: usize, faults: &[&str], symptoms: &[&str]) {
     std::thread::scope(|scope| {
         let without = scope.spawn(|| run(1).one(sound));
         let plans = (planted.seed..).map(|seed| Plan { seed, ..planted.clone() });
-        let since = Instant::now();
-        let with = run(1).all(plans, |sum| !shows(&sum.violations) && since.elapsed() < AIMED_MAX);
-        let (took, found) = (since.elapsed(), with.unwrap().violations);
+        let (since, mut shown_after) = (Instant::now(), None);
+        let with = run(AIMED_CLUSTERS).all(plans, |sum| {
+            shown_after = shown_after.or(shows(&sum.violations).then(|| since.elapsed()));
+            shown_after.is_none() && since.elapsed() < AIMED_MAX
+        });
+        let (took, found) = (shown_after.unwrap_or(since.elapsed()), with.unwrap().violations);
         println!("{} after {took:.1?}: {found:#?}", bug.name());
         assert_eq!(without.join().unwrap().unwrap().violations, [""; 0], "without the bug");
         assert!(shows(&found), "none of {symptoms:?} was found");
@@ -98,7 +103,7 @@ fn an_applied_index_apart_from_its_rows_makes_a_killed_replica_differ() {
 #[test]
 fn a_vote_after_a_wipe_elects_a_leader_that_lacks_commands() {
     // A node that has more than its new leader ends. Then there may be no majority left to ask.
-    let symptoms = [LOST, &["is appended behind a log"]].concat();
+    let symptoms = [LOST, &["the leader has lost some of it", "is appended behind a log"]].concat();
     aim(Bug::VoteAfterWipe, 3, &["folder-wiped-witness"], &symptoms);
 }
 
