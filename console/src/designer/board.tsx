@@ -1,0 +1,362 @@
+// A process as cards from top to bottom, on a canvas that scrolls, zooms and folds. It never changes the process.
+
+import type { ComponentChildren, RefObject } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { nameOf } from '../api/known';
+import { Icon, type IconName } from '../kit/icons';
+import { Face, IconButton } from '../kit/parts';
+import { count, joined, t } from '../words';
+import { conditionWords, describe } from './describe';
+import type { Branch, Card, Kind, Process } from './file/cards';
+import type { Place } from './file/edit';
+import { isPill, layOut, type Layout } from './layout';
+
+/** Where drawn lines lie on each other, the later state is on top. */
+const STATES = {
+  unreached: t('not reached', '不会经过'),
+  removed: t('removed', '已删除'),
+  untaken: t('applies, but is not taken', '条件成立，但没有走'),
+  changed: t('changed', '有改动'),
+  new: t('new', '新增'),
+  ahead: t('ahead', '将会经过'),
+  current: t('now', '进行中'),
+  done: t('done', '已经过'),
+};
+export type State = keyof typeof STATES;
+
+export interface Look {
+  state?: State;
+  /** Stands in the place of the card's second line. */
+  words?: ComponentChildren;
+  /** Stands at the right side of the card. */
+  mark?: ComponentChildren;
+  /** Stands at the corner. */
+  number?: number | string;
+  finding?: { isError: boolean; words: string };
+  /** The other people who are at this card. */
+  takenBy?: string[];
+}
+
+interface Props {
+  process: Process;
+  look?(card: Card): Look | undefined;
+  branchLook?(branch: Branch): Look | undefined;
+  lineState?(line: string): State | undefined;
+  /** The id of a card or a branch. */
+  chosen?: string;
+  /** Gets '' for a click beside the cards. */
+  onChoose?(id: string): void;
+  /** What must be in view. It is the chosen card if this is not set. */
+  reveals?: string;
+  /** Draws the button on a line. */
+  plus?(place: Place): ComponentChildren;
+  onAddBranch?(fork: Card): void;
+  isSmall?: boolean;
+}
+
+const KINDS: Record<Kind, [IconName, string]> = {
+  start: ['play', t('Start', '发起')],
+  ask: ['user', t('Approval', '审批')],
+  copy: ['copy', t('Copy', '抄送')],
+  auto: ['job', t('Automatic', '自动处理')],
+  table: ['table', t('Decision table', '决策表')],
+  call: ['flow', t('Another process', '子流程')],
+  end: ['check', t('End', '结束')],
+  choice: ['fork', t('By condition', '按条件')],
+  each: ['fork', t('All that apply', '成立的都走')],
+  both: ['split', t('Side by side', '同时进行')],
+  part: ['flow', t('A part without a card', '没有卡片的部分')],
+};
+
+export const iconOf = (card: { kind: Kind }) => KINDS[card.kind][0];
+export const titleOf = (card: { kind: Kind; name?: string }) => card.name || KINDS[card.kind][1];
+
+export function branchTitle(branch: Branch, process: Process) {
+  if (branch.name) return branch.name;
+  if (branch.isOtherwise) return t('otherwise', '其他情况');
+  if (branch.when) return conditionWords(branch.when, process);
+  const isParallel = [...process.cards.values()].some(it => it.kind === 'both' && it.branches.includes(branch));
+  if (!isParallel) return t('no condition yet', '还没有条件');
+  return branch.steps.length ? titleOf(branch.steps[0]) : t('no step yet', '还没有步骤');
+}
+
+/** The cards of a list, with those in their branches. */
+export const within = (steps: Card[]): Card[] =>
+  steps.flatMap(it => [it, ...it.branches.flatMap(branch => within(branch.steps))]);
+
+const holds = (fork: Card, id?: string) =>
+  within([fork]).some(it => (it !== fork && it.id === id) || it.branches.some(branch => branch.id === id));
+
+/** In a process with more cards, a fork that is done is folded. */
+const UNFOLDED_CARDS_MAX = 40;
+/** On a narrower canvas the process is one column. */
+const STACKED_WIDTH_PX_MAX = 480;
+const [SCALE_MIN, SCALE_MAX, ZOOM_STEP] = [0.2, 1.6, 1.2];
+/** By itself a process shrinks to these scales at most, to fit the width and the height. */
+const [WIDE_SCALE_MIN, HIGH_SCALE_MIN] = [0.7, 0.88];
+
+export function Board(props: Props) {
+  const { process, look, chosen, onChoose, plus, isSmall, reveals = chosen } = props;
+  const view = useRef<HTMLDivElement>(null);
+  const room = useRoom(view);
+  const [folds, setFolds] = useState<Record<string, boolean>>({});
+  const [zoom, setZoom] = useState<number>();
+  const isLarge = process.cards.size > UNFOLDED_CARDS_MAX;
+  const isFolded = (fork: Card) =>
+    (folds[fork.id] ?? (isLarge && look?.(fork)?.state === 'done')) && !holds(fork, reveals);
+  const fold = (fork: Card) => {
+    if (holds(fork, chosen)) onChoose?.(fork.id);
+    setFolds({ ...folds, [fork.id]: !isFolded(fork) });
+  };
+  const isStacked = room.width <= STACKED_WIDTH_PX_MAX;
+  const cardWidth = isStacked ? Math.min(room.width - 40, 320) : isSmall ? 212 : 232;
+  const layout = layOut(process, { cardWidth, hasPlaces: Boolean(plus), isStacked, isFolded });
+  const [wide, high] = [room.width / layout.width, room.height / layout.height];
+  const scale = zoom ?? Math.min(1, Math.max(wide, WIDE_SCALE_MIN), isStacked ? 1 : Math.max(high, HIGH_SCALE_MIN));
+  const zoomTo = (wanted: number) => setZoom(Math.min(SCALE_MAX, Math.max(SCALE_MIN, wanted)));
+  useLayoutEffect(() => {
+    const { scrollWidth, clientWidth } = view.current!;
+    view.current!.scrollLeft = (scrollWidth - clientWidth) / 2;
+  }, [room.width, zoom, process.id]);
+  useLayoutEffect(() => {
+    const shown = reveals && view.current!.querySelector(`[data-id="${CSS.escape(reveals)}"]`);
+    if (shown) shown.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+  }, [reveals, room.width, room.height, zoom]);
+  const onWheel = (event: WheelEvent) => {
+    if (!event.ctrlKey && !event.metaKey) return;
+    event.preventDefault();
+    zoomTo(scale * ZOOM_STEP ** Math.max(-1, Math.min(1, -event.deltaY / 50)));
+  };
+  return (
+    <section class="board" aria-label={t('The steps of the process', '流程的步骤')}>
+      <div
+        class="board-view"
+        ref={view}
+        tabIndex={0}
+        onWheel={onWheel}
+        onClick={it => (it.target as Element).closest('[data-id], button') || onChoose?.('')}
+      >
+        <div class="board-room" style={{ width: `${layout.width * scale}px`, height: `${layout.height * scale}px` }}>
+          {room.width > 0 && <Sheet {...props} {...{ layout, scale, isFolded, fold }} />}
+        </div>
+      </div>
+      {(zoom || Math.min(wide, high) < HIGH_SCALE_MIN) && !isStacked && (
+        <div class="board-zoom">
+          <IconButton icon="dash" class="sm" label={t('Zoom out', '缩小')} onClick={() => zoomTo(scale / ZOOM_STEP)} />
+          <IconButton icon="plus" class="sm" label={t('Zoom in', '放大')} onClick={() => zoomTo(scale * ZOOM_STEP)} />
+          <button
+            type="button"
+            class="btn bare sm"
+            onClick={() => (zoom ? setZoom(undefined) : zoomTo(Math.min(wide, high)))}
+          >
+            {zoom ? t('Usual size', '正常大小') : t('Fit', '全图')}
+          </button>
+        </div>
+      )}
+    </section>
+  );
+}
+
+function useRoom(view: RefObject<HTMLElement | null>) {
+  const [room, setRoom] = useState({ width: 0, height: 0 });
+  useLayoutEffect(() => {
+    // The size without scroll bars would change with the scale that it causes.
+    const sizes = new ResizeObserver(() => {
+      const { offsetWidth, offsetHeight } = view.current!;
+      if (offsetWidth) setRoom({ width: offsetWidth - 12, height: offsetHeight });
+    });
+    sizes.observe(view.current!.parentElement!);
+    return () => sizes.disconnect();
+  }, []);
+  return room;
+}
+
+interface Drawing extends Props {
+  layout: Layout;
+  scale: number;
+  isFolded(fork: Card): boolean;
+  fold(fork: Card): void;
+}
+
+function Sheet(drawing: Drawing) {
+  const { process, layout, scale, lineState, branchLook, plus } = drawing;
+  const order = Object.keys(STATES);
+  const rank = (state?: State) => (state ? order.indexOf(state) : 1.5);
+  const lines = layout.lines
+    .map(({ path, ids }) => ({ path, state: ids.map(it => lineState?.(it)).sort((a, b) => rank(b) - rank(a))[0] }))
+    .sort((a, b) => rank(a.state) - rank(b.state));
+  return (
+    <div class="board-sheet" style={{ width: `${layout.width}px`, transform: `scale(${scale})` }}>
+      <svg class="board-lines" width={layout.width} height={layout.height} aria-hidden="true">
+        {lines.map(it => (
+          <path d={it.path} data-state={it.state} />
+        ))}
+      </svg>
+      {layout.items.map(it => {
+        const key = 'card' in it ? it.card.id : 'branch' in it ? it.branch.id : JSON.stringify(it.place);
+        const style = { left: `${it.x}px`, top: `${it.y}px`, '--width': 'width' in it ? `${it.width}px` : undefined };
+        return (
+          <div key={key} class="board-at" style={style}>
+            {'card' in it && <Step card={it.card} of={drawing} />}
+            {'place' in it && plus!(it.place)}
+            {'branch' in it && (
+              <Piece id={it.branch.id} class="board-when" look={branchLook?.(it.branch)} of={drawing}>
+                <span class="cut">{branchTitle(it.branch, process)}</span>
+              </Piece>
+            )}
+          </div>
+        );
+      })}
+      {process.aside.length > 0 && (
+        <h3 style={{ top: `${layout.asideY}px` }}>{t('Beside the flow', '流程之外的部分')}</h3>
+      )}
+    </div>
+  );
+}
+
+function Step({ card, of }: { card: Card; of: Drawing }) {
+  const [look, title, isFork] = [of.look?.(card), titleOf(card), card.branches.length > 0];
+  const isFolded = isFork && of.isFolded(card);
+  if (isPill(card))
+    return (
+      <Piece id={card.id} class={`board-pill is-${card.kind}`} look={look} of={of}>
+        <Icon name={iconOf(card)} />
+        <span class="cut">{title}</span>
+      </Piece>
+    );
+  const inside = within([card]).length - 1;
+  const folded = t(
+    `${count(card.branches.length, 'branch', 'branches')}, ${count(inside, 'step')}`,
+    `${card.branches.length}个分支，${inside}个步骤`,
+  );
+  return (
+    <>
+      {isFork && !isFolded ? (
+        <Piece id={card.id} class="board-fork" look={look} of={of} onSpace={() => of.fold(card)}>
+          <span class="cut">{title}</span>
+        </Piece>
+      ) : (
+        <Piece
+          id={card.id}
+          class={`board-card is-${card.kind}`}
+          look={look}
+          of={of}
+          onSpace={isFork ? () => of.fold(card) : undefined}
+        >
+          <span class="board-icon">
+            <Icon name={iconOf(card)} />
+          </span>
+          <div class="grow">
+            <b class="cut">{title}</b>
+            <p class="cut">{isFolded ? folded : (look?.words ?? <Words card={card} process={of.process} />)}</p>
+          </div>
+          {look?.mark ??
+            (look?.state === 'done' && (
+              <span class="ma board-mark">
+                <Icon name="check" />
+              </span>
+            ))}
+        </Piece>
+      )}
+      {isFork && (
+        <button
+          type="button"
+          class="board-fold"
+          tabIndex={-1}
+          aria-expanded={!isFolded}
+          aria-label={t(`Branches of ${title}`, `“${title}”的分支`)}
+          title={isFolded ? t('Unfold (Space)', '展开（空格）') : t('Fold (Space)', '收起（空格）')}
+          onClick={() => of.fold(card)}
+        >
+          <Icon name={isFolded ? 'right' : 'down'} />
+        </button>
+      )}
+      {isFork && !isFolded && of.onAddBranch && (
+        <button
+          type="button"
+          class="board-branch"
+          tabIndex={of.chosen === card.id ? 0 : -1}
+          aria-label={t(`Add a branch to ${title}`, `给“${title}”添加分支`)}
+          title={t('Add a branch', '添加分支')}
+          onClick={() => of.onAddBranch!(card)}
+        >
+          <Icon name="plus" />
+        </button>
+      )}
+    </>
+  );
+}
+
+/** It is a component of its own, so that names that arrive later draw only this line again. */
+const Words = ({ card, process }: { card: Card; process: Process }) => <>{describe(card, process)}</>;
+
+interface PieceProps {
+  id: string;
+  class: string;
+  look?: Look;
+  of: Drawing;
+  onSpace?(): void;
+  children: ComponentChildren;
+}
+
+/** What a card, a fork and the name of a branch share: they can be chosen, and they have a look. */
+function Piece({ id, class: kind, look = {}, of, onSpace, children }: PieceProps) {
+  const { state, number, finding, takenBy = [] } = look;
+  const isChosen = of.chosen === id;
+  const onKeyDown = (event: KeyboardEvent) => {
+    const chooses = (event.key === 'Enter' && !isChosen) || event.key === ' ';
+    if (!chooses || event.ctrlKey || event.metaKey) return;
+    event.preventDefault();
+    if (event.key === ' ' && onSpace) onSpace();
+    else of.onChoose!(id);
+  };
+  const button = of.onChoose && {
+    role: 'button' as const,
+    // Where cards are edited, the arrows lead from one to the next.
+    tabIndex: isChosen || !of.plus ? 0 : -1,
+    'aria-pressed': isChosen,
+    onClick: () => of.onChoose!(id),
+    onKeyDown,
+  };
+  const people = joined(takenBy.map(nameOf));
+  const taken = t(`${people}: here now`, `${people}正在这里`);
+  return (
+    <div
+      class={kind}
+      data-id={id}
+      data-state={state}
+      data-finding={finding && (finding.isError ? 'error' : 'advice')}
+      title={finding?.words}
+      {...button}
+    >
+      {children}
+      {state && <span class="board-said">{STATES[state]}</span>}
+      {number !== undefined && <span class="board-number">{number}</span>}
+      {takenBy.length > 0 && (
+        <span class="board-taken" role="img" aria-label={taken} title={taken}>
+          {takenBy.map(it => (
+            <Face id={it} />
+          ))}
+        </span>
+      )}
+    </div>
+  );
+}
+
+/** The shape of a process without words, for a list. */
+export function Outline({ process }: { process: Process }) {
+  const { items, lines, width, height } = layOut(process, { cardWidth: 170 });
+  return (
+    <svg class="board-outline" viewBox={`0 0 ${width} ${height}`} aria-hidden="true">
+      {lines.map(it => (
+        <path d={it.path} />
+      ))}
+      {items.map(it => {
+        if (!('card' in it) || it.card.branches.length) return null;
+        const size = isPill(it.card) ? 56 : it.width;
+        const kind = isPill(it.card) ? 'is-pill' : undefined;
+        return <rect class={kind} x={it.x - size / 2} y={it.y} width={size} height={it.height} rx={14} />;
+      })}
+    </svg>
+  );
+}
