@@ -19,7 +19,7 @@ async function bundle() {
     entryPoints: ['src/main.tsx', 'src/style/console.css', 'src/icon.svg'],
     absWorkingDir: process.cwd(),
     entryNames: '[name]-[hash]',
-    loader: { '.svg': 'copy' },
+    loader: { '.svg': 'copy', '.bpmn': 'text', '.dmn': 'text' },
     outdir: 'dist',
     bundle: true,
     splitting: true,

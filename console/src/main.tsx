@@ -7,7 +7,7 @@ import { openSession, session } from './api/session';
 import { closeDialog, Overlays } from './kit/dialog';
 import { lazy } from './kit/lazy';
 import { Empty, Note } from './kit/parts';
-import { address } from './route';
+import { address, parameter } from './route';
 import { lackedFor, Side } from './shell/side';
 import { applyTheme } from './shell/theme';
 import { clock, isChinese, t } from './words';
@@ -21,6 +21,7 @@ const PAGES: [RegExp, ComponentType<{ id: string }>][] = [
   [/^\/operate\/instances\/(\d+)$/, lazy(async () => (await import('./instance/page')).Instance)],
   [/^\/operate\/(instances|incidents|jobs|dispatches)$/, lazy(async () => (await import('./lists/page')).Lists)],
   [/^\/reports\/?(.*)$/, lazy(async () => (await import('./reports/page')).Reports)],
+  [/^\/designer\/?([^/]*)/, lazy(async () => (await import('./designer/page')).Designer)],
   [/^\/definitions\/?(.*)$/, lazy(async () => (await import('./definitions/page')).Definitions)],
   [/^\/directory\/?(.*)$/, lazy(async () => (await import('./directory/page')).Directory)],
   [/^\/access\/?(.*)$/, lazy(async () => (await import('./access/page')).Access)],
@@ -76,7 +77,9 @@ function Doubt() {
 function Console() {
   if (mustSignIn.value || !session.value.user) return <Door />;
   return (
-    <div class={`shell ${address.value.pathname.startsWith('/instances/') ? 'slim' : ''}`}>
+    <div
+      class={`shell ${/^\/(instances|designer)\//.test(address.value.pathname) || parameter('template') ? 'slim' : ''}`}
+    >
       <Side />
       <main>
         <div class="doubt">

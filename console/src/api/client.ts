@@ -108,6 +108,9 @@ export const get = <P extends PathOf<'get'>>(path: P, args?: Args<P, 'get'>) =>
 export const ask = <P extends PathOf<'post'>>(path: P, args: Args<P, 'post'>) =>
   call<Reply<P, 'post'>>('post', path, args);
 
+/** A change that no other page shows, so that nothing is read again. */
+export const put = <P extends PathOf<'put'>>(path: P, args: Args<P, 'put'>) => call<Reply<P, 'put'>>('put', path, args);
+
 /** A change that has no request id. It is sent once. */
 export async function change<V extends Exclude<Verb, 'get'>, P extends PathOf<V>>(verb: V, path: P, args: Args<P, V>) {
   const reply = await call<Reply<P, V>>(verb, path, args);

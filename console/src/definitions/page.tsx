@@ -71,6 +71,12 @@ function Shown({ of }: { of: Deployed }) {
       <div class="verdict">
         <h2 class="cut">{of.name ?? of.key}</h2>
         <span class="q grow cut">{versionWords(version)}</span>
+        {!of.isDecision && may('deploy', of.key) && (
+          <a class="btn bare sm" href={`/designer/${encodeURIComponent(of.key)}/flow`}>
+            <Icon name="pen" />
+            {t('Edit', '编辑')}
+          </a>
+        )}
         {!of.isDecision && may('see', of.key) && (
           <a class="btn bare sm" href={`/reports/${encodeURIComponent(of.key)}`}>
             <Icon name="chart" />

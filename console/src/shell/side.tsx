@@ -1,5 +1,6 @@
 // The side bar with its numbers, and the keys that work on every page.
 
+import { signal } from '@preact/signals';
 import { get } from '../api/client';
 import { nameOf } from '../api/known';
 import { useLoad } from '../api/live';
@@ -46,6 +47,7 @@ const SECTIONS: [string, Link[]][] = [
   [
     t('Manage', '管理'),
     [
+      { path: '/designer', icon: 'pen', label: t('Designer', '流程设计'), needs: ['deploy'] },
       { path: '/definitions', icon: 'file', label: t('Definitions', '流程定义'), needs: ['see', 'deploy'] },
       { path: '/directory', icon: 'people', label: t('Directory', '组织') },
       { path: '/access', icon: 'key', label: t('Rights and tokens', '权限与令牌'), needs: ['manage-people', 'audit'] },
@@ -54,7 +56,10 @@ const SECTIONS: [string, Link[]][] = [
   ],
 ];
 
-const isOffered = (link: Link) => link.needs?.some(it => may(it)) ?? true;
+/** The people of a draft need no right for the designer. */
+const hasDrafts = signal(false);
+const isOffered = (link: Link) =>
+  (link.path === '/designer' && hasDrafts.value) || (link.needs?.some(it => may(it)) ?? true);
 export const links = () => SECTIONS.flatMap(it => it[1]).filter(isOffered);
 
 /** The right that a page of the side bar needs, if the person lacks it. */
@@ -71,6 +76,7 @@ export function Side() {
   const groups = useLoad(() => (may('see') ? get('/v1/incident-groups').catch(() => null) : null), [], {
     live: true,
   }).data;
+  useLoad(() => (may('deploy') ? null : get('/v1/drafts').then(it => (hasDrafts.value = it.drafts.length > 0))), []);
   const badges: Record<string, [number | undefined, string]> = {
     '/': [counts && counts.assigned + counts.offered, 'hot'],
     '/copies': [counts?.unread_copies, ''],
