@@ -113,3 +113,11 @@ pub(super) async fn erp(client: Client) {
         tracing::warn!(event = "company_erp_stopped", %error);
     }
 }
+
+/// Seals every contract of the designer's purchase template.
+pub(super) async fn seals(client: Client) {
+    let seal = async |_: Job| Ok(Variables::new());
+    if let Err(error) = client.worker("seal-contract").name("seals").run(seal).await {
+        tracing::warn!(event = "company_seals_stopped", %error);
+    }
+}

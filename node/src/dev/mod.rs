@@ -87,6 +87,7 @@ pub async fn start(
         let deployed = client.call(api::DeployRequest { resources, dry_run: false }).await?;
         let is_new = deployed.definitions.iter().all(|it| it.created && it.version == 1);
         erp.spawn(company::erp(client.clone()));
+        erp.spawn(company::seals(client.clone()));
         match company {
             Some(language) if is_new => company::found(&client, language).await,
             _ => Ok(()),
