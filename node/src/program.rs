@@ -298,13 +298,13 @@ async fn run_dev(arguments: Dev) -> Result<(), Coded> {
     logging::to_file(&config.log, &arguments.data.join(dev::LOG_FILE))?;
     let mut stop = StopSignal::new()?;
     let company = (!arguments.empty).then_some(arguments.lang);
-    let dev::Dev { handle, erp } = tokio::select! {
+    let dev::Dev { handle, workers } = tokio::select! {
         started = Box::pin(dev::start(config, company, fatal_hook())) => started?,
         () = stop.next() => return Ok(()),
     };
     logging::print(std::io::stdout(), format!("{}\n", dev::greeting(&handle, &arguments.data)));
     stop.next().await;
-    drop(erp);
+    drop(workers);
     stop_node(handle, stop).await;
     Ok(())
 }

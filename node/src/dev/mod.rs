@@ -61,8 +61,8 @@ pub fn with_endpoints(config: Config, file: Option<PathBuf>) -> Result<Config, C
 pub struct Dev {
     /// The node.
     pub handle: ServerHandle,
-    /// Stops the ERP of the invented company when it is dropped.
-    pub erp: JoinSet<()>,
+    /// Stops the workers of the invented company when it is dropped.
+    pub workers: JoinSet<()>,
 }
 
 /// Starts the node, waits until it is ready and deploys the demo. With a language, a new data folder
@@ -79,15 +79,15 @@ pub async fn start(
     let listeners = Listeners::bind(&addresses).await?;
     let handle = Server::start(config, listeners, fatal).await?;
     handle.ready().await;
-    let mut erp = JoinSet::new();
+    let mut workers = JoinSet::new();
     let fill = async {
         let address = handle.addresses().client.to_string();
         let client = Client::connect(vec![address], Options::default()).await?;
         let resources = vec![api::Resource { name: DEMO_NAME.to_owned(), content: DEMO.into() }];
         let deployed = client.call(api::DeployRequest { resources, dry_run: false }).await?;
         let is_new = deployed.definitions.iter().all(|it| it.created && it.version == 1);
-        erp.spawn(company::erp(client.clone()));
-        erp.spawn(company::seals(client.clone()));
+        workers.spawn(company::erp(client.clone()));
+        workers.spawn(company::seals(client.clone()));
         match company {
             Some(language) if is_new => company::found(&client, language).await,
             _ => Ok(()),
@@ -96,7 +96,7 @@ pub async fn start(
     fill.await.map_err(|error| {
         Coded::unavailable("FAULT", format!("the demo could not be put in: {error}"))
     })?;
-    Ok(Dev { handle, erp })
+    Ok(Dev { handle, workers })
 }
 
 /// The lines that a person sees.
