@@ -1,0 +1,229 @@
+// A new process: the templates, each with its form and with the people of this company.
+
+import { useMemo, useRef, useState } from 'preact/hooks';
+import { directory, nameOf } from '../../api/known';
+import { Asking } from '../../kit/asking';
+import { closeDialog, openDialog, toastProblem } from '../../kit/dialog';
+import { Icon } from '../../kit/icons';
+import { useKeys } from '../../kit/keys';
+import { Picker } from '../../kit/picker';
+import { parameter, setParameters, useTitle } from '../../route';
+import { isChinese, joined, t } from '../../words';
+import { Board, Outline } from '../board';
+import { read, type Process, type Rule } from '../file/cards';
+import { changeAll, tidy } from '../file/edit';
+import { fieldsOf, isOn } from '../form/fields';
+import { typeWords } from '../form/words';
+import { GROUPS, inLanguage, TEMPLATES } from '../templates/all';
+import { begin, freeKey, FromCopy, fromFiles, FromNothing } from './begin';
+
+const NAMES = Object.keys(TEMPLATES);
+const NAMES_SHOWN_MAX = 2;
+
+/** The people who take the place of a group of the template. */
+type Cast = Record<string, string[]>;
+
+const withChildren = (rules: Rule[]): Rule[] => rules.flatMap(it => [it, ...withChildren(it.children)]);
+
+const groupsOf = (process: Process) =>
+  [...process.cards.values()].flatMap(card => withChildren(card.rules).flatMap(it => it.attributes.groups ?? []));
+
+const withCast = (process: Process, cast: Cast) =>
+  changeAll(process, copy => {
+    for (const { attributes } of withChildren(copy.rules).filter(it => cast[it.attributes.groups])) {
+      attributes.users = cast[attributes.groups].join(', ');
+      delete attributes.groups;
+    }
+  });
+
+const isProcess = (name: string) => name.endsWith('.bpmn');
+
+const filesOf = (template: string, inChinese: boolean, cast: Cast) =>
+  Object.entries(TEMPLATES[template]).map(([name, text]) => {
+    const xml = inLanguage(text, inChinese);
+    return { name, xml: isProcess(name) ? withCast(read(xml), cast) : xml };
+  });
+
+async function use(template: string, inChinese: boolean, cast: Cast) {
+  const files = filesOf(template, inChinese, cast);
+  const own = read(files[0].xml).id;
+  const key = await freeKey(own);
+  const made = files.map(({ name, xml }) => {
+    const renamed = xml.replaceAll(`"${own}`, `"${key}`);
+    return { name: key + name, xml: isProcess(name) ? tidy(read(renamed)) : renamed };
+  });
+  await begin(key, made);
+}
+
+function Choose({ group, first, onChoose }: { group: string; first: string[]; onChoose(people: string[]): void }) {
+  const [people, setPeople] = useState(first);
+  const act = async () => (onChoose(people), closeDialog());
+  return (
+    <Asking title={GROUPS[group]} confirm={t('Take these', '确定')} act={act}>
+      <Picker multiple label={GROUPS[group]} value={people} onChange={setPeople} />
+    </Asking>
+  );
+}
+
+function Role({ group, cast, setCast }: { group: string; cast: Cast; setCast(cast: Cast): void }) {
+  const all = directory(true);
+  const members = [...(all?.people.values() ?? [])]
+    .filter(it => !it.disabled && it.groups.includes(group))
+    .map(it => it.id);
+  const people = cast[group] ?? members;
+  // The group itself follows the directory, so it stays if nothing else is chosen.
+  const choose = (chosen: string[]) => {
+    const { [group]: _, ...rest } = cast;
+    setCast(!chosen.length || String(chosen) === String(members) ? rest : { ...rest, [group]: chosen });
+  };
+  const words =
+    people.length > NAMES_SHOWN_MAX ? t(`${people.length} people`, `${people.length}人`) : joined(people.map(nameOf));
+  return (
+    <li class="voice">
+      <span>{GROUPS[group]}</span>
+      <button
+        class={`role ${people.length ? '' : 'ga'}`}
+        onClick={() => openDialog(<Choose group={group} first={people} onChoose={choose} />)}
+      >
+        {words || (all && t('nobody yet', '还没有人'))}
+        <Icon name="down" />
+      </button>
+    </li>
+  );
+}
+
+function Others() {
+  const field = useRef<HTMLInputElement>(null);
+  const take = () => {
+    const files = [...field.current!.files!];
+    field.current!.value = '';
+    if (files.length) fromFiles(files);
+  };
+  return (
+    <div class="others">
+      <button class="btn" onClick={() => openDialog(<FromNothing />)}>
+        <Icon name="plus" />
+        {t('Start from nothing', '从空白开始')}
+      </button>
+      <button class="btn" onClick={() => openDialog(<FromCopy />)}>
+        <Icon name="copy" />
+        {t('Copy one of yours', '复制现有流程')}
+      </button>
+      <button class="btn" onClick={() => field.current!.click()}>
+        <Icon name="drop" />
+        {t('Open a BPMN file', '打开 BPMN 文件')}
+      </button>
+      <input ref={field} type="file" accept=".bpmn,.dmn,.xml" multiple hidden onChange={take} />
+    </div>
+  );
+}
+
+function Fields({ of }: { of: Process }) {
+  return (
+    <div class="set">
+      <h3>{t('Form', '表单')}</h3>
+      <ul>
+        {fieldsOf(of).map(it => (
+          <li class="voice">
+            <span>
+              {it.label} {isOn(it, 'required') && <small class="az">{t('required', '必填')}</small>}
+            </span>
+            <span class="q nw">{typeWords(it.type)}</span>
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
+}
+
+function Shelf({ at, inChinese }: { at: string; inChinese: boolean }) {
+  const all = useMemo(() => NAMES.map(it => read(inLanguage(TEMPLATES[it]['.bpmn'], inChinese))), [inChinese]);
+  return (
+    <div class="shelf">
+      <div class="scroll">
+        {all.map((it, index) => (
+          <button aria-pressed={NAMES[index] === at} onClick={() => setParameters({ template: NAMES[index] })}>
+            <Outline process={it} />
+            <span>
+              <b>{it.name}</b>
+              <span class="q">{it.documentation}</span>
+            </span>
+          </button>
+        ))}
+      </div>
+      <Others />
+    </div>
+  );
+}
+
+export function Templates() {
+  const at = NAMES.find(it => it === parameter('template')) ?? NAMES[0];
+  const [inChinese, setChinese] = useState(isChinese);
+  const [cast, setCast] = useState<Cast>({});
+  const [isBusy, setBusy] = useState(false);
+  const shown = useMemo(() => read(filesOf(at, inChinese, cast)[0].xml), [at, inChinese, cast]);
+  const groups = useMemo(
+    () => [
+      ...new Set(
+        filesOf(at, false, {})
+          .filter(it => isProcess(it.name))
+          .flatMap(it => groupsOf(read(it.xml))),
+      ),
+    ],
+    [at],
+  );
+  const take = () => {
+    if (isBusy) return;
+    setBusy(true);
+    use(at, inChinese, cast).catch(error => (setBusy(false), toastProblem(error)));
+  };
+  const step = (by: number) => () => {
+    (document.activeElement as HTMLElement).blur();
+    setParameters({ template: NAMES[NAMES.indexOf(at) + by] ?? at });
+  };
+  useTitle(t('New process', '新建流程'));
+  useKeys([
+    ['ArrowDown', t('next template', '下一个模板'), step(1)],
+    ['ArrowUp', t('previous template', '上一个模板'), step(-1)],
+    ['Enter', t('use this template', '使用这个模板'), take],
+  ]);
+  return (
+    <div class="designer templates">
+      <header class="top ruled">
+        <h1 class="grow">{t('New process', '新建流程')}</h1>
+        <div class="seg" role="group" aria-label={t('Language of the template', '模板的语言')}>
+          <button aria-pressed={inChinese} onClick={() => setChinese(true)}>
+            中文
+          </button>
+          <button aria-pressed={!inChinese} onClick={() => setChinese(false)}>
+            English
+          </button>
+        </div>
+      </header>
+      <div class="cols">
+        <Shelf at={at} inChinese={inChinese} />
+        <div class="hold">
+          <Board key={at} process={shown} />
+        </div>
+        <aside class="pane">
+          <div class="scroll">
+            <Fields of={shown} />
+            <div class="set">
+              <h3>{t('Who that is', '由谁担任')}</h3>
+              <ul>
+                {groups.map(it => (
+                  <Role group={it} cast={cast} setCast={setCast} />
+                ))}
+              </ul>
+            </div>
+          </div>
+          <div class="foot">
+            <button class="btn go grow" disabled={isBusy} onClick={take}>
+              {t('Use this template', '使用这个模板')} <kbd>↵</kbd>
+            </button>
+          </div>
+        </aside>
+      </div>
+    </div>
+  );
+}
