@@ -7,7 +7,7 @@ import { Icon, type IconName } from '../kit/icons';
 import { Face, IconButton } from '../kit/parts';
 import { count, joined, t } from '../words';
 import { conditionWords, describe } from './describe';
-import type { Branch, Card, Kind, Process } from './file/cards';
+import { within, type Branch, type Card, type Kind, type Process } from './file/cards';
 import type { Place } from './file/edit';
 import { isPill, layOut, type Layout } from './layout';
 
@@ -79,10 +79,6 @@ export function branchTitle(branch: Branch, process: Process) {
   if (!isParallel) return t('no condition yet', '还没有条件');
   return branch.steps.length ? titleOf(branch.steps[0]) : t('no step yet', '还没有步骤');
 }
-
-/** The cards of a list, with those in their branches. */
-export const within = (steps: Card[]): Card[] =>
-  steps.flatMap(it => [it, ...it.branches.flatMap(branch => within(branch.steps))]);
 
 const holds = (fork: Card, id?: string) =>
   within([fork]).some(it => (it !== fork && it.id === id) || it.branches.some(branch => branch.id === id));

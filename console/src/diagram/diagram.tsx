@@ -27,6 +27,8 @@ interface Props {
   /** The element that must be in view. */
   reveals?: string;
   dragging?: Dragging;
+  /** Says that each new `xml` is an edit of the last, so that the view stays where it is. */
+  isEdited?: boolean;
 }
 
 const ZOOM_STEP = 1.3;
@@ -45,43 +47,50 @@ export function statesOf(graph: Schema['GetGraphReply'], standing: Schema['Stand
   return states;
 }
 
-/** The viewer, once it has drawn the file. */
-function useViewer(xml: string, process?: string) {
+/** The viewer, once it has drawn the file. If the file `isEdited`, the old drawing stays until then. */
+function useViewer(xml: string, process?: string, isEdited = false) {
   const [paper, layer] = [useRef<HTMLDivElement>(null), useRef<HTMLDivElement>(null)];
-  const [state, setState] = useState<{ viewer?: Viewer; failure?: string }>({});
+  const [state, setState] = useState<{ viewer?: Viewer; drawn?: string; failure?: string }>({});
+  const shown = useRef<Viewer | undefined>(undefined);
   useEffect(() => {
-    let viewer: Viewer | undefined;
     let isOver = false;
-    const sizes = new ResizeObserver(() => viewer!.resized());
     const onView = (style: string) => layer.current && (layer.current.style.cssText = style);
     const draw = async () => {
       const code = await import('./viewer').catch(() => null);
       if (isOver) return;
       if (!code) return setState({ failure: t('The diagram could not be loaded', '流程图没有加载成功') });
-      viewer = new code.Viewer(paper.current!, onView, () => setState(it => ({ ...it })));
-      await viewer.open(xml, process);
-      if (isOver) return;
-      sizes.observe(paper.current!);
-      setState({ viewer });
+      const viewer = new code.Viewer(paper.current!, onView, () => setState(it => ({ ...it })));
+      await viewer.open(xml, process).catch(error => (viewer.destroy(), Promise.reject(error)));
+      if (isOver) viewer.destroy();
+      else setState({ viewer, drawn: xml });
     };
     draw().catch(() => isOver || setState({ failure: t('This file can’t be drawn', '这个文件无法绘制') }));
     return () => {
       isOver = true;
-      sizes.disconnect();
-      viewer?.destroy();
-      setState({});
+      if (!isEdited) setState({});
     };
   }, [xml, process]);
-  return { paper, layer, ...state };
+  /** Puts the new drawing in the place of the old one. */
+  const swap = () => {
+    state.viewer?.show(shown.current);
+    shown.current?.destroy();
+    shown.current = state.viewer;
+  };
+  useEffect(() => {
+    const sizes = new ResizeObserver(() => shown.current?.resized());
+    sizes.observe(paper.current!);
+    return () => (sizes.disconnect(), shown.current?.destroy());
+  }, []);
+  return { paper, layer, swap, ...state };
 }
 
-export function Diagram({ xml, process, label, states = {}, steps, notes, pins, reveals, dragging }: Props) {
-  const { paper, layer, viewer, failure } = useViewer(xml, process);
+export function Diagram({ xml, process, label, states = {}, steps, notes, pins, reveals, dragging, isEdited }: Props) {
+  const { paper, layer, swap, viewer, drawn, failure } = useViewer(xml, process, isEdited);
   const { drag, handlers } = useGestures(viewer, dragging);
   const painted = drag?.over ? { ...states, [drag.over]: 'target' } : states;
   useLayoutEffect(() => viewer?.paint(painted), [viewer, JSON.stringify(painted)]);
-  useLayoutEffect(() => viewer?.fit(), [viewer]);
-  useLayoutEffect(() => void (reveals && viewer?.reveal(reveals)), [reveals]);
+  useLayoutEffect(swap, [viewer]);
+  useLayoutEffect(() => void (reveals && viewer?.reveal(reveals)), [reveals, isEdited && viewer]);
   const placed = (kind: string, where: 'under' | 'corner', items: Record<string, ComponentChildren> = {}) =>
     Object.entries(items).map(([id, content]) => {
       const at = content && viewer?.placeOf(id, where);
@@ -96,10 +105,10 @@ export function Diagram({ xml, process, label, states = {}, steps, notes, pins, 
       class="dia"
       role="group"
       aria-label={label ?? t('Diagram', '流程图')}
-      aria-busy={!viewer && !failure}
+      aria-busy={drawn !== xml && !failure}
       {...handlers}
     >
-      <div class="dia-paper" ref={paper} style={{ visibility: viewer ? undefined : 'hidden' }} />
+      <div class="dia-paper" ref={paper} />
       <div class="dia-layer" ref={layer}>
         {placed('dia-step', 'corner', steps)}
         {placed('dia-note', 'under', notes)}

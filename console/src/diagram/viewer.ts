@@ -38,6 +38,7 @@ function middle(points: Point[]): Point {
 }
 
 export class Viewer {
+  private readonly sheet = document.createElement('div');
   private readonly viewer;
   private readonly canvas;
   private readonly elements;
@@ -48,8 +49,10 @@ export class Viewer {
   /** `onView` gets the style that lays something over the drawing; `onPlane` is called when a sub-process is entered or left. */
   constructor(container: HTMLElement, onView: (style: string) => void, onPlane: () => void) {
     const fontFamily = getComputedStyle(container).fontFamily;
+    this.sheet.className = 'dia-paper';
+    this.sheet.style.visibility = 'hidden';
     this.viewer = new NavigatedViewer({
-      container,
+      container: container.appendChild(this.sheet),
       canvas: { deferUpdate: false },
       bpmnRenderer: {
         defaultFillColor: 'var(--fill)',
@@ -61,19 +64,28 @@ export class Viewer {
     this.canvas = this.viewer.get<Canvas>('canvas');
     this.elements = this.viewer.get<ElementRegistry>('elementRegistry');
     this.viewer.on('canvas.viewbox.changed', () => {
+      if (this.sheet.style.visibility) return;
       const { x, y, scale } = this.canvas.viewbox();
       this.isMoved = true;
       onView(`--scale: ${scale}; transform: scale(${scale}) translate(${-x}px, ${-y}px)`);
     });
-    this.viewer.on('root.set', 500, () => (this.fit(), onPlane()));
+    this.viewer.on('root.set', 500, () => void (this.sheet.style.visibility || (this.fit(), onPlane())));
   }
 
   async open(xml: string, process?: string) {
     await this.viewer.importXML(...(await drawable(xml, process)));
   }
 
+  /** A drawing is hidden until this is called. It takes over the view that the person has given to the one `before`. */
+  show(before?: Viewer) {
+    this.sheet.style.visibility = '';
+    if (before?.isMoved) this.canvas.viewbox(before.canvas.viewbox());
+    else this.fit();
+  }
+
   destroy() {
     this.viewer.destroy();
+    this.sheet.remove();
   }
 
   /** Gives each element its state. A node at the end of a line ahead is ahead too. */
