@@ -88,13 +88,13 @@ function Past({ deed: { fact, isUndone, tookMs }, of }: { deed: Deed; of: Case }
 }
 
 /** One cell for each vote. Several people share a vote after one of them has added the others. */
-function cellsOf({ voices }: Voting) {
+function cellsOf({ voices }: Voting, me: string) {
   const units = new Set(voices.filter(it => it.weight > 0).map(it => it.unit));
   const cellOf = (unit: number) => {
     const all = voices.filter(it => it.unit === unit);
     if (all.some(it => it.state === 'rejected')) return 'n';
     if (all.every(it => it.state === 'approved')) return 'y';
-    return all.some(it => it.state === 'open' && it.person === session.value.user) ? 'm' : '-';
+    return all.some(it => it.state === 'open' && it.person === me) ? 'm' : '-';
   };
   return [...units]
     .map(cellOf)
@@ -108,8 +108,8 @@ const voicesOf = ({ voices, sequential }: Voting) =>
 const rankOf = (it: Schema['Voice']) =>
   it.state === 'waiting' ? 3 : it.state !== 'open' ? 0 : it.person === session.value.user ? 1 : 2;
 
-export function Tally({ voting, big }: { voting: Voting; big?: boolean }) {
-  const cells = cellsOf(voting);
+export function Tally({ voting, big, me = session.value.user }: { voting: Voting; big?: boolean; me?: string }) {
+  const cells = cellsOf(voting, me);
   if (cells.length < 2) return null;
   const isEven = voting.voices.every(it => it.weight <= 1);
   const label = isEven

@@ -1,0 +1,115 @@
+// What is wrong with the draft, or worth a look: the findings of the engine and the advice of the designer.
+
+import { computed } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { Icon } from '../kit/icons';
+import { setParameters } from '../route';
+import { count, t } from '../words';
+import { branchTitle } from './board';
+import { checked, edit, mayEdit, openTab, process, resources } from './draft';
+import { adviceFor, peopleToday } from './findings/advice';
+import { branchOf, stepName, type Finding } from './findings/finding';
+import { inWords } from './findings/rules';
+import { fieldsOf, withColumns } from './form/fields';
+
+export type { Finding };
+
+const labels = computed(() => new Map(withColumns(fieldsOf(process.value)).map(it => [it.name, it.label])));
+
+/** Errors come first, then the steps that find nobody. */
+export const findings = computed(() => {
+  const [now, found] = [process.value, checked.value];
+  const all = [
+    ...inWords(now, resources.value[0].name, labels.value, found?.findings ?? []),
+    ...peopleToday(now, found?.people ?? []),
+    ...adviceFor(now),
+  ];
+  const rank = (it: Finding) => (it.isError ? 0 : it.isNobody ? 1 : 2);
+  const same = Map.groupBy(all, it => `${it.card} ${it.field} ${it.words}`);
+  return [...same.values()].map(it => it[0]).sort((a, b) => rank(a) - rank(b));
+});
+
+/** The findings of a card or a branch. */
+export const findingsAt = (id: string) => findings.value.filter(it => it.card === id);
+
+function placeOf({ card, field }: Finding) {
+  if (!card) return field && (labels.value.get(field) ?? field);
+  const branch = branchOf(process.value, card);
+  return branch ? branchTitle(branch[1], process.value) : stepName(process.value, card);
+}
+
+function leadTo({ card, field }: Finding) {
+  if (card) return openTab('flow', card);
+  openTab('form');
+  setParameters({ field: withColumns(fieldsOf(process.value)).find(it => it.name === field)?.path ?? '' });
+}
+
+/** One finding with its repair. Its place leads to the card or field, unless the line stands there already. */
+export function FindingLine({ finding, isInPlace }: { finding: Finding; isInPlace?: boolean }) {
+  const { isError, words, repair } = finding;
+  const place = !isInPlace && placeOf(finding);
+  return (
+    <div class="finding">
+      <span class={isError ? 'ci' : 'ga'} role="img" aria-label={isError ? t('Error', '错误') : t('Notice', '提醒')}>
+        <Icon name="alert" />
+      </span>
+      <p>
+        {place && (
+          <button class="place" onClick={() => leadTo(finding)}>
+            {place}
+          </button>
+        )}
+        {words}
+      </p>
+      {repair && mayEdit.value && (
+        <button class="btn sm" onClick={() => edit(repair.make)}>
+          {repair.words}
+        </button>
+      )}
+    </div>
+  );
+}
+
+/** The most important finding, and a button for the others. Those in `first` replace what the draft has at their cards. */
+export function FindingBar({ first = [], children }: { first?: Finding[]; children?: ComponentChildren }) {
+  const [isOpen, setOpen] = useState(false);
+  const [head, ...others] = [...first, ...findings.value.filter(it => !first.some(own => own.card === it.card))];
+  const hasErrors = others.some(it => it.isError);
+  return (
+    <section class="findings" aria-label={t('Findings', '检查结果')}>
+      {isOpen && others.length > 0 && (
+        <div class="others scroll">
+          {others.map(it => (
+            <FindingLine finding={it} />
+          ))}
+        </div>
+      )}
+      <div class="foot">
+        <div class="grow" role="status">
+          {head ? (
+            <FindingLine finding={head} isInPlace={first.includes(head)} />
+          ) : (
+            checked.value && (
+              <div class="finding f">
+                <Icon name="check" />
+                <p>{t('The check finds nothing wrong.', '检查没有发现问题。')}</p>
+              </div>
+            )
+          )}
+        </div>
+        {others.length > 0 && (
+          <button
+            class={`btn bare sm ${hasErrors ? 'no' : ''}`}
+            aria-expanded={isOpen}
+            onClick={() => setOpen(!isOpen)}
+          >
+            {t(count(others.length, 'more', 'more'), `还有${others.length}处`)}
+            <Icon name={isOpen ? 'down' : 'up'} />
+          </button>
+        )}
+        {children}
+      </div>
+    </section>
+  );
+}

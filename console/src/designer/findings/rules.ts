@@ -1,0 +1,234 @@
+// Says the findings of the engine in words for people who know no BPMN, at their card or field.
+
+import type { Schema } from '../../api/client';
+import { t } from '../../words';
+import { cardOf, type Process, type Rule, type Settings } from '../file/cards';
+import { change, changeAll, changeBranch } from '../file/edit';
+import { branchOf, NO_CONDITION, noSuchField, quoted, stepName, type Finding, type Repair } from './finding';
+
+/** What the words of a rule are made from. */
+interface Found {
+  process: Process;
+  /** The id of the card or branch. */
+  id: string;
+  message: string;
+  /** The element and the attribute at which the finding stands. */
+  tag: string;
+  attribute: string;
+  /** The label of a field. */
+  label(name: string): string;
+}
+
+type Said = string | [words: string, repair: Repair | undefined] | undefined;
+
+const ruleOf = (of: Settings, name: string) => of.rules.find(it => it.name === `quorate:${name}`);
+
+const mend = (id: string, words: string, mutate: (copy: Settings) => void): Repair => ({
+  words,
+  make: process => change(process, id, mutate),
+});
+
+/** Sets attributes of a rule of the card. */
+const setting = (id: string, words: string, name: string, attributes: Record<string, string>) =>
+  mend(id, words, copy => {
+    if (!ruleOf(copy, name)) copy.rules.push({ name: `quorate:${name}`, attributes: {}, children: [] });
+    Object.assign(ruleOf(copy, name)!.attributes, attributes);
+  });
+
+function namesNobody({ id, tag, process }: Found): Said {
+  if (tag === 'copy') return t('It does not say who gets the copy.', '还没有写明抄送给谁。');
+  const toManager = mend(id, t('Ask the direct manager', '交给直属上级'), copy => {
+    if (!ruleOf(copy, 'approval')) copy.rules.unshift({ name: 'quorate:approval', attributes: {}, children: [] });
+    ruleOf(copy, 'approval')!.children.push({ name: 'quorate:participant', attributes: { leader: '1' }, children: [] });
+  });
+  if (tag === 'participant' || process.cards.get(id)?.kind !== 'ask')
+    return t('It does not say who decides.', '还没有写明由谁审批。');
+  return [t('It names nobody who decides.', '还没有指定审批人。'), toManager];
+}
+
+/** A rule names a step that is gone, or that does not come before. */
+function namesWrongStep({ id, tag, attribute, message }: Found): Said {
+  const wrong = /(?:name|from) ["`“]?([^\s,"`”]+)/.exec(message)?.[1];
+  if (attribute === 'onReject')
+    return [
+      t('A rejection leads back to a step that does not come before this one.', '拒绝后要退回的步骤不在本步骤之前。'),
+      setting(id, t('Return to whoever started it', '退回给发起人'), 'approval', { onReject: 'initiator' }),
+    ];
+  if (tag !== 'return')
+    return t(
+      'It names the people of a step that does not come before this one.',
+      '指定了某一步的处理人，但那一步不在本步骤之前。',
+    );
+  const others = ({ attributes }: Rule) => attributes.to.split(/\s*,\s*/).filter(it => it !== wrong);
+  return [
+    t('It may be returned to a step that does not come before this one.', '可退回的步骤不在本步骤之前。'),
+    mend(id, t('Do not return there', '不再退回到那里'), copy => {
+      const rule = ruleOf(copy, 'return')!;
+      rule.attributes.to = others(rule).join(', ') || 'initiator';
+    }),
+  ];
+}
+
+function wrongExpression({ process, id, tag, attribute }: Found): Said {
+  if (attribute === 'calculate') return t('Its formula cannot be read.', '计算公式写得不对。');
+  if (attribute === 'check') return t('Its check cannot be read.', '校验规则写得不对。');
+  if (branchOf(process, id) || ['autoSkip', 'condition', 'show'].includes(attribute))
+    return t('Its condition cannot be read.', '条件写得不对。');
+  return tag ? t('One of its formulas cannot be read.', '有一个公式写得不对。') : undefined;
+}
+
+const nameResults: Repair = {
+  words: t('Use the names of the ends', '用结束的名称作结果'),
+  make: process =>
+    changeAll(process, copy => {
+      if (process.cards.get(copy.id)?.kind === 'end') copy.own['quorate:outcome'] ||= copy.name || copy.id;
+    }),
+};
+
+function checkTellsHidden({ process, message, label }: Found): Said {
+  const [, node, hidden] = /holder of (\S+) about the hidden field ([^,]+),/.exec(message) ?? [];
+  if (!node) return undefined;
+  const [step, field] = [quoted(stepName(process, node)), quoted(label(hidden))];
+  return t(
+    `Its check would give ${field} away at ${step}, where that is hidden. Show it there, or let that step only read.`,
+    `${field}在${step}是隐藏的，但这条校验会泄露它。请在那一步显示它，或改为只读。`,
+  );
+}
+
+function readsUnknown({ message }: Found): Said {
+  const name = /.* reads (.+?), which/s.exec(message)?.[1];
+  return name && noSuchField(name);
+}
+
+const noConditionHere =
+  (words: string) =>
+  (found: Found): Said => [
+    words,
+    branchOf(found.process, found.id) && {
+      words: t('Remove the condition', '去掉条件'),
+      make: process => changeBranch(process, found.id, { when: '' }),
+    },
+  ];
+
+const RULES: Record<string, string | ((found: Found) => Said)> = {
+  'task-open-to-all': namesNobody,
+  'participants-missing': namesNobody,
+  'participant-kind-invalid': namesNobody,
+  'threshold-invalid': ({ id, attribute }) =>
+    attribute === 'rejectAt'
+      ? t('The number of rejections that are enough is not right.', '多少票拒绝就不通过，写得不对。')
+      : [
+          t('It does not say how many votes are enough.', '没有写明多少票通过。'),
+          setting(id, t('More than half', '过半数通过'), 'approval', { passAt: '50.01%' }),
+        ],
+  'deadline-invalid': t(
+    'A rule for “no answer” does not say when, or who gets the work then.',
+    '“没有回应”的规则没有写明时间，或者交给谁。',
+  ),
+  'approval-node-unknown': namesWrongStep,
+  'approval-node-not-manual': namesWrongStep,
+  'approval-node-not-upstream': namesWrongStep,
+  'reject-out-of-parallel': ({ id }) => [
+    t('A rejection cannot lead back while other steps go on beside it.', '其他步骤还在同时进行，拒绝后无法退回。'),
+    setting(id, t('End the others then', '同时取消其他步骤'), 'return', { outOfParallel: 'true', siblings: 'cancel' }),
+  ],
+  'reject-ends-instance': ({ id, process }) => [
+    t(
+      'It does not say what a rejection does, so a rejection ends the process.',
+      '没有写明拒绝后怎么办，所以拒绝会结束流程。',
+    ),
+    process.cards.get(id)?.kind === 'ask'
+      ? setting(id, t('That is right', '就这样'), 'approval', { onReject: 'finish' })
+      : undefined,
+  ],
+  'dedupe-unguarded': t(
+    'Earlier approvals count here even if the form has changed since.',
+    '即使表单已被修改，之前的同意在这里仍然算数。',
+  ),
+  'exclusive-gateway-condition-missing': NO_CONDITION,
+  'condition-empty': NO_CONDITION,
+  'condition-on-default-flow': noConditionHere(
+    t(
+      'This branch is taken when no other is, so it cannot have a condition.',
+      '其他分支都不走时才走这里，不能再有条件。',
+    ),
+  ),
+  'condition-ignored': noConditionHere(
+    t('Branches side by side are all taken, so its condition has no effect.', '同时进行的分支都会走，条件不起作用。'),
+  ),
+  'expression-invalid': wrongExpression,
+  'variable-unknown': readsUnknown,
+  'outcome-missing': () => [t('This end does not name its result.', '这个结束没有写明结果。'), nameResults],
+  'element-not-reachable': t('No way leads here.', '没有哪条路会走到这里。'),
+  'implicit-end': t(
+    'Nothing follows it, so its way ends here without a result.',
+    '后面没有步骤，这条路会在这里结束，且没有结果。',
+  ),
+  'unsynchronised-merge': t(
+    'Several ways meet here, and what follows is done once for each.',
+    '几条路在这里汇合，后面的步骤会重复进行。',
+  ),
+  'cycle-without-wait': t('The way runs in a circle in which nobody has work.', '这里形成了循环，且其中没有人处理。'),
+  'service-task-no-implementation': t('It does not say which job your system does.', '还没有写明由业务系统做什么。'),
+  'job-type-too-long': t('The name of its job is too long.', '任务名称太长。'),
+  'called-element-missing': t('It does not say which process it runs.', '还没有选择子流程。'),
+  'decision-missing': t('It does not say which decision table it uses.', '还没有选择决策表。'),
+  'number-invalid': t('One of its numbers is too small, too large or not whole.', '有一个数字太小、太大或不是整数。'),
+  'field-invalid': t(
+    'Its rights for a field contradict each other, or are not complete.',
+    '字段权限互相矛盾，或者不完整。',
+  ),
+  'form-name-invalid': t('Its name cannot be the name of a field.', '这个名称不能用作字段名。'),
+  'form-name-duplicate': t('Another field has the same name.', '有另一个字段与它同名。'),
+  'form-option-invalid': t('One of its options is empty, or is there twice.', '有一个选项是空的，或者重复了。'),
+  'form-count-invalid': ({ message }) => {
+    const [, number, what] = /There are (\d+) (\w+)/.exec(message) ?? [];
+    const things = { options: t('options', '选项'), columns: t('columns', '列') }[what] ?? t('fields', '字段');
+    return number === '0'
+      ? t(`It has no ${things} yet.`, `还没有${things}。`)
+      : t(`It has too many ${things}.`, `${things}太多。`);
+  },
+  'form-attribute-not-allowed': t(
+    'One of its rules does not fit its kind or its other rules.',
+    '有一条规则与字段类型或其他规则不符。',
+  ),
+  'form-default-invalid': t('Its default is not a value that it takes.', '默认值不是这个字段可以填写的值。'),
+  'form-reads-unknown': readsUnknown,
+  'form-circle': t('Its formula needs its own result.', '计算公式互相引用，算不出结果。'),
+  'form-check-hidden': checkTellsHidden,
+};
+
+/** The element, the attribute and the field at a place of the file. */
+function placeOf(lines: string[], { line, column }: Schema['Finding']) {
+  const before = [...lines.slice(0, line - 1), [...(lines[line - 1] ?? '')].slice(0, column).join('')].join('\n');
+  const xml = lines.join('\n');
+  const start = before.lastIndexOf('<');
+  const tag = /^<(?:[\w.-]+:)?([\w.-]+)/.exec(xml.slice(start))?.[1] ?? '';
+  // The place is in the name of an attribute, or in its value.
+  const attributes = [...xml.slice(start, xml.indexOf('<', start + 1)).matchAll(/([\w.-]+)\s*=\s*("[^"]*"|'[^']*')/g)];
+  const attribute = attributes.findLast(it => start + it.index < before.length)?.[1] ?? '';
+  const name = tag === 'field' ? attributes.find(it => it[1] === 'name')?.[2].slice(1, -1) : undefined;
+  return { tag, attribute, name };
+}
+
+const sentence = (words: string) => words.replace(/^./, it => it.toUpperCase()).replace(/[^.]$/, '$&.');
+
+/** `labels` has the label of each field and column by its name. */
+export function inWords(process: Process, file: string, labels: Map<string, string>, findings: Schema['Finding'][]) {
+  const lines = findings.length ? process.xml.split('\n') : [];
+  return findings.map((it): Finding => {
+    const [isError, original] = [it.severity === 'error', `${sentence(it.message)} ${sentence(it.hint)}`];
+    if (it.resource !== file) return { isError, words: `${it.resource}: ${original}` };
+    const element = it.element ?? '';
+    const card = branchOf(process, element)?.[1].id ?? cardOf(process, element)?.id;
+    const { name, ...place } = placeOf(lines, it);
+    const rule = RULES[it.rule];
+    const label = (field: string) => labels.get(field) ?? field;
+    const said =
+      typeof rule === 'function'
+        ? rule({ process, id: card ?? process.id, message: it.message, label, ...place })
+        : rule;
+    const [words = original, repair] = Array.isArray(said) ? said : [said];
+    return { card, field: card ? undefined : name, isError, words, repair };
+  });
+}

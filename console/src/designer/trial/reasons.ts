@@ -1,0 +1,181 @@
+// Says in words what the engine answers about a trial: its reasons, its refusals and its end.
+
+import { Problem, type Schema } from '../../api/client';
+import { explain, outcomeWords } from '../../api/explain';
+import { nameOf } from '../../api/known';
+import { guessed, textOf } from '../../form/fields';
+import { joined, t } from '../../words';
+import { branchTitle } from '../board';
+import { conditionWords } from '../describe';
+import { checked, process } from '../draft';
+import { isMeantToWin, stepNames } from '../findings/advice';
+import { branchOf, quoted, stepName, takeAll, type Finding } from '../findings/finding';
+import { cardOf } from '../file/cards';
+import { change } from '../file/edit';
+
+export type Reason = Schema['Reason'];
+
+export const step = (node: string) => quoted(stepName(process.value, node));
+
+const fieldOf = (name: string, value?: unknown) =>
+  checked.value?.form.find(it => it.name === name) ?? guessed(name, value);
+
+/** "Amount: €864,000.00". */
+export const valueWords = (values: Record<string, unknown>) =>
+  joined(
+    Object.entries(values).map(([name, value]) => {
+      const field = fieldOf(name, value);
+      return field.label + t(': ', '：') + (textOf(field, value) || t('empty', '未填写'));
+    }),
+  );
+
+export function endWords(outcome: Schema['Outcome']) {
+  const card = outcome.end_node && outcome.cause === 'flow' && cardOf(process.value, outcome.end_node);
+  return (card && card.kind === 'end' && card.name) || outcomeWords(outcome.class)[0];
+}
+
+/** The warnings among the reasons, each once. A branch of a ladder is meant to lose, so it is none. */
+export function warningsOf(reasons: Reason[], isTaken: (line: string) => boolean) {
+  const isMeant = ({ kind, detail }: Reason) => {
+    const [fork, lost] = (kind === 'not_taken' && branchOf(process.value, detail!)) || [];
+    const winner = fork?.branches.find(it => it !== lost && isTaken(it.id));
+    return winner && isMeantToWin(winner, lost!);
+  };
+  const all = reasons.filter(it => it.is_warning && !isMeant(it));
+  return [...new Map(all.map(it => [`${it.kind} ${it.node} ${it.person} ${it.detail}`, it])).values()];
+}
+
+const STOPS: Record<string, string> = {
+  NO_ROUTE_MATCHED: t('no condition applies', '没有一个条件成立'),
+  EXPRESSION_FAILED: t('a value that it needs is empty, or of another kind', '需要的值没有填写，或者类型不对'),
+  NO_PARTICIPANT: t('it finds too few people', '找不到足够的人'),
+  NO_WAY_BACK: t('a rejection cannot lead back from there', '拒绝后无法退回'),
+  STUCK_JOIN: t('it waits for a branch that never comes', '在等一个不会到来的分支'),
+  CALL_FAILED: t('the other process cannot be started', '子流程无法发起'),
+  DECISION_FAILED: t('its decision table is missing, or gives no answer', '决策表不存在，或者查不出结果'),
+  MISSING_TARGET_DATA: t('values that it needs are missing', '缺少需要的值'),
+};
+
+const HELPERS: Record<string, string> = {
+  users: t('the people who are named for that case decide', '改由指定的人审批'),
+  admins: t('an administrator decides', '改由流程管理员审批'),
+  superior: t('a manager decides', '改由上级审批'),
+  pass: t('it is passed', '自动通过'),
+  reject: t('it is rejected', '自动拒绝'),
+};
+
+function lineWords(line: string) {
+  const branch = branchOf(process.value, line)?.[1];
+  return branch && quoted(branchTitle(branch, process.value));
+}
+
+/** What happens, and perhaps why. */
+export function reasonWords({ kind, node, person, detail, values, message }: Reason): [what: string, why?: string] {
+  const [at, who, other] = [step(node), nameOf(person ?? ''), detail ?? ''];
+  switch (kind) {
+    case 'stands_in':
+      return [t(`${who} stands in at ${at}`, `${who}代办${at}`), t(`${nameOf(other)} is away`, `${nameOf(other)}不在`)];
+    case 'on_empty':
+      return [t(`At ${at}, ${HELPERS[other]}`, `${at}${HELPERS[other]}`), t('Its rules find nobody', '按规则找不到人')];
+    case 'repeated':
+      return [
+        t(`${who} is not asked again at ${at}`, `${at}不再问${who}`),
+        t(`The approval at ${step(other)} counts`, `已在${step(other)}同意过`),
+      ];
+    case 'skipped':
+      return [t(`${at} is skipped`, `跳过${at}`), conditionWords(other.replace(/^(?![=$#])/, '= '), process.value)];
+    case 'on_self':
+      return [
+        t(`${who} is not asked at ${at}`, `${at}不问${who}`),
+        other === 'superior'
+          ? t('It is their own request, so their manager decides', '这是本人的申请，由上级代为决定')
+          : t('It is their own request', '这是本人的申请'),
+      ];
+    case 'own_request':
+      return [t(`${who} may approve their own request at ${at}.`, `${who}可以在${at}审批自己的申请。`)];
+    case 'taken':
+      return [
+        t(
+          `The way is ${lineWords(other) ?? `chosen at ${at}`}`,
+          lineWords(other) ? `走${lineWords(other)}` : `在${at}选择了走向`,
+        ),
+        valueWords(values),
+      ];
+    case 'not_taken': {
+      const branch = branchOf(process.value, other)?.[1];
+      if (!branch)
+        return [
+          t(
+            `At ${at}, a second way applies too, but only the first is taken.`,
+            `${at}还有一条路也成立，但只走了第一条。`,
+          ),
+        ];
+      return [
+        t(
+          `${lineWords(other)} applies too, but only the first way is taken: ${stepNames(branch)} is left out.`,
+          `${lineWords(other)}也成立，但只走了第一条路，漏掉了${stepNames(branch)}。`,
+        ),
+      ];
+    }
+    case 'nobody':
+      return [t(`${at} finds nobody.`, `${at}找不到人。`)];
+    case 'circle':
+      return [t(`The way comes to ${at} again and again.`, `流程会一再回到${at}。`)];
+    case 'stopped':
+      return STOPS[other]
+        ? [t(`The process hangs at ${at}: ${STOPS[other]}.`, `流程会卡在${at}：${STOPS[other]}。`)]
+        : [t(`The way stops at ${at}.`, `走到${at}就停下了。`), message];
+    case 'other_person':
+      return [
+        t(`At ${at}, ${who} acts, and no longer ${nameOf(other)}.`, `${at}现在由${who}处理，不再是${nameOf(other)}。`),
+      ];
+    case 'move_left_out':
+      return [t(`An approval at ${at} is no longer asked for.`, `${at}的一次同意已不再需要。`)];
+    case 'value_left_out': {
+      const label = quoted(fieldOf(other.split('.')[0]).label);
+      return [t(`The form no longer takes its value for ${label}.`, `表单不再接受它的${label}。`)];
+    }
+    default:
+      return [message];
+  }
+}
+
+/** A warning of a trial as a finding, with its repair. */
+export function findingOf(reason: Reason): Finding {
+  const card = cardOf(process.value, reason.node);
+  const toManager = {
+    words: t('Let their manager decide', '改由上级决定'),
+    make: () =>
+      change(
+        process.value,
+        card!.id,
+        copy => (copy.rules.find(it => it.name === 'quorate:approval')!.attributes.onSelf = 'superior'),
+      ),
+  };
+  const isOwn = reason.kind === 'own_request' && card?.rules.some(it => it.name === 'quorate:approval');
+  const repair = reason.kind === 'not_taken' && card?.kind === 'choice' ? takeAll(card) : isOwn ? toManager : undefined;
+  return { card: card?.id, isError: false, words: reasonWords(reason).join(' '), repair };
+}
+
+const GONE = [
+  'NODE_MISMATCH',
+  'NODE_NOT_FOUND',
+  'TASK_NOT_OPEN',
+  'INSTANCE_FINISHED',
+  'VOTE_CLOSED',
+  'NOT_AUTHORIZED',
+  'NOT_YOUR_TURN',
+];
+
+export function refusalWords({ code = '', message, missing = [] }: Schema['ErrorDetail'], node?: string | null) {
+  const at = step(node ?? '');
+  if (GONE.includes(code))
+    return t(
+      `What was done at ${at} no longer fits the way. The trial stands before it.`,
+      `之前在${at}的操作已不适用，试运行停在这一步之前。`,
+    );
+  if (code === 'RETURN_TARGET_NOT_ALLOWED')
+    return t(`${at} cannot be returned to that step.`, `${at}不能退回到那一步。`);
+  if (code === 'FIELD_NOT_ALLOWED') return t(`${at} may not change these fields.`, `${at}不能修改这些字段。`);
+  return explain(new Problem({ code, detail: message, missing: missing.map(it => fieldOf(it).label) }));
+}

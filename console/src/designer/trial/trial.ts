@@ -1,0 +1,133 @@
+// The trial that is being played. It holds only what is asked of the engine, so it outlives tabs and edits.
+
+import { computed, signal } from '@preact/signals';
+import { ask, type Schema, type Variables } from '../../api/client';
+import { directory } from '../../api/known';
+import { useLoad } from '../../api/live';
+import { session } from '../../api/session';
+import { isEmpty, typedOf, type Field } from '../../form/fields';
+import { t } from '../../words';
+import { checked, key, resources } from '../draft';
+
+export type Move = Schema['Move'];
+export type Reply = Schema['RunTrialReply'];
+export type Work = Schema['TrialWork'];
+export type Wait = Schema['TrialWait'];
+
+export interface Trial {
+  /** The key of its process. */
+  of: string;
+  initiator?: string;
+  /** What somebody has chosen. The other fields get examples. */
+  given: Variables;
+  moves: Move[];
+  /** The name of the case from which it was opened. */
+  from?: string;
+}
+
+const TYPING_MS = 60;
+const played = signal<Trial>();
+
+export const trial = computed(() =>
+  played.value?.of === key.value ? played.value : { of: key.value, given: {}, moves: [] },
+);
+
+export const setTrial = (changed: Partial<Trial>) => void (played.value = { ...trial.value, ...changed });
+
+/** An administrator need not be in the directory. Then somebody who has a leader starts. */
+export const initiator = computed(() => {
+  const [me, people] = [session.value.user, directory()?.people];
+  const other = people?.has(me) ? undefined : people?.values().find(it => !it.disabled && !it.leader && it.department);
+  return trial.value.initiator ?? other?.id ?? me;
+});
+
+export const askedFields = computed(() => checked.value?.form.filter(it => !it.later) ?? []);
+
+const examplesFor = (fields: Field[]): Variables =>
+  Object.fromEntries(fields.filter(it => !it.calculate).map(it => [it.name, it.default ?? exampleOf(it)]));
+
+function exampleOf(field: Field): unknown {
+  const one = (value: unknown) => (field.multiple ? [value] : value);
+  switch (field.type) {
+    case 'number':
+      return 1;
+    case 'money':
+      return 1000;
+    case 'date':
+      return new Date().toLocaleDateString('sv');
+    case 'yes_no':
+      return false;
+    case 'choice':
+      return one(field.options[0].value);
+    case 'people':
+      return one(initiator.value);
+    case 'department':
+      return one(directory()?.departments.keys().next().value ?? t('Example', '示例'));
+    case 'files':
+      return [{ name: t('example.pdf', '示例.pdf'), reference: 'example' }];
+    case 'table':
+      return [examplesFor(field.columns)];
+    default:
+      return t('Example', '示例');
+  }
+}
+
+/** What the start form holds. A field that is needed and that nobody has touched has an example. */
+export const values = computed(() => {
+  const deciding = checked.value?.deciding_fields ?? [];
+  const needed = askedFields.value.filter(it => it.required || !isEmpty(it.default) || deciding.includes(it.name));
+  return { ...examplesFor(needed), ...trial.value.given };
+});
+
+export const startVariables = computed(() => typedOf(askedFields.value, values.value));
+
+/** An answer of the engine, with the moves that it is about. */
+export interface Walk {
+  reply: Reply;
+  /** The moves that the engine has taken. */
+  moves: Move[];
+  /** The move that it has refused. */
+  refused?: Move;
+}
+
+/** Asks the engine again whenever the trial or the files change. */
+export function useWalk() {
+  const { moves } = trial.value;
+  const request = {
+    definition_key: key.value,
+    resources: resources.value,
+    initiator: initiator.value || undefined,
+    variables: startVariables.value,
+    moves,
+  };
+  const walk = async (): Promise<Walk> => {
+    const reply = await ask('/v1/trials', request);
+    const taken = reply.refused ? reply.refused.number - 1 : moves.length;
+    return { reply, moves: moves.slice(0, taken), refused: moves[taken] };
+  };
+  const isReady = Boolean(checked.value);
+  return useLoad(() => (isReady ? walk() : null), [isReady, request], { delayMs: TYPING_MS });
+}
+
+/** Somebody who can act now, or something that waits for its result. */
+export interface Turn {
+  id: string;
+  node: string;
+  person?: string;
+  work?: Work;
+  wait?: Wait;
+}
+
+export function turnsOf({ work, waits }: Reply): Turn[] {
+  const ofWork = (it: Work) =>
+    (it.people.length ? it.people : [undefined]).map(person => ({
+      id: `${it.node} ${person}`,
+      node: it.node,
+      person,
+      work: it,
+    }));
+  const ofWaits = waits
+    .toSorted((a, b) => +a.is_optional - +b.is_optional)
+    .map(wait => ({ id: wait.node, node: wait.node, wait }));
+  return [...work.flatMap(ofWork), ...ofWaits];
+}
