@@ -2,8 +2,8 @@
 
 import type { Schema } from '../../api/client';
 import { joined, t } from '../../words';
-import { branchTitle, titleOf, within } from '../board';
-import { cardOf, type Branch, type Card, type Process } from '../file/cards';
+import { branchTitle, titleOf } from '../board';
+import { cardOf, within, type Branch, type Card, type Process } from '../file/cards';
 import { change, moveBranch, remove, removeBranch } from '../file/edit';
 import { fieldsOf, FORM, isOn, rightOf, type Field } from '../form/fields';
 import { NO_CONDITION, noSuchField, quoted, takeAll, type Finding, type Repair } from './finding';
