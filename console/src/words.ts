@@ -1,6 +1,9 @@
 // The two languages, and how times and numbers are written in them.
 
-const chosen = localStorage.getItem('language') ?? navigator.languages.find(it => /^(zh|en)/.test(it)) ?? 'en';
+// The code that edits files also runs outside a browser, where it speaks English.
+const chosen =
+  (globalThis.document && (localStorage.getItem('language') ?? navigator.languages.find(it => /^(zh|en)/.test(it)))) ??
+  'en';
 export const isChinese = chosen.startsWith('zh');
 const locale = isChinese ? 'zh-CN' : 'en-GB';
 

@@ -1,0 +1,180 @@
+// What has to follow a change of the flow, so that the file stays sound: names of steps in rules, outcomes of ends,
+// `incoming` and `outgoing`, lanes, and whatever was attached to a node that is gone.
+
+import { t } from '../../words';
+import { firstFormOf, forksAround } from './cards';
+import { backward, forward, idOf, reach, referenceOf, type Graph } from './graph';
+import { addInOrder } from './settings';
+import { drawAll, drawChanges } from './shapes';
+import { elementOf, idsOf, nodesOf, reread, type Work } from './work';
+import { add, all, child, children, drop, get, set, setText, textOf, write, type Element } from './xml';
+
+/** The attribute with which each rule names steps. */
+export const NAMING: Record<string, string> = {
+  'quorate:return': 'to',
+  'quorate:approval': 'onReject',
+  'quorate:participant': 'handlerOf',
+  'quorate:copy': 'handlerOf',
+};
+const WORDS = ['previous', 'initiator', 'signer', 'none', 'line', 'finish'];
+/** The id is the first or the second group. */
+export const DECISION = /\bdecisions\s*(?:\.\s*([\p{L}\p{N}_]+)|\[\s*["']([^"']+)["']\s*\])/gu;
+
+export const listOf = (text: string) =>
+  text
+    .split(',')
+    .map(it => it.trim())
+    .filter(Boolean);
+
+/** The texts of an element that are expressions. */
+export function expressionsOf(element: Element) {
+  const text = element.last && !element.children.length ? textOf(element) : '';
+  const isExpression = (it: string) => /^\s*=|[$#]\{/.test(it) || (it === text && /^condition/.test(element.key));
+  return [...element.attributes.map(it => it.value), text].filter(isExpression);
+}
+
+/** Gives the new text of the file. */
+export function finish(work: Work) {
+  reread(work);
+  mendNames(work);
+  for (const id of work.placed) mendReturn(work, id);
+  if (lacksOutcomes(work.scope)) giveOutcomes(work.scope);
+  mendMentions(work);
+  mendLanes(work);
+  dropAttached(work);
+  if (work.old.isTidy) drawAll(work.scope);
+  else drawChanges(work.scope, work.old.graph);
+  return write(work.root);
+}
+
+const endsOf = (scope: Element) => children(scope, 'endEvent');
+
+/** The engine wants an outcome at each end if a process has several ends and any of its rules. */
+export function lacksOutcomes(scope: Element) {
+  const isRule = (it: Element) => /^quorate:(approval|return|deadline|copy|field|policies)$/.test(it.key);
+  const isOurs = (it: Element) => isRule(it) || get(it, 'quorate:outcome') || get(it, 'quorate:outcomeClass');
+  const ends = endsOf(scope);
+  return ends.length > 1 && ends.some(it => !get(it, 'quorate:outcome')) && all(scope).some(isOurs);
+}
+
+/** An end without an outcome had its id as outcome, so callers see no change. */
+export function giveOutcomes(scope: Element) {
+  for (const end of endsOf(scope)) if (!get(end, 'quorate:outcome')) set(end, 'quorate:outcome', idOf(end));
+}
+
+/** Tells whether the step with an id is there, and comes before a node. */
+function precedence(graph: Graph, ids: Set<string>) {
+  const earlier = new Map<string, Set<string>>();
+  return (id: string, node: string) => {
+    if (!graph.nodes.has(id) || !graph.nodes.get(node)?.ins.length) return ids.has(id);
+    if (!earlier.has(node)) earlier.set(node, reach(graph, [node], backward));
+    return earlier.get(node)!.has(id);
+  };
+}
+
+/** A way back that has lost its step leads to the initiator. People and conditions can't be guessed, so they refuse. */
+function mendNames(work: Work) {
+  const [was, is] = [precedence(work.old.graph, work.old.ids), precedence(work.graph, idsOf(work.root))];
+  const [oldForm, form] = [firstFormOf(work.old.flow)?.id, firstFormOf(work.flow)?.id];
+  for (const holder of work.scope.children) {
+    const node = holder.key === 'sequenceFlow' ? get(holder, 'sourceRef') : idOf(holder);
+    const isNew = node && !work.old.ids.has(node);
+    const isLost = (id: string) => !WORDS.includes(id) && (isNew || was(id, node)) && !is(id, node);
+    const home = form && form !== node && is(form, node) ? form : 'initiator';
+    for (const element of all(holder)) {
+      const read = expressionsOf(element).flatMap(it => [...it.matchAll(DECISION)].map(it => it[1] ?? it[2]));
+      const key = NAMING[element.key];
+      const named = key ? listOf(get(element, key)) : [];
+      const needed = [...read, ...(key === 'handlerOf' ? named : [])].find(isLost);
+      if (needed) throw isNeeded(work, needed, holder);
+      if (key === 'handlerOf') continue;
+      const isHome = (id: string) => (id === 'initiator' ? work.placed.has(node) : id === oldForm && isLost(id));
+      const kept = named.map(it => (isHome(it) ? home : it)).filter(it => !isLost(it));
+      if (kept.join() === named.join()) continue;
+      set(element, key, [...new Set(kept)].join(', ') || home);
+      work.placed.add(node);
+    }
+  }
+}
+
+function isNeeded(work: Work, id: string, holder: Element) {
+  const step = get(work.old.graph.nodes.get(id)?.element, 'name') || id;
+  const source = work.graph.nodes.get(get(holder, 'sourceRef'))?.element;
+  const reader = [holder, source, work.scope].map(it => get(it, 'name')).find(Boolean) ?? idOf(holder);
+  return new Error(
+    t(
+      `“${reader}” needs the step “${step}” before it. Change “${reader}” first.`,
+      `“${reader}”需要前面有“${step}”这一步。请先修改“${reader}”。`,
+    ),
+  );
+}
+
+/** A return out of a parallel part ends the other branches. Otherwise all behind the join would come twice. */
+function mendReturn(work: Work, id: string) {
+  const branch = forksAround(work.flow, id).findLast(it => it.fork.kind !== 'choice')?.branch;
+  if (!branch || work.flow.cards.get(id)?.kind !== 'ask') return;
+  const rules = child(elementOf(work, id), 'extensionElements');
+  const back = child(rules, 'quorate:return');
+  const targets = [
+    ...(back ? listOf(get(back, 'to') || 'initiator') : []),
+    get(child(rules, 'quorate:approval'), 'onReject'),
+  ];
+  const inside = ['', 'signer', 'none', 'line', 'finish', ...nodesOf(branch.steps)];
+  if (targets.every(it => inside.includes(it))) return;
+  const rule = back ?? add(rules!, 'quorate:return');
+  set(rule, 'outOfParallel', 'true');
+  set(rule, 'siblings', 'cancel');
+}
+
+/** Keeps `incoming` and `outgoing` right, if the file has them. */
+function mendMentions({ graph, old }: Work) {
+  const mentions = (it: Element) => child(it, 'incoming') ?? child(it, 'outgoing');
+  if (![...old.graph.nodes.values()].some(it => mentions(it.element))) return;
+  for (const node of graph.nodes.values())
+    for (const [key, side] of [
+      ['incoming', 'ins'],
+      ['outgoing', 'outs'],
+    ] as const) {
+      const [before, now] = [old.graph.nodes.get(node.id), node].map(
+        it => it?.[side].map(it => it.id).filter(Boolean) ?? [],
+      );
+      if (before.join() === now.join()) continue;
+      const elements = children(node.element, key);
+      const isReordered = before.length === now.length && before.every(it => now.includes(it));
+      const stale = elements.filter(it => isReordered || !now.includes(textOf(it).trim()));
+      const missing = now.filter(id => isReordered || !elements.some(it => textOf(it).trim() === id));
+      for (const id of missing) setText(stale.shift() ?? addInOrder(node.element, key), id);
+      stale.forEach(drop);
+    }
+}
+
+/** A new node stands in the lanes of the nearest node before it. */
+function mendLanes({ scope, graph, old }: Work) {
+  const references = children(scope, 'laneSet')
+    .flatMap(it => all(it))
+    .filter(it => it.key === 'flowNodeRef');
+  if (!references.length) return;
+  const naming = (id: string) => references.filter(it => textOf(it).trim() === id);
+  for (const id of [...graph.nodes.keys()].filter(it => !old.ids.has(it))) {
+    const near = [...reach(graph, [id], backward), ...reach(graph, [id], forward)].find(it => naming(it).length);
+    for (const { parent } of naming(near ?? '')) {
+      const at = parent!.children.findLastIndex(it => it.key === 'flowNodeRef') + 1;
+      setText(add(parent!, 'flowNodeRef', {}, at), id);
+    }
+  }
+}
+
+/** Removes the shapes, associations, message flows and places in lanes of what is gone. */
+function dropAttached({ root, old }: Work) {
+  for (let count = old.ids.size; ;) {
+    const left = idsOf(root);
+    const gone = new Set([...old.ids].filter(it => !left.has(it)));
+    if (old.ids.size - gone.size === count) return;
+    count = old.ids.size - gone.size;
+    for (const it of all(root)) {
+      const keys = /^(association|messageFlow)$/.test(it.key) ? ['sourceRef', 'targetRef'] : ['bpmnElement'];
+      const named = it.key === 'flowNodeRef' ? [textOf(it).trim()] : keys.map(key => referenceOf(it, key));
+      if (named.some(id => gone.has(id))) drop(it.key === 'bpmndi:BPMNPlane' ? it.parent! : it);
+    }
+  }
+}
