@@ -29,6 +29,7 @@ import {
 import { loadCase, type Case } from './case';
 import { answersOf, decide, EffectLine, isOwnRequest, onlyOnce, wants } from './decide';
 import { otherWords } from './other-words';
+import { AboutPublication } from './publication';
 import { Comments, commentsOf, RecordOfActs, Sheet, Way } from './tabs';
 import { Timeline } from './timeline';
 import { useTyping, type Typing } from './typing';
@@ -239,6 +240,7 @@ function Document({
           `${nameOf(standing.initiator)}${department ? t(', ', '，') + departmentName(department) : ''} · `}
         {t(`started ${when(standing.started_at)}`, `${when(standing.started_at)}发起`)}
       </p>
+      <AboutPublication variables={of.variables} />
       {returned && (
         <Note tone="ga" icon="back">
           {t(`${nameOf(returned.operator!)} has returned it. `, `${nameOf(returned.operator!)}已退回。`)}

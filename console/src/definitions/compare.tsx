@@ -1,9 +1,10 @@
 // Two versions, one above the other, and what differs in words.
 
 import { useMemo } from 'preact/hooks';
+import { read } from '../designer/file/cards';
+import { decisionChanges, LineOfChange, processChanges, type Entry } from '../designer/publish/changes';
 import { Note } from '../kit/parts';
 import { t } from '../words';
-import { changesBetween, type Change } from './changes';
 import { Cards, Picture, useChoice, type Mark } from './picture';
 import type { Named } from './shelf';
 
@@ -12,35 +13,31 @@ export interface Side {
   xml: string;
 }
 
-const KINDS = {
-  added: [t('Added', '新增'), 'added'],
-  removed: [t('Removed', '删除'), 'incident'],
-  changed: [t('Changed', '修改'), 'notice'],
-} as const;
+const STATES = { new: 'added', removed: 'incident', changed: 'notice' } as const;
 
-function markOf({ id, kind, name, settings }: Change, at: number): Mark {
+function markOf({ at, state, title, lines }: Entry, index: number): Mark {
   const words = (
     <>
-      <p>
-        <span class="q">{KINDS[kind][0]}</span> <span class="strong">{name}</span>{' '}
-        {kind !== 'changed' && name !== id && <span class="mono q">{id}</span>}
-      </p>
-      {settings.map(([setting, before, after]) => (
-        <p class="mono">
-          <span class="q">{setting}:</span> {before !== undefined && <del>{before}</del>}{' '}
-          {before !== undefined && after !== undefined && '→'} {after !== undefined && <ins>{after}</ins>}
-        </p>
+      <p class="strong">{title}</p>
+      {lines.map(it => (
+        <LineOfChange line={it} />
       ))}
     </>
   );
-  return { number: at + 1, at: id, state: KINDS[kind][1], words };
+  return { number: index + 1, at, state: STATES[state], words };
+}
+
+/** A dropped file may be anything. Then the one entry says why it can't be read. */
+function entriesOf({ key, isDecision }: Named, before: string, after: string): Entry[] {
+  try {
+    return isDecision ? decisionChanges(before, after, key) : processChanges(read(before, key), read(after, key));
+  } catch (error) {
+    return [{ area: 'file', state: 'changed', title: (error as Error).message, lines: [] }];
+  }
 }
 
 export function Compare({ of, before, after }: { of: Named; before: Side; after: Side }) {
-  const marks = useMemo(
-    () => changesBetween(before.xml, after.xml, of.key).map(markOf),
-    [before.xml, after.xml, of.key],
-  );
+  const marks = useMemo(() => entriesOf(of, before.xml, after.xml).map(markOf), [before.xml, after.xml, of.key]);
   const choice = useChoice(marks);
   return (
     <div class="compared">
@@ -51,14 +48,7 @@ export function Compare({ of, before, after }: { of: Named; before: Side; after:
             <Picture {...{ xml, of, label, marks }} {...choice} />
           </div>
         ))}
-        {!marks.length && (
-          <Note>
-            {t(
-              'Both do the same. Only the drawing or other parts of the file may differ.',
-              '两者的行为相同，只有图形或文件的其他部分可能不同。',
-            )}
-          </Note>
-        )}
+        {!marks.length && <Note>{t('Both files are the same.', '两个文件完全相同。')}</Note>}
       </div>
       <Cards marks={marks} label={t('Changes', '差异')} {...choice} />
     </div>

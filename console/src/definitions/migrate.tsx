@@ -8,7 +8,7 @@ import { isNode, nameOrId, partsOf } from '../diagram/model';
 import { closeDialog, Dialog } from '../kit/dialog';
 import { Labelled, Note, Quorum, Refusal, Waiting } from '../kit/parts';
 import { count, number, t } from '../words';
-import { useFile, type Deployed } from './shelf';
+import { useFile, type Named } from './shelf';
 
 type Mapping = Record<string, string>;
 type OrderReply = Schema['OrderReply'];
@@ -24,7 +24,7 @@ function Counterparts({
   mapping,
   onChange,
 }: {
-  of: Deployed;
+  of: Named;
   from: number;
   to: number;
   mapping: Mapping;
@@ -108,7 +108,7 @@ function Results({ reply: { order, results, truncated } }: { reply: OrderReply }
   );
 }
 
-export function Migrate({ of, from }: { of: Deployed; from: number }) {
+export function Migrate({ of, from }: { of: Named & { version: number }; from: number }) {
   const [to, setTo] = useState(of.version);
   const [mapping, setMapping] = useState<Mapping>({});
   const [reason, setReason] = useState('');

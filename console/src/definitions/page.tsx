@@ -3,6 +3,7 @@
 import { useRef, useState } from 'preact/hooks';
 import { may } from '../api/session';
 import { toast, toastProblem } from '../kit/dialog';
+import { download } from '../kit/download';
 import { Icon } from '../kit/icons';
 import { Empty, Search, Waiting } from '../kit/parts';
 import { Rows } from '../kit/rows';
@@ -35,12 +36,6 @@ function Entry({ of, isOn, onOpen }: { of: Deployed; isOn: boolean; onOpen(): vo
       <small>v{of.version}</small>
     </a>
   );
-}
-
-function download(name: string, xml: string) {
-  const href = URL.createObjectURL(new Blob([xml], { type: 'application/xml' }));
-  Object.assign(document.createElement('a'), { href, download: name }).click();
-  setTimeout(() => URL.revokeObjectURL(href));
 }
 
 function Shown({ of }: { of: Deployed }) {

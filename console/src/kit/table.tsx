@@ -3,6 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { t } from '../words';
+import { download } from './download';
 import { useKeys } from './keys';
 
 export const LINE_HEIGHT = 34;
@@ -67,8 +68,5 @@ function csvField(value: string | number | null | undefined) {
 /** Saves rows as a file. It begins with a byte order mark, without which Excel does not read UTF-8. */
 export function saveCsv<T>(name: string, columns: Column<T>[], rows: T[]) {
   const lines = [columns.map(it => it.label), ...rows.map(row => columns.map(it => it.value(row)))];
-  const file = new Blob(['\ufeff', ...lines.map(it => `${it.map(csvField).join(',')}\r\n`)], { type: 'text/csv' });
-  const link = Object.assign(document.createElement('a'), { href: URL.createObjectURL(file), download: `${name}.csv` });
-  link.click();
-  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+  download(`${name}.csv`, '\ufeff' + lines.map(it => `${it.map(csvField).join(',')}\r\n`).join(''), 'text/csv');
 }

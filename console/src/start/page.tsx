@@ -18,6 +18,7 @@ import { Empty, Note, Refusal, Search, Waiting } from '../kit/parts';
 import { go, parameter, useTitle } from '../route';
 import { clock, t } from '../words';
 import { cameFrom } from '../inbox/items';
+import { NoteOfVersion } from './note';
 
 const DEFINITIONS_MAX = 5000;
 const OFTEN_MAX = 3;
@@ -220,6 +221,7 @@ function Filling({
       <div class="page scroll">
         <div class="sheet-side">
           <h2 class="lead">{definition.name}</h2>
+          <NoteOfVersion of={definition} />
           <Form
             fields={fields}
             values={values}

@@ -3,6 +3,7 @@
 import { ask, type Schema } from '../../api/client';
 import { nameOf } from '../../api/known';
 import { useLoad } from '../../api/live';
+import { download } from '../../kit/download';
 import { Icon } from '../../kit/icons';
 import { Menu, Refusal } from '../../kit/parts';
 import { t } from '../../words';
@@ -86,15 +87,8 @@ export function CaseLine({ name, result }: { name: string; result?: CaseResult }
   );
 }
 
-function download() {
-  const file = new Blob([`${JSON.stringify({ cases: cases.value }, null, 2)}\n`], { type: 'application/json' });
-  const link = Object.assign(document.createElement('a'), {
-    href: URL.createObjectURL(file),
-    download: `${key.value}.cases.json`,
-  });
-  link.click();
-  URL.revokeObjectURL(link.href);
-}
+const exportCases = () =>
+  download(`${key.value}.cases.json`, `${JSON.stringify({ cases: cases.value }, null, 2)}\n`, 'application/json');
 
 export function Cases({ onKeep }: { onKeep?(): void }) {
   const { data, problem } = useCaseResults();
@@ -126,7 +120,7 @@ export function Cases({ onKeep }: { onKeep?(): void }) {
       <ul>{cases.value.map(row)}</ul>
       {problem && !problem.isOpen && problem.code !== 'DEFINITION_INVALID' && <Refusal problem={problem} />}
       {cases.value.length ? (
-        <button class="link f" onClick={download}>
+        <button class="link f" onClick={exportCases}>
           <Icon name="drop" />
           {t('Export for “quorate try”', '导出，供 quorate try 使用')}
         </button>

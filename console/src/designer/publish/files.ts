@@ -1,0 +1,59 @@
+// Reads the files of a published version, or of an earlier save of the draft.
+
+import { get, problemOf } from '../../api/client';
+import { useLoad } from '../../api/live';
+import { t } from '../../words';
+import { contentOf, type Content, type File } from '../content';
+import { draft, key, others } from '../draft';
+import { idOf, processOf } from '../file/graph';
+import { child, parse } from '../file/xml';
+
+export type Files = Pick<Content, 'main' | 'others'>;
+
+/** Gives nothing for what is not there, or what the person may not read. */
+export const ifKnown = <T>(reading: Promise<T>) =>
+  reading.catch(error => {
+    if (!/NOT_FOUND|NOT_AUTHORIZED/.test(problemOf(error).code)) throw error;
+    return undefined;
+  });
+
+export const savedFiles = async (version: number) =>
+  contentOf(await get('/v1/drafts/{definition_key}', { definition_key: key.value, version }));
+
+/** A version that was deployed as a file has no other files. */
+export async function publishedFiles(version: number): Promise<Files> {
+  const of = { definition_key: key.value, version };
+  const [{ definition, xml }, { publications }] = await Promise.all([
+    get('/v1/definitions/{definition_key}', of),
+    get('/v1/definitions/{definition_key}/publications', of),
+  ]);
+  const saved = publications[0] && (await ifKnown(savedFiles(publications[0].draft_version)));
+  return { main: { name: definition!.resource, xml }, others: saved?.others ?? [] };
+}
+
+/** What a publication of this file would replace. */
+async function deployedAs({ name, xml }: File) {
+  const root = parse(xml);
+  const decision = child(root, 'decision');
+  const found = await ifKnown<{ xml: string }>(
+    decision
+      ? get('/v1/decisions/{decision_id}', { decision_id: idOf(decision) })
+      : get('/v1/definitions/{definition_key}', { definition_key: idOf(processOf(root)) }),
+  );
+  return found && { name, xml: found.xml };
+}
+
+/** What runs now. It is null if nothing does. A decision may have been deployed by itself since the last publication. */
+export function useRunning() {
+  const { deployed_version: version, publication } = draft.value;
+  const load = async (): Promise<{ files: Files | null }> => {
+    if (!version) return { files: null };
+    const [files, ...found] = await Promise.all([publishedFiles(version), ...others.value.map(deployedAs)]);
+    const deployed = found.filter(it => it !== undefined);
+    const rest = files.others.filter(it => !deployed.some(own => own.name === it.name));
+    return { files: { main: files.main, others: [...deployed, ...rest] } };
+  };
+  return useLoad(load, [version, publication?.ended_at, others.value.map(it => it.name)]);
+}
+
+export const versionWords = (version: number) => t(`version ${version}`, `第${version}版`);

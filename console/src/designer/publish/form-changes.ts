@@ -1,0 +1,80 @@
+// What differs between the forms of two versions, field by field.
+
+import { joined, t } from '../../words';
+import { titleOf } from '../board';
+import { conditionWords } from '../describe';
+import type { Process } from '../file/cards';
+import { isSame, staying } from '../file/outline';
+import { fieldsOf, isOn, rightOf, withColumns, type Field } from '../form/fields';
+import { KINDS } from '../form/guess';
+import { differing, REMOVED, type Entry, type Line } from './changes';
+
+const TOPICS: Record<string, string> = {
+  label: t('Name', '名称'),
+  help: t('Help', '提示'),
+  section: t('Section', '分组'),
+  default: t('At first', '默认值'),
+  currency: t('Currency', '币种'),
+  check: t('Must hold', '校验'),
+  message: t('If it does not hold', '校验不通过时'),
+  calculate: t('Calculated', '计算'),
+  show: t('Appears if', '显示条件'),
+};
+/** These are said in another way than as a value. */
+const SAID = ['name', 'type', 'required', 'later', 'multiple', 'options', 'columns'];
+
+export function formChanges(before: Process, after: Process): Entry[] {
+  const [old, now] = [before, after].map(it => new Map(withColumns(fieldsOf(it)).map(it => [it.path, it])));
+  const stays = staying([...old.keys()], [...now.keys()]);
+  const paths = [...now.keys()];
+  const at = after.steps[0]?.id;
+  return [...new Set([...paths, ...old.keys()])].flatMap((path): Entry[] => {
+    const [was, is] = [old.get(path), now.get(path)];
+    const { label, table } = (is ?? was)!;
+    // A table that comes or goes takes its columns along.
+    if ((table && !(old.has(table) && now.has(table))) || (stays.has(path) && isSame(was, is))) return [];
+    const head = { at, area: 'form' as const, title: table ? `${now.get(table)!.label} · ${label}` : label };
+    if (!is) return [{ ...head, state: 'removed', lines: REMOVED }];
+    if (!was) return [{ ...head, state: 'new', lines: aboutNewField(after, is) }];
+    const earlier = now.get(paths[paths.indexOf(path) - 1])?.label;
+    const place = earlier ? t(`Moved behind “${earlier}”`, `移到“${earlier}”之后`) : t('Moved to the top', '移到最前面');
+    const [from, to] = [saidOf(before, was), saidOf(after, is)];
+    const lines = [...new Set([...to.keys(), ...from.keys()])].map(topic => ({
+      topic,
+      before: from.get(topic),
+      after: to.get(topic),
+    }));
+    return [{ ...head, state: 'changed', lines: [...differing(lines), ...(stays.has(path) ? [] : [{ after: place }])] }];
+  });
+}
+
+function aboutNewField(process: Process, field: Field): Line[] {
+  const writers = [...process.cards.values()]
+    .filter(it => ['start', 'ask'].includes(it.kind) && ['write', 'required'].includes(rightOf(it, field)))
+    .map(it => (it.kind === 'start' ? t('the starter', '发起人') : `“${titleOf(it)}”`));
+  const words =
+    writers.length && !field.attributes.calculate
+      ? t(`New field, filled in by ${joined(writers)}`, `新增字段，${joined(writers)}填写`)
+      : t('New field', '新增字段');
+  const said = [...saidOf(process, field)].filter(it => it[1] && it[0] !== TOPICS.label && it[0] !== STARTER);
+  const columns = field.columns.length ? [[t('Columns', '列'), joined(field.columns.map(it => it.label))]] : [];
+  return [{ after: words }, ...[...said, ...columns].map(([topic, after]) => ({ topic, after }))];
+}
+
+const STARTER = t('At the start', '发起时');
+
+/** Everything that is set at a field, by its topic. */
+function saidOf(process: Process, field: Field) {
+  const several = isOn(field, 'multiple') ? t(', several', '，多个') : '';
+  const start = isOn(field, 'later') ? t('not asked for', '不填写') : t('asked for', '填写');
+  const said = new Map([
+    [t('Kind', '类型'), (KINDS[field.type] ?? field.type) + several + (isOn(field, 'required') ? t(', required', '，必填') : '')],
+    [STARTER, start],
+    [t('Options', '选项'), joined(field.options.map(it => (it.label === it.value ? it.label : `${it.label} (${it.value})`)))],
+  ]);
+  for (const [name, value] of Object.entries(field.attributes)) {
+    const words = ['check', 'show'].includes(name) ? conditionWords(value, process) : value;
+    if (!SAID.includes(name)) said.set(TOPICS[name] ?? name, words);
+  }
+  return said;
+}

@@ -1,0 +1,107 @@
+// The numbered list of changes, and the cards with the same numbers.
+
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { count, joined, number, t } from '../../words';
+import { Board, titleOf, type Look } from '../board';
+import { read, type Process } from '../file/cards';
+import { withOldCards } from '../file/compare';
+import { fieldsOf } from '../form/fields';
+import { aboutNew, LineOfChange, otherChanges, processChanges, type Entry } from './changes';
+import type { Files } from './files';
+
+/** So many entries are drawn at first, and so many more with each click. */
+const SHOWN_ENTRIES_MAX = 60;
+
+export interface Comparison {
+  /** The process as it is drawn: with its removed cards. */
+  drawn: Process;
+  entries: Entry[];
+  /** False if the entries only say what the process has. */
+  hasChanges: boolean;
+}
+
+/** Without an earlier version, or if nothing differs, the entries say what the process has. */
+export function useComparison(key: string, before: Files | null | undefined, after: Files | undefined) {
+  return useMemo((): Comparison | undefined => {
+    if (before === undefined || !after) return undefined;
+    const now = read(after.main.xml, key);
+    const old = before && read(before.main.xml, key);
+    const entries = old ? [...processChanges(old, now), ...otherChanges(before.others, after.others)] : [];
+    if (entries.length) return { drawn: withOldCards(old!, now), entries, hasChanges: true };
+    return { drawn: now, entries: [...contentsOf(now), ...otherChanges([], after.others)], hasChanges: false };
+  }, [before, after]);
+}
+
+function contentsOf(process: Process): Entry[] {
+  const labels = fieldsOf(process).map(it => it.label);
+  const head = { area: 'flow', state: 'new' } as const;
+  const form = { ...head, at: process.steps[0]?.id, title: t('The form', '表单'), lines: [{ after: joined(labels) }] };
+  const cards = [...process.cards.values()].filter(it => !['start', 'end', 'both'].includes(it.kind));
+  const steps = cards.map(card => ({ ...head, at: card.id, title: titleOf(card), lines: aboutNew(process, { card }) }));
+  return labels.length ? [form, ...steps] : steps;
+}
+
+/** "5 changes of the flow, 1 of the form". */
+export function summaryOf({ drawn, entries, hasChanges }: Comparison) {
+  if (!hasChanges) {
+    const steps = [...drawn.cards.values()].filter(it => !it.branches.length && !['start', 'end'].includes(it.kind));
+    const fields = fieldsOf(drawn).length;
+    return t(`${count(steps.length, 'step')}, ${count(fields, 'field')}`, `${steps.length}个步骤，${fields}个字段`);
+  }
+  const areas = { flow: t('the flow', '流程'), form: t('the form', '表单'), file: t('files', '文件') };
+  return Object.entries(areas)
+    .map(([area, words]) => ({ words, some: entries.filter(it => it.area === area).length }))
+    .filter(it => it.some)
+    .map(({ words, some }, at) => t(`${at ? some : count(some, 'change')} of ${words}`, `${some}处${words}改动`))
+    .join(t(', ', '，'));
+}
+
+interface Choice {
+  chosen?: string;
+  onChoose?(id: string): void;
+}
+
+/** Without `onChoose` the entries have no numbers, because no cards stand beside them. */
+export function Entries({ entries, label, chosen, onChoose }: { entries: Entry[]; label: string } & Choice) {
+  const [most, setMost] = useState(SHOWN_ENTRIES_MAX);
+  const list = useRef<HTMLOListElement>(null);
+  useLayoutEffect(() => list.current!.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' }), [chosen]);
+  const rest = number(entries.length - most);
+  return (
+    <>
+      <ol class="changes" ref={list} aria-label={label}>
+        {entries.slice(0, most).map(({ at, state, title, lines }, index) => (
+          <li data-state={state} aria-current={Boolean(at) && at === chosen} onClick={() => onChoose?.(at ?? '')}>
+            <span class="number">{onChoose && index + 1}</span>
+            <div class="grow">
+              <span class="strong">{title}</span>
+              {lines.map(it => (
+                <LineOfChange line={it} />
+              ))}
+            </div>
+          </li>
+        ))}
+      </ol>
+      {entries.length > most && (
+        <button class="btn" onClick={() => setMost(most + SHOWN_ENTRIES_MAX)}>
+          {t(`Show more (${rest})`, `显示更多（${rest}）`)}
+        </button>
+      )}
+    </>
+  );
+}
+
+/** `earlier` names the version that has the removed cards. */
+export function Numbered({ of, earlier, ...choice }: { of: Comparison; earlier: string } & Choice) {
+  const look = ({ id }: { id: string }): Look | undefined => {
+    const numbers = of.entries.flatMap((it, at) => (it.at === id ? [at + 1] : []));
+    if (!numbers.length) return undefined;
+    const { area, state } = of.entries[numbers[0] - 1];
+    return {
+      number: numbers.length > 1 ? `${numbers[0]}${numbers.length > 2 ? ' … ' : ', '}${numbers.at(-1)}` : numbers[0],
+      state: !of.hasChanges ? undefined : area === 'form' ? 'changed' : state,
+      words: area === 'flow' && state === 'removed' ? t(`In ${earlier}`, `${earlier}中有`) : undefined,
+    };
+  };
+  return <Board process={of.drawn} look={look} branchLook={look} isSmall {...choice} />;
+}
