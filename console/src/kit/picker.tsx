@@ -1,4 +1,4 @@
-// Chooses people or departments of the directory by typing.
+// Chooses people, departments or groups of the directory by typing.
 
 import { useEffect, useId, useState } from 'preact/hooks';
 import { departmentName, directory, nameOf } from '../api/known';
@@ -7,12 +7,19 @@ import { Icon } from './icons';
 import { Face } from './parts';
 
 const SHOWN_MAX = 8;
+const NAMES = { people: nameOf, departments: departmentName, groups: groupName };
+
+function entriesOf(kind: keyof typeof NAMES) {
+  if (kind !== 'groups') return [...(directory(true)?.[kind].values() ?? [])];
+  const groups = new Set([...(directory(true)?.people.values() ?? [])].flatMap(it => it.groups));
+  return [...groups].sort().map(id => ({ id, name: groupName(id) }));
+}
 
 interface Props {
   value: string[];
   onChange(ids: string[]): void;
   label: string;
-  kind?: 'people' | 'departments';
+  kind?: keyof typeof NAMES;
   multiple?: boolean;
   /** Who is not offered. */
   except?: string[];
@@ -23,8 +30,8 @@ export function Picker({ value, onChange, label, kind = 'people', multiple, exce
   const [at, setAt] = useState(0);
   const id = useId();
   useEffect(() => void (typed !== null && document.getElementById(id)?.scrollIntoView({ block: 'nearest' })), [typed]);
-  const name = kind === 'people' ? nameOf : departmentName;
-  const entries = typed === null ? [] : [...(directory(true)?.[kind].values() ?? [])];
+  const name = NAMES[kind];
+  const entries = typed === null ? [] : entriesOf(kind);
   const wanted = typed?.trim().toLowerCase() ?? '';
   const fitting = entries.filter(
     it => !('disabled' in it && it.disabled) && `${it.name} ${it.id}`.toLowerCase().includes(wanted),
@@ -68,7 +75,7 @@ export function Picker({ value, onChange, label, kind = 'people', multiple, exce
         aria-controls={id}
         aria-activedescendant={found[at] && `${id}-${at}`}
         autocomplete="off"
-        placeholder={value.length ? '' : t('Type a name', '输入名称')}
+        placeholder={value.length ? '' : kind === 'groups' ? t('or a group', '或用户组') : t('Type a name', '输入名称')}
         value={typed ?? ''}
         onInput={it => (setTyped(it.currentTarget.value), setAt(0))}
         onClick={() => setTyped(typed ?? '')}

@@ -53,11 +53,11 @@ function voicesOf({ standing, trace, work }: Case): Voice[] {
 }
 
 function namedVoices({ approvers, agreement_key }: Schema['ProcessRights']): Voice[] {
+  if (agreement_key) return [{ name: t(`The process “${agreement_key}”`, `流程“${agreement_key}”`), cell: '' }];
   const users = (approvers?.users ?? []).map(user => ({
  user, name: youOr(user), cell: waiting()?.agreed_by.includes(user) ? 'y' : '' }));
   const groups = (approvers?.groups ?? []).map(it => t(`One of ${groupWords(it)}`, `${groupWords(it)}中任一人`));
-  const process = agreement_key ? [t(`The process “${agreement_key}”`, `流程“${agreement_key}”`)] : [];
-  return [...users, ...[...groups, ...process].map(name => ({ name, cell: '' }))];
+  return [...users, ...groups.map(name => ({ name, cell: '' }))];
 }
 
 const STANDS: Record<string, [words: string, tone: string]> = {

@@ -22,6 +22,7 @@ const PARTS = [
   ['editors', t('Editors', '编辑者'), t('edit and try', '可以编辑和试运行')],
   ['approvers', t('Must agree', '须同意的人'), t('each person, and one of each group', '每个人都要同意，每个组任一人同意')],
 ] as const;
+const READERS = ['approvers', t('Reviewers', '审阅人'), t('read and try the draft; the process gets their names', '可以查看和试运行草稿，名单会交给该流程')] as const;
 
 export const groupWords = (id: string) => (id === '*' ? t('everybody', '所有人') : groupName(id));
 export const namesOf = (people: People) =>
@@ -53,12 +54,11 @@ function Setting() {
   if (rights.agreement_key && !processes.has(rights.agreement_key)) processes.set(rights.agreement_key, rights.agreement_key);
   processes.delete(AGREEMENT_KEY);
   const act = async () => {
-    const set = rights.agreement_key ? { ...rights, approvers: {} } : rights;
-    const reply = await change('put', '/v1/drafts/{definition_key}/rights', { definition_key: key.value, rights: set });
+    const reply = await change('put', '/v1/drafts/{definition_key}/rights', { definition_key: key.value, rights });
     draft.value = reply.draft!;
     return t('The rights are set', '权限已保存');
   };
-  const part = ([name, label, does]: (typeof PARTS)[number]) => {
+  const part = ([name, label, does]: (typeof PARTS)[number] | typeof READERS) => {
     const { users = [], groups = [] } = rights[name] ?? {};
     const set = (people: People) => setRights({ ...rights, [name]: { users, groups, ...people } });
     return (
@@ -89,7 +89,7 @@ function Setting() {
           ))}
         </select>
       </Labelled>
-      {!rights.agreement_key && part(PARTS[2])}
+      {part(rights.agreement_key ? READERS : PARTS[2])}
       {staysOwner ? (
         <p class="f">{t('Whoever may deploy this process is an owner too.', '有权部署这个流程的人也是负责人。')}</p>
       ) : (
