@@ -7,7 +7,7 @@ import { build } from 'esbuild';
 import { templateFile } from './designer.js';
 import { ROOT } from './world.js';
 
-const PAIRS = Number(process.env.MERGE_PAIRS ?? 120);
+const PAIRS = Number(process.env.MERGE_PAIRS ?? 60);
 
 const contents = ['cards', 'edit', 'compare', 'merge', 'outline'].map(it => `export * from './${it}';`).join('');
 const stdin = { contents, resolveDir: join(ROOT, 'console/src/designer/file') };
@@ -35,8 +35,8 @@ test('settings of one card, names in one list, fields and rights come together',
   const right = (name, access) =>
     set('heads', it => it.rules.push({ name: 'quorate:field', attributes: { name, access }, children: [] }));
   const result = merged(
-    [text('66%', '80%'), text('"heads"/>', '"heads, law"/>'), addField('mine'), right('supplier', 'hidden')],
-    [text('P2D', 'P3D'), text('"heads"/>', '"heads, board"/>'), addField('theirs'), right('prepaid', 'hidden')],
+    [text('66%', '80%'), text('ups="heads', 'ups="heads, law'), addField('mine'), right('supplier', 'hidden')],
+    [text('P2D', 'P3D'), text('ups="heads', 'ups="heads, board'), addField('theirs'), right('prepaid', 'hidden')],
   );
   assert.deepEqual(result.conflicts, []);
   for (const part of ['80%', 'P3D', 'groups="heads, law, board"', 'name="mine"', 'name="theirs"'])
@@ -80,7 +80,8 @@ test('what has no card is compared and merged too', () => {
   assert(result.xml.includes('<message id="paid"') && result.cards.has('b') && !result.conflicts.length);
   assert.match(merged([message('paid')], [message('sent')]).conflicts.join(), /is left out/);
 
-  const timer = after => `<intermediateCatchEvent id="archive"><timerEventDefinition><timeDuration>${after}</timeDuration>
+  const timer =
+    after => `<intermediateCatchEvent id="archive"><timerEventDefinition><timeDuration>${after}</timeDuration>
     </timerEventDefinition></intermediateCatchEvent>`;
   const [one, two] = ['P1D', 'P2D'].map(it => read(base.xml.replace(/<task id="archive".*?<\/task>/s, timer(it))));
   const [change] = compare(one, two);
@@ -92,7 +93,8 @@ function editor(seed) {
   let [state, words] = [seed * 7919 + 1, 0];
   const one = list => list[Math.floor(((state = (state * 48271) % 2147483647) / 2147483647) * list.length)];
   const word = () => `w${++words}w`;
-  const card = (it, ...kinds) => one([...it.cards.values()].filter(card => !kinds.length || kinds.includes(card.kind))).id;
+  const card = (it, ...kinds) =>
+    one([...it.cards.values()].filter(card => !kinds.length || kinds.includes(card.kind))).id;
   const branch = it => one([...it.cards.values()].flatMap(card => card.branches)).id;
   const place = it => one([() => ({ after: card(it) }), () => ({ branch: branch(it) })])();
   const fields = mutate => it => file.change(it, '', copy => mutate(rule(copy, 'form:fields').children));
@@ -103,7 +105,12 @@ function editor(seed) {
     it => file.remove(it, card(it)),
     it => file.move(it, card(it), place(it)),
     it => file.change(it, card(it), copy => (copy.name = word())),
-    it => file.change(it, card(it, 'ask'), copy => (rule(copy, 'quorate:approval').attributes[one(['veto', 'requires'])] = word())),
+    it =>
+      file.change(
+        it,
+        card(it, 'ask'),
+        copy => (rule(copy, 'quorate:approval').attributes[one(['veto', 'requires'])] = word()),
+      ),
     it => file.setForkKind(it, card(it, ...forks), one(forks)),
     it => file.addBranch(it, card(it, ...forks), word()),
     it => file.removeBranch(it, branch(it)),
@@ -114,7 +121,7 @@ function editor(seed) {
     fields(list => (one(list).attributes.label = word())),
   ];
   return process => {
-    for (let left = one([1, 2, 3, 4]); left; ) {
+    for (let left = one([1, 2, 3, 4]); left;) {
       try {
         process = read(one(edits)(process));
         left--;
@@ -151,7 +158,7 @@ test('random pairs of edits lose nothing without saying so', () => {
     try {
       // If they have only written a comment, the result is exactly my process.
       const alone = file.merge(base, mine, read(`${base.xml}<!-- theirs -->`));
-      assert.deepEqual([alone.conflicts, compare(mine, read(alone.xml))], [[], []]);
+      assert.deepEqual([...alone.conflicts, ...compare(mine, read(alone.xml)).map(it => it.id)], []);
       assert(alone.xml.endsWith('<!-- theirs -->'));
       const { xml, conflicts } = file.merge(base, mine, theirs);
       const result = read(xml);

@@ -118,7 +118,9 @@ test('the changes stand in words and on the cards, instances move, and an old ve
   await owned('moved', changed);
   const page = await signedIn(t, 'ada', '/designer/moved/publish');
   await sees(page, '2 changes of the flow, 1 of the form');
-  await until('the old person is struck through', async () => /Bob Judge/.test(await page.locator('del').textContent()));
+  await until('the old person is struck through', async () =>
+    /Bob Judge/.test(await page.locator('del').textContent()),
+  );
   assert.match((await entries(page).allTextContents()).join('|'), /^1Head decides.*\|2AuditRemoved\|3DaysNew field/);
   assert.equal(await page.locator('[data-id=audit][data-state=removed] .board-number').textContent(), '2');
   await entries(page, 'Where they are').filter({ hasText: 'Head decides1' }).waitFor();
@@ -151,5 +153,8 @@ test('the changes stand in words and on the cards, instances move, and an old ve
   await button(page, 'Take them in').click();
   await button(page, 'Publish version 4').click();
   await sees(page, 'Version 4 is published');
-  assert.equal((await running('moved')).xml, changed.replace('Head decides', 'Chief decides').replace('"City"', '"Town"'));
+  assert.equal(
+    (await running('moved')).xml,
+    changed.replace('Head decides', 'Chief decides').replace('"City"', '"Town"'),
+  );
 });

@@ -1,6 +1,7 @@
 // Chooses people, departments or groups of the directory by typing.
 
 import { useEffect, useId, useState } from 'preact/hooks';
+import { groupName } from '../api/groups';
 import { departmentName, directory, nameOf } from '../api/known';
 import { t } from '../words';
 import { Icon } from './icons';

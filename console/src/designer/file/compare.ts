@@ -69,7 +69,7 @@ function restDifferences(before: Process, after: Process) {
     const { card, title } = (now.get(id) ?? old.get(id))!;
     const [was, is] = [old.get(id)?.said, now.get(id)?.said];
     const own: Difference[] =
-      was && is || card === id
+      (was && is) || card === id
         ? differences(was ?? {}, is ?? {}).map(([name, ...values]) => [`${title} ${name}`.trim(), ...values])
         : [['', was && title, is && title]];
     found.set(card, [...(found.get(card) ?? []), ...own]);
@@ -147,7 +147,8 @@ export function restOf(process: Process) {
       for (const name in data.attributes) if (attributes.test(name)) delete data.attributes[name];
       data.children = data.children.filter(it => !children.test(it.name));
     };
-    if (card?.id === id) leave(card.kind === 'part' ? /^(?!default$|lines$)/ : /./, /^(documentation|extensionElements)$/);
+    if (card?.id === id)
+      leave(card.kind === 'part' ? /^(?!default$|lines$)/ : /./, /^(documentation|extensionElements)$/);
     else if (branches.has(id)) leave(/^(name|sourceRef|targetRef)$/, /^conditionExpression$/);
     else if (card?.close === id) leave(/^(lines|gatewayDirection)$/);
     else if (card && (card.kind !== 'part' || card.linesOut.includes(id))) leave(/^(sourceRef|targetRef)$/);
@@ -156,7 +157,8 @@ export function restOf(process: Process) {
     const title = card?.id === id ? '' : get(element, 'name') || `${localOf(element.key)} ${id}`.trim();
     let key = id || element.key;
     while (rest.has(key)) key += '+';
-    if (!card || Object.keys(said).length) rest.set(key, { card: branches.has(id) ? id : (card?.id ?? ''), title, said });
+    if (!card || Object.keys(said).length)
+      rest.set(key, { card: branches.has(id) ? id : (card?.id ?? ''), title, said });
   }
   return rest;
 }

@@ -41,7 +41,10 @@ export function merge(base: Process, mine: Process, theirs: Process): { xml: str
   for (const { id } of [theirs, ...theirs.aside]) {
     const found = each(three, it => (id === theirs.id ? it : it.cards.get(id)));
     if (found.every(Boolean))
-      settings.set(id, mergeSettings(found as Three<Settings>, (how, field) => say(how, { id }, field)));
+      settings.set(
+        id,
+        mergeSettings(found as Three<Settings>, (how, field) => say(how, { id }, field)),
+      );
   }
 
   const result = fileWith(three, wanted, settings, say);
@@ -57,7 +60,9 @@ function fileWith(three: Three<Process>, wanted: Outline, settings: Map<string, 
   const lacking = (result: Process, side: typeof old) => {
     const changed = [...new Set([...old.keys(), ...side.keys()])].filter(it => !isSame(old.get(it), side.get(it)));
     const rest = changed.length ? restOf(result) : side;
-    const cards = changed.filter(it => !isSame(rest.get(it), side.get(it))).map(it => (side.get(it) ?? old.get(it))!.card);
+    const cards = changed
+      .filter(it => !isSame(rest.get(it), side.get(it)))
+      .map(it => (side.get(it) ?? old.get(it))!.card);
     // If a card comes or goes, all that belongs to it does so too.
     return cards.filter(id => !id || three.every(it => it.owners.has(id)));
   };
@@ -123,13 +128,15 @@ function wantedOf(outlines: Three<Outline>, say: Say): Outline {
   for (const item of wanted.values()) {
     const lists = each(outlines, it => it.get(item.id)?.children ?? []);
     const order = mergeOrder(...lists, id => wanted.get(id)?.parent === item.id);
-    item.children = order.sort((a, b) => rankOf(wanted.get(a)!) - rankOf(wanted.get(b)!));
+    const isKnown = isSame(order, lists[1]) || isSame(order, lists[2]);
+    item.children = isKnown ? order : order.sort((a, b) => rankOf(wanted.get(a)!) - rankOf(wanted.get(b)!));
   }
   return wanted;
 }
 
 /** Whatever the two have added, the start stays first, and an end or the branch "otherwise" stays last. */
-const rankOf = ({ card, branch }: Item) => (card?.kind === 'start' ? -1 : +(card?.kind === 'end' || !!branch?.isOtherwise));
+const rankOf = ({ card, branch }: Item) =>
+  card?.kind === 'start' ? -1 : +(card?.kind === 'end' || !!branch?.isOtherwise);
 
 function mergeItem(three: Three<Item>, say: Say): Item {
   const theirs = three[2];
@@ -168,7 +175,7 @@ function reshape(file: Process, source: Process, wanted: Outline, settings: Map<
   };
   // A step can't be removed while a setting names it, and an edit on the way may change a setting.
   file = withSettings(file, settings);
-  for (let edited; (edited = next()); ) file = edited;
+  for (let edited; (edited = next());) file = edited;
   return withSettings(file, settings);
 }
 

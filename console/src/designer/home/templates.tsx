@@ -1,6 +1,7 @@
 // A new process: the templates, each with its form and with the people of this company.
 
 import { useMemo, useRef, useState } from 'preact/hooks';
+import { groupName } from '../../api/groups';
 import { directory, nameOf } from '../../api/known';
 import { Asking } from '../../kit/asking';
 import { closeDialog, openDialog, toastProblem } from '../../kit/dialog';
@@ -14,7 +15,7 @@ import { read, type Process, type Rule } from '../file/cards';
 import { changeAll, tidy } from '../file/edit';
 import { fieldsOf, isOn } from '../form/fields';
 import { typeWords } from '../form/words';
-import { GROUPS, inLanguage, TEMPLATES } from '../templates/all';
+import { inLanguage, TEMPLATES } from '../templates/all';
 import { begin, freeKey, FromCopy, fromFiles, FromNothing } from './begin';
 
 const NAMES = Object.keys(TEMPLATES);
@@ -59,8 +60,8 @@ function Choose({ group, first, onChoose }: { group: string; first: string[]; on
   const [people, setPeople] = useState(first);
   const act = async () => (onChoose(people), closeDialog());
   return (
-    <Asking title={GROUPS[group]} confirm={t('Take these', '确定')} act={act}>
-      <Picker multiple label={GROUPS[group]} value={people} onChange={setPeople} />
+    <Asking title={groupName(group)} confirm={t('Take these', '确定')} act={act}>
+      <Picker multiple label={groupName(group)} value={people} onChange={setPeople} />
     </Asking>
   );
 }
@@ -80,7 +81,7 @@ function Role({ group, cast, setCast }: { group: string; cast: Cast; setCast(cas
     people.length > NAMES_SHOWN_MAX ? t(`${people.length} people`, `${people.length}人`) : joined(people.map(nameOf));
   return (
     <li class="voice">
-      <span>{GROUPS[group]}</span>
+      <span>{groupName(group)}</span>
       <button
         class={`role ${people.length ? '' : 'ga'}`}
         onClick={() => openDialog(<Choose group={group} first={people} onChoose={choose} />)}

@@ -3,6 +3,7 @@
 import { useState } from 'preact/hooks';
 import { change, type Schema } from '../../api/client';
 import { holders } from '../../api/explain';
+import { groupName } from '../../api/groups';
 import { nameOf } from '../../api/known';
 import { useLoad } from '../../api/live';
 import { session } from '../../api/session';
@@ -15,7 +16,7 @@ import { Face, Quorum } from '../../kit/parts';
 import { joined, t } from '../../words';
 import { draft, key, renew } from '../draft';
 import { ifKnown } from './files';
-import { groupWords, openRights } from './rights';
+import { openRights } from './rights';
 
 export function needsAgreement() {
   const { approvers, agreement_key } = draft.value.rights ?? {};
@@ -55,8 +56,11 @@ function voicesOf({ standing, trace, work }: Case): Voice[] {
 function namedVoices({ approvers, agreement_key }: Schema['ProcessRights']): Voice[] {
   if (agreement_key) return [{ name: t(`The process “${agreement_key}”`, `流程“${agreement_key}”`), cell: '' }];
   const users = (approvers?.users ?? []).map(user => ({
- user, name: youOr(user), cell: waiting()?.agreed_by.includes(user) ? 'y' : '' }));
-  const groups = (approvers?.groups ?? []).map(it => t(`One of ${groupWords(it)}`, `${groupWords(it)}中任一人`));
+    user,
+    name: youOr(user),
+    cell: waiting()?.agreed_by.includes(user) ? 'y' : '',
+  }));
+  const groups = (approvers?.groups ?? []).map(it => t(`One of ${groupName(it)}`, `${groupName(it)}中任一人`));
   return [...users, ...groups.map(name => ({ name, cell: '' }))];
 }
 
@@ -74,7 +78,9 @@ export function Agreement({ of }: { of?: Case }) {
   return (
     <section class="set">
       <h2>
-        {needsAgreement() ? t('Publishing is an approval too', '发布也要审批') : t('Nobody else must agree', '发布无须他人同意')}
+        {needsAgreement()
+          ? t('Publishing is an approval too', '发布也要审批')
+          : t('Nobody else must agree', '发布无须他人同意')}
         {asked && of && <a href={`/instances/${asked.instance_key}`}>{t('Open', '查看审批')}</a>}
         {!asked && draft.value.may_publish && <button onClick={openRights}>{t('Change', '更改')}</button>}
       </h2>

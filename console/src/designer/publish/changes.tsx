@@ -29,7 +29,8 @@ export interface Entry {
   lines: Line[];
 }
 
-const raw = (found: Difference[]): Line[] => found.map(([topic, before, after]) => ({ topic, before, after, isRaw: true }));
+const raw = (found: Difference[]): Line[] =>
+  found.map(([topic, before, after]) => ({ topic, before, after, isRaw: true }));
 export const differing = (lines: Line[]) => lines.filter(it => (it.before ?? '') !== (it.after ?? ''));
 export const REMOVED: Line[] = [{ after: t('Removed', '删除') }];
 
@@ -81,7 +82,8 @@ function placeOf(process: Process, { id, parent, branch }: Item) {
   const around = outline.get(parent)!;
   const at = around.children.indexOf(id);
   const name = at || !around.branch ? '' : branchTitle(around.branch, process);
-  if (branch) return t(`branch ${at + 1} of “${titleOf(around.card!)}”`, `“${titleOf(around.card!)}”的第${at + 1}个分支`);
+  if (branch)
+    return t(`branch ${at + 1} of “${titleOf(around.card!)}”`, `“${titleOf(around.card!)}”的第${at + 1}个分支`);
   if (!at) return name ? t(`in the branch “${name}”`, `在分支“${name}”中`) : t('at the beginning', '在最前面');
   const earlier = titleOf(outline.get(around.children[at - 1])!.card!);
   return t(`after “${earlier}”`, `在“${earlier}”之后`);
@@ -113,7 +115,8 @@ function settingLines(was: Card | undefined, is: Card | undefined, before: Proce
   const lines = differing(topics.map(it => ({ before: said[0].get(it), after: said[1].get(it) })));
   const name = differing([{ topic: t('Name', '名称'), before: old.name, after: now.name }]);
   if (lines.length) return [...name, ...lines];
-  const kinds = was && is ? differing([{ before: titleOf({ kind: was.kind }), after: titleOf({ kind: is.kind }) }]) : [];
+  const kinds =
+    was && is ? differing([{ before: titleOf({ kind: was.kind }), after: titleOf({ kind: is.kind }) }]) : [];
   return [...name, ...kinds, ...raw(differences(asWritten(old), asWritten(now)))];
 }
 
@@ -140,7 +143,12 @@ export function otherChanges(before: File[], after: File[]): Entry[] {
       return [{ ...head, state: 'new', lines: [{ after: words }] }];
     }
     const inner = decisions.length ? decisionChanges(was, is) : processChanges(read(was), read(is));
-    return inner.map(it => ({ ...it, at: undefined, area: 'file', title: decisions.length ? it.title : `${title}: ${it.title}` }));
+    return inner.map(it => ({
+      ...it,
+      at: undefined,
+      area: 'file',
+      title: decisions.length ? it.title : `${title}: ${it.title}`,
+    }));
   });
 }
 
@@ -155,7 +163,11 @@ export function decisionChanges(before: string, after: string, id?: string): Ent
     const head = { area: 'file' as const, title: get(is ?? was, 'name') || key };
     if (!is) return { ...head, state: 'removed', lines: REMOVED };
     if (!was) return { ...head, state: 'new', lines: [{ after: t('New', '新增') }] };
-    return { ...head, state: 'changed', lines: [...rowLines(was, is), ...raw(differences(besideRows(was), besideRows(is)))] };
+    return {
+      ...head,
+      state: 'changed',
+      lines: [...rowLines(was, is), ...raw(differences(besideRows(was), besideRows(is)))],
+    };
   });
   const found = entries.filter(it => it.lines.length);
   return found.length || before === after ? found : [{ ...onlyWriting(), title: entries[0]?.title ?? '' }];
@@ -168,7 +180,8 @@ function besideRows(decision: Element) {
 }
 
 function rowLines(before: Element, after: Element): Line[] {
-  const cells = (row: Element, key: string) => joined(children(row, key).map(it => textOf(child(it, 'text')).trim() || '-'));
+  const cells = (row: Element, key: string) =>
+    joined(children(row, key).map(it => textOf(child(it, 'text')).trim() || '-'));
   const [old, now] = [before, after].map(decision =>
     all(decision)
       .filter(it => it.key === 'rule')

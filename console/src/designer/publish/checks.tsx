@@ -30,8 +30,7 @@ function Tick({ tone, children }: { tone: 'ma' | 'ci' | 'f'; children: Component
 
 function Cases({ results: { data, problem, isStale } }: { results: Results }) {
   const all = cases.value.length;
-  if (!all)
-    return <Tick tone="f">{t('No trial is kept as a case', '还没有保存试运行案例')}</Tick>;
+  if (!all) return <Tick tone="f">{t('No trial is kept as a case', '还没有保存试运行案例')}</Tick>;
   if (problem && !problem.isOpen) return <Refusal problem={problem} />;
   if (!data || isStale) return <Tick tone="f">{t('The cases are running …', '正在运行案例…')}</Tick>;
   const failing = data.filter(it => !it.holds).length;

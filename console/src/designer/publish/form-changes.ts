@@ -37,14 +37,18 @@ export function formChanges(before: Process, after: Process): Entry[] {
     if (!is) return [{ ...head, state: 'removed', lines: REMOVED }];
     if (!was) return [{ ...head, state: 'new', lines: aboutNewField(after, is) }];
     const earlier = now.get(paths[paths.indexOf(path) - 1])?.label;
-    const place = earlier ? t(`Moved behind “${earlier}”`, `移到“${earlier}”之后`) : t('Moved to the top', '移到最前面');
+    const place = earlier
+      ? t(`Moved behind “${earlier}”`, `移到“${earlier}”之后`)
+      : t('Moved to the top', '移到最前面');
     const [from, to] = [saidOf(before, was), saidOf(after, is)];
     const lines = [...new Set([...to.keys(), ...from.keys()])].map(topic => ({
       topic,
       before: from.get(topic),
       after: to.get(topic),
     }));
-    return [{ ...head, state: 'changed', lines: [...differing(lines), ...(stays.has(path) ? [] : [{ after: place }])] }];
+    return [
+      { ...head, state: 'changed', lines: [...differing(lines), ...(stays.has(path) ? [] : [{ after: place }])] },
+    ];
   });
 }
 
@@ -68,9 +72,15 @@ function saidOf(process: Process, field: Field) {
   const several = isOn(field, 'multiple') ? t(', several', '，多个') : '';
   const start = isOn(field, 'later') ? t('not asked for', '不填写') : t('asked for', '填写');
   const said = new Map([
-    [t('Kind', '类型'), (KINDS[field.type] ?? field.type) + several + (isOn(field, 'required') ? t(', required', '，必填') : '')],
+    [
+      t('Kind', '类型'),
+      (KINDS[field.type] ?? field.type) + several + (isOn(field, 'required') ? t(', required', '，必填') : ''),
+    ],
     [STARTER, start],
-    [t('Options', '选项'), joined(field.options.map(it => (it.label === it.value ? it.label : `${it.label} (${it.value})`)))],
+    [
+      t('Options', '选项'),
+      joined(field.options.map(it => (it.label === it.value ? it.label : `${it.label} (${it.value})`))),
+    ],
   ]);
   for (const [name, value] of Object.entries(field.attributes)) {
     const words = ['check', 'show'].includes(name) ? conditionWords(value, process) : value;

@@ -65,7 +65,10 @@ interface Choice {
 export function Entries({ entries, label, chosen, onChoose }: { entries: Entry[]; label: string } & Choice) {
   const [most, setMost] = useState(SHOWN_ENTRIES_MAX);
   const list = useRef<HTMLOListElement>(null);
-  useLayoutEffect(() => list.current!.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' }), [chosen]);
+  useLayoutEffect(
+    () => list.current!.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' }),
+    [chosen],
+  );
   const rest = number(entries.length - most);
   return (
     <>

@@ -38,7 +38,10 @@ export function Meanwhile({ base, mine, theirs }: { base?: Files; mine: Files; t
         <p>
           {base
             ? t('Take their changes into your draft. Yours are kept.', '把对方的改动并入你的草稿，你的改动会保留。')
-            : t('Your draft did not begin from it, so it would replace it.', '你的草稿不是从它开始的，发布后会整个替换它。')}
+            : t(
+                'Your draft did not begin from it, so it would replace it.',
+                '你的草稿不是从它开始的，发布后会整个替换它。',
+              )}
         </p>
         {conflicts.map(it => (
           <p class="conflict">{it}</p>

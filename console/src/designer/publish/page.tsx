@@ -72,7 +72,9 @@ export function PublishTab() {
   const hasBase = isOutdated() && !version && draft.value.base_version > 0;
   const other = useComparison(key.value, earlier ? chosenFiles.data : hasBase ? base.data : undefined, mine);
   const shown = earlier || hasBase ? other : comparison;
-  const name = earlier ? wordsOf(earlier) : versionWords(hasBase ? draft.value.base_version : draft.value.deployed_version);
+  const name = earlier
+    ? wordsOf(earlier)
+    : versionWords(hasBase ? draft.value.base_version : draft.value.deployed_version);
   const isAhead = asked.data && !isSame([asked.data.main, asked.data.others], [mine.main, mine.others]);
   return (
     <Frame actions={<Actions />}>

@@ -34,7 +34,8 @@ interface Props {
 
 /** What changes, for those who must agree. The Publish tab shows them all of it. */
 function changesIn({ entries }: Comparison) {
-  const cut = (text: string[]) => (text.length > CHANGE_CHARACTERS_MAX ? [...text.slice(0, CHANGE_CHARACTERS_MAX - 1), '…'] : text);
+  const cut = (text: string[]) =>
+    text.length > CHANGE_CHARACTERS_MAX ? [...text.slice(0, CHANGE_CHARACTERS_MAX - 1), '…'] : text;
   const texts = entries.map(it => cut([...textOfEntry(it)]).join(''));
   const rest = texts.length - CHANGES_MAX + 1;
   return rest > 1 ? [...texts.slice(0, CHANGES_MAX - 1), t(`And ${rest} more`, `另有${rest}处`)] : texts;
@@ -91,7 +92,12 @@ export function Pane({ running, comparison }: Props) {
       <div class="scroll" tabIndex={0}>
         <Outcome isUnchanged={isUnchanged} agreement={agreement} />
         {deployed_version > 0 && comparison && (
-          <UnderWay {...{ counts, isNewer }} cards={comparison.drawn} moves={mayMove ? moves : undefined} onMoves={setMoves} />
+          <UnderWay
+            {...{ counts, isNewer }}
+            cards={comparison.drawn}
+            moves={mayMove ? moves : undefined}
+            onMoves={setMoves}
+          />
         )}
         <Checks results={results} />
         <Agreement of={agreement} />
@@ -132,7 +138,9 @@ function Foot({ obstacle, isNewer, onPublish }: { obstacle?: string; isNewer: bo
   if (!may_publish)
     return (
       <footer class="foot">
-        {owners ? t(`An owner publishes: ${owners}`, `由负责人发布：${owners}`) : t('An owner publishes', '由负责人发布')}
+        {owners
+          ? t(`An owner publishes: ${owners}`, `由负责人发布：${owners}`)
+          : t('An owner publishes', '由负责人发布')}
       </footer>
     );
   return (
@@ -154,7 +162,10 @@ function Outcome({ isUnchanged, agreement }: { isUnchanged: boolean; agreement?:
   const { publication, deployed_version: version } = draft.value;
   if (isUnchanged) {
     const own = publication?.version === version ? publication : undefined;
-    const by = own && [joined([own.asked_by, ...own.agreed_by.filter(it => it !== own.asked_by)].map(nameOf)), when(own.ended_at!)];
+    const by = own && [
+      joined([own.asked_by, ...own.agreed_by.filter(it => it !== own.asked_by)].map(nameOf)),
+      when(own.ended_at!),
+    ];
     return (
       <section class="set published" role="status">
         <h2>
@@ -179,5 +190,9 @@ function Outcome({ isUnchanged, agreement }: { isUnchanged: boolean; agreement?:
     failed: t('The last publication has failed. ', '上次发布失败。') + publication?.problem,
   };
   const said = publication && words[publication.state];
-  return said ? <Note tone="ga" icon="alert">{said}</Note> : null;
+  return said ? (
+    <Note tone="ga" icon="alert">
+      {said}
+    </Note>
+  ) : null;
 }

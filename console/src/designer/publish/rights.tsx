@@ -2,6 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import { change, type Schema } from '../../api/client';
+import { groupName } from '../../api/groups';
 import { allDefinitions, nameOf } from '../../api/known';
 import { useLoad } from '../../api/live';
 import { may, session } from '../../api/session';
@@ -20,13 +21,20 @@ const TITLE = t('Who may do what', '权限');
 const PARTS = [
   ['owners', t('Owners', '负责人'), t('edit, publish, and set these rights', '可以编辑、发布和设置权限')],
   ['editors', t('Editors', '编辑者'), t('edit and try', '可以编辑和试运行')],
-  ['approvers', t('Must agree', '须同意的人'), t('each person, and one of each group', '每个人都要同意，每个组任一人同意')],
+  [
+    'approvers',
+    t('Must agree', '须同意的人'),
+    t('each person, and one of each group', '每个人都要同意，每个组任一人同意'),
+  ],
 ] as const;
-const READERS = ['approvers', t('Reviewers', '审阅人'), t('read and try the draft; the process gets their names', '可以查看和试运行草稿，名单会交给该流程')] as const;
+const READERS = [
+  'approvers',
+  t('Reviewers', '审阅人'),
+  t('read and try the draft; the process gets their names', '可以查看和试运行草稿，名单会交给该流程'),
+] as const;
 
-export const groupWords = (id: string) => (id === '*' ? t('everybody', '所有人') : groupName(id));
 export const namesOf = (people: People) =>
-  joined([...(people?.users ?? []).map(nameOf), ...(people?.groups ?? []).map(groupWords)]);
+  joined([...(people?.users ?? []).map(nameOf), ...(people?.groups ?? []).map(groupName)]);
 
 export const openRights = () => openDialog(draft.value.may_publish ? <Setting /> : <Reading />);
 
@@ -51,7 +59,8 @@ function Setting() {
   const [rights, setRights] = useState(draft.value.rights ?? {});
   const { data = [] } = useLoad(allDefinitions, []);
   const processes = new Map(data.filter(it => it.key !== key.value).map(it => [it.key, it.name ?? it.key]));
-  if (rights.agreement_key && !processes.has(rights.agreement_key)) processes.set(rights.agreement_key, rights.agreement_key);
+  if (rights.agreement_key && !processes.has(rights.agreement_key))
+    processes.set(rights.agreement_key, rights.agreement_key);
   processes.delete(AGREEMENT_KEY);
   const act = async () => {
     const reply = await change('put', '/v1/drafts/{definition_key}/rights', { definition_key: key.value, rights });
@@ -67,13 +76,20 @@ function Setting() {
           <span class="strong">{label}</span> <span class="q">{does}</span>
         </p>
         <Picker label={label} multiple value={users} onChange={users => set({ users })} />
-        <Picker label={t(`${label}: groups`, `${label}：用户组`)} kind="groups" multiple value={groups} onChange={groups => set({ groups })} />
+        <Picker
+          label={t(`${label}: groups`, `${label}：用户组`)}
+          kind="groups"
+          multiple
+          value={groups}
+          onChange={groups => set({ groups })}
+        />
       </div>
     );
   };
   const { users = [], groups = [] } = rights.owners ?? {};
   const { user, groups: own } = session.value;
-  const staysOwner = may('deploy', key.value) || users.includes(user) || groups.some(it => it === '*' || own.includes(it));
+  const staysOwner =
+    may('deploy', key.value) || users.includes(user) || groups.some(it => it === '*' || own.includes(it));
   return (
     <Asking title={TITLE} confirm={t('Save', '保存')} act={act}>
       {PARTS.slice(0, 2).map(part)}

@@ -25,7 +25,8 @@ export function against(): Earlier | undefined {
   return kind && { kind, version: +parameter(kind) };
 }
 
-export const compareWith = (it?: Earlier) => setParameters({ version: '', save: '', ...(it && { [it.kind]: `${it.version}` }) });
+export const compareWith = (it?: Earlier) =>
+  setParameters({ version: '', save: '', ...(it && { [it.kind]: `${it.version}` }) });
 export const filesOf = ({ kind, version }: Earlier) => (kind === 'save' ? savedFiles : publishedFiles)(version);
 export const wordsOf = ({ kind, version }: Earlier) =>
   kind === 'save' ? t(`save ${version}`, `第${version}次保存`) : versionWords(version);
@@ -85,7 +86,15 @@ export function Versions() {
     const own = publications.find(it => it.version === version);
     const agreed = joined(own?.agreed_by.map(nameOf) ?? []);
     const by = own ? nameOf(own.asked_by) + (agreed && t(`, agreed by ${agreed}`, `，${agreed}同意`)) : resource;
-    return <Row of={{ kind: 'version', version }} at={deployed_at} by={by} note={own?.note} isNow={version === deployed[0].version} />;
+    return (
+      <Row
+        of={{ kind: 'version', version }}
+        at={deployed_at}
+        by={by}
+        note={own?.note}
+        isNow={version === deployed[0].version}
+      />
+    );
   };
   return (
     <Telling title={t('Versions', '版本')}>

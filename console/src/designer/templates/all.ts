@@ -20,17 +20,3 @@ export const TEMPLATES: Record<string, Record<string, string>> = {
 
 export const inLanguage = (text: string, isChinese: boolean) =>
   text.replace(/«(.*?)\|(.*?)»/g, isChinese ? '$2' : '$1');
-
-/** The groups that the templates name. */
-export const GROUPS: Record<string, string> = {
-  archive: t('Archive', '档案室'),
-  board: t('The board', '管理层'),
-  directors: t('Chief executive', '总经理'),
-  finance: t('Finance', '财务'),
-  heads: t('Heads of departments', '部门负责人'),
-  law: t('Law', '法务'),
-  personnel: t('Personnel', '人事'),
-  quality: t('Quality', '质量'),
-  'seal-keepers': t('Keeper of the seal', '印章保管人'),
-  'time-keeping': t('Time-keeping', '考勤'),
-};
