@@ -84,6 +84,9 @@ export const change = (process: Process, id: string, mutate: (copy: Settings) =>
 export const changeAll = (process: Process, mutate: (copy: Settings) => void) =>
   changeEach(process, [process.id, ...process.cards.keys()], mutate);
 
+/** Gives the process another key. */
+export const renameProcess = (process: Process, key: string) => change(process, process.id, it => (it.id = key));
+
 function changeEach(process: Process, ids: string[], mutate: (copy: Settings) => void) {
   const root = parse(process.xml);
   const scope = processOf(root, process.id);
