@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use engine::{Applied, DefinitionRow, Deploy, Digest, Partition, Record};
+use engine::{Applied, DefinitionRow, Deploy, Digest, DraftChange, KeptChange, Partition, Record};
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tokio::sync::oneshot;
 
@@ -24,15 +24,24 @@ use crate::failure;
 use crate::mailbox::MailMsg;
 use crate::messages::{DeployMsg, DistributeMsg};
 use crate::ports::{Committed, Shared};
-use crate::request::{AnswerBody, Deployed, DirectoryAsk, Failure, Install};
+use crate::request::{AnswerBody, Deployed, DirectoryAsk, Failure, Install, Publishing};
 
 pub(crate) struct Deployer;
+
+/// Why files are checked.
+#[derive(PartialEq)]
+pub(crate) enum Purpose {
+    DryRun,
+    Deployment,
+    /// The store decides whether they are deployed, and notes that in the publication.
+    Publication(Box<Publishing>),
+}
 
 /// Deploys files on partition 0 and waits until every partition has them.
 pub(crate) async fn deploy(
     context: &Arc<Context>,
     resources: Vec<(String, Vec<u8>)>,
-    dry_run: bool,
+    purpose: Purpose,
     permit: Option<Permit>,
 ) -> Outcome {
     if context.partition != Partition(0) {
@@ -47,7 +56,8 @@ pub(crate) async fn deploy(
         return invalid(format!("name each file, with at most {longest} bytes"));
     }
     let (reply, answer) = oneshot::channel();
-    context.deploy.send(DeployMsg::Deploy { resources, dry_run, reply, permit });
+    let dry_run = purpose == Purpose::DryRun;
+    context.deploy.send(DeployMsg::Deploy { resources, purpose, reply, permit });
     let answered = answer.await.unwrap_or_else(|_| Err(failure::lost()))?;
     if dry_run {
         return Ok(answered);
@@ -134,8 +144,8 @@ impl Actor for Deployer {
         context: &mut Arc<Context>,
     ) -> Result<(), ActorProcessingErr> {
         let (outcome, reply, permit) = match message {
-            DeployMsg::Deploy { resources, dry_run, reply, permit } => {
-                (store_new(context, resources, dry_run).await, reply, permit)
+            DeployMsg::Deploy { resources, purpose, reply, permit } => {
+                (store_new(context, resources, purpose).await, reply, permit)
             }
             DeployMsg::Directory { asked, reply, permit } => {
                 (directory::change(context, asked).await, reply, permit)
@@ -155,7 +165,11 @@ impl Actor for Deployer {
 }
 
 /// Checks the files. Unless this is a dry run, new ones get the next version and are stored.
-async fn store_new(context: &Context, resources: Vec<(String, Vec<u8>)>, dry_run: bool) -> Outcome {
+async fn store_new(
+    context: &Context,
+    resources: Vec<(String, Vec<u8>)>,
+    purpose: Purpose,
+) -> Outcome {
     let store = context.ports.store.as_ref();
     let now = context.now();
     let resources = check::bundled(context, resources);
@@ -203,8 +217,21 @@ async fn store_new(context: &Context, resources: Vec<(String, Vec<u8>)>, dry_run
             notices: candidate.notices,
         });
     }
-    let position = if dry_run { None } else { propose(context, deploy).await? };
+    let position = match purpose {
+        Purpose::DryRun => None,
+        Purpose::Deployment => propose(context, deploy).await?,
+        Purpose::Publication(publishing) => Some(publish(context, *publishing, deploy).await?),
+    };
     Ok(Answered { position, body: AnswerBody::Deployed(deployed) })
+}
+
+/// Writes versions and the end of their publication as one record, so that a new leader finds both or neither.
+async fn publish(context: &Context, of: Publishing, deploy: Deploy) -> Result<u64, Failure> {
+    let change = DraftChange::Publish { id: of.id, agreed_by: of.agreed_by, deploy };
+    let record = Record::Kept(KeptChange::Draft(of.key, Box::new(change)));
+    let committed = context.ports.log.propose(record).await.map_err(failure::not_proposed)?;
+    context.mail.send(MailMsg::Deployed);
+    Ok(committed.position)
 }
 
 /// Stores versions that partition 0 decided. Versions that are here already are skipped.
@@ -232,6 +259,15 @@ async fn propose(context: &Context, deploy: Deploy) -> Result<Option<u64>, Failu
         deploy.definitions.iter().map(|row| (row.key.clone(), row.version, row.digest)).collect();
     let proposed = context.ports.log.propose(Record::Deploy(deploy)).await;
     let Committed { applied, position } = proposed.map_err(failure::not_proposed)?;
+    if let Applied::Stale { revision: place } = applied
+        && let Some((key, ..)) = wanted.get(place as usize)
+    {
+        let message = format!(
+            "people must agree before {key} changes, so nothing was deployed; publish it from the \
+             draft of its process, or let an owner take the agreement out of its rights"
+        );
+        return Err(failure::not_written("AGREEMENT_REQUIRED", message));
+    }
     if !matches!(applied, Applied::Done { .. }) {
         return Err(failure::lost());
     }

@@ -47,7 +47,7 @@ pub(crate) enum DeployMsg {
     /// Check files and store the new ones, unless this is a dry run.
     Deploy {
         resources: Vec<(String, Vec<u8>)>,
-        dry_run: bool,
+        purpose: crate::deploy::Purpose,
         reply: oneshot::Sender<Outcome>,
         permit: Option<Permit>,
     },

@@ -12,6 +12,7 @@ use tokio::sync::{oneshot, watch};
 
 use crate::admission::{Admission, Class, Permit};
 use crate::context::{Answered, Context, Outcome, Task, Work};
+use crate::deploy::Purpose;
 use crate::effect::job_offers;
 use crate::figures::{Counters, Figures};
 use crate::messages::SupervisorMsg;
@@ -140,7 +141,11 @@ impl PartitionHandle {
                 self.deliver(context, finished.instance, Task::Remove(finished), permit).await
             }
             Ask::Deploy { resources, dry_run } => {
-                deploy::deploy(context, resources, dry_run, permit).await
+                let purpose = if dry_run { Purpose::DryRun } else { Purpose::Deployment };
+                deploy::deploy(context, resources, purpose, permit).await
+            }
+            Ask::PublishDraft(publishing, resources) => {
+                deploy::deploy(context, resources, Purpose::Publication(publishing), permit).await
             }
             Ask::Install(install) => deploy::install(context, install, permit).await,
             Ask::Mail(ask) => mailbox::ask(context, ask, permit).await,
@@ -272,7 +277,7 @@ async fn change_order(context: &Context, id: uuid::Uuid, mut change: OrderChange
     note(context, Record::Order(id, change)).await
 }
 
-/// Commits a change of uploads or preferences. It is refused if the store finds one of its limits reached.
+/// Commits a change of uploads, preferences or drafts. It is refused if the store finds one of its limits reached.
 async fn keep(context: &Context, change: KeptChange) -> Outcome {
     let room = if let KeptChange::Begin(.., room) = &change { Some(*room) } else { None };
     let committed =
@@ -304,6 +309,7 @@ fn class(ask: &Ask) -> Class {
         | Ask::Remove(_)
         | Ask::Kept(_)
         | Ask::Deploy { .. }
+        | Ask::PublishDraft(..)
         | Ask::Directory(_)
         | Ask::Mail(MailAsk::Publish(_)) => Class::Begin,
         Ask::Install(_)
@@ -331,7 +337,7 @@ fn class(ask: &Ask) -> Class {
 /// Roughly the bytes that a request holds while it is in flight.
 fn weight(ask: &Ask) -> usize {
     match ask {
-        Ask::Deploy { resources, .. } => {
+        Ask::Deploy { resources, .. } | Ask::PublishDraft(_, resources) => {
             resources.iter().map(|(name, xml)| name.len() + xml.len()).sum()
         }
         Ask::Install(Install::Definitions(deploy)) => deploy.files.values().map(Vec::len).sum(),

@@ -44,7 +44,7 @@ pub enum Ask {
     Order(Uuid, engine::OrderChange),
     /// Writes rows about access, or an entry of the audit.
     Access(engine::AccessChange),
-    /// Changes uploads or preferences (partition 0 only).
+    /// Changes uploads, preferences or the drafts of processes (partition 0 only).
     Kept(engine::KeptChange),
     /// Deploy files (partition 0 only).
     Deploy {
@@ -61,6 +61,19 @@ pub enum Ask {
     CorrelateTo(CorrelateTo),
     /// Change the directory (partition 0 only).
     Directory(DirectoryAsk),
+    /// Deploy the files of a publication that waits, and end it (partition 0 only).
+    PublishDraft(Box<Publishing>, Vec<(String, Vec<u8>)>),
+}
+
+/// A publication whose files may be deployed now.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Publishing {
+    /// Definition key.
+    pub key: String,
+    /// Id of the publication.
+    pub id: Uuid,
+    /// The people who have agreed.
+    pub agreed_by: Vec<String>,
 }
 
 /// The jobs that a worker asks for.

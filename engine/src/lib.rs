@@ -72,6 +72,10 @@ pub use operation::dispatch::{ACK_ALL, instance_of_token, verdict};
 pub use operation::migrate::Migration;
 pub use people::starters::may_start;
 pub use record::kept::{KeptChange, PIECE_BYTES, UPLOAD_BYTES_MAX, Upload, UploadRoom};
+pub use record::process_draft::{
+    DraftChange, DraftVersion, NamedPeople, PROCESS_DRAFTS_MAX, ProcessDraft, ProcessRights,
+    Publication, PublicationEnd, PublicationResult,
+};
 pub use record::{
     AccessChange, Applied, Batch, DefinitionRow, Deploy, Digest, Finished, FirstReply,
     INSTANCE_BYTES_MAX, RECORD_BYTES_MAX, Record, Replied, Request, stored_bytes,

@@ -1,6 +1,7 @@
 //! The entries of the replicated log, and the answers to applying them.
 
 pub(crate) mod kept;
+pub(crate) mod process_draft;
 
 use std::collections::BTreeMap;
 
@@ -63,7 +64,7 @@ pub enum Record {
     Order(Uuid, crate::OrderChange),
     /// A change of tokens, roles, passwords, holds or the audit. Only partition 0 has them.
     Access(AccessChange),
-    /// Partition 0 only: a change of uploads or preferences.
+    /// Partition 0 only: a change of uploads, preferences or the drafts of processes.
     Kept(crate::KeptChange),
 }
 

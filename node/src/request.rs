@@ -9,6 +9,7 @@
 
 mod access;
 mod kept;
+mod process_draft;
 mod lists;
 mod preview;
 mod report;
@@ -24,6 +25,7 @@ pub use self::access::*;
 pub use self::kept::*;
 pub use self::lists::*;
 pub use self::preview::*;
+pub use self::process_draft::*;
 pub use self::report::*;
 pub use self::search::*;
 
@@ -204,6 +206,8 @@ pub enum Query {
     Access(AccessQuery),
     /// Uploads or preferences, which partition 0 has.
     Kept(KeptQuery),
+    /// The drafts of processes, which partition 0 has.
+    ProcessDrafts(DraftQuery),
     /// The digests of the uploads that an instance names.
     NamedUploads {
         /// The instance.
@@ -397,6 +401,18 @@ pub enum Found {
     Piece(Option<Vec<u8>>),
     /// Names and values of preferences.
     Preferences(Vec<(String, String)>),
+    /// For [`DraftQuery::All`].
+    ProcessDrafts(Vec<DraftState>),
+    /// For [`DraftQuery::One`].
+    ProcessDraft(Box<DraftState>),
+    /// For [`DraftQuery::Versions`], oldest first.
+    DraftVersions(Vec<engine::DraftVersion>),
+    /// For [`DraftQuery::Content`].
+    DraftContent(Option<Vec<u8>>),
+    /// For [`DraftQuery::Publications`].
+    Publications(Vec<engine::Publication>),
+    /// For [`DraftQuery::Visit`].
+    DraftVisitors(Vec<v1::DraftVisitor>),
     /// For [`AccessQuery::Groups`]. None for a person who is disabled or was removed.
     Groups(Option<Vec<String>>),
     /// For [`Query::Sight`]. None if there is no such instance.

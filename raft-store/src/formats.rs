@@ -30,4 +30,5 @@ pub fn formats(to: &mut impl Formats) {
     to.add::<(engine::Dispatch, engine::DispatchLane)>("dispatch");
     to.add::<(crate::MailboxRow, Address, Mail, Waiting, SignalRow, ScheduleRow)>("mailbox");
     to.add::<(crate::OrderRow, engine::OrderItem)>("order");
+    to.add::<engine::ProcessDraft>("process-draft");
 }

@@ -117,6 +117,14 @@ pub(crate) mod table {
     pub(crate) const UPLOADED_BYTES: u8 = 0x93;
     /// Person, name: the value of a preference.
     pub(crate) const PREFERENCE: u8 = 0x94;
+    /// Definition key: the state of its draft, its rights and its last publication.
+    pub(crate) const PROCESS_DRAFT: u8 = 0x95;
+    /// Definition key: the last number of a version of its draft, and the versions that are kept.
+    pub(crate) const DRAFT_HISTORY: u8 = 0x96;
+    /// Definition key, version of the draft: its files and cases.
+    pub(crate) const DRAFT_CONTENT: u8 = 0x97;
+    /// Definition key, version, version of the draft (both newest first): a publication.
+    pub(crate) const PUBLICATION: u8 = 0x98;
     /// Assignee, task key: what a list shows. The next three tables have the same value.
     pub(crate) const TASK_BY_ASSIGNEE: u8 = 0x30;
     /// Candidate user, task key.

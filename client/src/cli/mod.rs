@@ -36,7 +36,7 @@ Standard output is data, standard error is talk. Colours are off if NO_COLOR is 
 
 /// First words of all commands, in the order of the help. The text describes a first word that has
 /// several commands.
-const FIRST: [(&str, &str); 31] = [
+const FIRST: [(&str, &str); 32] = [
     ("deploy", ""),
     ("definition", "Read what was deployed"),
     ("start", "Start an instance, which runs to its first waiting nodes"),
@@ -46,6 +46,7 @@ const FIRST: [(&str, &str); 31] = [
     ("feed", ""),
     ("file", "Store and get the files of forms and comments"),
     ("preference", "Keep what the console remembers for a person"),
+    ("draft", "Look at the drafts of processes, and publish them"),
     ("job", "Work with jobs, as a worker does"),
     ("incident", "Find and mend incidents"),
     ("order", "Follow orders for many instances"),

@@ -102,6 +102,9 @@ const DECISIONS: &str = "id, version, name, resource as file, deployed_at as dep
 
 const DEFINITIONS: &str = "key, version, name, resource as file, deployed_at as deployed";
 
+const DRAFTS: &str = "definition_key as definition, name, version, base_version as base, \
+    deployed_version as deployed, saved_by as by, saved_at as saved, publication.state as publication";
+
 const PERSON: &str = "person.id, person.name, person.disabled, person.department, person.leader, person.title, \
     person.groups, person.roles, person.posts, person.absences, person.mail, person.dingtalk, \
      person.wecom, person.feishu, person.language, person.muted";
@@ -265,6 +268,17 @@ pub(super) const TABLE: &[Entry] = &[
     entry("hold release", "ReleaseHold", done),
     entry("preference list", "ListPreferences", |it| table(&it["preferences"], "name, value")),
     entry("preference set", "SetPreference", done).places(&["name"]),
+    entry("draft list", "ListProcessDrafts", |it| table(&it["drafts"], DRAFTS)),
+    entry("draft get", "GetProcessDraft", pretty),
+    entry("draft versions", "ListProcessDraftVersions", |it| {
+        table(&it["versions"], "version, saved_by as by, saved_at as saved")
+    }),
+    entry("draft discard", "DiscardProcessDraft", done),
+    entry("draft publish", "PublishProcessDraft", |it| list(&it["draft"], DRAFTS)),
+    entry("draft withdraw", "WithdrawPublication", |it| list(&it["draft"], DRAFTS)),
+    entry("definition publications", "ListPublications", |it| {
+        table(&it["publications"], "version, asked_by as by, agreed_by, ended_at as at, note")
+    }),
     entry("storage", "GetStorage", super::storage::text),
     entry("cluster drain", "DrainNode", super::cluster::leaders_text),
     entry("cluster transfer", "TransferLeader", super::cluster::leaders_text).must("to"),

@@ -8,6 +8,7 @@ mod wire;
 mod forms;
 mod ldap;
 mod files;
+mod drafts;
 mod backup;
 mod changes;
 mod leaders;

@@ -1,4 +1,4 @@
-//! Changes of what partition 0 keeps for people: their uploads and their preferences.
+//! Changes of what partition 0 keeps for people: their uploads, their preferences and their drafts of processes.
 //!
 //! No instance reads these. A change carries its limits, so that every replica compares with the same numbers.
 
@@ -36,8 +36,8 @@ pub struct UploadRoom {
     pub bytes_max: u64,
 }
 
-/// A change of uploads or preferences. A repeat changes nothing more.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// A change of uploads, preferences or drafts. A repeat changes nothing more.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum KeptChange {
     /// Begins an upload of this owner, unless they have one with its digest.
     Begin(String, Upload, UploadRoom),
@@ -53,7 +53,7 @@ pub enum KeptChange {
     },
     /// Removes the upload of this owner with this digest.
     Remove(String, String),
-    /// Removes the preferences of a person. Their uploads stay, and belong to nobody.
+    /// Removes the preferences of a person, and their part in drafts. Their uploads stay, and belong to nobody.
     Forget(String),
     /// Sets a preference, or removes it.
     Prefer {
@@ -66,4 +66,6 @@ pub enum KeptChange {
         /// Most preferences of the person.
         count_max: u64,
     },
+    /// Changes the draft, the rights or the publication of the process with this key.
+    Draft(String, Box<crate::DraftChange>),
 }

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
+use actors::ports::Clock;
 use tokio::sync::Semaphore;
 
 use super::Api;
@@ -45,6 +46,11 @@ impl Api {
     pub(super) fn local(&self) -> Answered<&Local> {
         self.serving()?;
         self.local.as_deref().ok_or_else(ApiError::not_ready)
+    }
+
+    /// The time of the cluster.
+    pub(super) fn now(&self) -> Answered<engine::Millis> {
+        Ok(self.local()?.router.accounts.clock.now())
     }
 
     /// The API of the node itself, for a method that has checked its caller.

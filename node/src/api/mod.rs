@@ -16,6 +16,7 @@ mod local;
 mod methods;
 pub(crate) mod order_item;
 pub(crate) mod overload;
+pub(crate) mod agreement;
 mod reply;
 mod rest;
 

@@ -4,6 +4,7 @@
 mod access;
 mod sight;
 mod kept;
+mod process_drafts;
 mod decisions;
 mod definitions;
 mod directory;
@@ -53,6 +54,7 @@ pub(crate) struct Reads {
     pub(crate) models: Arc<Models>,
     clock: Arc<ClusterClock>,
     pub(crate) workers: workers::Workers,
+    visits: process_drafts::Visits,
 }
 
 /// Finds an instance, or fails if there is none.
@@ -91,6 +93,7 @@ impl Reads {
             models: Arc::new(Models::new(&actors::Options::default())),
             clock,
             workers: Default::default(),
+            visits: Default::default(),
         }
     }
 
@@ -196,6 +199,7 @@ impl Reading<'_> {
             Query::Order(query) => orders::one(reader, query),
             Query::Access(query) => access::find(reader, query),
             Query::Kept(query) => kept::find(reader, query),
+            Query::ProcessDrafts(query) => self.process_drafts(query),
             Query::NamedUploads { instance, user, limit } => {
                 self.named_uploads(*instance, user, limit.as_deref()).map(Found::Digests)
             }

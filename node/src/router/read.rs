@@ -58,6 +58,7 @@ impl Router {
             | Query::Orders
             | Query::Access(_)
             | Query::Kept(_)
+            | Query::ProcessDrafts(_)
             | Query::Startable(..)
             | Query::Starters(..) => Partition(0),
             Query::Search(search) => match search.instance {

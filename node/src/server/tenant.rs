@@ -16,7 +16,7 @@ use uuid::Uuid;
 
 use super::duplicate_id;
 use super::ready::Readiness;
-use crate::api::{Api, Local, access::ldap, inbound};
+use crate::api::{Api, Local, access::ldap, agreement, inbound};
 use crate::config::Config;
 use crate::disk::Disk;
 use crate::exit_error::Coded;
@@ -264,6 +264,7 @@ impl Running {
         for work in [
             inbound::consume(self.api.clone()).boxed(),
             orders::run(router.clone()).boxed(),
+            agreement::run(self.api.clone(), router.clone()).boxed(),
             sameness::run(router.clone()).boxed(),
             level::run(router.clone()).boxed(),
             ldap.boxed(),

@@ -162,21 +162,12 @@ fn apply_directory(
     Ok(Applied::Done { revision: change.revision })
 }
 
+/// If a new version needs an agreement, nothing is stored. The answer is `Stale` with its place then.
 fn apply_deploy(db: &mut Rows<'_>, partition: Partition, deploy: &Deploy) -> Result<Applied> {
-    for (digest, file) in &deploy.files {
-        definition::put_file(db, partition, *digest, file);
+    if let Some(place) = (crate::KeptRows { db, partition }).first_guarded(deploy, "")? {
+        return Ok(Applied::Stale { revision: place as u64 });
     }
-    for row in &deploy.definitions {
-        let key = row.key.as_str();
-        if definition::exists(db, partition, key, row.version)? {
-            continue;
-        }
-        let latest = definition::latest(db, partition, key)?;
-        definition::put(db, partition, row, latest);
-        if partition == DEPLOYING_PARTITION {
-            definition::put_undistributed(db, partition, key, row.version);
-        }
-    }
+    definition::put_all(db, partition, deploy)?;
     Ok(Applied::Done { revision: 0 })
 }
 

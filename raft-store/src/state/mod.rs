@@ -5,7 +5,7 @@
 //! applied again from exactly there. Nothing here may purge, answer or decide; it applies facts and
 //! reads them.
 
-mod apply;
+pub(crate) mod apply;
 mod cache;
 mod directories;
 mod flusher;

@@ -223,7 +223,7 @@ impl StateReader {
         self.read(|db, partition| access::rows(db, partition, prefix, from, limit))
     }
 
-    /// Lets `look` read uploads and preferences.
+    /// Lets `look` read uploads, preferences and the drafts of processes.
     pub fn kept<T>(&self, look: impl FnOnce(&crate::KeptRows<'_>) -> Result<T>) -> Result<T> {
         self.read(|db, partition| look(&crate::KeptRows { db, partition }))
     }

@@ -1,13 +1,14 @@
 //! Deployed definitions: their rows, their files, the newest version of each, and the versions that
 //! other partitions may not have yet.
 
-use engine::{DefinitionRow, Digest, Partition};
+use engine::{DefinitionRow, Deploy, Digest, Partition};
 
 use super::{all, get};
 use crate::codec;
 use crate::error::{ReadError, Result};
 use crate::keys::{RowKey, table};
 use crate::rows::Rows;
+use crate::state::apply::DEPLOYING_PARTITION;
 
 fn version_key(partition: Partition, table: u8, key: &str, version: u32) -> RowKey {
     RowKey::new(partition, table).text(key).version(version)
@@ -86,6 +87,25 @@ pub(crate) fn list(
         Some((key, version)) => prefix.clone().text(key).version(version.saturating_add(1)),
     };
     super::list(db, &prefix, &from, limit, |_, value| Ok(codec::decode(value)?))
+}
+
+/// Stores files and versions. A version that exists already is not changed.
+pub(crate) fn put_all(db: &mut Rows<'_>, partition: Partition, deploy: &Deploy) -> Result<()> {
+    for (digest, file) in &deploy.files {
+        put_file(db, partition, *digest, file);
+    }
+    for row in &deploy.definitions {
+        let key = row.key.as_str();
+        if exists(db, partition, key, row.version)? {
+            continue;
+        }
+        let latest = latest(db, partition, key)?;
+        put(db, partition, row, latest);
+        if partition == DEPLOYING_PARTITION {
+            put_undistributed(db, partition, key, row.version);
+        }
+    }
+    Ok(())
 }
 
 /// Stores a version. The newest version of a key is the highest one.

@@ -11,7 +11,7 @@ use crate::rows::{Rows, Then};
 /// A smaller upload counts as this much. So the limits in bytes also bound the number of rows.
 const COUNTED_BYTES_MIN: u64 = 64 * 1024;
 
-/// The uploads and preferences of a partition.
+/// The uploads, preferences and drafts of processes of a partition.
 pub struct KeptRows<'a> {
     pub(crate) db: &'a Rows<'a>,
     pub(crate) partition: Partition,
@@ -111,7 +111,9 @@ pub(crate) fn apply(
                 keys_of(db, &all)?.into_iter().for_each(|row| db.delete(row));
             }
             db.delete(used(partition).text(user));
+            super::process_draft::forget(db, partition, user)?;
         }
+        KeptChange::Draft(key, change) => super::process_draft::apply(db, partition, key, change)?,
         KeptChange::Prefer { user, name, value, count_max } => {
             let all = preferences(partition, user);
             let row = all.clone().raw(name.as_bytes());

@@ -29,6 +29,7 @@ pub(crate) mod meta;
 pub(crate) mod newest;
 pub(crate) mod order;
 pub(crate) mod parcel;
+pub(crate) mod process_draft;
 pub(crate) mod request;
 pub(crate) mod schedule;
 pub(crate) mod signal;

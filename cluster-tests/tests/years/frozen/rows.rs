@@ -8,7 +8,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use engine::{
-    Batch, Event, InstanceEvent, KeptChange, Key, Millis, Partition, Record, Request, UploadRoom,
+    Batch, DraftChange, Event, InstanceEvent, KeptChange, Key, Millis, Partition, ProcessDraft,
+    Record, Request, UploadRoom,
 };
 use openraft::EntryPayload;
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
@@ -154,6 +155,10 @@ async fn of_records(records: Vec<Record>, firsts: &mut Firsts) -> Vec<String> {
             Record::Kept(KeptChange::Piece { of, number, .. }) => {
                 (*of, *number) = (begun.clone(), 0)
             }
+            Record::Kept(KeptChange::Draft(key, change)) => {
+                *key = "drafted".into();
+                fit(change, reader.kept(|it| it.process_draft(key)).unwrap());
+            }
             _ => {}
         }
         replica.apply(carrying(&record), firsts).await;
@@ -169,4 +174,19 @@ async fn of_records(records: Vec<Record>, firsts: &mut Firsts) -> Vec<String> {
     let synced = hex(&std::fs::read(replica.folder.path().join("log-synced")).unwrap());
     rows.chain([format!("log-synced {synced}"), format!("records {:016x}", replica.checksum())])
         .collect()
+}
+
+/// Makes a sample fit the draft, so that a version is saved and published.
+fn fit(change: &mut DraftChange, draft: ProcessDraft) {
+    match change {
+        DraftChange::Save { expected, .. } => *expected = draft.version(),
+        DraftChange::Discard(expected) => *expected = 0,
+        DraftChange::Ask(asked, rights) => {
+            (asked.id, asked.draft_version) = (Uuid::from_u128(u128::MAX - 1), draft.version());
+            (asked.withdrawn_by, asked.end, *rights) = (None, None, draft.rights);
+            asked.expected.clear();
+        }
+        DraftChange::Publish { id, .. } => *id = Uuid::from_u128(u128::MAX - 1),
+        _ => {}
+    }
 }

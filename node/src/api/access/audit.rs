@@ -45,7 +45,7 @@ pub(super) fn entry(call: &Call, request: &DynamicMessage) -> v1::AuditEntry {
     }
 }
 
-pub(super) async fn write(
+pub(in crate::api) async fn write(
     api: &Api,
     now: Millis,
     entry: &v1::AuditEntry,

@@ -25,7 +25,7 @@ pub(crate) struct Rule {
     pub(super) rights: Vec<Right>,
     /// True if everybody may call it for their own work.
     pub(super) is_for_self: bool,
-    changes: bool,
+    pub(super) changes: bool,
 }
 
 impl Rule {
@@ -260,6 +260,7 @@ impl Call {
         if let Some((user, groups)) = person {
             call.refusal = call.bind(user, groups.unwrap_or(&mut Vec::new())).err();
         }
+        call.lend_for_drafts().await?;
         Ok(call)
     }
 
@@ -330,9 +331,9 @@ impl Call {
             .filter(|it| own.has_somewhere(**it))
             .max_by_key(|it| it.is_audited())
             .or(all.last());
-        // A preference is no act, not even that of an administrator.
+        // A preference is no act, not even that of an administrator. A draft keeps who has saved it.
         self.rule.changes
-            && self.rule.method.name() != "SetPreference"
+            && !matches!(self.rule.method.name(), "SetPreference" | "SaveProcessDraft")
             && !self.is_dry_run
             && (used.is_some_and(|it| it.is_audited())
                 || (self.is_by_admin && (all.is_empty() || self.refusal.is_some())))

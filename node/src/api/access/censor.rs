@@ -84,6 +84,8 @@ fn instance_of(message: &DynamicMessage) -> Option<Key> {
         "InstanceSummary" => "key",
         // It says what its caller waits for.
         "ChildWait" => return None,
+        // It only names the instance in which people agree.
+        "Publication" => return None,
         _ => "instance_key",
     };
     message

@@ -11,7 +11,8 @@ mod call;
 mod guard;
 mod censor;
 mod kept;
-mod audit;
+mod process_draft;
+pub(super) mod audit;
 mod browser;
 pub(crate) mod rows;
 pub(crate) mod ldap;
@@ -21,6 +22,7 @@ pub(crate) use door::{Door, Visitor};
 pub(crate) use keeper::Keeper;
 pub(super) use keeper::{Pass, Proof, settle};
 pub(super) use kept::Listener;
+pub(super) use process_draft::Part;
 
 use crate::api::error::ApiError;
 

@@ -25,6 +25,8 @@ mod message;
 mod order;
 mod preference;
 mod preview;
+mod process_draft;
+mod publication;
 mod report;
 mod route;
 mod search;
@@ -184,6 +186,8 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
         order::methods,
         preference::methods,
         preview::methods,
+        process_draft::methods,
+        publication::methods,
         report::methods,
         route::methods,
         search::methods,
