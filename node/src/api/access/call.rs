@@ -257,7 +257,9 @@ impl Call {
             sights: Mutex::default(),
             effect: OnceLock::new(),
         };
-        if let Some((user, groups)) = person {
+        // A trial plays its people. Nobody acts in their name.
+        let is_trial = rule.rights == [Right::Deploy] && !rule.changes && !rule.is_for_self;
+        if let Some((user, groups)) = person.filter(|_| !is_trial) {
             call.refusal = call.bind(user, groups.unwrap_or(&mut Vec::new())).err();
         }
         call.lend_for_drafts().await?;

@@ -196,6 +196,8 @@ impl Call {
             Ask::Deploy { .. } if !self.pass.caller.rights.has_somewhere(Right::Deploy) => {
                 Err(lacks(&self.pass.caller.user, Right::Deploy.name()))
             }
+            // The files of a trial may bring other keys. They are only checked.
+            Ask::Deploy { dry_run: true, .. } if !self.rule.changes => Ok(()),
             Ask::Deploy { resources, .. } if !self.may(None) => {
                 Box::pin(self.check_files(resources.clone())).await
             }
