@@ -114,12 +114,13 @@ interface ListProps {
   isMultiple?: boolean;
   /** Makes a value of a typed text that is no option. */
   other?: (typed: string) => string | undefined;
+  placeholder?: string;
   onPick(value: string): void;
 }
 
 const listed = (options: Options) => (Array.isArray(options) ? options : options());
 
-export function List({ label, options, chosen, isMultiple, other, onPick }: ListProps) {
+export function List({ label, options, chosen, isMultiple, other, placeholder, onPick }: ListProps) {
   const [all, id] = [listed(options), useId()];
   const [typed, setTyped] = useState('');
   const [first] = useState(chosen);
@@ -158,7 +159,7 @@ export function List({ label, options, chosen, isMultiple, other, onPick }: List
           aria-expanded
           aria-controls={id}
           autocomplete="off"
-          placeholder={t('Type a name', '输入名称')}
+          placeholder={placeholder ?? t('Type a name', '输入名称')}
           value={typed}
           onInput={it => (setTyped(it.currentTarget.value), setAt(0))}
           {...keys}
@@ -194,7 +195,7 @@ interface Control<V> {
   none?: string;
 }
 
-interface Chooser extends Pick<ListProps, 'options' | 'other'> {
+interface Chooser extends Pick<ListProps, 'options' | 'other' | 'placeholder'> {
   /** The words for a value, if they are not those of its option. */
   nameOf?: (value: string) => string;
 }

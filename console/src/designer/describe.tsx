@@ -1,0 +1,105 @@
+// A card in words: its second line, all its settings as plain sentences, and the settings with which it begins.
+
+import type { ComponentChildren } from 'preact';
+import { joined, t } from '../words';
+import { wordsOfCondition } from './condition';
+import { firstFormOf, type Attributes, type Card, type Kind, type Process } from './file/cards';
+import { newId, type NewCard, type Place } from './file/edit';
+import { spoken } from './sentence';
+import { firstTarget, Meter, OUT_OF_PARALLEL, tallyOf, thresholdWords } from './settings/approval';
+import { ruleIn, subjectsOf } from './settings/names';
+import { APPROVAL, isTrue, newRule, RETURN, Sheet } from './settings/sheet';
+import { sectionsOf } from './settings/steps';
+import { briefly, COPY, PARTICIPANT, participantsOf, votesOf } from './settings/who';
+
+export const conditionWords = (condition: string, process: Process) => wordsOfCondition(condition, subjectsOf(process));
+
+/** What a card of each kind is called before somebody names it. */
+export const KIND_NAMES: Record<Kind, string> = {
+  start: t('Start', '发起'),
+  ask: t('Approval', '审批'),
+  copy: t('Copy', '抄送'),
+  auto: t('Automatic step', '自动处理'),
+  table: t('Decision table', '决策表'),
+  call: t('Another process', '子流程'),
+  end: t('End', '结束'),
+  choice: t('By condition', '按条件'),
+  each: t('All that apply', '成立的都走'),
+  both: t('Side by side', '同时进行'),
+  part: t('Part', '图形部分'),
+};
+
+const NOBODY = t('Nobody is named yet', '还没有指定人员');
+const namesOf = (rules: Attributes[], process: Process) => joined(rules.map(it => briefly(it, process)).filter(Boolean));
+
+function describeAsk(card: Card, process: Process) {
+  const participants = participantsOf(card, process);
+  if (!participants.length) return t('Open to everybody', '所有人都可以处理');
+  const who = namesOf(participants, process);
+  if (!who) return NOBODY;
+  const { mode, passAt = '', order } = ruleIn(card, APPROVAL)?.attributes ?? {};
+  const tally = mode === 'vote' ? tallyOf(passAt, participants) : undefined;
+  if (tally && !tally.isByWeight)
+    return [<Meter tally={tally} />, t(` ${tally.needed} of ${tally.all} agree`, ` ${tally.all} 人中 ${tally.needed} 人同意`)];
+  if (mode === 'vote') return t(`${who}, ${thresholdWords(passAt)} must agree`, `${who}，${thresholdWords(passAt)}同意`);
+  if (order === 'sequential') return t(`${who}, in turn`, `${who}，依次审批`);
+  const isOne = votesOf(participants)?.length === 1 && !participants.some(it => isTrue(it.asOne));
+  if (isOne || participants.some(it => it.part === 'lead')) return who;
+  if (mode === 'all') return t(`${who}, all of them`, `${who}，全部同意`);
+  const isSeveral = votesOf(participants) || participants.some(it => it.groups);
+  return isSeveral ? t(`${who}, any one`, `${who}，任一人处理`) : who;
+}
+
+/** The second line of a card. */
+export function describe(card: Card, process: Process): ComponentChildren {
+  if (card.kind === 'ask') return describeAsk(card, process);
+  if (card.kind === 'auto') return t('Done by a system', '系统自动完成');
+  if (card.kind === 'table' || card.kind === 'call') return KIND_NAMES[card.kind];
+  if (card.kind === 'part') return t(`${card.nodes.length} in the diagram only`, `${card.nodes.length} 个图形，在 BPMN 图中修改`);
+  if (card.kind !== 'copy') return '';
+  const copies = card.rules.filter(it => it.name === COPY).map(it => it.attributes);
+  if (!copies.length) return t('Nothing happens here', '这一步不做任何事');
+  const who = namesOf(copies, process);
+  return who ? t(`${who}, to know`, `${who}，只需知晓`) : NOBODY;
+}
+
+export interface Sentence {
+  topic: string;
+  words: string;
+  /** True if the file says nothing about it. */
+  isUsual: boolean;
+}
+
+/** Every setting but the name and the fields of the form. Each topic comes once. */
+export function sentencesOf(of: Card | Process, process: Process): Sentence[] {
+  const topics = new Map<string, Sentence>();
+  for (const line of sectionsOf(new Sheet(of, process)).flatMap(it => it.lines)) {
+    const words = line && spoken(line.says);
+    if (!line || !words) continue;
+    const before = topics.get(line.topic);
+    const isUsual = Boolean(line.isUsual) && (before?.isUsual ?? true);
+    topics.set(line.topic, { topic: line.topic, words: before ? before.words + t('; ', '；') + words : words, isUsual });
+  }
+  return [...topics.values()];
+}
+
+/**
+ * A card that the engine takes without a notice once it names somebody or something. `who` has the attributes of a
+ * participant.
+ */
+export function newCard(process: Process, kind: Kind, who: Attributes = { users: '' }, place?: Place): NewCard {
+  const card = { kind, id: newId(process, kind), name: KIND_NAMES[kind] };
+  if (kind === 'copy') return { ...card, rules: [newRule(COPY, { ...who, when: 'passed' })] };
+  if (kind === 'auto') return { ...card, own: { 'quorate:jobType': '' } };
+  if (kind === 'table') return { ...card, own: { 'quorate:resultVariable': card.id.replace(/\W/g, '_') } };
+  if (kind === 'call') return { ...card, own: { 'quorate:inheritVariables': 'true' } };
+  if (kind === 'end') return { ...card, own: { 'quorate:outcome': card.id } };
+  if (kind !== 'ask') return card;
+  const isBeforeForm = firstFormOf(process) && place && 'after' in place && place.after === process.steps[0].id;
+  const rules = [
+    newRule(APPROVAL, { onReject: 'finish', onEmpty: 'admins', opinionFor: 'reject' }, [newRule(PARTICIPANT, who)]),
+    newRule(RETURN, { to: isBeforeForm ? 'initiator' : firstTarget(process), reasonRequired: 'true', ...OUT_OF_PARALLEL }),
+    newRule('quorate:field', { name: '*', access: 'read' }),
+  ];
+  return { ...card, rules };
+}

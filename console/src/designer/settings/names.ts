@@ -1,0 +1,107 @@
+// What the sentences can name: people and their groups, fields, and steps.
+
+import { directory, type Directory } from '../../api/known';
+import { t } from '../../words';
+import type { Subject } from '../condition';
+import { forksAround, type Card, type Process, type Settings } from '../file/cards';
+import { fieldsOf, withColumns } from '../form/fields';
+import type { Option } from '../sentence';
+import { spelt } from './feel';
+
+/** The directory has no words for groups. These are the groups that the templates name. */
+const GROUPS = new Map([
+  ['archive', t('Archive', '档案室')],
+  ['board', t('The board', '管理层')],
+  ['directors', t('Chief executive', '总经理')],
+  ['finance', t('Finance', '财务')],
+  ['heads', t('Heads of departments', '部门负责人')],
+  ['law', t('Law', '法务')],
+  ['personnel', t('Personnel', '人事')],
+  ['quality', t('Quality', '质量')],
+  ['seal-keepers', t('Keeper of the seal', '印章保管人')],
+  ['time-keeping', t('Time-keeping', '考勤')],
+]);
+export const groupName = (id: string) => GROUPS.get(id) ?? id;
+
+export const people = (): Option[] =>
+  [...(directory(true)?.people.values() ?? [])].filter(it => !it.disabled).map(it => [it.id, it.name ?? it.id, it.title ?? '']);
+export const departments = (): Option[] => [...(directory(true)?.departments.values() ?? [])].map(it => [it.id, it.name ?? it.id]);
+
+export type Belonging = 'groups' | 'roles' | 'posts' | 'department' | 'title';
+const memberships = new WeakMap<Directory, Partial<Record<Belonging, Map<string, string[]>>>>();
+
+/** The people of each group, role, post, department or title. */
+export function membersBy(belonging: Belonging, known: Directory | undefined) {
+  const members = new Map<string, string[]>();
+  if (!known) return members;
+  const kept = memberships.get(known) ?? memberships.set(known, {}).get(known)!;
+  if (kept[belonging]) return kept[belonging];
+  for (const person of known.people.values())
+    for (const name of person.disabled ? [] : [person[belonging] ?? []].flat())
+      (members.get(name) ?? members.set(name, []).get(name)!).push(person.id);
+  return (kept[belonging] = members);
+}
+
+export const headcount = (n: number) => t(n === 1 ? '1 person' : `${n} people`, `${n} 人`);
+export const belongings = (belonging: Belonging): Option[] =>
+  [...membersBy(belonging, directory(true))]
+    .map(([name, members]): Option => [name, belonging === 'groups' ? groupName(name) : name, headcount(members.length)])
+    .sort((a, b) => a[1].localeCompare(b[1]));
+
+export const fieldName = (process: Process, path: string) => withColumns(fieldsOf(process)).find(it => it.path === path)?.label ?? path;
+export const fieldOptions = (process: Process) => fieldsOf(process).map((it): Option => [it.name, it.label]);
+export const stepName = (process: Process, id: string) => process.cards.get(id)?.name || id;
+
+const DIALECTS = ['quorate', 'camunda', 'flowable', 'activiti'];
+export const keysOf = (name: string) => DIALECTS.map(it => `${it}:${name}`);
+/** The key under which the engine finds an attribute that several dialects have; our own if there is none. */
+export const keyIn = ({ own }: Settings, name: string) => keysOf(name).find(it => it in own) ?? `quorate:${name}`;
+export const ruleIn = (settings: Settings, name: string) => settings.rules.find(it => it.name === name);
+
+const goesOn = (steps: Card[]) => !steps.length || steps.at(-1)!.linesOut.length > 0;
+const passed = (steps: Card[]): Card[] =>
+  steps.flatMap(it => [it, ...it.branches.flatMap(branch => (goesOn(branch.steps) ? passed(branch.steps) : []))]);
+
+/** The steps of people from which a way leads to a card or branch. For the process, these are all. */
+export function asksBefore(process: Process, id: string) {
+  if (id === process.id) return [...process.cards.values()].filter(it => it.kind === 'ask');
+  const around = forksAround(process, id);
+  const levels = [process.steps, ...around.map(it => it.branch.steps)];
+  const before = levels.flatMap((steps, at) => {
+    const end = steps.findIndex(it => it.id === (around[at]?.fork.id ?? id));
+    return passed(steps.slice(0, Math.max(0, end)));
+  });
+  return before.filter(it => it.kind === 'ask');
+}
+
+const subjects = new WeakMap<Process, Subject[]>();
+export const decisionName = (card: Settings) => `decisions.${spelt(card.id)}`;
+
+/** Everything that a condition of this process can ask about. */
+export function subjectsOf(process: Process) {
+  if (subjects.has(process)) return subjects.get(process)!;
+  const [cards, fields] = [[...process.cards.values()], fieldsOf(process)];
+  const late = cards.flatMap(card => card.rules.flatMap(it => (it.name === 'quorate:deadline' && it.attributes.decision) || []));
+  const options = [
+    { value: 'approve', label: t('approved', '同意') },
+    { value: 'reject', label: t('rejected', '拒绝') },
+    ...[...new Set(late)].map(value => ({ value, label: `“${value}”` })),
+  ];
+  const decision = (name: string, label: string) => ({ name, label, type: 'choice', attributes: {}, options });
+  const results = cards.flatMap(card => {
+    const name = ruleIn(card, 'zeebe:calledDecision')?.attributes.resultVariable ?? card.own[keyIn(card, 'resultVariable')];
+    const label = t(`The result of ${card.name || name}`, `${card.name || name}的结果`);
+    return name && !fields.some(it => it.name === name) ? { name, label, type: 'any', attributes: {}, options: [] } : [];
+  });
+  const all: Subject[] = [
+    ...fields,
+    ...results,
+    { name: 'initiator', label: t('The initiator', '发起人'), type: 'people', attributes: {}, options: [] },
+    decision('decision', t('The last decision', '上一步的审批结果')),
+    ...cards
+      .filter(it => it.kind === 'ask')
+      .map(it => decision(decisionName(it), t(`The decision of ${it.name || it.id}`, `${it.name || it.id}的审批结果`))),
+  ];
+  subjects.set(process, all);
+  return all;
+}
