@@ -14,8 +14,14 @@ import { departments, people } from './settings/names';
 /** What a condition can ask about: a field, or something like one. With the type `any`, its values are not known. */
 export type Subject = Pick<Field, 'name' | 'label' | 'type' | 'attributes' | 'options'>;
 
-const [IS, IS_NOT]: Option[] = [['=', t('is', '是')], ['!=', t('is not', '不是')]];
-const FILLED: Option[] = [['empty', t('is empty', '未填写')], ['filled', t('is filled in', '已填写')]];
+const [IS, IS_NOT]: Option[] = [
+  ['=', t('is', '是')],
+  ['!=', t('is not', '不是')],
+];
+const FILLED: Option[] = [
+  ['empty', t('is empty', '未填写')],
+  ['filled', t('is filled in', '已填写')],
+];
 const NUMBERS: Option[] = [
   ['>', t('is more than', '大于')],
   ['>=', t('is at least', '不小于')],
@@ -24,7 +30,10 @@ const NUMBERS: Option[] = [
   ['=', t('is', '等于')],
   ['!=', t('is not', '不等于')],
 ];
-const CONTAINS: Option[] = [['contains', t('contains', '包含')], ['omits', t('does not contain', '不包含')]];
+const CONTAINS: Option[] = [
+  ['contains', t('contains', '包含')],
+  ['omits', t('does not contain', '不包含')],
+];
 const OPS = {
   number: [...NUMBERS, ...FILLED],
   date: [
@@ -53,7 +62,13 @@ function sortOf({ type, attributes }: Subject): keyof typeof OPS {
 /** A name with a dot is an entry of something, and is spelt already. */
 const feelName = ({ name }: Subject) => (name.includes('.') ? name : spelt(name));
 const subjectOf = (name: string, fields: Subject[]): Subject =>
-  fields.find(it => it.name === name || `\`${it.name}\`` === name) ?? { name, label: name, type: 'any', attributes: {}, options: [] };
+  fields.find(it => it.name === name || `\`${it.name}\`` === name) ?? {
+    name,
+    label: name,
+    type: 'any',
+    attributes: {},
+    options: [],
+  };
 
 function valueWords(value: string, subject: Subject, fields: Subject[]) {
   if (value === 'true' || value === 'false') return value === 'true' ? t('yes', '“是”') : t('no', '“否”');
@@ -62,7 +77,8 @@ function valueWords(value: string, subject: Subject, fields: Subject[]) {
   const day = /^date\("(.*)"\)$/.exec(value)?.[1];
   if (day) return isNaN(Date.parse(`${day}T00:00`)) ? day : date(`${day}T00:00`);
   const { currency } = subject.attributes;
-  if (!isNaN(+value)) return subject.type === 'money' && /^[A-Z]{3}$/.test(currency) ? money(+value, currency, true) : number(+value);
+  if (!isNaN(+value))
+    return subject.type === 'money' && /^[A-Z]{3}$/.test(currency) ? money(+value, currency, true) : number(+value);
   const text = unquoted(value);
   if (subject.type === 'people') return nameOf(text);
   if (subject.type === 'department') return departmentName(text);
@@ -70,8 +86,17 @@ function valueWords(value: string, subject: Subject, fields: Subject[]) {
 }
 
 function optionsOf({ type, options }: Subject): Option[] {
-  if (type === 'yesno') return [['true', t('yes', '是')], ['false', t('no', '否')]];
-  const plain = type === 'people' ? people() : type === 'department' ? departments() : options.map((it): Option => [it.value, it.label]);
+  if (type === 'yesno')
+    return [
+      ['true', t('yes', '是')],
+      ['false', t('no', '否')],
+    ];
+  const plain =
+    type === 'people'
+      ? people()
+      : type === 'department'
+        ? departments()
+        : options.map((it): Option => [it.value, it.label]);
   return plain.map(([value, ...words]) => [quoted(value), ...words]);
 }
 
@@ -92,14 +117,18 @@ function valueWord({ name, op, values }: Clause, fields: Subject[], set: (values
   const chooser = { label, nameOf: named, options: () => optionsOf(subject) };
   if (sort === 'one' && subject.type !== 'yesno')
     return Several({ ...chooser, value: values, onChange: set, join: it => it.join(t(' or ', '或')) });
-  if (sort === 'one' || sort === 'several') return Pick({ ...chooser, value: values[0] ?? '', onChange: it => set([it]) });
+  if (sort === 'one' || sort === 'several')
+    return Pick({ ...chooser, value: values[0] ?? '', onChange: it => set([it]) });
   const others = (): Option[] => [
     ...(sort === 'date' ? [['today()', t('today', '今天')] as Option] : []),
     ...fields
-      .filter(it => it !== subject && /[<>=]/.test(op) && (sortOf(it) === sort || (sort === 'number' && it.type === 'any')))
+      .filter(
+        it => it !== subject && /[<>=]/.test(op) && (sortOf(it) === sort || (sort === 'number' && it.type === 'any')),
+      )
       .map((it): Option => [sort === 'date' ? `date(${feelName(it)})` : feelName(it), it.label]),
   ];
-  const wrong = sort === 'number' || /[<>]/.test(op) ? t('Enter a number.', '请输入数字。') : t('Enter a value.', '请输入内容。');
+  const wrong =
+    sort === 'number' || /[<>]/.test(op) ? t('Enter a number.', '请输入数字。') : t('Enter a value.', '请输入内容。');
   const [value = ''] = values;
   return (
     <Word label={label} words={values.map(named).join(t(' or ', '或')) || t('enter…', '请填写')} isMissing={!value}>
@@ -114,7 +143,12 @@ function valueWord({ name, op, values }: Clause, fields: Subject[], set: (values
             hint={others().length ? t('Or compare it with:', '或者与下列内容比较：') : undefined}
           />
           {others().length > 0 && (
-            <List label={t('Compare with', '比较对象')} options={others} chosen={values.filter(it => others().some(([one]) => one === it))} onPick={it => (close(), set([it]))} />
+            <List
+              label={t('Compare with', '比较对象')}
+              options={others}
+              chosen={values.filter(it => others().some(([one]) => one === it))}
+              onPick={it => (close(), set([it]))}
+            />
           )}
         </>
       )}
@@ -140,7 +174,8 @@ function clauseSentence(clause: Clause, fields: Subject[], set: (clause: Clause)
   if (!name) return [subject];
   const options = OPS[sortOf(subjectOf(name, fields))];
   const fits = (next: string) => (it: string, at: number) =>
-    ['=', '!='].includes(next) || (!at && (/[<>]/.test(next) ? it[0] !== '"' : !/^(contains|omits)$/.test(next) || it[0] === '"'));
+    ['=', '!='].includes(next) ||
+    (!at && (/[<>]/.test(next) ? it[0] !== '"' : !/^(contains|omits)$/.test(next) || it[0] === '"'));
   const comparison = Pick({
     label: t('Comparison', '比较方式'),
     value: op,
@@ -149,14 +184,21 @@ function clauseSentence(clause: Clause, fields: Subject[], set: (clause: Clause)
     onChange: it => set({ name, op: it as Op, values: needsValue(it as Op) ? values.filter(fits(it)) : [] }),
   });
   const gap = t(' ', '');
-  return [subject, gap, comparison, needsValue(op) && [gap, valueWord(clause, fields, it => set({ ...clause, values: it }))]];
+  return [
+    subject,
+    gap,
+    comparison,
+    needsValue(op) && [gap, valueWord(clause, fields, it => set({ ...clause, values: it }))],
+  ];
 }
 
 /** A condition in one line. */
 export function wordsOfCondition(condition: string, fields: Subject[]) {
   const groups = readCondition(condition);
   if (!groups) return condition.replace(/^\s*=\s*/, '');
-  const words = groups.map(group => group.map(it => spoken(clauseSentence(it, fields, () => {}))).join(t(' and ', '且')));
+  const words = groups.map(group =>
+    group.map(it => spoken(clauseSentence(it, fields, () => {}))).join(t(' and ', '且')),
+  );
   return words.join(t(', or ', '，或'));
 }
 
@@ -174,7 +216,15 @@ function Formula({ value, onChange, fields, words }: Props & { words?: string })
   const names = joined(fields.slice(0, 8).map(it => `${feelName(it)} (${it.label})`));
   const hint = t(`A formula in FEEL. It can read ${names}.`, `FEEL 公式，可以使用：${names}。`);
   const formula = value.replace(/^\s*=\s*/, '');
-  return <Typed label={t('Formula', '公式')} value={formula} words={words} hint={hint} onChange={it => onChange(marked(it))} />;
+  return (
+    <Typed
+      label={t('Formula', '公式')}
+      value={formula}
+      words={words}
+      hint={hint}
+      onChange={it => onChange(marked(it))}
+    />
+  );
 }
 
 export function Condition(props: Props) {
@@ -201,7 +251,8 @@ export function Condition(props: Props) {
     hold(kept);
     if (writeCondition(kept) !== value) onChange(writeCondition(kept));
   };
-  const replace = (group: number, at: number, ...by: Clause[]) => set(shown.with(group, shown[group].toSpliced(at, 1, ...by)));
+  const replace = (group: number, at: number, ...by: Clause[]) =>
+    set(shown.with(group, shown[group].toSpliced(at, 1, ...by)));
   const add = (words: string, next: Groups) => (
     <button type="button" onClick={() => set(next)}>
       <Icon name="plus" />
@@ -217,7 +268,14 @@ export function Condition(props: Props) {
               {at + group > 0 && <span class="f">{at ? t('and ', '且 ') : t('or ', '或 ')}</span>}
               {clauseSentence(clause, fields, it => replace(group, at, it))}
             </div>
-            {groups.length > 0 && <IconButton icon="x" class="sm" label={t('Remove this comparison', '删除这个比较')} onClick={() => replace(group, at)} />}
+            {groups.length > 0 && (
+              <IconButton
+                icon="x"
+                class="sm"
+                label={t('Remove this comparison', '删除这个比较')}
+                onClick={() => replace(group, at)}
+              />
+            )}
           </div>
         )),
       )}

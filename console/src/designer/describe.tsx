@@ -30,7 +30,8 @@ export const KIND_NAMES: Record<Kind, string> = {
 };
 
 const NOBODY = t('Nobody is named yet', '还没有指定人员');
-const namesOf = (rules: Attributes[], process: Process) => joined(rules.map(it => briefly(it, process)).filter(Boolean));
+const namesOf = (rules: Attributes[], process: Process) =>
+  joined(rules.map(it => briefly(it, process)).filter(Boolean));
 
 function describeAsk(card: Card, process: Process) {
   const participants = participantsOf(card, process);
@@ -40,8 +41,12 @@ function describeAsk(card: Card, process: Process) {
   const { mode, passAt = '', order } = ruleIn(card, APPROVAL)?.attributes ?? {};
   const tally = mode === 'vote' ? tallyOf(passAt, participants) : undefined;
   if (tally && !tally.isByWeight)
-    return [<Meter tally={tally} />, t(` ${tally.needed} of ${tally.all} agree`, ` ${tally.all} 人中 ${tally.needed} 人同意`)];
-  if (mode === 'vote') return t(`${who}, ${thresholdWords(passAt)} must agree`, `${who}，${thresholdWords(passAt)}同意`);
+    return [
+      <Meter tally={tally} />,
+      t(` ${tally.needed} of ${tally.all} agree`, ` ${tally.all} 人中 ${tally.needed} 人同意`),
+    ];
+  if (mode === 'vote')
+    return t(`${who}, ${thresholdWords(passAt)} must agree`, `${who}，${thresholdWords(passAt)}同意`);
   if (order === 'sequential') return t(`${who}, in turn`, `${who}，依次审批`);
   const isOne = votesOf(participants)?.length === 1 && !participants.some(it => isTrue(it.asOne));
   if (isOne || participants.some(it => it.part === 'lead')) return who;
@@ -55,7 +60,8 @@ export function describe(card: Card, process: Process): ComponentChildren {
   if (card.kind === 'ask') return describeAsk(card, process);
   if (card.kind === 'auto') return t('Done by a system', '系统自动完成');
   if (card.kind === 'table' || card.kind === 'call') return KIND_NAMES[card.kind];
-  if (card.kind === 'part') return t(`${card.nodes.length} in the diagram only`, `${card.nodes.length} 个图形，在 BPMN 图中修改`);
+  if (card.kind === 'part')
+    return t(`${card.nodes.length} in the diagram only`, `${card.nodes.length} 个图形，在 BPMN 图中修改`);
   if (card.kind !== 'copy') return '';
   const copies = card.rules.filter(it => it.name === COPY).map(it => it.attributes);
   if (!copies.length) return t('Nothing happens here', '这一步不做任何事');
@@ -78,7 +84,11 @@ export function sentencesOf(of: Card | Process, process: Process): Sentence[] {
     if (!line || !words) continue;
     const before = topics.get(line.topic);
     const isUsual = Boolean(line.isUsual) && (before?.isUsual ?? true);
-    topics.set(line.topic, { topic: line.topic, words: before ? before.words + t('; ', '；') + words : words, isUsual });
+    topics.set(line.topic, {
+      topic: line.topic,
+      words: before ? before.words + t('; ', '；') + words : words,
+      isUsual,
+    });
   }
   return [...topics.values()];
 }
@@ -98,7 +108,11 @@ export function newCard(process: Process, kind: Kind, who: Attributes = { users:
   const isBeforeForm = firstFormOf(process) && place && 'after' in place && place.after === process.steps[0].id;
   const rules = [
     newRule(APPROVAL, { onReject: 'finish', onEmpty: 'admins', opinionFor: 'reject' }, [newRule(PARTICIPANT, who)]),
-    newRule(RETURN, { to: isBeforeForm ? 'initiator' : firstTarget(process), reasonRequired: 'true', ...OUT_OF_PARALLEL }),
+    newRule(RETURN, {
+      to: isBeforeForm ? 'initiator' : firstTarget(process),
+      reasonRequired: 'true',
+      ...OUT_OF_PARALLEL,
+    }),
     newRule('quorate:field', { name: '*', access: 'read' }),
   ];
   return { ...card, rules };

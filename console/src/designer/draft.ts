@@ -30,7 +30,7 @@ const failure = signal<unknown>();
 
 export const key = computed(() => draft.value.definition_key);
 export const mayEdit = computed(() => draft.value.may_edit);
-const main = computed(() => content.value.main);
+export const main = computed(() => content.value.main);
 const xml = computed(() => main.value.xml);
 export const process = computed(() => read(xml.value, key.value));
 export const others = computed(() => content.value.others);

@@ -126,7 +126,9 @@ export function List({ label, options, chosen, isMultiple, other, placeholder, o
   const [first] = useState(chosen);
   // What was chosen stays in reach, also if it is no option or far down in a long list.
   const isLong = all.length > OPTIONS_SHOWN_MAX;
-  const kept = [...new Set([...first, ...chosen])].filter(value => value && (isLong || !all.some(it => it[0] === value)));
+  const kept = [...new Set([...first, ...chosen])].filter(
+    value => value && (isLong || !all.some(it => it[0] === value)),
+  );
   const offered = [
     ...kept.map((value): Option => all.find(it => it[0] === value) ?? [value, value]),
     ...all.filter(it => !kept.includes(it[0])),
@@ -165,7 +167,15 @@ export function List({ label, options, chosen, isMultiple, other, placeholder, o
           {...keys}
         />
       )}
-      <ul id={id} role="listbox" aria-label={label} aria-multiselectable={isMultiple} tabIndex={0} hidden={!found.length} {...keys}>
+      <ul
+        id={id}
+        role="listbox"
+        aria-label={label}
+        aria-multiselectable={isMultiple}
+        tabIndex={0}
+        hidden={!found.length}
+        {...keys}
+      >
         {found.map(([value, words, hint], index) => (
           <li
             id={`${id}-${index}`}
@@ -217,10 +227,18 @@ export function Pick({ label, value, onChange, none, ...chooser }: Control<strin
 }
 
 /** Any number of options, in the order in which they were chosen. */
-export function Several({ label, value, onChange, none, join = joined, ...chooser }: Control<string[]> & Chooser & { join?: typeof joined }) {
+export function Several({
+  label,
+  value,
+  onChange,
+  none,
+  join = joined,
+  ...chooser
+}: Control<string[]> & Chooser & { join?: typeof joined }) {
   const names = value.map(it => wordsOf(it, chooser));
   const [some, more] = [join(names.slice(0, NAMES_SHOWN_MAX - 1)), names.length - NAMES_SHOWN_MAX + 1];
-  const shown = names.length > NAMES_SHOWN_MAX ? t(`${some} and ${more} more`, `${some}等${names.length}项`) : undefined;
+  const shown =
+    names.length > NAMES_SHOWN_MAX ? t(`${some} and ${more} more`, `${some}等${names.length}项`) : undefined;
   const toggle = (one: string) => onChange(value.includes(one) ? value.filter(it => it !== one) : [...value, one]);
   const children = () => <List {...chooser} label={label} chosen={value} isMultiple onPick={toggle} />;
   return Filled({ label, none, words: join(names), shown, children });
@@ -234,7 +252,15 @@ interface Typing {
 }
 
 /** A field and its button. Nothing changes before the person confirms a text that passes the check. */
-export function Entry({ label, value, onChange, type, hint, check, children }: Control<string> & Typing & { children?: ComponentChildren }) {
+export function Entry({
+  label,
+  value,
+  onChange,
+  type,
+  hint,
+  check,
+  children,
+}: Control<string> & Typing & { children?: ComponentChildren }) {
   const [text, setText] = useState(value);
   const [isTried, setTried] = useState(false);
   const fault = isTried && check?.(text.trim());
@@ -301,7 +327,12 @@ interface AmountProps extends Control<[amount: string, unit: string]> {
 function AmountEntry({ label, value, onChange, units, check, instead, close }: AmountProps & { close(): void }) {
   const [unit, setUnit] = useState(value[1]);
   return (
-    <Entry label={label} value={value[0]} check={it => check(it, unit)} onChange={it => (close(), onChange([it, unit]))}>
+    <Entry
+      label={label}
+      value={value[0]}
+      check={it => check(it, unit)}
+      onChange={it => (close(), onChange([it, unit]))}
+    >
       <Segments label={t('Unit', '单位')} value={unit} options={units} onChange={setUnit} />
       {instead && (
         <button type="button" class="btn sm" onClick={() => (close(), instead[1]())}>

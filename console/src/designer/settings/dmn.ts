@@ -6,7 +6,10 @@ import { isText, quoted, unquoted } from './feel';
 
 export const decisionsIn = (root: Element) => children(root, 'decision');
 export const tableIn = (root: Element, id: string) =>
-  child(decisionsIn(root).find(it => get(it, 'id') === id), 'decisionTable');
+  child(
+    decisionsIn(root).find(it => get(it, 'id') === id),
+    'decisionTable',
+  );
 
 /** The root of a file; undefined if it is not well-formed. */
 export function rootIn(xml: string) {
@@ -25,7 +28,8 @@ export function changed(xml: string, id: string, mutate: (table: Element) => voi
 }
 
 export const feelIn = (element?: Element) => textOf(element && all(element).find(it => it.key === 'text')).trim();
-export const setFeel = (element: Element, feel: string) => setText(child(element, 'text') ?? add(element, 'text'), feel);
+export const setFeel = (element: Element, feel: string) =>
+  setText(child(element, 'text') ?? add(element, 'text'), feel);
 
 export function addRow(table: Element, at = children(table, 'rule').length) {
   const next = children(table, 'rule')[at];
@@ -56,7 +60,8 @@ export function setInput(column: Element, { feel, label, isDate }: Input) {
 
 export function addInput(table: Element, input: Input) {
   setInput(add(table, 'input', {}, table.children.indexOf(child(table, 'output')!)), input);
-  for (const row of children(table, 'rule')) setFeel(add(row, 'inputEntry', {}, row.children.indexOf(child(row, 'outputEntry')!)), '-');
+  for (const row of children(table, 'rule'))
+    setFeel(add(row, 'inputEntry', {}, row.children.indexOf(child(row, 'outputEntry')!)), '-');
 }
 
 export function removeInput(table: Element, at: number) {
@@ -66,9 +71,15 @@ export function removeInput(table: Element, at: number) {
 
 /** A file with one table, whose only row holds for everything. */
 export function newTable(id: string, name: string, input?: Input) {
-  const root = parse('<?xml version="1.0" encoding="UTF-8"?>\n<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" namespace="https://quorate.dev/designer">\n  <decision/>\n</definitions>\n');
+  const root = parse(
+    '<?xml version="1.0" encoding="UTF-8"?>\n<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" namespace="https://quorate.dev/designer">\n  <decision/>\n</definitions>\n',
+  );
   const [decision] = root.children;
-  for (const [element, suffix] of [[root, '-file'], [decision, '']] as const) (set(element, 'id', id + suffix), set(element, 'name', name));
+  for (const [element, suffix] of [
+    [root, '-file'],
+    [decision, ''],
+  ] as const)
+    (set(element, 'id', id + suffix), set(element, 'name', name));
   const table = add(decision, 'decisionTable', { hitPolicy: 'FIRST' });
   add(table, 'output', { label: t('Result', '结果'), name: 'result' });
   if (input) addInput(table, input);
@@ -95,7 +106,10 @@ export function cellFeel(typed: string, { isOutput, type, options }: Column) {
   const isWords = ['text', 'longtext', 'choice', 'people', 'department'].includes(type);
   if (truth && !isWords) return truth;
   if (isOutput) return isNumber(text) ? text : quoted(text);
-  const signs = text.replace('≥', '>=').replace('≤', '<=').replace(/^([\d.-]+?)\s*(?:\.\.|~|～)\s*([\d.-]+)$/, '[$1..$2]');
+  const signs = text
+    .replace('≥', '>=')
+    .replace('≤', '<=')
+    .replace(/^([\d.-]+?)\s*(?:\.\.|~|～)\s*([\d.-]+)$/, '[$1..$2]');
   if (!isWords && /^[<>[\]\d(-][\d\s<>=[\]().,-]*$/.test(signs)) return signs.replace(DAY, 'date("$&")');
   const values = text.split(/\s*[,，、]\s*/).filter(Boolean);
   return values.map(words => quoted(options.find(it => it.label === words)?.value ?? words)).join(', ');
@@ -106,7 +120,9 @@ export function cellWords(feel: string, column: Column) {
   if (!feel || feel === (column.isOutput ? 'null' : '-')) return '';
   const items = feel.match(/"(?:[^"\\]|\\.)*"|[^\s,]+/g) ?? [];
   const labels = items.map(unquoted).map(value => column.options.find(it => it.value === value)?.label ?? value);
-  const plain = { true: t('yes', '是'), false: t('no', '否') }[feel] ?? (items.every(isText) ? labels.join(', ') : feel.replace(/date\("([\d-]+)"\)/g, '$1'));
+  const plain =
+    { true: t('yes', '是'), false: t('no', '否') }[feel] ??
+    (items.every(isText) ? labels.join(', ') : feel.replace(/date\("([\d-]+)"\)/g, '$1'));
   const squeezed = (text: string) => text.replaceAll('", "', '","');
   return squeezed(cellFeel(plain, column)) === squeezed(feel) ? plain : `= ${feel}`;
 }

@@ -18,7 +18,8 @@ const TEXT = String.raw`"(?:[^"\\]|\\["\\])*"`;
 const CONSTANT = String.raw`-?\d+(?:\.\d+)?|${TEXT}`;
 const VALUE = String.raw`${CONSTANT}|date\((?:${TEXT}|${NAME})\)|today\(\)|${NAME}`;
 const LIST = `(?:${CONSTANT})(?:, ?(?:${CONSTANT}))*`;
-const KEYWORDS = /^(and|between|else|every|false|for|function|if|in|instance|not|null|or|return|satisfies|some|then|true)$/;
+const KEYWORDS =
+  /^(and|between|else|every|false|for|function|if|in|instance|not|null|or|return|satisfies|some|then|true)$/;
 const NOTHING = '[null, "", []]';
 
 const whole = (pattern: string) => new RegExp(`^(?:${pattern})$`, 'u');
@@ -70,12 +71,21 @@ const itemsOf = (list: string) => list.match(new RegExp(CONSTANT, 'g'))!;
 
 const FORMS: [RegExp, (...found: string[]) => Clause][] = [
   [whole(`(${NAME}) ?(!?=) ?null`), (name, sign) => clause(name, sign === '=' ? 'empty' : 'filled')],
-  [whole(`(${NAME}|date\\(${NAME}\\)) ?([<>]=?|!?=) ?(${VALUE})`), (name, sign, value) => clause(undated(name), sign, value)],
+  [
+    whole(`(${NAME}|date\\(${NAME}\\)) ?([<>]=?|!?=) ?(${VALUE})`),
+    (name, sign, value) => clause(undated(name), sign, value),
+  ],
   [whole(`list contains\\(\\[null, "", \\[\\]\\], (${NAME})\\)`), name => clause(name, 'empty')],
   [whole(`list contains\\(\\[(${LIST})\\], ?(${NAME})\\)`), (list, name) => clause(name, '=', ...itemsOf(list))],
   [whole(`(${NAME}) in ?(\\(${LIST}\\)|\\[${LIST}\\])`), (name, list) => clause(name, '=', ...itemsOf(list))],
-  [whole(`list contains\\((${NAME}), ?(${VALUE})\\)(?: (!?)= true)?`), (name, value, not) => clause(name, not ? 'lacks' : 'has', value)],
-  [whole(`contains\\((${NAME}), ?(${TEXT})\\)(?: (!?)= true)?`), (name, value, not) => clause(name, not ? 'omits' : 'contains', value)],
+  [
+    whole(`list contains\\((${NAME}), ?(${VALUE})\\)(?: (!?)= true)?`),
+    (name, value, not) => clause(name, not ? 'lacks' : 'has', value),
+  ],
+  [
+    whole(`contains\\((${NAME}), ?(${TEXT})\\)(?: (!?)= true)?`),
+    (name, value, not) => clause(name, not ? 'omits' : 'contains', value),
+  ],
   [whole(`(${NAME})`), name => clause(name, '=', 'true')],
 ];
 

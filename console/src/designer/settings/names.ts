@@ -1,5 +1,6 @@
 // What the sentences can name: people and their groups, fields, and steps.
 
+import { groupName } from '../../api/groups';
 import { directory, type Directory } from '../../api/known';
 import { t } from '../../words';
 import type { Subject } from '../condition';
@@ -8,24 +9,12 @@ import { fieldsOf, withColumns } from '../form/fields';
 import type { Option } from '../sentence';
 import { spelt } from './feel';
 
-/** The directory has no words for groups. These are the groups that the templates name. */
-const GROUPS = new Map([
-  ['archive', t('Archive', '档案室')],
-  ['board', t('The board', '管理层')],
-  ['directors', t('Chief executive', '总经理')],
-  ['finance', t('Finance', '财务')],
-  ['heads', t('Heads of departments', '部门负责人')],
-  ['law', t('Law', '法务')],
-  ['personnel', t('Personnel', '人事')],
-  ['quality', t('Quality', '质量')],
-  ['seal-keepers', t('Keeper of the seal', '印章保管人')],
-  ['time-keeping', t('Time-keeping', '考勤')],
-]);
-export const groupName = (id: string) => GROUPS.get(id) ?? id;
-
 export const people = (): Option[] =>
-  [...(directory(true)?.people.values() ?? [])].filter(it => !it.disabled).map(it => [it.id, it.name ?? it.id, it.title ?? '']);
-export const departments = (): Option[] => [...(directory(true)?.departments.values() ?? [])].map(it => [it.id, it.name ?? it.id]);
+  [...(directory(true)?.people.values() ?? [])]
+    .filter(it => !it.disabled)
+    .map(it => [it.id, it.name ?? it.id, it.title ?? '']);
+export const departments = (): Option[] =>
+  [...(directory(true)?.departments.values() ?? [])].map(it => [it.id, it.name ?? it.id]);
 
 export type Belonging = 'groups' | 'roles' | 'posts' | 'department' | 'title';
 const memberships = new WeakMap<Directory, Partial<Record<Belonging, Map<string, string[]>>>>();
@@ -45,10 +34,15 @@ export function membersBy(belonging: Belonging, known: Directory | undefined) {
 export const headcount = (n: number) => t(n === 1 ? '1 person' : `${n} people`, `${n} 人`);
 export const belongings = (belonging: Belonging): Option[] =>
   [...membersBy(belonging, directory(true))]
-    .map(([name, members]): Option => [name, belonging === 'groups' ? groupName(name) : name, headcount(members.length)])
+    .map(([name, members]): Option => [
+      name,
+      belonging === 'groups' ? groupName(name) : name,
+      headcount(members.length),
+    ])
     .sort((a, b) => a[1].localeCompare(b[1]));
 
-export const fieldName = (process: Process, path: string) => withColumns(fieldsOf(process)).find(it => it.path === path)?.label ?? path;
+export const fieldName = (process: Process, path: string) =>
+  withColumns(fieldsOf(process)).find(it => it.path === path)?.label ?? path;
 export const fieldOptions = (process: Process) => fieldsOf(process).map((it): Option => [it.name, it.label]);
 export const stepName = (process: Process, id: string) => process.cards.get(id)?.name || id;
 
@@ -81,7 +75,9 @@ export const decisionName = (card: Settings) => `decisions.${spelt(card.id)}`;
 export function subjectsOf(process: Process) {
   if (subjects.has(process)) return subjects.get(process)!;
   const [cards, fields] = [[...process.cards.values()], fieldsOf(process)];
-  const late = cards.flatMap(card => card.rules.flatMap(it => (it.name === 'quorate:deadline' && it.attributes.decision) || []));
+  const late = cards.flatMap(card =>
+    card.rules.flatMap(it => (it.name === 'quorate:deadline' && it.attributes.decision) || []),
+  );
   const options = [
     { value: 'approve', label: t('approved', '同意') },
     { value: 'reject', label: t('rejected', '拒绝') },
@@ -89,9 +85,12 @@ export function subjectsOf(process: Process) {
   ];
   const decision = (name: string, label: string) => ({ name, label, type: 'choice', attributes: {}, options });
   const results = cards.flatMap(card => {
-    const name = ruleIn(card, 'zeebe:calledDecision')?.attributes.resultVariable ?? card.own[keyIn(card, 'resultVariable')];
+    const name =
+      ruleIn(card, 'zeebe:calledDecision')?.attributes.resultVariable ?? card.own[keyIn(card, 'resultVariable')];
     const label = t(`The result of ${card.name || name}`, `${card.name || name}的结果`);
-    return name && !fields.some(it => it.name === name) ? { name, label, type: 'any', attributes: {}, options: [] } : [];
+    return name && !fields.some(it => it.name === name)
+      ? { name, label, type: 'any', attributes: {}, options: [] }
+      : [];
   });
   const all: Subject[] = [
     ...fields,

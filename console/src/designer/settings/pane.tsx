@@ -24,7 +24,8 @@ export function Pane({ actions }: { actions?: ComponentChildren }) {
   const sheet = new Sheet(fork ?? card ?? now, now, edit, others.value);
   const sections = branch ? branchSections(sheet, branch) : sectionsOf(sheet);
   if (card?.kind === 'start') sections.unshift(starterSection(new Sheet(now, now, edit)));
-  const rename = (name: string) => edit(it => (branch ? changeBranch(it, id, { name }) : change(it, sheet.card.id, copy => (copy.name = name))));
+  const rename = (name: string) =>
+    edit(it => (branch ? changeBranch(it, id, { name }) : change(it, sheet.card.id, copy => (copy.name = name))));
   const unnamed = branch ? branchWords(branch) : card ? KIND_NAMES[card.kind] : now.id;
   return (
     <aside class="pane settings" aria-label={t('Settings', '设置')}>
@@ -59,7 +60,9 @@ function Name({ value, unnamed, onChange }: { value: string; unnamed: string; on
       value={typed ?? value}
       onInput={it => setTyped(it.currentTarget.value)}
       onBlur={commit}
-      onKeyDown={it => !it.isComposing && (it.key === 'Enter' ? commit() : it.key === 'Escape' && it.currentTarget.blur())}
+      onKeyDown={it =>
+        !it.isComposing && (it.key === 'Enter' ? commit() : it.key === 'Escape' && it.currentTarget.blur())
+      }
     />
   );
 }
@@ -71,7 +74,9 @@ function Sections({ sections, sheet }: { sections: Section[]; sheet: Sheet }) {
     const all = section.lines.filter(it => it) as Line[];
     all.forEach(it => it.isRare && !it.isUsual && asked.add(it.topic));
     const lines = all.filter(it => !it.isRare || asked.has(it.topic));
-    const hidden = all.filter(it => !lines.includes(it)).map((it): Choice => [it.topic, () => setAsked(new Set([...asked, it.topic]))]);
+    const hidden = all
+      .filter(it => !lines.includes(it))
+      .map((it): Choice => [it.topic, () => setAsked(new Set([...asked, it.topic]))]);
     return { section, lines, offers: [...((section.adds?.filter(it => it) ?? []) as Choice[]), ...hidden] };
   });
   const rest = parts.flatMap(it => (it.lines.length ? [] : it.offers));
@@ -113,7 +118,11 @@ function Part({ section, lines, offers, sheet }: { section: Section; lines: Line
           <div class="sentence" key={keyOf(line)}>
             <div>{line.says}</div>
             {mayEdit.value && (
-              <Menu class="btn bare ic sm" label={t(`More for: ${line.topic}`, `更多：${line.topic}`)} choices={(line.acts ?? []).map(it => it || false)}>
+              <Menu
+                class="btn bare ic sm"
+                label={t(`More for: ${line.topic}`, `更多：${line.topic}`)}
+                choices={(line.acts ?? []).map(it => it || false)}
+              >
                 <Icon name="more" />
               </Menu>
             )}

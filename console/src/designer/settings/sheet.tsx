@@ -48,16 +48,26 @@ export const APPROVAL = 'quorate:approval';
 export const RETURN = 'quorate:return';
 export const POLICIES = 'quorate:policies';
 
-export const newRule = (name: string, attributes: Attributes = {}, children: Rule[] = []): Rule => ({ name, attributes, children });
+export const newRule = (name: string, attributes: Attributes = {}, children: Rule[] = []): Rule => ({
+  name,
+  attributes,
+  children,
+});
 
 /** The rule of this name. It is added if there is none. */
 export function ensured(copy: Settings, name: string) {
-  if (!ruleIn(copy, name)) copy.rules.splice(name === RETURN && ruleIn(copy, APPROVAL) ? copy.rules.indexOf(ruleIn(copy, APPROVAL)!) + 1 : 0, 0, newRule(name));
+  if (!ruleIn(copy, name))
+    copy.rules.splice(
+      name === RETURN && ruleIn(copy, APPROVAL) ? copy.rules.indexOf(ruleIn(copy, APPROVAL)!) + 1 : 0,
+      0,
+      newRule(name),
+    );
   return ruleIn(copy, name)!;
 }
 
 export function assign(attributes: Attributes, wanted: Wanted) {
-  for (const [name, value] of Object.entries(wanted)) value === undefined ? delete attributes[name] : (attributes[name] = value);
+  for (const [name, value] of Object.entries(wanted))
+    value === undefined ? delete attributes[name] : (attributes[name] = value);
 }
 
 /** A file with our rules must name the result of each of its ends. Without a name it was the id, so that stays. */
@@ -90,7 +100,8 @@ export class Sheet {
     let hasRules = false;
     const xml = change(process, this.card.id, copy => {
       mutate(copy);
-      const isVoid = (it: Rule) => [APPROVAL, RETURN, POLICIES].includes(it.name) && !it.children.length && !Object.keys(it.attributes).length;
+      const isVoid = (it: Rule) =>
+        [APPROVAL, RETURN, POLICIES].includes(it.name) && !it.children.length && !Object.keys(it.attributes).length;
       copy.rules = copy.rules.filter(it => !isVoid(it));
       hasRules = copy.rules.some(it => isOurs(it.name)) || 'quorate:outcome' in copy.own;
     });
@@ -127,18 +138,27 @@ export class Sheet {
 
   /** Adds a rule behind those of its name. */
   add(name: string, attributes: Attributes) {
-    this.write(({ rules }) => rules.splice(rules.findLastIndex(it => it.name === name) + 1 || rules.length, 0, newRule(name, attributes)));
+    this.write(({ rules }) =>
+      rules.splice(rules.findLastIndex(it => it.name === name) + 1 || rules.length, 0, newRule(name, attributes)),
+    );
   }
 
   /** Everything that no sentence has read so far. */
   unsaid(): [name: string, value: string][] {
-    const left = (attributes: Attributes) => Object.entries(attributes).filter(([name]) => !this.said.get(attributes)?.has(name));
+    const left = (attributes: Attributes) =>
+      Object.entries(attributes).filter(([name]) => !this.said.get(attributes)?.has(name));
     const ofRule = ({ name, attributes, children, text }: Rule, above: string): [string, string][] => {
       const words = [...left(attributes).map(([name, value]) => `${name}="${value}"`), text ?? ''].join(' ').trim();
       const isShown = words || (!this.said.has(attributes) && !children.length);
-      return [...(isShown ? [[above + name, words] as [string, string]] : []), ...children.flatMap(it => ofRule(it, `${above}${name} › `))];
+      return [
+        ...(isShown ? [[above + name, words] as [string, string]] : []),
+        ...children.flatMap(it => ofRule(it, `${above}${name} › `)),
+      ];
     };
-    return [...left(this.card.own), ...this.card.rules.filter(it => it.name !== 'form:fields').flatMap(it => ofRule(it, ''))];
+    return [
+      ...left(this.card.own),
+      ...this.card.rules.filter(it => it.name !== 'form:fields').flatMap(it => ofRule(it, '')),
+    ];
   }
 
   /** A condition at this card or at one of its branches. It is offered the decisions that come before. */
@@ -158,7 +178,9 @@ export class Sheet {
 
 /** Splits a list as the engine does: not inside brackets, and not at all if it is one formula. */
 export const listOf = (text: string) =>
-  text.startsWith('=') ? [text] : (text.match(/(?:[$#]\{[^}]*\}|\([^)]*\)|[^,])+/g) ?? []).map(it => it.trim()).filter(Boolean);
+  text.startsWith('=')
+    ? [text]
+    : (text.match(/(?:[$#]\{[^}]*\}|\([^)]*\)|[^,])+/g) ?? []).map(it => it.trim()).filter(Boolean);
 export const isTrue = (value: string) => value === 'true' || value === '1';
 
 /** An attribute with one of a few values. The first is what the engine takes if the file says nothing. */
@@ -172,21 +194,35 @@ export function oneOf(spot: Spot, name: string, label: string, options: Option[]
 type Words = [english: string, chinese: string];
 
 /** A rare setting that is one attribute. `word` makes its underlined word. */
-export function rare(spot: Spot, name: string, topic: string, sentence: Words, word: (label: string) => ComponentChildren): Line {
+export function rare(
+  spot: Spot,
+  name: string,
+  topic: string,
+  sentence: Words,
+  word: (label: string) => ComponentChildren,
+): Line {
   return { topic, says: say(...sentence, word(topic)), isUsual: !spot.get(name), isRare: true };
 }
 
 export const rareChoice = (spot: Spot, name: string, topic: string, sentence: Words, options: Option[]) =>
   rare(spot, name, topic, sentence, label => oneOf(spot, name, label, options));
 
-export const MAY: Option[] = [['true', t('may', '可以')], ['false', t('may not', '不可以')]];
+export const MAY: Option[] = [
+  ['true', t('may', '可以')],
+  ['false', t('may not', '不可以')],
+];
 export const MAY_NOT = MAY.toReversed();
 
 type Listing = Omit<Parameters<typeof Several>[0], 'label' | 'value' | 'onChange'>;
 
 /** An attribute that is a list. */
 export const listIn = (spot: Spot, name: string, label: string, listing: Listing) =>
-  Several({ ...listing, label, value: listOf(spot.get(name)), onChange: it => spot.set({ [name]: it.join(', ') || undefined }) });
+  Several({
+    ...listing,
+    label,
+    value: listOf(spot.get(name)),
+    onChange: it => spot.set({ [name]: it.join(', ') || undefined }),
+  });
 
 export const rareList = (spot: Spot, name: string, topic: string, sentence: Words, listing: Listing) =>
   rare(spot, name, topic, sentence, label => listIn(spot, name, label, listing));
@@ -212,7 +248,8 @@ interface Duration {
 
 /** A length of time. One with several units, a date or a formula is shown as it is. */
 export function duration({ label, value, isBusiness, onChange, none, instead }: Duration) {
-  const [, days, amount = days ?? '', letter = isBusiness || (!days && isBusiness !== undefined) ? 'W' : 'D'] = /^P(?:(\d+)D|T(\d+)([HM]))$/.exec(value) ?? [];
+  const [, days, amount = days ?? '', letter = isBusiness || (!days && isBusiness !== undefined) ? 'W' : 'D'] =
+    /^P(?:(\d+)D|T(\d+)([HM]))$/.exec(value) ?? [];
   const [one, many, chinese] = UNITS[letter];
   const plain = amount ? t(count(+amount, one, many), `${amount} ${chinese}`) : value.replace(/^=\s*/, '');
   const note = isBusiness && !days ? t(' (only working days count)', '（只计工作日）') : '';

@@ -21,7 +21,11 @@ const SECTIONS: Record<Kind, (sheet: Sheet) => Section[]> = {
   ask: askSections,
   copy: sheet => [copySection(sheet, t('Who gets a copy', '抄送给谁'), 'passed')],
   auto: sheet => [workSection(sheet)],
-  table: sheet => [keysOf('decision').concat(keysOf('decisionRef')).some(sheet.own.has) || !wayOf(sheet) ? tableSection(sheet) : workSection(sheet)],
+  table: sheet => [
+    keysOf('decision').concat(keysOf('decisionRef')).some(sheet.own.has) || !wayOf(sheet)
+      ? tableSection(sheet)
+      : workSection(sheet),
+  ],
   call: sheet => [callSection(sheet)],
   end: sheet => [endSection(sheet)],
   choice: forkSections,
@@ -35,7 +39,12 @@ export function sectionsOf(sheet: Sheet): Section[] {
   const { card } = sheet;
   const sections = 'kind' in card ? SECTIONS[(card as Card).kind](sheet) : processSections(sheet);
   const topic = t('Description', '说明');
-  const note = Typed({ label: topic, value: card.documentation, none: t('none', '无'), onChange: it => sheet.write(copy => (copy.documentation = it)) });
+  const note = Typed({
+    label: topic,
+    value: card.documentation,
+    none: t('none', '无'),
+    onChange: it => sheet.write(copy => (copy.documentation = it)),
+  });
   const raw = ([name, value]: [string, string]): Line => ({
     topic: name,
     says: (
@@ -56,14 +65,19 @@ export function sectionsOf(sheet: Sheet): Section[] {
 function startSections({ own, card, process }: Sheet): Section[] {
   const variable = own.get(keyIn(card, 'initiator'));
   const asked = fieldsOf(process).filter(it => !it.isForeign && it.attributes.later !== 'true').length;
-  const words = asked ? t(`The initiator fills in ${count(asked, 'field')}.`, `发起人填写 ${asked} 个字段。`) : t('The start asks for no field yet.', '发起时还没有要填写的字段。');
+  const words = asked
+    ? t(`The initiator fills in ${count(asked, 'field')}.`, `发起人填写 ${asked} 个字段。`)
+    : t('The start asks for no field yet.', '发起时还没有要填写的字段。');
   return [
     {
       title: t('Form', '表单'),
       leadsToForm: true,
       lines: [
         { topic: t('Form', '表单'), isUsual: true, says: <Spoken words="">{words}</Spoken> },
-        variable && { topic: t('Initiator', '发起人'), says: say('Formulas know the initiator also as “{0}”', '公式中也可以用“{0}”表示发起人', variable) },
+        variable && {
+          topic: t('Initiator', '发起人'),
+          says: say('Formulas know the initiator also as “{0}”', '公式中也可以用“{0}”表示发起人', variable),
+        },
       ],
     },
   ];
@@ -75,14 +89,28 @@ export function starterSection(sheet: Sheet): Section {
   const hasOthers = sheet.card.rules.some(it => it.name.endsWith('potentialStarter'));
   const isOpen = !sheet.own.get(groups) && !sheet.own.get(users) && !hasOthers;
   const title = t('Who may start it', '谁可以发起');
-  const plain = (kind: string) => ({ ...chooserOf(kind), other: (it: string) => (it[0] === '=' ? undefined : chooserOf(kind).other(it)) });
+  const plain = (kind: string) => ({
+    ...chooserOf(kind),
+    other: (it: string) => (it[0] === '=' ? undefined : chooserOf(kind).other(it)),
+  });
   const says = say(
     isOpen ? 'Everybody, unless you name {0} or {1}' : 'Only {0}, and {1}',
     isOpen ? '所有人，除非指定{0}或{1}' : '仅限{0}，以及{1}',
-    listIn(sheet.own, groups, t('Groups that may start it', '可以发起的用户组'), { ...plain('groups'), none: isOpen ? t('groups', '用户组') : t('no group', '（未选用户组）') }),
-    listIn(sheet.own, users, t('People who may start it', '可以发起的人'), { ...plain('users'), none: isOpen ? t('people', '人员') : t('nobody else', '（未选人员）') }),
+    listIn(sheet.own, groups, t('Groups that may start it', '可以发起的用户组'), {
+      ...plain('groups'),
+      none: isOpen ? t('groups', '用户组') : t('no group', '（未选用户组）'),
+    }),
+    listIn(sheet.own, users, t('People who may start it', '可以发起的人'), {
+      ...plain('users'),
+      none: isOpen ? t('people', '人员') : t('nobody else', '（未选人员）'),
+    }),
   );
-  return { title, lines: [{ topic: title, isUsual: isOpen, says: isOpen ? <Spoken words={t('Everybody', '所有人')}>{says}</Spoken> : says }] };
+  return {
+    title,
+    lines: [
+      { topic: title, isUsual: isOpen, says: isOpen ? <Spoken words={t('Everybody', '所有人')}>{says}</Spoken> : says },
+    ],
+  };
 }
 
 /** A title is a field, or a text in which fields stand in braces. */
@@ -90,15 +118,29 @@ function titleWord({ process }: Sheet, spot: Spot, label: string) {
   const fields = fieldsOf(process);
   const none = t('the name of the process', '流程名称');
   const nameOf = (title: string) =>
-    /^=\s*[\p{L}\p{N}_]+$/u.test(title) ? fieldName(process, title.slice(1).trim()) : title.replace(/\$\{([\p{L}\p{N}_]+)\}/gu, (_, name) => `{${fieldName(process, name)}}`);
+    /^=\s*[\p{L}\p{N}_]+$/u.test(title)
+      ? fieldName(process, title.slice(1).trim())
+      : title.replace(/\$\{([\p{L}\p{N}_]+)\}/gu, (_, name) => `{${fieldName(process, name)}}`);
   const written = (typed: string) =>
-    typed.replace(/\$?\{(.*?)\}/g, (all, words) => fields.filter(it => [it.label, it.name].includes(words)).map(it => `\${${it.name}}`)[0] ?? all);
+    typed.replace(
+      /\$?\{(.*?)\}/g,
+      (all, words) => fields.filter(it => [it.label, it.name].includes(words)).map(it => `\${${it.name}}`)[0] ?? all,
+    );
   const options = (): Option[] => [
     ['', none],
     ...fields.filter(it => ['text', 'choice'].includes(it.type)).map((it): Option => [`= ${it.name}`, it.label]),
   ];
   const hint = t('Type a text, with {fields} in braces', '输入文字，用 {字段名} 引用字段');
-  return Pick({ label, none, nameOf, options, other: written, placeholder: hint, value: spot.get('title'), onChange: it => spot.set({ title: it || undefined }) });
+  return Pick({
+    label,
+    none,
+    nameOf,
+    options,
+    other: written,
+    placeholder: hint,
+    value: spot.get('title'),
+    onChange: it => spot.set({ title: it || undefined }),
+  });
 }
 
 function processSections(sheet: Sheet): Section[] {
@@ -106,7 +148,11 @@ function processSections(sheet: Sheet): Section[] {
   const spot = sheet.rule(POLICIES);
   if (isTrue(process.own.isExecutable ?? '')) sheet.own.get('isExecutable');
   const usual = (line: Line) => ({ ...line, isRare: false });
-  const withdraw: Option[] = [['any_time', t('at any time', '随时可以')], ['before_first_decision', t('until the first decision', '在有人审批之前可以')], ['never', t('never', '不可以')]];
+  const withdraw: Option[] = [
+    ['any_time', t('at any time', '随时可以')],
+    ['before_first_decision', t('until the first decision', '在有人审批之前可以')],
+    ['never', t('never', '不可以')],
+  ];
   const days = spot.get('revokeDays');
   const revoke = (label: string) =>
     Typed({
@@ -118,24 +164,107 @@ function processSections(sheet: Sheet): Section[] {
       onChange: it => spot.set({ revokeDays: it ? String(+it) : undefined }),
     });
   const kept = spot.get('keepFinished');
-  const keep = (label: string) => duration({ label, value: kept === 'forever' ? t('all time', '永久') : kept, none: t('the usual time', '默认时长'), onChange: it => spot.set({ keepFinished: it || undefined }) });
+  const keep = (label: string) =>
+    duration({
+      label,
+      value: kept === 'forever' ? t('all time', '永久') : kept,
+      none: t('the usual time', '默认时长'),
+      onChange: it => spot.set({ keepFinished: it || undefined }),
+    });
   const acknowledge = (label: string) =>
-    duration({ label, value: spot.get('acknowledgeWithin'), none: t('no set time', '不限时间'), onChange: it => spot.set(it ? { acknowledgeWithin: it } : { acknowledgeWithin: undefined, cancelUnacknowledged: undefined }) });
-  const merges: Option[] = [['', t('each goes on, with a notice', '各自继续，并给出提示')], ['multi_instance', t('each goes on', '各自继续')], ['discriminator', t('only the first goes on', '只有第一个继续')], ['synchronize', t('that is an error', '视为错误')]];
-  const fields = { options: () => fieldOptions(process), nameOf: (it: string) => fieldName(process, it), none: t('no field', '（未选字段）') };
+    duration({
+      label,
+      value: spot.get('acknowledgeWithin'),
+      none: t('no set time', '不限时间'),
+      onChange: it =>
+        spot.set(it ? { acknowledgeWithin: it } : { acknowledgeWithin: undefined, cancelUnacknowledged: undefined }),
+    });
+  const merges: Option[] = [
+    ['', t('each goes on, with a notice', '各自继续，并给出提示')],
+    ['multi_instance', t('each goes on', '各自继续')],
+    ['discriminator', t('only the first goes on', '只有第一个继续')],
+    ['synchronize', t('that is an error', '视为错误')],
+  ];
+  const fields = {
+    options: () => fieldOptions(process),
+    nameOf: (it: string) => fieldName(process, it),
+    none: t('no field', '（未选字段）'),
+  };
   const lists = [
-    usual(rare(spot, 'title', t('Title', '标题'), ['A request is called by {0}', '申请的标题是{0}'], label => titleWord(sheet, spot, label))),
-    usual(rareList(spot, 'searchable', t('Fields in lists', '列表中的字段'), ['Lists show and search {0}', '列表中显示并可搜索{0}'], fields)),
+    usual(
+      rare(spot, 'title', t('Title', '标题'), ['A request is called by {0}', '申请的标题是{0}'], label =>
+        titleWord(sheet, spot, label),
+      ),
+    ),
+    usual(
+      rareList(
+        spot,
+        'searchable',
+        t('Fields in lists', '列表中的字段'),
+        ['Lists show and search {0}', '列表中显示并可搜索{0}'],
+        fields,
+      ),
+    ),
   ];
   const rules = [
-    usual(rareChoice(spot, 'withdraw', t('Withdrawing', '撤回'), ['The initiator may withdraw it {0}', '发起人{0}撤回'], withdraw)),
-    usual(rare(spot, 'revokeDays', t('Revoking', '撤销'), ['After its end it can be revoked {0}', '结束后{0}撤销'], revoke)),
-    rareList(spot, 'admins', t('Administrators', '流程管理员'), ['Besides the administrators, {0} may manage requests', '除系统管理员外，{0}也可以管理申请'], { ...chooserOf('groups'), none: t('no group', '（未选用户组）') }),
-    { ...rare(spot, 'keepFinished', t('Keeping finished requests', '保存期限'), ['A finished request is kept for {0}', '结束的申请保存{0}'], keep), acts: [kept !== 'forever' && [t('Keep it for all time', '永久保存'), () => spot.set({ keepFinished: 'forever' })]] } satisfies Line,
-    rare(spot, 'acknowledgeWithin', t('Acknowledging a start', '确认发起'), ['The system that starts it must acknowledge it within {0}', '发起的系统须在{0}内确认'], acknowledge),
+    usual(
+      rareChoice(
+        spot,
+        'withdraw',
+        t('Withdrawing', '撤回'),
+        ['The initiator may withdraw it {0}', '发起人{0}撤回'],
+        withdraw,
+      ),
+    ),
+    usual(
+      rare(spot, 'revokeDays', t('Revoking', '撤销'), ['After its end it can be revoked {0}', '结束后{0}撤销'], revoke),
+    ),
+    rareList(
+      spot,
+      'admins',
+      t('Administrators', '流程管理员'),
+      ['Besides the administrators, {0} may manage requests', '除系统管理员外，{0}也可以管理申请'],
+      { ...chooserOf('groups'), none: t('no group', '（未选用户组）') },
+    ),
+    {
+      ...rare(
+        spot,
+        'keepFinished',
+        t('Keeping finished requests', '保存期限'),
+        ['A finished request is kept for {0}', '结束的申请保存{0}'],
+        keep,
+      ),
+      acts: [
+        kept !== 'forever' && [t('Keep it for all time', '永久保存'), () => spot.set({ keepFinished: 'forever' })],
+      ],
+    } satisfies Line,
+    rare(
+      spot,
+      'acknowledgeWithin',
+      t('Acknowledging a start', '确认发起'),
+      ['The system that starts it must acknowledge it within {0}', '发起的系统须在{0}内确认'],
+      acknowledge,
+    ),
     spot.has('acknowledgeWithin') &&
-      usual(rareChoice(spot, 'cancelUnacknowledged', t('Without an acknowledgement', '未确认时'), ['If it does not, the request {0}', '没有确认时，申请{0}'], [['false', t('goes on', '继续')], ['true', t('is abandoned', '作废')]])),
-    rareChoice(spot, 'merge', t('Ways that meet without waiting', '未汇合的分支'), ['Where ways meet without waiting for each other, {0}', '几条路相遇却不互相等待时，{0}'], merges),
+      usual(
+        rareChoice(
+          spot,
+          'cancelUnacknowledged',
+          t('Without an acknowledgement', '未确认时'),
+          ['If it does not, the request {0}', '没有确认时，申请{0}'],
+          [
+            ['false', t('goes on', '继续')],
+            ['true', t('is abandoned', '作废')],
+          ],
+        ),
+      ),
+    rareChoice(
+      spot,
+      'merge',
+      t('Ways that meet without waiting', '未汇合的分支'),
+      ['Where ways meet without waiting for each other, {0}', '几条路相遇却不互相等待时，{0}'],
+      merges,
+    ),
   ];
   return [
     starterSection(sheet),
@@ -153,20 +282,30 @@ export const FORKS: Option[] = [
 
 function forkSections({ card, edit }: Sheet): Section[] {
   const [{ id, kind }, title] = [card as Card, t('Which way', '走哪条路')];
-  const pick = Pick({ label: title, value: kind, options: FORKS, onChange: it => edit(process => setForkKind(process, id, it as Kind)) });
+  const pick = Pick({
+    label: title,
+    value: kind,
+    options: FORKS,
+    onChange: it => edit(process => setForkKind(process, id, it as Kind)),
+  });
   return [{ title, lines: [{ topic: title, says: say('The process takes {0}', '流程走{0}', pick) }] }];
 }
 
 /** The sheet is that of the fork. */
 export function branchSections(sheet: Sheet, branch: Branch): Section[] {
   const { kind, branches } = sheet.card as Card;
-  const set = (wanted: Parameters<typeof changeBranch>[2]) => sheet.edit(process => changeBranch(process, branch.id, wanted));
+  const set = (wanted: Parameters<typeof changeBranch>[2]) =>
+    sheet.edit(process => changeBranch(process, branch.id, wanted));
   const [title, order, at] = [t('When it is taken', '什么时候走这条路'), t('Order', '顺序'), branches.indexOf(branch)];
   const condition: Line =
     kind === 'both'
       ? { topic: title, says: t('Always, side by side with the others.', '总是走，与其他分支同时进行。') }
       : branch.isOtherwise
-        ? { topic: title, says: t('If no other branch applies.', '其他分支都不成立时。'), acts: [[t('Give it a condition', '改为按条件'), () => set({ isOtherwise: false })]] }
+        ? {
+            topic: title,
+            says: t('If no other branch applies.', '其他分支都不成立时。'),
+            acts: [[t('Give it a condition', '改为按条件'), () => set({ isOtherwise: false })]],
+          }
         : { topic: title, says: sheet.condition(branch.when, when => set({ when })) };
   const mayBeOtherwise = kind !== 'both' && !branches.some(it => it.isOtherwise);
   const place = Pick({
@@ -177,16 +316,47 @@ export function branchSections(sheet: Sheet, branch: Branch): Section[] {
   });
   const isTried = kind === 'choice' && !branch.isOtherwise;
   return [
-    { title, lines: [condition], adds: [mayBeOtherwise && [t('Take it if no other applies', '改为其他情况'), () => set({ isOtherwise: true })]] },
-    { title: order, lines: [{ topic: order, says: isTried ? say('It is tried as {0} of {1}. The first that applies is taken.', '{1} 条分支中的{0}。按顺序判断，走第一条成立的。', place, branches.length) : say('It is {0} of {1}', '{1} 条分支中的{0}', place, branches.length) }] },
+    {
+      title,
+      lines: [condition],
+      adds: [mayBeOtherwise && [t('Take it if no other applies', '改为其他情况'), () => set({ isOtherwise: true })]],
+    },
+    {
+      title: order,
+      lines: [
+        {
+          topic: order,
+          says: isTried
+            ? say(
+                'It is tried as {0} of {1}. The first that applies is taken.',
+                '{1} 条分支中的{0}。按顺序判断，走第一条成立的。',
+                place,
+                branches.length,
+              )
+            : say('It is {0} of {1}', '{1} 条分支中的{0}', place, branches.length),
+        },
+      ],
+    },
   ];
 }
 
 const TASK_DEFINITION = 'zeebe:taskDefinition';
 const WAYS: Record<string, [words: string, hint: string]> = {
-  jobType: [t('A worker does the job', '由工作程序处理任务'), t('The type of job that your worker asks for. Your developers know it.', '工作程序领取的任务类型，请询问开发人员。')],
-  endpoint: [t('It calls the endpoint', '调用接口'), t('The name of an endpoint in the configuration of the server.', '服务器配置中接口的名称。')],
-  expression: [t('It works out the formula', '计算公式'), t('A formula in FEEL, such as = amount * 2', 'FEEL 公式，例如 = amount * 2')],
+  jobType: [
+    t('A worker does the job', '由工作程序处理任务'),
+    t(
+      'The type of job that your worker asks for. Your developers know it.',
+      '工作程序领取的任务类型，请询问开发人员。',
+    ),
+  ],
+  endpoint: [
+    t('It calls the endpoint', '调用接口'),
+    t('The name of an endpoint in the configuration of the server.', '服务器配置中接口的名称。'),
+  ],
+  expression: [
+    t('It works out the formula', '计算公式'),
+    t('A formula in FEEL, such as = amount * 2', 'FEEL 公式，例如 = amount * 2'),
+  ],
 };
 /** Attributes of the Java engines that say how the work is done. */
 const JAVA_WAYS = ['type', 'topic', 'class', 'delegateExpression', 'expression'];
@@ -198,13 +368,26 @@ function wayOf(sheet: Sheet) {
   if (way) return { way, spot: own, name: `quorate:${way}` };
   if (ruleIn(card, TASK_DEFINITION)) return { way: 'jobType', spot: sheet.rule(TASK_DEFINITION), name: 'type' };
   const type = keyIn(card, 'type');
-  if (card.own[type]?.startsWith('external')) return (own.get(type), { way: 'jobType', spot: own, name: keyIn(card, 'topic') });
-  if (JAVA_WAYS.some(it => own.has(keyIn(card, it))) || ruleIn(card, 'camunda:connector')) return { way: 'java', spot: own, name: '' };
+  if (card.own[type]?.startsWith('external'))
+    return (own.get(type), { way: 'jobType', spot: own, name: keyIn(card, 'topic') });
+  if (JAVA_WAYS.some(it => own.has(keyIn(card, it))) || ruleIn(card, 'camunda:connector'))
+    return { way: 'java', spot: own, name: '' };
 }
 
 function resultLine(spot: Spot, name: string): Line {
-  const check = (it: string) => it && (!isName(it) || it.includes('.')) && t('Use letters, digits and _, and begin with a letter.', '请使用字母、汉字、数字或下划线，不能以数字开头。');
-  const word = (label: string) => Typed({ label, check, value: spot.get(name), none: t('nothing', '（不保存）'), hint: t('Conditions can then ask for it.', '之后的条件可以使用它。'), onChange: it => spot.set({ [name]: it || undefined }) });
+  const check = (it: string) =>
+    it &&
+    (!isName(it) || it.includes('.')) &&
+    t('Use letters, digits and _, and begin with a letter.', '请使用字母、汉字、数字或下划线，不能以数字开头。');
+  const word = (label: string) =>
+    Typed({
+      label,
+      check,
+      value: spot.get(name),
+      none: t('nothing', '（不保存）'),
+      hint: t('Conditions can then ask for it.', '之后的条件可以使用它。'),
+      onChange: it => spot.set({ [name]: it || undefined }),
+    });
   return rare(spot, name, t('Name of the result', '结果的名称'), ['The result is kept as {0}', '结果保存为{0}'], word);
 }
 
@@ -219,33 +402,82 @@ function workSection(sheet: Sheet): Section {
       copy.own[`quorate:${next}`] = '';
     });
   const options = Object.entries(WAYS).map(([it, [words]]): Option => [it, words]);
-  const pick = Pick({ label: title, value: way, options, nameOf: it => WAYS[it]?.[0] ?? t('As the file says below', '按下方文件中的设置'), onChange: setWay });
-  const onChange = (it: string) => spot.set({ [name]: way === 'expression' && it && !/^[=$#]/.test(it) ? `= ${it}` : it });
-  const value = name && Typed({ label: way === 'expression' ? t('Formula', '公式') : t('Name', '名称'), value: spot.get(name), hint: WAYS[way][1], onChange });
+  const pick = Pick({
+    label: title,
+    value: way,
+    options,
+    nameOf: it => WAYS[it]?.[0] ?? t('As the file says below', '按下方文件中的设置'),
+    onChange: setWay,
+  });
+  const onChange = (it: string) =>
+    spot.set({ [name]: way === 'expression' && it && !/^[=$#]/.test(it) ? `= ${it}` : it });
+  const value =
+    name &&
+    Typed({
+      label: way === 'expression' ? t('Formula', '公式') : t('Name', '名称'),
+      value: spot.get(name),
+      hint: WAYS[way][1],
+      onChange,
+    });
   const [retries, key] = spot === own ? [own, keyIn(card, 'attempts')] : [spot, 'retries'];
-  const attempts = (label: string) => Typed({ label, value: retries.get(key), none: t('the usual number', '默认'), check: it => it && upTo(ATTEMPTS_MAX)(it), onChange: it => retries.set({ [key]: it || undefined }) });
+  const attempts = (label: string) =>
+    Typed({
+      label,
+      value: retries.get(key),
+      none: t('the usual number', '默认'),
+      check: it => it && upTo(ATTEMPTS_MAX)(it),
+      onChange: it => retries.set({ [key]: it || undefined }),
+    });
   const lines = [
     { topic: title, says: [pick, value && [t(' ', '：'), value]] },
-    way !== 'expression' && rare(retries, key, t('Attempts', '尝试次数'), ['Attempts before it stops and is reported: {0}', '暂停并报告异常之前的尝试次数：{0}'], attempts),
+    way !== 'expression' &&
+      rare(
+        retries,
+        key,
+        t('Attempts', '尝试次数'),
+        ['Attempts before it stops and is reported: {0}', '暂停并报告异常之前的尝试次数：{0}'],
+        attempts,
+      ),
     { ...resultLine(own, keyIn(card, 'resultVariable')), isRare: way !== 'expression' },
   ];
   return { title, lines };
 }
 
 /** Chooses among what is published, and what the other files of the draft have. */
-function Published({ sheet, isDecision, ...control }: { sheet: Sheet; isDecision: boolean; words: string; label: string; value: string; onChange(value: string): void }) {
+function Published({
+  sheet,
+  isDecision,
+  ...control
+}: {
+  sheet: Sheet;
+  isDecision: boolean;
+  words: string;
+  label: string;
+  value: string;
+  onChange(value: string): void;
+}) {
   const published = (useShelf().data ?? []).filter(it => it.isDecision === isDecision && it.key !== sheet.process.id);
-  const drafted = sheet.files.flatMap(({ xml }) => [...xml.matchAll(isDecision ? /<(?:\w+:)?decision\s[^>]*/g : /<(?:\w+:)?process\s[^>]*/g)]);
+  const drafted = sheet.files.flatMap(({ xml }) => [
+    ...xml.matchAll(isDecision ? /<(?:\w+:)?decision\s[^>]*/g : /<(?:\w+:)?process\s[^>]*/g),
+  ]);
   const attribute = (tag: string, name: string) => new RegExp(`\\s${name}=(["'])(.*?)\\1`).exec(tag)?.[2];
-  const own = drafted.map(([tag]): Option => [attribute(tag, 'id') ?? '', attribute(tag, 'name') ?? attribute(tag, 'id') ?? '', t('in this draft', '在本草稿中')]);
-  const options = [...own, ...published.filter(it => !own.some(([id]) => id === it.key)).map((it): Option => [it.key, it.name ?? it.key])];
+  const own = drafted.map(([tag]): Option => [
+    attribute(tag, 'id') ?? '',
+    attribute(tag, 'name') ?? attribute(tag, 'id') ?? '',
+    t('in this draft', '在本草稿中'),
+  ]);
+  const options = [
+    ...own,
+    ...published.filter(it => !own.some(([id]) => id === it.key)).map((it): Option => [it.key, it.name ?? it.key]),
+  ];
   return <Pick {...control} options={options} other={String} />;
 }
 
 /** Where the file names the decision of a step. */
 export function decisionOf(sheet: Sheet) {
   const { own, card } = sheet;
-  if (ruleIn(card, 'zeebe:calledDecision')) return { spot: sheet.rule('zeebe:calledDecision'), name: 'decisionId', result: 'resultVariable' };
+  if (ruleIn(card, 'zeebe:calledDecision'))
+    return { spot: sheet.rule('zeebe:calledDecision'), name: 'decisionId', result: 'resultVariable' };
   const name = [keyIn(card, 'decision'), keyIn(card, 'decisionRef')].find(own.has) ?? 'quorate:decision';
   return { spot: own, name, result: keyIn(card, 'resultVariable') };
 }
@@ -253,8 +485,24 @@ export function decisionOf(sheet: Sheet) {
 function tableSection(sheet: Sheet): Section {
   const [{ spot, name, result }, title] = [decisionOf(sheet), t('Decision table', '决策表')];
   const value = spot.get(name);
-  const pick = <Published sheet={sheet} isDecision words={value} label={title} value={value} onChange={it => spot.set({ [name]: it })} />;
-  return { title, below: 'table', lines: [{ topic: title, says: say('It looks up {0}', '查{0}', pick) }, { ...resultLine(spot, result), isRare: false }] };
+  const pick = (
+    <Published
+      sheet={sheet}
+      isDecision
+      words={value}
+      label={title}
+      value={value}
+      onChange={it => spot.set({ [name]: it })}
+    />
+  );
+  return {
+    title,
+    below: 'table',
+    lines: [
+      { topic: title, says: say('It looks up {0}', '查{0}', pick) },
+      { ...resultLine(spot, result), isRare: false },
+    ],
+  };
 }
 
 function callSection(sheet: Sheet): Section {
@@ -262,30 +510,74 @@ function callSection(sheet: Sheet): Section {
   const isZeebe = Boolean(ruleIn(card, 'zeebe:calledElement'));
   const [spot, name] = isZeebe ? [sheet.rule('zeebe:calledElement'), 'processId'] : [own, 'calledElement'];
   const [title, value] = [t('Which process', '哪个流程'), spot.get(name)];
-  const pick = <Published sheet={sheet} isDecision={false} words={value} label={title} value={value} onChange={it => spot.set({ [name]: it })} />;
+  const pick = (
+    <Published
+      sheet={sheet}
+      isDecision={false}
+      words={value}
+      label={title}
+      value={value}
+      onChange={it => spot.set({ [name]: it })}
+    />
+  );
   // Camunda 7 says the same with an element, which is shown as it is.
   const passes = (direction: string, key: string, topic: string, sentence: [string, string]) => {
     const mappings = card.rules.filter(it => it.name.endsWith(`:${direction}`) || it.name === 'zeebe:ioMapping');
-    const options: Option[] = [['false', mappings.length ? t('what the file names below', '下方列出的数据') : t('nothing', '空')], ['true', t('all fields', '所有字段')]];
-    return !mappings.some(it => it.attributes.variables === 'all') && { ...rareChoice(spot, key, topic, sentence, isZeebe ? options.reverse() : options), isRare: false };
+    const options: Option[] = [
+      ['false', mappings.length ? t('what the file names below', '下方列出的数据') : t('nothing', '空')],
+      ['true', t('all fields', '所有字段')],
+    ];
+    return (
+      !mappings.some(it => it.attributes.variables === 'all') && {
+        ...rareChoice(spot, key, topic, sentence, isZeebe ? options.reverse() : options),
+        isRare: false,
+      }
+    );
   };
   const down = 'propagateAllParentVariables';
   const up = 'propagateAllChildVariables';
   const lines = [
     { topic: title, says: say('It runs {0}, then goes on', '走完{0}再继续', pick) },
-    passes('in', isZeebe ? down : keyIn(card, own.has(keyIn(card, down)) ? down : 'inheritVariables'), t('What it gets', '传入的数据'), ['That process gets {0}', '传入的数据：{0}']),
-    passes('out', isZeebe ? up : keyIn(card, up), t('What it gives back', '传回的数据'), ['It gives back {0}', '传回的数据：{0}']),
+    passes(
+      'in',
+      isZeebe ? down : keyIn(card, own.has(keyIn(card, down)) ? down : 'inheritVariables'),
+      t('What it gets', '传入的数据'),
+      ['That process gets {0}', '传入的数据：{0}'],
+    ),
+    passes('out', isZeebe ? up : keyIn(card, up), t('What it gives back', '传回的数据'), [
+      'It gives back {0}',
+      '传回的数据：{0}',
+    ]),
   ];
   return { title, lines };
 }
 
 function endSection({ own, card }: Sheet): Section {
   const [title, key] = [t('Result', '结果'), 'quorate:outcome'];
-  const kinds: Option[] = [['completed', t('approved', '已通过')], ['rejected', t('rejected', '已拒绝')]];
-  const outcome = Typed({ label: t('Name for other systems', '给其他系统的名称'), value: own.get(key) || card.id, check: it => !it && t('Enter a word.', '请输入一个词。'), onChange: it => own.set({ [key]: it }) });
+  const kinds: Option[] = [
+    ['completed', t('approved', '已通过')],
+    ['rejected', t('rejected', '已拒绝')],
+  ];
+  const outcome = Typed({
+    label: t('Name for other systems', '给其他系统的名称'),
+    value: own.get(key) || card.id,
+    check: it => !it && t('Enter a word.', '请输入一个词。'),
+    onChange: it => own.set({ [key]: it }),
+  });
   const lines = [
-    { topic: title, isUsual: !own.has('quorate:outcomeClass'), says: say('A request that ends here is {0}', '在这里结束的申请算作{0}', oneOf(own, 'quorate:outcomeClass', title, kinds)) },
-    { topic: t('Name for other systems', '给其他系统的名称'), says: say('Other systems read the result as {0}', '其他系统读到的结果是 {0}', outcome) },
+    {
+      topic: title,
+      isUsual: !own.has('quorate:outcomeClass'),
+      says: say(
+        'A request that ends here is {0}',
+        '在这里结束的申请算作{0}',
+        oneOf(own, 'quorate:outcomeClass', title, kinds),
+      ),
+    },
+    {
+      topic: t('Name for other systems', '给其他系统的名称'),
+      says: say('Other systems read the result as {0}', '其他系统读到的结果是 {0}', outcome),
+    },
   ];
   return { title, lines };
 }

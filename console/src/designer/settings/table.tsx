@@ -8,15 +8,27 @@ import { Icon } from '../../kit/icons';
 import { Menu } from '../../kit/parts';
 import { t } from '../../words';
 import type { Subject } from '../condition';
-import { mayEdit, others, replace, setOther } from '../draft';
+import { main, mayEdit, others, replace, setOther } from '../draft';
 import { decode } from '../file/bytes';
+import type { Settings } from '../file/cards';
 import { children, drop, get, set, type Element } from '../file/xml';
 import { Pick, say, Typed, type Option } from '../sentence';
-import { addInput, addRow, cellFeel, cellWords, changed, decisionsIn, feelIn, newTable, raiseRow, removeInput } from './dmn';
+import {
+  addInput,
+  addRow,
+  cellFeel,
+  cellWords,
+  changed,
+  decisionsIn,
+  feelIn,
+  newTable,
+  raiseRow,
+  removeInput,
+} from './dmn';
 import { rootIn, setFeel, setInput, tableIn, type Column, type Input } from './dmn';
 import { spelt } from './feel';
-import { subjectsOf } from './names';
-import type { Sheet } from './sheet';
+import { ruleIn, subjectsOf } from './names';
+import { assign, type Sheet } from './sheet';
 import { decisionOf } from './steps';
 
 const ROWS_AT_ONCE = 30;
@@ -27,7 +39,8 @@ const POLICIES: Option[] = [
 ];
 
 const inputOf = ({ name, label, type }: Subject): Input => ({ feel: spelt(name), label, isDate: type === 'date' });
-const inputsOf = (sheet: Sheet) => subjectsOf(sheet.process).filter(it => !['files', 'table'].includes(it.type) && !it.name.startsWith('decision'));
+const inputsOf = (sheet: Sheet) =>
+  subjectsOf(sheet.process).filter(it => !['files', 'table'].includes(it.type) && !it.name.startsWith('decision'));
 
 export function Table({ sheet }: { sheet: Sheet }) {
   const { spot, name } = decisionOf(sheet);
@@ -36,16 +49,21 @@ export function Table({ sheet }: { sheet: Sheet }) {
     const roots = files.map(it => ({ ...it, root: rootIn(it.xml) }));
     return roots.find(({ root }) => root && decisionsIn(root).some(it => get(it, 'id') === id));
   }, [files, id]);
-  const published = useLoad(() => (id && !own ? fetched('/v1/decisions/{decision_id}', { decision_id: id }) : null), [id, !own]).data?.xml;
+  const published = useLoad(
+    () => (id && !own ? fetched('/v1/decisions/{decision_id}', { decision_id: id }) : null),
+    [id, !own],
+  ).data?.xml;
   const root = useMemo(() => own?.root ?? (published ? rootIn(published) : undefined), [own, published]);
   const table = root && tableIn(root, id);
   const chooser = useRef<HTMLInputElement>(null);
   /** Adds a file and points the step at its decision, as one step of undo. */
   const take = (file: string, xml: string, decision: string) => {
-    const pointing = new (sheet.constructor as typeof Sheet)(sheet.card, sheet.process, make =>
-      replace({ main: { ...sheet.main, xml: make(sheet.process) }, others: [...files.filter(it => it.name !== file), { name: file, xml }] }),
-    );
-    decisionOf(pointing).spot.set({ [name]: decision });
+    const point = (copy: Settings) =>
+      assign(ruleIn(copy, 'zeebe:calledDecision')?.attributes ?? copy.own, { [name]: decision });
+    replace({
+      main: { ...main.value, xml: sheet.written(sheet.process, point) },
+      others: [...files.filter(it => it.name !== file), { name: file, xml }],
+    });
   };
   const make = () => {
     const key = `${sheet.process.id}-${sheet.card.id}`;
@@ -55,7 +73,8 @@ export function Table({ sheet }: { sheet: Sheet }) {
   const upload = async (file: File) => {
     const xml = decode(new Uint8Array(await file.arrayBuffer()));
     const [decision] = [rootIn(xml)].flatMap(it => (it ? decisionsIn(it) : []));
-    if (!decision) return toast({ words: t('This file has no decision in DMN.', '这个文件中没有 DMN 决策。'), isBad: true });
+    if (!decision)
+      return toast({ words: t('This file has no decision in DMN.', '这个文件中没有 DMN 决策。'), isBad: true });
     take(file.name.replace(/(\.\w+)?$/, '.dmn'), xml, get(decision, 'id'));
   };
   const change = (mutate: (table: Element) => void) => setOther(own!.name, changed(own!.xml, id, mutate));
@@ -66,7 +85,11 @@ export function Table({ sheet }: { sheet: Sheet }) {
           <Grid table={table} subjects={inputsOf(sheet)} change={change} />
         </fieldset>
       )}
-      {root && !table && <p class="today">{t('This decision is no table, so it is not shown here.', '这个决策不是表格，这里无法显示。')}</p>}
+      {root && !table && (
+        <p class="today">
+          {t('This decision is no table, so it is not shown here.', '这个决策不是表格，这里无法显示。')}
+        </p>
+      )}
       <div class="btns" hidden={!mayEdit.value}>
         {table && !own && (
           <button type="button" class="btn sm" onClick={() => setOther(`${id}.dmn`, published!)}>
@@ -81,9 +104,19 @@ export function Table({ sheet }: { sheet: Sheet }) {
         <button type="button" class="btn sm" onClick={() => chooser.current!.click()}>
           {t('Add a DMN file…', '添加 DMN 文件…')}
         </button>
-        <input ref={chooser} type="file" accept=".dmn,.xml" hidden onChange={({ currentTarget: it }) => (upload(it.files![0]), (it.value = ''))} />
+        <input
+          ref={chooser}
+          type="file"
+          accept=".dmn,.xml"
+          hidden
+          onChange={({ currentTarget: it }) => (upload(it.files![0]), (it.value = ''))}
+        />
       </div>
-      {table && !own && mayEdit.value && <p class="today">{t('A change of this table holds for every process that uses it.', '修改这张表会影响所有使用它的流程。')}</p>}
+      {table && !own && mayEdit.value && (
+        <p class="today">
+          {t('A change of this table holds for every process that uses it.', '修改这张表会影响所有使用它的流程。')}
+        </p>
+      )}
     </>
   );
 }
@@ -99,17 +132,31 @@ function Heads({ table, subjects, change }: GridProps) {
   const options = subjects.map((it): Option => [spelt(it.name), it.label]);
   const remove: Option[] = inputs.length > 1 ? [['-', t('Remove this column', '删除这一列')]] : [];
   const onChange = (at: number) => (feel: string) =>
-    change(it => (feel === '-' ? removeInput(it, at) : setInput(children(it, 'input')[at], inputOf(subjects.find(it => spelt(it.name) === feel)!))));
+    change(it =>
+      feel === '-'
+        ? removeInput(it, at)
+        : setInput(children(it, 'input')[at], inputOf(subjects.find(it => spelt(it.name) === feel)!)),
+    );
   return (
     <tr>
       {inputs.map((input, at) => (
         <th>
-          <Pick label={t('Column', '列')} value={feelIn(input)} options={[...options, ...remove]} nameOf={feel => options.find(it => it[0] === feel)?.[1] ?? (get(input, 'label') || feel)} onChange={onChange(at)} />
+          <Pick
+            label={t('Column', '列')}
+            value={feelIn(input)}
+            options={[...options, ...remove]}
+            nameOf={feel => options.find(it => it[0] === feel)?.[1] ?? (get(input, 'label') || feel)}
+            onChange={onChange(at)}
+          />
         </th>
       ))}
       {children(table, 'output').map((output, at) => (
         <th class="out">
-          <Typed label={t('Result', '结果')} value={get(output, 'label') || get(output, 'name')} onChange={label => change(it => set(children(it, 'output')[at], 'label', label || undefined))} />
+          <Typed
+            label={t('Result', '结果')}
+            value={get(output, 'label') || get(output, 'name')}
+            onChange={label => change(it => set(children(it, 'output')[at], 'label', label || undefined))}
+          />
         </th>
       ))}
       <td />
@@ -117,7 +164,17 @@ function Heads({ table, subjects, change }: GridProps) {
   );
 }
 
-function Cell({ label, words, none, onChange }: { label: string; words: string; none: string; onChange(typed: string): void }) {
+function Cell({
+  label,
+  words,
+  none,
+  onChange,
+}: {
+  label: string;
+  words: string;
+  none: string;
+  onChange(typed: string): void;
+}) {
   const [typed, setTyped] = useState<string>();
   const commit = () => (typed !== undefined && typed !== words && onChange(typed), setTyped(undefined));
   return (
@@ -139,10 +196,15 @@ function Grid(props: GridProps) {
   const rows = children(table, 'rule');
   const columns = [...children(table, 'input'), ...children(table, 'output')].map(head => {
     const subject = subjects.find(it => head.key === 'input' && spelt(it.name) === feelIn(head));
-    const column: Column = { isOutput: head.key === 'output', type: subject?.type ?? '', options: subject?.options ?? [] };
+    const column: Column = {
+      isOutput: head.key === 'output',
+      type: subject?.type ?? '',
+      options: subject?.options ?? [],
+    };
     return { ...column, label: subject?.label ?? (get(head, 'label') || get(head, 'name') || feelIn(head)) };
   });
-  const cellsOf = (row: Element) => [...children(row, 'inputEntry'), ...children(row, 'outputEntry')].slice(0, columns.length);
+  const cellsOf = (row: Element) =>
+    [...children(row, 'inputEntry'), ...children(row, 'outputEntry')].slice(0, columns.length);
   const rowIn = (it: Element, at: number) => children(it, 'rule')[at];
   const policy = Pick({
     label: t('Which rows count', '取哪些行'),
@@ -169,7 +231,9 @@ function Grid(props: GridProps) {
                     label={t(`${columns[index].label}, row ${at + 1}`, `${columns[index].label}，第 ${at + 1} 行`)}
                     words={cellWords(feelIn(cell), columns[index])}
                     none={columns[index].isOutput ? '' : t('anything', '任意')}
-                    onChange={typed => change(it => setFeel(cellsOf(rowIn(it, at))[index], cellFeel(typed, columns[index])))}
+                    onChange={typed =>
+                      change(it => setFeel(cellsOf(rowIn(it, at))[index], cellFeel(typed, columns[index])))
+                    }
                   />
                 </td>
               ))}
@@ -191,18 +255,35 @@ function Grid(props: GridProps) {
         </table>
       </div>
       <div class="adds">
-        <button type="button" onClick={() => (setMost(Math.max(most, rows.length + 1)), change(it => addRow(it, rows.length - Number(isCatchAll))))}>
+        <button
+          type="button"
+          onClick={() => (
+            setMost(Math.max(most, rows.length + 1)),
+            change(it => addRow(it, rows.length - Number(isCatchAll)))
+          )}
+        >
           <Icon name="plus" />
           {t('Row', '添加一行')}
         </button>
-        <Pick label={t('Add a column', '添加一列')} value="" none={t('Column', '添加一列')} options={unused.map(it => [it.name, it.label])} onChange={name => change(it => addInput(it, inputOf(unused.find(it => it.name === name)!)))} />
+        <Pick
+          label={t('Add a column', '添加一列')}
+          value=""
+          none={t('Column', '添加一列')}
+          options={unused.map(it => [it.name, it.label])}
+          onChange={name => change(it => addInput(it, inputOf(unused.find(it => it.name === name)!)))}
+        />
         {rows.length > most && (
           <a href="#" onClick={it => (it.preventDefault(), setMost(most + ROWS_AT_ONCE))}>
             {t(`Show more of the ${rows.length} rows`, `显示更多（共 ${rows.length} 行）`)}
           </a>
         )}
       </div>
-      <p class="today">{t('A cell takes > 100, 1..5, or words separated by commas.', '单元格可以填写 > 100、1..5，或用逗号分隔的文字。')}</p>
+      <p class="today">
+        {t(
+          'A cell takes > 100, 1..5, or words separated by commas.',
+          '单元格可以填写 > 100、1..5，或用逗号分隔的文字。',
+        )}
+      </p>
     </>
   );
 }

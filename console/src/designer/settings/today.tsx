@@ -18,18 +18,38 @@ const DEPENDS: Record<string, string> = {
 
 export function Today({ card, of }: { card: Settings; of: 'people' | 'copies' }) {
   const step = checked.value?.people.find(it => it.node === card.id);
-  const rules = of === 'people' ? participantsOf(card, process.value) : card.rules.filter(it => it.name === COPY).map(it => it.attributes);
+  const rules =
+    of === 'people'
+      ? participantsOf(card, process.value)
+      : card.rules.filter(it => it.name === COPY).map(it => it.attributes);
   if (checked.value && !step && rules.length && checked.value.findings.length)
-    return <p class="today">{t('The people are shown once the draft has no errors.', '草稿没有错误后，这里会显示具体的人。')}</p>;
+    return (
+      <p class="today">
+        {t('The people are shown once the draft has no errors.', '草稿没有错误后，这里会显示具体的人。')}
+      </p>
+    );
   const found = of === 'copies' ? step?.copies : step?.deciders && [step.deciders];
   if (!found?.length || found[0].is_everybody) return null;
   const standIns = found.flatMap(it => it.stand_ins);
-  const users = [...new Set(found.flatMap(it => it.users).map(id => standIns.find(it => it.absent === id)?.person ?? id))];
+  const users = [
+    ...new Set(found.flatMap(it => it.users).map(id => standIns.find(it => it.absent === id)?.person ?? id)),
+  ];
   const depends = [...new Set(found.flatMap(it => DEPENDS[it.depends_on ?? ''] ?? []))];
   const isNamed = of === 'copies' || !step!.participants.length || step!.participants.some(it => !it.is_nobody);
   const readsInitiator = rules.some(it => it.initiator || ((it.leader || it.leadersUpTo) && !it.of));
-  const initiator = Pick({ label: t('Example initiator', '示例发起人'), value: example.value, options: people, nameOf, onChange: it => (example.value = it) });
-  const away = standIns.map(it => t(`${nameOf(it.absent)} is away, ${nameOf(it.person)} stands in`, `${nameOf(it.absent)}休假，${nameOf(it.person)}代办`));
+  const initiator = Pick({
+    label: t('Example initiator', '示例发起人'),
+    value: example.value,
+    options: people,
+    nameOf,
+    onChange: it => (example.value = it),
+  });
+  const away = standIns.map(it =>
+    t(
+      `${nameOf(it.absent)} is away, ${nameOf(it.person)} stands in`,
+      `${nameOf(it.absent)}休假，${nameOf(it.person)}代办`,
+    ),
+  );
   const sentences = [
     readsInitiator && say('If {0} starts it:', '如果由{0}发起：', initiator),
     !isNamed && users.length > 0 && t('The rule finds nobody, so it goes to them.', '按规则找不到人，所以交给他们。'),

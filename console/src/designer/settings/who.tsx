@@ -1,14 +1,38 @@
 // Who takes part in a step, and who gets a copy. Assignees and candidates of other engines are read as participants, and
 // the first change replaces them, so that the file never names the people of a step twice.
 
+import { groupName } from '../../api/groups';
 import { departmentName, directory, nameOf } from '../../api/known';
 import { joined, t } from '../../words';
 import type { Attributes, Process, Rule, Settings } from '../file/cards';
 import { fieldsOf } from '../form/fields';
 import { Pick, say, Several, Typed, upTo, type Option } from '../sentence';
 import { spelt } from './feel';
-import { asksBefore, belongings, departments, fieldName, groupName, keyIn, keysOf, membersBy, people, ruleIn, stepName } from './names';
-import { APPROVAL, ensured, isTrue, listOf, newRule, oneOf, type Line, type Section, type Sheet, type Spot, type Wanted } from './sheet';
+import {
+  asksBefore,
+  belongings,
+  departments,
+  fieldName,
+  keyIn,
+  keysOf,
+  membersBy,
+  people,
+  ruleIn,
+  stepName,
+} from './names';
+import {
+  APPROVAL,
+  ensured,
+  isTrue,
+  listOf,
+  newRule,
+  oneOf,
+  type Line,
+  type Section,
+  type Sheet,
+  type Spot,
+  type Wanted,
+} from './sheet';
 
 export const PARTICIPANT = 'quorate:participant';
 export const COPY = 'quorate:copy';
@@ -44,7 +68,11 @@ function named(process: Process, plain: (id: string) => string) {
   return (value: string) => {
     const variable = variableIn(value);
     if (variable === 'initiator') return t('the initiator', '发起人');
-    return variable ? t(`the field “${fieldName(process, variable)}”`, `表单中的“${fieldName(process, variable)}”`) : isFormula(value) ? value : plain(value);
+    return variable
+      ? t(`the field “${fieldName(process, variable)}”`, `表单中的“${fieldName(process, variable)}”`)
+      : isFormula(value)
+        ? value
+        : plain(value);
   };
 }
 
@@ -63,8 +91,16 @@ export function chooserOf(kind: string, process?: Process) {
   const plain = kind === 'users' ? nameOf : isDepartment ? departmentName : kind === 'groups' ? groupName : String;
   const fields = (type: string) => (process ? fieldsAs(process, type) : []);
   const options = () =>
-    kind === 'users' ? [...fields('people'), ...people()] : isDepartment ? [...fields('department'), ...departments()] : belongings(kind as 'groups');
-  return { options, nameOf: process ? named(process, plain) : plain, other: kind === 'users' || isDepartment ? personName : anyName };
+    kind === 'users'
+      ? [...fields('people'), ...people()]
+      : isDepartment
+        ? [...fields('department'), ...departments()]
+        : belongings(kind as 'groups');
+  return {
+    options,
+    nameOf: process ? named(process, plain) : plain,
+    other: kind === 'users' || isDepartment ? personName : anyName,
+  };
 }
 
 /** One person, or a field that holds one. */
@@ -78,12 +114,19 @@ export const personIn = (spot: Spot, name: string, label: string, process: Proce
   });
 
 const levelWords = (level: string) =>
-  ({ 1: t('the direct manager', '直属上级'), top: t('the top', '最高一级') })[level] ?? t(`the manager ${level} levels up`, `第 ${level} 级上级`);
+  ({ 1: t('the direct manager', '直属上级'), top: t('the top', '最高一级') })[level] ??
+  t(`the manager ${level} levels up`, `第 ${level} 级上级`);
 
 function managers(spot: Spot, kind: string, process: Process) {
   const levels = Array.from({ length: LEVELS_OFFERED }, (_, at) => String(at + 1));
   const options = (kind === 'leader' ? levels : ['top', ...levels]).map((it): Option => [it, levelWords(it)]);
-  const level = Pick({ label: t('Level', '级别'), value: spot.get(kind), options, nameOf: levelWords, onChange: it => spot.set({ [kind]: it }) });
+  const level = Pick({
+    label: t('Level', '级别'),
+    value: spot.get(kind),
+    options,
+    nameOf: levelWords,
+    onChange: it => spot.set({ [kind]: it }),
+  });
   const of = Pick({
     ...chooserOf('users', process),
     label: t('Whose manager', '谁的上级'),
@@ -110,7 +153,15 @@ function namesOf({ process, card }: Sheet, spot: Spot, kind: string) {
   if (kind === 'leader' || kind === 'leadersUpTo') return managers(spot, kind, process);
   if (kind === 'initiator') return isTrue(value) ? undefined : value;
   if (kind === 'resolver')
-    return Typed({ label, value, onChange, hint: t('The name of an endpoint or of a worker. Your developers know it.', '接口或工作程序的名称，请询问开发人员。') });
+    return Typed({
+      label,
+      value,
+      onChange,
+      hint: t(
+        'The name of an endpoint or of a worker. Your developers know it.',
+        '接口或工作程序的名称，请询问开发人员。',
+      ),
+    });
   if (kind === 'handlerOf') {
     const steps = () => asksBefore(process, card.id).map((it): Option => [it.id, it.name || it.id]);
     const previous = t('the step before', '上一步');
@@ -119,7 +170,12 @@ function namesOf({ process, card }: Sheet, spot: Spot, kind: string) {
   }
   // A formula is the whole value, so it can't stand beside names.
   const alone = (names: string[]) => (names.at(-1)?.[0] === '=' ? names.slice(-1) : names.filter(it => it[0] !== '='));
-  return Several({ ...chooserOf(kind, process), label, value: listOf(value), onChange: it => onChange(alone(it).join(', ')) });
+  return Several({
+    ...chooserOf(kind, process),
+    label,
+    value: listOf(value),
+    onChange: it => onChange(alone(it).join(', ')),
+  });
 }
 
 function whoSentence(sheet: Sheet, spot: Spot, isCopy: boolean) {
@@ -145,30 +201,44 @@ export function briefly(who: Attributes, process: Process) {
   if (!value) return '';
   if (kind === 'initiator') return t('The initiator', '发起人');
   if (kind === 'resolver') return KINDS.resolver[0];
-  if (kind === 'leader') return value === '1' ? t('Direct manager', '直属上级') : t(`Manager ${value} levels up`, `第 ${value} 级上级`);
-  if (kind === 'leadersUpTo') return t(`Managers up to ${who.title ?? levelWords(value)}`, `逐级审批到${who.title ?? levelWords(value)}`);
+  if (kind === 'leader')
+    return value === '1' ? t('Direct manager', '直属上级') : t(`Manager ${value} levels up`, `第 ${value} 级上级`);
+  if (kind === 'leadersUpTo')
+    return t(`Managers up to ${who.title ?? levelWords(value)}`, `逐级审批到${who.title ?? levelWords(value)}`);
   if (kind === 'handlerOf')
-    return value === 'previous' ? t('Whoever handled the step before', '上一步的处理人') : t(`Whoever handled ${stepName(process, value)}`, `${stepName(process, value)}的处理人`);
+    return value === 'previous'
+      ? t('Whoever handled the step before', '上一步的处理人')
+      : t(`Whoever handled ${stepName(process, value)}`, `${stepName(process, value)}的处理人`);
   const names = listOf(value).map(chooserOf(kind, process).nameOf);
   if (kind !== 'leadersOf') return joined(names).replace(/^the /, 'The ');
-  return names.length > 1 ? t(`Heads of ${names.length} departments`, `${names.length} 个部门的负责人`) : t(`Head of ${names[0]}`, `${names[0]}负责人`);
+  return names.length > 1
+    ? t(`Heads of ${names.length} departments`, `${names.length} 个部门的负责人`)
+    : t(`Head of ${names[0]}`, `${names[0]}负责人`);
 }
 
 /** The assignee and the candidates, in any of the ways in which other engines name them. */
 function assignedIn(card: Settings) {
-  const [assignee, users, groups] = ASSIGNING.map(it => (card.own[keyIn(card, it)] || ruleIn(card, ZEEBE)?.attributes[it] || '').trim());
+  const [assignee, users, groups] = ASSIGNING.map(it =>
+    (card.own[keyIn(card, it)] || ruleIn(card, ZEEBE)?.attributes[it] || '').trim(),
+  );
   const owners = card.rules.filter(it => it.name === 'potentialOwner').flatMap(it => listOf(it.attributes.expression));
   const inside = (it: string) => it.replace(/^(?:user|group)\s*\((.*)\)$/, '$1');
   const isUser = (it: string) => /^user\s*\(/.test(it);
   const lists = (kind: string, all: string[]) =>
-    [all.filter(it => it && it[0] !== '=').join(', '), ...all.filter(it => it[0] === '=')].filter(Boolean).map(it => ({ [kind]: it, asOne: 'true' }));
+    [all.filter(it => it && it[0] !== '=').join(', '), ...all.filter(it => it[0] === '=')]
+      .filter(Boolean)
+      .map(it => ({ [kind]: it, asOne: 'true' }));
   return {
     assignee: assignee || ruleIn(card, 'humanPerformer')?.attributes.expression,
-    candidates: [...lists('users', [users, ...owners.filter(isUser).map(inside)]), ...lists('groups', [groups, ...owners.filter(it => !isUser(it)).map(inside)])],
+    candidates: [
+      ...lists('users', [users, ...owners.filter(isUser).map(inside)]),
+      ...lists('groups', [groups, ...owners.filter(it => !isUser(it)).map(inside)]),
+    ],
   };
 }
 
-const participantRules = (card: Settings) => ruleIn(card, APPROVAL)?.children.filter(it => it.name === PARTICIPANT) ?? [];
+const participantRules = (card: Settings) =>
+  ruleIn(card, APPROVAL)?.children.filter(it => it.name === PARTICIPANT) ?? [];
 
 /** The participants of a step, or what stands for them in a file of another engine. */
 export function participantsOf(card: Settings, process: Process): Attributes[] {
@@ -176,14 +246,17 @@ export function participantsOf(card: Settings, process: Process): Attributes[] {
   const { assignee, candidates } = assignedIn(card);
   if (!assignee) return candidates;
   const [start] = process.steps;
-  const isInitiator = ['initiator', (start && start.own[keyIn(start, 'initiator')]) || 'initiator'].includes(variableIn(assignee) ?? '');
+  const isInitiator = ['initiator', (start && start.own[keyIn(start, 'initiator')]) || 'initiator'].includes(
+    variableIn(assignee) ?? '',
+  );
   return [isInitiator ? { initiator: 'true' } : { users: assignee }];
 }
 
 /** Makes participants the only way in which a step names its people, and gives the rules of its approval. */
 export function adopted(copy: Settings, process: Process): Rule[] {
   const participants = participantsOf(copy, process);
-  if (!participantRules(copy).length) ensured(copy, APPROVAL).children.push(...participants.map(it => newRule(PARTICIPANT, it)));
+  if (!participantRules(copy).length)
+    ensured(copy, APPROVAL).children.push(...participants.map(it => newRule(PARTICIPANT, it)));
   for (const key of ASSIGNING.flatMap(keysOf)) delete copy.own[key];
   copy.rules = copy.rules.filter(it => it.name !== ZEEBE && !PERFORMERS.includes(it.name));
   return ruleIn(copy, APPROVAL)!.children;
@@ -205,13 +278,18 @@ export function votesOf(participants: Attributes[]) {
     else if (names.some(isFormula) || (kind !== 'users' && (!known?.people.size || known.hasMore))) return undefined;
     else if (!belonging && kind !== 'users' && kind !== 'leadersOf') return undefined;
     else
-      for (const id of names.flatMap(it => (belonging ? (membersBy(belonging, known).get(it) ?? []) : kind === 'users' ? it : headOf(it))))
+      for (const id of names.flatMap(it =>
+        belonging ? (membersBy(belonging, known).get(it) ?? []) : kind === 'users' ? it : headOf(it),
+      ))
         if (!seen.has(id) && !known?.people.get(id)?.disabled) (seen.add(id), votes.push(weight));
   }
   return votes.length ? votes : undefined;
 }
 
-const VOICES: Option[] = [['false', t('each for themselves', '每人各自处理')], ['true', t('any one of them', '任一人处理')]];
+const VOICES: Option[] = [
+  ['false', t('each for themselves', '每人各自处理')],
+  ['true', t('any one of them', '任一人处理')],
+];
 const PARTS: Option[] = [
   ['voter', t('with a vote', '参与表决')],
   ['lead', t('as the lead, who decides alone', '主办，单独决定')],
@@ -238,10 +316,18 @@ function participantLine(sheet: Sheet, who: Attributes, at: number, all: Attribu
     topic: t('Who', '处理人'),
     says: [whoSentence(sheet, spot, false), more.map(it => it && [t(', ', '，'), it])],
     acts: [
-      !spot.has('asOne') && !['leader', 'initiator'].includes(kindOf(spot)) && [t('Let them share one vote', '合为一票，任一人处理'), () => spot.set({ asOne: 'true' })],
+      !spot.has('asOne') &&
+        !['leader', 'initiator'].includes(kindOf(spot)) && [
+          t('Let them share one vote', '合为一票，任一人处理'),
+          () => spot.set({ asOne: 'true' }),
+        ],
       all.length > 1 && who.part !== 'lead' && [t('Make them the lead', '设为主办'), () => spot.set({ part: 'lead' })],
-      othersDecide && who.part !== 'assist' && [t('Let them only give an opinion', '设为协办'), () => spot.set({ part: 'assist' })],
-      at > 0 && [t('Move up', '上移'), () => sheet.write(copy => own(copy).splice(at - 1, 0, ...own(copy).splice(at, 1)))],
+      othersDecide &&
+        who.part !== 'assist' && [t('Let them only give an opinion', '设为协办'), () => spot.set({ part: 'assist' })],
+      at > 0 && [
+        t('Move up', '上移'),
+        () => sheet.write(copy => own(copy).splice(at - 1, 0, ...own(copy).splice(at, 1))),
+      ],
       othersDecide && [t('Remove', '删除'), () => sheet.write(copy => own(copy).splice(at, 1))],
     ],
   };
@@ -254,9 +340,18 @@ function assignedLine(sheet: Sheet): Line | false {
   for (const name of ASSIGNING) sheet.own.get(keyIn(card, name)) || sheet.rule(ZEEBE).get(name);
   for (const spot of PERFORMERS.slice(0, 2).flatMap(it => sheet.rules(it))) spot.get('expression');
   const { assignee, candidates } = assignedIn(card);
-  if (!assignee && !candidates.length) return { topic: t('Who', '处理人'), says: t('Nobody is named, so everybody may do it.', '没有指定处理人，所有人都可以处理。') };
+  if (!assignee && !candidates.length)
+    return {
+      topic: t('Who', '处理人'),
+      says: t('Nobody is named, so everybody may do it.', '没有指定处理人，所有人都可以处理。'),
+    };
   const others = joined(candidates.map(it => briefly(it, process)));
-  return Boolean(assignee && others) && { topic: t('Candidates', '候选人'), says: say('If that is nobody: any one of {0}', '没有这个人时，由{0}中任一人处理', others) };
+  return (
+    Boolean(assignee && others) && {
+      topic: t('Candidates', '候选人'),
+      says: say('If that is nobody: any one of {0}', '没有这个人时，由{0}中任一人处理', others),
+    }
+  );
 }
 
 export function whoSection(sheet: Sheet, title: string): Section {
@@ -280,14 +375,22 @@ const MOMENTS: Option[] = [
 export function copySection(sheet: Sheet, title: string, when: 'decided' | 'passed' | 'ended'): Section {
   const copies = sheet.rules(COPY);
   const lines = copies.flatMap((spot, at): Line[] => {
-    const moment = Pick({ label: t('When', '何时抄送'), value: spot.get('when'), options: MOMENTS, onChange: it => spot.set({ when: it }) });
+    const moment = Pick({
+      label: t('When', '何时抄送'),
+      value: spot.get('when'),
+      options: MOMENTS,
+      onChange: it => spot.set({ when: it }),
+    });
     const [who, condition] = [whoSentence(sheet, spot, true), spot.get('condition')];
     const number = copies.length > 1 ? ` ${at + 1}` : '';
     const editor = sheet.condition(condition, it => spot.set({ condition: it || undefined }), when === 'decided');
     return [
       {
         topic: t('Copy', '抄送') + number,
-        says: when === 'decided' || ![when, ''].includes(spot.get('when')) ? say('{0}, when {1}', '{0}，在{1}时', who, moment) : who,
+        says:
+          when === 'decided' || ![when, ''].includes(spot.get('when'))
+            ? say('{0}, when {1}', '{0}，在{1}时', who, moment)
+            : who,
         acts: [(when !== 'passed' || copies.length > 1) && [t('Remove', '删除'), spot.remove]],
       },
       {
@@ -299,7 +402,12 @@ export function copySection(sheet: Sheet, title: string, when: 'decided' | 'pass
     ];
   });
   const add = () => sheet.add(COPY, { users: '', when });
-  return { title, lines, adds: [[when === 'ended' ? t('A copy at the end', '结束时抄送') : t('A copy to somebody', '添加抄送'), add]], below: 'copies' };
+  return {
+    title,
+    lines,
+    adds: [[when === 'ended' ? t('A copy at the end', '结束时抄送') : t('A copy to somebody', '添加抄送'), add]],
+    below: 'copies',
+  };
 }
 
 /** The words that lead into a condition. In plain text, `words` stand for them. */
