@@ -1,8 +1,9 @@
 // Two versions, one above the other, and what differs in words.
 
+import { computed } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
 import { read } from '../designer/file/cards';
-import { decisionChanges, LineOfChange, processChanges, type Entry } from '../designer/publish/changes';
+import { decisionChanges, ifReadable, LineOfChange, processChanges, type Entry } from '../designer/publish/changes';
 import { Note } from '../kit/parts';
 import { t } from '../words';
 import { Cards, Picture, useChoice, type Mark } from './picture';
@@ -27,17 +28,16 @@ function markOf({ at, state, title, lines }: Entry, index: number): Mark {
   return { number: index + 1, at, state: STATES[state], words };
 }
 
-/** A dropped file may be anything. Then the one entry says why it can't be read. */
-function entriesOf({ key, isDecision }: Named, before: string, after: string): Entry[] {
-  try {
-    return isDecision ? decisionChanges(before, after, key) : processChanges(read(before, key), read(after, key));
-  } catch (error) {
-    return [{ area: 'file', state: 'changed', title: (error as Error).message, lines: [] }];
-  }
-}
+const entriesOf = ({ key, isDecision }: Named, before: string, after: string) =>
+  ifReadable(key, () =>
+    isDecision ? decisionChanges(before, after, key) : processChanges(read(before, key), read(after, key)),
+  );
 
 export function Compare({ of, before, after }: { of: Named; before: Side; after: Side }) {
-  const marks = useMemo(() => entriesOf(of, before.xml, after.xml).map(markOf), [before.xml, after.xml, of.key]);
+  const marks = useMemo(
+    () => computed(() => entriesOf(of, before.xml, after.xml).map(markOf)),
+    [before.xml, after.xml, of.key],
+  ).value;
   const choice = useChoice(marks);
   return (
     <div class="compared">

@@ -56,16 +56,17 @@ const seesAll = () => may('see', ' ');
 export const useVersions = (of: Deployed) =>
   useLoad(() => (of.isDecision ? decisions : processes)(of.key), [of.key, of.isDecision, of.version]);
 
-/** The file of a version; nothing without one. */
-export function useFile(of: Named | undefined, version?: number) {
-  const load = async ({ key, isDecision }: Named) => {
-    const reply = isDecision
-      ? await get('/v1/decisions/{decision_id}', { decision_id: key, version })
-      : await get('/v1/definitions/{definition_key}', { definition_key: key, version });
-    return reply.xml;
-  };
-  return useLoad(() => (of && version ? load(of) : null), [of?.key, of?.isDecision, version]);
+/** The file of a version, or of the newest. */
+export async function fileOf({ key, isDecision }: Named, version?: number) {
+  const reply = isDecision
+    ? await get('/v1/decisions/{decision_id}', { decision_id: key, version })
+    : await get('/v1/definitions/{definition_key}', { definition_key: key, version });
+  return reply.xml;
 }
+
+/** The file of a version; nothing without one. */
+export const useFile = (of: Named | undefined, version?: number) =>
+  useLoad(() => (of && version ? fileOf(of, version) : null), [of?.key, of?.isDecision, version]);
 
 /** The running instances by version; nothing for those who may not know. */
 export function useCounts({ key, isDecision }: Named, isLive: boolean) {

@@ -127,29 +127,41 @@ const asWritten = ({ own, documentation, rules }: Settings) =>
 export function otherChanges(before: File[], after: File[]): Entry[] {
   return [...new Set([...after, ...before].map(it => it.name))].flatMap((name): Entry[] => {
     const [was, is] = [before, after].map(files => files.find(it => it.name === name)?.xml);
-    if (was === is) return [];
-    const root = parse((is ?? was)!);
-    const decisions = children(root, 'decision');
-    const title = joined([...decisions, ...children(root, 'process')].map(it => get(it, 'name') || idOf(it))) || name;
-    const head = { area: 'file' as const, title };
-    if (!is) {
-      const stays = t('No longer in the draft. What is deployed stays.', '不再包含在草稿中，已部署的版本保持不变。');
-      return [{ ...head, state: 'removed', lines: [{ after: stays }] }];
-    }
-    if (!was) {
-      const words = decisions.length
-        ? t('A decision table that is published with it', '随本流程一起发布的决策表')
-        : t('A process that is published with it', '随本流程一起发布的子流程');
-      return [{ ...head, state: 'new', lines: [{ after: words }] }];
-    }
-    const inner = decisions.length ? decisionChanges(was, is) : processChanges(read(was), read(is));
-    return inner.map(it => ({
-      ...it,
-      at: undefined,
-      area: 'file',
-      title: decisions.length ? it.title : `${title}: ${it.title}`,
-    }));
+    return was === is ? [] : ifReadable(name, () => fileChanges(name, was, is));
   });
+}
+
+/** A file may be anything. If it can't be read, one entry says why. */
+export function ifReadable(title: string, changes: () => Entry[]): Entry[] {
+  try {
+    return changes();
+  } catch (error) {
+    return [{ area: 'file', state: 'changed', title, lines: [{ after: (error as Error).message }] }];
+  }
+}
+
+function fileChanges(name: string, was?: string, is?: string): Entry[] {
+  const root = parse((is ?? was)!);
+  const decisions = children(root, 'decision');
+  const title = joined([...decisions, ...children(root, 'process')].map(it => get(it, 'name') || idOf(it))) || name;
+  const head = { area: 'file' as const, title };
+  if (!is) {
+    const stays = t('No longer in the draft. What is deployed stays.', '不再包含在草稿中，已部署的版本保持不变。');
+    return [{ ...head, state: 'removed', lines: [{ after: stays }] }];
+  }
+  if (!was) {
+    const words = decisions.length
+      ? t('A decision table that is published with it', '随本流程一起发布的决策表')
+      : t('A process that is published with it', '随本流程一起发布的子流程');
+    return [{ ...head, state: 'new', lines: [{ after: words }] }];
+  }
+  const inner = decisions.length ? decisionChanges(was, is) : processChanges(read(was), read(is));
+  return inner.map(it => ({
+    ...it,
+    at: undefined,
+    area: 'file',
+    title: decisions.length ? it.title : `${title}: ${it.title}`,
+  }));
 }
 
 /** The changes of one decision, or of all in the file. Files that differ always have one. */

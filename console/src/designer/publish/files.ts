@@ -2,6 +2,7 @@
 
 import { get, problemOf } from '../../api/client';
 import { useLoad } from '../../api/live';
+import { fileOf } from '../../definitions/shelf';
 import { t } from '../../words';
 import { contentOf, type Content, type File } from '../content';
 import { draft, key, others } from '../draft';
@@ -31,16 +32,22 @@ export async function publishedFiles(version: number): Promise<Files> {
   return { main: { name: definition!.resource, xml }, others: saved?.others ?? [] };
 }
 
+/** The first decision or process of a file. The checks tell of a file that has none. */
+function namedIn(xml: string) {
+  try {
+    const root = parse(xml);
+    const decision = child(root, 'decision');
+    return { key: idOf(decision ?? processOf(root)), isDecision: Boolean(decision) };
+  } catch {
+    return undefined;
+  }
+}
+
 /** What a publication of this file would replace. */
 async function deployedAs({ name, xml }: File) {
-  const root = parse(xml);
-  const decision = child(root, 'decision');
-  const found = await ifKnown<{ xml: string }>(
-    decision
-      ? get('/v1/decisions/{decision_id}', { decision_id: idOf(decision) })
-      : get('/v1/definitions/{definition_key}', { definition_key: idOf(processOf(root)) }),
-  );
-  return found && { name, xml: found.xml };
+  const of = namedIn(xml);
+  const found = of && (await ifKnown(fileOf(of)));
+  return found && { name, xml: found };
 }
 
 /** What runs now. It is null if nothing does. A decision may have been deployed by itself since the last publication. */
@@ -49,7 +56,7 @@ export function useRunning() {
   const load = async (): Promise<{ files: Files | null }> => {
     if (!version) return { files: null };
     const [files, ...found] = await Promise.all([publishedFiles(version), ...others.value.map(deployedAs)]);
-    const deployed = found.filter(it => it !== undefined);
+    const deployed = found.filter(it => !!it);
     const rest = files.others.filter(it => !deployed.some(own => own.name === it.name));
     return { files: { main: files.main, others: [...deployed, ...rest] } };
   };

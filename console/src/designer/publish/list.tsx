@@ -1,5 +1,6 @@
 // The numbered list of changes, and the cards with the same numbers.
 
+import { computed } from '@preact/signals';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { count, joined, number, t } from '../../words';
 import { Board, titleOf, type Look } from '../board';
@@ -22,14 +23,17 @@ export interface Comparison {
 
 /** Without an earlier version, or if nothing differs, the entries say what the process has. */
 export function useComparison(key: string, before: Files | null | undefined, after: Files | undefined) {
-  return useMemo((): Comparison | undefined => {
-    if (before === undefined || !after) return undefined;
-    const now = read(after.main.xml, key);
-    const old = before && read(before.main.xml, key);
-    const entries = old ? [...processChanges(old, now), ...otherChanges(before.others, after.others)] : [];
-    if (entries.length) return { drawn: withOldCards(old!, now), entries, hasChanges: true };
-    return { drawn: now, entries: [...contentsOf(now), ...otherChanges([], after.others)], hasChanges: false };
-  }, [before, after]);
+  // The words hold names of people, which may arrive later.
+  const compared = () => computed(() => (before !== undefined && after ? comparisonOf(key, before, after) : undefined));
+  return useMemo(compared, [before, after]).value;
+}
+
+function comparisonOf(key: string, before: Files | null, after: Files): Comparison {
+  const now = read(after.main.xml, key);
+  const old = before && read(before.main.xml, key);
+  const entries = old ? [...processChanges(old, now), ...otherChanges(before.others, after.others)] : [];
+  if (entries.length) return { drawn: withOldCards(old!, now), entries, hasChanges: true };
+  return { drawn: now, entries: [...contentsOf(now), ...otherChanges([], after.others)], hasChanges: false };
 }
 
 function contentsOf(process: Process): Entry[] {

@@ -1,6 +1,5 @@
 // The templates. Their files have each word in both languages, as «English|中文».
 
-import { t } from '../../words';
 import admission from './admission.bpmn';
 import contract from './contract.bpmn';
 import expense from './expense.bpmn';
