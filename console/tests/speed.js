@@ -1,20 +1,8 @@
 // Prints how soon pages show their content on loopback, and how a list of 10,000 work items scrolls.
 
-import { company, end } from './world.js';
+import { company, end, taskMs } from './world.js';
 
 const RUNS = 7;
-
-/** The time for which the page's thread has worked in each task. Waiting for a processor is not part of it. */
-async function taskMs(page, act) {
-  const browser = page.context().browser();
-  await browser.startTracing(page, { categories: ['disabled-by-default-devtools.timeline'] });
-  await act();
-  const { traceEvents } = JSON.parse(await browser.stopTracing());
-  const threads = traceEvents.filter(it => it.args?.name === 'CrRendererMain').map(it => `${it.pid} ${it.tid}`);
-  return traceEvents
-    .filter(it => it.name === 'RunTask' && it.tdur && threads.includes(`${it.pid} ${it.tid}`))
-    .map(it => it.tdur / 1000);
-}
 
 const server = await company();
 const [{ key }] = (await server.get('/v1/instances?business_key=PO-1187')).instances;

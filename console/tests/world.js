@@ -198,3 +198,15 @@ export async function isAccessible(page) {
     [],
   );
 }
+
+/** The time for which the page's thread has worked in each task. Waiting for a processor is not part of it. */
+export async function taskMs(page, act) {
+  const browser = page.context().browser();
+  await browser.startTracing(page, { categories: ['disabled-by-default-devtools.timeline'] });
+  await act();
+  const { traceEvents } = JSON.parse(await browser.stopTracing());
+  const threads = traceEvents.filter(it => it.args?.name === 'CrRendererMain').map(it => `${it.pid} ${it.tid}`);
+  return traceEvents
+    .filter(it => it.name === 'RunTask' && it.tdur && threads.includes(`${it.pid} ${it.tid}`))
+    .map(it => it.tdur / 1000);
+}
