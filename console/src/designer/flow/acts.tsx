@@ -8,7 +8,7 @@ import { branchTitle, titleOf } from '../board';
 import { chosen, edit, process, undo } from '../draft';
 import { cardOf, within, type Card, type Process } from '../file/cards';
 import * as file from '../file/edit';
-import { branchAt, isSame, placeAt, placeBefore, placeBeside } from './walk';
+import { branchAt, isSame, placeAt, placeBeside } from './walk';
 
 /** The place at which the list of `+` is open. */
 export const adding = signal<file.Place>();
@@ -46,7 +46,7 @@ export function chooseShape(id: string) {
 function editAndChoose(make: (process: Process) => { xml: string; id: string }) {
   batch(() => {
     let made: ReturnType<typeof make>;
-    if (edit(it => (made = make(it)).xml)) chosen.value = made!.id;
+    if (edit(it => (made = make(it)).xml)) chooseShape(made!.id);
   });
 }
 
@@ -72,7 +72,7 @@ export const copyTo = (id: string, place: file.Place) =>
 
 export function moveTo(id: string, place: file.Place) {
   moving.value = undefined;
-  if (isSame(place, { after: id }) || isSame(place, placeBefore(process.value, id))) return;
+  if (isSame(place, { after: id }) || isSame(place, file.placeOf(process.value, id))) return;
   editAndChoose(it => ({ xml: file.move(it, id, place), id }));
 }
 
@@ -88,7 +88,7 @@ export function moveBranchBy(id: string, by: -1 | 1) {
 }
 
 /** A process has one start, and a part beside the flow has no place in it. */
-export const isMovable = (id: string) => process.value.cards.has(id) && Boolean(placeBefore(process.value, id));
+export const isMovable = (id: string) => process.value.cards.has(id) && Boolean(file.placeOf(process.value, id));
 
 /** Gives the text for the clipboard. */
 export function copy(id: string) {
@@ -111,7 +111,7 @@ export function remove(id: string, asks = true) {
   const title = card ? titleOf(card) : branchTitle(around!.branch, process.value);
   const inside = card ? within([card]).slice(1) : within(around!.branch.steps);
   const act = () => {
-    const before = placeBefore(process.value, card ? id : around!.fork.id);
+    const before = file.placeOf(process.value, card ? id : around!.fork.id);
     const near = [card ? '' : around!.fork.id, ...Object.values(before ?? {})];
     batch(() => {
       if (!edit(it => (card ? file.remove(it, id) : file.removeBranch(it, id)))) return;

@@ -1,5 +1,6 @@
 // The `+` on a line, and its one list: a kind of step, or the people who get the step.
 
+import { groupName } from '../../api/groups';
 import { departmentName, directory, nameOf } from '../../api/known';
 import { Icon, type IconName } from '../../kit/icons';
 import { count, joined, t } from '../../words';
@@ -65,9 +66,11 @@ function* whoFits(typed: string): Generator<Who> {
     ['posts', t('Post', '岗位')],
   ] as const;
   for (const [kind, word] of sets) {
-    for (const name of new Set(people.flatMap(it => it[kind].filter(one => fits(typed, one))))) {
-      const members = people.filter(it => it[kind].includes(name)).map(it => it.id);
-      yield { icon: 'people', name, more: `${word} · ${namesOf(members)}`, rule: { [kind]: name, asOne: 'true' } };
+    for (const id of new Set(people.flatMap(it => it[kind]))) {
+      const name = kind === 'groups' ? groupName(id) : id;
+      if (!fits(typed, name, id)) continue;
+      const members = people.filter(it => it[kind].includes(id)).map(it => it.id);
+      yield { icon: 'people', name, more: `${word} · ${namesOf(members)}`, rule: { [kind]: id, asOne: 'true' } };
     }
   }
   for (const { id, name, leader } of known?.departments.values() ?? []) {
@@ -131,13 +134,21 @@ export function AddList() {
   );
 }
 
+function whereOf(place: Place) {
+  const of = process.value;
+  if ('line' in place) return t('on this line', '在这条线上');
+  if ('after' in place) {
+    const title = titleOf(of.cards.get(place.after) ?? { kind: 'part' });
+    return t(`after ${title}`, `在“${title}”之后`);
+  }
+  const branch = branchAt(of, place.branch)?.branch;
+  const title = branch && branchTitle(branch, of);
+  return t(`in the branch ${title}`, `在分支“${title}”开头`);
+}
+
 /** It adds a step. While a card looks for a new place, it takes that card. */
 export function Plus({ place }: { place: Place }) {
-  const [card, branch] =
-    'after' in place ? [process.value.cards.get(place.after)] : [, branchAt(process.value, place.branch)?.branch];
-  if (!card && !branch) return null;
-  const title = card ? titleOf(card) : branchTitle(branch!, process.value);
-  const where = card ? t(`after ${title}`, `在“${title}”之后`) : t(`in the branch ${title}`, `在分支“${title}”开头`);
+  const where = whereOf(place);
   const moved = moving.value;
   return (
     <button

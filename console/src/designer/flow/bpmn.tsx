@@ -7,12 +7,13 @@ import { IconButton } from '../../kit/parts';
 import { t } from '../../words';
 import { chosen, edit, mayEdit, process } from '../draft';
 import { cardOf, linesOf, nodeOf, type Process } from '../file/cards';
-import { change, changeBranch, tidy } from '../file/edit';
+import { change, changeBranch, tidy, placeOf } from '../file/edit';
 import { findings } from '../findings';
 import { addBranch, chooseShape, isMovable, moving, remove, renaming, shape } from './acts';
 import { Plus } from './add';
 import { idAt, isDragging } from './drag';
-import { branchAt, isSame, placeAt, placeBefore, placesOf } from './walk';
+import { linesFrom } from './inside';
+import { branchAt, isSame, placeAt, placesOf } from './walk';
 
 /** Rules change no shape. Without them, the diagram is drawn again only if it looks otherwise. */
 const drawingOf = (xml: string) => xml.replace(/\s*<((?:[\w.-]+:)?extensionElements)>.*?<\/\1>/gs, '');
@@ -28,13 +29,15 @@ function statesOf(of: Process) {
 /** A `+` stands on the lines at the chosen step, and on all lines while a step looks for its place. */
 function pinsOf(of: Process) {
   const [id, pins] = [chosen.value, {} as Record<string, ComponentChildren>];
-  const near = id ? [placeAt(of, id), placeBefore(of, id)] : [];
+  const near = id ? [placeAt(of, id), placeOf(of, id)] : [];
   const shown = placesOf(of, moving.value).filter(
     it => !id || isDragging.value || moving.value || near.some(one => isSame(it, one)),
   );
-  for (const place of shown)
-    pins['after' in place ? of.cards.get(place.after)!.linesOut[0] : place.branch] = <Plus place={place} />;
-  if (of.cards.has(id) && !moving.value && !renaming.value) pins[shape.value] = <Pad id={id} />;
+  const card = of.cards.get(id);
+  const inPart = card?.kind === 'part' && !moving.value && !isDragging.value ? linesFrom(of, shape.value) : [];
+  for (const place of [...inPart.map(line => ({ line })), ...shown])
+    pins['after' in place ? of.cards.get(place.after)!.linesOut[0] : Object.values(place)[0]] = <Plus place={place} />;
+  if (card && !moving.value && !renaming.value) pins[shape.value] = <Pad id={id} />;
   return pins;
 }
 

@@ -3,11 +3,10 @@
 import type { IconName } from '../../kit/icons';
 import { joined, t } from '../../words';
 import { read, TAGS, type Card, type Kind, type Process } from '../file/cards';
-import { insert, remove, type NewCard, type Place } from '../file/edit';
+import { insert, remove, type NewCard, type Place, placeOf } from '../file/edit';
 import { forward, graphOf, processOf, reach, type Graph, type Node } from '../file/graph';
 import { settingsOf } from '../file/settings';
 import { child, get, parse, textOf, type Element } from '../file/xml';
-import { placeBefore } from './walk';
 
 export interface Shape {
   id: string;
@@ -74,10 +73,18 @@ function shapeOf(node: Node): Shape {
   return { id: node.id, icon, name: get(node.element, 'name'), does };
 }
 
+const graphIn = (process: Process) => graphOf(processOf(parse(process.xml), process.id));
+
+/** The lines that leave a shape, and can take a step. */
+export function linesFrom(process: Process, id: string) {
+  const node = graphIn(process).nodes.get(id);
+  return node?.element.key === 'eventBasedGateway' ? [] : (node?.outs.map(it => it.id).filter(Boolean) ?? []);
+}
+
 export function insideOf(process: Process, part: Card) {
-  const graph = graphOf(processOf(parse(process.xml), process.id));
+  const graph = graphIn(process);
   const nodes = part.nodes.map(it => graph.nodes.get(it)!);
-  const canGo = placeBefore(process, part.id) && part.linesOut.length;
+  const canGo = placeOf(process, part.id) && part.linesOut.length;
   return { shapes: nodes.map(shapeOf), replacement: canGo ? replacementOf(graph, nodes) : undefined };
 }
 
@@ -141,7 +148,7 @@ function replacementOf(graph: Graph, nodes: Node[]): Replacement | undefined {
 
 /** The steps keep their ids, so that running instances can move to them. */
 export function replaced(process: Process, part: Card, cards: NewCard[]) {
-  let [xml, place]: [string, Place] = [remove(process, part.id), placeBefore(process, part.id)!];
+  let [xml, place]: [string, Place] = [remove(process, part.id), placeOf(process, part.id)!];
   for (const card of cards) [xml, place] = [insert(read(xml, process.id), place, card), { after: card.id }];
   return xml;
 }

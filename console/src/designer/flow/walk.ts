@@ -1,28 +1,15 @@
 // Finds the way around in a process: what stands beside a card, and which places lie before and behind it.
 
-import type { Branch, Card, Process } from '../file/cards';
-import type { Place } from '../file/edit';
+import { forksAround, type Branch, type Card, type Process } from '../file/cards';
+import { placeOf, type Place } from '../file/edit';
 import { goesOn, layOut } from '../layout';
 
 export type Direction = 'up' | 'down' | 'left' | 'right';
 
 /** The branch with this id, or the one in which the card with this id stands. */
-export function branchAt(process: Process, id: string): { fork: Card; branch: Branch } | undefined {
-  for (const fork of process.cards.values()) {
-    const branch = fork.branches.find(it => it.id === id || it.steps.some(step => step.id === id));
-    if (branch) return { fork, branch };
-  }
-}
+export const branchAt = (process: Process, id: string) => forksAround(process, id).at(-1);
 
 export const isSame = (one: Place, other?: Place) => JSON.stringify(one) === JSON.stringify(other);
-
-/** The start and the parts beside the flow have no place before them. */
-export function placeBefore(process: Process, id: string): Place | undefined {
-  const branch = branchAt(process, id)?.branch;
-  const steps = branch?.steps ?? process.steps;
-  const before = steps[steps.findIndex(it => it.id === id) - 1];
-  return before ? { after: before.id } : branch && { branch: branch.id };
-}
 
 /** All places in reading order, without those inside the card `except`. */
 export function placesOf(process: Process, except?: string): Place[] {
@@ -35,13 +22,13 @@ export function placeAt(process: Process, id: string): Place | undefined {
   const card = process.cards.get(id);
   if (card && goesOn(card)) return { after: id };
   if (!card && branchAt(process, id)) return { branch: id };
-  return placeBefore(process, id) ?? placesOf(process).at(-1);
+  return placeOf(process, id) ?? placesOf(process).at(-1);
 }
 
 /** The place to which a card moves by one step up or down. So it also gets into branches, and out of them. */
 export function placeBeside(process: Process, id: string, by: -1 | 1): Place | undefined {
   const places = placesOf(process, id);
-  const at = places.findIndex(it => isSame(it, by < 0 ? placeBefore(process, id) : { after: id }));
+  const at = places.findIndex(it => isSame(it, by < 0 ? placeOf(process, id) : { after: id }));
   return at < 0 ? undefined : places[at + by];
 }
 
