@@ -241,5 +241,5 @@ function part(graph: Graph, roots: string[], entries: Line[]): Run | undefined {
 }
 
 function cardFor({ element }: { element: Element }, kind: Kind, nodes: string[], open: Line[]): Card {
-  return { ...settingsOf(element), kind, branches: [], nodes, linesOut: open.map(it => it.id) };
+  return Object.assign(settingsOf(element), { kind, branches: [], nodes, linesOut: open.map(it => it.id) });
 }

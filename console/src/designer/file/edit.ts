@@ -92,15 +92,13 @@ function changeEach(process: Process, ids: string[], mutate: (copy: Settings) =>
   const scope = processOf(root, process.id);
   const elements = new Map(all(scope).map(it => [idOf(it), it]));
   elements.set(process.id, scope);
-  const changes = ids.flatMap(id => {
+  const changes = ids.map(id => {
     const element = elements.get(id);
     if (!element) throw isGone();
     const copy = settingsOf(element);
-    const before = JSON.stringify(copy);
     mutate(copy);
-    return JSON.stringify(copy) === before ? [] : [{ id, element, copy }];
+    return { id, element, copy };
   });
-  if (!changes.length) return process.xml;
   // A name outside its shape needs room.
   const movesShapes = changes.some(
     it => it.copy.name !== get(it.element, 'name') && /Event|Gateway|Flow/.test(it.element.key),

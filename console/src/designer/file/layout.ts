@@ -138,15 +138,15 @@ function nodeBlock(sheet: Sheet, id: string, isClose = false): Block {
   const isEvent = node.element.key.endsWith('Event');
   if (!isEvent && !isGateway(node.element)) return activityBlock(sheet, node);
   const [[width, height], label] = [isEvent ? EVENT : GATEWAY, labelSize(get(node.element, 'name'))];
-  const whole = Math.max(width, isEvent ? label.width : label.width + 12 + width / 2);
+  const whole = Math.max(width, isEvent ? label.width : label.width + 8 + width / 2);
   return {
     width: whole,
-    up: Math.max(height / 2, isEvent ? 0 : 18 + label.height),
+    up: Math.max(height / 2, isEvent ? 0 : height / 2 + label.height),
     down: height / 2 + (isEvent && label.height ? 6 + label.height : 0),
     put(x, y) {
       const left = x + (isEvent ? (whole - width) / 2 : isClose ? 0 : whole - width);
       sheet.boxes.set(id, { x: left, y: y - height / 2, width, height });
-      const beside = { x: left + width / 2 + (isClose ? 12 : -12 - label.width), y: y - 18 - label.height };
+      const beside = { x: left + width / 2 + (isClose ? 8 : -8 - label.width), y: y - height / 2 - label.height };
       const below = { x: left + (width - label.width) / 2, y: y + height / 2 + 6 };
       if (label.height) sheet.labels.set(id, { ...label, ...(isEvent ? below : beside) });
     },
@@ -268,7 +268,8 @@ function drawLines(sheet: Sheet, graph: Graph) {
     const way = level === undefined ? route(from, to, shapes, pieces) : wayOn(from, to, centre(from).y + level, meets);
     ways.set(line.id, way);
     pieces.push(...piecesOf(way));
-    if (get(line.element, 'name').trim()) labels.set(line.id, labelOn(way, get(line.element, 'name')));
+    const name = get(line.element, 'name').trim();
+    if (name) shapes.push(labels.set(line.id, labelOn(way, name, shapes)).get(line.id)!);
   }
 }
 

@@ -36,12 +36,16 @@ export function expressionsOf(element: Element) {
 /** Gives the new text of the file. */
 export function finish(work: Work) {
   reread(work);
-  mendNames(work);
+  const ids = idsOf(work.root);
+  mendNames(work, ids);
   for (const id of work.placed) mendReturn(work, id);
   if (lacksOutcomes(work.scope)) giveOutcomes(work.scope);
   mendMentions(work);
   mendLanes(work);
-  dropAttached(work);
+  dropAttached(
+    work.root,
+    [...work.old.ids].filter(it => !ids.has(it)),
+  );
   if (work.old.isTidy) drawAll(work.scope);
   else drawChanges(work.scope, work.old.graph);
   return write(work.root);
@@ -73,8 +77,8 @@ function precedence(graph: Graph, ids: Set<string>) {
 }
 
 /** A way back that has lost its step leads to the initiator. People and conditions can't be guessed, so they refuse. */
-function mendNames(work: Work) {
-  const [was, is] = [precedence(work.old.graph, work.old.ids), precedence(work.graph, idsOf(work.root))];
+function mendNames(work: Work, ids: Set<string>) {
+  const [was, is] = [precedence(work.old.graph, work.old.ids), precedence(work.graph, ids)];
   const [oldForm, form] = [firstFormOf(work.old.flow)?.id, firstFormOf(work.flow)?.id];
   for (const holder of work.scope.children) {
     const node = holder.key === 'sequenceFlow' ? get(holder, 'sourceRef') : idOf(holder);
@@ -82,6 +86,9 @@ function mendNames(work: Work) {
     const isLost = (id: string) => !WORDS.includes(id) && (isNew || was(id, node)) && !is(id, node);
     const home = form && form !== node && is(form, node) ? form : 'initiator';
     for (const element of all(holder)) {
+      const isReader =
+        element.last.includes('decisions') || element.attributes.some(it => it.value.includes('decisions'));
+      if (!isReader && !NAMING[element.key]) continue;
       const read = expressionsOf(element).flatMap(it => [...it.matchAll(DECISION)].map(it => it[1] ?? it[2]));
       const key = NAMING[element.key];
       const named = key ? listOf(get(element, key)) : [];
@@ -165,16 +172,19 @@ function mendLanes({ scope, graph, old }: Work) {
 }
 
 /** Removes the shapes, associations, message flows and places in lanes of what is gone. */
-function dropAttached({ root, old }: Work) {
-  for (let count = old.ids.size; ;) {
-    const left = idsOf(root);
-    const gone = new Set([...old.ids].filter(it => !left.has(it)));
-    if (old.ids.size - gone.size === count) return;
-    count = old.ids.size - gone.size;
-    for (const it of all(root)) {
-      const keys = /^(association|messageFlow)$/.test(it.key) ? ['sourceRef', 'targetRef'] : ['bpmnElement'];
-      const named = it.key === 'flowNodeRef' ? [textOf(it).trim()] : keys.map(key => referenceOf(it, key));
-      if (named.some(id => gone.has(id))) drop(it.key === 'bpmndi:BPMNPlane' ? it.parent! : it);
-    }
-  }
+function dropAttached(root: Element, gone: string[]) {
+  if (!gone.length) return;
+  const attached = all(root).filter(it => {
+    if (it.key === 'flowNodeRef') return gone.includes(textOf(it).trim());
+    const keys = it.key === 'association' || it.key === 'messageFlow' ? ['sourceRef', 'targetRef'] : ['bpmnElement'];
+    return keys.some(key => gone.includes(referenceOf(it, key)));
+  });
+  for (const it of attached) drop(it.key === 'bpmndi:BPMNPlane' ? it.parent! : it);
+  dropAttached(
+    root,
+    attached
+      .filter(it => !it.key.includes(':'))
+      .map(idOf)
+      .filter(Boolean),
+  );
 }

@@ -43,11 +43,16 @@ export function labelSize(name: string) {
   return { width: Math.min(LABEL_WIDTH_PX, 2 * Math.ceil(widest / 2)), height: lines * 14 };
 }
 
-/** The label of a line stands above the beginning of its longest level piece. */
-export function labelOn(way: Point[], name: string): Box {
+/** The label of a line stands above the beginning of its longest level piece, or as near to it as the shapes allow. */
+export function labelOn(way: Point[], name: string, shapes: Box[]): Box {
   const piece = piecesOf(way).reduce((best, it) => (it.width > best.width ? it : best));
   const size = labelSize(name);
-  return { ...size, x: piece.x + 8, y: (piece.width ? piece.y : centre(piece).y) - size.height - 4 };
+  const wish = { ...size, x: piece.x + 8, y: (piece.width ? piece.y : centre(piece).y) - size.height - 4 };
+  if (!shapes.some(it => overlap(it, wish))) return wish;
+  return freePlace(
+    wish,
+    [...shapes, ...piecesOf(way)].map(it => grown(it, 2 - STEP_PX)),
+  );
 }
 
 /** The shortest way with right angles that crosses no shape and runs along none of the `pieces`, if there is one. */

@@ -104,37 +104,46 @@ function writeAttributes(element: Element, wanted: Attributes, without: string[]
   for (const key in wanted) if (wanted[key] !== old[key] && !without.includes(key)) set(element, key, wanted[key]);
 }
 
+function isSame(element: Element | undefined, rule: Rule | undefined): boolean {
+  if (!element || element.key !== rule?.name || element.children.length !== rule.children.length) return false;
+  const attributes = element.attributes.filter(it => !isDeclaration(it));
+  return (
+    attributes.length === Object.keys(rule.attributes).length &&
+    attributes.every(it => rule.attributes[it.key] === it.value) &&
+    element.children.every((it, at) => isSame(it, rule.children[at])) &&
+    (element.children.length > 0 || textOf(element).trim() === (rule.text ?? ''))
+  );
+}
+
 /** A rule keeps its element: the one that is the same, else the one with its name, else the next of its kind. */
 function pair(elements: Element[], wanted: Rule[]) {
-  const paired: (Element | undefined)[] = wanted.map(() => undefined);
-  const free = new Map(elements.map(it => [it, ruleOf(it)]));
-  const marks = [
-    JSON.stringify,
-    (it: Rule) => `${it.name} ${it.attributes.name ?? it.attributes.value}`,
-    (it: Rule) => it.name,
-  ];
-  for (const markOf of marks as ((it: Rule) => string)[]) {
-    if (!free.size) break;
-    const byMark = new Map<string, Element[]>();
-    for (const [element, rule] of free) {
-      const mark = markOf(rule);
-      byMark.set(mark, [...(byMark.get(mark) ?? []), element]);
+  const paired = wanted.map((it, at) => (isSame(elements[at], it) ? elements[at] : undefined));
+  const free = new Set(elements.filter((_, at) => !paired[at]));
+  const isOfKind = (element: Element, rule: Rule) => element.key === rule.name;
+  const hasName = (element: Element, rule: Rule) =>
+    isOfKind(element, rule) && ['name', 'value'].some(it => rule.attributes[it] === get(element, it));
+  for (const fits of [isSame, hasName, isOfKind])
+    for (const [at, rule] of wanted.entries()) {
+      if (paired[at]) continue;
+      for (const element of free) {
+        if (!fits(element, rule)) continue;
+        free.delete((paired[at] = element));
+        break;
+      }
     }
-    wanted.forEach((rule, at) => free.delete((paired[at] ??= byMark.get(markOf(rule))?.shift())!));
-  }
-  return { paired, unpaired: [...free.keys()] };
+  return { paired, unpaired: [...free] };
 }
 
 function writeRules(parent: Element, wanted: Rule[]) {
-  if (!wanted.length && !parent.children.length) return;
   const { paired, unpaired } = pair(parent.children, wanted);
   const elements = wanted.map((rule, at) => paired[at] ?? add(parent, rule.name));
   unpaired.forEach(drop);
   parent.children = elements;
-  wanted.forEach((rule, at) => {
+  for (const [at, rule] of wanted.entries()) {
     const element = elements[at];
+    if (isSame(element, rule)) continue;
     writeAttributes(element, rule.attributes);
     writeRules(element, rule.children);
     if (!rule.children.length && (rule.text || element.last)) setText(element, rule.text ?? '');
-  });
+  }
 }

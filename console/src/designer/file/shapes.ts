@@ -34,15 +34,15 @@ interface Plane extends Drawing {
 const MARGIN_PX = 40;
 const LOOSE = /^(textAnnotation|dataObjectReference|dataStoreReference|dataObject|dataInput|dataOutput|group)$/;
 
-/** True if the nodes stand where `drawAll` puts them, or if none has a shape. */
+/** True if the nodes stand where `drawAll` puts them. */
 export function isTidy(scope: Element) {
   const plane = planeOf(scope);
   const nodes = [...graphOf(scope).nodes.keys()];
-  if (!nodes.some(it => plane.boxes.has(it))) return true;
+  if (!nodes.length || !nodes.every(it => plane.boxes.has(it))) return false;
   const { boxes } = layOut(scope, plane.collapsed, false);
   const offsets = nodes.map(id => {
-    const [is, tidy] = [plane.boxes.get(id), boxes.get(id)!];
-    return is && is.width === tidy.width ? `${Math.round(is.x - tidy.x)} ${Math.round(is.y - tidy.y)}` : id;
+    const [is, tidy] = [plane.boxes.get(id)!, boxes.get(id)!];
+    return is.width === tidy.width ? `${Math.round(is.x - tidy.x)} ${Math.round(is.y - tidy.y)}` : id;
   });
   return offsets.every(it => it === offsets[0]);
 }
@@ -85,6 +85,7 @@ export function drawAll(scope: Element) {
 export function drawChanges(scope: Element, old: Graph) {
   const [plane, graph] = [planeOf(scope), graphOf(scope)];
   const isMissing = (id: string) => !plane.boxes.has(id);
+  if ([...graph.nodes.keys()].every(isMissing)) return drawAll(scope);
   const stale = [...graph.lines.values()].filter(it => old.lines.get(it.id)?.to !== it.to || !plane.ways.has(it.id));
   for (const { id } of stale) [plane.ways, plane.labels].forEach(it => it.delete(id));
   let tidy: Drawing | undefined;
@@ -104,7 +105,7 @@ export function drawChanges(scope: Element, old: Graph) {
     writeDrawing(plane, {
       boxes: new Map(),
       ways: new Map([[id, way]]),
-      labels: new Map(name ? [[id, labelOn(way, name)]] : []),
+      labels: new Map(name ? [[id, labelOn(way, name, obstaclesOf(plane))]] : []),
     });
   }
   drawTies(plane, id => stale.some(it => it.id === id));
@@ -241,13 +242,16 @@ function writeDrawing(plane: Plane, drawing: Drawing) {
     plane.drawn.set(id, made);
     return made;
   };
-  const kinds = new Map(drawing.boxes.size ? all(plane.scope).map(it => [idOf(it), it]) : []);
+  const frames = new Set(framesOf(plane));
+  const subProcesses = new Map(
+    all(plane.scope)
+      .filter(isSubProcess)
+      .map(it => [idOf(it), it]),
+  );
   for (const [id, box] of drawing.boxes) {
-    const [isNew, shape, element] = [!plane.drawn.has(id), drawnFor(id, 'bpmndi:BPMNShape'), kinds.get(id)];
-    const isFrame = id === plane.pool || element?.key === 'lane';
-    if (isFrame && (isNew || get(shape, 'isHorizontal') === 'false')) set(shape, 'isHorizontal', 'true');
-    if (element && isSubProcess(element) && element.children.some(it => drawing.boxes.has(idOf(it))))
-      set(shape, 'isExpanded', 'true');
+    const [isNew, shape, element] = [!plane.drawn.has(id), drawnFor(id, 'bpmndi:BPMNShape'), subProcesses.get(id)];
+    if (frames.has(id) && (isNew || get(shape, 'isHorizontal') === 'false')) set(shape, 'isHorizontal', 'true');
+    if (element?.children.some(it => drawing.boxes.has(idOf(it)))) set(shape, 'isExpanded', 'true');
     writeNumbers(child(shape, 'dc:Bounds') ?? add(shape, 'dc:Bounds'), box);
     writeLabel(plane, id, drawing.labels.get(id));
     plane.boxes.set(id, box);

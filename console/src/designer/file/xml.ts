@@ -144,7 +144,8 @@ export function set(element: Element, key: string, value: string | undefined) {
 
 /** The text in an element without children. */
 export function textOf(element: Element | undefined) {
-  const pieces = element?.last.replace(/\r\n?/g, '\n').split(/<!\[CDATA\[(.*?)\]\]>|<!--.*?-->|<\?.*?\?>/s) ?? [];
+  if (!element?.last) return '';
+  const pieces = element.last.replace(/\r\n?/g, '\n').split(/<!\[CDATA\[(.*?)\]\]>|<!--.*?-->|<\?.*?\?>/s);
   return pieces.map((it, at) => (at % 2 ? (it ?? '') : unescaped(it))).join('');
 }
 

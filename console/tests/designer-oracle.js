@@ -1,0 +1,164 @@
+// What an edit must do, said apart from the code that does it: a plain tree of cards, and checks of the text that use
+// another XML reader.
+
+import assert from 'node:assert/strict';
+import { BpmnModdle } from 'bpmn-moddle';
+
+export const treeOf = steps =>
+  steps.map(({ id, kind, branches, linesOut }) => ({
+    id,
+    kind,
+    stops: !linesOut.length && !branches.length,
+    branches: branches.map(({ id, isOtherwise, steps }) => ({ id, isOtherwise, steps: treeOf(steps) })),
+  }));
+
+/** The tree as text. Ids that are not `known` are left out, because an edit makes them at random. */
+export function outline(steps, known) {
+  const name = it => (known.has(it.id) ? it.id : '');
+  const branch = it => `${name(it)}${it.isOtherwise ? '*' : ''}: ${outline(it.steps, known)}`;
+  return steps.map(it => `${it.kind}<${name(it)}>${it.branches.map(it => `(${branch(it)})`).join('')}`).join(' ');
+}
+
+export const flat = steps => steps.flatMap(it => [it, ...it.branches.flatMap(it => flat(it.steps))]);
+const stops = card => (card.branches.length ? card.branches.every(it => ends(it.steps)) : card.stops);
+const ends = steps => steps.length > 0 && stops(steps.at(-1));
+const newEnd = () => ({ kind: 'end', stops: true, branches: [] });
+
+/** The list that holds a card, or that a branch is, with the forks around it. `at` is -1 for a branch. */
+function find(steps, id, forks = []) {
+  for (const [at, card] of steps.entries()) {
+    if (card.id === id) return { steps, at, forks };
+    for (const branch of card.branches) {
+      const inner = [...forks, { fork: card, branch }];
+      const found = branch.id === id ? { steps: branch.steps, at: -1, forks: inner } : find(branch.steps, id, inner);
+      if (found) return found;
+    }
+  }
+}
+
+function put(tree, place, card) {
+  const { steps, at, forks } = find(tree, place.after ?? place.branch);
+  const { fork, branch } = forks.at(-1) ?? {};
+  const hasEnd = flat([card]).some(it => it.kind === 'end' || it.hasEnd);
+  if (at >= 0 && stops(steps[at])) return false;
+  if (hasEnd && forks.some(it => it.fork.kind !== 'choice')) return false;
+  if (stops(card) && (at < steps.length - 1 || !fork?.branches.some(it => it !== branch && !ends(it.steps))))
+    return false;
+  return steps.splice(at + 1, 0, card);
+}
+
+function take(tree, id) {
+  const { steps, at, forks } = find(tree, id);
+  const [card, { fork, branch } = {}] = [steps[at], forks.at(-1)];
+  if (steps === tree && !at) return false;
+  const isAlone = stops(card) && (!fork || stops(fork));
+  const other = isAlone && fork?.branches.find(it => it !== branch && it.steps.at(-1).kind === 'end');
+  if (isAlone && !other && card.kind === 'end') return false;
+  steps.splice(at, 1, ...(isAlone && !other ? [newEnd()] : []));
+  if (other) find(tree, fork.id).steps.push(other.steps.pop());
+  return card;
+}
+
+/** Each changes the tree as the edit of its name must change the file. False means that the edit must be refused. */
+export const EDITS = {
+  insert: put,
+  remove: take,
+  move(tree, id, place) {
+    const [target, { steps, at, forks }] = [place.after ?? place.branch, find(tree, id)];
+    if (target === id || target === (steps[at - 1] ?? forks.at(-1)?.branch)?.id) return true;
+    if (find([steps[at]], target)) return false;
+    const card = take(tree, id);
+    return card && put(tree, place, card);
+  },
+  addBranch(tree, id) {
+    const fork = flat(tree).find(it => it.id === id);
+    const branch = { steps: stops(fork) ? [newEnd()] : [] };
+    return fork.branches.splice(fork.branches.length - fork.branches.at(-1).isOtherwise, 0, branch);
+  },
+  removeBranch(tree, id) {
+    const { fork, branch } = find(tree, id).forks.at(-1);
+    const others = fork.branches.filter(it => it !== branch);
+    if (!stops(fork) && others.every(it => ends(it.steps))) return false;
+    if (others.length > 1) return !branch.isOtherwise && (fork.branches = others);
+    const { steps, at } = find(tree, fork.id);
+    return steps.splice(at, 1, ...others[0].steps);
+  },
+  moveBranch(tree, id, by) {
+    const { fork, branch } = find(tree, id).forks.at(-1);
+    const at = fork.branches.indexOf(branch);
+    return fork.branches.splice(Math.max(0, at + by), 0, ...fork.branches.splice(at, 1));
+  },
+  setForkKind(tree, id, kind) {
+    const fork = flat(tree).find(it => it.id === id);
+    if (kind === fork.kind) return true;
+    if (kind !== 'choice' && flat([fork]).some(it => it.kind === 'end' || it.hasEnd)) return false;
+    const otherwise = fork.branches.findLast(it => !it.steps.length) ?? fork.branches.at(-1);
+    if (kind === 'both' || fork.kind === 'both')
+      for (const it of fork.branches) it.isOtherwise = kind !== 'both' && it === otherwise;
+    return (fork.kind = kind);
+  },
+};
+
+const TOKEN = /<!--.*?-->|<!\[CDATA\[.*?\]\]>|<\?.*?\?>|<(?:"[^"]*"|'[^']*'|[^>"'])*>|[^<]+/gs;
+const valueIn = (tag, name) => new RegExp(`\\s${name}\\s*=\\s*(["'])(?:\\w+:)?(.*?)\\1`, 's').exec(tag)?.[2];
+
+/** The text without the elements for which `isCut(name, attribute)` holds, and without the space before them. */
+export function without(xml, isCut) {
+  let [kept, depth] = [[], 0];
+  for (const token of xml.match(TOKEN)) {
+    const name = /^<(?:[\w.-]+:)?([\w.-]+)/.exec(token)?.[1];
+    const isSkipped = depth > 0 || (name && isCut(name, it => valueIn(token, it)));
+    if (!isSkipped) kept.push(token);
+    else if (!depth && !kept.at(-1).trim()) kept.pop();
+    if (isSkipped) depth += name ? +!token.endsWith('/>') : -token.startsWith('</');
+  }
+  // An element may have lost its last child, or got its first.
+  return kept.join('').replace(/(<([\w:]+)(?:"[^"]*"|'[^']*'|[^>"'])*)(?<!\/)>\s*<\/\2>/g, '$1/>');
+}
+
+const overlap = (a, b) => a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;
+const touches = ({ x, y }, box) => overlap({ x: x - 2, y: y - 2, width: 4, height: 4 }, box);
+
+/** What is wrong with the references and shapes of a process, as another reader sees them. */
+export async function flawsOf(xml, key) {
+  const { rootElement, warnings } = await new BpmnModdle().fromXML(xml);
+  const process = rootElement.rootElements.find(it => it.id === key);
+  const planes = (rootElement.diagrams ?? []).flatMap(it => it.plane.planeElement ?? []);
+  const drawn = new Map(planes.map(it => [it.bpmnElement, it]));
+  const flaws = warnings.map(it => it.message.replace(/line: \d+|column: \d+/g, ''));
+  const nodes = process.flowElements.filter(it => it.$instanceOf('bpmn:FlowNode'));
+  const lines = process.flowElements.filter(it => it.$type === 'bpmn:SequenceFlow');
+  const inLanes = process.laneSets?.flatMap(it => it.lanes ?? []).flatMap(it => it.flowNodeRef ?? []) ?? [];
+  const hasMentions = nodes.some(it => it.incoming || it.outgoing);
+  const ids = list =>
+    list
+      ?.map(it => it.id)
+      .sort()
+      .join() ?? '';
+  for (const it of [...nodes, ...lines]) if (!drawn.has(it)) flaws.push(`${it.id} has no shape`);
+  for (const node of nodes) {
+    const [ins, outs] = ['targetRef', 'sourceRef'].map(end => lines.filter(it => it[end] === node));
+    if (hasMentions && ids(node.incoming) + ids(node.outgoing) !== ids(ins) + ids(outs))
+      flaws.push(`${node.id} names wrong lines`);
+    if (node.default && !outs.includes(node.default)) flaws.push(`${node.id} has a wrong default`);
+    if (inLanes.length && !inLanes.includes(node)) flaws.push(`${node.id} is in no lane`);
+  }
+  for (const line of lines.filter(it => [it, it.sourceRef, it.targetRef].every(it => drawn.has(it)))) {
+    const [way, from, to] = [drawn.get(line).waypoint, drawn.get(line.sourceRef), drawn.get(line.targetRef)];
+    if (!touches(way[0], from.bounds) || !touches(way.at(-1), to.bounds)) flaws.push(`${line.id} misses its ends`);
+  }
+  const shapes = nodes.filter(it => !it.attachedToRef).map(it => [it.id, drawn.get(it)?.bounds]);
+  const labels = [...nodes, ...lines].map(it => [`label of ${it.id}`, drawn.get(it)?.label?.bounds]);
+  const boxes = [...shapes, ...labels].filter(it => it[1]);
+  for (const [at, [one, box]] of boxes.entries())
+    for (const [other, second] of boxes.slice(0, at)) if (overlap(box, second)) flaws.push(`${one} covers ${other}`);
+  return flaws;
+}
+
+/** Fails unless every node of the process is in exactly one card. */
+export async function hasEveryNodeOnce(process) {
+  const { rootElement } = await new BpmnModdle().fromXML(process.xml);
+  const elements = rootElement.rootElements.find(it => it.id === process.id).flowElements ?? [];
+  const nodes = elements.filter(it => it.$instanceOf('bpmn:FlowNode')).map(it => it.id);
+  assert.deepEqual([...process.cards.values()].flatMap(it => it.nodes).sort(), nodes.sort());
+}
