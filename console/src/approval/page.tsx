@@ -6,9 +6,10 @@ import { outcomeWords, wasTooLate, whereItIs } from '../api/explain';
 import { definitionOf, departmentName, nameOf, person, type Definition } from '../api/known';
 import { useLoad } from '../api/live';
 import { asMe, may, session } from '../api/session';
-import { fieldsOf, isEmpty, problemsOf, type Field } from '../form/fields';
+import { fieldsAt, fieldsOf, fieldsOfWork, problemsOf, type Field } from '../form/fields';
 import { uploads } from '../form/files';
-import { Form, showFirstProblem } from '../form/form';
+import { showFirstProblem } from '../form/form';
+import { WorkForm } from '../form/work';
 import { toast, toastProblem } from '../kit/dialog';
 import { Icon } from '../kit/icons';
 import { MOD, useKeys, type Key } from '../kit/keys';
@@ -143,11 +144,9 @@ function Head({ of, definition }: Props) {
 }
 
 function Opened({ of, definition }: Props) {
-  const fields = fieldsOf(
-    definition.form,
-    of.variables,
-    of.work?.fields.filter(it => it.access === 'write' || it.access === 'required').map(it => it.name),
-  );
+  const fields = of.work
+    ? fieldsOfWork(definition.form, of.work, isOwnRequest(of.work))
+    : fieldsAt(fieldsOf(definition.form, of.variables), () => 'read');
   const typing = useTyping(of, fields);
   const [problem, setProblem] = useState<Problem>();
   const tab = parameter('tab') || 'form';
@@ -215,23 +214,8 @@ function Document({
   onEdit,
 }: Props & { fields: Field[]; typing: Typing; problem?: Problem; onEdit(): void }) {
   const { standing, work } = of;
-  const accessOf = (field: Field) =>
-    work ? (work.fields.find(it => it.name === field.name)?.access ?? work.other_fields) : 'read';
-  const isRequest = work && isOwnRequest(work);
-  const mayWrite = (field: Field) =>
-    ['write', 'required'].includes(accessOf(field)!) && field.type && !(isRequest && field.later);
-  const isTyped = (field: Field) => mayWrite(field) && (!field.calculate || isRequest);
-  const read = fields.filter(
-    it =>
-      !isTyped(it) && !isEmpty(of.variables[it.name]) && !(it.type === 'text' && of.variables[it.name] === of.title),
-  );
-  // The amount is what people look for first.
-  const amount = read.findIndex(it => it.type === 'money' && !it.section);
-  if (amount > 0) read.unshift(...read.splice(amount, 1));
-  const written = fields.filter(isTyped);
   const department = standing.initiator && person(standing.initiator)?.department;
   const returned = work?.task!.origin === 'return' && of.trace.findLast(it => it.kind === 'task.returned');
-  const shared = { calculated: typing.preview?.variables, changed: typing.changed, instance: standing.instance_key };
   return (
     <div class="page scroll" tabIndex={0} role="region" aria-label={t('Form', '表单')}>
       <h1 class="lead">{of.title ?? definition.name}</h1>
@@ -247,15 +231,18 @@ function Document({
           {returned.message}
         </Note>
       )}
-      <Form {...shared} fields={read} values={of.variables} />
-      {written.length > 0 && <h2 class="yours">{t('For you to fill in', '由你填写')}</h2>}
-      <Form
-        {...shared}
-        fields={written}
+      <WorkForm
+        fields={fields}
+        held={of.variables}
         values={typing.values}
+        calculated={typing.preview?.variables}
+        absent={typing.preview?.absent ?? work?.absent}
+        changed={typing.changed}
+        instance={standing.instance_key}
+        title={of.title}
+        isRequest={Boolean(work && isOwnRequest(work))}
         problems={problemsOf(problem?.body)}
         onChange={(name, value) => (typing.set(name, value), onEdit())}
-        isRequired={it => it.required || accessOf(it) === 'required'}
       />
     </div>
   );

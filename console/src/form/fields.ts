@@ -4,7 +4,14 @@ import type { Schema, Variables } from '../api/client';
 import { departmentName, nameOf } from '../api/known';
 import { date, joined, money, number, t } from '../words';
 
-export type Field = Schema['FormField'];
+export type Right = 'read' | 'write' | 'required' | 'hidden';
+export interface Field extends Omit<Schema['FormField'], 'columns'> {
+  columns: Field[];
+  /** True if the person may only read it. */
+  isLocked?: boolean;
+  /** For a table with cells that the person can't change: its rows so far. The engine knows each by its place. */
+  places?: { held: Variables[]; mayAdd: boolean; mayRemove: boolean };
+}
 export type Attachment = Schema['Attachment'];
 
 export const isEmpty = (value: unknown) => value == null || value === '' || (Array.isArray(value) && !value.length);
@@ -29,10 +36,68 @@ export function fieldsOf(form: Field[], variables: Variables, named: string[] = 
   return [...form, ...[...others].map(name => guessed(name, variables[name]))];
 }
 
+/** The right to a field, or to a column such as `items.price`, by what a task says. */
+export function rightsOf(task: { fields: { name: string; access: string | null }[]; other_fields: string | null }) {
+  const named = new Map(task.fields.map(it => [it.name, it.access]));
+  return (path: string) => {
+    const ofTable = named.get(path.split('.')[0]) ?? task.other_fields;
+    return (named.get(path) ?? (ofTable === 'required' ? 'write' : ofTable)) as Right;
+  };
+}
+
+export const mayWrite = (right: Right) => right === 'write' || right === 'required';
+
+/** The fields and columns that somebody with these rights sees. `held` are the variables of an open task. */
+export function fieldsAt(form: Field[], rightOf: (path: string, field: Field) => Right, held?: Variables): Field[] {
+  const seen = (field: Field, right: Right) =>
+    right === 'hidden'
+      ? []
+      : [{ ...field, isLocked: !mayWrite(right), required: field.required || right === 'required' }];
+  return form.flatMap(field => {
+    const right = rightOf(field.name, field);
+    const rightTo = (column: Field) => rightOf(`${field.name}.${column.name}`, column);
+    const columns = field.columns.flatMap(it => seen(it, rightTo(it)));
+    const kept = field.columns.filter(it => !it.calculate && !mayWrite(rightTo(it)));
+    const isLocked = !mayWrite(right) && columns.every(it => it.isLocked || it.calculate);
+    const mayRemove = mayWrite(right);
+    const places =
+      held && field.type === 'table' && !isLocked && (kept.length || !mayRemove)
+        ? {
+            held: (held[field.name] ?? []) as Variables[],
+            mayAdd: mayRemove && !kept.some(it => it.required),
+            mayRemove,
+          }
+        : undefined;
+    return seen(field, right).map(it => ({ ...it, columns, isLocked, places }));
+  });
+}
+
+/** The fields of an open task. `isRequest` is true if the initiator submits again. */
+export function fieldsOfWork(
+  form: Field[],
+  work: Pick<Schema['GetTaskReply'], 'fields' | 'other_fields' | 'variables'>,
+  isRequest: boolean,
+) {
+  const isColumn = (name: string) => form.some(it => it.type === 'table' && name.startsWith(`${it.name}.`));
+  const written = work.fields.filter(it => mayWrite(it.access as Right) && !isColumn(it.name)).map(it => it.name);
+  const fields = fieldsOf(form, work.variables, written);
+  return isRequest
+    ? fieldsAt(fields, (_, field) => (field.later ? 'read' : 'write'))
+    : fieldsAt(fields, rightsOf(work), work.variables);
+}
+
+/** The rows of a table with what was typed into them. Where rows are known by their places, a removed one is null. */
+export function rowsOf({ places }: Field, value: unknown): (Variables | null)[] {
+  const typed: (Variables | null)[] = Array.isArray(value) ? value : [];
+  if (!places) return typed.map(it => it ?? {});
+  const length = Math.max(places.held.length, places.mayAdd ? typed.length : 0);
+  return Array.from({ length }, (_, at) => (typed[at] === null ? null : { ...places.held[at], ...typed[at] }));
+}
+
 export function textOf(field: Field, value: unknown): string {
   if (isEmpty(value)) return '';
   if (field.type === 'table' && Array.isArray(value))
-    return joined(value.map(row => textOf(field.columns[0], row?.[field.columns[0].name])));
+    return joined(value.flatMap(row => field.columns.slice(0, 1).map(it => textOf(it, row?.[it.name]))));
   if (Array.isArray(value) && field.type) return joined(value.map(it => textOf(field, it)));
   if (typeof value === 'number') return field.type === 'money' ? money(value, field.currency) : number(value);
   if (typeof value === 'boolean') return value ? t('Yes', '是') : t('No', '否');
@@ -50,15 +115,18 @@ export function amountOf(form: Field[] | undefined, values: Variables) {
   if (typeof value === 'number') return { value, text: money(value, field?.currency, true) };
 }
 
-/** The values without those that the engine calculates, also in the rows of a table. */
+/** The values without those that the engine calculates or keeps, also in the rows of a table. */
 export function typedOf(fields: Field[], values: Variables): Variables {
   const kept = Object.entries(values).flatMap(([name, value]): [string, unknown][] => {
     const field = fields.find(it => it.name === name);
     if (field?.calculate) return [];
     if (field?.type !== 'table' || !Array.isArray(value)) return [[name, value]];
-    const rows = value.map(row => typedOf(field.columns, row ?? {}));
-    // Rows at the end in which nothing was typed are not meant.
-    return [[name, rows.slice(0, rows.findLastIndex(row => !Object.values(row).every(isEmpty)) + 1)]];
+    const sent = field.columns.filter(it => !it.calculate && !(it.isLocked && field.places));
+    const cellsOf = (row: Variables) => sent.filter(it => it.name in row).map(it => [it.name, row[it.name]]);
+    const rows = rowsOf(field, value).map(row => row && Object.fromEntries(cellsOf(row)));
+    // New rows at the end in which nothing was typed are not meant.
+    const meant = rows.findLastIndex(row => row && !Object.values(row).every(isEmpty)) + 1;
+    return [[name, rows.slice(0, Math.max(meant, field.places?.held.length ?? 0))]];
   });
   return Object.fromEntries(kept);
 }

@@ -1,22 +1,24 @@
 // A form: plain text for what may be read, and a control for what may be filled in.
 
+import { Fragment } from 'preact';
 import { useId, useState } from 'preact/hooks';
 import type { Variables } from '../api/client';
 import { Icon } from '../kit/icons';
 import { IconButton } from '../kit/parts';
 import { Picker } from '../kit/picker';
 import { t } from '../words';
-import { isEmpty, textOf, type Attachment, type Field } from './fields';
+import { isEmpty, rowsOf, textOf, type Attachment, type Field } from './fields';
 import { Files } from './files';
 
-interface Props {
+export interface FormProps {
   fields: Field[];
   values: Variables;
   /** The values as the engine has calculated them. */
   calculated?: Variables;
   /** Without it, the fields are only shown. */
   onChange?(name: string, value: unknown): void;
-  isRequired?(field: Field): boolean;
+  /** The fields that do not appear, as the engine says. */
+  absent?: string[];
   problems?: Record<string, string>;
   /** The values that somebody else has set since the page was opened. */
   changed?: Variables;
@@ -30,15 +32,15 @@ const isNumeric = (field: Field) => field.type === 'number' || field.type === 'm
 const isWide = (field: Field) => !field.type || ['long_text', 'table', 'files'].includes(field.type);
 const listOf = <T,>(value: unknown) => (isEmpty(value) ? [] : [value].flat()) as T[];
 
-export function Form(props: Props) {
-  const { fields } = props;
+export function Form(props: FormProps) {
+  const fields = props.fields.filter(it => !props.absent?.includes(it.name));
   return (
     <div class={`form ${props.onChange ? 'edits' : ''}`}>
       {fields.map((field, at) => (
-        <>
+        <Fragment key={field.name}>
           {field.section && field.section !== fields[at - 1]?.section && <h2 class="all">{field.section}</h2>}
-          <Row {...props} key={field.name} field={field} />
-        </>
+          <Row {...props} field={field} />
+        </Fragment>
       ))}
     </div>
   );
@@ -49,12 +51,11 @@ function Row({
   values,
   calculated = values,
   onChange,
-  isRequired,
   problems = {},
   changed,
   instance,
   fields,
-}: Props & { field: Field }) {
+}: FormProps & { field: Field }) {
   const id = useId();
   const set = onChange && !field.calculate && field.type ? (value: unknown) => onChange(field.name, value) : undefined;
   const value = field.calculate ? calculated[field.name] : values[field.name];
@@ -63,7 +64,7 @@ function Row({
     <div class={isWide(field) ? 'all' : ''}>
       <label for={id} class="l">
         {field.label}
-        {set && isRequired?.(field) && <span class="must">{t('required', '必填')}</span>}
+        {set && field.required && <span class="must">{t('required', '必填')}</span>}
         {changed && field.name in changed && (
           <span class="tag ga cut">
             {t('changed by somebody else', '已被他人修改')}
@@ -74,7 +75,7 @@ function Row({
       {field.type === 'table' ? (
         <Table
           field={field}
-          rows={listOf(value)}
+          rows={rowsOf(field, value)}
           calculated={listOf(calculated[field.name])}
           set={set}
           problems={problems}
@@ -216,21 +217,26 @@ function NumberControl({ field, value, set, shared }: ControlProps & { shared: o
 
 interface TableProps {
   field: Field;
-  rows: Variables[];
+  rows: (Variables | null)[];
   calculated: Variables[];
-  set?(rows: Variables[]): void;
+  set?(rows: (Variables | null)[]): void;
   problems: Record<string, string>;
   instance?: string;
 }
 
 function Table({ field, rows, calculated, set, problems, instance }: TableProps) {
-  const shown = set && !rows.length ? [{}] : rows;
-  const cell = (row: Variables, at: number, column: Field) => {
+  const [mayAdd, mayRemove] = [field.places?.mayAdd, field.places?.mayRemove].map(it => set && (it ?? true));
+  const all = mayAdd && !rows.length ? [{}] : rows;
+  const shown = all.flatMap((row, place) => (row ? [{ row, place }] : []));
+  // To a reader, a column that no row has is hidden or not filled in yet.
+  const columns = field.columns.filter(it => set || !shown.length || shown.some(({ row }) => it.name in row));
+  const remove = (place: number) => set!(field.places ? all.with(place, null) : all.toSpliced(place, 1));
+  const cell = ({ row, place }: (typeof shown)[0], at: number, column: Field) => {
     const problem = problems[`${field.name}.${at}.${column.name}`];
-    const change = (value: unknown) => set!(shown.with(at, { ...row, [column.name]: value }));
+    const change = (value: unknown) => set!(all.with(place, { ...row, [column.name]: value }));
     return (
       <td class={isNumeric(column) ? 'r' : ''} data-label={column.label}>
-        {set && !column.calculate ? (
+        {set && !column.calculate && !column.isLocked ? (
           <Control
             label={`${column.label} ${at + 1}`}
             field={column}
@@ -251,22 +257,22 @@ function Table({ field, rows, calculated, set, problems, instance }: TableProps)
       <table class="items" aria-label={field.label}>
         <thead>
           <tr>
-            {field.columns.map(it => (
+            {columns.map(it => (
               <th class={isNumeric(it) ? 'r' : ''}>{it.label}</th>
             ))}
-            {set && <td class="end" />}
+            {mayRemove && <td class="end" />}
           </tr>
         </thead>
         <tbody>
           {shown.map((row, at) => (
             <tr>
-              {field.columns.map(column => cell(row, at, column))}
-              {set && (
+              {columns.map(column => cell(row, at, column))}
+              {mayRemove && (
                 <td class="end">
                   <IconButton
                     icon="x"
                     label={t(`Remove row ${at + 1}`, `删除第${at + 1}行`)}
-                    onClick={() => set(shown.toSpliced(at, 1))}
+                    onClick={() => remove(row.place)}
                   />
                 </td>
               )}
@@ -274,8 +280,8 @@ function Table({ field, rows, calculated, set, problems, instance }: TableProps)
           ))}
         </tbody>
       </table>
-      {set && (
-        <button type="button" class="btn bare sm" onClick={() => set([...shown, {}])}>
+      {mayAdd && (
+        <button type="button" class="btn bare sm" onClick={() => set!([...all, {}])}>
           <Icon name="plus" />
           {t('Add a row', '添加一行')}
         </button>

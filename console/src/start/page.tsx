@@ -1,17 +1,17 @@
 // Start a process: what the person may start, its form, and who will decide as the form changes.
 
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { ask, command, get, newId, pages, problemOf, type Problem, type Schema, type Variables } from '../api/client';
 import { parseExact } from '../api/exact';
 import { definitionFrom, preferences, setPreference, type Definition } from '../api/known';
 import { useLoad } from '../api/live';
-import { me } from '../api/session';
+import { asMe, me } from '../api/session';
 import { dropUnsent, useUnsent } from '../api/unsent';
 import { Ahead } from '../approval/timeline';
-import { guessed, isEmpty, problemsOf, typedOf, type Field } from '../form/fields';
+import { fieldsAt, guessed, isEmpty, mayWrite, problemsOf, rowsOf, typedOf, type Field } from '../form/fields';
 import { uploads } from '../form/files';
 import { Form, showFirstProblem } from '../form/form';
-import { toast } from '../kit/dialog';
+import { toast, toastProblem } from '../kit/dialog';
 import { Icon } from '../kit/icons';
 import { MOD, useKeys } from '../kit/keys';
 import { Empty, Note, Refusal, Search, Waiting } from '../kit/parts';
@@ -19,6 +19,7 @@ import { go, parameter, useTitle } from '../route';
 import { clock, t } from '../words';
 import { cameFrom } from '../inbox/items';
 import { NoteOfVersion } from './note';
+import { firstStepOf } from './first-step';
 
 const DEFINITIONS_MAX = 5000;
 const OFTEN_MAX = 3;
@@ -109,9 +110,14 @@ function Chosen({ id }: { id: string }) {
     [from],
   );
   const kept = preferences();
+  const step = useMemo(() => loaded.data && firstStepOf(loaded.data[0].xml, id), [loaded.data]);
   if (!loaded.data || !kept) return <Waiting of={loaded} />;
   const [definition, before] = loaded.data;
-  const asked = definition.form.filter(it => !it.later);
+  const asked = fieldsAt(definition.form, (path, field) => {
+    if (!step) return field.later ? 'hidden' : 'write';
+    const right = step.rightOf(path);
+    return mayWrite(right) ? right : field.required || (field.calculate && right === 'read') ? 'write' : 'hidden';
+  });
   const defaults = Object.fromEntries(asked.map(it => [it.name, it.default]));
   const again = before && (definition.form.length ? before.variables : eachValue(before.variables, textOfValue));
   const given = (again ?? kept[`draft:${id}`] ?? {}) as Variables;
@@ -121,7 +127,15 @@ function Chosen({ id }: { id: string }) {
   );
   // What was withdrawn starts again under its own number.
   const businessKey = before?.standing!.outcome?.class === 'withdrawn' ? before.standing.business_key : null;
-  return <Filling definition={definition} asked={asked} first={Object.fromEntries(first)} businessKey={businessKey} />;
+  return (
+    <Filling
+      definition={definition}
+      step={step?.node}
+      asked={asked}
+      first={Object.fromEntries(first)}
+      businessKey={businessKey}
+    />
+  );
 }
 
 /** Keeps what is typed on the server. The result says when it last did so. */
@@ -152,11 +166,14 @@ function useDraft(name: string, values: Variables, onSaved: () => void) {
 
 function Filling({
   definition,
+  step,
   asked,
   first,
   businessKey,
 }: {
   definition: Definition;
+  /** The first step, if the initiator fills in the form there. */
+  step?: string;
   asked: Field[];
   first: Variables;
   businessKey: string | null;
@@ -181,8 +198,13 @@ function Filling({
   const preview = useLoad(() => ask('/v1/preview', start), [variables], { delayMs: 150 });
   // The same form has the same request id, so that a second click after an unknown outcome starts nothing twice.
   const requests = useRef(new Map<string, string>()).current;
+  // A field with a condition waits for the first answer, so that it does not come and go.
+  const absent = preview.data?.absent ?? (preview.problem ? [] : asked.filter(it => it.show).map(it => it.name));
+  const missing = step ? emptyIn(asked, { ...preview.data?.variables, ...variables }, absent) : [];
   const submit = async () => {
     if (isBusy || uploads.value) return;
+    // The start itself would not ask for what only the first step requires.
+    if (missing.length && !preview.isStale) return (setTried(true), void showFirstProblem());
     const ack_token = problem?.body.ack_token;
     const words = JSON.stringify([variables, ack_token]);
     if (!requests.has(words)) requests.set(words, newId());
@@ -198,7 +220,7 @@ function Filling({
         await command('/v1/instances/{instance_key}/acknowledge', { instance_key: reply.instance_key, operator: me() });
       draft.drop();
       dropUnsent(unsentName);
-      toast({ words: t('Submitted', '已提交') });
+      await finishStep(reply.standing!, step).then(() => toast({ words: t('Submitted', '已提交') }), toastProblem);
       Object.assign(cameFrom, { path: '/mine', items: [] });
       go(`/instances/${reply.instance_key}`);
     } catch (error) {
@@ -212,7 +234,10 @@ function Filling({
   const problems = problemsOf(
     problem?.body.problems
       ? problem.body
-      : { problems: preview.data?.problems.filter(it => isTried || it.rule !== 'required') },
+      : {
+          problems: preview.data?.problems.filter(it => isTried || it.rule !== 'required'),
+          missing: isTried ? missing : [],
+        },
   );
   const set = (name: string, value: unknown) => (setValues(old => ({ ...old, [name]: value })), setProblem(undefined));
   const fields = hasForm ? asked : Object.keys(values).map(it => guessed(it, ''));
@@ -227,7 +252,7 @@ function Filling({
             values={values}
             calculated={preview.data?.variables}
             onChange={set}
-            isRequired={it => it.required}
+            absent={absent}
             problems={problems}
           />
           {!hasForm && <NewVariable add={name => set(name, '')} />}
@@ -238,7 +263,7 @@ function Filling({
             <span class="f">{t('follows the form', '随表单更新')}</span>
           </div>
           {preview.data?.way ? (
-            <Ahead way={preview.data.way} />
+            <Ahead way={{ ...preview.data.way, steps: preview.data.way.steps.filter(it => it.node !== step) }} />
           ) : (
             preview.problem?.isOpen || <Refusal problem={preview.problem} />
           )}
@@ -264,6 +289,23 @@ function Filling({
       </footer>
     </div>
   );
+}
+
+/** The required fields and cells that have no value. */
+function emptyIn(fields: Field[], values: Variables, absent: string[] = []): string[] {
+  const cellsOf = (table: Field) =>
+    rowsOf(table, values[table.name]).flatMap((row, at) =>
+      emptyIn(table.columns, row!).map(it => `${table.name}.${at}.${it}`),
+    );
+  return fields
+    .filter(it => !absent.includes(it.name) && !it.calculate)
+    .flatMap(it => (it.required && isEmpty(values[it.name]) ? [it.name] : it.type === 'table' ? cellsOf(it) : []));
+}
+
+/** Completes the first step. If that fails, the step waits on the page of the instance. */
+async function finishStep({ current_nodes }: Schema['Standing'], step?: string) {
+  const open = current_nodes.find(it => it.node === step && it.waits_for.kind === 'task');
+  if (open) await command('/v1/tasks/{task_key}/complete', { task_key: open.key, decision: 'approve', ...asMe() });
 }
 
 function NotStarted({ problem }: { problem: Problem }) {

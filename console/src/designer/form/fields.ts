@@ -19,6 +19,8 @@ export interface Field {
   table?: string;
   /** True if it comes from the form of another engine, at a step. Only its rights can be changed. */
   isForeign?: boolean;
+  /** True if that form is JSON, so that the page does not know the rights that it gives. */
+  isEmbedded?: boolean;
 }
 
 export const FORM = 'form:fields';
@@ -117,10 +119,16 @@ function inherited(rights: Map<string, Right>, { table }: Field): Right {
 export function rightOf(card: Card, field: Field): Right {
   const rights = knownRights(card.rules);
   if (card.kind !== 'start') return rights.get(field.path) ?? inherited(rights, field);
-  if (field.isForeign)
+  if (field.isForeign && !field.isEmbedded)
     return rights.has(field.name) ? (rights.get(field.name) === 'required' ? 'required' : 'write') : 'hidden';
   return isOn(field, 'later') ? 'hidden' : isOn(field, 'required') ? 'required' : 'write';
 }
+
+/** True if an embedded form of this step may give another right than `rightOf` says. */
+export const isUpToForm = (card: Card, field: Field) =>
+  Boolean(field.isEmbedded) &&
+  named(card.rules, 'formDefinition').length > 0 &&
+  !knownRights(card.rules).has(field.path);
 
 /** Takes the names for which `goes` is true out of the rights of a step. */
 export function dropRights(copy: Settings, goes: (path: string) => boolean) {
@@ -138,7 +146,7 @@ export function setRight(copy: Settings, field: Field, right: Right) {
   dropRights(copy, it => it === field.path || (right === 'hidden' && it.startsWith(`${field.path}.`)));
   const rights = rightsIn(copy.rules);
   if (field.table && right !== 'hidden' && inherited(rights, field) === 'hidden') return;
-  if (right === (rights.get(field.path) ?? inherited(rights, field))) return;
+  if (right === (rights.get(field.path) ?? inherited(rights, field)) && !field.isEmbedded) return;
   const isForOthers = (it: Rule) => it.name === RIGHT && split(it.attributes.name).includes(OTHERS);
   const same = copy.rules.find(it => it.name === RIGHT && it.attributes.access === right && !isForOthers(it));
   if (same) return void (same.attributes.name += `, ${field.path}`);
@@ -160,6 +168,7 @@ export interface Reader {
   name: string;
   /** The path of the field whose rule reads it. */
   field?: string;
+  expressions: string[];
 }
 
 /** These attributes name variables without being expressions. */
@@ -191,7 +200,8 @@ export function isReadBy(field: Field, expressions: string[]) {
 /** The conditions, settings and other fields that read a field. Without it they would have nothing to read. */
 export function readersOf(process: Process, field: Field): Reader[] {
   const readers: Reader[] = [];
-  const add = (reader: Reader, expressions: string[]) => isReadBy(field, expressions) && readers.push(reader);
+  const add = (reader: Omit<Reader, 'expressions'>, expressions: string[], as = field) =>
+    isReadBy(as, expressions) && readers.push({ ...reader, expressions });
   const settings = (it: Settings) => expressionsOf({ attributes: it.own, children: it.rules });
   for (const card of process.cards.values()) {
     for (const { id, name, when } of card.branches) add({ id, kind: 'branch', name }, [when]);
@@ -203,12 +213,11 @@ export function readersOf(process: Process, field: Field): Reader[] {
     for (const other of [top, ...top.columns]) {
       if (other.path === field.path || other.table === field.path) continue;
       const { calculate = '', check = '', show = '' } = other.attributes;
-      const reader: Reader = { id: '', kind: 'field', name: other.label, field: other.path };
+      const reader = { id: '', kind: 'field' as const, name: other.label, field: other.path };
       // In a column, the columns of its row come first.
       const sibling = other.table && top.columns.find(it => it.name === field.name);
       if (!sibling) add(reader, [calculate, check, show]);
-      else if (sibling.path === field.path && isReadBy({ ...field, table: undefined }, [calculate, check]))
-        readers.push(reader);
+      else if (sibling.path === field.path) add(reader, [calculate, check], { ...field, table: undefined });
     }
   return readers;
 }

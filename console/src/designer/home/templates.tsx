@@ -14,7 +14,7 @@ import { Board, Outline } from '../board';
 import { read, type Process, type Rule } from '../file/cards';
 import { changeAll, tidy } from '../file/edit';
 import { fieldsOf, isOn } from '../form/fields';
-import { typeWords } from '../form/words';
+import { KINDS } from '../form/guess';
 import { inLanguage, TEMPLATES } from '../templates/all';
 import { begin, freeKey, FromCopy, fromFiles, FromNothing } from './begin';
 
@@ -129,7 +129,7 @@ function Fields({ of }: { of: Process }) {
             <span>
               {it.label} {isOn(it, 'required') && <small class="az">{t('required', '必填')}</small>}
             </span>
-            <span class="q nw">{typeWords(it.type)}</span>
+            <span class="q nw">{KINDS[it.type]}</span>
           </li>
         ))}
       </ul>

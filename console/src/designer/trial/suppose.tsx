@@ -68,6 +68,7 @@ export function Suppose({ reply }: { reply?: Reply }) {
         fields={fields.map(it => ({ ...it, section: null }))}
         values={values.value}
         calculated={reply?.variables}
+        absent={reply?.absent}
         problems={problemsOf(reply)}
         onChange={(name, value) => setTrial({ given: { ...trial.value.given, [name]: value } })}
       />

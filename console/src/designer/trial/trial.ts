@@ -5,7 +5,7 @@ import { ask, type Schema, type Variables } from '../../api/client';
 import { directory } from '../../api/known';
 import { useLoad } from '../../api/live';
 import { session } from '../../api/session';
-import { isEmpty, typedOf, type Field } from '../../form/fields';
+import { fieldsAt, isEmpty, typedOf, type Field } from '../../form/fields';
 import { t } from '../../words';
 import { checked, key, resources } from '../draft';
 
@@ -41,7 +41,9 @@ export const initiator = computed(() => {
   return trial.value.initiator ?? other?.id ?? me;
 });
 
-export const askedFields = computed(() => checked.value?.form.filter(it => !it.later) ?? []);
+export const askedFields = computed(() =>
+  fieldsAt(checked.value?.form ?? [], (_, field) => (field.later ? 'hidden' : 'write')),
+);
 
 const examplesFor = (fields: Field[]): Variables =>
   Object.fromEntries(fields.filter(it => !it.calculate).map(it => [it.name, it.default ?? exampleOf(it)]));

@@ -5,7 +5,7 @@ import type { Schema, Variables } from '../../api/client';
 import { nameOf, person } from '../../api/known';
 import { wants } from '../../approval/decide';
 import { otherWords } from '../../approval/other-words';
-import { fieldsOf, isEmpty, problemsOf, textOf, typedOf, type Field } from '../../form/fields';
+import { fieldsOfWork, isEmpty, problemsOf, textOf, typedOf, type Field } from '../../form/fields';
 import { Form } from '../../form/form';
 import { Icon } from '../../kit/icons';
 import { useKeys, type Key } from '../../kit/keys';
@@ -14,6 +14,7 @@ import { count, joined, t } from '../../words';
 import { checked, others as otherFiles, process } from '../draft';
 import { cardOf } from '../file/cards';
 import { quoted, stepName } from '../findings/finding';
+import { namesIn } from '../form/fields';
 import { step } from './reasons';
 import { openVariables, useFolded } from './suppose';
 import type { Move, Turn, Wait, Work } from './trial';
@@ -72,6 +73,9 @@ export function TurnHead({ turn, turns, onChange }: { turn: Turn; turns: Turn[];
   );
 }
 
+const fieldsIn = (work: Work) =>
+  fieldsOfWork(checked.value!.form, work, cardOf(process.value, work.node)?.kind === 'start');
+
 /** The form as the people of a step see it. What matters most for the trial comes first, and the rest is folded. */
 function WorkForm({
   work,
@@ -84,21 +88,20 @@ function WorkForm({
   onChange(name: string, value: unknown): void;
   problems: Record<string, string>;
 }) {
-  const accessOf = (it: Field) => work.fields.find(one => one.name === it.name)?.access ?? work.other_fields;
-  const isRequest = cardOf(process.value, work.node)?.kind === 'start';
-  const all = fieldsOf(
-    checked.value!.form,
-    work.variables,
-    work.fields.map(it => it.name),
-  ).filter(it => accessOf(it) !== 'hidden' && !(isRequest && it.later));
-  const isWritten = (it: Field) => accessOf(it) !== 'read' && it.type && !it.calculate;
+  // The engine has not seen what is typed, so a field whose condition reads that may appear.
+  const appears = (it: Field) =>
+    !work.absent?.includes(it.name) || it.name in problems || namesIn(it.show!).some(name => name in typed);
+  const all = fieldsIn(work).filter(appears);
+  const isWritten = (it: Field) => !it.isLocked && it.type && !it.calculate;
   const decides = (it: Field) => checked.value!.deciding_fields.includes(it.name);
   const read = all.filter(it => !isWritten(it) && !isEmpty(work.variables[it.name]));
   const facts = read
     .filter(it => it.type !== 'table')
     .sort((a, b) => +decides(b) - +decides(a))
     .slice(0, FACTS_MAX);
-  const isFirst = (it: Field) => isWritten(it) && (accessOf(it) === 'required' || decides(it) || it.name in problems);
+  const isAsked = (it: Field) =>
+    work.fields.some(one => one.access === 'required' && one.name.split('.')[0] === it.name);
+  const isFirst = (it: Field) => isWritten(it) && (isAsked(it) || decides(it) || it.name in problems);
   const [unfolded, unfold] = useFolded(
     all.filter(it => !facts.includes(it) && !isFirst(it) && (isWritten(it) || read.includes(it))),
   );
@@ -115,15 +118,7 @@ function WorkForm({
           </>
         ))}
       </dl>
-      {written.length > 0 && (
-        <Form
-          fields={plain(written)}
-          values={values}
-          onChange={onChange}
-          isRequired={it => accessOf(it) === 'required' || it.required}
-          problems={problems}
-        />
-      )}
+      {written.length > 0 && <Form fields={plain(written)} values={values} onChange={onChange} problems={problems} />}
       {unfold(t('The whole form', '完整表单'))}
     </>
   );
@@ -150,7 +145,7 @@ export function PersonTurn({ turn, refused, play }: Props) {
   useLayoutEffect(() => frame.current!.querySelector<HTMLElement>('[aria-invalid=true]')?.focus(), [refused?.move]);
   const act = (move: Move) => {
     const is_signed = move.kind !== 'return' && wants(work.signature_for, move.decision ?? move.kind!);
-    const variables = typedOf(checked.value!.form, typed);
+    const variables = typedOf(fieldsIn(work), typed);
     play({ node, user, variables, opinion: opinion.trim() || undefined, is_signed: is_signed || undefined, ...move });
   };
   // Enter in a field tries the refused move again.

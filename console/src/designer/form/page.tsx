@@ -1,0 +1,58 @@
+// The form tab: the fields with everybody's right to them, and the form as one step has it.
+
+import { useMemo } from 'preact/hooks';
+import { t } from '../../words';
+import { checked, chosen, openTab, process } from '../draft';
+import { FindingBar } from '../findings';
+import { Frame } from '../frame';
+import { stepsOf } from './changes';
+import { fieldsOf, type Field } from './fields';
+import { Grid } from './grid';
+import { Pane } from './pane';
+
+/** The fields of forms that Camunda 8 keeps as JSON in the file. Only the engine reads these. */
+function embeddedFields(): Field[] {
+  if (!process.value.xml.includes('userTaskForm')) return [];
+  const known = new Set(fieldsOf(process.value).map(it => it.name));
+  const isEmbedded = (name: string) => !known.has(name) && process.value.xml.includes(name);
+  return (checked.value?.form ?? [])
+    .filter(it => isEmbedded(it.name))
+    .map(({ name, label, type, options, multiple, required, later }) => ({
+      name,
+      path: name,
+      label,
+      type: type!.replace('_', ''),
+      attributes: { multiple: `${multiple}`, required: `${required}`, later: `${later}` },
+      options,
+      columns: [],
+      isForeign: true,
+      isEmbedded: true,
+    }));
+}
+
+export function FormTab() {
+  const steps = useMemo(() => stepsOf(process.value), [process.value]);
+  const others = JSON.stringify(embeddedFields());
+  const fields = useMemo((): Field[] => [...fieldsOf(process.value), ...JSON.parse(others)], [process.value, others]);
+  const step = steps.find(it => it.id === chosen.value) ?? steps[0];
+  return (
+    <Frame
+      actions={
+        <button class="btn go" onClick={() => openTab('try')}>
+          {t('Try it', '试运行')}
+        </button>
+      }
+    >
+      <div class="hold">
+        <Grid fields={fields} steps={steps} step={step} />
+        <FindingBar>
+          <span class="f nw wide">
+            <kbd>R</kbd> <kbd>W</kbd> <kbd>M</kbd> <kbd>H</kbd> {t('right', '权限')} · <kbd>⌥↑</kbd> <kbd>⌥↓</kbd>{' '}
+            {t('move', '移动')}
+          </span>
+        </FindingBar>
+      </div>
+      <Pane fields={fields} step={step} isFirst={step === steps[0]} />
+    </Frame>
+  );
+}
