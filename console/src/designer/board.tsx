@@ -6,7 +6,7 @@ import { nameOf } from '../api/known';
 import { Icon, type IconName } from '../kit/icons';
 import { Face, IconButton } from '../kit/parts';
 import { count, joined, t } from '../words';
-import { conditionWords, describe } from './describe';
+import { conditionWords, describe, KIND_NAMES } from './describe';
 import { within, type Branch, type Card, type Kind, type Process } from './file/cards';
 import type { Place } from './file/edit';
 import { isPill, layOut, type Layout } from './layout';
@@ -54,22 +54,22 @@ interface Props {
   isSmall?: boolean;
 }
 
-const KINDS: Record<Kind, [IconName, string]> = {
-  start: ['play', t('Start', '发起')],
-  ask: ['user', t('Approval', '审批')],
-  copy: ['copy', t('Copy', '抄送')],
-  auto: ['job', t('Automatic', '自动处理')],
-  table: ['table', t('Decision table', '决策表')],
-  call: ['flow', t('Another process', '子流程')],
-  end: ['check', t('End', '结束')],
-  choice: ['fork', t('By condition', '按条件')],
-  each: ['fork', t('All that apply', '成立的都走')],
-  both: ['split', t('Side by side', '同时进行')],
-  part: ['flow', t('A part without a card', '没有卡片的部分')],
+const ICONS: Record<Kind, IconName> = {
+  start: 'play',
+  ask: 'user',
+  copy: 'copy',
+  auto: 'job',
+  table: 'table',
+  call: 'flow',
+  end: 'check',
+  choice: 'fork',
+  each: 'fork',
+  both: 'split',
+  part: 'flow',
 };
 
-export const iconOf = (card: { kind: Kind }) => KINDS[card.kind][0];
-export const titleOf = (card: { kind: Kind; name?: string }) => card.name || KINDS[card.kind][1];
+export const iconOf = (card: { kind: Kind }) => ICONS[card.kind];
+export const titleOf = (card: { kind: Kind; name?: string }) => card.name || KIND_NAMES[card.kind];
 
 export function branchTitle(branch: Branch, process: Process) {
   if (branch.name) return branch.name;

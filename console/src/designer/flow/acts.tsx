@@ -20,7 +20,8 @@ export const isFinding = signal(false);
 export const showsDiagram = signal(false);
 /** True while the name of `shape` is typed in the diagram. */
 export const renaming = signal(false);
-const clicked = signal('');
+/** The shape that was last clicked, in the diagram or in the pane of a part. */
+export const clicked = signal('');
 /** The chosen shape of the diagram. A card can stand for several, and then it is the one that was clicked. */
 export const shape = computed(() =>
   cardOf(process.value, clicked.value)?.id === chosen.value ? clicked.value : chosen.value,
@@ -46,7 +47,10 @@ export function chooseShape(id: string) {
 function editAndChoose(make: (process: Process) => { xml: string; id: string }) {
   batch(() => {
     let made: ReturnType<typeof make>;
-    if (edit(it => (made = make(it)).xml)) chooseShape(made!.id);
+    if (!edit(it => (made = make(it)).xml)) return;
+    // A step that is put into a part has no card of its own.
+    chooseShape(made!.id);
+    if (chosen.value === made!.id) clicked.value = '';
   });
 }
 

@@ -2,7 +2,7 @@
 
 import type { IconName } from '../../kit/icons';
 import { joined, t } from '../../words';
-import { read, TAGS, type Card, type Kind, type Process } from '../file/cards';
+import { read, TAGS, type Card, type Process } from '../file/cards';
 import { insert, remove, type NewCard, type Place, placeOf } from '../file/edit';
 import { forward, graphOf, processOf, reach, type Graph, type Node } from '../file/graph';
 import { settingsOf } from '../file/settings';
@@ -13,6 +13,8 @@ export interface Shape {
   icon: IconName;
   name: string;
   does: string;
+  /** Set for a step whose settings can be changed like those of a card. */
+  card?: Card;
 }
 
 const TASKS: Record<string, [IconName, string]> = {
@@ -70,7 +72,9 @@ function wordsOf({ element, outs }: Node): [IconName, string] {
 
 function shapeOf(node: Node): Shape {
   const [icon, does] = wordsOf(node);
-  return { id: node.id, icon, name: get(node.element, 'name'), does };
+  const kind = (['ask', 'auto', 'table', 'call'] as const).find(it => TAGS[it] === node.element.key);
+  const card = kind && { ...settingsOf(node.element), kind, branches: [], nodes: [node.id], linesOut: [] };
+  return { id: node.id, icon, name: get(node.element, 'name'), does, card };
 }
 
 const graphIn = (process: Process) => graphOf(processOf(parse(process.xml), process.id));
@@ -117,12 +121,12 @@ export interface Replacement {
 }
 
 function replacementOf(graph: Graph, nodes: Node[]): Replacement | undefined {
-  const kindOf = (node: Node) => (['ask', 'auto', 'table', 'call'] as const).find(it => TAGS[it] === node.element.key);
   const [kept, differences] = [new Set<string>(), [] as string[]];
-  const cardFor = (node: Node, kind: Kind): NewCard => {
-    const card = { ...settingsOf(node.element), kind };
-    const name = card.name || shapeOf(node).does;
-    const limit = kind === 'ask' && timeLimitOf(graph, node);
+  const cardFor = (node: Node): NewCard | [] => {
+    const { card, does } = shapeOf(node);
+    if (!card) return [];
+    const name = card.name || does;
+    const limit = card.kind === 'ask' && timeLimitOf(graph, node);
     kept.add(node.id);
     if (repeats(node.element)) differences.push(t(`“${name}” runs only once.`, `“${name}”只进行一次。`));
     if (!limit) return card;
@@ -136,10 +140,10 @@ function replacementOf(graph: Graph, nodes: Node[]): Replacement | undefined {
     const deadline = { name: 'quorate:deadline', attributes: { after: limit.after, action: 'pass' }, children: [] };
     return { ...card, rules: [...card.rules, deadline] };
   };
-  const cards = usualWay(graph, nodes).flatMap(it => (kindOf(it) ? [cardFor(it, kindOf(it)!)] : []));
+  const cards = usualWay(graph, nodes).flatMap(cardFor);
   const isMeeting = (it: Node) => it.element.key.endsWith('Gateway') && it.outs.length < 2;
   const lost = nodes.filter(it => !kept.has(it.id) && !isMeeting(it)).map(shapeOf);
-  const names = joined(lost.map(it => (it.name ? t(`“${it.name}”`, `“${it.name}”`) : it.does.toLowerCase())));
+  const names = joined(lost.map(it => (it.name ? `“${it.name}”` : it.does.toLowerCase())));
   if (lost.length) differences.push(t(`These are deleted: ${names}.`, `这些会被删除：${names}。`));
   if (nodes.some(it => it.outs.filter(line => line.element).length > 1))
     differences.push(t('The flow always takes this one way, and never goes back.', '流程总是只走这一条路，不再回头。'));

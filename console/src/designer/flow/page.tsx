@@ -77,7 +77,7 @@ function Cards() {
       look={lookOf}
       branchLook={lookOf}
       chosen={chosen.value}
-      onChoose={id => (chosen.value = id)}
+      onChoose={id => ((acts.clicked.value = ''), (chosen.value = id))}
       plus={mayEdit.value ? place => <Plus place={place} /> : undefined}
       onAddBranch={mayEdit.value ? acts.addBranch : undefined}
     />

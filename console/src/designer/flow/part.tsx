@@ -5,16 +5,28 @@ import { useMemo } from 'preact/hooks';
 import { Asking } from '../../kit/asking';
 import { closeDialog, openDialog } from '../../kit/dialog';
 import { Icon } from '../../kit/icons';
+import { IconButton } from '../../kit/parts';
 import { joined, t } from '../../words';
 import { titleOf } from '../board';
 import { chosen, edit, mayEdit, process } from '../draft';
 import type { Card } from '../file/cards';
 import { FindingLine, findingsAt } from '../findings';
-import { showsDiagram } from './acts';
+import { Pane } from '../settings/pane';
+import { clicked, showsDiagram } from './acts';
 import { insideOf, replaced, type Replacement } from './inside';
 
 export function PartPane({ part, actions }: { part: Card; actions: ComponentChildren }) {
   const { shapes, replacement } = useMemo(() => insideOf(process.value, part), [part]);
+  const inner = shapes.find(it => it.id === clicked.value)?.card;
+  const back = (
+    <IconButton
+      icon="left"
+      class="sm"
+      label={t('Back to the whole part', '回到整个部分')}
+      onClick={() => (clicked.value = '')}
+    />
+  );
+  if (inner) return <Pane inner={inner} actions={back} />;
   return (
     <aside class="pane flow-part" aria-label={titleOf(part)}>
       <header>
@@ -37,7 +49,13 @@ export function PartPane({ part, actions }: { part: Card; actions: ComponentChil
             {shapes.map(it => (
               <li class="voice">
                 <Icon name={it.icon} />
-                <span class="cut">{it.name || it.does}</span>
+                {it.card ? (
+                  <button class="cut az" onClick={() => (clicked.value = it.id)}>
+                    {it.name || it.does}
+                  </button>
+                ) : (
+                  <span class="cut">{it.name || it.does}</span>
+                )}
                 <span class="f nw">{it.name && it.does}</span>
               </li>
             ))}

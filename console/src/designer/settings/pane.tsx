@@ -15,12 +15,12 @@ import { branchSections, sectionsOf, starterSection } from './steps';
 import { Table } from './table';
 import { Today } from './today';
 
-/** `actions` stand beside the name. */
-export function Pane({ actions }: { actions?: ComponentChildren }) {
-  const [now, id] = [process.value, chosen.value];
+/** `actions` stand beside the name. `inner` is a step in the chosen part, and is shown in its place. */
+export function Pane({ actions, inner }: { actions?: ComponentChildren; inner?: Card }) {
+  const [now, id] = [process.value, inner?.id ?? chosen.value];
   const fork = [...now.cards.values()].find(card => card.branches.some(it => it.id === id));
   const branch = fork?.branches.find(it => it.id === id);
-  const card = now.cards.get(id);
+  const card = inner ?? now.cards.get(id);
   const sheet = new Sheet(fork ?? card ?? now, now, edit, others.value);
   const sections = branch ? branchSections(sheet, branch) : sectionsOf(sheet);
   if (card?.kind === 'start') sections.unshift(starterSection(new Sheet(now, now, edit)));
