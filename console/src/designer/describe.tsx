@@ -1,7 +1,7 @@
 // A card in words: its second line, all its settings as plain sentences, and the settings with which it begins.
 
 import type { ComponentChildren } from 'preact';
-import { joined, t } from '../words';
+import { count, joined, t } from '../words';
 import { wordsOfCondition } from './condition';
 import { firstFormOf, type Attributes, type Card, type Kind, type Process } from './file/cards';
 import { newId, type NewCard, type Place } from './file/edit';
@@ -61,7 +61,7 @@ export function describe(card: Card, process: Process): ComponentChildren {
   if (card.kind === 'auto') return t('Done by a system', '系统自动完成');
   if (card.kind === 'table' || card.kind === 'call') return KIND_NAMES[card.kind];
   if (card.kind === 'part')
-    return t(`${card.nodes.length} in the diagram only`, `${card.nodes.length} 个图形，在 BPMN 图中修改`);
+    return t(`${count(card.nodes.length, 'shape')}, in BPMN only`, `${card.nodes.length} 个图形，在 BPMN 图中修改`);
   if (card.kind !== 'copy') return '';
   const copies = card.rules.filter(it => it.name === COPY).map(it => it.attributes);
   if (!copies.length) return t('Nothing happens here', '这一步不做任何事');

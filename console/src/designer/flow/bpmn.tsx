@@ -43,7 +43,8 @@ function pinsOf(of: Process) {
 
 export function Drawing() {
   const of = process.value;
-  const xml = useMemo(() => drawingOf(of.xml), [of.xml]);
+  // A file without shapes is drawn as it would be after “Tidy up”.
+  const xml = useMemo(() => drawingOf(of.xml.includes('BPMNShape') ? of.xml : tidy(of)), [of.xml]);
   const onClick = (event: MouseEvent) => {
     const id = idAt(event);
     if (id && (event.target as Element).closest('.dia-paper')) chooseShape(id);

@@ -92,15 +92,16 @@ export function insideOf(process: Process, part: Card) {
   return { shapes: nodes.map(shapeOf), replacement: canGo ? replacementOf(graph, nodes) : undefined };
 }
 
-/** From the first node on, always along the line that has most of the part still ahead. */
+/** A way from the first node out of the part. It takes the line that has most of the part still ahead. */
 function usualWay(graph: Graph, nodes: Node[]) {
   const way = [nodes[0]];
   const isLeft = (id: string) => nodes.some(it => it.id === id && !way.includes(it));
-  const ahead = (id: string) => reach(graph, [id], it => forward(it).filter(isLeft)).size;
+  const ahead = (id: string) => [...reach(graph, [id], it => forward(it).filter(isLeft))];
+  const isExit = (id: string) => forward(graph.nodes.get(id)!).some(it => !nodes.includes(graph.nodes.get(it)!));
   for (;;) {
-    const next = way.at(-1)!.outs.filter(it => it.element && isLeft(it.to));
+    const next = way.at(-1)!.outs.filter(it => it.element && isLeft(it.to) && ahead(it.to).some(isExit));
     if (!next.length) return way;
-    way.push(graph.nodes.get(next.sort((a, b) => ahead(b.to) - ahead(a.to))[0].to)!);
+    way.push(graph.nodes.get(next.sort((a, b) => ahead(b.to).length - ahead(a.to).length)[0].to)!);
   }
 }
 

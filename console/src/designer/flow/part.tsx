@@ -36,7 +36,7 @@ export function PartPane({ part, actions }: { part: Card; actions: ComponentChil
       <div class="scroll" tabIndex={0}>
         <p class="q">
           {t(
-            'This part has no card. It runs as it is, and stays in the file as it is.',
+            'This part has no card. It runs, and the file keeps it as it is.',
             '这一部分没有对应的卡片。它照常运行，也会原样保留在文件里。',
           )}
         </p>
