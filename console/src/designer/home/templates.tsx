@@ -3,11 +3,9 @@
 import { useMemo, useRef, useState } from 'preact/hooks';
 import { groupName } from '../../api/groups';
 import { directory, nameOf } from '../../api/known';
-import { Asking } from '../../kit/asking';
-import { closeDialog, openDialog, toastProblem } from '../../kit/dialog';
+import { openDialog, toastProblem } from '../../kit/dialog';
 import { Icon } from '../../kit/icons';
 import { useKeys } from '../../kit/keys';
-import { Picker } from '../../kit/picker';
 import { parameter, setParameters, useTitle } from '../../route';
 import { isChinese, joined, t } from '../../words';
 import { Board, Outline } from '../board';
@@ -15,14 +13,16 @@ import { read, type Process, type Rule } from '../file/cards';
 import { changeAll, tidy } from '../file/edit';
 import { fieldsOf, isOn } from '../form/fields';
 import { KINDS } from '../form/guess';
+import { List, Word, type Option } from '../sentence';
+import { belongings, headcount, people } from '../settings/names';
 import { inLanguage, TEMPLATES } from '../templates/all';
 import { begin, freeKey, FromCopy, fromFiles, FromNothing } from './begin';
 
 const NAMES = Object.keys(TEMPLATES);
 const NAMES_SHOWN_MAX = 2;
 
-/** The people who take the place of a group of the template. */
-type Cast = Record<string, string[]>;
+/** Who takes the place of a group of the template, such as `users:ann` or `groups:legal`. */
+type Cast = Record<string, string>;
 
 const withChildren = (rules: Rule[]): Rule[] => rules.flatMap(it => [it, ...withChildren(it.children)]);
 
@@ -32,8 +32,9 @@ const groupsOf = (process: Process) =>
 const withCast = (process: Process, cast: Cast) =>
   changeAll(process, copy => {
     for (const { attributes } of withChildren(copy.rules).filter(it => cast[it.attributes.groups])) {
-      attributes.users = cast[attributes.groups].join(', ');
+      const [kind, id] = cast[attributes.groups].split(/:(.*)/);
       delete attributes.groups;
+      attributes[kind] = id;
     }
   });
 
@@ -56,39 +57,32 @@ async function use(template: string, inChinese: boolean, cast: Cast) {
   await begin(key, made);
 }
 
-function Choose({ group, first, onChoose }: { group: string; first: string[]; onChoose(people: string[]): void }) {
-  const [people, setPeople] = useState(first);
-  const act = async () => (onChoose(people), closeDialog());
-  return (
-    <Asking title={groupName(group)} confirm={t('Take these', '确定')} act={act}>
-      <Picker multiple label={groupName(group)} value={people} onChange={setPeople} />
-    </Asking>
-  );
-}
-
 function Role({ group, cast, setCast }: { group: string; cast: Cast; setCast(cast: Cast): void }) {
-  const all = directory(true);
-  const members = [...(all?.people.values() ?? [])]
-    .filter(it => !it.disabled && it.groups.includes(group))
-    .map(it => it.id);
-  const people = cast[group] ?? members;
-  // The group itself follows the directory, so it stays if nothing else is chosen.
-  const choose = (chosen: string[]) => {
-    const { [group]: _, ...rest } = cast;
-    setCast(!chosen.length || String(chosen) === String(members) ? rest : { ...rest, [group]: chosen });
-  };
-  const words =
-    people.length > NAMES_SHOWN_MAX ? t(`${people.length} people`, `${people.length}人`) : joined(people.map(nameOf));
+  const known = directory(true);
+  const chosen = cast[group] ?? `groups:${group}`;
+  const [kind, id] = chosen.split(/:(.*)/);
+  const members =
+    kind === 'users'
+      ? [id]
+      : [...(known?.people.values() ?? [])].filter(it => !it.disabled && it.groups.includes(id)).map(it => it.id);
+  const words = members.length > NAMES_SHOWN_MAX ? headcount(members.length) : joined(members.map(nameOf));
+  const as = (kind: string, options: Option[]) => options.map(([id, ...rest]): Option => [`${kind}:${id}`, ...rest]);
+  const options = () => [...as('groups', belongings('groups')), ...as('users', people())];
   return (
     <li class="voice">
       <span>{groupName(group)}</span>
-      <button
-        class={`role ${people.length ? '' : 'ga'}`}
-        onClick={() => openDialog(<Choose group={group} first={people} onChoose={choose} />)}
-      >
-        {words || (all && t('nobody yet', '还没有人'))}
-        <Icon name="down" />
-      </button>
+      <span>
+        <Word label={groupName(group)} words={words || t('nobody yet', '还没有人')} isMissing={known && !words}>
+          {close => (
+            <List
+              label={groupName(group)}
+              options={options}
+              chosen={[chosen]}
+              onPick={it => (close(), setCast({ ...cast, [group]: it }))}
+            />
+          )}
+        </Word>
+      </span>
     </li>
   );
 }
