@@ -13,6 +13,7 @@ const server = await company();
 
 // The sentences are data, so they run here too. They read the directory of the real server.
 const request = fetch;
+globalThis.navigator ??= { languages: [] };
 Object.assign(globalThis, { addEventListener() {}, fetch: (url, init) => request(new URL(url, server.url), init) });
 const outfile = join(folder(), 'settings.mjs');
 const modules = ['describe', 'sentence', 'file/cards', 'file/edit', 'settings/feel', 'settings/sheet', 'settings/steps', 'settings/dmn', '../api/known'];
