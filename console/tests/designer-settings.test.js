@@ -16,8 +16,21 @@ const request = fetch;
 globalThis.navigator ??= { languages: [] };
 Object.assign(globalThis, { addEventListener() {}, fetch: (url, init) => request(new URL(url, server.url), init) });
 const outfile = join(folder(), 'settings.mjs');
-const modules = ['describe', 'sentence', 'file/cards', 'file/edit', 'settings/feel', 'settings/sheet', 'settings/steps', 'settings/dmn', '../api/known'];
-const stdin = { contents: modules.map(it => `export * from './${it}';`).join(''), resolveDir: join(ROOT, 'console/src/designer') };
+const modules = [
+  'describe',
+  'sentence',
+  'file/cards',
+  'file/edit',
+  'settings/feel',
+  'settings/sheet',
+  'settings/steps',
+  'settings/dmn',
+  '../api/known',
+];
+const stdin = {
+  contents: modules.map(it => `export * from './${it}';`).join(''),
+  resolveDir: join(ROOT, 'console/src/designer'),
+};
 await build({ stdin, bundle: true, format: 'esm', outfile });
 const designer = await import(outfile);
 const { read, change, insert, newCard, sentencesOf, readCondition, writeCondition, Sheet, sectionsOf } = designer;
@@ -28,10 +41,15 @@ async function verdictOf(body) {
   const answer = await fetch('/v1/definitions?resource=a.bpmn&dry_run=true', { method: 'POST', headers, body });
   const reply = await answer.json();
   const messages = findings => findings.map(it => it.message);
-  return answer.ok ? { errors: [], notices: messages(reply.definitions[0].notices) } : { errors: messages(reply.findings) };
+  return answer.ok
+    ? { errors: [], notices: messages(reply.definitions[0].notices) }
+    : { errors: messages(reply.findings) };
 }
 const CLEAN = { errors: [], notices: [] };
-const said = (xml, id) => sentencesOf(read(xml).cards.get(id) ?? read(xml), read(xml)).map(it => it.words).join('\n');
+const said = (xml, id) =>
+  sentencesOf(read(xml).cards.get(id) ?? read(xml), read(xml))
+    .map(it => it.words)
+    .join('\n');
 const PURCHASE = templateFile('purchase.bpmn');
 
 const FOREIGN = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:camunda="http://camunda.org/schema/1.0/bpmn"
@@ -83,7 +101,10 @@ function offered(process, id, edit) {
 test('the engine takes whatever the sentences offer, unless a word still asks for a value', async () => {
   let seed = Number(process.env.SETTINGS_SEED ?? 1);
   const any = list => list[Math.floor(((seed = (seed * 48271) % 2147483647) / 2147483647) * list.length)];
-  const walks = [...['heads', 'law', 'purchase-contract', 'seal'].map(it => [PURCHASE, it]), ...[...'cde'].map(it => [FOREIGN, it])];
+  const walks = [
+    ...['heads', 'law', 'purchase-contract', 'seal'].map(it => [PURCHASE, it]),
+    ...[...'cde'].map(it => [FOREIGN, it]),
+  ];
   let accepted = 0;
   for (let [xml, id] of walks) {
     let complete = xml;
@@ -104,7 +125,10 @@ test('the engine takes whatever the sentences offer, unless a word still asks fo
 });
 
 test('every attribute is in the sentences, also one that has no words', () => {
-  const spotsOf = of => [of.own, ...of.rules.filter(it => it.name !== 'form:fields').flatMap(it => [it, ...it.children].map(it => it.attributes))];
+  const spotsOf = of => [
+    of.own,
+    ...of.rules.filter(it => it.name !== 'form:fields').flatMap(it => [it, ...it.children].map(it => it.attributes)),
+  ];
   for (const xml of [PURCHASE, FOREIGN, templateFile('leave.bpmn')]) {
     const process = read(xml);
     for (const of of [process, ...process.cards.values()])
@@ -119,7 +143,8 @@ test('every attribute is in the sentences, also one that has no words', () => {
 
 test('new cards deploy without a notice once they name somebody', async () => {
   let xml = designer.emptyFile('fresh', 'Fresh');
-  for (const kind of ['ask', 'copy', 'ask']) xml = insert(read(xml), { after: read(xml).steps[0].id }, newCard(read(xml), kind, { groups: 'heads' }));
+  for (const kind of ['ask', 'copy', 'ask'])
+    xml = insert(read(xml), { after: read(xml).steps[0].id }, newCard(read(xml), kind, { groups: 'heads' }));
   assert.deepEqual(await verdictOf(xml), CLEAN);
 });
 
@@ -140,10 +165,14 @@ test('conditions are read as they were written, and hold as they say also for em
     ['tags', 'empty', []],
     ['decisions.`t-0`', '!=', ['"reject"']],
   ].map(([name, op, values]) => ({ name, op, values }));
-  for (const groups of [...rows.map(it => [[it]]), [rows.slice(0, 3), [rows[4]], rows.slice(5)]]) assert.deepEqual(readCondition(writeCondition(groups)), groups);
+  for (const groups of [...rows.map(it => [[it]]), [rows.slice(0, 3), [rows[4]], rows.slice(5)]])
+    assert.deepEqual(readCondition(writeCondition(groups)), groups);
   assert.equal(readCondition('= amount * 2 > 5'), undefined);
   assert.equal(readCondition('= a = 1 and (b = 1 or c = 1)'), undefined);
-  assert.equal(designer.conditionWords("${amount >= 5 && payment == 'x'}", read(FOREIGN)), 'amount is at least 5 and payment is “x”');
+  assert.equal(
+    designer.conditionWords("${amount >= 5 && payment == 'x'}", read(FOREIGN)),
+    'amount is at least 5 and payment is “x”',
+  );
   const lines = rows.map(
     (it, at) => `<userTask id="t-${at}"/><sequenceFlow id="l${at}" sourceRef="fork" targetRef="t-${at}">
       <conditionExpression><![CDATA[${writeCondition([[it]])}]]></conditionExpression></sequenceFlow>`,
@@ -211,7 +240,11 @@ test('a vote, a condition and a decision table are set in words', async t => {
   assert.match(xml, /decision = "reject" or \(amount != null and amount &gt; 1000\)/);
   assert.deepEqual(await verdictOf(xml), CLEAN);
   const { files } = await server.get('/v1/drafts/purchase-contract');
-  const { tables } = await server.post('/v1/trials', { resources: files, initiator: 'ines', variables: { amount: 15 } });
+  const { tables } = await server.post('/v1/trials', {
+    resources: files,
+    initiator: 'ines',
+    variables: { amount: 15 },
+  });
   assert.equal(tables[0].result, 77);
 });
 
@@ -227,5 +260,11 @@ test('the candidates of another engine are replaced, not doubled', async t => {
   await sees(pane.locator('.faces'), 'Zoe Iqbal');
   const { own, rules } = read(await saved()).cards.get('c');
   assert.deepEqual(own, { 'flowable:formKey': 'old' });
-  assert.deepEqual(rules[0].children.map(it => it.attributes), [{ users: 'mia, max, zoe', asOne: 'true' }, { groups: 'finance', asOne: 'true' }]);
+  assert.deepEqual(
+    rules[0].children.map(it => it.attributes),
+    [
+      { users: 'mia, max, zoe', asOne: 'true' },
+      { groups: 'finance', asOne: 'true' },
+    ],
+  );
 });

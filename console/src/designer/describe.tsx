@@ -6,10 +6,11 @@ import { wordsOfCondition } from './condition';
 import { firstFormOf, type Attributes, type Card, type Kind, type Process } from './file/cards';
 import { newId, type NewCard, type Place } from './file/edit';
 import { spoken } from './sentence';
-import { firstTarget, Meter, OUT_OF_PARALLEL, tallyOf, thresholdWords } from './settings/approval';
+import { firstTarget, OUT_OF_PARALLEL } from './settings/back';
 import { ruleIn, subjectsOf } from './settings/names';
 import { APPROVAL, isTrue, newRule, RETURN, Sheet } from './settings/sheet';
 import { sectionsOf } from './settings/steps';
+import { Meter, tallyOf, thresholdWords } from './settings/vote';
 import { briefly, COPY, PARTICIPANT, participantsOf, votesOf } from './settings/who';
 
 export const conditionWords = (condition: string, process: Process) => wordsOfCondition(condition, subjectsOf(process));
@@ -101,9 +102,9 @@ export function newCard(process: Process, kind: Kind, who: Attributes = { users:
   const card = { kind, id: newId(process, kind), name: KIND_NAMES[kind] };
   if (kind === 'copy') return { ...card, rules: [newRule(COPY, { ...who, when: 'passed' })] };
   if (kind === 'auto') return { ...card, own: { 'quorate:jobType': '' } };
-  if (kind === 'table') return { ...card, own: { 'quorate:resultVariable': card.id.replace(/\W/g, '_') } };
+  if (kind === 'table') return { ...card, own: { 'quorate:resultVariable': freeResult(process) } };
   if (kind === 'call') return { ...card, own: { 'quorate:inheritVariables': 'true' } };
-  if (kind === 'end') return { ...card, own: { 'quorate:outcome': card.id } };
+  if (kind === 'end') return { ...card, own: { 'quorate:outcome': 'approved' } };
   if (kind !== 'ask') return card;
   const isBeforeForm = firstFormOf(process) && place && 'after' in place && place.after === process.steps[0].id;
   const rules = [
@@ -116,4 +117,9 @@ export function newCard(process: Process, kind: Kind, who: Attributes = { users:
     newRule('quorate:field', { name: '*', access: 'read' }),
   ];
   return { ...card, rules };
+}
+
+function freeResult(process: Process, number = 1): string {
+  const name = `result${number > 1 ? number : ''}`;
+  return subjectsOf(process).some(it => it.name === name) ? freeResult(process, number + 1) : name;
 }

@@ -120,26 +120,26 @@ interface ListProps {
 
 const listed = (options: Options) => (Array.isArray(options) ? options : options());
 
+/** What was chosen stays in reach, also if it is no option or far down in a long list. */
+function withChosen(all: Option[], chosen: string[]) {
+  const isLong = all.length > OPTIONS_SHOWN_MAX;
+  const kept = [...new Set(chosen)].filter(value => value && (isLong || !all.some(it => it[0] === value)));
+  const first = kept.map((value): Option => all.find(it => it[0] === value) ?? [value, value]);
+  return [...first, ...all.filter(it => !kept.includes(it[0]))];
+}
+
 export function List({ label, options, chosen, isMultiple, other, placeholder, onPick }: ListProps) {
   const [all, id] = [listed(options), useId()];
   const [typed, setTyped] = useState('');
   const [first] = useState(chosen);
-  // What was chosen stays in reach, also if it is no option or far down in a long list.
-  const isLong = all.length > OPTIONS_SHOWN_MAX;
-  const kept = [...new Set([...first, ...chosen])].filter(
-    value => value && (isLong || !all.some(it => it[0] === value)),
-  );
-  const offered = [
-    ...kept.map((value): Option => all.find(it => it[0] === value) ?? [value, value]),
-    ...all.filter(it => !kept.includes(it[0])),
-  ];
+  const offered = withChosen(all, [...first, ...chosen]);
   const wanted = typed.trim().toLowerCase();
   const fitting = wanted ? offered.filter(it => it.join(' ').toLowerCase().includes(wanted)) : offered;
   const found = fitting.slice(0, OPTIONS_SHOWN_MAX);
   const made = wanted && !found.some(it => it[0] === typed.trim()) && other?.(typed.trim());
   if (made) found.push([made, t(`Use “${typed.trim()}”`, `使用“${typed.trim()}”`)]);
   const [at, setAt] = useState(Math.max(0, isMultiple ? 0 : found.findIndex(it => it[0] === chosen[0])));
-  useLayoutEffect(() => document.getElementById(`${id}-${at}`)?.scrollIntoView({ block: 'nearest' }), [at]);
+  useLayoutEffect(() => void document.getElementById(`${id}-${at}`)?.scrollIntoView({ block: 'nearest' }), [at]);
   const isSearched = Boolean(other) || all.length >= OPTIONS_SEARCHED_MIN;
   const pick = (value: string) => (setTyped(''), onPick(value));
   const onKeyDown = (event: KeyboardEvent) => {

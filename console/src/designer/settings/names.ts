@@ -44,6 +44,11 @@ export const belongings = (belonging: Belonging): Option[] =>
 export const fieldName = (process: Process, path: string) =>
   withColumns(fieldsOf(process)).find(it => it.path === path)?.label ?? path;
 export const fieldOptions = (process: Process) => fieldsOf(process).map((it): Option => [it.name, it.label]);
+export const fieldChooser = (process: Process) => ({
+  options: () => fieldOptions(process),
+  nameOf: (path: string) => fieldName(process, path),
+  none: t('no field', '（未选字段）'),
+});
 export const stepName = (process: Process, id: string) => process.cards.get(id)?.name || id;
 
 const DIALECTS = ['quorate', 'camunda', 'flowable', 'activiti'];

@@ -10,8 +10,9 @@ import { chosen, edit, mayEdit, openTab, others, process } from '../draft';
 import type { Branch, Card } from '../file/cards';
 import { change, changeBranch } from '../file/edit';
 import { FindingLine, findingsAt } from '../findings';
+import { starterSection } from './process';
 import { Sheet, type Line, type Section } from './sheet';
-import { branchSections, sectionsOf, starterSection } from './steps';
+import { branchSections, sectionsOf } from './steps';
 import { Table } from './table';
 import { Today } from './today';
 

@@ -204,14 +204,8 @@ export function rare(
   return { topic, says: say(...sentence, word(topic)), isUsual: !spot.get(name), isRare: true };
 }
 
-export const rareChoice = (spot: Spot, name: string, topic: string, sentence: Words, options: Option[]) =>
-  rare(spot, name, topic, sentence, label => oneOf(spot, name, label, options));
-
-export const MAY: Option[] = [
-  ['true', t('may', '可以')],
-  ['false', t('may not', '不可以')],
-];
-export const MAY_NOT = MAY.toReversed();
+/** A line that is shown also while it is usual. */
+export const always = (line: Line): Line => ({ ...line, isRare: false });
 
 type Listing = Omit<Parameters<typeof Several>[0], 'label' | 'value' | 'onChange'>;
 

@@ -1,4 +1,4 @@
-// The sentences of every kind of card, and of the process itself.
+// The sentences of every kind of card, and of a branch.
 
 import { useShelf } from '../../definitions/shelf';
 import { count, t } from '../../words';
@@ -8,13 +8,12 @@ import { fieldsOf } from '../form/fields';
 import { Pick, say, Spoken, Typed, upTo, type Option } from '../sentence';
 import { askSections } from './approval';
 import { isName } from './feel';
-import { fieldName, fieldOptions, keyIn, keysOf, ruleIn } from './names';
-import { duration, isTrue, listIn, oneOf, POLICIES, rare, rareChoice, rareList } from './sheet';
-import type { Line, Section, Sheet, Spot } from './sheet';
-import { chooserOf, copySection } from './who';
+import { keyIn, keysOf, ruleIn } from './names';
+import { processSections } from './process';
+import { always, oneOf, rare, type Line, type Section, type Sheet, type Spot, type Wanted } from './sheet';
+import { copySection } from './who';
 
 const ATTEMPTS_MAX = 1000;
-const REVOKE_DAYS_MAX = 36_525;
 
 const SECTIONS: Record<Kind, (sheet: Sheet) => Section[]> = {
   start: startSections,
@@ -83,198 +82,7 @@ function startSections({ own, card, process }: Sheet): Section[] {
   ];
 }
 
-/** The attributes of the process say who may start it. */
-export function starterSection(sheet: Sheet): Section {
-  const [groups, users] = ['candidateStarterGroups', 'candidateStarterUsers'].map(it => keyIn(sheet.card, it));
-  const hasOthers = sheet.card.rules.some(it => it.name.endsWith('potentialStarter'));
-  const isOpen = !sheet.own.get(groups) && !sheet.own.get(users) && !hasOthers;
-  const title = t('Who may start it', '谁可以发起');
-  const plain = (kind: string) => ({
-    ...chooserOf(kind),
-    other: (it: string) => (it[0] === '=' ? undefined : chooserOf(kind).other(it)),
-  });
-  const says = say(
-    isOpen ? 'Everybody, unless you name {0} or {1}' : 'Only {0}, and {1}',
-    isOpen ? '所有人，除非指定{0}或{1}' : '仅限{0}，以及{1}',
-    listIn(sheet.own, groups, t('Groups that may start it', '可以发起的用户组'), {
-      ...plain('groups'),
-      none: isOpen ? t('groups', '用户组') : t('no group', '（未选用户组）'),
-    }),
-    listIn(sheet.own, users, t('People who may start it', '可以发起的人'), {
-      ...plain('users'),
-      none: isOpen ? t('people', '人员') : t('nobody else', '（未选人员）'),
-    }),
-  );
-  return {
-    title,
-    lines: [
-      { topic: title, isUsual: isOpen, says: isOpen ? <Spoken words={t('Everybody', '所有人')}>{says}</Spoken> : says },
-    ],
-  };
-}
-
-/** A title is a field, or a text in which fields stand in braces. */
-function titleWord({ process }: Sheet, spot: Spot, label: string) {
-  const fields = fieldsOf(process);
-  const none = t('the name of the process', '流程名称');
-  const nameOf = (title: string) =>
-    /^=\s*[\p{L}\p{N}_]+$/u.test(title)
-      ? fieldName(process, title.slice(1).trim())
-      : title.replace(/\$\{([\p{L}\p{N}_]+)\}/gu, (_, name) => `{${fieldName(process, name)}}`);
-  const written = (typed: string) =>
-    typed.replace(
-      /\$?\{(.*?)\}/g,
-      (all, words) => fields.filter(it => [it.label, it.name].includes(words)).map(it => `\${${it.name}}`)[0] ?? all,
-    );
-  const options = (): Option[] => [
-    ['', none],
-    ...fields.filter(it => ['text', 'choice'].includes(it.type)).map((it): Option => [`= ${it.name}`, it.label]),
-  ];
-  const hint = t('Type a text, with {fields} in braces', '输入文字，用 {字段名} 引用字段');
-  return Pick({
-    label,
-    none,
-    nameOf,
-    options,
-    other: written,
-    placeholder: hint,
-    value: spot.get('title'),
-    onChange: it => spot.set({ title: it || undefined }),
-  });
-}
-
-function processSections(sheet: Sheet): Section[] {
-  const { process } = sheet;
-  const spot = sheet.rule(POLICIES);
-  if (isTrue(process.own.isExecutable ?? '')) sheet.own.get('isExecutable');
-  const usual = (line: Line) => ({ ...line, isRare: false });
-  const withdraw: Option[] = [
-    ['any_time', t('at any time', '随时可以')],
-    ['before_first_decision', t('until the first decision', '在有人审批之前可以')],
-    ['never', t('never', '不可以')],
-  ];
-  const days = spot.get('revokeDays');
-  const revoke = (label: string) =>
-    Typed({
-      label,
-      value: days,
-      words: days ? t(`for ${count(+days, 'day')}`, `${days} 天内可以`) : t('never', '不可以'),
-      hint: t('A number of days. Leave it empty for never.', '填写天数，留空表示不可以。'),
-      check: it => it && upTo(REVOKE_DAYS_MAX)(it),
-      onChange: it => spot.set({ revokeDays: it ? String(+it) : undefined }),
-    });
-  const kept = spot.get('keepFinished');
-  const keep = (label: string) =>
-    duration({
-      label,
-      value: kept === 'forever' ? t('all time', '永久') : kept,
-      none: t('the usual time', '默认时长'),
-      onChange: it => spot.set({ keepFinished: it || undefined }),
-    });
-  const acknowledge = (label: string) =>
-    duration({
-      label,
-      value: spot.get('acknowledgeWithin'),
-      none: t('no set time', '不限时间'),
-      onChange: it =>
-        spot.set(it ? { acknowledgeWithin: it } : { acknowledgeWithin: undefined, cancelUnacknowledged: undefined }),
-    });
-  const merges: Option[] = [
-    ['', t('each goes on, with a notice', '各自继续，并给出提示')],
-    ['multi_instance', t('each goes on', '各自继续')],
-    ['discriminator', t('only the first goes on', '只有第一个继续')],
-    ['synchronize', t('that is an error', '视为错误')],
-  ];
-  const fields = {
-    options: () => fieldOptions(process),
-    nameOf: (it: string) => fieldName(process, it),
-    none: t('no field', '（未选字段）'),
-  };
-  const lists = [
-    usual(
-      rare(spot, 'title', t('Title', '标题'), ['A request is called by {0}', '申请的标题是{0}'], label =>
-        titleWord(sheet, spot, label),
-      ),
-    ),
-    usual(
-      rareList(
-        spot,
-        'searchable',
-        t('Fields in lists', '列表中的字段'),
-        ['Lists show and search {0}', '列表中显示并可搜索{0}'],
-        fields,
-      ),
-    ),
-  ];
-  const rules = [
-    usual(
-      rareChoice(
-        spot,
-        'withdraw',
-        t('Withdrawing', '撤回'),
-        ['The initiator may withdraw it {0}', '发起人{0}撤回'],
-        withdraw,
-      ),
-    ),
-    usual(
-      rare(spot, 'revokeDays', t('Revoking', '撤销'), ['After its end it can be revoked {0}', '结束后{0}撤销'], revoke),
-    ),
-    rareList(
-      spot,
-      'admins',
-      t('Administrators', '流程管理员'),
-      ['Besides the administrators, {0} may manage requests', '除系统管理员外，{0}也可以管理申请'],
-      { ...chooserOf('groups'), none: t('no group', '（未选用户组）') },
-    ),
-    {
-      ...rare(
-        spot,
-        'keepFinished',
-        t('Keeping finished requests', '保存期限'),
-        ['A finished request is kept for {0}', '结束的申请保存{0}'],
-        keep,
-      ),
-      acts: [
-        kept !== 'forever' && [t('Keep it for all time', '永久保存'), () => spot.set({ keepFinished: 'forever' })],
-      ],
-    } satisfies Line,
-    rare(
-      spot,
-      'acknowledgeWithin',
-      t('Acknowledging a start', '确认发起'),
-      ['The system that starts it must acknowledge it within {0}', '发起的系统须在{0}内确认'],
-      acknowledge,
-    ),
-    spot.has('acknowledgeWithin') &&
-      usual(
-        rareChoice(
-          spot,
-          'cancelUnacknowledged',
-          t('Without an acknowledgement', '未确认时'),
-          ['If it does not, the request {0}', '没有确认时，申请{0}'],
-          [
-            ['false', t('goes on', '继续')],
-            ['true', t('is abandoned', '作废')],
-          ],
-        ),
-      ),
-    rareChoice(
-      spot,
-      'merge',
-      t('Ways that meet without waiting', '未汇合的分支'),
-      ['Where ways meet without waiting for each other, {0}', '几条路相遇却不互相等待时，{0}'],
-      merges,
-    ),
-  ];
-  return [
-    starterSection(sheet),
-    { title: t('In lists', '在列表中'), lines: lists },
-    { title: t('After the start', '发起之后'), lines: rules },
-    copySection(sheet, t('Copies at the end', '结束时抄送'), 'ended'),
-  ];
-}
-
-export const FORKS: Option[] = [
+const FORKS: Option[] = [
   ['choice', t('the first branch that applies', '第一条成立的分支')],
   ['each', t('all branches that apply', '所有成立的分支')],
   ['both', t('all branches, side by side', '所有分支，同时进行')],
@@ -498,10 +306,7 @@ function tableSection(sheet: Sheet): Section {
   return {
     title,
     below: 'table',
-    lines: [
-      { topic: title, says: say('It looks up {0}', '查{0}', pick) },
-      { ...resultLine(spot, result), isRare: false },
-    ],
+    lines: [{ topic: title, says: say('It looks up {0}', '查{0}', pick) }, always(resultLine(spot, result))],
   };
 }
 
@@ -528,10 +333,8 @@ function callSection(sheet: Sheet): Section {
       ['true', t('all fields', '所有字段')],
     ];
     return (
-      !mappings.some(it => it.attributes.variables === 'all') && {
-        ...rareChoice(spot, key, topic, sentence, isZeebe ? options.reverse() : options),
-        isRare: false,
-      }
+      !mappings.some(it => it.attributes.variables === 'all') &&
+      always(rare(spot, key, topic, sentence, label => oneOf(spot, key, label, isZeebe ? options.reverse() : options)))
     );
   };
   const down = 'propagateAllParentVariables';
@@ -558,6 +361,10 @@ function endSection({ own, card }: Sheet): Section {
     ['completed', t('approved', '已通过')],
     ['rejected', t('rejected', '已拒绝')],
   ];
+  // A result that only repeats its class follows the class.
+  const follows = ['approved', 'rejected'].includes(own.get(key));
+  const named = (wanted: Wanted) => ({ ...wanted, [key]: wanted['quorate:outcomeClass'] ?? 'approved' });
+  const kind: Spot = { ...own, set: wanted => own.set(follows ? named(wanted) : wanted) };
   const outcome = Typed({
     label: t('Name for other systems', '给其他系统的名称'),
     value: own.get(key) || card.id,
@@ -571,7 +378,7 @@ function endSection({ own, card }: Sheet): Section {
       says: say(
         'A request that ends here is {0}',
         '在这里结束的申请算作{0}',
-        oneOf(own, 'quorate:outcomeClass', title, kinds),
+        oneOf(kind, 'quorate:outcomeClass', title, kinds),
       ),
     },
     {

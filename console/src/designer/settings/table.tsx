@@ -55,6 +55,32 @@ export function Table({ sheet }: { sheet: Sheet }) {
   ).data?.xml;
   const root = useMemo(() => own?.root ?? (published ? rootIn(published) : undefined), [own, published]);
   const table = root && tableIn(root, id);
+  const change = (mutate: (table: Element) => void) => setOther(own!.name, changed(own!.xml, id, mutate));
+  return (
+    <>
+      {table && (
+        <fieldset disabled={!own || !mayEdit.value}>
+          <Grid table={table} subjects={inputsOf(sheet)} change={change} />
+        </fieldset>
+      )}
+      {root && !table && (
+        <p class="today">
+          {t('This decision is no table, so it is not shown here.', '这个决策不是表格，这里无法显示。')}
+        </p>
+      )}
+      {mayEdit.value && <Files sheet={sheet} own={own?.name} published={table && !own ? published : undefined} />}
+      {table && !own && mayEdit.value && (
+        <p class="today">
+          {t('A change of this table holds for every process that uses it.', '修改这张表会影响所有使用它的流程。')}
+        </p>
+      )}
+    </>
+  );
+}
+
+/** `own` is the name of the draft's file that has the decision. `published` is its file if the draft has none. */
+function Files({ sheet, own, published }: { sheet: Sheet; own?: string; published?: string }) {
+  const { spot, name } = decisionOf(sheet);
   const chooser = useRef<HTMLInputElement>(null);
   /** Adds a file and points the step at its decision, as one step of undo. */
   const take = (file: string, xml: string, decision: string) => {
@@ -62,7 +88,7 @@ export function Table({ sheet }: { sheet: Sheet }) {
       assign(ruleIn(copy, 'zeebe:calledDecision')?.attributes ?? copy.own, { [name]: decision });
     replace({
       main: { ...main.value, xml: sheet.written(sheet.process, point) },
-      others: [...files.filter(it => it.name !== file), { name: file, xml }],
+      others: [...others.value.filter(it => it.name !== file), { name: file, xml }],
     });
   };
   const make = () => {
@@ -77,47 +103,34 @@ export function Table({ sheet }: { sheet: Sheet }) {
       return toast({ words: t('This file has no decision in DMN.', '这个文件中没有 DMN 决策。'), isBad: true });
     take(file.name.replace(/(\.\w+)?$/, '.dmn'), xml, get(decision, 'id'));
   };
-  const change = (mutate: (table: Element) => void) => setOther(own!.name, changed(own!.xml, id, mutate));
   return (
-    <>
-      {table && (
-        <fieldset disabled={!own || !mayEdit.value}>
-          <Grid table={table} subjects={inputsOf(sheet)} change={change} />
-        </fieldset>
-      )}
-      {root && !table && (
-        <p class="today">
-          {t('This decision is no table, so it is not shown here.', '这个决策不是表格，这里无法显示。')}
-        </p>
-      )}
-      <div class="btns" hidden={!mayEdit.value}>
-        {table && !own && (
-          <button type="button" class="btn sm" onClick={() => setOther(`${id}.dmn`, published!)}>
-            {t('Change it in this draft', '在本草稿中修改')}
-          </button>
-        )}
-        {!own && (
-          <button type="button" class="btn sm" onClick={make}>
-            {t('Make a new table', '新建决策表')}
-          </button>
-        )}
-        <button type="button" class="btn sm" onClick={() => chooser.current!.click()}>
-          {t('Add a DMN file…', '添加 DMN 文件…')}
+    <div class="btns">
+      {published && (
+        <button type="button" class="btn sm" onClick={() => setOther(`${spot.get(name)}.dmn`, published)}>
+          {t('Change it in this draft', '在本草稿中修改')}
         </button>
-        <input
-          ref={chooser}
-          type="file"
-          accept=".dmn,.xml"
-          hidden
-          onChange={({ currentTarget: it }) => (upload(it.files![0]), (it.value = ''))}
-        />
-      </div>
-      {table && !own && mayEdit.value && (
-        <p class="today">
-          {t('A change of this table holds for every process that uses it.', '修改这张表会影响所有使用它的流程。')}
-        </p>
       )}
-    </>
+      {!own && (
+        <button type="button" class="btn sm" onClick={make}>
+          {t('Make a new table', '新建决策表')}
+        </button>
+      )}
+      <button type="button" class="btn sm" onClick={() => chooser.current!.click()}>
+        {t('Add a DMN file…', '添加 DMN 文件…')}
+      </button>
+      {own && (
+        <button type="button" class="btn sm" onClick={() => setOther(own, null)}>
+          {t('Take it out of the draft', '从草稿中移除')}
+        </button>
+      )}
+      <input
+        ref={chooser}
+        type="file"
+        accept=".dmn,.xml"
+        hidden
+        onChange={({ currentTarget: it }) => (upload(it.files![0]), (it.value = ''))}
+      />
+    </div>
   );
 }
 
@@ -190,6 +203,47 @@ function Cell({
   );
 }
 
+const cellsOf = (row: Element) => [...children(row, 'inputEntry'), ...children(row, 'outputEntry')];
+const rowIn = (it: Element, at: number) => children(it, 'rule')[at];
+
+interface RowProps extends Pick<GridProps, 'change'> {
+  row: Element;
+  at: number;
+  columns: (Column & { label: string })[];
+}
+
+function Row({ row, at, columns, change }: RowProps) {
+  return (
+    <tr>
+      {cellsOf(row)
+        .slice(0, columns.length)
+        .map((cell, index) => (
+          <td class={columns[index].isOutput ? 'out' : ''}>
+            <Cell
+              label={t(`${columns[index].label}, row ${at + 1}`, `${columns[index].label}，第 ${at + 1} 行`)}
+              words={cellWords(feelIn(cell), columns[index])}
+              none={columns[index].isOutput ? '' : t('anything', '任意')}
+              onChange={typed => change(it => setFeel(cellsOf(rowIn(it, at))[index], cellFeel(typed, columns[index])))}
+            />
+          </td>
+        ))}
+      <td>
+        <Menu
+          class="btn bare ic sm"
+          label={t(`More for row ${at + 1}`, `第 ${at + 1} 行的更多操作`)}
+          choices={[
+            [t('Add a row above', '在上方添加一行'), () => change(it => addRow(it, at))],
+            at > 0 && [t('Move up', '上移'), () => change(it => raiseRow(it, at))],
+            [t('Remove', '删除'), () => change(it => drop(rowIn(it, at)))],
+          ]}
+        >
+          <Icon name="more" />
+        </Menu>
+      </td>
+    </tr>
+  );
+}
+
 function Grid(props: GridProps) {
   const { table, subjects, change } = props;
   const [most, setMost] = useState(ROWS_AT_ONCE);
@@ -203,9 +257,6 @@ function Grid(props: GridProps) {
     };
     return { ...column, label: subject?.label ?? (get(head, 'label') || get(head, 'name') || feelIn(head)) };
   });
-  const cellsOf = (row: Element) =>
-    [...children(row, 'inputEntry'), ...children(row, 'outputEntry')].slice(0, columns.length);
-  const rowIn = (it: Element, at: number) => children(it, 'rule')[at];
   const policy = Pick({
     label: t('Which rows count', '取哪些行'),
     value: [get(table, 'hitPolicy') || 'UNIQUE', get(table, 'aggregation')].join(' ').trim(),
@@ -224,33 +275,7 @@ function Grid(props: GridProps) {
         <table>
           <Heads {...props} />
           {rows.slice(0, most).map((row, at) => (
-            <tr>
-              {cellsOf(row).map((cell, index) => (
-                <td class={columns[index].isOutput ? 'out' : ''}>
-                  <Cell
-                    label={t(`${columns[index].label}, row ${at + 1}`, `${columns[index].label}，第 ${at + 1} 行`)}
-                    words={cellWords(feelIn(cell), columns[index])}
-                    none={columns[index].isOutput ? '' : t('anything', '任意')}
-                    onChange={typed =>
-                      change(it => setFeel(cellsOf(rowIn(it, at))[index], cellFeel(typed, columns[index])))
-                    }
-                  />
-                </td>
-              ))}
-              <td>
-                <Menu
-                  class="btn bare ic sm"
-                  label={t(`More for row ${at + 1}`, `第 ${at + 1} 行的更多操作`)}
-                  choices={[
-                    [t('Add a row above', '在上方添加一行'), () => change(it => addRow(it, at))],
-                    at > 0 && [t('Move up', '上移'), () => change(it => raiseRow(it, at))],
-                    [t('Remove', '删除'), () => change(it => drop(rowIn(it, at)))],
-                  ]}
-                >
-                  <Icon name="more" />
-                </Menu>
-              </td>
-            </tr>
+            <Row row={row} at={at} columns={columns} change={change} />
           ))}
         </table>
       </div>
