@@ -229,6 +229,13 @@ test('a vote, a condition and a decision table are set in words', async t => {
   await isAccessible(page);
   await page.keyboard.press('Escape');
 
+  await pane.getByRole('textbox', { name: 'Name' }).fill('refused or dear');
+  await choose('level');
+  await sees(page, 'refused or dear');
+  await page.getByRole('button', { name: /^above 500,000/ }).click();
+  await enter('Value: ', '400000');
+  await page.getByRole('button', { name: /^Amount is more than €400,000/ }).waitFor();
+
   await choose('level');
   await word(/^Row$/);
   await pane.getByRole('textbox', { name: 'Amount, row 3' }).fill('10..20');
@@ -246,6 +253,22 @@ test('a vote, a condition and a decision table are set in words', async t => {
     variables: { amount: 15 },
   });
   assert.equal(tables[0].result, 77);
+
+  await word('Take it out of the draft');
+  await word('Make a new table');
+  await pick('Column: ', 'Payment');
+  await word(/^Row$/);
+  await pane.getByRole('textbox', { name: 'Payment, row 1' }).fill('In parts, On delivery');
+  await pane.getByRole('textbox', { name: 'Result, row 1' }).fill('low');
+  await pick('Add a column', 'Valid until');
+  await pane.getByRole('textbox', { name: 'Valid until, row 1' }).fill('< 2030-01-01');
+  await page.keyboard.press('Enter');
+  await saved();
+  const resources = (await server.get('/v1/drafts/purchase-contract')).files;
+  const resultOf = async variables =>
+    (await server.post('/v1/trials', { resources, initiator: 'ines', variables })).tables[0].result;
+  assert.equal(await resultOf({ payment: 'parts', valid_until: '2029-01-01' }), 'low');
+  assert.equal(await resultOf({ payment: 'parts', valid_until: '2031-01-01' }), null);
 });
 
 test('the candidates of another engine are replaced, not doubled', async t => {

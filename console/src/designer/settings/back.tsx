@@ -57,17 +57,17 @@ function isDecisionRead({ process, card }: Sheet) {
 }
 
 /** Adds the way that a rejection takes. Without one, the flow would go on as if the step were approved. */
-function withRejectedWay(xml: string, { process, card }: Sheet) {
+function withRejectedWay(xml: string, sheet: Sheet) {
+  const { process, card } = sheet;
   const end = {
     kind: 'end' as const,
     id: newId(process, 'end'),
     name: t('Rejected', '已拒绝'),
     own: { 'quorate:outcome': 'rejected', 'quorate:outcomeClass': 'rejected' },
   };
-  const branches = [
-    { name: t('rejected', '被拒绝'), when: '= decision = "reject"', steps: [end] },
-    { isOtherwise: true },
-  ];
+  // A branch that others wait for can't end.
+  const steps = isBeside(sheet) ? [] : [end];
+  const branches = [{ name: t('rejected', '被拒绝'), when: '= decision = "reject"', steps }, { isOtherwise: true }];
   const fork = {
     kind: 'choice' as const,
     id: newId(process, 'choice'),
@@ -139,7 +139,7 @@ export function returnLines(sheet: Sheet, back: Spot) {
     join: it => it.join(t(' or ', '或')),
   });
   const then = oneOf(back, 'resubmit', t('After the return', '改好之后'), [
-    ['replay', t('through all steps again', '重新走一遍')],
+    ['replay', t('all steps again', '重新走一遍')],
     ['straight_back', t('straight back', '直接回到本环节')],
   ]);
   const isOut = isTrue(back.get('outOfParallel'));
@@ -173,7 +173,7 @@ export function returnLines(sheet: Sheet, back: Spot) {
     {
       topic: t('Returns out of the branch', '退回到分支之前'),
       says: say('A return to before the branches {0}', '退回到分支之前{0}', out),
-      isUsual: !isBeside(sheet),
+      isUsual: !isBeside(sheet) || back.get('siblings') === 'cancel',
       isRare: true,
     },
   ];

@@ -36,8 +36,9 @@ export function Pane({ actions, inner }: { actions?: ComponentChildren; inner?: 
       </header>
       <div class="scroll" key={id}>
         {id && findingsAt(id).map(it => <FindingLine finding={it} isInPlace />)}
-        <Sections sections={sections} sheet={sheet} />
-        {card && card.branches.length > 0 && <Branches fork={card} />}
+        <Sections sections={sections} sheet={sheet}>
+          {card && card.branches.length > 0 && <Branches fork={card} />}
+        </Sections>
       </div>
     </aside>
   );
@@ -68,7 +69,7 @@ function Name({ value, unnamed, onChange }: { value: string; unnamed: string; on
   );
 }
 
-function Sections({ sections, sheet }: { sections: Section[]; sheet: Sheet }) {
+function Sections({ sections, sheet, children }: { sections: Section[]; sheet: Sheet; children: ComponentChildren }) {
   // A rare line that was asked for or set stays, also if it gets its usual value again.
   const [asked, setAsked] = useState(new Set<string>());
   const parts = sections.map(section => {
@@ -84,6 +85,7 @@ function Sections({ sections, sheet }: { sections: Section[]; sheet: Sheet }) {
   return (
     <div>
       {parts.map(it => it.lines.length > 0 && <Part key={it.section.title} sheet={sheet} {...it} />)}
+      {children}
       {mayEdit.value && rest.length > 0 && (
         <div class="set">
           <Menu class="more" choices={rest}>

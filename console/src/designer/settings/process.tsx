@@ -151,7 +151,7 @@ export function processSections(sheet: Sheet): Section[] {
   if (isTrue(process.own.isExecutable ?? '')) sheet.own.get('isExecutable');
   const lists = [
     always(
-      rare(spot, 'title', t('Title', '标题'), ['A request is called by {0}', '申请的标题是{0}'], label =>
+      rare(spot, 'title', t('Title', '标题'), ['The title of a request is {0}', '申请的标题是{0}'], label =>
         titleWord(sheet, spot, label),
       ),
     ),

@@ -99,6 +99,11 @@ function forkSections({ card, edit }: Sheet): Section[] {
   return [{ title, lines: [{ topic: title, says: say('The process takes {0}', '流程走{0}', pick) }] }];
 }
 
+const numbersIn = (condition: string): string[] => condition.match(/\b\d[\d.]*/g) ?? [];
+/** A name such as "above 500" would be wrong once the condition has lost its number. Without a name, the condition shows. */
+const isStale = ({ name, when }: Branch, next: string) =>
+  /\d/.test(name) && numbersIn(when).some(it => !numbersIn(next).includes(it));
+
 /** The sheet is that of the fork. */
 export function branchSections(sheet: Sheet, branch: Branch): Section[] {
   const { kind, branches } = sheet.card as Card;
@@ -114,7 +119,10 @@ export function branchSections(sheet: Sheet, branch: Branch): Section[] {
             says: t('If no other branch applies.', '其他分支都不成立时。'),
             acts: [[t('Give it a condition', '改为按条件'), () => set({ isOtherwise: false })]],
           }
-        : { topic: title, says: sheet.condition(branch.when, when => set({ when })) };
+        : {
+            topic: title,
+            says: sheet.condition(branch.when, when => set({ when, ...(isStale(branch, when) && { name: '' }) })),
+          };
   const mayBeOtherwise = kind !== 'both' && !branches.some(it => it.isOtherwise);
   const place = Pick({
     label: order,
@@ -135,12 +143,7 @@ export function branchSections(sheet: Sheet, branch: Branch): Section[] {
         {
           topic: order,
           says: isTried
-            ? say(
-                'It is tried as {0} of {1}. The first that applies is taken.',
-                '{1} 条分支中的{0}。按顺序判断，走第一条成立的。',
-                place,
-                branches.length,
-              )
+            ? say('It is tried as {0} of {1}', '按顺序判断，它是 {1} 条分支中的{0}', place, branches.length)
             : say('It is {0} of {1}', '{1} 条分支中的{0}', place, branches.length),
         },
       ],

@@ -5,6 +5,7 @@ import { Who } from '../../kit/parts';
 import { joined, t } from '../../words';
 import { checked, example, process } from '../draft';
 import type { Settings } from '../file/cards';
+import { findingsAt } from '../findings';
 import { Pick, say } from '../sentence';
 import { headcount, people } from './names';
 import { COPY, participantsOf } from './who';
@@ -22,6 +23,7 @@ export function Today({ card, of }: { card: Settings; of: 'people' | 'copies' })
     of === 'people'
       ? participantsOf(card, process.value)
       : card.rules.filter(it => it.name === COPY).map(it => it.attributes);
+  if (findingsAt(card.id).some(it => it.isError) && !step) return null;
   if (checked.value && !step && rules.length && checked.value.findings.length)
     return (
       <p class="today">

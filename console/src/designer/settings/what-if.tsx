@@ -73,8 +73,8 @@ function nobodyLine(spot: Spot): Line {
 
 const ACTIONS: Option[] = [
   ['remind', t('a reminder', '提醒')],
-  ['escalate', t('it goes to their manager', '交给上级')],
-  ['transfer', t('it goes to', '转交给')],
+  ['escalate', t('on to their manager', '交给上级')],
+  ['transfer', t('on to', '转交给')],
   ['pass', t('it is approved', '自动同意')],
   ['reject', t('it is rejected', '自动拒绝')],
   ['line', t('it ends with the decision', '结束本环节，结果记为')],
