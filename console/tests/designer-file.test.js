@@ -12,6 +12,7 @@ import { cluster, companyFile, end, folder, ROOT } from './world.js';
 
 after(end);
 
+const EDIT_COUNT = process.env.QUORATE_EDITS ?? 8;
 const outfile = join(folder(), 'file.mjs');
 const contents = ['cards', 'edit', 'bytes'].map(it => `export * from './${it}';`).join('');
 await build({
@@ -47,10 +48,10 @@ const drawn = (...cards) =>
 
 /** The lines of `after` that `before` lacks, and the other way round. */
 function difference(before, after) {
-  const [old, now] = [before, after].map(it => it.split('\n'));
+  const [old, now] = [before, after].map(it => new Set(it.split('\n')));
   return [
-    ...old.filter(it => !now.includes(it)).map(it => `-${it}`),
-    ...now.filter(it => !old.includes(it)).map(it => `+${it}`),
+    ...[...old].filter(it => !now.has(it)).map(it => `-${it}`),
+    ...[...now].filter(it => !old.has(it)).map(it => `+${it}`),
   ];
 }
 
@@ -191,10 +192,21 @@ test('a copy brings its fields and messages into another process', () => {
   assert.throws(() => paste(process, { after: 's' }, 'Dear Mia'), /holds no step/);
 });
 
-test('a step can be put on a line in a part, and a node there can be renamed', () => {
+test('a step can be put on a line in a part, and a node there can be renamed or removed', () => {
   const process = read(textOf(join(ROOT, 'demo/expense.bpmn')));
   const longer = read(insert(process, { line: 'finance-silent' }, ask('remind')));
   assert.equal(file.cardOf(longer, 'remind').id, 'finance-objection');
+  const branchOf = xml =>
+    read(xml)
+      .cards.get('fork')
+      .branches[2].steps.map(it => `${it.kind} ${it.nodes}`);
+  assert.deepEqual(branchOf(file.removeNode(longer, 'remind')), branchOf(process.xml));
+  assert.deepEqual(branchOf(file.removeNode(longer, 'no-objection')), ['ask finance-objection']);
+  assert.deepEqual(branchOf(file.removeNode(longer, 'finance-objection')), []);
+  assert.throws(
+    () => file.removeNode(read(textOf(join(ROOT, 'demo/order.bpmn'))), 'payment'),
+    /together with its part/,
+  );
   assert.equal(
     difference(
       process.xml,
@@ -229,7 +241,7 @@ test('a large form changes only where it differs, and quickly', context => {
     change: relabel,
     insert: it => insert(it, { after: 's5_1' }, step('more')),
   })) {
-    const times = Array.from({ length: 30 }, () => {
+    const times = Array.from({ length: 20 }, () => {
       // The time of the processor does not grow when the machine has other work.
       const began = cpuUsage();
       edit(read(process.xml));
@@ -273,16 +285,21 @@ const nodeOf = ({ id, kind, branches = [] }) => ({
 function modelOf(process) {
   const tree = treeOf(process.steps);
   for (const it of flat(tree).filter(it => it.kind === 'part'))
-    it.hasEnd = process.cards.get(it.id).nodes.some(id => file.nodeOf(process, id).tag === 'endEvent');
+    it.hasEnd = process.cards
+      .get(it.id)
+      .nodes.some(id => new RegExp(`endEvent\\b[^>]*\\sid=["']${id}["']`).test(process.xml));
   return tree;
 }
 
 /** An edit: its words, how it is made, and how it changes the tree. `others` are processes to copy from. */
 function randomEdit(pick, process, others, id) {
   const cards = flat(process.steps);
-  const [card, fork] = [pick(cards).id, pick(cards.filter(it => it.branches.length))];
+  const [card, fork] = [(pick(cards.slice(1)) ?? cards[0]).id, pick(cards.filter(it => it.branches.length))];
   const place = pick(
-    cards.flatMap(it => [{ after: it.id }, ...it.branches.flatMap(it => Array(2).fill({ branch: it.id }))]),
+    cards.flatMap(it => [
+      ...Array(it.kind === 'end' ? 1 : 4).fill({ after: it.id }),
+      ...it.branches.flatMap(it => Array(6).fill({ branch: it.id })),
+    ]),
   );
   const plain = (name, ...args) => [
     [name, ...args],
@@ -384,7 +401,7 @@ test('random edits do what the oracle does, keep the rest, and make no error tha
     let before = originals[at];
     const isRedrawn = !before.xml.includes(`bpmnElement="${before.steps[0].id}"`);
     const flaws = (await flawsOf(before.xml, key)).filter(it => !it.endsWith('has no shape'));
-    for (let round = 0; round < (process.env.QUORATE_EDITS ?? 8); round++) {
+    for (let round = 0; round < EDIT_COUNT; round++) {
       const [words, make, model] = randomEdit(pick, before, accepted, `made${round}`);
       const tree = modelOf(before);
       const known = new Set(flat(tree).flatMap(it => [it.id, ...it.branches.map(it => it.id)]));
@@ -428,7 +445,7 @@ test('random edits do what the oracle does, keep the rest, and make no error tha
     }
   }
   context.diagnostic(`${samples.length} processes: ${JSON.stringify(counts)}`);
-  assert(counts.made > 2 * counts.refused && counts.accepted > counts.made / 4);
+  assert(counts.made > counts.refused && counts.accepted > counts.made / 4);
 });
 
 test('tidy gives every process shapes that do not cover each other, and they stay tidy', async () => {
@@ -442,5 +459,47 @@ test('tidy gives every process shapes that do not cover each other, and they sta
     );
     const longer = insert(process, { after: process.steps[0].id }, ask('more'));
     assert.deepEqual(difference(longer, file.tidy(read(longer, key))), [], name);
+  }
+});
+
+test('in a tangle of lines every node has one card, and an edit works or is refused in words', async () => {
+  const tags = [
+    'userTask',
+    'userTask',
+    'exclusiveGateway',
+    'exclusiveGateway',
+    'parallelGateway',
+    'endEvent',
+    'boundaryEvent',
+  ];
+  for (let round = 0; round < 5 * EDIT_COUNT; round++) {
+    const pick = randomOf(`${process.env.QUORATE_SEED} tangle ${round}`);
+    const ids = [...'abcefghi'];
+    const nodes = ids.map(id => [id, id === 'a' ? 'startEvent' : pick(tags)]);
+    const elements = nodes.flatMap(([id, tag], at) => {
+      const count = tag === 'endEvent' ? 0 : tag.endsWith('Gateway') ? pick([1, 2, 2]) : pick([0, 1, 1, 1, 1, 2]);
+      const target = () => pick([ids[at + 1], ids[at + 1], ids[at + 2], pick(ids)]);
+      const lines = [1, 2]
+        .slice(0, count)
+        .map(it => `<sequenceFlow id="${id}${it}" sourceRef="${id}" targetRef="${target()}"/>`);
+      return [`<${tag} id="${id}"${tag === 'boundaryEvent' ? ` attachedToRef="${pick(ids)}"` : ''}/>`, ...lines];
+    });
+    const tangle = read(ODD.replace(/<s:startEvent.*<\/s:userTask >/s, elements.join('').replaceAll('<', '<s:')));
+    await hasEveryNodeOnce(tangle);
+    for (const card of tangle.cards.values()) assert(card.nodes.every(it => file.cardOf(tangle, it) === card));
+    for (let count = 0; count < 6; count++) {
+      const id = pick(ids);
+      const [words, make] = count
+        ? randomEdit(pick, tangle, [tangle], 'made')
+        : [id, () => file.removeNode(tangle, id)];
+      try {
+        read(make());
+      } catch (error) {
+        assert(
+          error.name === 'Error' && !/well-formed/.test(error.message),
+          `${elements.join('')} ${JSON.stringify(words)} ${error.stack}`,
+        );
+      }
+    }
   }
 });

@@ -4,6 +4,8 @@
 import assert from 'node:assert/strict';
 import { BpmnModdle } from 'bpmn-moddle';
 
+const moddle = new BpmnModdle();
+
 export const treeOf = steps =>
   steps.map(({ id, kind, branches, linesOut }) => ({
     id,
@@ -121,7 +123,7 @@ const touches = ({ x, y }, box) => overlap({ x: x - 2, y: y - 2, width: 4, heigh
 
 /** What is wrong with the references and shapes of a process, as another reader sees them. */
 export async function flawsOf(xml, key) {
-  const { rootElement, warnings } = await new BpmnModdle().fromXML(xml);
+  const { rootElement, warnings } = await moddle.fromXML(xml);
   const process = rootElement.rootElements.find(it => it.id === key);
   const planes = (rootElement.diagrams ?? []).flatMap(it => it.plane.planeElement ?? []);
   const drawn = new Map(planes.map(it => [it.bpmnElement, it]));
@@ -157,7 +159,7 @@ export async function flawsOf(xml, key) {
 
 /** Fails unless every node of the process is in exactly one card. */
 export async function hasEveryNodeOnce(process) {
-  const { rootElement } = await new BpmnModdle().fromXML(process.xml);
+  const { rootElement } = await moddle.fromXML(process.xml);
   const elements = rootElement.rootElements.find(it => it.id === process.id).flowElements ?? [];
   const nodes = elements.filter(it => it.$instanceOf('bpmn:FlowNode')).map(it => it.id);
   assert.deepEqual([...process.cards.values()].flatMap(it => it.nodes).sort(), nodes.sort());

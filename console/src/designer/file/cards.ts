@@ -151,18 +151,18 @@ interface Run {
 function stepsOf(graph: Graph, first: Node, connected: string[]) {
   const roots = [first.id, ...connected.filter(it => it !== first.id && !graph.nodes.get(it)!.ins.length)];
   const head = (roots.length === 1 && !first.ins.length && step(graph, first)) || part(graph, roots, []);
-  const { steps, open } = head ? walk(graph, head, false) : { steps: [], open: [] };
+  const { steps, open } = head ? walk(graph, head) : { steps: [], open: [] };
   const taken = new Set(within(steps).flatMap(it => it.nodes));
   const [next, rest] = [open.length ? graph.nodes.get(open[0].to)! : first, connected.filter(it => !taken.has(it))];
   return rest.length ? [...steps, cardFor(next, 'part', rest, [])] : steps;
 }
 
-/** Goes on until the flow ends, or meets lines from elsewhere. */
-function walk(graph: Graph, { steps, open }: Run, isInBranch: boolean): Run {
+/** Goes on until the flow ends, meets lines from elsewhere, or comes to a gateway that may close the fork. */
+function walk(graph: Graph, { steps, open }: Run, fork?: Node): Run {
   while (open.length) {
     const node = graph.nodes.get(open[0].to)!;
     const others = node.ins.filter(it => !open.includes(it));
-    if (isInBranch && !others.length && isClose(node)) break;
+    if (node.element.key === fork?.element.key && !others.length && isClose(node)) break;
     const behind = others.length ? reach(graph, [node.id], forward) : undefined;
     if (others.some(it => !behind!.has(it.from))) break;
     const next = (!others.length && step(graph, node)) || part(graph, [node.id], open);
@@ -187,13 +187,14 @@ function kindOf({ element }: Node) {
 function step(graph: Graph, node: Node): Run | undefined {
   const kind = kindOf(node);
   if (!kind) return undefined;
-  if (isGateway(node.element)) return node.outs.length > 1 ? fork(graph, node, kind) : undefined;
+  if (isGateway(node.element))
+    return node.outs.length > 1 && node.outs.every(it => it.id) ? fork(graph, node, kind) : undefined;
   if (!isPlain(node) || (kind === 'end' && node.outs.length)) return undefined;
   return { steps: [cardFor(node, kind, [node.id], node.outs)], open: node.outs };
 }
 
 function fork(graph: Graph, node: Node, kind: Kind): Run | undefined {
-  const runs = node.outs.map(it => walk(graph, { steps: [], open: [it] }, true));
+  const runs = node.outs.map(it => walk(graph, { steps: [], open: [it] }, node));
   const meeting = runs.flatMap(it => it.open);
   if (meeting.some(it => it.to !== meeting[0].to)) return undefined;
   const next = graph.nodes.get(meeting[0]?.to);

@@ -113,7 +113,11 @@ export function paste(process: Process, place: Place, text: string, { keepsIds =
     ids.filter(it => !keepsIds || taken.has(idOf(it))).map(it => [idOf(it), randomId(it.key.replace(/[A-Z].*/, ''))]),
   );
   const [entry, form] = [get(copy, 'copiedCard'), get(copy, 'firstForm')];
-  if (form && form !== entry) fresh.set(form, firstFormOf(process)?.id ?? 'initiator');
+  const home = firstFormOf(process)?.id;
+  if (form && form !== entry && home) fresh.set(form, home);
+  // Without a first form here, a way back to the form leads to the initiator.
+  for (const rule of form && form !== entry && !home ? all(copy) : [])
+    if (/^quorate:(return|approval)$/.test(rule.key)) renameIn(rule, NAMING[rule.key], new Map([[form, 'initiator']]));
   renameIds(copy.parent!, fresh);
   for (const it of own.filter(isNode)) [...children(it, 'incoming'), ...children(it, 'outgoing')].forEach(drop);
 
@@ -163,18 +167,16 @@ export function renameIds(root: Element, fresh: Map<string, string>) {
           : isReference(key) && (key === 'bpmnElement' || !(key + element.key).includes(':'));
       if (isId) set(element, key, fresh.get(localOf(value)) ?? value);
       else if (key !== NAMING[element.key]) set(element, key, inExpression(value));
-      else if (listOf(value).some(it => fresh.has(it)))
-        set(
-          element,
-          key,
-          listOf(value)
-            .map(it => fresh.get(it) ?? it)
-            .join(', '),
-        );
+      else renameIn(element, key, fresh);
     }
     if (element.children.length || !element.last) continue;
     const text = textOf(element).trim();
     const isId = isReference(element.key) || element.key === 'incoming' || element.key === 'outgoing';
     setText(element, isId ? (fresh.get(text) ?? text) : inExpression(text));
   }
+}
+
+function renameIn(rule: Element, key: string, fresh: Map<string, string>) {
+  const named = listOf(get(rule, key));
+  if (named.some(it => fresh.has(it))) set(rule, key, named.map(it => fresh.get(it) ?? it).join(', '));
 }

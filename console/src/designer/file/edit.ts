@@ -4,7 +4,7 @@
 import { t } from '../../words';
 import { forksAround, TAGS, within, type Kind, type Process, type Settings } from './cards';
 import { renameIds } from './clipboard';
-import { graphOf, idOf, processOf } from './graph';
+import { forward, graphOf, idOf, isGateway, processOf, reach, type Node } from './graph';
 import { finish, giveOutcomes, lacksOutcomes } from './mend';
 import { settingsOf, writeSettings } from './settings';
 import { drawAll, isTidy } from './shapes';
@@ -21,10 +21,8 @@ import {
   endsInParallel,
   exitsOf,
   gapAt,
-  gapOf,
   goesOn,
   idAt,
-  idsOf,
   isGone,
   lift,
   link,
@@ -103,11 +101,11 @@ function changeEach(process: Process, ids: string[], mutate: (copy: Settings) =>
   const movesShapes = changes.some(
     it => it.copy.name !== get(it.element, 'name') && /Event|Gateway|Flow/.test(it.element.key),
   );
-  const [redraws, lacked] = [movesShapes && isTidy(scope), lacksOutcomes(scope)];
+  const [redraws, lacked] = [movesShapes && isTidy(scope, process), lacksOutcomes(scope)];
   const used = ['quorate', 'form'].filter(it => uses(root, it));
   for (const { element, copy } of changes) writeSettings(element, copy);
   const renamed = new Map(changes.filter(it => it.copy.id !== it.id).map(it => [it.id, it.copy.id]));
-  if (renamed.size) refuseTaken(idsOf(root), [...renamed.values()]);
+  if (renamed.size) refuseTaken(root, [...renamed.values()]);
   if (renamed.size) renameIds(root, renamed);
   if (!lacked && lacksOutcomes(scope)) giveOutcomes(scope);
   for (const prefix of used) undeclare(root, prefix);
@@ -115,8 +113,8 @@ function changeEach(process: Process, ids: string[], mutate: (copy: Settings) =>
   return write(root);
 }
 
-function refuseTaken(ids: Set<string>, wanted: string[]) {
-  const taken = wanted.find(it => ids.has(it));
+function refuseTaken(root: Element, wanted: string[]) {
+  const taken = idOf(all(root).find(it => wanted.includes(idOf(it))));
   if (taken) throw new Error(t(`The file already has the id “${taken}”.`, `文件里已经有“${taken}”这个标识。`));
 }
 
@@ -138,7 +136,7 @@ function build(work: Work, steps: NewCard[], lines: Element[], next: string): El
   for (const card of steps) {
     if (card.kind === 'start' || card.kind === 'part')
       throw new Error(t('Such a step can’t be added.', '不能添加这种环节。'));
-    refuseTaken(work.old.ids, [card.id]);
+    refuseTaken(work.root, [card.id]);
     const element = addNode(work, TAGS[card.kind], card.id, next);
     const { name = '', documentation = '', own = {}, rules = [] } = card;
     writeSettings(element, { name, documentation, own, rules });
@@ -170,6 +168,50 @@ export function remove(process: Process, id: string) {
   if (!process.aside.includes(cardIn(process, id))) lift(work, id);
   dropNodes(work, nodesOf([cardIn(work.flow, id)]));
   return finish(work);
+}
+
+/** Removes one node of a part. The events at its edge go with it, and so does what only they lead to. */
+export function removeNode(process: Process, id: string) {
+  const work = begin(process);
+  const { graph } = work;
+  const node = graph.nodes.get(id);
+  const isEdge = node?.element.key === 'boundaryEvent';
+  const [out, ...more] = node?.outs.filter(it => it.id) ?? [];
+  const isAwaited = node?.ins.some(it => !it.id || graph.nodes.get(it.from)!.element.key === 'eventBasedGateway');
+  if (!node || (!isEdge && (!out || more.length || out.to === id || !node.ins.length || isAwaited)))
+    throw new Error(t('This can only be deleted together with its part.', '它只能和所在的部分一起删除。'));
+  const roots = [...graph.nodes.values()].filter(it => !it.ins.length).map(it => it.id);
+  const next = (it: Node) => (it !== node ? forward(it) : isEdge ? [] : [out.to]);
+  const kept = reach(graph, roots, next);
+  const gone = [...reach(graph, [id], forward)].filter(it => it === id || !kept.has(it));
+  if (!isEdge)
+    link(
+      work,
+      node.ins.map(it => it.element!),
+      out.to,
+    );
+  dropNodes(work, gone);
+  // A gateway that brought these ways together may have nothing left to do.
+  for (const met of new Set(gone.flatMap(it => forward(graph.nodes.get(it)!)))) {
+    work.graph = graphOf(work.scope);
+    const { element, ins, outs } = work.graph.nodes.get(met) ?? {};
+    const hasLost = ins?.length === 1 && graph.nodes.get(met)!.ins.length > 1;
+    if (hasLost && isGateway(element!) && outs!.length === 1 && process.owners.get(met)?.kind === 'part')
+      bypass(work, met);
+  }
+  return finish(work);
+}
+
+/** Removes a gateway that has one line out. */
+function bypass(work: Work, id: string) {
+  work.graph = graphOf(work.scope);
+  const { ins, outs } = work.graph.nodes.get(id)!;
+  link(
+    work,
+    ins.flatMap(it => it.element ?? []),
+    outs[0]?.to ?? '',
+  );
+  dropNodes(work, [id]);
 }
 
 export function move(process: Process, id: string, place: Place) {
@@ -221,7 +263,7 @@ export function addBranch(process: Process, forkId: string, id = randomId('line'
   const work = begin(process);
   const fork = closed(work, forkId);
   if (!isFork(fork.kind)) throw isGone();
-  refuseTaken(work.old.ids, [id]);
+  refuseTaken(work.root, [id]);
   const line = addLine(work, forkId, '', id);
   link(work, [line], fork.close ?? '');
   const last = fork.branches.at(-1)!;
@@ -245,19 +287,7 @@ export function removeBranch(process: Process, id: string) {
     );
   dropNodes(work, nodesOf(branch.steps));
   drop(elementOf(work, id));
-  for (const gateway of others.length === 1 ? fork.nodes : []) {
-    work.graph = graphOf(work.scope);
-    const { ins, outs } = work.graph.nodes.get(gateway)!;
-    link(
-      work,
-      gapOf(
-        work,
-        ins.map(it => it.id),
-      ).lines,
-      outs[0]?.to ?? '',
-    );
-    dropNodes(work, [gateway]);
-  }
+  if (others.length === 1) for (const gateway of fork.nodes) bypass(work, gateway);
   return finish(work);
 }
 
@@ -294,7 +324,7 @@ export function changeBranch(
   const when = wanted.isOtherwise ? '' : wanted.when;
   if (fork.kind === 'both' && (isOtherwise || when?.trim()))
     throw new Error(t('Branches that all run have no conditions.', '同时进行的分支没有条件。'));
-  const redraws = name !== branch.name && isTidy(scope);
+  const redraws = name !== branch.name && isTidy(scope, process);
   if (name !== branch.name) set(line, 'name', name || undefined);
   if (when !== undefined && when.trim() !== textOf(child(line, 'conditionExpression')).trim()) setCondition(line, when);
   if (isOtherwise !== branch.isOtherwise)

@@ -1,7 +1,7 @@
 // Where the shapes of a tidy drawing stand. The order of the cards gives it: steps from left to right, branches from top
 // to bottom. Nothing here changes the file.
 
-import { flowOf, type Card } from './cards';
+import { flowOf, type Card, type Flow } from './cards';
 import { backward, graphOf, idOf, isGateway, isSubProcess, reach, type Graph, type Line, type Node } from './graph';
 import {
   around,
@@ -55,8 +55,8 @@ interface Sheet extends Drawing {
 const most = (numbers: number[]) => Math.max(0, ...numbers);
 const sum = (numbers: number[]) => numbers.reduce((sum, it) => sum + it, 0);
 
-/** The boxes of all nodes and lanes, from the point 0, 0 on. `withWays` adds the lines. */
-export function layOut(scope: Element, collapsed: Set<string>, withWays = true): Drawing {
+/** The boxes of all nodes and lanes, from the point 0, 0 on. `withWays` adds the lines. A known `flow` saves time. */
+export function layOut(scope: Element, collapsed: Set<string>, withWays: boolean, flow?: Flow): Drawing {
   const graph = graphOf(scope);
   const sheet: Sheet = {
     boxes: new Map(),
@@ -67,7 +67,7 @@ export function layOut(scope: Element, collapsed: Set<string>, withWays = true):
     levels: new Map(),
     graphs: [],
   };
-  const block = scopeBlock(sheet);
+  const block = scopeBlock(sheet, flow);
   block.put(GAP_PX, GAP_PX + block.up);
   const lanes = children(child(scope, 'laneSet'), 'lane');
   if (lanes.length) spread(sheet, lanes, block.width + 2 * GAP_PX);
@@ -75,9 +75,8 @@ export function layOut(scope: Element, collapsed: Set<string>, withWays = true):
   return sheet;
 }
 
-function scopeBlock(sheet: Sheet): Block {
+function scopeBlock(sheet: Sheet, { steps, aside } = flowOf(sheet.graph)): Block {
   sheet.graphs.push(sheet.graph);
-  const { steps, aside } = flowOf(sheet.graph);
   const rows = [steps, ...aside.map(it => [it])].map(it => runBlock(sheet, it));
   const levels = levelsOf(rows);
   return {
@@ -135,8 +134,8 @@ function forkBlock(sheet: Sheet, card: Card): Block {
 /** Lines leave a gateway at its corners, so its name stands between two of them: on the outer side of the fork. */
 function nodeBlock(sheet: Sheet, id: string, isClose = false): Block {
   const node = sheet.graph.nodes.get(id)!;
-  const isEvent = node.element.key.endsWith('Event');
-  if (!isEvent && !isGateway(node.element)) return activityBlock(sheet, node);
+  if (isActivity(node)) return activityBlock(sheet, node);
+  const isEvent = !isGateway(node.element);
   const [[width, height], label] = [isEvent ? EVENT : GATEWAY, labelSize(get(node.element, 'name'))];
   const whole = Math.max(width, isEvent ? label.width : label.width + 8 + width / 2);
   return {
@@ -153,10 +152,11 @@ function nodeBlock(sheet: Sheet, id: string, isClose = false): Block {
   };
 }
 
+const isActivity = ({ element }: Node) => !element.key.endsWith('Event') && !isGateway(element);
 const edgesOf = (graph: Graph, node: Node) =>
   node.outs
     .map(it => graph.nodes.get(it.to)!)
-    .filter(it => it.element.key === 'boundaryEvent' && it.ins.every(it => !it.id));
+    .filter(it => it.element.key === 'boundaryEvent' && it.ins.length === 1 && !it.ins[0].id && isActivity(node));
 
 /** A task or sub-process, with the events at its lower edge. */
 function activityBlock(sheet: Sheet, node: Node): Block {

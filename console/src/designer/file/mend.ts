@@ -36,7 +36,7 @@ export function expressionsOf(element: Element) {
 /** Gives the new text of the file. */
 export function finish(work: Work) {
   reread(work);
-  const ids = idsOf(work.root);
+  const ids = idsOf(work.scope);
   mendNames(work, ids);
   for (const id of work.placed) mendReturn(work, id);
   if (lacksOutcomes(work.scope)) giveOutcomes(work.scope);
@@ -46,7 +46,7 @@ export function finish(work: Work) {
     work.root,
     [...work.old.ids].filter(it => !ids.has(it)),
   );
-  if (work.old.isTidy) drawAll(work.scope);
+  if (work.old.isTidy) drawAll(work.scope, work.flow);
   else drawChanges(work.scope, work.old.graph);
   return write(work.root);
 }

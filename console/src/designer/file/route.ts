@@ -36,11 +36,11 @@ export const piecesOf = (way: Point[]) =>
 export function labelSize(name: string) {
   let [line, lines, widest] = [0, name.trim() ? 1 : 0, 0];
   for (const word of name.trim().match(/[!-\u2e7f]{1,13} ?|[^]/g) ?? []) {
-    const width = word > '\u2e80' ? 12 : word.length * 6.5;
+    const width = word > '\u2e80' ? 13 : word.length * 7 + word.replace(/[^A-Zmw]/g, '').length * 3;
     if (word === '\n' || (line && line + width > LABEL_WIDTH_PX)) [line, lines] = [0, lines + 1];
     widest = Math.max(widest, (line += width));
   }
-  return { width: Math.min(LABEL_WIDTH_PX, 2 * Math.ceil(widest / 2)), height: lines * 14 };
+  return { width: Math.min(LABEL_WIDTH_PX, widest && 2 * Math.ceil(widest / 2) + 4), height: lines * 14 };
 }
 
 /** The label of a line stands above the beginning of its longest level piece, or as near to it as the shapes allow. */
@@ -128,7 +128,8 @@ export function freePlace(wish: Box, taken: Box[], lane?: Box): Box {
   const steps = Array.from({ length: 61 }, (_, at) => (at % 2 ? at + 1 : -at) * (STEP_PX / 2));
   for (const x of steps)
     for (const y of steps) {
-      const cost = Math.abs(x) * 1.5 + Math.abs(y);
+      // The flow reads from left to right, so a place further left is the worst.
+      const cost = (x < 0 ? -4 * x : x) + Math.abs(y);
       if (cost >= best.cost) continue;
       const place = shifted(wish, { x, y });
       if (fits(place) && !walls.some(it => overlap(it, place))) best = { place, cost };

@@ -1,6 +1,7 @@
 // The shapes in the file (BPMN DI). A tidy drawing is drawn anew after each edit. In any other drawing no shape is ever
 // moved: new ones get a free place, and only lines with a new end get a new way.
 
+import type { Flow } from './cards';
 import { backward, forward, graphOf, idOf, isSubProcess, reach, referenceOf, type Graph } from './graph';
 import { HEAD_PX, layOut, type Drawing } from './layout';
 import {
@@ -35,11 +36,11 @@ const MARGIN_PX = 40;
 const LOOSE = /^(textAnnotation|dataObjectReference|dataStoreReference|dataObject|dataInput|dataOutput|group)$/;
 
 /** True if the nodes stand where `drawAll` puts them. */
-export function isTidy(scope: Element) {
+export function isTidy(scope: Element, flow: Flow) {
   const plane = planeOf(scope);
   const nodes = [...graphOf(scope).nodes.keys()];
   if (!nodes.length || !nodes.every(it => plane.boxes.has(it))) return false;
-  const { boxes } = layOut(scope, plane.collapsed, false);
+  const { boxes } = layOut(scope, plane.collapsed, false, flow);
   const offsets = nodes.map(id => {
     const [is, tidy] = [plane.boxes.get(id)!, boxes.get(id)!];
     return is.width === tidy.width ? `${Math.round(is.x - tidy.x)} ${Math.round(is.y - tidy.y)}` : id;
@@ -47,9 +48,9 @@ export function isTidy(scope: Element) {
   return offsets.every(it => it === offsets[0]);
 }
 
-export function drawAll(scope: Element) {
+export function drawAll(scope: Element, cards?: Flow) {
   const plane = planeOf(scope);
-  const drawing = layOut(scope, plane.collapsed);
+  const drawing = layOut(scope, plane.collapsed, true, cards);
   const { boxes, labels } = drawing;
   const extent = () => around([{ x: 0, y: 0, width: 0, height: 0 }, ...boxes.values(), ...labels.values()]);
   const lanes = all(scope)
@@ -92,7 +93,7 @@ export function drawChanges(scope: Element, old: Graph) {
   for (const id of graph.nodes.keys()) {
     if (!isMissing(id)) continue;
     const group = reach(graph, [id], it => [...forward(it), ...backward(it)].filter(isMissing));
-    drawGroup(plane, graph, group, (tidy ??= layOut(scope, plane.collapsed)));
+    drawGroup(plane, graph, group, (tidy ??= layOut(scope, plane.collapsed, true)));
   }
   for (const { id, from, to, element } of stale.filter(it => !plane.ways.has(it.id))) {
     const way = route(
@@ -121,7 +122,8 @@ function drawGroup(plane: Plane, graph: Graph, group: Set<string>, tidy: Drawing
   const entry = nodes.flatMap(it => it.ins).find(it => !group.has(it.from));
   const source = plane.boxes.get(entry?.from ?? '') ?? around(obstaclesOf(plane));
   const next = plane.boxes.get(nodes.flatMap(forward).find(it => !group.has(it)) ?? '');
-  const x = next ? (right(source) + next.x - size.width) / 2 : right(source) + MARGIN_PX;
+  const middle = next ? (right(source) + next.x - size.width) / 2 : right(source) + MARGIN_PX;
+  const x = Math.max(middle, centre(source).x + MARGIN_PX / 2);
   const y = centre(source).y - centre(boxes.get(entry?.to ?? nodes[0].id)!).y + size.y;
   const frames = framesOf(plane).filter(it => plane.boxes.has(it));
   const lane = frames
@@ -176,7 +178,7 @@ function drawTies(plane: Plane, hasMoved: (id: string) => boolean) {
   const boxOf = (id: string) =>
     plane.boxes.get(id) ??
     (plane.ways.has(id) ? grown({ ...centre(piecesOf(plane.ways.get(id)!)[0]), width: 0, height: 0 }, 1) : undefined);
-  for (const it of all(rootOf(plane.scope))) {
+  for (const it of [plane.scope, ...children(rootOf(plane.scope), 'collaboration')].flatMap(it => all(it))) {
     if (!/^(association|messageFlow|data(In|Out)putAssociation)$/.test(it.key)) continue;
     const ends = ['sourceRef', 'targetRef'].map(key => referenceOf(it, key) || textOf(child(it, key)).trim());
     if (it.key.startsWith('data')) ends[+it.key.includes('Input')] = idOf(it.parent);

@@ -12,7 +12,7 @@ export interface Work {
   scope: Element;
   graph: Graph;
   flow: Flow;
-  /** How the file was. */
+  /** How the process was. */
   old: { graph: Graph; flow: Flow; ids: Set<string>; isTidy: boolean };
   /** The nodes that are new, or whose place among the others has changed. */
   placed: Set<string>;
@@ -33,7 +33,7 @@ export function begin(process: Process): Work {
   const root = parse(process.xml);
   const scope = processOf(root, process.id);
   const graph = graphOf(scope);
-  const old = { graph, flow: process, ids: idsOf(root), isTidy: isTidy(scope) };
+  const old = { graph, flow: process, ids: idsOf(scope), isTidy: isTidy(scope, process) };
   return { root, scope, graph, flow: process, old, placed: new Set() };
 }
 

@@ -52,6 +52,7 @@ const NAME = /[A-Za-z_\u00c0-\ufffd][\w.:\u00b7-\ufffd-]*/y;
 const ATTRIBUTE = new RegExp(`(\\s+(${NAME.source})\\s*=\\s*(["']))((?<=")[^"<]*|(?<=')[^'<]*)\\3`, 'y');
 const TAG_END = /(\s*)(\/?)>/y;
 const CLOSE = /<\/([^\s>]*)\s*>/y;
+const PLAIN = /^[\w .,-]*$/;
 const WRONG_ENTITY = /&(?!(?:amp|lt|gt|quot|apos|#\d{1,7}|#x[\da-fA-F]{1,6});)/;
 const ENTITIES: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
 const ASIDES = [
@@ -306,7 +307,10 @@ function declared(element: Element, outer: Scope) {
 
 /** False if a prefix is not declared. */
 function giveKeys(element: Element, scope: Scope, home: string | undefined) {
-  const usual = (name: string) => `${USUAL.get(scope.get(prefixOf(name))!) ?? prefixOf(name)}:${localOf(name)}`;
+  const usual = (name: string) => {
+    const prefix = USUAL.get(scope.get(prefixOf(name))!) ?? prefixOf(name);
+    return prefix && prefix === prefixOf(name) ? name : `${prefix}:${localOf(name)}`;
+  };
   const prefix = prefixOf(element.name);
   element.key = scope.get(prefix) === home ? localOf(element.name) : usual(element.name);
   for (const it of element.attributes) {
@@ -359,6 +363,7 @@ const legal = (text: string) => text.replace(/[\0-\x08\v\f\x0e-\x1f\ufffe\uffff\
 
 /** An empty `quote` stands for the text of an element. */
 function escaped(element: Element, value: string, quote: string) {
+  if (PLAIN.test(value)) return value;
   const named = (it: string) => Object.keys(ENTITIES).find(name => ENTITIES[name] === it) ?? `#${it.charCodeAt(0)}`;
   const special = !quote ? /[&<>\r]/g : quote === '"' ? /[&<>"\t\r\n]/g : /[&<>'\t\r\n]/g;
   return legal(value)
@@ -369,6 +374,7 @@ function escaped(element: Element, value: string, quote: string) {
 
 /** The text for a new value. The characters that stay at its beginning and end keep their spelling. */
 function patched(element: Element, raw: string, value: string, quote: string) {
+  if (PLAIN.test(raw)) return escaped(element, value, quote);
   const [units, wanted] = [raw.match(/&#?\w+;|\r\n|./gsu) ?? [], [...value]];
   const meaning = (unit: string) => unescaped(unit.replace(quote ? /\r\n|[\t\r\n]/ : /\r\n?/, quote ? ' ' : '\n'));
   const most = Math.min(units.length, wanted.length);
