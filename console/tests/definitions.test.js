@@ -84,14 +84,18 @@ test('two versions are compared, and running instances move to the newer one', a
   await page.getByRole('link', { name: '2', exact: true }).waitFor();
   await choose(page, { 'claim.bpmn': second });
   await button(page, 'Compare with the new file').click();
-  await sees(page, '= amount > 1000 → = amount > 2000');
+  await page.locator('del', { hasText: /1,?000/ }).waitFor();
+  await page.locator('ins', { hasText: /2,?000/ }).waitFor();
 
   // Somebody else deploys the same file first.
   await server.deploy(second);
   await button(page, 'Deploy as version 2').click();
   await button(page, 'Compare with version 2').click();
   assert.deepEqual(await versions('claim'), [2, 1]);
-  await sees(page, 'Added Head reviews');
+  await page
+    .getByRole('listitem')
+    .filter({ hasText: /^\d+Head reviewsNew/ })
+    .waitFor();
   await page
     .getByRole('group', { name: 'Version 1' })
     .locator('[data-element-id=manager-review][data-state=incident]')

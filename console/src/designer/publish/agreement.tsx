@@ -2,7 +2,6 @@
 
 import { useState } from 'preact/hooks';
 import { change, type Schema } from '../../api/client';
-import { holders } from '../../api/explain';
 import { groupName } from '../../api/groups';
 import { nameOf } from '../../api/known';
 import { useLoad } from '../../api/live';
@@ -40,14 +39,17 @@ interface Voice {
 }
 
 const youOr = (user: string) => (user === session.value.user ? t('You', '你') : nameOf(user));
+const oneOf = (names: string) => (names ? t(`${names}, any one`, `${names}，任一人`) : t('Anybody', '任何人'));
 
 function voicesOf({ standing, trace, work }: Case): Voice[] {
   const decided = trace.filter(it => ['task.decided', 'task.completed'].includes(it.kind) && it.operator);
   const last = new Map(decided.map(it => [it.operator!, it.decision === 'reject' ? 'n' : 'y']));
   const open = standing.current_nodes.flatMap((node): Voice[] => {
     if (node.waits_for.kind !== 'task') return [];
-    const user = node.waits_for.assignee;
-    const name = user ? youOr(user) : joined(holders(node));
+    const { assignee: user, candidate_users, candidate_groups } = node.waits_for;
+    const name = user
+      ? youOr(user)
+      : oneOf(joined([...candidate_users.map(youOr), ...candidate_groups.map(groupName)]));
     return [{ user, name, cell: node.key === work?.task!.key ? 'm' : '-' }];
   });
   return [...[...last].map(([user, cell]) => ({ user, name: youOr(user), cell })), ...open];
@@ -60,7 +62,7 @@ function namedVoices({ approvers, agreement_key }: Schema['ProcessRights']): Voi
     name: youOr(user),
     cell: waiting()?.agreed_by.includes(user) ? 'y' : '',
   }));
-  const groups = (approvers?.groups ?? []).map(it => t(`One of ${groupName(it)}`, `${groupName(it)}中任一人`));
+  const groups = (approvers?.groups ?? []).map(it => oneOf(groupName(it)));
   return [...users, ...groups.map(name => ({ name, cell: '' }))];
 }
 
@@ -85,7 +87,7 @@ export function Agreement({ of }: { of?: Case }) {
         {!asked && draft.value.may_publish && <button onClick={openRights}>{t('Change', '更改')}</button>}
       </h2>
       <ul>
-        {asked && (
+        {asked && !voices.some(it => it.user === asked.asked_by) && (
           <li class="voice">
             <Face id={asked.asked_by} />
             <span class="cut">{youOr(asked.asked_by)}</span>

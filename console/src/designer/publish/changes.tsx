@@ -219,7 +219,11 @@ export function textOfEntry({ title, lines }: Entry) {
 }
 
 const segmenter = new Intl.Segmenter(undefined, { granularity: 'word' });
-const wordsIn = (text: string) => Array.from(segmenter.segment(text), it => it.segment);
+/** A number is one word with its currency or percent sign. */
+const wordsIn = (text: string) =>
+  text
+    .split(/(\p{Sc}?\d(?:[\d,.]*\d)?%?)/u)
+    .flatMap((part, at) => (at % 2 ? part : Array.from(segmenter.segment(part), it => it.segment)));
 
 /** The words that are gone are struck through, and those that both have at the beginning and end stand once. */
 export function LineOfChange({ line: { topic, before = '', after = '', isRaw } }: { line: Line }) {
@@ -231,8 +235,8 @@ export function LineOfChange({ line: { topic, before = '', after = '', isRaw } }
     <p class={isRaw ? 'q mono' : 'q'}>
       {topic && <span class="f">{topic + t(': ', '：')}</span>}
       {head.join('')}
-      {gone && <del class="f">{gone}</del>}
-      {gone && come && ' '}
+      {gone && <del class="f">{gone.trimEnd()}</del>}
+      {gone && (come || gone.endsWith(' ')) && ' '}
       {before || topic ? come && <ins>{come}</ins> : come}
       {foot.join('')}
     </p>

@@ -7,11 +7,13 @@ import { Board, titleOf, type Look } from '../board';
 import { read, type Process } from '../file/cards';
 import { withOldCards } from '../file/compare';
 import { fieldsOf } from '../form/fields';
-import { aboutNew, LineOfChange, otherChanges, processChanges, type Entry } from './changes';
+import { aboutNew, LineOfChange, otherChanges, processChanges, type Entry, type Line } from './changes';
 import type { Files } from './files';
 
 /** So many entries are drawn at first, and so many more with each click. */
 const SHOWN_ENTRIES_MAX = 60;
+/** What is new shows so many lines before it is unfolded. */
+const NEW_LINES_MAX = 2;
 
 export interface Comparison {
   /** The process as it is drawn: with its removed cards. */
@@ -82,9 +84,7 @@ export function Entries({ entries, label, chosen, onChoose }: { entries: Entry[]
             <span class="number">{onChoose && index + 1}</span>
             <div class="grow">
               <span class="strong">{title}</span>
-              {lines.map(it => (
-                <LineOfChange line={it} />
-              ))}
+              <Lines lines={lines} most={state === 'new' ? NEW_LINES_MAX : Infinity} />
             </div>
           </li>
         ))}
@@ -92,6 +92,23 @@ export function Entries({ entries, label, chosen, onChoose }: { entries: Entry[]
       {entries.length > most && (
         <button class="btn" onClick={() => setMost(most + SHOWN_ENTRIES_MAX)}>
           {t(`Show more (${rest})`, `显示更多（${rest}）`)}
+        </button>
+      )}
+    </>
+  );
+}
+
+function Lines({ lines, most }: { lines: Line[]; most: number }) {
+  const [isOpen, setOpen] = useState(false);
+  const rest = isOpen || lines.length <= most + 1 ? 0 : lines.length - most;
+  return (
+    <>
+      {lines.slice(0, lines.length - rest).map(it => (
+        <LineOfChange line={it} />
+      ))}
+      {lines.length > most + 1 && (
+        <button class="az" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          {isOpen ? t('Less', '收起') : t(`${rest} more settings`, `另有${rest}项设置`)}
         </button>
       )}
     </>

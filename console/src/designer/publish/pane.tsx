@@ -57,12 +57,14 @@ async function publish(note: string, comparison: Comparison) {
 }
 
 export function Pane({ running, comparison }: Props) {
-  const [note, setNote] = useUnsent(`note ${key.value}`, '');
+  const [typed, setNote] = useUnsent<string | null>(`note ${key.value}`, null);
   const [moves, setMoves] = useState(false);
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState<Problem>();
   const [results, counts, agreement, asked] = [useCaseResults(), useUnderWay(), useAgreement(), waiting()];
-  const { deployed_version, may_publish } = draft.value;
+  const { deployed_version, may_publish, publication } = draft.value;
+  // The note of a publication that has come to nothing is offered again.
+  const note = typed ?? (publication && publication.state !== 'published' ? publication.note : '');
   const isUnchanged = Boolean(running && comparison && !comparison.hasChanges);
   const isNewer = running?.main.xml !== process.value.xml;
   const newest = counts?.versions.find(it => it.running)?.version;
@@ -78,7 +80,7 @@ export function Pane({ running, comparison }: Props) {
     (setBusy(true), setProblem(undefined));
     try {
       await publish(note, comparison);
-      if (draft.value.publication?.state === 'published') setNote(() => '');
+      setNote(() => null);
       if (mayMove && moves && draft.value.deployed_version > newest!) openMove(newest!);
     } catch (error) {
       setProblem(problemOf(error));

@@ -40,7 +40,8 @@ export function UnderWay({ counts, cards, isNewer, moves, onMoves }: Props) {
   const all = number(sum) + (counts?.capped ? '+' : '');
   const own = counts ? joined(versions.map(it => versionWords(it.version))) : t('their own version', '原来的版本');
   const stay = t(`They finish by ${own}. Nobody’s work changes.`, `继续按${own}走完，谁的待办都不变。`);
-  const older = versions.filter(it => it.version < draft.value.deployed_version && may('administer', key.value));
+  const newest = draft.value.deployed_version;
+  const older = versions.filter(it => it.version < newest && may('administer', key.value));
   if (counts && !sum)
     return (
       <section class="set">
@@ -68,7 +69,10 @@ export function UnderWay({ counts, cards, isNewer, moves, onMoves }: Props) {
       {counts && <Places cards={cards} sum={sum} isNewer={isNewer} />}
       {older.map(({ version, running }) => (
         <button class="btn sm" onClick={() => openMove(version)}>
-          {t(`Move ${number(running)} of version ${version} …`, `迁移第${version}版的${number(running)}份…`)}
+          {t(
+            `Move ${number(running)} from version ${version} to ${newest} …`,
+            `把${number(running)}份从第${version}版迁移到第${newest}版…`,
+          )}
         </button>
       ))}
     </section>
