@@ -10,7 +10,9 @@ const locale = isChinese ? 'zh-CN' : 'en-GB';
 /** The same words in English and in Chinese. */
 export const t = (english: string, chinese: string) => (isChinese ? chinese : english);
 
-export const number = (value: number) => value.toLocaleString(locale, { maximumFractionDigits: 20 });
+let numberFormat: Intl.NumberFormat;
+export const number = (value: number) =>
+  (numberFormat ??= new Intl.NumberFormat(locale, { maximumFractionDigits: 20 })).format(value);
 
 /** "1 item" or "2 items". */
 export const count = (n: number, one: string, many = `${one}s`) => `${number(n)} ${n === 1 ? one : many}`;

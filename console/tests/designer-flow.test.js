@@ -36,7 +36,8 @@ const nextOf = (xml, id) =>
 async function open(it, key, files, options) {
   await makeDraft(server, key, files);
   const page = await server.open(it, `/designer/${key}/flow`, { user: 'dora', ...options });
-  await page.locator('.board-card').first().waitFor();
+  await page.locator('.board .is-end').last().waitFor();
+  await page.locator('.pane [data-name]').waitFor();
   return page;
 }
 

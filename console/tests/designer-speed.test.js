@@ -99,7 +99,7 @@ function actsOn(page) {
     ],
     save: [() => shows('[data-saving=saved]')],
     'try tab': [() => tab('try'), () => shows('.board [data-state=ahead]')],
-    'publish tab': [() => tab('publish'), () => shows('.publish .board-card')],
+    'publish tab': [() => tab('publish'), () => shows('.publishing')],
     'flow tab': [() => tab('flow'), () => shows('.flow-plus')],
   };
 }
@@ -112,6 +112,8 @@ test('forty cards and two hundred fields make no long task', async it => {
     await makeDraft(server, 'large', largeFile());
     const page = await server.open(it, '/designer', { user: 'dora' });
     await page.locator('a[href^="/designer/large"]').first().waitFor();
+    // The first script that the test sends brings the code of Playwright with it.
+    await page.evaluate(() => {});
     for (const [name, steps] of Object.entries(actsOn(page))) {
       const tasks = await taskMs(page, async () => {
         for (const step of steps) await step();

@@ -1,15 +1,16 @@
 // A process as cards from top to bottom, on a canvas that scrolls, zooms and folds. It never changes the process.
 
 import type { ComponentChildren, RefObject } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { nameOf } from '../api/known';
 import { Icon, type IconName } from '../kit/icons';
 import { Face, IconButton } from '../kit/parts';
+import { usePieces } from '../kit/pieces';
 import { count, joined, t } from '../words';
 import { conditionWords, describe, KIND_NAMES } from './describe';
 import { within, type Branch, type Card, type Kind, type Process } from './file/cards';
 import type { Place } from './file/edit';
-import { isPill, layOut, type Layout } from './layout';
+import { isPill, layOut, type Item, type Layout } from './layout';
 
 /** Where drawn lines lie on each other, the later state is on top. */
 const STATES = {
@@ -87,6 +88,8 @@ const holds = (fork: Card, id?: string) =>
 const UNFOLDED_CARDS_MAX = 40;
 /** On a narrower canvas the process is one column. */
 const STACKED_WIDTH_PX_MAX = 480;
+/** A large process appears in pieces of so many cards, names and buttons. */
+const PIECE_ITEMS_MAX = 30;
 const [SCALE_MIN, SCALE_MAX, ZOOM_STEP] = [0.2, 1.6, 1.2];
 /** By itself a process shrinks to these scales at most, to fit the width and the height. */
 const [WIDE_SCALE_MIN, HIGH_SCALE_MIN] = [0.7, 0.88];
@@ -175,7 +178,10 @@ interface Drawing extends Props {
 }
 
 function Sheet(drawing: Drawing) {
-  const { process, layout, scale, lineState, branchLook, plus } = drawing;
+  const { process, layout, scale, lineState } = drawing;
+  // A card that is not drawn again still calls the newest functions.
+  const of = Object.assign(useRef({}).current, drawing);
+  const drawn = usePieces(layout.items.length, PIECE_ITEMS_MAX) + PIECE_ITEMS_MAX;
   const order = Object.keys(STATES);
   const rank = (state?: State) => (state ? order.indexOf(state) : 1.5);
   const lines = layout.lines
@@ -188,20 +194,9 @@ function Sheet(drawing: Drawing) {
           <path d={it.path} data-state={it.state} />
         ))}
       </svg>
-      {layout.items.map(it => {
+      {layout.items.map((it, at) => {
         const key = 'card' in it ? it.card.id : 'branch' in it ? it.branch.id : JSON.stringify(it.place);
-        const style = { left: `${it.x}px`, top: `${it.y}px`, '--width': 'width' in it ? `${it.width}px` : undefined };
-        return (
-          <div key={key} class="board-at" style={style}>
-            {'card' in it && <Step card={it.card} of={drawing} />}
-            {'place' in it && plus!(it.place)}
-            {'branch' in it && (
-              <Piece id={it.branch.id} class="board-when" look={branchLook?.(it.branch)} of={drawing}>
-                <span class="cut">{branchTitle(it.branch, process)}</span>
-              </Piece>
-            )}
-          </div>
-        );
+        return (at < drawn || key === (drawing.reveals ?? drawing.chosen)) && <Placed key={key} item={it} of={of} />;
       })}
       {process.aside.length > 0 && (
         <h3 style={{ top: `${layout.asideY}px` }}>{t('Beside the flow', '流程之外的部分')}</h3>
@@ -210,9 +205,36 @@ function Sheet(drawing: Drawing) {
   );
 }
 
-function Step({ card, of }: { card: Card; of: Drawing }) {
-  const [look, title, isFork] = [of.look?.(card), titleOf(card), card.branches.length > 0];
-  const isFolded = isFork && of.isFolded(card);
+/** One thing at its place. It is drawn again only if it looks otherwise. */
+function Placed({ item, of }: { item: Item; of: Drawing }) {
+  const [card, branch] = ['card' in item ? item.card : undefined, 'branch' in item ? item.branch : undefined];
+  const look = card ? of.look?.(card) : branch && of.branchLook?.(branch);
+  const isFolded = Boolean(card?.branches.length && of.isFolded(card));
+  const { words, mark, ...plain } = look ?? {};
+  const content = useMemo(() => {
+    if ('place' in item) return of.plus!(item.place);
+    if (card) return <Step {...{ card, look, isFolded, of }} />;
+    return (
+      <Piece id={branch!.id} class="board-when" look={look} of={of}>
+        <BranchWords branch={branch!} process={of.process} />
+      </Piece>
+    );
+  }, [card, branch, words, mark, JSON.stringify(plain), isFolded, of.chosen === (card ?? branch)?.id, !of.plus]);
+  const width = 'width' in item ? `${item.width}px` : undefined;
+  return (
+    <div class="board-at" style={{ left: `${item.x}px`, top: `${item.y}px`, '--width': width }}>
+      {content}
+    </div>
+  );
+}
+
+function foldedWords(fork: Card) {
+  const [branches, steps] = [fork.branches.length, within([fork]).length - 1];
+  return t(`${count(branches, 'branch', 'branches')}, ${count(steps, 'step')}`, `${branches}个分支，${steps}个步骤`);
+}
+
+function Step({ card, look, isFolded, of }: { card: Card; look?: Look; isFolded: boolean; of: Drawing }) {
+  const [title, isFork] = [titleOf(card), card.branches.length > 0];
   if (isPill(card))
     return (
       <Piece id={card.id} class={`board-pill is-${card.kind}`} look={look} of={of}>
@@ -220,11 +242,7 @@ function Step({ card, of }: { card: Card; of: Drawing }) {
         <span class="cut">{title}</span>
       </Piece>
     );
-  const inside = within([card]).length - 1;
-  const folded = t(
-    `${count(card.branches.length, 'branch', 'branches')}, ${count(inside, 'step')}`,
-    `${card.branches.length}个分支，${inside}个步骤`,
-  );
+
   return (
     <>
       {isFork && !isFolded ? (
@@ -244,7 +262,9 @@ function Step({ card, of }: { card: Card; of: Drawing }) {
           </span>
           <div class="grow">
             <b class="cut">{title}</b>
-            <p class="cut">{isFolded ? folded : (look?.words ?? <Words card={card} process={of.process} />)}</p>
+            <p class="cut">
+              {isFolded ? foldedWords(card) : (look?.words ?? <Words card={card} process={of.process} />)}
+            </p>
           </div>
           {look?.mark ??
             (look?.state === 'done' && (
@@ -254,20 +274,27 @@ function Step({ card, of }: { card: Card; of: Drawing }) {
             ))}
         </Piece>
       )}
-      {isFork && (
-        <button
-          type="button"
-          class="board-fold"
-          tabIndex={-1}
-          aria-expanded={!isFolded}
-          aria-label={t(`Branches of ${title}`, `“${title}”的分支`)}
-          title={isFolded ? t('Unfold (Space)', '展开（空格）') : t('Fold (Space)', '收起（空格）')}
-          onClick={() => of.fold(card)}
-        >
-          <Icon name={isFolded ? 'right' : 'down'} />
-        </button>
-      )}
-      {isFork && !isFolded && of.onAddBranch && (
+      {isFork && <ForkButtons {...{ card, isFolded, of }} />}
+    </>
+  );
+}
+
+function ForkButtons({ card, isFolded, of }: { card: Card; isFolded: boolean; of: Drawing }) {
+  const title = titleOf(card);
+  return (
+    <>
+      <button
+        type="button"
+        class="board-fold"
+        tabIndex={-1}
+        aria-expanded={!isFolded}
+        aria-label={t(`Branches of ${title}`, `“${title}”的分支`)}
+        title={isFolded ? t('Unfold (Space)', '展开（空格）') : t('Fold (Space)', '收起（空格）')}
+        onClick={() => of.fold(card)}
+      >
+        <Icon name={isFolded ? 'right' : 'down'} />
+      </button>
+      {!isFolded && of.onAddBranch && (
         <button
           type="button"
           class="board-branch"
@@ -283,7 +310,10 @@ function Step({ card, of }: { card: Card; of: Drawing }) {
   );
 }
 
-/** It is a component of its own, so that names that arrive later draw only this line again. */
+/** These two are components of their own, so that names that arrive later are shown. */
+const BranchWords = ({ branch, process }: { branch: Branch; process: Process }) => (
+  <span class="cut">{branchTitle(branch, process)}</span>
+);
 const Words = ({ card, process }: { card: Card; process: Process }) => <>{describe(card, process)}</>;
 
 interface PieceProps {

@@ -5,6 +5,7 @@ import { ask, get, pause, problemOf, put, type Schema } from '../api/client';
 import { explain } from '../api/explain';
 import { session } from '../api/session';
 import { toast, toastProblem } from '../kit/dialog';
+import { drawLater } from '../kit/pieces';
 import { go } from '../route';
 import { t } from '../words';
 import { contentOf, mergeContent, resourcesOf, type Case, type Content } from './content';
@@ -18,6 +19,8 @@ const CHECK_AFTER_MS = 250;
 const VISIT_EVERY_MS = 3000;
 const RETRY_MS = 1000;
 const UNDO_STEPS_MAX = 200;
+/** A longer file is edited in one task, and drawn in the next. */
+const QUICK_FILE_CHARS_MAX = 30_000;
 
 /** The state on the server. Whoever gets a newer one from an operation puts it here. */
 export const draft = signal<Schema['ProcessDraft']>(undefined!);
@@ -289,6 +292,7 @@ export function follow() {
     const timer = content.value !== stored.peek().content ? setTimeout(save, SAVE_AFTER_MS) : 0;
     return () => clearTimeout(timer);
   });
+  const stopPacing = effect(() => void (xml.value.length > QUICK_FILE_CHARS_MAX && drawLater()));
   const stopChecking = checkEachChange();
   let isAsking = false;
   const listen = () => {
@@ -301,7 +305,7 @@ export function follow() {
   const timer = setInterval(listen, VISIT_EVERY_MS);
   listen();
   return () => {
-    [stopSaving, stopChecking].forEach(stop => stop());
+    [stopSaving, stopPacing, stopChecking].forEach(stop => stop());
     clearInterval(timer);
     save().then(() => visit(of, true).catch(() => {}));
   };

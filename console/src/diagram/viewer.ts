@@ -3,12 +3,19 @@
 import NavigatedViewer from 'bpmn-js/lib/NavigatedViewer';
 import type Canvas from 'diagram-js/lib/core/Canvas';
 import type ElementRegistry from 'diagram-js/lib/core/ElementRegistry';
+import type EventBus from 'diagram-js/lib/core/EventBus';
 import { all, isNode, parse, processOf } from './model';
 
 export interface Point {
   x: number;
   y: number;
 }
+
+type Add = (node: object, shape: object, parent?: object) => object;
+type Noted = { node: object; shape: object; parent: object; drawn?: object };
+
+const PIECE_SHAPES_MAX = 12;
+const nextTask = () => new Promise(done => setTimeout(done));
 
 const MARGIN = 28;
 /** The mark of bpmn.io and the buttons stand in this strip at the bottom. */
@@ -50,7 +57,8 @@ export class Viewer {
   constructor(container: HTMLElement, onView: (style: string) => void, onPlane: () => void) {
     const fontFamily = getComputedStyle(container).fontFamily;
     this.sheet.className = 'dia-paper';
-    this.sheet.style.visibility = 'hidden';
+    // Unlike `visibility`, this is not inherited, so its end does not style all shapes anew.
+    this.sheet.style.clipPath = 'inset(50%)';
     this.viewer = new NavigatedViewer({
       container: container.appendChild(this.sheet),
       canvas: { deferUpdate: false },
@@ -64,21 +72,38 @@ export class Viewer {
     this.canvas = this.viewer.get<Canvas>('canvas');
     this.elements = this.viewer.get<ElementRegistry>('elementRegistry');
     this.viewer.on('canvas.viewbox.changed', () => {
-      if (this.sheet.style.visibility) return;
+      if (this.sheet.style.clipPath) return;
       const { x, y, scale } = this.canvas.viewbox();
       this.isMoved = true;
       onView(`--scale: ${scale}; transform: scale(${scale}) translate(${-x}px, ${-y}px)`);
     });
-    this.viewer.on('root.set', 500, () => void (this.sheet.style.visibility || (this.fit(), onPlane())));
+    this.viewer.on('root.set', 500, () => void (this.sheet.style.clipPath || (this.fit(), onPlane())));
   }
 
+  /** bpmn-js would draw all shapes in one task. They are noted instead, and drawn in pieces. */
   async open(xml: string, process?: string) {
+    const importer = this.viewer.get<{ add: Add }>('bpmnImporter');
+    const [add, noted] = [importer.add.bind(importer), [] as Noted[]];
+    importer.add = (node, shape, parent) =>
+      parent ? noted[noted.push({ node, shape, parent }) - 1] : add(node, shape);
+    await nextTask();
     await this.viewer.importXML(...(await drawable(xml, process)));
+    for (const [at, it] of noted.entries()) {
+      if (at % PIECE_SHAPES_MAX === 0) await nextTask();
+      try {
+        it.drawn = add(it.node, it.shape, (it.parent as Noted).drawn ?? it.parent);
+      } catch {
+        // As in bpmn-js itself, a shape that can't be drawn is left out.
+      }
+    }
+    // The buttons that lead into sub-processes wait for this.
+    this.viewer.get<EventBus>('eventBus').fire('import.render.complete', {});
+    await nextTask();
   }
 
   /** A drawing is hidden until this is called. It takes over the view that the person has given to the one `before`. */
   show(before?: Viewer) {
-    this.sheet.style.visibility = '';
+    this.sheet.style.clipPath = '';
     if (before?.isMoved) this.canvas.viewbox(before.canvas.viewbox());
     else this.fit();
   }

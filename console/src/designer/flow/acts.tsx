@@ -112,6 +112,9 @@ export function copyAndTell(id: string) {
 export function remove(id: string, asks = true) {
   const [card, around] = [process.value.cards.get(id), branchAt(process.value, id)];
   if (!card && !around) return;
+  // In the diagram, a click picks one shape of a part.
+  if (showsDiagram.value && card?.kind === 'part' && card.nodes.length > 1 && card.nodes.includes(clicked.value))
+    return void edit(it => file.removeNode(it, clicked.value));
   const title = card ? titleOf(card) : branchTitle(around!.branch, process.value);
   const inside = card ? within([card]).slice(1) : within(around!.branch.steps);
   const act = () => {

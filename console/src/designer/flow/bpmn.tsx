@@ -9,7 +9,7 @@ import { chosen, edit, mayEdit, process } from '../draft';
 import { cardOf, linesOf, nodeOf, type Process } from '../file/cards';
 import { change, changeBranch, tidy, placeOf } from '../file/edit';
 import { findings } from '../findings';
-import { addBranch, chooseShape, isMovable, moving, remove, renaming, shape } from './acts';
+import { addBranch, chooseShape, moving, remove, renaming, shape } from './acts';
 import { Plus } from './add';
 import { idAt, isDragging } from './drag';
 import { linesFrom } from './inside';
@@ -19,7 +19,7 @@ import { branchAt, isSame, placeAt, placesOf } from './walk';
 const drawingOf = (xml: string) => xml.replace(/\s*<((?:[\w.-]+:)?extensionElements)>.*?<\/\1>/gs, '');
 
 function statesOf(of: Process) {
-  const states: States = Object.fromEntries([...of.owners.keys()].map(it => [it, 'plain']));
+  const states: States = {};
   const mark = (id: string, state: string) => (of.cards.get(id)?.nodes ?? [id]).forEach(it => (states[it] = state));
   for (const it of findings.value.toReversed()) if (it.card) mark(it.card, it.isError ? 'incident' : 'notice');
   mark(chosen.value, 'current');
@@ -85,7 +85,7 @@ function Pad({ id }: { id: string }) {
       {card.branches.length > 0 && (
         <IconButton icon="fork" class="sm" label={t('Add a branch', '添加分支')} onClick={() => addBranch(card)} />
       )}
-      {isMovable(id) && (
+      {card.kind !== 'start' && (
         <IconButton icon="bin" class="sm" label={t('Delete this step', '删除这一步')} onClick={() => remove(id)} />
       )}
     </div>

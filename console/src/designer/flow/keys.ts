@@ -87,6 +87,7 @@ function followClipboard() {
     if (isForText() || !getSelection()!.isCollapsed || !acts.isMovable(chosen.value)) return;
     event.preventDefault();
     event.clipboardData!.setData('text/plain', acts.copy(chosen.value));
+    acts.clicked.value = '';
     if (event.type === 'cut') acts.remove(chosen.value, false);
   };
   const onPaste = (event: ClipboardEvent) => {

@@ -3,12 +3,14 @@
 import { useEffect, useLayoutEffect } from 'preact/hooks';
 import { Icon } from '../../kit/icons';
 import { IconButton, Menu } from '../../kit/parts';
+import { usePieces } from '../../kit/pieces';
 import { t } from '../../words';
 import { Board, branchTitle, iconOf, titleOf, type Look } from '../board';
-import { sentencesOf } from '../describe';
+import { describe } from '../describe';
 import { chosen, mayEdit, openTab, process, takenBy } from '../draft';
 import { FindingBar, findingsAt } from '../findings';
 import { Frame } from '../frame';
+import { spoken } from '../sentence';
 import { Pane } from '../settings/pane';
 import * as acts from './acts';
 import { AddList, Plus } from './add';
@@ -22,6 +24,8 @@ import { branchAt, placeAt, placeBeside } from './walk';
 export function FlowTab() {
   const showsDiagram = acts.showsDiagram.value;
   useEffect(() => acts.endAll, []);
+  // The frame, the cards and the pane of a large process would be too much for one task.
+  const piece = usePieces(2);
   const actions = (
     <>
       <IconButton icon="search" label={t('Find a step', '查找步骤')} onClick={() => (acts.isFinding.value = true)} />
@@ -42,13 +46,13 @@ export function FlowTab() {
     <Frame actions={actions}>
       <div class={`flow ${showsDiagram ? 'has-diagram' : ''}`}>
         <div class="hold" onPointerDown={startDrag}>
-          {showsDiagram ? <Drawing /> : <Cards />}
+          {!piece ? <div class="grow" /> : showsDiagram ? <Drawing /> : <Cards />}
           <Moving />
           <FindingBar>
             <Hints />
           </FindingBar>
         </div>
-        <Settings />
+        {piece > 1 ? <Settings /> : <div class="pane" />}
         {showsDiagram && <Source />}
       </div>
       <AddList />
@@ -141,7 +145,7 @@ function Actions() {
             isMovable && [t('Move to…', '移动到…'), () => (acts.moving.value = id)],
             beside(-1) && [t('Move left', '左移'), () => acts.moveBranchBy(id, -1)],
             beside(1) && [t('Move right', '右移'), () => acts.moveBranchBy(id, 1)],
-            card?.kind !== 'start' && [t('Delete', '删除'), () => acts.remove(id)],
+            card?.kind !== 'start' && [t('Delete', '删除'), () => ((acts.clicked.value = ''), acts.remove(id))],
           ]}
         >
           <Icon name="more" />
@@ -152,20 +156,18 @@ function Actions() {
   );
 }
 
-const FOUND_MAX = 30;
+const FOUND_MAX = 12;
 
-/** Finds a step by its name, or by a word of its settings, such as the name of a person. */
+/** Finds a step by its name, or by its second line, which names its people. */
 function stepsFor(text: string): Entry[] {
   const of = process.value;
   const fits = (words: string) => words.toLowerCase().includes(text.toLowerCase());
   const [named, others]: Entry[][] = [[], []];
   for (const card of of.cards.values()) {
-    const entry = { icon: iconOf(card), title: titleOf(card), act: () => (chosen.value = card.id) };
+    const more = spoken(describe(card, of));
+    const entry = { icon: iconOf(card), title: titleOf(card), more, act: () => (chosen.value = card.id) };
     if (fits(entry.title)) named.push(entry);
-    else {
-      const more = sentencesOf(card, of).find(it => !it.isUsual && fits(it.words))?.words;
-      if (more) others.push({ ...entry, more });
-    }
+    else if (fits(more)) others.push(entry);
     for (const branch of text && card.kind !== 'both' ? card.branches : []) {
       const title = branchTitle(branch, of);
       if (fits(title)) named.push({ icon: 'fork', title, more: entry.title, act: () => (chosen.value = branch.id) });
