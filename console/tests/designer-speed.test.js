@@ -1,9 +1,11 @@
 // Forty cards and two hundred fields stay quick.
 
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { build } from 'esbuild';
 import { makeDraft } from './designer.js';
-import { company, end, taskMs } from './world.js';
+import { company, end, folder, ROOT, taskMs } from './world.js';
 
 const TASK_MS_MAX = 50;
 /** Other programs slow the processor down, and never speed it up. So the best of some rounds counts. */
@@ -43,6 +45,20 @@ function largeFile() {
     <startEvent id="start"/>${ask('first', 8)}${ask('last', 9)}<endEvent id="end"/>
     ${Array.from({ length: SECTIONS }, section).join('\n')}
     ${line('start', 'first')}${line(`y${SECTIONS - 1}`, 'last')}${line('last', 'end')}</process></definitions>`;
+}
+
+/** Every file that the designer makes has shapes, and each edit keeps them tidy. */
+async function withShapes(xml) {
+  const outfile = join(folder(), 'file.mjs');
+  const contents = "export { read } from './cards'; export { tidy } from './edit';";
+  await build({
+    stdin: { contents, resolveDir: join(ROOT, 'console/src/designer/file') },
+    bundle: true,
+    format: 'esm',
+    outfile,
+  });
+  const { read, tidy } = await import(outfile);
+  return tidy(read(xml));
 }
 
 /** What a person does. A search by role would be a long task itself, so these acts use selectors. */
@@ -106,10 +122,10 @@ function actsOn(page) {
 
 test('forty cards and two hundred fields make no long task', async it => {
   const server = await company();
-  const best = {};
+  const [xml, best] = [await withShapes(largeFile()), {}];
   const slow = () => Object.entries(best).filter(([, ms]) => ms > TASK_MS_MAX);
   for (let round = 0; !round || (round < ROUNDS_MAX && slow().length); round++) {
-    await makeDraft(server, 'large', largeFile());
+    await makeDraft(server, 'large', xml);
     const page = await server.open(it, '/designer', { user: 'dora' });
     await page.locator('a[href^="/designer/large"]').first().waitFor();
     // The first script that the test sends brings the code of Playwright with it.

@@ -88,8 +88,8 @@ const holds = (fork: Card, id?: string) =>
 const UNFOLDED_CARDS_MAX = 40;
 /** On a narrower canvas the process is one column. */
 const STACKED_WIDTH_PX_MAX = 480;
-/** A large process appears in pieces of so many cards, names and buttons. */
-const PIECE_ITEMS_MAX = 30;
+/** A process with more cards, names and buttons appears in pieces. */
+const [AT_ONCE_ITEMS_MAX, PIECE_ITEMS_MAX] = [50, 16];
 const [SCALE_MIN, SCALE_MAX, ZOOM_STEP] = [0.2, 1.6, 1.2];
 /** By itself a process shrinks to these scales at most, to fit the width and the height. */
 const [WIDE_SCALE_MIN, HIGH_SCALE_MIN] = [0.7, 0.88];
@@ -181,7 +181,8 @@ function Sheet(drawing: Drawing) {
   const { process, layout, scale, lineState } = drawing;
   // A card that is not drawn again still calls the newest functions.
   const of = Object.assign(useRef({}).current, drawing);
-  const drawn = usePieces(layout.items.length, PIECE_ITEMS_MAX) + PIECE_ITEMS_MAX;
+  const isAtOnce = layout.items.length <= AT_ONCE_ITEMS_MAX;
+  const drawn = usePieces(layout.items.length, isAtOnce ? Infinity : PIECE_ITEMS_MAX);
   const order = Object.keys(STATES);
   const rank = (state?: State) => (state ? order.indexOf(state) : 1.5);
   const lines = layout.lines
@@ -196,7 +197,11 @@ function Sheet(drawing: Drawing) {
       </svg>
       {layout.items.map((it, at) => {
         const key = 'card' in it ? it.card.id : 'branch' in it ? it.branch.id : JSON.stringify(it.place);
-        return (at < drawn || key === (drawing.reveals ?? drawing.chosen)) && <Placed key={key} item={it} of={of} />;
+        return (
+          (isAtOnce || at < drawn || key === (drawing.reveals ?? drawing.chosen)) && (
+            <Placed key={key} item={it} of={of} />
+          )
+        );
       })}
       {process.aside.length > 0 && (
         <h3 style={{ top: `${layout.asideY}px` }}>{t('Beside the flow', '流程之外的部分')}</h3>

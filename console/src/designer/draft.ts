@@ -260,8 +260,8 @@ export const open = (definition_key: string) =>
     const first = contentOf(
       reply ?? { files: [{ name: running!.definition!.resource, content: running!.xml }], cases: [] },
     );
-    const steps = reply ? await earlierSteps(definition_key) : [];
     read(first.main.xml, definition_key);
+    const steps = reply ? await earlierSteps(definition_key) : [];
     baseVersion = running?.definition!.version ?? state.base_version;
     batch(() => {
       [draft.value, content.value, stored.value] = [state, first, { version: state.version, content: first }];
