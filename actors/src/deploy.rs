@@ -10,6 +10,8 @@ mod check;
 mod directory;
 mod receivers;
 
+pub(crate) use check::{bundled, is_dmn};
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -172,7 +174,7 @@ async fn store_new(
 ) -> Outcome {
     let store = context.ports.store.as_ref();
     let now = context.now();
-    let resources = check::bundled(context, resources);
+    let resources = bundled(&context.options.decisions, resources);
     let candidates = check::check(context, &resources, now)?;
     let (names, contents): (Vec<String>, Vec<Vec<u8>>) = resources.into_iter().unzip();
     let mut contents: Vec<Option<Vec<u8>>> = contents.into_iter().map(Some).collect();

@@ -11,12 +11,14 @@ use crate::failure;
 use crate::models::Models;
 use crate::ports::{Outside, Ports, Store, StoreError};
 use crate::request::Failure;
+use crate::unstored::{UNSTORED_VERSION, Unstored, is_picked};
 
 /// The library for one step, or for one question about an instance.
 pub struct Deployed<'a> {
     store: &'a dyn Store,
     models: &'a Models,
     outside: Option<&'a dyn Outside>,
+    unstored: Option<&'a Unstored>,
     failed: RefCell<Option<Failure>>,
 }
 
@@ -24,7 +26,13 @@ impl<'a> Deployed<'a> {
     /// The library of a partition.
     #[must_use]
     pub fn new(store: &'a dyn Store, models: &'a Models) -> Self {
-        Self { store, models, outside: None, failed: RefCell::new(None) }
+        Self { store, models, outside: None, unstored: None, failed: RefCell::new(None) }
+    }
+
+    /// The library as it would be if these files had just been deployed.
+    #[must_use]
+    pub fn with(self, files: &'a Unstored) -> Self {
+        Self { unstored: Some(files), ..self }
     }
 
     /// The library for a step, which also knows the endpoints.
@@ -64,6 +72,7 @@ impl<'a> Deployed<'a> {
             Pick::Latest => store.latest(key),
             Pick::Version(version) => Ok(store.definition(key, *version)?.map(|row| row.version)),
             Pick::Tag(tag) => newest_where(&|row| row.version_tag.as_ref() == Some(tag)),
+            Pick::DeployedWith(it) if it.version == UNSTORED_VERSION => store.latest(key),
             Pick::DeployedWith(definition) => {
                 match store.definition(&definition.key, definition.version)? {
                     Some(with) => newest_where(&|row| row.deployed_at <= with.deployed_at),
@@ -76,10 +85,20 @@ impl<'a> Deployed<'a> {
 
 impl Library for Deployed<'_> {
     fn definition(&self, key: &str, pick: &Pick) -> Option<u32> {
-        self.pick(key, pick)
+        match self.unstored.and_then(|files| files.process(key)) {
+            Some(own) if is_picked(pick, own.definition().version_tag.as_ref()) => {
+                Some(UNSTORED_VERSION)
+            }
+            _ => self.pick(key, pick),
+        }
     }
 
     fn decision(&self, id: &str, pick: &Pick) -> Option<DeployedDecision> {
+        if let Some(own) = self.unstored.and_then(|files| files.decision(id))
+            && is_picked(pick, None)
+        {
+            return Some(DeployedDecision { version: UNSTORED_VERSION, model: own.clone() });
+        }
         let key = crate::decisions::key_of(id);
         let version = self.pick(&key, pick)?;
         let definition = DefinitionRef { key: key.into(), version };
@@ -93,6 +112,9 @@ impl Library for Deployed<'_> {
     }
 
     fn model(&self, definition: &DefinitionRef) -> Option<Arc<engine::Model>> {
+        if let Some(files) = self.unstored.filter(|_| definition.version == UNSTORED_VERSION) {
+            return files.process(&definition.key).cloned();
+        }
         self.models
             .get(self.store, definition)
             .map_err(|failure| self.failed.replace(Some(failure)))

@@ -8,10 +8,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use engine::{DefinitionRef, Digest, Model};
 
+use crate::deploy::{bundled, is_dmn};
 use crate::failure;
 use crate::options::Options;
 use crate::ports::Store;
 use crate::request::Failure;
+use crate::unstored::Unstored;
 
 /// Compiled definitions and decisions.
 pub struct Models {
@@ -59,15 +61,24 @@ impl Models {
         }
     }
 
-    /// The model of a process in a file that is not stored. It is compiled each time.
+    /// Compiles files that have passed the deployment check, and are not stored.
     ///
     /// # Errors
-    /// If the file has no such process that compiles.
-    pub fn of_file(&self, file: &[u8], key: &str) -> Result<Arc<Model>, Failure> {
-        let model = self.compile(file).and_then(|(mut all, _)| {
-            all.remove(key).unwrap_or_else(|| Err(format!("the file has no process {key}")))
-        });
-        model.map_err(|message| Failure::Invalid { message })
+    /// If one does not compile.
+    pub fn unstored(&self, files: Vec<(String, Vec<u8>)>) -> Result<Unstored, Failure> {
+        let (mut all, invalid) = (Unstored::default(), |message| Failure::Invalid { message });
+        for (name, file) in bundled(&self.decisions, files) {
+            if is_dmn(&name, &file) {
+                let import =
+                    dmn::import(&file, &self.decisions).map_err(|it| invalid(first(&it)))?;
+                all.decisions.push(Arc::new(import.model));
+                continue;
+            }
+            for (key, model) in self.compile(&file).map_err(invalid)?.0 {
+                all.processes.insert(key, model.map_err(invalid)?);
+            }
+        }
+        Ok(all)
     }
 
     /// The file of a stored decision. `definition` has the key under which the decision is stored.

@@ -205,6 +205,11 @@ fn examples_of_forms_are_true() {
 }
 
 #[test]
+fn examples_of_trials_are_true() {
+    examples_run("docs/trials.md", 3);
+}
+
+#[test]
 fn the_first_approval_is_true() {
     examples_run("docs/first-approval.md", 5);
 }

@@ -71,6 +71,7 @@ pub use model::{Model, ModelProblem};
 pub use operation::dispatch::{ACK_ALL, instance_of_token, verdict};
 pub use operation::migrate::Migration;
 pub use people::starters::may_start;
+pub use people::today::{People, StepPeople, Unknown, people_today};
 pub use record::kept::{KeptChange, PIECE_BYTES, UPLOAD_BYTES_MAX, Upload, UploadRoom};
 pub use record::process_draft::{
     DraftChange, DraftVersion, NamedPeople, PROCESS_DRAFTS_MAX, ProcessDraft, ProcessRights,
@@ -85,11 +86,15 @@ pub use step::{Effect, Step, Terms, step, step_with};
 pub use time::retention::Retention;
 pub use view::actions::{actions, demands};
 pub use view::ahead::{
-    Assumed, Tried, TriedStart, Way, WayKind, WayReason, WayStep, WayStop, ahead, preview,
+    Case, CaseFailure, CaseResult, Expectation, Made, MoveKind, TableResult, Trial, TrialMove,
+    TrialWait, TrialWork, Tried, TriedStart, Way, WayKind, WayReason, WayStep, WayStop, ahead,
+    preview, run_case, trial,
 };
 pub use view::check::check;
+pub use view::deciding::deciding_fields;
 pub use view::graph::{Graph, GraphLine, GraphNode, NodeState, graph};
 pub use view::lines::{Line, lines};
+pub use view::reason::{Reason, ReasonKind};
 pub use view::standing::{
     CURRENT_MAX, Closed, ClosedKind, Current, Ending, Forgotten, LastTransition, Plan, PlanVisit,
     Reply, Standing, Trouble, View, WaitsFor, WorkFacts,

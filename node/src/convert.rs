@@ -3,6 +3,7 @@
 mod decision;
 pub(crate) mod form;
 pub(crate) mod json;
+pub(crate) mod trial;
 mod plan;
 mod voting;
 mod wait;

@@ -225,6 +225,8 @@ pub enum Query {
     Remarks(PersonQuery),
     /// Whether the partition of an instance has the first reply to a request id.
     IsAnswered(Key, uuid::Uuid),
+    /// Something about files that are not deployed, or `DEFINITION_NOT_FOUND`.
+    Trial(Box<TrialQuery>),
 }
 
 /// Queries about the directory.
@@ -425,6 +427,12 @@ pub enum Found {
     IsAnswered(bool),
     /// For [`AccessQuery::Effect`]: the removed people who come back, and JSON for the audit.
     Effect((std::collections::BTreeSet<String>, String)),
+    /// For [`Question::People`].
+    Checked(Box<v1::CheckFilesReply>),
+    /// For [`Question::Trial`], with the number and the refusal of a move that was refused.
+    Trial(Box<engine::Trial>, Option<Box<(u32, Failure)>>),
+    /// For [`Question::Cases`].
+    Cases(Vec<engine::CaseResult>),
 }
 
 /// Entries of the directory.

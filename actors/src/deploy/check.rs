@@ -68,8 +68,8 @@ pub(super) fn check(
 
 /// Combines every file with decisions with the files of the deployment that it imports. So it stays
 /// the same when one of them changes later.
-pub(super) fn bundled(
-    context: &Context,
+pub(crate) fn bundled(
+    limits: &dmn::Limits,
     resources: Vec<(String, Vec<u8>)>,
 ) -> Vec<(String, Vec<u8>)> {
     let is_dmn: Vec<bool> = resources.iter().map(|(name, xml)| is_dmn(name, xml)).collect();
@@ -79,14 +79,14 @@ pub(super) fn bundled(
         others.map(|(_, ((_, xml), _))| xml.as_slice()).collect::<Vec<_>>()
     };
     let bundle = |(at, (name, xml)): (usize, &(String, Vec<u8>))| match is_dmn[at] {
-        true => (name.clone(), dmn::bundle(xml, &others(at), &context.options.decisions)),
+        true => (name.clone(), dmn::bundle(xml, &others(at), limits)),
         false => (name.clone(), xml.clone()),
     };
     resources.iter().enumerate().map(bundle).collect()
 }
 
 /// True for a file with decisions. The name or the namespace at the beginning shows it.
-fn is_dmn(resource: &str, xml: &[u8]) -> bool {
+pub(crate) fn is_dmn(resource: &str, xml: &[u8]) -> bool {
     let head = String::from_utf8_lossy(&xml[..xml.len().min(ROOT_BYTES_MAX)]);
     resource.ends_with(".dmn")
         || (head.contains("omg.org/spec/DMN/") && !head.contains("omg.org/spec/BPMN/"))

@@ -123,7 +123,9 @@ fn user_task(
             NamingRule::OnReject => {
                 "Write line, finish, initiator, previous, or the id of a user task."
             }
-            NamingRule::Returnable(_) => "Write initiator, previous, or ids of user tasks.",
+            NamingRule::Returnable(_) => {
+                "Write initiator, previous, or ids of user tasks; or none alone."
+            }
         };
         context.report(rules::APPROVAL_NODE_UNKNOWN, spot, message, hint);
         return None;

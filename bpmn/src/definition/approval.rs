@@ -105,6 +105,8 @@ pub struct Approval {
     pub guarded: Vec<String>,
     /// True if an administrator may give the task to another person.
     pub reassignable: bool,
+    /// True if its holder may transfer or delegate the task.
+    pub transferable: bool,
     /// True if the task may be decided in a batch.
     pub batchable: bool,
     /// True if an out-of-office rule may replace a participant by a substitute.
@@ -161,6 +163,7 @@ impl Approval {
         requires: Vec::new(),
         guarded: Vec::new(),
         reassignable: true,
+        transferable: true,
         batchable: true,
         substitutable: true,
         lead_ends_assist: true,
@@ -399,6 +402,14 @@ pub struct ReturnRules {
     pub retractable: bool,
     /// True if a decision cannot be taken back once somebody has read the next task.
     pub read_blocks_retract: bool,
+}
+
+impl ReturnRules {
+    /// True if nobody may return from the task.
+    #[must_use]
+    pub fn is_forbidden(&self) -> bool {
+        !self.to_signer && self.returnable_to.as_ref().is_some_and(Vec::is_empty)
+    }
 }
 
 /// Whose return counts if a task has several participants.

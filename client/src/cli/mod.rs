@@ -15,6 +15,7 @@ mod special_commands;
 mod report;
 mod print;
 mod table;
+mod trial;
 mod views;
 
 use std::process::ExitCode;
@@ -36,8 +37,9 @@ Standard output is data, standard error is talk. Colours are off if NO_COLOR is 
 
 /// First words of all commands, in the order of the help. The text describes a first word that has
 /// several commands.
-const FIRST: [(&str, &str); 32] = [
+const FIRST: [(&str, &str); 33] = [
     ("deploy", ""),
+    ("try", ""),
     ("definition", "Read what was deployed"),
     ("start", "Start an instance, which runs to its first waiting nodes"),
     ("instance", "Read instances, and end, stop, move or open them again"),

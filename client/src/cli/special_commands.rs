@@ -17,6 +17,7 @@ use crate::cli::files::{self, Get, Put};
 use crate::cli::flags::{Flags, OutputFormat};
 use crate::cli::print::{out, pretty, show, table, talk, with_progress, write_out};
 use crate::cli::report::{Failure, say_finding};
+use crate::cli::trial::{self, Try};
 
 /// Entries of one request for a trace.
 const TRACE_PAGE: u32 = 1_000;
@@ -54,6 +55,9 @@ const fn special(
 pub(super) const SPECIAL: &[Special] = &[
     special("deploy", Deploy::augment_args, |it, client, flags| {
         Box::pin(deploy(read(it), client, flags))
+    }),
+    special("try", Try::augment_args, |it, client, flags| {
+        Box::pin(trial::run(read(it), client, flags))
     }),
     special("definition xml", Xml::augment_args, |it, client, flags| {
         Box::pin(xml(read(it), "GetDefinition", client, flags))

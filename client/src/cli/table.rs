@@ -117,10 +117,7 @@ pub(super) const TABLE: &[Entry] = &[
         .places(&["definition_key"]),
     entry("definition get", "GetDefinition", |it| list(&it["definition"], DEFINITIONS)),
     entry("definition lines", "DefinitionService.GetNodeLines", |it| table(&it["lines"], LINES)),
-    entry("definition preview", "PreviewStart", views::preview)
-        .places(&["definition_key"])
-        .flags(&[("decisions.variables_json", "with")])
-        .needs(&[("node", "user"), ("user", "node")]),
+    entry("definition preview", "PreviewStart", views::preview).places(&["definition_key"]),
     entry("definition startable", "ListStartable", |it| {
         table(&it["definitions"], "key, version, name, unrestricted")
     }),

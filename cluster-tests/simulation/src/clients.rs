@@ -27,7 +27,10 @@ const OPEN_PURCHASES_MAX: usize = 6;
 
 /// The process `purchase`.
 pub(crate) fn model() -> Arc<Model> {
-    Models::new(&actors::Options::default()).of_file(FILE, "purchase").expect("the file is valid")
+    let files = vec![("purchase.bpmn".to_owned(), FILE.to_vec())];
+    let files =
+        Models::new(&actors::Options::default()).unstored(files).expect("the file is valid");
+    files.process("purchase").expect("the file has it").clone()
 }
 
 pub(crate) struct Client {

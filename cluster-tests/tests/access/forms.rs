@@ -62,11 +62,19 @@ fn a_person_previews_only_as_themselves_and_only_what_they_may_start() {
     let codes = |owner: &str, rights: &str| {
         let caller = site.caller(owner, rights);
         let requests = [
-            json!({"definition_key": "budget"}),
-            json!({"definition_key": "budget", "initiator": "ines"}),
-            json!({"xml": file}),
+            ("PreviewStart", json!({"definition_key": "budget"})),
+            ("PreviewStart", json!({"definition_key": "budget", "initiator": "ines"})),
+            ("RunTrial", json!({"resources": [{"name": "budget.bpmn", "content": file}]})),
         ];
-        requests.map(|it| caller.code("PreviewStart", it))
+        let codes = requests.map(|(method, it)| caller.code(method, it));
+        for method in ["CheckFiles", "RunTrial", "RunCases"] {
+            assert_eq!(
+                caller.code(method, json!({"definition_key": "budget"})),
+                codes[2],
+                "{method}"
+            );
+        }
+        codes
     };
     let no = "NOT_AUTHORIZED";
     assert_eq!(codes("ines", "start"), ["OK", "OK", no]);

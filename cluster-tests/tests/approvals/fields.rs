@@ -286,34 +286,27 @@ fn a_preview_tells_the_way_of_a_form_that_is_not_complete() {
         .path("fork -> skipped -> vote -> join")
         .line_if("x", "n4", "amount > 100")
         .path("n4 -> done");
-    let file = String::from_utf8(draft.file().1).expect("it is text");
     let preview = |body: Value| post("/v1/preview", &body);
-    let rows = &pens(20)["items"];
-    let of_file =
-        good(preview(json!({ "xml": file, "variables": { "items": rows, "payment": 1 } })));
-    assert_eq!(problems(&of_file), ["payment type", "subject required"]);
-    assert_eq!(of_file["variables"]["amount"], 200);
-    assert_eq!(steps(&of_file), ["1 skipped ", "2 law ", "2 vote ann,bob,carl", "3 n4 dora"]);
-    let way = &of_file["way"]["steps"];
+    let variables = json!({ "items": pens(20)["items"], "payment": 1 });
+    let start = json!({ "definition_key": "form-preview", "variables": variables });
+    assert_eq!(refused(&preview(start.clone())), "DEFINITION_NOT_FOUND");
+    good(deploy(&draft));
+    let begun = good(preview(start));
+    assert_eq!(problems(&begun), ["payment type", "subject required"]);
+    assert_eq!(begun["variables"]["amount"], 200);
+    assert_eq!(steps(&begun), ["1 skipped ", "2 law ", "2 vote ann,bob,carl", "3 n4 dora"]);
+    let way = &begun["way"]["steps"];
     assert_eq!(way[0]["passed_by"], "skipped");
     assert_eq!((&way[2]["needed"], &way[2]["sequential"]), (&json!(2), &json!(true)));
     assert_eq!(
         (&way[2]["because"], &way[3]["because"][0]["condition"]),
         (&json!([]), &json!("amount > 100"))
     );
-    assert_eq!(
-        refused(&preview(json!({ "definition_key": "form-preview" }))),
-        "DEFINITION_NOT_FOUND"
-    );
-    assert_eq!(
-        refused(&preview(json!({ "xml": file.replace("money", "gold") }))),
-        "DEFINITION_INVALID"
-    );
 
-    good(deploy(&draft));
-    let after = |decisions: Value| {
-        preview(
-            json!({ "definition_key": "form-preview", "variables": pens(20), "decisions": decisions }),
+    let after = |moves: Value| {
+        post(
+            "/v1/trials",
+            &json!({ "definition_key": "form-preview", "variables": pens(20), "moves": moves }),
         )
     };
     let law = json!({ "node": "law", "user": "lea", "variables": pens(1) });
@@ -323,12 +316,11 @@ fn a_preview_tells_the_way_of_a_form_that_is_not_complete() {
         (vec!["1 vote bob,carl".into()], &json!(10))
     );
     assert_eq!(later["way"]["steps"][0]["needed"], 1);
-    let rejected = good(after(json!([{ "node": "law", "user": "lea", "decision": "reject" }])));
+    let rejected = good(after(json!([{ "kind": "reject", "node": "law", "user": "lea" }])));
     assert_eq!(
         (steps(&rejected).len(), &rejected["way"]["outcome"]["class"]),
         (0, &json!("rejected"))
     );
-    assert_eq!(refused(&after(json!([{ "node": "n4", "user": "dora" }]))), "NODE_MISMATCH");
     assert_eq!(good(get("/v1/instances?definition_key=form-preview"))["instances"], json!([]));
 }
 

@@ -20,5 +20,6 @@ mod people_rules;
 mod resolver;
 mod returning;
 mod told;
+mod trials;
 mod views;
 mod work;

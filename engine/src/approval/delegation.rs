@@ -9,6 +9,7 @@
 use super::absent_holder::assigned;
 use super::decide::{change_item, rules_of};
 use super::permissions::{check_person, refused};
+use crate::back;
 use crate::command::{Operator, Variables};
 use crate::ctx::Ctx;
 use crate::data::fields;
@@ -40,7 +41,7 @@ pub(crate) fn transfer(
     note: Option<&str>,
 ) -> Result<(), Rejection> {
     check_text(ctx, "the note", note.unwrap_or(""))?;
-    let (found, seat) = check_hands(ctx, item, operator, to)?;
+    let (found, seat) = check_hands(ctx, "transfer", item, operator, to)?;
     let duties = found.duties.clone();
     let assigned = Assigned { duties, ..assigned(AssignedHow::Transferred, seat, note) };
     assign(ctx, item, assigned, &operator.user);
@@ -63,7 +64,7 @@ pub(crate) fn delegate(
             reason: format!("{helpers_max} helpers stand between it and its owner; resolve it"),
         });
     }
-    let (found, seat) = check_hands(ctx, item, operator, to)?;
+    let (found, seat) = check_hands(ctx, "delegate", item, operator, to)?;
     let mut duties = found.duties.clone();
     duties.push(Duty { owner: operator.user.clone(), since: ctx.now });
     let mut assigned = Assigned { duties, ..assigned(AssignedHow::Delegated, seat, note) };
@@ -118,11 +119,17 @@ pub(crate) fn resolve(
 /// person who gets it.
 fn check_hands<'s>(
     ctx: &'s Ctx<'_>,
+    operation: &'static str,
     item: LocalId,
     operator: &Operator,
     to: &str,
 ) -> Result<(&'s WorkItem, Seat), Rejection> {
     let (id, found) = ctx.state().item(item).ok_or(Rejection::TaskNotOpen(item))?;
+    // A temporary step follows the rules of its node here.
+    if ctx.state().activity(id).is_some_and(|it| !back::rules_of(ctx, it.element).transferable) {
+        let reason = "the node's rules forbid it (transferable is false)".to_owned();
+        return Err(Rejection::OperationNotPossible { operation, reason });
+    }
     if found.data.assignee.as_deref() != Some(operator.user.as_str()) {
         return Err(refused(operator, "is not the assignee of the task; claim it first"));
     }

@@ -37,7 +37,7 @@ pub(crate) use delegation::{check_owner, delegate, resolve, transfer};
 pub(crate) use lost_reject::{
     end_rejected, end_without_way_back, overtakes_reject, refused_on_other_ways,
 };
-pub(crate) use open::open;
+pub(crate) use open::{drafted, open};
 pub(crate) use outdated_votes::ask_all_again;
 pub(crate) use permissions::{check_decides, check_holder};
 pub(crate) use reassign::{handover, reassign};

@@ -93,7 +93,7 @@ fn take_standing(ctx: &mut Ctx<'_>, id: LocalId, specs: &[UnitSpec]) -> bool {
 }
 
 /// The task for the people whom the rules have found. Its work items are numbered from 1.
-fn drafted(
+pub(crate) fn drafted(
     ctx: &Ctx<'_>,
     element: ElementIndex,
     rules: &Approval,

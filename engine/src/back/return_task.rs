@@ -3,6 +3,7 @@
 //! [`go_back`] is the move itself. Every other operation that goes back on the active path uses it
 //! too.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use bpmn::{Approval, ElementIndex, ElementKind, Resubmit, ReturnTo, Siblings};
@@ -87,7 +88,11 @@ pub(crate) fn return_task(
         return previous_signer::step_back(ctx, item, operator, reason, variables);
     }
     let found = targets(ctx.model, ctx.state(), branch, rules);
-    if let Some(node) = return_to_caller::node_of_caller(ctx, &found, to)? {
+    let of_caller = match rules.back.is_forbidden() {
+        true => None,
+        false => return_to_caller::node_of_caller(ctx, &found, to)?,
+    };
+    if let Some(node) = of_caller {
         if is_only_a_vote(ctx, item, operator, reason) {
             return Ok(());
         }
@@ -154,6 +159,12 @@ pub(crate) fn reject(
         ReturnTo::Previous => BackTo::Previous,
         ReturnTo::Node(node) => BackTo::Node(ctx.element(node).id.clone()),
     };
+    // If people may not return from here, the file itself still may.
+    let mut rules = Cow::Borrowed(rules);
+    if rules.back.is_forbidden() {
+        rules.to_mut().back.returnable_to = None;
+    }
+    let rules = &*rules;
     let found = targets(ctx.model, ctx.state(), branch, rules);
     let candidate = match found.find(ctx.model, ctx.state(), &wanted) {
         Ok(candidate) => candidate,

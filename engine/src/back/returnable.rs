@@ -48,7 +48,7 @@ impl RefusedNode {
 }
 
 /// A node that a work item may be returned to.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReturnTarget {
     /// Its id. The start event represents the initiator.
     pub node: String,
@@ -85,7 +85,7 @@ pub fn returnable(model: &Model, instance: &Instance, item: LocalId) -> Option<R
     let refused = found.refused(model, instance);
     let mut refused: Vec<_> =
         refused.iter().map(|(element, why)| why.of(model, *element)).collect();
-    if let Some(path) = instance.caller_path() {
+    if let Some(path) = instance.caller_path().filter(|_| !rules.back.is_forbidden()) {
         let known: BTreeSet<String> = allowed.iter().map(|it| it.node.clone()).collect();
         for node in path.nodes.iter().filter(|node| !known.contains(*node)) {
             refused.retain(|it| it.node != *node);

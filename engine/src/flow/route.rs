@@ -166,7 +166,7 @@ fn has_conditions(ctx: &Ctx<'_>, element: &Element) -> bool {
 }
 
 /// Evaluates the condition of a flow, and notes the variables that it reads.
-fn is_open(
+pub(crate) fn is_open(
     ctx: &Ctx<'_>,
     branch: LocalId,
     flow: FlowIndex,

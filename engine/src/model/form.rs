@@ -227,6 +227,15 @@ impl Model {
         self.definition.form.iter().find(|it| it.name == name)
     }
 
+    /// The entered fields that these variables are or follow from, in the order of the form.
+    pub(crate) fn entered_behind(&self, names: &BTreeSet<String>) -> Vec<String> {
+        let fields = &self.definition.form;
+        let named =
+            fields.iter().zip(&self.form.sources).filter(|(it, _)| names.contains(&it.name));
+        let entered: BTreeSet<&usize> = named.flat_map(|(_, sources)| sources).collect();
+        entered.into_iter().map(|at| fields[*at].name.clone()).collect()
+    }
+
     /// True if some node hides this variable.
     pub(crate) fn hides(&self, name: &str) -> bool {
         self.definition.elements.iter().any(|it| {

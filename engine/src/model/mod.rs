@@ -260,6 +260,13 @@ impl Model {
         sources::asked_at(self.definition.element(element)).into_iter()
     }
 
+    /// Names of the variables that may decide the way or the people.
+    pub(crate) fn deciding_names(&self) -> BTreeSet<String> {
+        let choosers = sources::choosers(&self.definition).into_iter().map(|it| it.expression);
+        let asked = self.definition.elements.iter().flat_map(sources::asked_at);
+        choosers.chain(asked).flat_map(|it| self.read_by(it)).map(ToString::to_string).collect()
+    }
+
     /// Names of the variables that an expression may read.
     pub(crate) fn read_by(&self, expression: &Expression) -> impl Iterator<Item = &Arc<str>> {
         let program = self.program(expression);

@@ -14,10 +14,12 @@ mod eligibility;
 mod skip_rule;
 pub(crate) mod starters;
 mod named_people;
+pub(crate) mod reasons;
+pub(crate) mod today;
 
 use std::sync::Arc;
 
-use bpmn::{Approval, ElementIndex, Mode, ParticipantPart};
+use bpmn::{Approval, ElementIndex, Mode, OnSelf, ParticipantPart};
 
 use crate::APPROVE;
 use crate::ctx::Ctx;
@@ -36,12 +38,16 @@ pub(crate) use resolver::{answered, ask, forget, resolver_in, resolver_of};
 pub(crate) type CantFind = (IncidentCode, String);
 
 /// The result for a task.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Found {
     /// Units that vote, in order.
     pub(crate) units: Vec<UnitSpec>,
     /// Set if the node is passed without a task.
     pub(crate) automatic: Option<Outright>,
+    /// True if the participants name the initiator, who may not decide.
+    pub(crate) has_spared_initiator: bool,
+    /// The entry of `onEmpty` that has helped, if one was needed.
+    pub(crate) fallback: Option<&'static str>,
 }
 
 /// A unit of a vote: one person, or several of whom one claims and decides.
@@ -134,21 +140,21 @@ pub(crate) fn participants(
 ) -> Result<Found, CantFind> {
     let directory = ctx.library.directory();
     let desk = Desk { ctx, branch, element, directory };
-    let outright = |outright| Found { units: Vec::new(), automatic: Some(outright) };
     if skip_rule::skips(&desk, rules)? {
         let skipped = Outright { why: Automatic::Skipped, decision: None, by: None };
-        return Ok(outright(skipped));
+        return Ok(Found { automatic: Some(skipped), ..Found::default() });
     }
     let mut units = named_people::units(&desk, rules)?;
+    let is_initiator = |user: &String| Some(user.as_str()) == ctx.state().initiator();
+    let has_spared_initiator =
+        rules.on_self != OnSelf::Approve && units.iter().flat_map(|it| &it.users).any(is_initiator);
     initiator_rule::apply(&desk, rules.on_self, &mut units)?;
-    let one_each = one_unit_each(units);
-    let mut units = match nobody_left::fill(&desk, rules, one_each)? {
-        nobody_left::Filled::Units(units) => units,
-        nobody_left::Filled::Outright(found) => return Ok(outright(found)),
-    };
-    repeated::apply(&desk, rules, &mut units);
-    let automatic = outcome(rules, &units);
-    Ok(Found { units, automatic })
+    let mut found = nobody_left::fill(&desk, rules, one_unit_each(units))?;
+    if found.automatic.is_none() {
+        repeated::apply(&desk, rules, &mut found.units);
+        found.automatic = outcome(rules, &found.units);
+    }
+    Ok(Found { has_spared_initiator, ..found })
 }
 
 /// Keeps only the first unit of each person, because nobody votes twice in one task.

@@ -13,9 +13,15 @@ use crate::key::LocalId;
 
 /// The result of a rule.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Names {
-    users: Vec<String>,
-    groups: Vec<String>,
+pub(super) struct Names {
+    pub(super) users: Vec<String>,
+    pub(super) groups: Vec<String>,
+}
+
+impl Names {
+    pub(super) fn is_nobody(&self) -> bool {
+        self.users.is_empty() && self.groups.is_empty()
+    }
 }
 
 /// The units of a task by its rules, without people who may not act. Empty units are left out.
@@ -29,8 +35,7 @@ pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Vec<UnitSpe
     let (mut units, mut lacking) = (Vec::new(), 0);
     for participant in &rules.participants {
         let found = find(desk, &participant.who, participant.as_one)?;
-        let is_nobody = found.users.is_empty() && found.groups.is_empty();
-        lacking += usize::from(is_nobody && names_somebody(desk, &participant.who)?);
+        lacking += usize::from(found.is_nobody() && names_somebody(desk, &participant.who)?);
         add(&mut units, participant, found);
     }
     let is_said = matches!(rules.on_empty.first(), Some(it) if *it != OnEmpty::Incident);
@@ -132,7 +137,7 @@ pub(crate) fn leaders_above(ctx: &Ctx<'_>, person: &str) -> Vec<String> {
 
 /// Finds the people that a rule names, each once. A group stays a group if it is one unit, or if
 /// the directory has no people.
-fn find(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names, CantFind> {
+pub(super) fn find(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names, CantFind> {
     let mut found = match who {
         Who::Users(texts) => users(evaluated(desk, texts)?),
         Who::Groups(texts) if as_one => {

@@ -2,42 +2,34 @@
 
 use bpmn::{Approval, OnEmpty, OnSelf, ParticipantPart};
 
-use super::{CantFind, Desk, Outright, UnitSpec, initiator_rule};
+use super::{CantFind, Desk, Found, Outright, UnitSpec, initiator_rule};
 use crate::data::form;
 use crate::event::{Automatic, IncidentCode};
 use crate::{ADMIN_GROUP, APPROVE, REJECT};
-
-/// The result of the rules.
-pub(super) enum Filled {
-    /// Somebody takes part.
-    Units(Vec<UnitSpec>),
-    /// The node is passed without a task.
-    Outright(Outright),
-}
 
 /// Tries the fallbacks in order if nobody can decide. The last one is an incident.
 pub(super) fn fill(
     desk: &Desk<'_, '_>,
     rules: &Approval,
     mut units: Vec<UnitSpec>,
-) -> Result<Filled, CantFind> {
+) -> Result<Found, CantFind> {
     let is_open_to_all = |unit: &UnitSpec| unit.is_everybody() && !rules.on_empty.is_empty();
     units.retain(|unit| !is_open_to_all(unit));
     if units.iter().any(|unit| unit.part != ParticipantPart::Assist) {
-        return Ok(Filled::Units(units));
+        return Ok(Found { units, ..Found::default() });
     }
     for fallback in &rules.on_empty {
-        let found = match fallback {
+        let (word, found): (_, Vec<UnitSpec>) = match fallback {
             OnEmpty::Users(users) => {
                 let may = users.iter().filter(|user| may_decide(desk, rules, &units, user));
-                may.map(|user| stand_in(vec![user.clone()], Vec::new())).collect()
+                ("users", may.map(|user| stand_in(vec![user.clone()], Vec::new())).collect())
             }
-            OnEmpty::Admins => vec![stand_in(Vec::new(), admins(desk))],
+            OnEmpty::Admins => ("admins", vec![stand_in(Vec::new(), admins(desk))]),
             OnEmpty::Superior => {
                 let initiator = desk.ctx.state().initiator();
                 let superior = initiator.and_then(|it| initiator_rule::superior(desk, it));
                 let superior = superior.filter(|it| may_decide(desk, rules, &units, it));
-                superior.into_iter().map(|user| stand_in(vec![user], Vec::new())).collect()
+                ("superior", Vec::from_iter(superior.map(|user| stand_in(vec![user], Vec::new()))))
             }
             OnEmpty::Pass if form::lacks_fields(desk.ctx, desk.branch, desk.element) => {
                 let node = &desk.ctx.element(desk.element).id;
@@ -47,13 +39,13 @@ pub(super) fn fill(
                 );
                 return Err((IncidentCode::TargetDataMissing, message));
             }
-            OnEmpty::Pass => return outright(desk, APPROVE),
-            OnEmpty::Reject => return outright(desk, REJECT),
+            OnEmpty::Pass => return outright(desk, "pass", APPROVE),
+            OnEmpty::Reject => return outright(desk, "reject", REJECT),
             OnEmpty::Incident => break,
         };
         if !found.is_empty() {
             units.splice(0..0, found);
-            return Ok(Filled::Units(units));
+            return Ok(Found { units, fallback: Some(word), ..Found::default() });
         }
     }
     let node = &desk.ctx.element(desk.element).id;
@@ -72,7 +64,7 @@ fn may_decide(desk: &Desk<'_, '_>, rules: &Approval, units: &[UnitSpec], user: &
         && units.iter().all(|unit| unit.person() != Some(user))
 }
 
-fn outright(desk: &Desk<'_, '_>, decision: &str) -> Result<Filled, CantFind> {
+fn outright(desk: &Desk<'_, '_>, word: &'static str, decision: &str) -> Result<Found, CantFind> {
     if let Some(why) = desk.ctx.why_not_passed(desk.element) {
         let message = format!(
             "nobody takes part, and onEmpty may not decide: {why}; resolve this incident to ask again"
@@ -80,7 +72,8 @@ fn outright(desk: &Desk<'_, '_>, decision: &str) -> Result<Filled, CantFind> {
         return Err((IncidentCode::PreEventBlocked, message));
     }
     let decision = Some(decision.to_owned());
-    Ok(Filled::Outright(Outright { why: Automatic::Nobody, decision, by: None }))
+    let automatic = Some(Outright { why: Automatic::Nobody, decision, by: None });
+    Ok(Found { automatic, fallback: Some(word), ..Found::default() })
 }
 
 fn stand_in(users: Vec<String>, groups: Vec<String>) -> UnitSpec {

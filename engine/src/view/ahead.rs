@@ -8,8 +8,16 @@ mod next;
 mod note;
 mod rounds;
 mod start;
+mod record;
+mod moves;
+mod trial;
+mod case;
 
-pub use start::{Assumed, TriedStart, preview};
+pub use case::{Case, CaseFailure, CaseResult, Expectation, run_case};
+pub use moves::{Made, MoveKind, TrialMove};
+pub use record::TableResult;
+pub use start::{TriedStart, preview};
+pub use trial::{Trial, TrialWait, TrialWork, trial};
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,6 +34,7 @@ use crate::limits::Limits;
 use crate::model::Model;
 use crate::rejection::Rejection;
 use crate::step::{Step, Terms, step_with};
+use crate::view::reason::{Reason, ReasonKind};
 use crate::view::standing::{Ending, Reply, Standing};
 
 /// The completion of a task that a way ahead begins with.
@@ -157,6 +166,7 @@ pub fn ahead(
 }
 
 /// A copy of the instance that goes ahead.
+#[derive(Clone)]
 struct Walk<'a> {
     model: &'a Model,
     library: &'a dyn Library,
@@ -176,6 +186,8 @@ struct Walk<'a> {
     /// One for each step of the way.
     marks: Vec<rounds::Mark>,
     way: Way,
+    /// Set in a trial.
+    record: Option<record::Record>,
 }
 
 impl<'a> Walk<'a> {
@@ -200,6 +212,7 @@ impl<'a> Walk<'a> {
             marks: Vec::new(),
             way: Way { version: state.version(), ..Way::default() },
             state,
+            record: None,
         }
     }
 
@@ -258,7 +271,7 @@ impl<'a> Walk<'a> {
         }
         if let Some(open) = self.next() {
             let max = self.limits.ahead_commands_max;
-            self.stop(open, format!("the way has more than {max} steps"));
+            self.stop(open, ReasonKind::Stopped, format!("the way has more than {max} steps"));
         }
     }
 
@@ -267,7 +280,11 @@ impl<'a> Walk<'a> {
         self.commands += 1;
         if self.rounds(open) > self.limits.ahead_rounds_max {
             let max = self.limits.ahead_rounds_max;
-            self.stop(open, format!("the way comes here more than {max} times"));
+            self.stop(
+                open,
+                ReasonKind::Circle,
+                format!("the way comes here more than {max} times"),
+            );
             return;
         }
         match self.pretend(open) {
@@ -275,10 +292,10 @@ impl<'a> Walk<'a> {
                 let branch = self.state.activity(open).map(|activity| activity.branch);
                 let known = branch.and_then(|branch| self.doubts.get(&branch).cloned());
                 if let Err(refusal) = self.carry_out(&command, known.or(doubt)) {
-                    self.stop(open, refusal.to_string());
+                    self.stop(open, ReasonKind::Stopped, refusal.to_string());
                 }
             }
-            Err(reason) => self.stop(open, reason),
+            Err(reason) => self.stop(open, ReasonKind::Stopped, reason),
         }
     }
 
@@ -297,12 +314,15 @@ impl<'a> Walk<'a> {
         Ok(decided)
     }
 
-    fn stop(&mut self, open: LocalId, reason: String) {
+    fn stop(&mut self, open: LocalId, kind: ReasonKind, reason: String) {
         self.stopped.insert(open);
-        if let Some(activity) = self.state.activity(open) {
-            let node = self.model.definition().element(activity.element).id.clone();
-            self.way.stops.push(WayStop { node, reason });
+        let Some(element) = self.state.activity(open).map(|it| it.element) else { return };
+        let node = self.model.definition().element(element);
+        // An incident has told its reason already.
+        if self.state.incidents().values().all(|it| it.activity != Some(open)) {
+            self.tell(Reason::at(node, kind, &reason));
         }
+        self.way.stops.push(WayStop { node: node.id.clone(), reason });
     }
 }
 

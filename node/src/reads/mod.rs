@@ -168,6 +168,7 @@ impl Reading<'_> {
                 self.node_lines(of, node, variables.as_ref())
             }
             Query::Definition { which, with_file } => self.definition(which, *with_file),
+            Query::Trial(trial) => self.trial(trial),
             Query::Preview(preview) => self.preview(preview),
             Query::Definitions { key, after, definitions_max } => {
                 let (key, count_max) = (key.as_deref(), *definitions_max as usize);

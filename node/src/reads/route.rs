@@ -2,7 +2,7 @@
 
 use actors::Deployed;
 use bpmn::{Definition, FlowIndex};
-use engine::{Divergence, Key, ReturnTarget, Variables};
+use engine::{Divergence, Key, Variables};
 use proto::v1;
 
 use super::{Answered, Facts, Reading, no_task};
@@ -17,7 +17,7 @@ impl Reading<'_> {
         let found = engine::returnable(&model, &instance, item.local());
         let found = found.ok_or_else(|| no_task(item))?;
         Ok(Found::Returnable(v1::GetReturnableReply {
-            allowed: found.allowed.into_iter().map(target).collect(),
+            allowed: found.allowed.into_iter().map(convert::trial::return_target).collect(),
             refused: found.refused.into_iter().map(convert::refused).collect(),
             version: instance.version(),
             signer: found.signer,
@@ -49,11 +49,6 @@ impl Reading<'_> {
         facts.check()?;
         Ok(Found::Graph(graph))
     }
-}
-
-fn target(target: ReturnTarget) -> v1::ReturnTarget {
-    let ReturnTarget { node, name, visit, handlers } = target;
-    v1::ReturnTarget { node, name, visit, handlers }
 }
 
 fn divergence(definition: &Definition, found: Divergence) -> v1::Divergence {

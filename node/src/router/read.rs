@@ -52,6 +52,7 @@ impl Router {
             | Query::Decisions { .. }
             | Query::Evaluate { .. }
             | Query::Preview(_)
+            | Query::Trial(_)
             | Query::Directory(_)
             | Query::Handlers(_)
             | Query::Order(_)
@@ -238,7 +239,13 @@ impl Router {
                     || search.scale == Some(Scale::Priority)
             }
             other => {
-                matches!(other, Query::Report(..) | Query::VersionCounts(_) | Query::Preview(_))
+                matches!(
+                    other,
+                    Query::Report(..)
+                        | Query::VersionCounts(_)
+                        | Query::Preview(_)
+                        | Query::Trial(_)
+                )
             }
         };
         if !is_long {

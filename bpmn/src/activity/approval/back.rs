@@ -10,6 +10,8 @@ use crate::text::split;
 
 /// The word for the person who decided before in the same task.
 const SIGNER: &str = "signer";
+/// The word that forbids every return. It stands alone.
+const NONE: &str = "none";
 
 /// Reads the element.
 pub(super) fn read<'a>(
@@ -36,7 +38,8 @@ pub(super) fn read<'a>(
     );
     let to = context.plain(node, "to");
     let returnable_to = to.map(|found| {
-        let entries = split(found.value).filter(|entry| *entry != SIGNER).enumerate();
+        let is_none = found.value.trim() == NONE;
+        let entries = split(found.value).filter(|entry| !is_none && *entry != SIGNER).enumerate();
         entries
             .map(|(at, entry)| return_to(entry, found, NamingRule::Returnable(at), named))
             .collect()

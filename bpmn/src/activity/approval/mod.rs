@@ -152,6 +152,7 @@ fn read_approval<'a>(
             "requires",
             "guarded",
             "reassignable",
+            "transferable",
             "batchable",
             "substitutable",
             "leadEndsAssist",
@@ -183,6 +184,7 @@ fn read_approval<'a>(
     rules.signature_for = names(context, node, "signatureFor");
     rules.requires = names(context, node, "requires");
     rules.guarded = names(context, node, "guarded");
+    rules.transferable = flag(context, (node, spot), "transferable", true);
     rules.reassignable = flag(context, (node, spot), "reassignable", true);
     rules.batchable = flag(context, (node, spot), "batchable", true);
     rules.substitutable = flag(context, (node, spot), "substitutable", true);

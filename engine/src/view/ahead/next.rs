@@ -1,6 +1,8 @@
 //! Assumes what happens at an open place, so that the way goes on.
 
-use super::{Walk, WayStop, operator_of};
+use bpmn::ElementKind;
+
+use super::{Walk, WayStop};
 use crate::APPROVE;
 use crate::command::{
     ActOnItem, Command, CompleteTask, HearChild, Operator, TaskRef, Variables, WorkAction,
@@ -87,7 +89,7 @@ impl Walk<'_> {
         let activity = self.state.activity(id).ok_or("it is not open")?;
         let node = self.model.definition().element(activity.element).id.clone();
         match &activity.state {
-            ActivityState::Task(task) => Ok((approval(task)?, None)),
+            ActivityState::Task(task) => Ok((approval(task, |item| self.somebody(item))?, None)),
             ActivityState::Job(Job {
                 continues: Some(_),
                 retry_at: Some(due),
@@ -119,12 +121,11 @@ impl Walk<'_> {
             ActivityState::Gate => Err("the first of several events decides".to_owned()),
             ActivityState::Call(call) => {
                 let doubt = format!("what the process called at {node} gives is not known");
-                let outcome = Outcome {
-                    class: OutcomeClass::Completed,
-                    code: String::new(),
-                    end_node: None,
-                    at: self.now,
-                };
+                let ends = self.ends_of_call(id).into_iter();
+                let mut good = ends.filter(|(_, class)| *class == OutcomeClass::Completed);
+                let code = good.next().map(|(code, _)| code).unwrap_or_default();
+                let outcome =
+                    Outcome { class: OutcomeClass::Completed, code, end_node: None, at: self.now };
                 let news = ChildNews::Finished { outcome, variables: Variables::new() };
                 let child = call.child;
                 Ok((
@@ -149,6 +150,29 @@ impl Walk<'_> {
         }
     }
 
+    /// The outcomes of the process that an activity has called. Another activity has none.
+    pub(super) fn ends_of_call(&self, id: LocalId) -> Vec<(String, OutcomeClass)> {
+        let Some(ActivityState::Call(call)) = self.state.activity(id).map(|it| &it.state) else {
+            return Vec::new();
+        };
+        let Some(called) = self.library.model(&call.definition) else { return Vec::new() };
+        let ends = called.definition().elements.iter().filter_map(|it| match &it.kind {
+            ElementKind::EndEvent(end) if it.parent.is_none() => {
+                Some((end.outcome.as_str(), end.rejected))
+            }
+            _ => None,
+        });
+        let mut all: Vec<(String, OutcomeClass)> = Vec::new();
+        // A reject may end it without an end event.
+        for (code, is_rejected) in ends.chain([(OutcomeClass::Rejected.as_str(), true)]) {
+            let class = if is_rejected { OutcomeClass::Rejected } else { OutcomeClass::Completed };
+            if all.iter().all(|(known, _)| known != code) {
+                all.push((code.to_owned(), class));
+            }
+        }
+        all
+    }
+
     /// Stops the way at joins whose missing branches will not come.
     pub(super) fn stop_at_joins(&mut self) {
         let mut joins: Vec<_> = Vec::new();
@@ -168,9 +192,9 @@ impl Walk<'_> {
 }
 
 /// The next holder of a task approves, or gives back delegated work.
-fn approval(task: &Task) -> Result<Command, String> {
+fn approval(task: &Task, somebody: impl Fn(LocalId) -> Operator) -> Result<Command, String> {
     let (id, item) = task.open_items().next().ok_or("nobody has it")?;
-    let (task, operator) = (TaskRef::Task(id), operator_of(&item.data));
+    let (task, operator) = (TaskRef::Task(id), somebody(id));
     if item.duties.is_empty() {
         let decision = Some(APPROVE.to_owned());
         return Ok(completion(task, operator, decision, Variables::new()));

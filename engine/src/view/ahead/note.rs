@@ -12,7 +12,7 @@ use crate::event::{
 };
 use crate::instance::ItemState;
 use crate::key::LocalId;
-use crate::people::resolver_in;
+use crate::people::{reasons, resolver_in};
 use crate::step::Step;
 
 impl Walk<'_> {
@@ -20,7 +20,9 @@ impl Walk<'_> {
     pub(super) fn note(&mut self, step: &Step, doubt: Option<String>) {
         let mut doubt = doubt;
         for event in &step.events {
+            self.record_before(event);
             self.state.apply(event);
+            self.record_after(event);
             match event {
                 Event::Token(event) => {
                     self.note_move(event, &mut doubt);
@@ -117,11 +119,10 @@ impl Walk<'_> {
         };
         for item in task.items.values().filter(|it| !matches!(it.state, ItemState::Decided { .. }))
         {
-            let mut people = item.data.assignee.iter().chain(&item.data.candidate_users);
-            step.people.extend(people.clone().cloned());
-            let absent = item.substituted_from.as_ref();
-            let stand_in = people.find(|it| Some(*it) != absent).cloned();
-            step.stand_ins.extend(stand_in.zip(absent.cloned()));
+            step.people
+                .extend(item.data.assignee.iter().chain(&item.data.candidate_users).cloned());
+            let stand_in = reasons::stand_in(item);
+            step.stand_ins.extend(stand_in.map(|(by, of)| (by.to_owned(), of.to_owned())));
             for group in &item.data.candidate_groups {
                 if !step.groups.contains(group) {
                     step.groups.push(group.clone());

@@ -18,7 +18,7 @@ pub(super) struct Mark {
 }
 
 /// The lines with a condition that each branch has taken since its last step.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Reasons {
     lines: BTreeMap<LocalId, Vec<FlowIndex>>,
     /// The branch that waits for each region visit.
@@ -81,17 +81,13 @@ impl Walk<'_> {
         }
     }
 
-    /// Drops those of the first steps that are over. Of an open task, it keeps who still has to decide.
-    pub(super) fn forget_closed(&mut self, count: usize) {
+    /// Drops the steps that are over. Of an open task, it keeps who still has to decide.
+    pub(super) fn forget_closed(&mut self) {
         let all =
             std::mem::take(&mut self.way.steps).into_iter().zip(std::mem::take(&mut self.marks));
-        for (at, (step, mark)) in all.enumerate() {
-            let open = mark.activity.filter(|id| self.state.activity(*id).is_some());
-            if at >= count || open.is_some() {
-                let step = match open {
-                    Some(task) => self.with_people(step, task),
-                    None => step,
-                };
+        for (step, mark) in all {
+            if let Some(open) = mark.activity.filter(|id| self.state.activity(*id).is_some()) {
+                let step = self.with_people(WayStep { doubt: None, ..step }, open);
                 self.way.steps.push(step);
                 self.marks.push(mark);
             }

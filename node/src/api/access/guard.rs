@@ -396,6 +396,7 @@ impl Call {
             | Query::Report(key, _)
             | Query::Handlers(key) => self.need(Some(&**key).filter(|it| !it.is_empty())),
             Query::Preview(preview) => self.check_preview(preview),
+            Query::Trial(trial) => self.need(Some(&trial.key)),
             Query::Feed(feed) => self.need(feed.definition.as_deref()),
             Query::Search(search)
             | Query::IncidentGroups(search)
@@ -411,16 +412,11 @@ impl Call {
     fn check_preview(&self, preview: &mut Preview) -> Answered<()> {
         let (key, user) = (Some(preview.key.as_str()), &self.pass.caller.user);
         self.need(key)?;
-        if preview.file.is_some() && !self.has(Right::Deploy, key) {
-            return Err(lacks(user, &format!("deploy for {}", preview.key)));
-        }
         preview.respects_forms = !self.sees_all(key);
         if !preview.respects_forms {
             return Ok(());
         }
-        let later = preview.tried.decisions.iter().map(|it| &it.variables);
-        let mut all = later.chain([&preview.tried.variables]);
-        all.try_for_each(|variables| self.check_initiator(variables, INITIATOR, Some(user)))
+        self.check_initiator(&preview.tried.variables, INITIATOR, Some(user))
     }
 
     fn check_own_list(&self, query: &mut Query) -> Answered<()> {

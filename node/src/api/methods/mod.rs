@@ -31,6 +31,7 @@ mod report;
 mod route;
 mod search;
 mod task;
+mod trial;
 
 pub(crate) use bulk::Part as HandoverPart;
 pub(super) use message::publish_message;
@@ -192,6 +193,7 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
         route::methods,
         search::methods,
         task::methods,
+        trial::methods,
     ] {
         add(&mut methods);
     }

@@ -8,15 +8,13 @@ use prost::Message;
 use proto::v1;
 use uuid::Uuid;
 
-use super::{Methods, found, publication};
+use super::{Methods, found, publication, trial};
 use crate::api::access::{Part, lacks};
 use crate::api::error::{Answered, ApiError};
 use crate::api::{Api, agreement, check, reply};
 use crate::convert;
 use crate::request::{DraftQuery, DraftState, Found, Query};
 
-/// Most cases of a draft.
-const CASES_MAX: usize = 100;
 /// Most users, and most groups, in each part of the rights.
 const NAMED_MAX: usize = 100;
 
@@ -148,22 +146,14 @@ async fn save(api: Api, it: v1::SaveProcessDraftRequest) -> Answered<v1::SavePro
     Ok(v1::SaveProcessDraftReply { draft: Some(publication::shown_now(&api, state).await) })
 }
 
-/// Files and cases as they are stored. They are not checked, because a draft may have errors.
+/// Files and cases as they are stored. The files are not checked, because a draft may have errors.
 fn content(files: Vec<v1::Resource>, cases: Vec<v1::Case>) -> Answered<Vec<u8>> {
     check::count("files", "files", files.len(), check::RESOURCES_MAX)?;
-    if !cases.is_empty() {
-        check::count("cases", "cases", cases.len(), CASES_MAX)?;
-    }
+    trial::check_cases(&cases)?;
     for (place, file) in files.iter().enumerate() {
         let name = check::id("files.name", file.name.clone())?;
         if files[..place].iter().any(|it| it.name == name) {
             return Err(ApiError::invalid(format!("two files are called {name}; rename one")));
-        }
-    }
-    for case in &cases {
-        let moves = case.moves.iter().map(|it| &it.variables_json);
-        for json in moves.chain([&case.variables_json]) {
-            check::variables("cases.variables", json)?;
         }
     }
     Ok(v1::GetProcessDraftReply { draft: None, files, cases }.encode_to_vec())

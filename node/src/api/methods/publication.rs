@@ -12,7 +12,7 @@ use proto::v1;
 use uuid::Uuid;
 
 use super::process_draft::{self, conflict, opened};
-use super::{Methods, definition, found};
+use super::{Methods, definition, found, trial};
 use crate::api::access::{Part, lacks};
 use crate::api::error::{Answered, ApiError};
 use crate::api::{Api, agreement, check, reply};
@@ -101,6 +101,13 @@ async fn checked(
     }
     let mut expected = check_files(api, draft, &content.files).await?;
     expected.insert(draft.key.clone(), *deployed);
+    let objections =
+        trial::objections(&api.unchecked(), &draft.key, &content.files, &content.cases).await?;
+    if let Some(first) = objections.first() {
+        let message =
+            format!("the trials have found {} problem(s), first: {first}", objections.len());
+        return Err(ApiError::new("TRIAL_FAILED", message));
+    }
     Ok(Publication {
         id: Uuid::new_v4(),
         draft_version: it.version,

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use actors::request::{AnswerBody, Ask};
-use engine::{Graph, GraphNode, Key, NodeState, Tried, Way, WayKind, WayReason, WayStep};
+use engine::{Graph, GraphNode, Key, NodeState, Tried, Way, WayReason, WayStep};
 use proto::v1;
 
 use super::{Answered, Methods, found};
@@ -68,11 +68,6 @@ async fn get_graph(api: Api, request: v1::GetGraphRequest) -> Answered<v1::GetGr
     let instance = check::instance_key("instance_key", request.instance_key)?;
     let (position, found) = api.read(Query::Graph { instance }, request.freshness).await?;
     let Graph { nodes, lines, version } = found!(found, Graph);
-    let line = |line: engine::GraphLine| v1::GraphLine {
-        line: line.line,
-        taken: line.taken,
-        erased: line.is_erased,
-    };
     let way = match request.ahead {
         true => Some(way(look_ahead(&api, instance, None).await?)),
         false => None,
@@ -107,14 +102,6 @@ pub(super) fn way(mut way: Way) -> v1::Way {
 }
 
 fn step(step: WayStep) -> v1::WayStep {
-    let kind = match step.kind {
-        WayKind::Task => v1::WayKind::Task,
-        WayKind::Passed => v1::WayKind::Passed,
-        WayKind::Job => v1::WayKind::Job,
-        WayKind::Timer => v1::WayKind::Timer,
-        WayKind::Event => v1::WayKind::Event,
-        WayKind::Call => v1::WayKind::Call,
-    };
     let reason = |WayReason { line, name, condition }| v1::WayReason { line, name, condition };
     let stand_in = |(person, absent)| v1::StandIn { person, absent };
     v1::WayStep {
@@ -127,7 +114,7 @@ fn step(step: WayStep) -> v1::WayStep {
         node: step.node,
         name: step.name,
         visit: step.visit,
-        kind: kind.into(),
+        kind: convert::trial::way_kind(step.kind).into(),
         people: step.people,
         groups: step.groups,
         certain: step.doubt.is_none(),
@@ -135,7 +122,11 @@ fn step(step: WayStep) -> v1::WayStep {
     }
 }
 
-fn node(node: GraphNode) -> v1::GraphNode {
+pub(super) fn line(line: engine::GraphLine) -> v1::GraphLine {
+    v1::GraphLine { line: line.line, taken: line.taken, erased: line.is_erased }
+}
+
+pub(super) fn node(node: GraphNode) -> v1::GraphNode {
     let state = match node.state {
         NodeState::Current => v1::NodeState::Current,
         NodeState::Done => v1::NodeState::Done,
