@@ -129,7 +129,7 @@ test('the changes stand in words and on the cards, instances move, and an old ve
   await page.keyboard.press('Control+Enter');
   await button(page, 'Move 1 instance').click();
   await sees(page, '1 of 1 instance moved');
-  await button(page, 'Close').click();
+  await button(page.getByRole('dialog'), 'Close').click();
   assert.equal((await running('moved')).xml, changed);
   assert.equal((await server.get(`/v1/instances/${instance_key}`)).standing.definition_version, 2);
   await sees(page, 'Version 2 is published');

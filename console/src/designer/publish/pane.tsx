@@ -185,7 +185,9 @@ function Outcome({ isUnchanged, agreement }: { isUnchanged: boolean; agreement?:
       </section>
     );
   }
-  const refusal = agreement?.trace.findLast(it => it.decision === 'reject' && it.operator);
+  const rejects = agreement?.trace.filter(it => it.decision === 'reject' && it.operator) ?? [];
+  // The result of a vote repeats its last voice, without the opinion.
+  const refusal = rejects.findLast(it => it.opinion) ?? rejects.at(-1);
   const who = refusal ? nameOf(refusal.operator!) : t('Somebody', '有人');
   const words: Record<string, string> = {
     rejected: t(`${who} has rejected the last publication. `, `${who}拒绝了上次发布。`) + (refusal?.opinion ?? ''),
