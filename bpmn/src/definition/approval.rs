@@ -355,10 +355,22 @@ pub struct Fields {
 }
 
 impl Fields {
-    /// What may be done with a field.
+    /// What may be done with a field. A column, such as `items.price`, follows its table unless it is named.
     #[must_use]
     pub fn access(&self, name: &str) -> FieldAccess {
-        self.named.get(name).copied().unwrap_or(self.others)
+        let inherited = || match name.split_once('.').map(|(table, _)| self.access(table)) {
+            Some(FieldAccess::Required) => FieldAccess::Write,
+            of_table => of_table.unwrap_or(self.others),
+        };
+        self.named.get(name).copied().unwrap_or_else(inherited)
+    }
+}
+
+impl FieldAccess {
+    /// True if the field can be changed.
+    #[must_use]
+    pub fn may_write(self) -> bool {
+        matches!(self, Self::Write | Self::Required)
     }
 }
 

@@ -29,6 +29,8 @@ pub struct FormField {
     pub currency: Option<String>,
     /// The expression that calculates it.
     pub calculate: Option<Expression>,
+    /// The expression that must be true for it to appear. A field that does not appear is null.
+    pub show: Option<Expression>,
     /// The expression that must hold for its value.
     pub check: Option<Expression>,
     /// What people read if the check fails.

@@ -162,6 +162,7 @@ fn field<'a>(context: &mut Context<'a>, at: At<'a>, in_table: bool) -> FormField
         later: flag(context, at, "later"),
         currency: text("currency"),
         calculate: feel(context, at, "calculate"),
+        show: feel(context, at, "show"),
         check: feel(context, at, "check"),
         message: text("message"),
         position: spot.position,
@@ -179,10 +180,6 @@ fn field<'a>(context: &mut Context<'a>, at: At<'a>, in_table: bool) -> FormField
         _ => elements(node).for_each(|child| misplaced(context, (child, spot))),
     }
     check_fit(context, at, &field, in_table);
-    if let Some(found) = context.plain(node, "show") {
-        let (message, hint) = ("show has no effect.", "Remove it. The field is always shown.");
-        context.report(rules::FORM_NOT_OBEYED, spot.at(found.position), message, hint);
-    }
     field
 }
 
@@ -306,7 +303,7 @@ fn check_fit<'a>(context: &mut Context<'a>, (node, spot): At<'a>, it: &FormField
         ("default", is_expression, "a default is a value, not an expression"),
         ("default", in_table, "a column has no default"),
         ("section", in_table, "a column has no section"),
-        ("later", in_table && it.later, "a column is filled in with its row"),
+        ("show", in_table, "a column appears with its table"),
         (
             "required",
             it.required && it.later,

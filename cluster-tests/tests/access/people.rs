@@ -200,6 +200,50 @@ fn a_step_or_a_return_unlocks_no_field() {
 }
 
 #[test]
+fn a_hidden_column_is_in_no_answer_and_nobody_guesses_or_overwrites_it() {
+    let site = Site::start(1, "");
+    let nodes = r#"<extensionElements><quorate:policies searchable="items"/><fields xmlns="https://quorate.dev/form">
+        <field name="items" type="table" columns="item, cost"/></fields></extensionElements>
+        <userTask id="b" quorate:assignee="bob"/><userTask id="c" quorate:assignee="carl">
+        <extensionElements><quorate:field name="items.cost" access="hidden"/><quorate:field name="*" access="read"/></extensionElements></userTask>
+        <userTask id="a" quorate:assignee="ann"><extensionElements><quorate:field name="items.cost" access="hidden"/></extensionElements></userTask>"#;
+    let draft = Draft::new("raise").node(nodes).end("done").path("start -> b -> a -> c -> done");
+    site.root().deploy(&draft).unwrap();
+    let [ann, bob, carl, ines] = ["ann", "bob", "carl", "ines"].map(|it| site.caller(it, "start"));
+    let start = json!({"definition_key": "raise", "variables": {"items": [{"item": "desk"}]}});
+    let instance = ines.good("StartInstance", start)["instance_key"].take();
+    let task = |who: &Caller| who.good("ListInbox", json!({}))["tasks"][0]["key"].take();
+    let write = |who: &Caller, rows: Value| {
+        who.code("CompleteTask", json!({"task_key": task(who), "variables": {"items": rows}}))
+    };
+    let secret = json!([{"item": "desk", "cost": CANARY}]);
+    assert_eq!(write(&bob, secret.clone()), "OK");
+    let keys = (instance.clone(), task(&ann));
+    for caller in [&ann, &ines, &site.caller("reader", "see")] {
+        assert_eq!(showing(caller, &keys, CANARY), [""; 0]);
+        assert!(showing(caller, &keys, "desk").len() >= 3);
+    }
+    let found = |text| ann.good("ListInstances", json!({"text": text}))["instances"].take();
+    assert_eq!(found(CANARY), json!([]));
+    assert_eq!(
+        [write(&ann, secret.clone()), write(&ann, json!([{"item": "table"}]))],
+        ["FIELD_NOT_ALLOWED", "OK"]
+    );
+    assert!(
+        bob.good("GetInstance", json!({"instance_key": instance})).to_string().contains(CANARY)
+    );
+
+    let right = json!([{"item": "table", "cost": CANARY}]);
+    for caller in [&carl, &ines] {
+        let guess = json!({"instance_key": instance, "node": "c", "variables": {"items": right}});
+        assert_eq!(caller.code("PreviewRoute", guess), "NOT_AUTHORIZED");
+    }
+    assert_eq!(write(&carl, right.clone()), "FIELD_NOT_ALLOWED");
+    carl.good("ReturnTask", json!({"task_key": task(&carl), "to": "initiator", "reason": "r"}));
+    assert_eq!([write(&ines, right), write(&ines, json!([]))], ["FIELD_NOT_ALLOWED"; 2]);
+}
+
+#[test]
 fn who_only_passed_work_on_is_exported_and_who_only_administered_is_held() {
     let (site, (instance, task)) = site("");
     let (root, boss) = (site.root(), site.caller("boss", "publish administer"));

@@ -21,7 +21,7 @@ const PURCHASE: &str = r#"
 const SUM: &str = r#"<field name="a" type="number"/><field name="b" type="number"/>
   <field name="both" type="number" calculate="= a + b"/>"#;
 
-fn with_form(id: &str, fields: &str, more: &str) -> Draft {
+pub(super) fn with_form(id: &str, fields: &str, more: &str) -> Draft {
     Draft::new(id).node(&format!(
         r#"<extensionElements><fields xmlns="https://quorate.dev/form">{fields}</fields>{more}</extensionElements>"#
     ))
@@ -50,7 +50,7 @@ fn problems(of: &Value) -> Vec<String> {
 }
 
 #[track_caller]
-fn invalid(answer: Answer) -> Vec<String> {
+pub(super) fn invalid(answer: Answer) -> Vec<String> {
     assert_eq!(
         (refused(&answer).as_str(), answer.status),
         ("FIELD_INVALID", 422),
@@ -60,11 +60,11 @@ fn invalid(answer: Answer) -> Vec<String> {
     problems(&answer.json)
 }
 
-fn start(id: &str, variables: Value) -> Answer {
+pub(super) fn start(id: &str, variables: Value) -> Answer {
     post("/v1/instances", &json!({ "definition_key": id, "variables": variables }))
 }
 
-fn set(case: &Case, variables: Value) -> Answer {
+pub(super) fn set(case: &Case, variables: Value) -> Answer {
     post(&format!("/v1/instances/{}/variables", case.instance), &json!({ "variables": variables }))
 }
 

@@ -9,6 +9,7 @@ mod deciding;
 mod drawn;
 mod facts;
 mod fields;
+mod field_rules;
 mod form;
 mod going_back;
 mod rerouting;

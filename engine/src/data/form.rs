@@ -14,7 +14,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sha2::{Digest, Sha256};
 
-use super::fields::calculate::add_calculated;
+use super::fields::calculate::{absent, add_calculated};
+use super::fields::columns;
 use super::fields::types::is_empty;
 use crate::REJECT;
 use crate::command::Variables;
@@ -58,7 +59,7 @@ pub fn fields_of(model: &Model, element: ElementIndex) -> &Fields {
 }
 
 /// The variables that the holder of an open work item sees: all that its task sees, without hidden
-/// fields. None if there is no such work item.
+/// fields and columns. None if there is no such work item.
 #[must_use]
 pub fn visible(model: &Model, instance: &Instance, item: LocalId) -> Option<Variables> {
     let (task, _) = instance.item(item)?;
@@ -69,7 +70,7 @@ pub fn visible(model: &Model, instance: &Instance, item: LocalId) -> Option<Vari
     if instance.variable(activity.branch, DECISION).is_none() {
         seen.remove(DECISION);
     }
-    seen.retain(|name, _| fields.access(name) != FieldAccess::Hidden);
+    columns::hide(model, fields, &mut seen);
     Some(seen)
 }
 
@@ -82,12 +83,43 @@ pub(crate) fn visible_with(
 ) -> Option<Variables> {
     let activity = instance.activity(instance.item(item)?.0)?;
     let rules = fields_of(model, activity.element);
-    let mut set = variables.clone();
-    set.retain(|name, _| !matches!(rules.access(name), FieldAccess::Read | FieldAccess::Hidden));
-    add_calculated(model, &Limits::default(), &instance.variables_seen(activity.branch), &mut set);
+    let held = instance.variables_seen(activity.branch);
+    let mut set = entered(model, rules, &held, variables);
+    add_calculated(model, &Limits::default(), &held, &mut set);
+    columns::hide(model, rules, &mut set);
     let mut seen = visible(model, instance, item)?;
-    seen.extend(set.into_iter().filter(|(name, _)| rules.access(name) != FieldAccess::Hidden));
+    seen.extend(set);
     Some(seen)
+}
+
+/// The fields of an open work item that do not appear once its holder has submitted these variables.
+/// Hidden ones are left out. None if there is no such work item.
+#[must_use]
+pub fn absent_with(
+    model: &Model,
+    instance: &Instance,
+    item: LocalId,
+    variables: &Variables,
+) -> Option<Vec<String>> {
+    let activity = instance.activity(instance.item(item)?.0)?;
+    let (rules, held) =
+        (fields_of(model, activity.element), instance.variables_seen(activity.branch));
+    let set = entered(model, rules, &held, variables);
+    let mut names = absent(model, &Limits::default(), &[&set, &held]);
+    names.retain(|name| rules.access(name) != FieldAccess::Hidden);
+    Some(names)
+}
+
+/// Those of the submitted variables that the holder may write, with whole rows in each table.
+fn entered(model: &Model, rules: &Fields, held: &Variables, sent: &Variables) -> Variables {
+    let allowed = sent.iter().filter_map(|(name, value)| {
+        let value = match columns::merged(model, rules, held, (name, value)) {
+            Some(table) => table.ok()?,
+            None => rules.access(name).may_write().then(|| value.clone())?,
+        };
+        Some((name.clone(), value))
+    });
+    allowed.collect()
 }
 
 /// The text that a signature is bound to if `user` decides an open work item and sets these
@@ -138,9 +170,18 @@ pub(crate) fn written(
     };
     let fields = fields_of(ctx.model, element);
     let is_calculated = |name: &str| ctx.model.field(name).is_some_and(|it| it.calculate.is_some());
-    let seen = ctx.state().variables_seen(branch);
+    let held = ctx.state().variables_seen(branch);
+    let mut seen = held.clone();
+    columns::hide(ctx.model, fields, &mut seen);
     let (mut written, mut changed, mut refused) = (Variables::new(), Vec::new(), Vec::new());
     for (name, value) in variables {
+        if let Some(table) = columns::merged(ctx.model, fields, &held, (name, value)) {
+            match table {
+                Ok(table) => written.extend([(name.clone(), table)]),
+                Err(refusal) => refused.push(refusal),
+            }
+            continue;
+        }
         match fields.access(name) {
             FieldAccess::Write | FieldAccess::Required => {
                 written.insert(name.clone(), value.clone());
@@ -197,16 +238,22 @@ fn missing(
     element: ElementIndex,
     variables: &Variables,
 ) -> Vec<String> {
-    let mut set = Cow::Borrowed(variables);
+    let (mut set, mut gone) = (Cow::Borrowed(variables), Vec::new());
     if !ctx.model.form().order.is_empty() {
-        add_calculated(ctx.model, ctx.limits, &ctx.state().variables_seen(branch), set.to_mut());
+        let held = ctx.state().variables_seen(branch);
+        add_calculated(ctx.model, ctx.limits, &held, set.to_mut());
+        gone = absent(ctx.model, ctx.limits, &[&set, &held]);
     }
-    let has_value = |name: &str| match set.get(name).or_else(|| ctx.state().variable(branch, name))
-    {
+    let value = |name: &str| set.get(name).or_else(|| ctx.state().variable(branch, name));
+    let has_value = |name: &str| match value(name) {
         Some(value) if ctx.model.field(name).is_some() => !is_empty(value),
         value => !matches!(value, None | Some(Value::Null)) && value != Some(&Value::from("")),
     };
+    let lacking = |name: &String| match columns::meant(ctx.model, name) {
+        Some((table, column)) => columns::first_empty(table, column, value(&table.name)?),
+        None => (!has_value(name) && !gone.contains(name)).then(|| name.clone()),
+    };
     let named = fields_of(ctx.model, element).named.iter();
     let required = named.filter(|(_, access)| **access == FieldAccess::Required);
-    required.map(|(name, _)| name).filter(|name| !has_value(name)).cloned().collect()
+    required.filter_map(|(name, _)| lacking(name)).collect()
 }

@@ -1,7 +1,7 @@
 //! Makes a form ready: the order of its calculations, its defaults, and what only parsed expressions
 //! can show to be wrong.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::{ElementKind, Expression, FieldAccess, FieldType, FormField, SourcePosition};
 use expr::Value;
@@ -9,7 +9,7 @@ use expr::Value;
 use super::{Model, ModelProblem};
 use crate::command::Variables;
 use crate::data::evaluate::INITIATOR;
-use crate::data::fields::types;
+use crate::data::fields::{columns, types};
 
 /// Rule: an expression of a form reads something that is no field.
 const NAME_UNKNOWN: &str = "form-reads-unknown";
@@ -19,9 +19,12 @@ const CIRCLE: &str = "form-circle";
 const DEFAULT_INVALID: &str = "form-default-invalid";
 /// Rule: a check would tell a person about a hidden field.
 const CHECK_HIDDEN: &str = "form-check-hidden";
+/// Rule: a right names a column that is not there, or one of a hidden table.
+const COLUMN_INVALID: &str = "form-column-invalid";
 
 /// The rules of forms. All are errors.
-pub(super) const RULES: [&str; 4] = [NAME_UNKNOWN, CIRCLE, DEFAULT_INVALID, CHECK_HIDDEN];
+pub(super) const RULES: [&str; 5] =
+    [NAME_UNKNOWN, CIRCLE, DEFAULT_INVALID, CHECK_HIDDEN, COLUMN_INVALID];
 
 /// A field, or a column of it, by their indexes.
 pub(crate) type Slot = (usize, Option<usize>);
@@ -29,8 +32,11 @@ pub(crate) type Slot = (usize, Option<usize>);
 /// What the engine knows of a form beside its fields.
 #[derive(Debug, Default)]
 pub(crate) struct ReadyForm {
-    /// The calculated fields and columns. Each stands behind those that it reads.
+    /// The fields and columns that are calculated, or that do not always appear. Each stands behind
+    /// those that it reads.
     pub(crate) order: Vec<Slot>,
+    /// For each check, the columns that it reads or judges, as `items.price`.
+    pub(crate) columns_checked: BTreeMap<Slot, Vec<String>>,
     /// The values that a start gets if it gives none.
     pub(crate) defaults: Variables,
     /// For each field, the entered fields that its value follows from. An entered field is among its own.
@@ -54,10 +60,12 @@ impl ReadyForm {
             let more: Vec<usize> = read.iter().flat_map(|it| &sources[*it]).copied().collect();
             sources[slot.0].extend(more);
         }
-        slots(fields).for_each(|slot| checker.hidden(slot, &sources));
+        let checks = slots(fields).filter(|it| at(fields, *it).check.is_some());
+        let columns_checked = checks.map(|slot| (slot, checker.check(slot))).collect();
+        checker.columns();
         let defaults = fields.iter().filter_map(|field| checker.default(field)).collect();
         match checker.problems {
-            none if none.is_empty() => Ok(Self { order, defaults, sources }),
+            none if none.is_empty() => Ok(Self { order, columns_checked, defaults, sources }),
             problems => Err(problems),
         }
     }
@@ -74,6 +82,19 @@ fn slots(fields: &[FormField]) -> impl Iterator<Item = Slot> {
 /// The field or column of a slot.
 fn at(fields: &[FormField], (field, column): Slot) -> &FormField {
     column.map_or(&fields[field], |column| &fields[field].columns[column])
+}
+
+/// The name by which a right names a slot.
+fn path(fields: &[FormField], slot: Slot) -> String {
+    match slot.1 {
+        Some(_) => columns::path(&fields[slot.0], at(fields, slot)),
+        None => fields[slot.0].name.clone(),
+    }
+}
+
+/// True if the value of a field may follow from other fields.
+fn is_derived(field: &FormField) -> bool {
+    field.calculate.is_some() || field.show.is_some()
 }
 
 struct Checker<'a> {
@@ -113,7 +134,9 @@ impl Checker<'_> {
     /// Reports names that are no fields. A filter also reads the members of what it filters.
     fn names(&mut self, slot: Slot) {
         let field = at(self.fields, slot);
-        for (expression, is_check) in [(&field.calculate, false), (&field.check, true)] {
+        for (expression, is_check) in
+            [(&field.calculate, false), (&field.show, false), (&field.check, true)]
+        {
             let Some(expression) = expression else { continue };
             let read = self.read(slot, Some(expression));
             let is_member = |name: &str| {
@@ -141,25 +164,32 @@ impl Checker<'_> {
         }
     }
 
-    /// What must be calculated before a slot. Of a table, these are the columns that it names.
-    fn needs(&self, slot: Slot) -> Vec<Slot> {
-        let calculate = at(self.fields, slot).calculate.as_ref();
-        let words = calculate.iter().flat_map(|it| {
+    /// What an expression reads, with the columns of each table that it names.
+    fn read_with_columns(&self, slot: Slot, expression: Option<&Expression>) -> Vec<Slot> {
+        let words = expression.iter().flat_map(|it| {
             it.source.split(|letter: char| !letter.is_alphanumeric() && letter != '_')
         });
         let words: BTreeSet<&str> = words.collect();
-        let mut needs = self.read(slot, calculate);
-        for (field, _) in needs.clone().into_iter().filter(|(_, column)| column.is_none()) {
+        let mut read = self.read(slot, expression);
+        for (field, _) in read.clone().into_iter().filter(|(_, column)| column.is_none()) {
             let columns = self.fields[field].columns.iter().enumerate();
             let named = columns.filter(|(_, it)| words.contains(it.name.as_str()));
-            needs.extend(named.map(|(column, _)| (field, Some(column))));
+            read.extend(named.map(|(column, _)| (field, Some(column))));
         }
-        needs.retain(|it| at(self.fields, *it).calculate.is_some());
+        read
+    }
+
+    /// What must be worked out before a slot.
+    fn needs(&self, slot: Slot) -> Vec<Slot> {
+        let field = at(self.fields, slot);
+        let mut needs = self.read_with_columns(slot, field.calculate.as_ref());
+        needs.extend(self.read_with_columns(slot, field.show.as_ref()));
+        needs.retain(|it| is_derived(at(self.fields, *it)));
         needs
     }
 
     fn order(&mut self) -> Vec<Slot> {
-        let calculated = slots(self.fields).filter(|it| at(self.fields, *it).calculate.is_some());
+        let calculated = slots(self.fields).filter(|it| is_derived(at(self.fields, *it)));
         let mut open: Vec<_> = calculated.map(|it| (it, self.needs(it))).collect();
         let (mut order, mut done) = (Vec::new(), BTreeSet::new());
         while let Some(next) = open.iter().position(|it| it.1.iter().all(|it| done.contains(it))) {
@@ -171,26 +201,40 @@ impl Checker<'_> {
             let names = Vec::from_iter(open.iter().map(|it| at(self.fields, it.0).name.as_str()));
             let message =
                 format!("a circle of calculations leaves no value for {}", names.join(", "));
-            let hint = "Let people enter one of the fields, or calculate it from others.";
+            let hint =
+                "Let people enter one of the fields, calculate it from others, or always show it.";
             self.report(CIRCLE, at(self.fields, *first).position, message, hint);
         }
         order
     }
 
+    /// The entered fields and columns from which these follow.
+    fn inputs(&self, mut open: Vec<Slot>) -> BTreeSet<Slot> {
+        let mut found = BTreeSet::new();
+        while let Some(slot) = open.pop() {
+            if found.insert(slot) {
+                open.extend(self.read_with_columns(slot, at(self.fields, slot).calculate.as_ref()));
+            }
+        }
+        found.retain(|it| at(self.fields, *it).calculate.is_none());
+        found
+    }
+
     /// Reports a check that a person could fail because of a hidden value. Guesses would show that value.
-    fn hidden(&mut self, slot: Slot, sources: &[BTreeSet<usize>]) {
-        let Some(check) = &at(self.fields, slot).check else { return };
-        let mut read = self.fields_read(slot, Some(check));
-        read.insert(slot.0);
-        let inputs: BTreeSet<usize> = read.iter().flat_map(|it| &sources[*it]).copied().collect();
-        let name = |field: &usize| self.fields[*field].name.as_str();
+    /// Returns the columns that it reads or judges.
+    fn check(&mut self, slot: Slot) -> Vec<String> {
+        let Some(check) = &at(self.fields, slot).check else { return Vec::new() };
+        let mut read = self.read_with_columns(slot, Some(check));
+        read.push(slot);
+        let name = |slot: &Slot| path(self.fields, *slot);
+        let inputs = Vec::from_iter(self.inputs(read.clone()).iter().map(name));
+        let columns = read.iter().filter(|it| it.1.is_some()).map(name).collect();
+        let read = Vec::from_iter(read.iter().map(name));
         let found = self.model.definition.elements.iter().find_map(|element| {
             let ElementKind::UserTask(task) = &element.kind else { return None };
             let access = |name: &str| task.fields().access(name);
-            let hidden = read.iter().map(name).find(|it| access(it) == FieldAccess::Hidden)?;
-            let writes =
-                |it: &&str| matches!(access(it), FieldAccess::Write | FieldAccess::Required);
-            Some((&element.id, hidden, inputs.iter().map(name).find(writes)?))
+            let hidden = read.iter().find(|it| access(it) == FieldAccess::Hidden)?;
+            Some((&element.id, hidden, inputs.iter().find(|it| access(it).may_write())?))
         });
         if let Some((node, hidden, written)) = found {
             let message = format!(
@@ -199,6 +243,29 @@ impl Checker<'_> {
             );
             let hint = format!("At {node}, show {hidden} or give {written} the access read.");
             self.report(CHECK_HIDDEN, check.position, message, &hint);
+        }
+        columns
+    }
+
+    /// Reports the rights to columns that could have no effect.
+    fn columns(&mut self) {
+        let model = self.model;
+        for element in &model.definition.elements {
+            let ElementKind::UserTask(task) = &element.kind else { continue };
+            for (name, access) in &task.fields().named {
+                let table = name.split_once('.').and_then(|(table, _)| model.field(table));
+                let Some(table) = table.filter(|it| it.kind == FieldType::Table) else { continue };
+                let is_hidden = task.fields().access(&table.name) == FieldAccess::Hidden;
+                let (why, hint) = match columns::meant(model, name) {
+                    None => ("the table has no such column", "Name a column of the table."),
+                    Some(_) if is_hidden && *access != FieldAccess::Hidden => {
+                        ("the table is hidden", "Show the table, and hide its other columns.")
+                    }
+                    Some(_) => continue,
+                };
+                let message = format!("{} has a right to {name}, but {why}", element.id);
+                self.report(COLUMN_INVALID, table.position, message, hint);
+            }
         }
     }
 
@@ -233,6 +300,17 @@ impl Model {
         let named =
             fields.iter().zip(&self.form.sources).filter(|(it, _)| names.contains(&it.name));
         let entered: BTreeSet<&usize> = named.flat_map(|(_, sources)| sources).collect();
+        // A field that does not appear is null, so its value also follows from what its condition reads.
+        let involved = fields
+            .iter()
+            .enumerate()
+            .filter(|(at, it)| entered.contains(at) || names.contains(&it.name));
+        let conditions = involved.filter_map(|(_, it)| it.show.as_ref());
+        let read = conditions.flat_map(|it| self.program(it).names()).map(ToString::to_string);
+        let more: BTreeSet<String> = read.chain(names.iter().cloned()).collect();
+        if more.len() > names.len() {
+            return self.entered_behind(&more);
+        }
         entered.into_iter().map(|at| fields[*at].name.clone()).collect()
     }
 

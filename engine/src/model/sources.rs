@@ -26,7 +26,9 @@ pub(super) fn expressions(definition: &Definition) -> Vec<(String, Expression)> 
     let timers = definition.handlers.iter().filter_map(|it| it.timer.as_ref());
     timers.for_each(|timer| of_process.text(source_of(timer)));
     for field in definition.form.iter().flat_map(|it| it.columns.iter().chain([it])) {
-        of_process.expressions.extend(field.calculate.iter().chain(&field.check));
+        of_process
+            .expressions
+            .extend(field.calculate.iter().chain(&field.check).chain(&field.show));
     }
     let named = of_process.expressions.into_iter();
     found.extend(named.map(|it| (definition.key.clone(), it.clone())));

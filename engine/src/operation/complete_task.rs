@@ -62,7 +62,9 @@ pub(crate) fn complete(ctx: &mut Ctx<'_>, command: &CompleteTask) -> Result<(), 
         unless_planned(ctx, element, checked)?;
     }
     let signature = signature.as_ref();
-    let checked = approval::check_signature(ctx, id, operator, word, variables, signature);
+    // The form that is signed follows from the rows as they were sent.
+    let sent = &command.variables;
+    let checked = approval::check_signature(ctx, id, operator, word, sent, signature);
     let signature = unless_planned(ctx, element, checked)?;
 
     if let Some(signature) = signature.flatten() {

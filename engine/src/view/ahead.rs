@@ -24,8 +24,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Command, Operator, TaskRef, Variables};
-use crate::data::fields::FieldProblem;
-use crate::data::form::visible_with;
+use crate::data::fields::{FieldProblem, columns};
+use crate::data::form::{absent_with, fields_of, visible_with};
 use crate::event::{Automatic, TaskData};
 use crate::instance::{Instance, Status};
 use crate::key::{LocalId, Millis};
@@ -73,6 +73,8 @@ pub struct Way {
     pub variables: Variables,
     /// What its form would refuse. The way is worked out without these values.
     pub problems: Vec<FieldProblem>,
+    /// The fields of its form that do not appear.
+    pub absent: Vec<String>,
 }
 
 /// A node on the way.
@@ -227,12 +229,17 @@ impl<'a> Walk<'a> {
         let user = operator.user.clone();
         // Whoever sees the instance may ask, so no check reads what any node hides.
         let model = self.model;
-        let is_secret = |name: &str| tried.sees_less || model.hides(name);
+        let rules = model.definition().find(&tried.node).map(|it| fields_of(model, it));
+        let is_sent = |name: &str| {
+            rules.is_some_and(|it| columns::is_sent(model, it, &tried.variables, name))
+        };
+        let is_secret = |name: &str| (tried.sees_less || model.hides(name)) && !is_sent(name);
         let variables = self.sound(&task, &tried.variables, &is_secret);
         if let TaskRef::Task(item) = task {
             self.reach(item);
             self.way.variables =
                 visible_with(model, &self.state, item, &variables).unwrap_or_default();
+            self.way.absent = absent_with(model, &self.state, item, &variables).unwrap_or_default();
         }
         let command = next::completion(task, operator, tried.decision.clone(), variables);
         let before = self.state.clone();

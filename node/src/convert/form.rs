@@ -36,6 +36,7 @@ pub(crate) fn field(of: &FormField) -> v1::FormField {
         currency: of.currency.clone(),
         calculate: of.calculate.as_ref().map(|it| it.source.clone()),
         check: of.check.as_ref().map(|it| it.source.clone()),
+        show: of.show.as_ref().map(|it| it.source.clone()),
         default_json: of.default.clone(),
         columns: of.columns.iter().map(field).collect(),
     }

@@ -85,6 +85,7 @@ pub(crate) fn work(work: TrialWork) -> v1::TrialWork {
         stands_in_for: work.stands_in_for,
         actions: work.actions,
         variables_json: json::text(work.variables),
+        absent: work.absent,
         other_fields: access(work.fields.others).into(),
         fields: work.fields.named.into_iter().map(field).collect(),
         opinion_for: work.opinion_for,

@@ -29,12 +29,14 @@ impl Reading<'_> {
         };
         let (opinion_for, signature_for) =
             engine::demands(&model, &instance, of).ok_or_else(missing)?;
+        let absent = engine::absent_with(&model, &instance, task.local(), &Variables::new());
         let actions = user.map(|it| self.actions(&model, &instance, task, it.clone()));
         Ok(Found::Task(Box::new(v1::GetTaskReply {
             task: Some(view),
             variables_json: convert::json::text(variables),
             fields: fields.named.iter().map(field).collect(),
             other_fields: convert::access(fields.others).into(),
+            absent: absent.ok_or_else(missing)?,
             draft,
             voting: engine::voting(&model, &instance, of).map(convert::voting),
             actions: actions.transpose()?.unwrap_or_default(),

@@ -199,9 +199,8 @@ impl Reads {
 /// A work item with the names of its file.
 pub(super) fn task_of(model: &Model, key: Key, row: ItemRow) -> v1::Task {
     let element = model.definition().element(row.element);
-    let is_shown = |name: &str| {
-        engine::fields_of(model, row.element).access(name) != bpmn::FieldAccess::Hidden
-    };
+    let shown = crate::request::Shown::by(engine::fields_of(model, row.element));
+    let is_shown = |name: &str| shown.has_whole(name);
     let (title, fields_json) = super::search::described(row.about.description.as_deref(), is_shown);
     let needed = row.voters.map(|it| it.needed(model, row.element, &row.origin));
     v1::Task {

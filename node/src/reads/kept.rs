@@ -64,10 +64,11 @@ impl Reading<'_> {
         let Some(instance) = self.reader.instance(key).map_err(unreadable)? else {
             return Ok(digests);
         };
-        let is_shown = |name: &str, value: &Value| {
-            limit.is_none_or(|it| {
-                it.shown.has(name) || it.own.contains(&(name.to_owned(), json::value_text(value)))
-            })
+        let shown = |name: &str, value: &Value| match limit {
+            Some(it) if !it.own.contains(&(name.to_owned(), json::value_text(value))) => {
+                it.shown.part_of(name, value)
+            }
+            _ => Some(value.clone()),
         };
         let mut facts = Facts::new(self.reader, key);
         for (.., fact) in &mut facts {
@@ -88,8 +89,8 @@ impl Reading<'_> {
                 }
                 _ => continue,
             };
-            for (_, value) in variables.iter().filter(|(name, value)| is_shown(name, value)) {
-                collect(value, &mut digests);
+            for value in variables.iter().filter_map(|(name, value)| shown(name, value)) {
+                collect(&value, &mut digests);
             }
         }
         let tasks = instance.activities().iter().filter_map(|(id, _)| instance.task(*id));

@@ -30,7 +30,7 @@ fn outcome(instance: &Instance) -> (i32, Option<String>) {
 }
 
 fn title_and_fields(instance: &Instance, shown: &Shown) -> (Option<String>, String) {
-    described(instance.description().map(Arc::as_ref), |name| shown.has(name))
+    described(instance.description().map(Arc::as_ref), |name| shown.has_whole(name))
 }
 
 /// Turns rows into items. Rows without an item are left out.

@@ -123,7 +123,7 @@ impl Work {
             let Some(task) = task else { continue };
             let (seen, hidden): (Variables, Variables) =
                 instance.variables_seen(task.branch).into_iter().partition(|(name, value)| {
-                    sight.shown.has(name)
+                    sight.shown.has_whole(name)
                         || sight.own.contains(&(name.to_string(), json::value_text(value)))
                 });
             sight.unchanged.extend(seen);

@@ -1,9 +1,11 @@
 //! Queries about access, and what a person sees of an instance.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use bpmn::{FieldAccess, Fields};
 use engine::LocalId;
+use expr::Value;
 use serde::{Deserialize, Serialize};
 
 /// The names of the rows of holds begin with this.
@@ -32,11 +34,11 @@ pub enum AccessQuery {
     },
 }
 
-/// A set of variables: all but some, or only some.
+/// A set of variables and columns of tables: all but some, or only some.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Shown {
     others: bool,
-    /// The names for which the opposite of `others` holds.
+    /// The variables for which the opposite of `others` holds, and the columns that differ from their table.
     named: BTreeSet<String>,
 }
 
@@ -50,7 +52,7 @@ impl Shown {
 
     /// The variables that a form lets its holder write.
     pub(crate) fn writable(form: &Fields) -> Self {
-        Self::those(form, |it| matches!(it, FieldAccess::Write | FieldAccess::Required))
+        Self::those(form, FieldAccess::may_write)
     }
 
     pub(crate) fn all_but(named: BTreeSet<String>) -> Self {
@@ -58,23 +60,52 @@ impl Shown {
     }
 
     fn those(form: &Fields, counts: fn(FieldAccess) -> bool) -> Self {
-        let others = counts(form.others);
-        let named = form.named.iter().filter(|(_, it)| counts(**it) != others);
-        Self { others, named: named.map(|(name, _)| name.clone()).collect() }
+        Self::of(counts(form.others), form.named.keys(), |name| counts(form.access(name)))
     }
 
-    /// True for a variable of the set, or an entry of one such as `supplier.name`.
+    /// The set that agrees with `has` for these names.
+    fn of<'n>(
+        others: bool,
+        names: impl Iterator<Item = &'n String>,
+        has: impl Fn(&str) -> bool,
+    ) -> Self {
+        let inherited = |path: &str| path.split_once('.').map_or(others, |(name, _)| has(name));
+        Self { others, named: names.filter(|it| has(it) != inherited(it)).cloned().collect() }
+    }
+
+    /// True for a variable of the set, or an entry of one such as `supplier.name` or `items.price`.
     pub(crate) fn has(&self, path: &str) -> bool {
-        let is_named = self.named.contains(path)
-            || path.split_once('.').is_some_and(|(name, _)| self.named.contains(name));
-        self.others != is_named
+        let inherited = path.split_once('.').map_or(self.others, |(name, _)| self.has(name));
+        inherited != self.named.contains(path)
+    }
+
+    /// The columns of a variable of the set that are not in the set.
+    pub(crate) fn left_out<'s>(&'s self, name: &'s str) -> impl Iterator<Item = &'s str> {
+        self.named.iter().filter_map(move |it| it.strip_prefix(name)?.strip_prefix('.'))
+    }
+
+    /// True for a variable that is in the set with all its columns.
+    pub(crate) fn has_whole(&self, name: &str) -> bool {
+        self.has(name) && self.left_out(name).next().is_none()
+    }
+
+    /// The part of a variable that is in the set. None if no part is.
+    pub(crate) fn part_of(&self, name: &str, value: &Value) -> Option<Value> {
+        let mut part = self.has(name).then(|| value.clone())?;
+        for column in self.left_out(name) {
+            let Value::List(rows) = &mut part else { break };
+            for row in Arc::make_mut(rows).iter_mut() {
+                if let Value::Context(cells) = row {
+                    Arc::make_mut(cells).remove(column);
+                }
+            }
+        }
+        Some(part)
     }
 
     fn combined(&self, other: &Self, rule: fn(bool, bool) -> bool) -> Self {
-        let others = rule(self.others, other.others);
-        let named =
-            self.named.union(&other.named).filter(|it| rule(self.has(it), other.has(it)) != others);
-        Self { others, named: named.cloned().collect() }
+        let has = |name: &str| rule(self.has(name), other.has(name));
+        Self::of(rule(self.others, other.others), self.named.union(&other.named), has)
     }
 
     pub(crate) fn or(&self, other: &Self) -> Self {

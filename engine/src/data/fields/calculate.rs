@@ -1,9 +1,12 @@
 //! Calculates fields. They follow from the entered fields alone, and they are stored with the same fact
 //! that changes one of those. So they are true after every fact.
 //!
+//! A field that does not appear is emptied in the same way, so that its last value decides nothing.
+//!
 //! A calculation never stops an instance. What can't be calculated is null.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, Expression, FormField};
@@ -67,14 +70,34 @@ pub(super) fn values_of(model: &Model, layers: &[&Variables]) -> Variables {
     model.definition().form.iter().map(|it| (it.name.as_str().into(), value(&it.name))).collect()
 }
 
-/// Calculates within the values of all fields. Returns the first field that is beyond the limits.
-pub(super) fn calculate(model: &Model, limits: &Limits, values: &mut Variables) -> Option<usize> {
+/// What a calculation has found beside the values.
+pub(super) struct Calculated {
+    /// The first field that is beyond the limits.
+    pub(super) failed: Option<usize>,
+    /// The fields that do not appear.
+    pub(super) absent: BTreeSet<usize>,
+}
+
+/// Calculates within the values of all fields, and empties those that do not appear.
+pub(super) fn calculate(model: &Model, limits: &Limits, values: &mut Variables) -> Calculated {
     let (fields, evaluator) = (&model.definition().form, Evaluator::new(model, limits, None));
-    let (mut failed, mut bytes) = (None, 0);
+    let (mut failed, mut absent, mut bytes) = (None, BTreeSet::new(), 0);
     // What somebody has sent for a calculated column must not go into any result.
     for is_clearing in [true, false] {
         for &(at, column) in &model.form().order {
             let field = &fields[at];
+            if let Some(show) = field.show.as_ref().filter(|_| column.is_none() && !is_clearing) {
+                match evaluator.value(show, values, None) {
+                    Some(Value::Bool(true)) => {}
+                    // No value is lost because of a limit.
+                    None => failed = failed.or(Some(at)),
+                    Some(_) => {
+                        absent.insert(at);
+                        values.insert(field.name.as_str().into(), Value::Null);
+                        continue;
+                    }
+                }
+            }
             let mut result = |of: &FormField, row: Option<&Value>| {
                 let Some(expression) = of.calculate.as_ref().filter(|_| !is_clearing) else {
                     return Value::Null;
@@ -88,6 +111,7 @@ pub(super) fn calculate(model: &Model, limits: &Limits, values: &mut Variables) 
                 })
             };
             let value = match (column.map(|it| &field.columns[it]), &values[field.name.as_str()]) {
+                (None, _) if field.calculate.is_none() => continue,
                 (None, _) => result(field, None),
                 (Some(column), Value::List(rows)) if rows.len() <= ROWS_MAX => {
                     let rows =
@@ -99,7 +123,17 @@ pub(super) fn calculate(model: &Model, limits: &Limits, values: &mut Variables) 
             values.insert(field.name.as_str().into(), value);
         }
     }
-    failed
+    Calculated { failed, absent }
+}
+
+/// The names of the fields that do not appear with these values. The first layer that has a value counts.
+pub(crate) fn absent(model: &Model, limits: &Limits, layers: &[&Variables]) -> Vec<String> {
+    let fields = &model.definition().form;
+    if fields.iter().all(|it| it.show.is_none()) {
+        return Vec::new();
+    }
+    let found = calculate(model, limits, &mut values_of(model, layers));
+    found.absent.into_iter().map(|at| fields[at].name.clone()).collect()
 }
 
 /// A row with another value in one cell.
@@ -112,18 +146,19 @@ pub(super) fn with(row: &Value, column: &str, value: Value) -> Value {
 }
 
 /// Adds to `set` the calculated values that change when it is written over `held`. A calculated value
-/// in `set` itself is replaced.
+/// in `set` itself is replaced. A field that does not appear becomes null.
 pub fn add_calculated(model: &Model, limits: &Limits, held: &Variables, set: &mut Variables) {
     if model.form().order.is_empty() {
         return;
     }
     let mut values = values_of(model, &[set, held]);
     calculate(model, limits, &mut values);
-    for (at, column) in &model.form().order {
-        let name = model.definition().form[*at].name.as_str();
-        let Some((name, value)) = values.remove_entry(name) else { continue };
-        let is_no_table = column.is_some() && value == Value::Null;
-        if !is_no_table && (set.contains_key(&name) || held.get(&name) != Some(&value)) {
+    for (at, _) in &model.form().order {
+        let field = &model.definition().form[*at];
+        let Some((name, value)) = values.remove_entry(field.name.as_str()) else { continue };
+        // Only a calculated field becomes a variable without a value.
+        let old = held.get(&name).or(field.calculate.is_none().then_some(&Value::Null));
+        if set.contains_key(&name) || old != Some(&value) {
             set.insert(name, value);
         }
     }

@@ -9,7 +9,8 @@ use bpmn::{FieldType, FormField};
 use expr::Value;
 
 use super::FieldProblem;
-use super::calculate::{Evaluator, calculate, values_of, with};
+use super::calculate::{Calculated, Evaluator, absent, calculate, values_of, with};
+use super::columns::path;
 use super::types::{self, is_empty, items, member};
 use crate::command::Variables;
 use crate::data::evaluate::INITIATOR;
@@ -44,7 +45,7 @@ pub(crate) struct Examiner<'a> {
     pub(crate) now: Millis,
     pub(crate) initiator: Option<&'a str>,
     pub(crate) occasion: Occasion,
-    /// True for a field whose stored value the sender must not learn.
+    /// True for a field or column whose stored value the sender must not learn.
     pub(crate) is_secret: &'a dyn Fn(&str) -> bool,
 }
 
@@ -69,6 +70,8 @@ struct Findings<'a> {
 struct Change<'a> {
     old: &'a Variables,
     new: &'a Variables,
+    /// The fields that did not appear before.
+    was_absent: Vec<String>,
     directory: Arc<Directory>,
     checks: Evaluator<'a>,
 }
@@ -80,12 +83,23 @@ impl Examiner<'_> {
         let found = Examined { problems: Vec::new(), sound: sent.clone() };
         let mut findings = Findings { by: self, fields, told: BTreeSet::new(), found };
         findings.types(held, sent);
-        if self.occasion == Occasion::Types || fields.is_empty() {
+        let only_types = self.occasion == Occasion::Types;
+        if fields.is_empty() || (only_types && findings.told.is_empty()) {
             return findings.found;
         }
         let old = values_of(model, &[held]);
         let mut new = values_of(model, &[&findings.found.sound, held]);
-        let failed = calculate(model, self.limits, &mut new);
+        let was_absent = absent(model, self.limits, &[held]);
+        let Calculated { failed, absent } = calculate(model, self.limits, &mut new);
+        // What does not appear is dropped, whatever it is.
+        if findings.told.iter().any(|(at, _)| absent.contains(at)) {
+            let mut rest = sent.clone();
+            rest.retain(|name, _| absent.iter().all(|at| *fields[*at].name != **name));
+            return self.examine(held, &rest);
+        }
+        if only_types {
+            return findings.found;
+        }
         if let Some(field) = failed.filter(|_| new != old) {
             findings.tell(
                 (field, None),
@@ -95,12 +109,14 @@ impl Examiner<'_> {
         }
         // A result from mistyped values would differ for that reason alone.
         if findings.told.is_empty() {
-            findings.results(sent, &new);
+            findings.results(sent, &new, &absent);
         }
         new.insert(INITIATOR.into(), self.initiator.map_or(Value::Null, Value::from));
         let checks = Evaluator::new(model, self.limits, Some(self.now));
-        let change = Change { old: &old, new: &new, directory: self.library.directory(), checks };
-        (0..fields.len()).for_each(|field| findings.rules(&change, field));
+        let directory = self.library.directory();
+        let change = Change { old: &old, new: &new, was_absent, directory, checks };
+        let appearing = (0..fields.len()).filter(|at| !absent.contains(at));
+        appearing.for_each(|field| findings.rules(&change, field));
         findings.found
     }
 }
@@ -118,7 +134,9 @@ impl Findings<'_> {
         let bytes =
             self.found.problems.iter().map(|it| it.field.len() + it.rule.len() + it.message.len());
         // A hidden field can be emptied through those that it is calculated from.
-        let may_be_told = rule == REQUIRED || !self.is_secret(&field.name);
+        let is_secret_cell =
+            cell.is_some_and(|it| self.is_secret(&path(field, &field.columns[it.1])));
+        let may_be_told = rule == REQUIRED || !(self.is_secret(&field.name) || is_secret_cell);
         let is_told = bytes.sum::<usize>() < PROBLEMS_BYTES_MAX && may_be_told;
         let (name, sound) = (field.name.as_str(), &mut self.found.sound);
         if !self.told.insert((at, cell)) {
@@ -160,10 +178,13 @@ impl Findings<'_> {
     }
 
     /// Compares what was sent for calculated fields and columns with the results.
-    fn results(&mut self, sent: &Variables, new: &Variables) {
+    fn results(&mut self, sent: &Variables, new: &Variables, absent: &BTreeSet<usize>) {
         let differs = |sent: &Value, result: &Value| *sent != Value::Null && sent != result;
         for &(at, column) in &self.by.model.form().order {
             let name = self.fields[at].name.as_str();
+            if absent.contains(&at) || (column.is_none() && self.fields[at].calculate.is_none()) {
+                continue;
+            }
             let Some(value) = sent.get(name).filter(|_| !self.is_secret(name)) else { continue };
             let wrong: Vec<_> = match column {
                 None => Vec::from_iter(differs(value, &new[name]).then_some(None)),
@@ -202,7 +223,8 @@ impl Findings<'_> {
                 }
             }
         }
-        self.judge(change, ((at, None), field), new, is_start || old != new, None);
+        let appears = !field.later && change.was_absent.contains(&field.name);
+        self.judge(change, ((at, None), field), new, is_start || appears || old != new, None);
     }
 
     /// Applies the rules of one field or cell.
@@ -228,7 +250,12 @@ impl Findings<'_> {
         let fields = || fields.iter().filter(|it| change.old.contains_key(**it));
         let is_touched = is_new || fields().any(|it| change.old[*it] != change.new[*it]);
         let is_secret = |name: &str| self.is_secret(name);
-        if !is_touched || is_secret(&self.fields[cell.0].name) || fields().any(|it| is_secret(it)) {
+        let cells_read = &self.by.model.form().columns_checked[&(cell.0, cell.1.map(|it| it.1))];
+        if !is_touched
+            || is_secret(&self.fields[cell.0].name)
+            || fields().any(|it| is_secret(it))
+            || cells_read.iter().any(|it| is_secret(it))
+        {
             return;
         }
         let cells = columns.iter().filter_map(|name| Some(member(row?.1, name)));

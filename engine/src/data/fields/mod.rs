@@ -6,6 +6,7 @@
 pub(crate) mod types;
 pub(crate) mod calculate;
 pub(crate) mod examine;
+pub(crate) mod columns;
 
 use bpmn::{ElementKind, FieldAccess};
 use serde::{Deserialize, Serialize};
@@ -62,7 +63,12 @@ pub(crate) fn check_work(
     let is_secret = |name: &str| match ctx.element(element).kind {
         ElementKind::UserTask(_) => fields_of(model, element).access(name) == FieldAccess::Hidden,
         // The initiator submits again, and must not learn what others have filled in.
-        _ => ctx.state().changed_at(name) > START_FACTS_MAX && model.hides(name),
+        _ => {
+            let variable = columns::meant(model, name).map_or(name, |(table, _)| &table.name);
+            ctx.state().changed_at(variable) > START_FACTS_MAX
+                && model.hides(name)
+                && !columns::is_sent(model, fields_of(model, element), variables, name)
+        }
     };
     let examiner = Examiner { is_secret: &is_secret, ..examiner(ctx, occasion) };
     let seen = ctx.state().variables_seen(activity.branch);

@@ -1,6 +1,5 @@
 //! Makes the moves of a trial. Each becomes the command that a real request would send.
 
-use bpmn::FieldAccess;
 use serde::{Deserialize, Serialize};
 
 use super::{Walk, next, operator_of};
@@ -9,7 +8,7 @@ use crate::command::{
     WorkAction,
 };
 use crate::ctx::Ctx;
-use crate::data::fields::{self, FieldProblem};
+use crate::data::fields::{self, FieldProblem, columns};
 use crate::data::form::fields_of;
 use crate::event::{BackTo, ChildNews, Purpose, SiblingPolicy, Signature, SignatureKind, Wait};
 use crate::instance::ActivityState;
@@ -198,8 +197,9 @@ impl<'a> Walk<'a> {
         let Some(element) = self.model.definition().find(node) else { return values.clone() };
         let (rights, mut kept) = (fields_of(self.model, element), values.clone());
         let seen = crate::visible(self.model, &self.state, item).unwrap_or_default();
-        kept.retain(|name, _| {
-            !matches!(rights.access(name), FieldAccess::Read | FieldAccess::Hidden)
+        kept.retain(|name, value| {
+            let table = columns::merged(self.model, rights, &seen, (name, value));
+            table.map_or_else(|| rights.access(name).may_write(), |it| it.is_ok())
         });
         for (name, value) in values {
             if !kept.contains_key(name) && seen.get(name) != Some(value) {

@@ -6,8 +6,9 @@ use serde::{Deserialize, Serialize};
 use super::record::Record;
 use super::{Walk, Way, WayStop};
 use crate::command::{Command, DefinitionRef, StartInstance, TaskRef, Variables};
-use crate::data::fields::calculate::add_calculated;
+use crate::data::fields::calculate::{absent, add_calculated};
 use crate::data::fields::examine::{Examined, Examiner, Occasion};
+use crate::data::form::fields_of;
 use crate::instance::Instance;
 use crate::key::{Key, Millis, Partition};
 use crate::library::Library;
@@ -67,6 +68,7 @@ impl<'a> Walk<'a> {
         let key = Key::instance_of(Partition(0), 1);
         let mut walk = Walk::new(model, library, Instance::unborn(key), now, limits);
         (walk.way.problems, walk.way.variables) = (problems, variables.clone());
+        walk.way.absent = absent(model, limits, &[&variables]);
         let command = Command::Start(StartInstance {
             key,
             definition,
@@ -119,7 +121,8 @@ impl<'a> Walk<'a> {
         let occasion = Occasion::Change;
         let initiator = self.state.initiator();
         let examiner = Examiner { model, library, limits, now, initiator, occasion, is_secret };
-        let examined = examiner.examine(&self.state.variables_seen(activity.branch), variables);
+        let held = self.state.variables_seen(activity.branch);
+        let examined = examiner.examine_at(fields_of(model, activity.element), &held, variables);
         self.way.problems.extend(examined.problems);
         examined.sound
     }

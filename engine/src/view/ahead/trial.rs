@@ -64,6 +64,8 @@ pub struct TrialWork {
     pub actions: Vec<String>,
     /// The variables that they see.
     pub variables: Variables,
+    /// The fields that do not appear.
+    pub absent: Vec<String>,
     /// Their rights to the fields.
     pub fields: Fields,
     /// Decisions that need an opinion.
@@ -175,6 +177,7 @@ impl Walk<'_> {
             stands_in_for: item.substituted_from.clone(),
             actions: actions.into_iter().map(str::to_owned).collect(),
             variables: visible(model, &self.state, id)?,
+            absent: crate::absent_with(model, &self.state, id, &Variables::new())?,
             fields: fields_of(model, self.state.activity(task)?.element).clone(),
             opinion_for: opinion_for.to_vec(),
             signature_for: signature_for.to_vec(),

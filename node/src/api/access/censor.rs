@@ -170,7 +170,15 @@ fn shown(sight: &Sight, json: &str) -> String {
     let mut variables: Map<String, serde_json::Value> =
         serde_json::from_str(json).unwrap_or_default();
     variables.retain(|name, value| {
-        sight.shown.has(name) || sight.own.contains(&(name.clone(), value.to_string()))
+        if sight.shown.has_whole(name) || sight.own.contains(&(name.clone(), value.to_string())) {
+            return true;
+        }
+        let rows = value.as_array_mut().into_iter().flatten();
+        for row in rows.filter_map(serde_json::Value::as_object_mut) {
+            row.retain(|column, _| sight.shown.left_out(name).all(|it| it != column));
+        }
+        // A searchable table is a text, from which no column can be taken out.
+        sight.shown.has(name) && (value.is_array() || value.is_null())
     });
     serde_json::Value::Object(variables).to_string()
 }

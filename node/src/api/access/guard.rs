@@ -132,11 +132,11 @@ impl Call {
     async fn trial(&self, key: Key, variables: Option<&Variables>) -> Answered<()> {
         let Some(sight) = self.instance(key).await? else { return Ok(()) };
         let is_own = |name: &str| sight.own.iter().any(|it| it.0 == name);
-        match variables
-            .into_iter()
-            .flatten()
-            .find(|(name, _)| !sight.shown.has(name) && !is_own(name))
-        {
+        let is_hidden = |name: &str, value| match sight.shown.part_of(name, value) {
+            Some(part) => part != *value && !sight.unchanged.contains_key(name),
+            None => !is_own(name),
+        };
+        match variables.into_iter().flatten().find(|&(name, value)| is_hidden(name, value)) {
             Some((name, _)) => Err(lacks(
                 &self.pass.caller.user,
                 &format!("administer, and no form of their work shows {name}"),
@@ -294,7 +294,7 @@ impl Call {
         if matches!(task, TaskRef::Task(id) if sight.with_form.contains(id)) {
             return Ok(());
         }
-        let mut locked = variables.iter().filter(|(name, _)| !sight.writes.has(name));
+        let mut locked = variables.iter().filter(|(name, _)| !sight.writes.has_whole(name));
         match locked.find(|(name, value)| sight.unchanged.get(*name) != Some(value)) {
             Some((name, _)) => Err(ApiError::new(
                 "FIELD_NOT_ALLOWED",

@@ -29,6 +29,7 @@ async fn preview_start(
     Ok(v1::PreviewStartReply {
         variables_json: convert::json::text(std::mem::take(&mut found.variables)),
         problems: convert::form::problems(std::mem::take(&mut found.problems)),
+        absent: std::mem::take(&mut found.absent),
         way: Some(way(found)),
     })
 }

@@ -60,6 +60,7 @@ async fn preview_route(
         warnings: reply.warnings.into_iter().map(convert::warning).collect(),
         variables_json: convert::json::text(std::mem::take(&mut ahead.variables)),
         problems: convert::form::problems(std::mem::take(&mut ahead.problems)),
+        absent: std::mem::take(&mut ahead.absent),
         way: Some(way(ahead)),
     })
 }

@@ -107,6 +107,7 @@ async fn run_trial(api: Api, request: v1::RunTrialRequest) -> Answered<v1::RunTr
         outcome: trial.outcome.map(convert::outcome),
         variables_json: convert::json::text(trial.variables),
         problems: convert::form::problems(std::mem::take(&mut trial.way.problems)),
+        absent: std::mem::take(&mut trial.way.absent),
         way: Some(way(trial.way)),
         found: Some(of_engine::expectation(trial.found)),
     })

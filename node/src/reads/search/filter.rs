@@ -140,7 +140,7 @@ impl Searching<'_> {
             return Ok(false);
         }
         let shown = self.shown(card)?;
-        Ok(self.search.comparisons.iter().any(|it| !shown.has(&it.name)))
+        Ok(self.search.comparisons.iter().any(|it| !shown.has_whole(&it.name)))
     }
 
     /// True unless the filter has a text that the card does not show.
@@ -160,7 +160,7 @@ impl Searching<'_> {
             return Ok(false);
         }
         let shown = self.shown(card)?;
-        Ok(fitting.iter().any(|(name, _)| shown.has(name)))
+        Ok(fitting.iter().any(|(name, _)| shown.has_whole(name)))
     }
 
     pub(super) fn accepts(&self, card: &Card) -> Answered<bool> {
