@@ -229,7 +229,9 @@ function Table({ field, rows, calculated, set, problems, instance }: TableProps)
   const all = mayAdd && !rows.length ? [{}] : rows;
   const shown = all.flatMap((row, place) => (row ? [{ row, place }] : []));
   // To a reader, a column that no row has is hidden or not filled in yet.
-  const columns = field.columns.filter(it => set || !shown.length || shown.some(({ row }) => it.name in row));
+  const columns = field.columns.filter(
+    it => set || !shown.length || [...rows, ...calculated].some(row => row && it.name in row),
+  );
   const remove = (place: number) => set!(field.places ? all.with(place, null) : all.toSpliced(place, 1));
   const cell = ({ row, place }: (typeof shown)[0], at: number, column: Field) => {
     const problem = problems[`${field.name}.${at}.${column.name}`];

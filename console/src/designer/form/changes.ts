@@ -91,7 +91,9 @@ export function setRights(process: Process, cells: Cell[], right: Right) {
   );
   return changeAll(process, copy => {
     if (copy.id !== process.id)
-      return changing.forEach(it => it.step.id === copy.id && it.step.kind === 'ask' && setRight(copy, it.field, right));
+      return changing.forEach(
+        it => it.step.id === copy.id && it.step.kind === 'ask' && setRight(copy, it.field, right),
+      );
     for (const { step, field } of changing.filter(it => it.isFirst && !it.field.isForeign)) {
       if (step.kind === 'start')
         assign(ruleOf(copy, field), { required: right === 'required' && 'true', later: right === 'hidden' && 'true' });

@@ -172,7 +172,7 @@ export function Grid(props: Props) {
         class={anchor ? 'marking' : ''}
         onKeyDown={it => onKey(it, cursor)}
       >
-        <div role="row" class="line heads">
+        <div role="row" class="across heads">
           <div role="columnheader" class="lab">
             {t('Fields', '字段')}
             <small>{t(`${fields.length}`, `${fields.length}个`)}</small>
@@ -233,7 +233,7 @@ function Line(props: LineProps) {
   };
   return (
     <div data-row={field.path} class={`${table ? 'column' : ''} ${side}`} {...dropping}>
-      <div role="row" class="line">
+      <div role="row" class="across">
         <Label {...props} />
         <div class="cells">
           {span(view.columns.first, view.columns.end - 1).map(column => (

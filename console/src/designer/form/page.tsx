@@ -47,8 +47,8 @@ export function FormTab() {
         <Grid fields={fields} steps={steps} step={step} />
         <FindingBar>
           <span class="f nw wide">
-            <kbd>R</kbd> <kbd>W</kbd> <kbd>M</kbd> <kbd>H</kbd> {t('right', '权限')} · <kbd>⌥↑</kbd> <kbd>⌥↓</kbd>{' '}
-            {t('move', '移动')}
+            <kbd>R</kbd> <kbd>W</kbd> <kbd>M</kbd> <kbd>H</kbd> {t('set a right', '设权限')} · <kbd>⌥↑</kbd>{' '}
+            <kbd>⌥↓</kbd> {t('move', '移动')}
           </span>
         </FindingBar>
       </div>

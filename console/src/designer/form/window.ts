@@ -2,9 +2,10 @@
 
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-/** The sizes in pixels. The style sheet has the first two as well. */
+/** The sizes in pixels. The style sheet has the first four as well. */
 const COLUMN_PX = 108;
 const HEAD_PX = 56;
+const FOOT_PX = 60;
 const ROW_PX = 42;
 const MARGIN_PX = 200;
 
@@ -37,7 +38,7 @@ export function useWindow(rows: string[], columns: number) {
   const reveal = (row: number, column: number) => {
     const it = frame.current!;
     const between = (now: number, least: number, most: number) => Math.min(most, Math.max(now, least));
-    if (row >= 0) it.scrollTop = between(it.scrollTop, tops[row + 1] + HEAD_PX - it.clientHeight, tops[row]);
+    if (row >= 0) it.scrollTop = between(it.scrollTop, tops[row + 1] + HEAD_PX + FOOT_PX - it.clientHeight, tops[row]);
     const labels = it.querySelector<HTMLElement>('.lab')!.offsetWidth;
     if (column >= 0)
       it.scrollLeft = between(it.scrollLeft, labels + (column + 1) * COLUMN_PX - it.clientWidth, column * COLUMN_PX);
