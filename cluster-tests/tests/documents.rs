@@ -152,7 +152,7 @@ fn examples_of_the_directory_are_true() {
 
 #[test]
 fn examples_for_integrators_are_true() {
-    examples_run("docs/integrators.md", 9);
+    examples_run("docs/integrators.md", 10);
 }
 
 #[test]

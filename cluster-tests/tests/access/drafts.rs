@@ -23,6 +23,10 @@ fn leave(mut more: Value) -> Value {
     more
 }
 
+fn groups_of(user: &str) -> &[&str] {
+    if matches!(user, "lea" | "lou") { &["law"] } else { &[] }
+}
+
 impl Caller {
     fn draft(&self) -> Value {
         self.good("VisitProcessDraft", leave(json!({})))["draft"].take()
@@ -47,11 +51,10 @@ impl Caller {
     }
 
     fn decide(&self, user: &str, instance: &Value, decision: &str) {
-        let inbox = self.good("ListInbox", json!({"user": user}));
+        let inbox = self.good("ListInbox", json!({"user": user, "groups": groups_of(user)}));
         let tasks = inbox["tasks"].as_array().unwrap();
         let task = tasks.iter().find(|it| it["instance_key"] == *instance).expect(user);
-        let request =
-            json!({"task_key": task["key"], "operator": {"user": user}, "decision": decision});
+        let request = json!({"task_key": task["key"], "operator": {"user": user, "groups": groups_of(user)}, "decision": decision});
         self.good("CompleteTask", request);
     }
 
@@ -166,6 +169,10 @@ fn owners_and_editors_get_their_process_and_no_other() {
 
     assert_eq!(ed.code("GetDefinition", leave(json!({}))), "OK");
     assert_eq!(ed.code("GetDefinition", json!({"definition_key": "pay"})), "NOT_AUTHORIZED");
+    let trial = leave(json!({"resources": [own, decision("days", 9)], "initiator": "ines"}));
+    assert_eq!(ed.good("RunTrial", trial.clone())["work"].as_array().unwrap().len(), 1);
+    assert_eq!(eve.code("RunTrial", trial), "NOT_AUTHORIZED");
+    assert_eq!(ed.code("RunTrial", json!({"definition_key": "pay"})), "NOT_AUTHORIZED");
     assert_eq!(ed.code("ListInstances", leave(json!({}))), "NOT_AUTHORIZED");
     let notes =
         site.caller("sam", "start:leave").good("ListPublications", leave(json!({"version": 1})));
@@ -226,6 +233,14 @@ fn a_publication_is_checked_and_an_old_file_becomes_the_newest_version() {
         process("leave", "ann")["content"]
     );
 
+    let case = |outcome: &str| json!([{"name": "c", "expect": {"outcome": outcome}}]);
+    let file = [process("leave", "ann")];
+    let codes = ["other", "done"].map(|outcome| publish(&ann.save(&file, case(outcome))));
+    assert_eq!(codes, ["TRIAL_FAILED", "OK"]);
+    let people = json!({"people": [{"id": "gone", "disabled": true}]}).to_string();
+    ann.good("ImportDirectory", json!({"resource": "people.json", "content": people}));
+    assert_eq!(ann.publish(&[process("leave", "gone")]), "TRIAL_FAILED");
+
     // Another process decides, and somebody deploys one of the files while it does.
     ann.good("Deploy", json!({"resources": [process("board", "bea")]}));
     ann.good("SetProcessRights", leave(json!({"rights": {"agreement_key": "board"}})));
@@ -267,7 +282,10 @@ fn what_was_agreed_is_published_once_although_the_leader_dies() {
         first.good("WithdrawPublication", leave(json!({})))["draft"]["publication"]["state"],
         "withdrawn"
     );
-    assert_eq!(first.good("ListInbox", json!({"user": "lea"}))["tasks"], json!([]));
+    assert_eq!(
+        first.good("ListInbox", json!({"user": "lea", "groups": ["law"]}))["tasks"],
+        json!([])
+    );
 
     assert_eq!(first.publish(&file), "waiting");
     let (asked, real) = (first.draft()["version"].take(), instance());
