@@ -183,8 +183,9 @@ async fn withdraw(
 ) -> Answered<v1::WithdrawPublicationReply> {
     let mut state = opened(&api, it.definition_key, Part::Owner).await?;
     if let Some(waiting) = state.draft.waiting() {
+        // Where nobody signs in, the request may name nobody. The engine wants a name for its trace.
         let user = [api.caller_name(), &waiting.by].into_iter().find(|it| !it.is_empty());
-        let change = DraftChange::Withdraw(waiting.id, user.unwrap_or_default().to_owned());
+        let change = DraftChange::Withdraw(waiting.id, user.unwrap_or("quorate").to_owned());
         let key = state.draft.key.clone();
         api.change_draft(&key, change).await?;
         agreement::advance(&api, &api.process_draft(&key).await?.draft).await?;
