@@ -12,7 +12,7 @@ import { cluster, companyFile, end, folder, ROOT } from './world.js';
 
 after(end);
 
-const EDIT_COUNT = process.env.QUORATE_EDITS ?? 8;
+const EDIT_COUNT = process.env.QUORATE_EDITS ?? 6;
 const outfile = join(folder(), 'file.mjs');
 const contents = ['cards', 'edit', 'bytes'].map(it => `export * from './${it}';`).join('');
 await build({

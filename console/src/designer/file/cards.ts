@@ -70,6 +70,18 @@ const KINDS = new Map(Object.entries(TAGS).map(([kind, tag]) => [tag, kind as Ki
 /** A card would show a node with such a child wrongly. */
 const WITHOUT_CARD = /^(\w+LoopCharacteristics|\w*[eE]ventDefinition(Ref)?)$/;
 
+/** The tree of each process, until an edit takes it. So a file is parsed once for each edit. */
+const trees = new WeakMap<Process, Element>();
+
+/** A tree of the file that the caller may change. */
+export function takeTree(process: Process) {
+  const root = treeOf(process);
+  trees.delete(process);
+  return root;
+}
+
+const treeOf = (process: Process) => trees.get(process) ?? trees.set(process, parse(process.xml)).get(process)!;
+
 /** Reads the process with this id, else the first that runs. Throws an error for people if there is none. */
 export function read(xml: string, key?: string): Process {
   const scope = processOf(parse(xml), key);
@@ -79,14 +91,16 @@ export function read(xml: string, key?: string): Process {
   for (const card of flow.cards.values())
     for (const node of card.nodes.map(it => graph.nodes.get(it)!))
       for (const id of [...all(node.element).map(idOf), ...node.outs.map(it => it.id)]) if (id) owners.set(id, card);
-  return { ...settingsOf(scope), ...flow, xml, owners };
+  const process = { ...settingsOf(scope), ...flow, xml, owners };
+  trees.set(process, scope.parent!);
+  return process;
 }
 
 export const cardOf = (process: Process, id: string) => process.owners.get(id);
 
 /** The text of a node, a line or the process, and the number of its first line in the file. */
 export function linesOf(process: Process, id: string) {
-  const element = all(parse(process.xml)).find(it => idOf(it) === (id || process.id));
+  const element = all(treeOf(process)).find(it => idOf(it) === (id || process.id));
   if (!element) return { first: 1, text: '' };
   const indent = /[ \t]*$/.exec(element.before)![0];
   return { first: lineAt(process.xml, element.start), text: (indent + sourceOf(element)).replace(/\r\n/g, '\n') };
@@ -94,7 +108,7 @@ export function linesOf(process: Process, id: string) {
 
 /** The settings of any node, also of one in a part. */
 export function nodeOf(process: Process, id: string) {
-  const element = all(parse(process.xml)).find(it => idOf(it) === id);
+  const element = all(treeOf(process)).find(it => idOf(it) === id);
   return element && { ...settingsOf(element), tag: element.key };
 }
 

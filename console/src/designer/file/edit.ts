@@ -2,7 +2,7 @@
 // No edit touches a character that it need not touch.
 
 import { t } from '../../words';
-import { forksAround, TAGS, within, type Kind, type Process, type Settings } from './cards';
+import { forksAround, TAGS, takeTree, within, type Kind, type Process, type Settings } from './cards';
 import { renameIds } from './clipboard';
 import { forward, graphOf, idOf, isGateway, processOf, reach, type Node } from './graph';
 import { finish, giveOutcomes, lacksOutcomes } from './mend';
@@ -86,7 +86,7 @@ export const changeAll = (process: Process, mutate: (copy: Settings) => void) =>
 export const renameProcess = (process: Process, key: string) => change(process, process.id, it => (it.id = key));
 
 function changeEach(process: Process, ids: string[], mutate: (copy: Settings) => void) {
-  const root = parse(process.xml);
+  const root = takeTree(process);
   const scope = processOf(root, process.id);
   const elements = new Map(all(scope).map(it => [idOf(it), it]));
   elements.set(process.id, scope);
@@ -316,7 +316,7 @@ export function changeBranch(
   wanted: { name?: string; when?: string; isOtherwise?: boolean },
 ) {
   const { fork, branch } = branchIn(process, id);
-  const root = parse(process.xml);
+  const root = takeTree(process);
   const scope = processOf(root, process.id);
   const graph = graphOf(scope);
   const line = graph.lines.get(id)!.element!;
@@ -335,7 +335,7 @@ export function changeBranch(
 
 /** Draws all shapes anew. Later edits keep them tidy, until somebody moves one in another tool. */
 export function tidy(process: Process) {
-  const root = parse(process.xml);
+  const root = takeTree(process);
   drawAll(processOf(root, process.id));
   return write(root);
 }

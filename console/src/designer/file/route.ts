@@ -30,8 +30,16 @@ export function around(boxes: Box[]): Box {
 }
 
 /** Each piece of a line as a box. */
-export const piecesOf = (way: Point[]) =>
-  way.slice(1).map((it, at) => around([it, way[at]].map(it => ({ x: it.x, y: it.y, width: 0, height: 0 }))));
+export const piecesOf = (way: Point[]): Box[] =>
+  way.slice(1).map(({ x, y }, at) => {
+    const from = way[at];
+    return {
+      x: Math.min(x, from.x),
+      y: Math.min(y, from.y),
+      width: Math.abs(x - from.x),
+      height: Math.abs(y - from.y),
+    };
+  });
 
 export function labelSize(name: string) {
   let [line, lines, widest] = [0, name.trim() ? 1 : 0, 0];

@@ -33,6 +33,8 @@ interface Plane extends Drawing {
 }
 
 const MARGIN_PX = 40;
+const OF_POINT = ['x', 'y'] as const;
+const OF_BOX = [...OF_POINT, 'width', 'height'] as const;
 const LOOSE = /^(textAnnotation|dataObjectReference|dataStoreReference|dataObject|dataInput|dataOutput|group)$/;
 
 /** True if the nodes stand where `drawAll` puts them. */
@@ -186,7 +188,7 @@ function drawTies(plane: Plane, hasMoved: (id: string) => boolean) {
     const isDue = plane.drawn.has(idOf(it)) ? ends.some(hasMoved) : it.key === 'association';
     if (from && to && isDue && idOf(it)) ways.set(idOf(it), straight(from, to));
   }
-  writeDrawing(plane, { boxes: new Map(), labels: new Map(), ways });
+  if (ways.size) writeDrawing(plane, { boxes: new Map(), labels: new Map(), ways });
 }
 
 function planeOf(scope: Element): Plane {
@@ -234,7 +236,11 @@ function writeDrawing(plane: Plane, drawing: Drawing) {
   const drawnFor = (id: string, key: string) => {
     const old = plane.drawn.get(id);
     if (old) return old;
-    elements ??= new Map(all(rootOf(plane.scope)).map(it => [idOf(it), it]));
+    elements ??= new Map(
+      all(rootOf(plane.scope))
+        .filter(idOf)
+        .map(it => [idOf(it), it]),
+    );
     const freeId = (wish: string): string => (elements!.has(wish) ? freeId(`${wish}_`) : wish);
     plane.element ??= addPlane(plane.scope, freeId);
     const at = key === 'bpmndi:BPMNShape' ? plane.element.children.findLastIndex(it => it.key === key) + 1 : 0;
@@ -265,7 +271,7 @@ function writeDrawing(plane: Plane, drawing: Drawing) {
     way.forEach((it, at) => writeNumbers(points[at] ?? add(edge, 'di:waypoint', {}, end()), it));
     points.slice(way.length).forEach(drop);
     // Some tools also name the shapes at the ends, which may be others now.
-    for (const key of ['sourceElement', 'targetElement']) set(edge, key, undefined);
+    for (const key of ['sourceElement', 'targetElement']) if (get(edge, key)) set(edge, key, undefined);
     writeLabel(plane, id, drawing.labels.get(id));
     plane.ways.set(id, way);
   }
@@ -289,7 +295,7 @@ function writeLabel(plane: Plane, id: string, box: Box | undefined) {
 }
 
 function writeNumbers(element: Element, numbers: Point | Box) {
-  for (const key of 'width' in numbers ? (['x', 'y', 'width', 'height'] as const) : (['x', 'y'] as const)) {
+  for (const key of 'width' in numbers ? OF_BOX : OF_POINT) {
     const [old, wanted] = [get(element, key), (numbers as Box)[key]];
     if (!old || Math.abs(+old - wanted) > 0.5) set(element, key, String(Math.round(wanted)));
   }

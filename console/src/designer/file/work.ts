@@ -2,10 +2,10 @@
 // A card owns the lines that leave it, so conditions and defaults stay on their lines, and a branch keeps its id.
 
 import { t } from '../../words';
-import { flowOf, forksAround, TAGS, within, type Card, type Flow, type Process } from './cards';
+import { flowOf, forksAround, TAGS, takeTree, within, type Card, type Flow, type Process } from './cards';
 import { graphOf, idOf, isNode, processOf, type Graph } from './graph';
 import { isTidy } from './shapes';
-import { add, all, child, children, drop, get, parse, set, setText, type Element } from './xml';
+import { add, all, child, children, drop, get, set, setText, type Element } from './xml';
 
 export interface Work {
   root: Element;
@@ -30,7 +30,7 @@ export interface Gap {
 export const idsOf = (root: Element) => new Set(all(root).map(idOf).filter(Boolean));
 
 export function begin(process: Process): Work {
-  const root = parse(process.xml);
+  const root = takeTree(process);
   const scope = processOf(root, process.id);
   const graph = graphOf(scope);
   const old = { graph, flow: process, ids: idsOf(scope), isTidy: isTidy(scope, process) };

@@ -273,10 +273,10 @@ function newlineOf(element: Element) {
 const isUnicode = (element: Element) => !/^<\?xml[^>]*encoding\s*=\s*["'](?!utf)/i.test(rootOf(element).before);
 
 function nameFor(element: Element, key: string, isAttribute: boolean) {
-  const [prefix, local, scope] = [prefixOf(key), localOf(key), scopeOf(element)];
+  const [prefix, local] = [prefixOf(key), localOf(key)];
   if (!prefix && (isAttribute || key !== local)) return local;
   const root = rootOf(element);
-  const uri = prefix ? (NAMESPACES[prefix] ?? scope.get(prefix)) : scopeOf(root).get(prefixOf(root.name));
+  const uri = prefix ? (NAMESPACES[prefix] ?? scopeOf(element).get(prefix)) : scopeOf(root).get(prefixOf(root.name));
   if (!uri && prefix) throw new Error(t(`The file does not know “${key}”.`, `文件不认识“${key}”。`));
   return uri ? qualified(element, uri, prefix || prefixOf(root.name), local, isAttribute) : local;
 }
