@@ -259,6 +259,10 @@ function Label({ cursor, row, stop, drag }: LineProps) {
   const isOpen = cursor.open === field.path || cursor.open.startsWith(`${field.path}.`);
   const tabIndex = row === stop ? 0 : -1;
   const [typed, setTyped] = useState<string>();
+  // Options are costly to draw, so the list gets them when somebody comes to it.
+  const [isNear, setNear] = useState(false);
+  const kinds = isNear ? kindsFor(Boolean(table)) : [];
+  if (!kinds.some(([type]) => type === field.type)) kinds.unshift([field.type, KINDS[field.type] ?? field.type]);
   const rename = () => {
     if (typed?.trim()) edit(it => setAttributes(it, field, { label: typed.trim() }));
     setTyped(undefined);
@@ -294,13 +298,15 @@ function Label({ cursor, row, stop, drag }: LineProps) {
         value={field.type}
         disabled={isFixed}
         tabIndex={tabIndex}
+        onFocus={() => setNear(true)}
+        onPointerEnter={() => setNear(true)}
         onChange={it => changeKind(it.currentTarget)}
       >
-        {[...(field.type in KINDS ? [] : [[field.type, field.type]]), ...kindsFor(Boolean(table))].map(
-          ([type, words]) => (
-            <option value={type}>{words}</option>
-          ),
-        )}
+        {kinds.map(([type, words]) => (
+          <option key={type} value={type}>
+            {words}
+          </option>
+        ))}
       </select>
       <button
         class="btn bare ic sm"

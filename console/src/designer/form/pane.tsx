@@ -17,7 +17,7 @@ import { shownRight } from './changes';
 import { isNumeric, isOn, split, withColumns, type Field } from './fields';
 
 /** So many more fields are drawn at a time. */
-const PIECE_FIELDS = 25;
+const PIECE_FIELDS = 16;
 const TRIAL_AFTER_MS = 250;
 const TYPES: Record<string, string> = { longtext: 'long_text', yesno: 'yes_no', percent: 'number' };
 
