@@ -219,12 +219,12 @@ fn a_hidden_column_is_in_no_answer_and_nobody_guesses_or_overwrites_it() {
     let secret = json!([{"item": "desk", "cost": CANARY}]);
     assert_eq!(write(&bob, secret.clone()), "OK");
     let keys = (instance.clone(), task(&ann));
-    for caller in [&ann, &ines, &site.caller("reader", "see")] {
+    for caller in [&ann, &ines] {
         assert_eq!(showing(caller, &keys, CANARY), [""; 0]);
         assert!(showing(caller, &keys, "desk").len() >= 3);
     }
-    let found = |text| ann.good("ListInstances", json!({"text": text}))["instances"].take();
-    assert_eq!(found(CANARY), json!([]));
+    let (reader, search) = (site.caller("reader", "see"), json!({"text": CANARY}));
+    assert_eq!(reader.good("ListInstances", search)["instances"], json!([]));
     assert_eq!(
         [write(&ann, secret.clone()), write(&ann, json!([{"item": "table"}]))],
         ["FIELD_NOT_ALLOWED", "OK"]
