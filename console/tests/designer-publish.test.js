@@ -121,6 +121,8 @@ test('the changes stand in words and on the cards, instances move, and an old ve
   await until('the old person is struck through', async () =>
     /Bob Judge/.test(await page.locator('del').textContent()),
   );
+  await page.locator('[data-id=audit]').waitFor();
+  await entries(page).nth(2).waitFor();
   assert.match((await entries(page).allTextContents()).join('|'), /^1Head decides.*\|2AuditRemoved\|3DaysNew field/);
   assert.equal(await page.locator('[data-id=audit][data-state=removed] .board-number').textContent(), '2');
   await entries(page, 'Where they are').filter({ hasText: 'Head decides1' }).waitFor();

@@ -3,13 +3,30 @@
 import { get, problemOf } from '../../api/client';
 import { useLoad } from '../../api/live';
 import { fileOf } from '../../definitions/shelf';
+import { drawLater } from '../../kit/pieces';
 import { t } from '../../words';
 import { contentOf, type Content, type File } from '../content';
-import { draft, key, others } from '../draft';
+import { draft, key, others, process } from '../draft';
+import { read, type Process } from '../file/cards';
 import { idOf, processOf } from '../file/graph';
 import { child, parse } from '../file/xml';
 
 export type Files = Pick<Content, 'main' | 'others'>;
+
+const processes = new WeakMap<File, Process>();
+
+/** The cards of a file. They are read once. */
+export function processIn({ main }: Files) {
+  if (main.xml === process.peek().xml) return process.peek();
+  return processes.get(main) ?? processes.set(main, read(main.xml, key.value)).get(main)!;
+}
+
+/** Reading a file and comparing it are too much for one task. */
+function readAhead<F extends Files>(files: F) {
+  processIn(files);
+  drawLater();
+  return files;
+}
 
 /** Gives nothing for what is not there, or what the person may not read. */
 export const ifKnown = <T>(reading: Promise<T>) =>
@@ -18,8 +35,10 @@ export const ifKnown = <T>(reading: Promise<T>) =>
     return undefined;
   });
 
-export const savedFiles = async (version: number) =>
+const savedContent = async (version: number) =>
   contentOf(await get('/v1/drafts/{definition_key}', { definition_key: key.value, version }));
+
+export const savedFiles = (version: number) => savedContent(version).then(readAhead);
 
 /** A version that was deployed as a file has no other files. */
 export async function publishedFiles(version: number): Promise<Files> {
@@ -28,8 +47,8 @@ export async function publishedFiles(version: number): Promise<Files> {
     get('/v1/definitions/{definition_key}', of),
     get('/v1/definitions/{definition_key}/publications', of),
   ]);
-  const saved = publications[0] && (await ifKnown(savedFiles(publications[0].draft_version)));
-  return { main: { name: definition!.resource, xml }, others: saved?.others ?? [] };
+  const saved = publications[0] && (await ifKnown(savedContent(publications[0].draft_version)));
+  return readAhead({ main: { name: definition!.resource, xml }, others: saved?.others ?? [] });
 }
 
 /** The first decision or process of a file. The checks tell of a file that has none. */

@@ -2,16 +2,18 @@
 
 import { computed } from '@preact/signals';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { usePieces } from '../../kit/pieces';
 import { count, joined, number, t } from '../../words';
 import { Board, titleOf, type Look } from '../board';
-import { read, type Process } from '../file/cards';
+import type { Process } from '../file/cards';
 import { withOldCards } from '../file/compare';
 import { fieldsOf } from '../form/fields';
 import { aboutNew, LineOfChange, otherChanges, processChanges, type Entry, type Line } from './changes';
-import type { Files } from './files';
+import { processIn, type Files } from './files';
 
 /** So many entries are drawn at first, and so many more with each click. */
 const SHOWN_ENTRIES_MAX = 60;
+const PIECE_ENTRIES = 8;
 /** What is new shows so many lines before it is unfolded. */
 const NEW_LINES_MAX = 2;
 
@@ -24,15 +26,15 @@ export interface Comparison {
 }
 
 /** Without an earlier version, or if nothing differs, the entries say what the process has. */
-export function useComparison(key: string, before: Files | null | undefined, after: Files | undefined) {
+export function useComparison(before: Files | null | undefined, after: Files | undefined) {
   // The words hold names of people, which may arrive later.
-  const compared = () => computed(() => (before !== undefined && after ? comparisonOf(key, before, after) : undefined));
+  const compared = () => computed(() => (before !== undefined && after ? comparisonOf(before, after) : undefined));
   return useMemo(compared, [before, after]).value;
 }
 
-function comparisonOf(key: string, before: Files | null, after: Files): Comparison {
-  const now = read(after.main.xml, key);
-  const old = before && read(before.main.xml, key);
+function comparisonOf(before: Files | null, after: Files): Comparison {
+  const now = processIn(after);
+  const old = before && processIn(before);
   const entries = old ? [...processChanges(old, now), ...otherChanges(before.others, after.others)] : [];
   if (entries.length) return { drawn: withOldCards(old!, now), entries, hasChanges: true };
   return { drawn: now, entries: [...contentsOf(now), ...otherChanges([], after.others)], hasChanges: false };
@@ -43,7 +45,18 @@ function contentsOf(process: Process): Entry[] {
   const head = { area: 'flow', state: 'new' } as const;
   const form = { ...head, at: process.steps[0]?.id, title: t('The form', '表单'), lines: [{ after: joined(labels) }] };
   const cards = [...process.cards.values()].filter(it => !['start', 'end', 'both'].includes(it.kind));
-  const steps = cards.map(card => ({ ...head, at: card.id, title: titleOf(card), lines: aboutNew(process, { card }) }));
+  const steps = cards.map(card => {
+    // The words are made when they are drawn, a few cards at a time.
+    const lines = computed(() => aboutNew(process, { card }));
+    return {
+      ...head,
+      at: card.id,
+      title: titleOf(card),
+      get lines() {
+        return lines.value;
+      },
+    };
+  });
   return labels.length ? [form, ...steps] : steps;
 }
 
@@ -70,6 +83,7 @@ interface Choice {
 /** Without `onChoose` the entries have no numbers, because no cards stand beside them. */
 export function Entries({ entries, label, chosen, onChoose }: { entries: Entry[]; label: string } & Choice) {
   const [most, setMost] = useState(SHOWN_ENTRIES_MAX);
+  const drawn = usePieces(Math.min(entries.length, most), PIECE_ENTRIES);
   const list = useRef<HTMLOListElement>(null);
   useLayoutEffect(
     () => list.current!.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' }),
@@ -79,7 +93,7 @@ export function Entries({ entries, label, chosen, onChoose }: { entries: Entry[]
   return (
     <>
       <ol class="changes" ref={list} aria-label={label}>
-        {entries.slice(0, most).map(({ at, state, title, lines }, index) => (
+        {entries.slice(0, Math.min(most, drawn)).map(({ at, state, title, lines }, index) => (
           <li data-state={state} aria-current={Boolean(at) && at === chosen} onClick={() => onChoose?.(at ?? '')}>
             <span class="number">{onChoose && index + 1}</span>
             <div class="grow">
@@ -127,5 +141,6 @@ export function Numbered({ of, earlier, ...choice }: { of: Comparison; earlier: 
       words: area === 'flow' && state === 'removed' ? t(`In ${earlier}`, `${earlier}中有`) : undefined,
     };
   };
-  return <Board process={of.drawn} look={look} branchLook={look} isSmall {...choice} />;
+  // The comparison has used up this task.
+  return usePieces(1) ? <Board process={of.drawn} look={look} branchLook={look} isSmall {...choice} /> : null;
 }

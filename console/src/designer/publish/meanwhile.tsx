@@ -25,7 +25,7 @@ export function Meanwhile({ base, mine, theirs }: { base?: Files; mine: Files; t
   const version = draft.value.deployed_version;
   const load = () => get('/v1/definitions/{definition_key}/publications', { definition_key: key.value, version });
   const publication = useLoad(load, [version]).data?.publications[0];
-  const their = useComparison(key.value, base, theirs);
+  const their = useComparison(base, theirs);
   const { content, conflicts } = useMemo(() => {
     const [old, own, other] = [base ?? theirs, mine, theirs].map(it => ({ ...it, cases: [] }));
     return mergeContent(key.value, old, own, other);

@@ -7,7 +7,7 @@ import { download } from '../../kit/download';
 import { Icon } from '../../kit/icons';
 import { Menu, Note, Waiting, type Choice } from '../../kit/parts';
 import { t } from '../../words';
-import { draft, key, mayEdit, others, resources } from '../draft';
+import { draft, mayEdit, others, resources } from '../draft';
 import { isSame } from '../file/outline';
 import { Frame } from '../frame';
 import { waiting } from './agreement';
@@ -68,9 +68,9 @@ export function PublishTab() {
   const version = waiting()?.draft_version;
   const asked = useLoad(() => (version ? savedFiles(version) : null), [version]);
   const chosenFiles = useLoad(() => (earlier ? filesOf(earlier) : null), [earlier]);
-  const comparison = useComparison(key.value, running.data?.files, version ? asked.data : mine);
+  const comparison = useComparison(running.data?.files, version ? asked.data : mine);
   const hasBase = isOutdated() && !version && draft.value.base_version > 0;
-  const other = useComparison(key.value, earlier ? chosenFiles.data : hasBase ? base.data : undefined, mine);
+  const other = useComparison(earlier ? chosenFiles.data : hasBase ? base.data : undefined, mine);
   const shown = earlier || hasBase ? other : comparison;
   const name = earlier
     ? wordsOf(earlier)
