@@ -139,7 +139,7 @@ export function Deciding({ of, isShown }: { of?: Case; isShown: boolean }) {
   return (
     <footer class="foot">
       {cells.length > 0 && <Quorum cells={cells.join('')} label={words} />}
-      <span class="f grow">{words}</span>
+      <p class="f grow">{words}</p>
       {draft.value.may_publish && (
         <button class="btn" disabled={isBusy} onClick={withdraw}>
           {t('Withdraw', '撤回')}

@@ -142,5 +142,5 @@ export function Numbered({ of, earlier, ...choice }: { of: Comparison; earlier: 
     };
   };
   // The comparison has used up this task.
-  return usePieces(1) ? <Board process={of.drawn} look={look} branchLook={look} isSmall {...choice} /> : null;
+  return usePieces(1) ? <Board process={of.drawn} look={look} branchLook={look} {...choice} /> : null;
 }

@@ -147,7 +147,7 @@ function Foot({ obstacle, isNewer, onPublish }: { obstacle?: string; isNewer: bo
     );
   return (
     <footer class="foot">
-      <span class="f grow">{obstacle ?? <kbd class="wide">{capOf('mod+Enter')}</kbd>}</span>
+      <p class="f grow">{obstacle ?? <kbd class="wide">{capOf('mod+Enter')}</kbd>}</p>
       <button class="btn go" disabled={!onPublish} onClick={onPublish}>
         {needsAgreement()
           ? t('Ask for agreement', '提交发布申请')
