@@ -10,8 +10,6 @@ mod check;
 mod directory;
 mod receivers;
 
-pub(crate) use check::{bundled, is_dmn};
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,6 +20,7 @@ use tokio::sync::oneshot;
 
 use crate::admission::Permit;
 use crate::context::{Answered, Context, Outcome};
+use crate::decisions::bundled;
 use crate::failure;
 use crate::mailbox::MailMsg;
 use crate::messages::{DeployMsg, DistributeMsg};

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use engine::{DefinitionRef, Digest, Model};
 
-use crate::deploy::{bundled, is_dmn};
+use crate::decisions::{bundled, is_dmn};
 use crate::failure;
 use crate::options::Options;
 use crate::ports::Store;

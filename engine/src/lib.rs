@@ -58,6 +58,7 @@ pub use directory::{
 pub use element::job::CONTINUATION;
 pub use element::user_task::PRIORITY_DEFAULT;
 pub use event::*;
+pub use flow::reason::{Reason, ReasonKind};
 pub use instance::{
     Acknowledge, Activity, ActivityState, Added, Branch, Call, Carried, Compensable, Copy,
     Decision, Duty, Holder, Incident, Instance, ItemState, Job, Kept, Lease, Loop, Measure,
@@ -94,7 +95,6 @@ pub use view::check::check;
 pub use view::deciding::deciding_fields;
 pub use view::graph::{Graph, GraphLine, GraphNode, NodeState, graph};
 pub use view::lines::{Line, lines};
-pub use view::reason::{Reason, ReasonKind};
 pub use view::standing::{
     CURRENT_MAX, Closed, ClosedKind, Current, Ending, Forgotten, LastTransition, Plan, PlanVisit,
     Reply, Standing, Trouble, View, WaitsFor, WorkFacts,

@@ -15,8 +15,6 @@ use crate::{decisions, encoding};
 
 /// Rule: two processes of one deployment have the same definition key.
 const KEY_DUPLICATE: &str = "definition-key-duplicate";
-/// The root element of a file must begin within this many bytes.
-const ROOT_BYTES_MAX: usize = 4 * 1024;
 
 /// A checked process or decision of a deployment.
 pub(super) struct Candidate {
@@ -40,7 +38,7 @@ pub(super) fn check(
     for (index, (resource, xml)) in resources.iter().enumerate() {
         let digest = encoding::digest_of_bytes(xml);
         let file = File { context, index, resource, xml, digest, now };
-        if is_dmn(resource, xml) {
+        if decisions::is_dmn(resource, xml) {
             file.decisions(&mut checked);
         } else {
             file.processes(&mut checked);
@@ -64,32 +62,6 @@ pub(super) fn check(
     } else {
         Err(Failure::DefinitionInvalid { findings: checked.findings })
     }
-}
-
-/// Combines every file with decisions with the files of the deployment that it imports. So it stays
-/// the same when one of them changes later.
-pub(crate) fn bundled(
-    limits: &dmn::Limits,
-    resources: Vec<(String, Vec<u8>)>,
-) -> Vec<(String, Vec<u8>)> {
-    let is_dmn: Vec<bool> = resources.iter().map(|(name, xml)| is_dmn(name, xml)).collect();
-    let others = |own: usize| {
-        let others = resources.iter().zip(&is_dmn).enumerate();
-        let others = others.filter(|(at, (_, is_dmn))| *at != own && **is_dmn);
-        others.map(|(_, ((_, xml), _))| xml.as_slice()).collect::<Vec<_>>()
-    };
-    let bundle = |(at, (name, xml)): (usize, &(String, Vec<u8>))| match is_dmn[at] {
-        true => (name.clone(), dmn::bundle(xml, &others(at), limits)),
-        false => (name.clone(), xml.clone()),
-    };
-    resources.iter().enumerate().map(bundle).collect()
-}
-
-/// True for a file with decisions. The name or the namespace at the beginning shows it.
-pub(crate) fn is_dmn(resource: &str, xml: &[u8]) -> bool {
-    let head = String::from_utf8_lossy(&xml[..xml.len().min(ROOT_BYTES_MAX)]);
-    resource.ends_with(".dmn")
-        || (head.contains("omg.org/spec/DMN/") && !head.contains("omg.org/spec/BPMN/"))
 }
 
 #[derive(Default)]

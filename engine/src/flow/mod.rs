@@ -11,3 +11,4 @@ pub(crate) mod region;
 pub(crate) mod condition;
 pub(crate) mod catch;
 pub(crate) mod throw;
+pub(crate) mod reason;

@@ -7,10 +7,10 @@ use crate::ctx::Ctx;
 use crate::data::evaluate::INITIATOR;
 use crate::directory::Directory;
 use crate::event::{Automatic, TaskData};
+use crate::flow::reason::{Reason, ReasonKind, label};
 use crate::instance::WorkItem;
 use crate::key::LocalId;
 use crate::model::Model;
-use crate::view::reason::{Reason, ReasonKind, label};
 
 /// The rules that have changed who is asked.
 pub(crate) fn of_rules(

@@ -11,13 +11,13 @@ use crate::approval;
 use crate::command::{Command, DefinitionRef, Variables};
 use crate::ctx::Ctx;
 use crate::event::{IncidentCode, InstanceStarted, TaskData, VariablesSet, VotePart};
+use crate::flow::reason::{Reason, ReasonKind};
 use crate::instance::Instance;
 use crate::key::{Key, Millis, Partition};
 use crate::library::Library;
 use crate::limits::Limits;
 use crate::model::Model;
 use crate::operation::start;
-use crate::view::reason::{Reason, ReasonKind};
 
 /// Whom the rules of a node mean.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]

@@ -27,6 +27,7 @@ use crate::command::{Command, Operator, TaskRef, Variables};
 use crate::data::fields::{FieldProblem, columns};
 use crate::data::form::{absent_with, fields_of, visible_with};
 use crate::event::{Automatic, TaskData};
+use crate::flow::reason::{Reason, ReasonKind};
 use crate::instance::{Instance, Status};
 use crate::key::{LocalId, Millis};
 use crate::library::Library;
@@ -34,7 +35,6 @@ use crate::limits::Limits;
 use crate::model::Model;
 use crate::rejection::Rejection;
 use crate::step::{Step, Terms, step_with};
-use crate::view::reason::{Reason, ReasonKind};
 use crate::view::standing::{Ending, Reply, Standing};
 
 /// The completion of a task that a way ahead begins with.

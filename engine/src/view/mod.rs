@@ -4,7 +4,6 @@ pub(crate) mod standing;
 pub(crate) mod lines;
 pub(crate) mod graph;
 pub(crate) mod ahead;
-pub(crate) mod reason;
 pub(crate) mod deciding;
 pub(crate) mod actions;
 pub(crate) mod check;

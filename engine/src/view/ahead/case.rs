@@ -10,13 +10,13 @@ use super::moves::{MoveKind, TrialMove};
 use super::record::Record;
 use super::{TriedStart, Walk};
 use crate::command::DefinitionRef;
+use crate::flow::reason::{Reason, ReasonKind};
 use crate::instance::ItemState;
 use crate::key::{LocalId, Millis};
 use crate::library::Library;
 use crate::limits::Limits;
 use crate::model::Model;
 use crate::rejection::Rejection;
-use crate::view::reason::{Reason, ReasonKind};
 use crate::view::standing::Ending;
 
 /// A case.

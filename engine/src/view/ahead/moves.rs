@@ -11,12 +11,12 @@ use crate::ctx::Ctx;
 use crate::data::fields::{self, FieldProblem, columns};
 use crate::data::form::fields_of;
 use crate::event::{BackTo, ChildNews, Purpose, SiblingPolicy, Signature, SignatureKind, Wait};
+use crate::flow::reason::{Reason, ReasonKind};
 use crate::instance::ActivityState;
 use crate::key::LocalId;
 use crate::operation::may_act;
 use crate::people::{Opening, reasons};
 use crate::rejection::Rejection;
-use crate::view::reason::{Reason, ReasonKind};
 use crate::{APPROVE, REJECT, step};
 
 /// Something that happens in a trial.
@@ -228,7 +228,7 @@ impl<'a> Walk<'a> {
     /// What people call the node with this id.
     pub(super) fn label_of(&self, node: &str) -> String {
         let file = self.model.definition();
-        file.find(node).map_or(node, |it| crate::view::reason::label(file.element(it))).to_owned()
+        file.find(node).map_or(node, |it| crate::flow::reason::label(file.element(it))).to_owned()
     }
 
     /// The id of the node of an activity.

@@ -13,10 +13,10 @@ use crate::event::{
     ActivityEvent, Automatic, Event, IncidentCode, IncidentEvent, IncidentRaised, ItemChange,
     NodePassed, RouteDecided, TaskEvent, TokenEvent,
 };
+use crate::flow::reason::{Reason, ReasonKind};
 use crate::flow::route;
 use crate::key::LocalId;
 use crate::people::{participants, reasons};
-use crate::view::reason::{Reason, ReasonKind};
 
 /// What a decision table gave.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

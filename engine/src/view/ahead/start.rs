@@ -9,6 +9,7 @@ use crate::command::{Command, DefinitionRef, StartInstance, TaskRef, Variables};
 use crate::data::fields::calculate::{absent, add_calculated};
 use crate::data::fields::examine::{Examined, Examiner, Occasion};
 use crate::data::form::fields_of;
+use crate::flow::reason::{Reason, ReasonKind};
 use crate::instance::Instance;
 use crate::key::{Key, Millis, Partition};
 use crate::library::Library;
@@ -17,7 +18,6 @@ use crate::model::Model;
 use crate::operation::start;
 use crate::people::starters::may_start;
 use crate::rejection::Rejection;
-use crate::view::reason::{Reason, ReasonKind};
 
 /// A start that is only tried out.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

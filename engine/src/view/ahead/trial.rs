@@ -13,6 +13,7 @@ use crate::back::{ReturnTarget, returnable};
 use crate::command::{DefinitionRef, Variables};
 use crate::data::form::{fields_of, visible};
 use crate::event::Wait;
+use crate::flow::reason::Reason;
 use crate::instance::ActivityState;
 use crate::key::{LocalId, Millis};
 use crate::library::Library;
@@ -21,7 +22,6 @@ use crate::model::Model;
 use crate::rejection::Rejection;
 use crate::view::actions::{actions, demands};
 use crate::view::graph::{Graph, NodeState, graph};
-use crate::view::reason::Reason;
 use crate::view::standing::{Ending, Standing};
 
 /// Where a trial stands after its moves.
