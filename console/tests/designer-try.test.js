@@ -1,0 +1,126 @@
+// Findings with their repairs, trials and cases.
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+import { makeDraft, purchaseFiles, savedFile } from './designer.js';
+import { company, end, isAccessible, sees } from './world.js';
+
+const KEY = 'purchase-contract';
+let server;
+before(async () => (server = await company()));
+after(end);
+
+const button = (within, name) => within.getByRole('button', { name, exact: true });
+const shows = (page, id, state) => page.locator(`[data-id="${id}"][data-state="${state}"]`).waitFor();
+const answered = page => page.locator('.hold.trial[aria-busy=false]').waitFor();
+
+test('a trial finds the forgotten admission, one click mends it, and the case holds', async t => {
+  await makeDraft(server, KEY, purchaseFiles());
+  const page = await server.open(t, `/designer/${KEY}/try`, { user: 'dora' });
+  const left = page.locator('.left');
+  await shows(page, 'chief', 'unreached');
+  assert.equal(await left.getByLabel('Supplier', { exact: true }).count(), 0, 'it decides nothing');
+  await left.getByRole('combobox', { name: 'Started by' }).fill('Ines');
+  await page.keyboard.press('Enter');
+  await left.getByLabel('Amount').fill('864000');
+  await left.getByLabel('New supplier').selectOption('Yes');
+  await shows(page, 'large-admit', 'untaken');
+  await sees(page, 'only the first way is taken: “Admit the supplier” is left out');
+  await isAccessible(page);
+
+  await button(left, 'Keep this').click();
+  await page.getByRole('dialog').getByLabel('Admit the supplier').selectOption('must be reached');
+  await page.getByRole('dialog').getByLabel('Name').fill('New and large');
+  await button(page, 'Keep').click();
+  await sees(left, 'It does not reach “Admit the supplier”.');
+
+  await button(page, 'Take all that apply').click();
+  await shows(page, 'admit', 'ahead');
+  await shows(page, 'chief', 'ahead');
+  await left.getByRole('img', { name: 'holds', exact: true }).waitFor();
+  assert.match(await savedFile(server, page, KEY), /<inclusiveGateway id="large"/);
+
+  const [download] = await Promise.all([page.waitForEvent('download'), left.getByText('Export').click()]);
+  const { cases } = JSON.parse(readFileSync(await download.path(), 'utf8'));
+  const holdsIn = async resources => (await server.post('/v1/trials/cases', { resources, cases })).results[0].holds;
+  assert.equal(await holdsIn((await server.get(`/v1/drafts/${KEY}`)).files), true);
+  assert.equal(await holdsIn(purchaseFiles()), false);
+});
+
+test('a person is each of the people in turn, and the trial outlives a change of tabs', async t => {
+  await makeDraft(server, KEY, purchaseFiles());
+  const page = await server.open(t, `/designer/${KEY}/try`, { user: 'dora' });
+  const pane = page.locator('.pane');
+  const press = async key => (await answered(page), page.keyboard.press(key));
+  await sees(pane, 'You are Lea Novak now');
+  await press('t');
+  await sees(pane, 'This needs a reason.');
+  await pane.getByLabel('Reason').fill('The draft is missing');
+  await page.keyboard.press('Enter');
+  await sees(pane, 'Law checks: The draft is missing');
+  await button(pane, 'Submit again').click();
+  await sees(pane, 'You are Lea Novak now');
+  await press('a');
+  await sees(pane, 'You are Fin Okafor now');
+  await press('a');
+  await sees(pane, 'Budget item must be filled in');
+  await pane.getByLabel('Budget item').fill('Machines');
+  await button(pane, 'Approve').click();
+  await sees(pane, 'Approving makes 1 vote, 3 are missing.');
+
+  await page.getByRole('link', { name: 'Flow' }).click();
+  await page.getByRole('link', { name: 'Try it' }).click();
+  await shows(page, 'heads', 'current');
+  await press('Shift+ArrowRight');
+  await button(pane, 'It is done').click();
+  await sees(pane, 'It has ended: Signed');
+  await press('ArrowLeft');
+  await shows(page, 'seal', 'current');
+  await button(page, 'Again').click();
+  await shows(page, 'law', 'current');
+});
+
+/** A process with a fork in which each condition leads to a step. */
+function forked(conditions, rules = '<q:approval onReject="finish"><q:participant users="mia"/></q:approval>') {
+  const branch = (when, at) => `
+    <sequenceFlow id="to${at}" sourceRef="fork" targetRef="step${at}" name="way ${at}"><conditionExpression>= ${when}</conditionExpression></sequenceFlow>
+    <userTask id="step${at}" name="Step ${at}"><extensionElements>${rules}</extensionElements></userTask>
+    <sequenceFlow id="from${at}" sourceRef="step${at}" targetRef="met"/>`;
+  return `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="https://quorate.dev/bpmn" xmlns:form="https://quorate.dev/form" targetNamespace="test">
+  <process id="forked" isExecutable="true">
+    <extensionElements><form:fields>
+      <form:field name="amount" label="Amount" type="money" required="true"/>
+      <form:field name="days" label="Days" type="number"/>
+    </form:fields></extensionElements>
+    <startEvent id="start"/><sequenceFlow id="first" sourceRef="start" targetRef="fork"/>
+    <exclusiveGateway id="fork" default="otherwise"/>${conditions.map(branch).join('')}
+    <sequenceFlow id="otherwise" sourceRef="fork" targetRef="met"/>
+    <exclusiveGateway id="met"/><sequenceFlow id="last" sourceRef="met" targetRef="end"/><endEvent id="end"/>
+  </process></definitions>`;
+}
+
+test('findings are said in words, and each repair leaves nothing to find', async t => {
+  const approval = (attributes, who = 'users="mia"') =>
+    `<q:approval onReject="finish" ${attributes}><q:participant ${who}/></q:approval>`;
+  const drafts = [
+    [forked(['amount > 100', 'amount > 500']), 'never taken, because “way 0” always applies first', 'Try it first'],
+    [forked(['days > 3']), 'If “Days” stays empty, the process hangs here.', 'Make it required'],
+    [forked(['amount > 1'], approval('mode="vote"')), 'It does not say how many votes are enough.', 'More than half'],
+    [forked(['amount > 1'], `${approval('')}<q:return to="gone"/>`), 'does not come before', 'Do not return there'],
+    [forked(['amount > 1'], '<q:approval onReject="finish"/>'), 'It names nobody', 'Ask the direct manager'],
+    [forked(['weight > 3']), 'It reads “weight”, but the form has no such field.'],
+    [forked(['amount > 1'], approval('', 'groups="astronauts"')), 'It finds nobody today.'],
+  ];
+  const page = await server.open(t, '/designer', { user: 'ines' });
+  const bar = page.getByRole('region', { name: 'Findings' });
+  for (const [at, [file, words, repair]] of drafts.entries()) {
+    await makeDraft(server, `forked${at}`, file.replace('"forked"', `"forked${at}"`));
+    await page.goto(`/designer/forked${at}/flow`);
+    await sees(bar, words);
+    if (!repair) continue;
+    await button(bar, repair).click();
+    await sees(bar, 'The check finds nothing wrong.');
+    await savedFile(server, page, `forked${at}`);
+  }
+});
