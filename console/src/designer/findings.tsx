@@ -26,8 +26,8 @@ export const findings = computed(() => {
     ...adviceFor(now),
   ];
   const rank = (it: Finding) => (it.isError ? 0 : it.isNobody ? 1 : 2);
-  const same = Map.groupBy(all, it => `${it.card} ${it.field} ${it.words}`);
-  return [...same.values()].map(it => it[0]).sort((a, b) => rank(a) - rank(b));
+  const said = all.map(it => `${it.card} ${it.field} ${it.words}`);
+  return all.filter((_, at) => said.indexOf(said[at]) === at).sort((a, b) => rank(a) - rank(b));
 });
 
 /** The findings of a card or a branch. */

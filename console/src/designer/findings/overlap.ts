@@ -62,13 +62,9 @@ export function comparedBy(condition: string) {
 
 /** Whether some values make all of `holding` true and all of `failing` false. Undefined if there is too much to try. */
 export function isPossible(holding: Formula[], failing: Formula[] = []) {
-  const named = [
-    ...Map.groupBy(
-      [...holding, ...failing].flatMap(it => it.constants),
-      it => it[0],
-    ),
-  ];
-  const choices = named.map(([name, all]) => ({ name, around: around(all.map(it => it[1])) }));
+  const all = [...holding, ...failing].flatMap(it => it.constants);
+  const constantsOf = (name: string) => all.filter(it => it[0] === name).map(it => it[1]);
+  const choices = [...new Map(all).keys()].map(name => ({ name, around: around(constantsOf(name)) }));
   if (choices.reduce((tries, it) => tries * it.around.length, 1) > TRIES_MAX) return undefined;
   const values: Values = new Map();
   const tryFrom = (at: number): boolean =>

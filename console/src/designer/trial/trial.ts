@@ -2,7 +2,7 @@
 
 import { computed, signal } from '@preact/signals';
 import { ask, type Schema, type Variables } from '../../api/client';
-import { directory } from '../../api/known';
+import { directory, person } from '../../api/known';
 import { useLoad } from '../../api/live';
 import { session } from '../../api/session';
 import { fieldsAt, isEmpty, typedOf, type Field } from '../../form/fields';
@@ -34,11 +34,12 @@ export const trial = computed(() =>
 
 export const setTrial = (changed: Partial<Trial>) => void (played.value = { ...trial.value, ...changed });
 
-/** An administrator need not be in the directory. Then somebody who has a leader starts. */
+/** An administrator need not be in the directory. Then somebody starts who is in a department and leads none. */
 export const initiator = computed(() => {
-  const [me, people] = [session.value.user, directory()?.people];
-  const other = people?.has(me) ? undefined : people?.values().find(it => !it.disabled && !it.leader && it.department);
-  return trial.value.initiator ?? other?.id ?? me;
+  const [me, known] = [session.value.user, directory()];
+  if (trial.value.initiator || !known || person(me)) return trial.value.initiator ?? me;
+  const leaders = new Set([...known.departments.values()].map(it => it.leader));
+  return [...known.people.values()].find(it => !it.disabled && it.department && !leaders.has(it.id))?.id ?? me;
 });
 
 export const askedFields = computed(() =>

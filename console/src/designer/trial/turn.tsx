@@ -44,13 +44,8 @@ export function TurnHead({ turn, turns, onChange }: { turn: Turn; turns: Turn[];
     ? [t('Nobody can know it here, so you choose it.', '试运行无法知道，由你来选。')]
     : [turn.person && person(turn.person)?.title, name(turn), away && t(`for ${nameOf(away)}`, `代${nameOf(away)}`)];
   // Each step is offered before one of them fills the list with its people.
-  const byStep = [
-    ...Map.groupBy(
-      turns.filter(it => it !== turn),
-      it => it.node,
-    ).values(),
-  ];
-  const others = byStep.flatMap(it => it.slice(0, Math.ceil(OTHERS_MAX / byStep.length)));
+  const nodes = [...new Set(turns.map(it => it.node))];
+  const others = nodes.flatMap(node => turns.filter(it => it !== turn && it.node === node).slice(0, Math.ceil(OTHERS_MAX / nodes.length)));
   return (
     <div class="turn-head">
       <Face
