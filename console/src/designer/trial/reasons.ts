@@ -131,6 +131,8 @@ export function reasonWords({ kind, node, person, detail, values, message }: Rea
       ];
     case 'move_left_out':
       return [t(`An approval at ${at} is no longer asked for.`, `${at}的一次同意已不再需要。`)];
+    case 'may_not_start':
+      return [t(`${who} may not start this process.`, `${who}不能发起这个流程。`)];
     case 'value_left_out': {
       const label = quoted(fieldOf(other.split('.')[0]).label);
       return [t(`The form no longer takes its value for ${label}.`, `表单不再接受它的${label}。`)];

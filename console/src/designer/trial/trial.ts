@@ -79,7 +79,10 @@ function exampleOf(field: Field): unknown {
 export const values = computed(() => {
   const deciding = checked.value?.deciding_fields ?? [];
   const needed = askedFields.value.filter(it => it.required || !isEmpty(it.default) || deciding.includes(it.name));
-  return { ...examplesFor(needed), ...trial.value.given };
+  // The form may have lost a field since its value was given.
+  const isAsked = (name: string) => !checked.value?.form.length || askedFields.value.some(it => it.name === name);
+  const given = Object.entries(trial.value.given).filter(([name]) => isAsked(name));
+  return { ...examplesFor(needed), ...Object.fromEntries(given) };
 });
 
 export const startVariables = computed(() => typedOf(askedFields.value, values.value));
