@@ -26,7 +26,7 @@ test('a trial finds the forgotten admission, one click mends it, and the case ho
   await left.getByLabel('Amount').fill('864000');
   await left.getByLabel('New supplier').selectOption('Yes');
   await shows(page, 'large-admit', 'untaken');
-  await sees(page, 'only the first way is taken: “Admit the supplier” is left out');
+  await sees(page, 'Only the first way that applies is taken, so “Admit the supplier” is left out');
   await isAccessible(page);
 
   await button(left, 'Keep this').click();

@@ -95,7 +95,7 @@ function comparison(name: string, sign: string, constant: Constant): Formula {
     if (!isOrder) return (value === constant) === (sign !== '!=');
     return value === constant
       ? sign.endsWith('=')
-      : typeof value === 'number' && value < +constant === (sign[0] === '<');
+      : typeof value === 'number' && value < Number(constant) === (sign[0] === '<');
   };
   return { holds, constants: [[name, constant]], isExact: true };
 }

@@ -81,7 +81,9 @@ export function CaseLine({ name, result }: { name: string; result?: CaseResult }
       <span class={tone} role="img" aria-label={states[tone]}>
         <Icon name={tone === 'ma' ? 'check' : tone === 'f' ? 'dash' : 'alert'} />
       </span>
-      <span class="cut">{name}</span>
+      <span class="cut" title={name}>
+        {name}
+      </span>
       <span class="q">{words}</span>
     </button>
   );

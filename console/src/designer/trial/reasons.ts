@@ -1,6 +1,6 @@
 // Says in words what the engine answers about a trial: its reasons, its refusals and its end.
 
-import { Problem, type Schema } from '../../api/client';
+import { Problem, type Schema, type Variables } from '../../api/client';
 import { explain, outcomeWords } from '../../api/explain';
 import { nameOf } from '../../api/known';
 import { guessed, textOf } from '../../form/fields';
@@ -21,7 +21,7 @@ const fieldOf = (name: string, value?: unknown) =>
   checked.value?.form.find(it => it.name === name) ?? guessed(name, value);
 
 /** "Amount: €864,000.00". */
-export const valueWords = (values: Record<string, unknown>) =>
+export const valueWords = (values: Variables) =>
   joined(
     Object.entries(values).map(([name, value]) => {
       const field = fieldOf(name, value);
@@ -99,7 +99,7 @@ export function reasonWords({ kind, node, person, detail, values, message }: Rea
           `The way is ${lineWords(other) ?? `chosen at ${at}`}`,
           lineWords(other) ? `走${lineWords(other)}` : `在${at}选择了走向`,
         ),
-        valueWords(values),
+        valueWords(values as Variables),
       ];
     case 'not_taken': {
       const branch = branchOf(process.value, other)?.[1];
@@ -112,7 +112,7 @@ export function reasonWords({ kind, node, person, detail, values, message }: Rea
         ];
       return [
         t(
-          `${lineWords(other)} applies too, but only the first way is taken: ${stepNames(branch)} is left out.`,
+          `Only the first way that applies is taken, so ${stepNames(branch)} is left out.`,
           `${lineWords(other)}也成立，但只走了第一条路，漏掉了${stepNames(branch)}。`,
         ),
       ];
@@ -169,7 +169,10 @@ const GONE = [
   'NOT_YOUR_TURN',
 ];
 
-export function refusalWords({ code = '', message, missing = [] }: Schema['ErrorDetail'], node?: string | null) {
+export function refusalWords(
+  { code = '', message, missing = [] }: Partial<Schema['ErrorDetail']>,
+  node?: string | null,
+) {
   const at = step(node ?? '');
   if (GONE.includes(code))
     return t(

@@ -2,6 +2,7 @@
 
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Schema, Variables } from '../../api/client';
+import { groupName } from '../../api/groups';
 import { nameOf, person } from '../../api/known';
 import { wants } from '../../approval/decide';
 import { otherWords } from '../../approval/other-words';
@@ -33,7 +34,7 @@ function whoIs({ person: id, work }: Turn) {
   if (id) return nameOf(id);
   if (!work) return t('The result', '结果');
   return work.groups.length
-    ? t(`Somebody of ${joined(work.groups)}`, `${joined(work.groups)}的成员`)
+    ? t(`Somebody of ${joined(work.groups.map(groupName))}`, `${joined(work.groups.map(groupName))}的成员`)
     : t('Anybody', '任何人');
 }
 
@@ -45,7 +46,9 @@ export function TurnHead({ turn, turns, onChange }: { turn: Turn; turns: Turn[];
     : [turn.person && person(turn.person)?.title, name(turn), away && t(`for ${nameOf(away)}`, `代${nameOf(away)}`)];
   // Each step is offered before one of them fills the list with its people.
   const nodes = [...new Set(turns.map(it => it.node))];
-  const others = nodes.flatMap(node => turns.filter(it => it !== turn && it.node === node).slice(0, Math.ceil(OTHERS_MAX / nodes.length)));
+  const others = nodes.flatMap(node =>
+    turns.filter(it => it !== turn && it.node === node).slice(0, Math.ceil(OTHERS_MAX / nodes.length)),
+  );
   return (
     <div class="turn-head">
       <Face

@@ -2,6 +2,7 @@
 
 import { useMemo } from 'preact/hooks';
 import { decided } from '../../api/explain';
+import { groupName } from '../../api/groups';
 import { nameOf } from '../../api/known';
 import { Tally } from '../../approval/timeline';
 import { guessed, textOf } from '../../form/fields';
@@ -61,12 +62,13 @@ function wordsOf(reply: Reply, card: Card, state: State, turn?: Turn) {
   const people = work.flatMap(it => it.people);
   if (work.length) {
     const me = turn && isHere(turn) ? turn.person : undefined;
+    const [{ voting, groups }] = work;
+    const isVote = voting && voting.voices.length > 1;
+    const who = names(me ? [me] : people) || joined(groups.map(groupName)) || t('Anybody', '任何人');
     return (
       <>
-        {work[0].voting && <Tally voting={work[0].voting} me={me ?? ''} />}
-        {me
-          ? t(`${nameOf(me)}’s turn`, `轮到${nameOf(me)}`)
-          : names(people) || joined(work[0].groups) || t('Anybody', '任何人')}
+        {voting && <Tally voting={voting} me={me ?? ''} />}
+        {me && !isVote ? t(`${nameOf(me)}’s turn`, `轮到${nameOf(me)}`) : who}
       </>
     );
   }
