@@ -177,18 +177,19 @@ export function peopleToday(process: Process, people: Schema['StepPeople'][]): F
     const card = cardOf(process, node);
     const say = (words: string, isNobody = true) => [{ card: card?.id, isError: false, isNobody, words }];
     const isHelped = reasons.some(it => it.kind === 'on_empty');
-    if (deciders?.is_nobody && !isHelped) return say(t('It finds nobody today.', '这一步今天找不到人。'));
-    if (copies.some(it => it.is_nobody))
-      return say(t('Nobody would get its copy today.', '今天没有人会收到抄送。'), false);
     const { mode, passAt } = card?.rules.find(it => it.name === 'quorate:approval')?.attributes ?? {};
-    const voters = deciders?.users.length ?? 0;
-    if (mode === 'vote' && Number(passAt) > voters && deciders && !deciders.depends_on && !deciders.groups.length)
+    const voters = new Set(participants.flatMap(it => it.users)).size;
+    // A vote that cannot pass does not open, so the engine finds nobody for it.
+    if (deciders?.is_nobody && voters && mode === 'vote' && Number(passAt) > voters)
       return say(
         t(
           `It needs ${passAt} votes, but only ${voters} can vote today.`,
           `需要${passAt}票，但今天只有${voters}人可以投票。`,
         ),
       );
+    if (deciders?.is_nobody && !isHelped) return say(t('It finds nobody today.', '这一步今天找不到人。'));
+    if (copies.some(it => it.is_nobody))
+      return say(t('Nobody would get its copy today.', '今天没有人会收到抄送。'), false);
     if (!isHelped && participants.some(it => it.is_nobody))
       return say(t('One of its rules for people finds nobody today.', '有一条审批人规则今天找不到人。'), false);
     return [];
