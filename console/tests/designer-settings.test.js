@@ -46,7 +46,10 @@ async function verdictOf(body) {
     : { errors: messages(reply.findings) };
 }
 const CLEAN = { errors: [], notices: [] };
-const said = (of, process) => sentencesOf(of, process).map(it => it.words).join('\n');
+const said = (of, process) =>
+  sentencesOf(of, process)
+    .map(it => it.words)
+    .join('\n');
 const PURCHASE = templateFile('purchase.bpmn');
 
 const FOREIGN = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:camunda="http://camunda.org/schema/1.0/bpmn"
@@ -134,8 +137,9 @@ test('every attribute is in the sentences, also one that has no words', () => {
         for (const name of [...Object.keys(attributes), 'unheard']) {
           const other = { true: 'false', false: 'true' }[attributes[name]] ?? 'other';
           const changed = { ...of, ...structuredClone({ own: of.own, rules: of.rules }) };
- spotsOf(changed)[at][name] = other;
-          if (name !== 'isExecutable') assert.notEqual(said(changed, process), said(of, process), `${name} of ${of.id}`);
+          spotsOf(changed)[at][name] = other;
+          if (name !== 'isExecutable')
+            assert.notEqual(said(changed, process), said(of, process), `${name} of ${of.id}`);
         }
   }
 });
