@@ -23,20 +23,11 @@ use crate::context::{Answered, Context, Outcome};
 use crate::decisions::bundled;
 use crate::failure;
 use crate::mailbox::MailMsg;
-use crate::messages::{DeployMsg, DistributeMsg};
+use crate::messages::{DeployMsg, DistributeMsg, Purpose};
 use crate::ports::{Committed, Shared};
 use crate::request::{AnswerBody, Deployed, DirectoryAsk, Failure, Install, Publishing};
 
 pub(crate) struct Deployer;
-
-/// Why files are checked.
-#[derive(PartialEq)]
-pub(crate) enum Purpose {
-    DryRun,
-    Deployment,
-    /// The store decides whether they are deployed, and notes that in the publication.
-    Publication(Box<Publishing>),
-}
 
 /// Deploys files on partition 0 and waits until every partition has them.
 pub(crate) async fn deploy(

@@ -42,12 +42,21 @@ pub(crate) enum Child {
     Dispatch,
 }
 
+/// Why files are checked.
+#[derive(PartialEq)]
+pub(crate) enum Purpose {
+    DryRun,
+    Deployment,
+    /// The store decides whether they are deployed, and notes that in the publication.
+    Publication(Box<crate::request::Publishing>),
+}
+
 /// To the actor that deploys.
 pub(crate) enum DeployMsg {
     /// Check files and store the new ones, unless this is a dry run.
     Deploy {
         resources: Vec<(String, Vec<u8>)>,
-        purpose: crate::deploy::Purpose,
+        purpose: Purpose,
         reply: oneshot::Sender<Outcome>,
         permit: Option<Permit>,
     },

@@ -12,10 +12,9 @@ use tokio::sync::{oneshot, watch};
 
 use crate::admission::{Admission, Class, Permit};
 use crate::context::{Answered, Context, Outcome, Task, Work};
-use crate::deploy::Purpose;
 use crate::effect::job_offers;
 use crate::figures::{Counters, Figures};
-use crate::messages::SupervisorMsg;
+use crate::messages::{Purpose, SupervisorMsg};
 use crate::options::Options;
 use crate::ports::Ports;
 use crate::request::{Answer, AnswerBody, Ask, Failure, Install, MailAsk};

@@ -181,9 +181,18 @@ fn owners_and_editors_get_their_process_and_no_other() {
         ["olga", "new"]
     );
 
-    let mut guarded = rights.clone();
-    guarded["approvers"] = json!({"users": ["eve"]});
-    assert_eq!(set(&olga, &guarded), "OK");
+    an_agreement_is_audited_and_outlives_its_approver(&site, [olga, ed, eve], rights);
+}
+
+fn an_agreement_is_audited_and_outlives_its_approver(
+    site: &Site,
+    [olga, ed, eve]: [Caller; 3],
+    mut rights: Value,
+) {
+    for (name, code) in [("eve,olga", "INVALID_ARGUMENT"), ("eve", "OK")] {
+        rights["approvers"] = json!({"users": [name]});
+        assert_eq!(olga.code("SetProcessRights", leave(json!({"rights": rights}))), code);
+    }
     assert_eq!(olga.publish(&[process("leave", "bob")]), "waiting");
     assert_eq!(eve.good("GetProcessDraft", leave(json!({})))["draft"]["may_edit"], false);
     eve.decide("eve", &ed.draft()["publication"]["instance_key"], "approve");
@@ -200,7 +209,7 @@ fn owners_and_editors_get_their_process_and_no_other() {
 
     ed.save(&[process("leave", "carl")], json!([]));
     for person in ["ed", "eve"] {
-        root.good("ErasePerson", json!({"person_id": person}));
+        site.root().good("ErasePerson", json!({"person_id": person}));
     }
     let after = olga.draft();
     assert_eq!(
@@ -265,10 +274,10 @@ fn a_publication_is_checked_and_an_old_file_becomes_the_newest_version() {
 fn what_was_agreed_is_published_once_although_the_leader_dies() {
     let cluster = Cluster::start_with(Settings::quick(3));
     let first = caller_at(&cluster, 1);
-    let people = json!({"people": [{"id": "ann"}, {"id": "o'b\"<&,"}, {"id": "lea", "groups": ["law"]}, {"id": "lou", "groups": ["law"]}]});
+    let people = json!({"people": [{"id": "ann"}, {"id": "o'b\"<&"}, {"id": "lea", "groups": ["law"]}, {"id": "lou", "groups": ["law"]}]});
     first
         .good("ImportDirectory", json!({"resource": "people.json", "content": people.to_string()}));
-    let rights = json!({"approvers": {"users": ["o'b\"<&,"], "groups": ["law"]}});
+    let rights = json!({"approvers": {"users": ["o'b\"<&"], "groups": ["law"]}});
     first.good("SetProcessRights", leave(json!({"rights": rights})));
     let file = [process("leave", "ann")];
     assert_eq!(first.code("Deploy", json!({"resources": file})), "AGREEMENT_REQUIRED");
@@ -294,7 +303,7 @@ fn what_was_agreed_is_published_once_although_the_leader_dies() {
     let forged = json!({"definition_key": "quorate-publication", "initiator": "ann", "groups": ["quorate-server"],
         "variables": {"definition_key": "leave", "draft_version": asked, "name": "Leave"}});
     let forged = first.good("StartInstance", forged)["instance_key"].take();
-    for (user, instance) in [("lea", &forged), ("o'b\"<&,", &forged), ("lea", &real)] {
+    for (user, instance) in [("lea", &forged), ("o'b\"<&", &forged), ("lea", &real)] {
         first.decide(user, instance, "approve");
     }
     assert_eq!(first.draft()["publication"]["agreed_by"], json!(["lea"]));
@@ -302,7 +311,7 @@ fn what_was_agreed_is_published_once_although_the_leader_dies() {
     let leader = first.good("GetStatus", json!({}))["partitions"][0]["leader"].as_u64().unwrap();
     let other = caller_at(&cluster, leader % 3 + 1);
     assert_eq!(other.draft()["deployed_version"], 0);
-    other.decide("o'b\"<&,", &real, "approve");
+    other.decide("o'b\"<&", &real, "approve");
     cluster.kill(leader);
     // Nobody asks for the draft meanwhile.
     wait_for("it is deployed", || other.code("GetDefinition", leave(json!({}))) == "OK");
@@ -313,7 +322,7 @@ fn what_was_agreed_is_published_once_although_the_leader_dies() {
     assert_eq!(all.as_array().unwrap().len(), 1);
     assert_eq!(
         (&all[0]["draft_version"], &all[0]["agreed_by"]),
-        (&asked, &json!(["lea", "o'b\"<&,"]))
+        (&asked, &json!(["lea", "o'b\"<&"]))
     );
     let deployed = back.good("GetDefinition", leave(json!({})));
     assert_eq!(

@@ -227,7 +227,7 @@ fn built_in(approvers: &NamedPeople) -> String {
     let groups = approvers.groups.iter().map(|it| ("groups", it, true));
     let mut participants = String::new();
     for (kind, name, as_one) in users.chain(groups) {
-        // A text of JSON is a text of FEEL too. So no name is read as a list or as an expression.
+        // A text of JSON is a text of FEEL too. So no name is read as an expression.
         let text = json!(name).to_string().replace('&', "&amp;");
         let text = text.replace('<', "&lt;").replace('\'', "&apos;");
         write!(participants, "<quorate:participant {kind}='= {text}' asOne='{as_one}'/>")

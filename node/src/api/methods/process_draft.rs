@@ -211,6 +211,11 @@ async fn set_rights(
         approvers: named("rights.approvers", asked.approvers)?,
         agreement_key: check::optional_id("rights.agreement_key", asked.agreement_key)?,
     };
+    let mut approvers = rights.approvers.users.iter().chain(&rights.approvers.groups);
+    if let Some(name) = approvers.find(|it| it.contains(',')) {
+        let message = format!("rights.approvers: a process would read {name} as several names");
+        return Err(ApiError::invalid(message));
+    }
     let is_new = rights.agreement_key != before.rights.agreement_key;
     if let Some(other) = rights.agreement_key.as_deref().filter(|_| is_new) {
         if other == agreement::BUILT_IN_KEY {
