@@ -56,6 +56,7 @@ chaos: build
 
 pictures: build
 	node console/tests/pictures.js
+	QUORATE_PICTURES=$(CURDIR)/docs/pictures node --test console/tests/designer.test.js
 
 bench: build
 	$(TARGET)/release/bench $(ARGS)

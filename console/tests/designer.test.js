@@ -24,7 +24,7 @@ async function picture(page, name) {
 }
 
 async function add(page, place, typed, option) {
-  await button(page, `Add a step ${place}`).click();
+  await button(page, `Add a step ${place}`).first().click();
   await page.getByRole('combobox', { name: 'A step, a department or a person' }).fill(typed);
   await page.getByRole('option', { name: option }).first().click();
 }
@@ -64,7 +64,7 @@ async function start(t, key, fields) {
 /** The open work of a person in an instance. */
 const workOf = (user, instance) =>
   until(`work for ${user}`, async () =>
-    (await server.get(`/v1/inbox?user=${user}`)).items.find(it => !instance || it.instance_key === instance),
+    (await server.get(`/v1/inbox?user=${user}`)).tasks.find(it => it.instance_key === instance),
   );
 
 async function approve(user, instance, more = {}) {
@@ -130,7 +130,7 @@ test('a trial finds that the purchase template forgets a new supplier; the next 
   await approve('lea', instance);
   await approve('fin', instance, { variables: { budget_item: 'Machines' } });
   for (const user of ['mia', 'max', 'moe', 'zoe']) await approve(user, instance);
-  await approve('dora', instance, { signature: { reference: 'ink' } });
+  await approve('dora', instance, { signature: { kind: 'picture', reference: 'ink' } });
   const admission = await until('the admission', async () =>
     (await server.get('/v1/instances?definition_key=purchase-contract-admission')).instances.at(0),
   );
@@ -161,8 +161,8 @@ test('an approval is drawn on an empty page, tried as each person, published, st
   await word(/^Vote$/);
   await sees(page.locator('.board'), '3 of 5 agree');
   await add(page, 'after Start', 'side', /^Side by side/);
-  await add(page, 'in the branch 1', 'Lea', /^Lea Novak approves/);
-  await add(page, 'in the branch 2', 'finance', /^Finance approves/);
+  await add(page, 'in the branch no step yet', 'Lea', /^Lea Novak approves/);
+  await add(page, 'in the branch no step yet', 'finance', /^Finance approves/);
   await sees(page, 'The check finds nothing wrong.');
 
   await tab(page, 'Try it');
@@ -181,7 +181,9 @@ test('an approval is drawn on an empty page, tried as each person, published, st
   const instance = await start(t, 'donation', { Amount: '5000' });
   const lea = await server.open(t, `/instances/${instance}`, { user: 'lea' });
   await lea.getByRole('button', { name: /^Approve/ }).click();
-  await until('Lea has decided', async () => (await server.get('/v1/done?user=lea')).items.some(it => it.instance_key === instance));
+  await until('Lea has decided', async () =>
+    (await server.get('/v1/done?user=lea')).items.some(it => it.instance_key === instance),
+  );
   for (const user of ['fin', 'zoe', 'mia']) await approve(user, instance);
   assert.equal((await server.get(`/v1/instances/${instance}`)).standing.outcome, null, 'two votes are not enough');
   await approve('max', instance);
@@ -191,9 +193,15 @@ test('an approval is drawn on an empty page, tried as each person, published, st
 test('each template deploys without a notice, and comes to its end, in both languages', async () => {
   for (const language of ['en', 'zh']) {
     const alone = name => [{ name, content: templateFile(name, language) }];
-    for (const resources of [purchaseFiles(language), ...['expense', 'leave', 'contract', 'seal'].map(it => alone(`${it}.bpmn`))]) {
+    for (const resources of [
+      purchaseFiles(language),
+      ...['expense', 'leave', 'contract', 'seal'].map(it => alone(`${it}.bpmn`)),
+    ]) {
       const { definitions, decisions } = await server.post('/v1/definitions', { resources, dry_run: true });
-      assert.deepEqual([...definitions, ...decisions].flatMap(it => it.notices), []);
+      assert.deepEqual(
+        [...definitions, ...decisions].flatMap(it => it.notices),
+        [],
+      );
       const cases = [{ name: 'large', initiator: 'ines', variables: { amount: 2000, days: 5 } }];
       const { results } = await server.post('/v1/trials/cases', { resources, cases });
       assert.deepEqual([results[0].failures, results[0].outcome?.class], [[], 'approved'], resources[0].name);
@@ -209,13 +217,19 @@ test('a template in Chinese gets a key of its own, with its other files', async 
   await page.keyboard.press('Enter');
   await page.waitForURL('**/purchase-contract-2/flow');
   await button(page, '成立的都走').waitFor();
-  await button(page, '在“部门会签”之后添加环节').click();
+  await button(page, '在“部门会签”之后添加步骤').click();
   await picture(page, 'add-zh');
   const { files } = await server.get('/v1/drafts/purchase-contract-2');
   const { definitions, decisions } = await server.post('/v1/definitions', { resources: files, dry_run: true });
   const made = [...definitions, ...decisions];
-  assert.deepEqual(made.map(it => it.key ?? it.id), ['', '-admission', '-limit'].map(it => `purchase-contract-2${it}`));
-  assert.deepEqual(made.flatMap(it => it.notices), []);
+  assert.deepEqual(
+    made.map(it => it.key ?? it.id),
+    ['', '-admission', '-limit'].map(it => `purchase-contract-2${it}`),
+  );
+  assert.deepEqual(
+    made.flatMap(it => it.notices),
+    [],
+  );
 });
 
 test('a file is opened, saved and exported without a changed byte', async t => {
