@@ -204,7 +204,7 @@ test('each template deploys without a notice, and comes to its end, in both lang
       );
       const cases = [{ name: 'large', initiator: 'ines', variables: { amount: 2000, days: 5 } }];
       const { results } = await server.post('/v1/trials/cases', { resources, cases });
-      assert.deepEqual([results[0].failures, results[0].outcome?.class], [[], 'approved'], resources[0].name);
+      assert.deepEqual([results[0].failures, results[0].outcome?.class], [[], 'completed'], resources[0].name);
     }
   }
 });
