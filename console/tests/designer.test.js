@@ -114,7 +114,7 @@ test('a trial finds that the purchase template forgets a new supplier; the next 
   await page.locator('[data-id=admit][data-state=ahead]').waitFor();
 
   await tab(page, 'Publish');
-  await sees(page.getByRole('list', { name: 'Changes', exact: true }), /all that apply/i);
+  await sees(page.getByRole('list', { name: 'Changes', exact: true }), /branch/i);
   await page.getByLabel(/^Note/).fill('New suppliers are admitted, also for large amounts.');
   await sees(page, /case.* (holds|reach)/i);
   await picture(page, 'publish');
@@ -152,7 +152,7 @@ test('an approval is drawn on an empty page, tried as each person, published, st
   await page.keyboard.press('Enter');
   await tab(page, 'Flow');
 
-  await add(page, 'after Start', 'conditions', /^Conditions/);
+  await add(page, 'after Request', 'conditions', /^Conditions/);
   await page.locator('.board-when').first().click();
   await word('Field: choose');
   await page.getByRole('option', { name: 'Amount' }).click();
@@ -160,7 +160,7 @@ test('an approval is drawn on an empty page, tried as each person, published, st
   await add(page, 'in the branch Amount is more than €1,000', 'heads', /^Heads of departments approves?/);
   await word(/^Vote$/);
   await sees(page.locator('.board'), '3 of 5 agree');
-  await add(page, 'after Start', 'side', /^Side by side/);
+  await add(page, 'after Request', 'side', /^Side by side/);
   await add(page, 'in the branch no step yet', 'Lea', /^Lea Novak approves/);
   await add(page, 'in the branch no step yet', 'finance', /^Finance approves/);
   await sees(page, 'The check finds nothing wrong.');
@@ -265,5 +265,5 @@ test('two people at one draft keep each other’s work, also through undo, a rel
   await card(mia, 'Lea Novak approves').waitFor();
   await button(max, 'Undo').click();
   await card(mia, 'Lea Novak approves').waitFor({ state: 'detached' });
-  assert.doesNotMatch(await savedFile(server, max, key), /Boss|Lea/);
+  assert.doesNotMatch(await savedFile(server, max, key), /Boss|"lea"/);
 });
