@@ -61,15 +61,13 @@ async function start(t, key, fields) {
   return /\d+$/.exec(page.url())[0];
 }
 
-/** The open work of a person in an instance. */
-const workOf = (user, instance) =>
-  until(`work for ${user}`, async () =>
-    (await server.get(`/v1/inbox?user=${user}`)).tasks.find(it => it.instance_key === instance),
-  );
-
 async function approve(user, instance, more = {}) {
-  const { key } = await workOf(user, instance);
-  await server.post(`/v1/tasks/${key}/complete`, { operator: { user }, decision: 'approve', ...more });
+  const { groups } = (await server.get(`/v1/directory/people/${user}`)).person;
+  const inbox = `/v1/inbox?user=${user}${groups.map(it => `&groups=${it}`).join('')}`;
+  const { key } = await until(`work for ${user}`, async () =>
+    (await server.get(inbox)).tasks.find(it => it.instance_key === instance),
+  );
+  await server.post(`/v1/tasks/${key}/complete`, { operator: { user, groups }, decision: 'approve', ...more });
 }
 
 const outcomeOf = instance =>
@@ -116,7 +114,7 @@ test('a trial finds that the purchase template forgets a new supplier; the next 
   await tab(page, 'Publish');
   await sees(page.getByRole('list', { name: 'Changes', exact: true }), /branch/i);
   await page.getByLabel(/^Note/).fill('New suppliers are admitted, also for large amounts.');
-  await sees(page, /case.* (holds|reach)/i);
+  await sees(page, 'The case goes as expected');
   await picture(page, 'publish');
   await publish(page, 2);
 

@@ -5,10 +5,10 @@ use bytes::Bytes;
 use uuid::Uuid;
 
 /// Version of this protocol.
-pub(crate) const PROTOCOL: u32 = 9;
+pub(crate) const PROTOCOL: u32 = 10;
 /// Oldest version that this program still speaks: that of release 0.1.0. Every newer one is accepted,
 /// because only the newer node can know whether the two understand each other.
-pub(super) const PROTOCOL_MIN: u32 = 9;
+pub(super) const PROTOCOL_MIN: u32 = 10;
 
 /// Largest payload of one frame. Everything that is sent can also be read.
 pub(crate) const FRAME_BYTES_MAX: usize = raft_store::VALUE_BYTES_MAX;
