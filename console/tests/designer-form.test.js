@@ -160,7 +160,12 @@ test('one submits once, and each step keeps the cells that it may not change', a
   await fin.getByRole('button', { name: 'Approve' }).click();
   await until('it waits at b', async () => (await server.get(`/v1${path}/current-nodes`)).nodes[0] === 'b');
   const items = [{ item: 'ink', price: 777, account: '4100' }];
-  assert.deepEqual((await server.get(`/v1${path}`)).variables, { urgent: false, why: null, items });
+  assert.deepEqual((await server.get(`/v1${path}`)).variables, {
+    decision: 'approve',
+    urgent: false,
+    why: null,
+    items,
+  });
 });
 
 test('a large form is drawn in a window, with the fields of another engine at its end', async t => {

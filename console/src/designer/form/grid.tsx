@@ -87,8 +87,10 @@ function useCursor({ fields, steps, step }: Props) {
     );
     if (right && mayEdit.value) edit(it => setRights(it, cells, right));
   };
+  // A row loses the focus when it is moved to make room for others.
+  const hadFocus = document.activeElement?.hasAttribute('data-cursor');
   useLayoutEffect(() => {
-    if (wantsFocus.current)
+    if (wantsFocus.current || (hadFocus && document.activeElement === document.body))
       view.frame.current!.querySelector<HTMLElement>('[data-cursor]')?.focus({ preventScroll: true });
     wantsFocus.current = false;
   });
@@ -101,7 +103,8 @@ function onKey(event: KeyboardEvent, { rows, steps, at, anchor, setAnchor, cellA
   const target = event.target as HTMLInputElement;
   if (event.isComposing || event.metaKey || event.ctrlKey || !target.hasAttribute('data-cursor')) return;
   const [isText, move, { field, table }] = [at.column === LABELS, MOVES[event.key], rows[at.row]];
-  const leavesText = move?.[0] || (event.key === 'ArrowRight' && target.selectionStart === target.value.length);
+  const leavesText =
+    move?.[0] || (event.key === 'ArrowRight' && isText && target.selectionStart === target.value.length);
   if (isText && !leavesText) return;
   if (event.altKey) {
     if (!['ArrowUp', 'ArrowDown'].includes(event.key)) return;
