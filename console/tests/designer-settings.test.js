@@ -25,6 +25,7 @@ const modules = [
   'settings/sheet',
   'settings/steps',
   'settings/dmn',
+  'findings/advice',
   '../api/known',
 ];
 const stdin = {
@@ -149,6 +150,39 @@ test('new cards deploy without a notice once they name somebody', async () => {
   for (const kind of ['ask', 'copy', 'ask'])
     xml = insert(read(xml), { after: read(xml).steps[0].id }, newCard(read(xml), kind, { groups: 'heads' }));
   assert.deepEqual(await verdictOf(xml), CLEAN);
+});
+
+test('a rejection that takes another way is never lost, also in branches that run side by side', async () => {
+  let xml = PURCHASE;
+  const { acts } = offered(read(xml), 'law', make => (xml = make(read(xml))));
+  acts
+    .flat()
+    .find(([words]) => words === 'After a rejection: "line"')[1]();
+  assert.deepEqual(await verdictOf(xml), await verdictOf(PURCHASE));
+  const resources = purchaseFiles().with(0, { name: 'purchase.bpmn', content: xml });
+  const cases = ['reject', 'approve'].map(decision => ({
+    name: decision,
+    initiator: 'ines',
+    variables: { amount: 2000 },
+    moves: [{ node: 'law', kind: decision, opinion: 'Because' }],
+  }));
+  const { results } = await server.post('/v1/trials/cases', { resources, cases });
+  assert.deepEqual(
+    results.map(it => it.outcome?.code),
+    ['rejected', 'signed'],
+  );
+
+  const adviceOf = xml => designer.adviceFor(read(xml)).find(it => it.card === 'law');
+  assert.equal(adviceOf(xml), undefined);
+  xml = designer.remove(read(xml), read(xml).steps[2].id);
+  assert.match(adviceOf(xml).words, /as if approved/);
+  assert.equal(adviceOf(adviceOf(xml).repair.make(read(xml))), undefined);
+});
+
+test('a new fork is called after its kind, also when that changes', () => {
+  const fork = newCard(read(PURCHASE), 'both');
+  const xml = designer.setForkKind(read(insert(read(PURCHASE), { after: 'heads' }, fork)), fork.id, 'choice');
+  assert.equal(read(xml).cards.get(fork.id).name, '');
 });
 
 test('conditions are read as they were written, and hold as they say also for empty fields', async () => {

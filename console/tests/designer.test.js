@@ -150,7 +150,7 @@ test('an approval is drawn on an empty page, tried as each person, published, st
   await page.keyboard.press('Enter');
   await tab(page, 'Flow');
 
-  await add(page, 'after Request', 'conditions', /^Conditions/);
+  await add(page, 'after Start', 'conditions', /^Conditions/);
   await page.locator('.board-when').first().click();
   await word('Field: choose');
   await page.getByRole('option', { name: 'Amount' }).click();
@@ -158,7 +158,7 @@ test('an approval is drawn on an empty page, tried as each person, published, st
   await add(page, 'in the branch Amount is more than €1,000', 'heads', /^Heads of departments approves?/);
   await word(/^Vote$/);
   await sees(page.locator('.board'), '3 of 5 agree');
-  await add(page, 'after Request', 'side', /^Side by side/);
+  await add(page, 'after Start', 'side', /^Side by side/);
   await add(page, 'in the branch no step yet', 'Lea', /^Lea Novak approves/);
   await add(page, 'in the branch no step yet', 'finance', /^Finance approves/);
   await sees(page, 'The check finds nothing wrong.');

@@ -132,7 +132,7 @@ test('dragging an open node shows the effect, and then moves it', async it => {
   const page = await open(it, key);
   await isDrawn(page, 'manager-review', 'current');
   await shape(page, 'manager-review').dragTo(shape(page, 'director-approval'));
-  await sees(page.locator('.effect'), 'directors');
+  await sees(page.locator('.effect'), 'Chief executive');
   await sees(page.locator('.effect'), '2 people need not decide any more');
   assert((await nodes(key)).includes('manager-review'));
   await isAccessible(page);

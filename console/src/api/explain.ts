@@ -2,6 +2,7 @@
 
 import { daysUntil, duration, joined, since, t, when } from '../words';
 import type { Problem, Schema } from './client';
+import { groupName } from './groups';
 import { definitionOf, nameOf } from './known';
 import { session } from './session';
 
@@ -39,7 +40,9 @@ export function dueWords(at: string): [string, string] {
 /** Who has the work at a node. */
 export function holders({ waits_for: wait }: Schema['CurrentNode']) {
   if (wait.kind !== 'task') return [];
-  return wait.assignee ? [nameOf(wait.assignee)] : [...wait.candidate_users.map(nameOf), ...wait.candidate_groups];
+  return wait.assignee
+    ? [nameOf(wait.assignee)]
+    : [...wait.candidate_users.map(nameOf), ...wait.candidate_groups.map(groupName)];
 }
 
 /** "Legal review: Lea, Max", for each node at which something waits. */

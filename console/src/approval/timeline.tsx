@@ -2,6 +2,7 @@
 
 import type { Schema } from '../api/client';
 import { decided, dueWords, outcomeWords, you } from '../api/explain';
+import { groupName } from '../api/groups';
 import { definitionOf, nameOf } from '../api/known';
 import { may, session } from '../api/session';
 import { Icon, type IconName } from '../kit/icons';
@@ -278,7 +279,7 @@ export function Ahead({ way }: { way: Schema['Way'] }) {
 }
 
 function Step({ step }: { step: Schema['WayStep'] }) {
-  const [name, who] = [step.name ?? step.node, [...step.people.map(you), ...step.groups]];
+  const [name, who] = [step.name ?? step.node, [...step.people.map(you), ...step.groups.map(groupName)]];
   const others: Record<string, string> = {
     passed: t('passed by a rule', '按规则跳过'),
     timer: t('waits for a time', '定时等待'),

@@ -7,9 +7,10 @@ import { Icon, type IconName } from '../kit/icons';
 import { Face, IconButton } from '../kit/parts';
 import { usePieces } from '../kit/pieces';
 import { count, joined, t } from '../words';
-import { conditionWords, describe, KIND_NAMES } from './describe';
+import { conditionWords, describe } from './describe';
 import { within, type Branch, type Card, type Kind, type Process } from './file/cards';
 import type { Place } from './file/edit';
+import { KIND_NAMES } from './file/names';
 import { isPill, layOut, type Item, type Layout } from './layout';
 
 /** Where drawn lines lie on each other, the later state is on top. */

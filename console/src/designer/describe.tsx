@@ -5,6 +5,7 @@ import { count, joined, t } from '../words';
 import { wordsOfCondition } from './condition';
 import { firstFormOf, type Attributes, type Card, type Kind, type Process } from './file/cards';
 import { newId, type NewCard, type Place } from './file/edit';
+import { KIND_NAMES } from './file/names';
 import { spoken } from './sentence';
 import { firstTarget, OUT_OF_PARALLEL } from './settings/back';
 import { ruleIn, subjectsOf } from './settings/names';
@@ -14,21 +15,6 @@ import { Meter, tallyOf, thresholdWords } from './settings/vote';
 import { briefly, COPY, PARTICIPANT, participantsOf, votesOf } from './settings/who';
 
 export const conditionWords = (condition: string, process: Process) => wordsOfCondition(condition, subjectsOf(process));
-
-/** What a card of each kind is called before somebody names it. */
-export const KIND_NAMES: Record<Kind, string> = {
-  start: t('Start', '发起'),
-  ask: t('Approval', '审批'),
-  copy: t('Copy', '抄送'),
-  auto: t('Automatic step', '自动处理'),
-  table: t('Decision table', '决策表'),
-  call: t('Another process', '子流程'),
-  end: t('End', '结束'),
-  choice: t('By condition', '按条件'),
-  each: t('All that apply', '成立的都走'),
-  both: t('Side by side', '同时进行'),
-  part: t('Part', '图形部分'),
-};
 
 const NOBODY = t('Nobody is named yet', '还没有指定人员');
 const namesOf = (rules: Attributes[], process: Process) =>
@@ -60,7 +46,9 @@ function describeAsk(card: Card, process: Process) {
 export function describe(card: Card, process: Process): ComponentChildren {
   if (card.kind === 'ask') return describeAsk(card, process);
   if (card.kind === 'auto') return t('Done by a system', '系统自动完成');
-  if (card.kind === 'table' || card.kind === 'call') return KIND_NAMES[card.kind];
+  const isNamed = card.name && card.name !== KIND_NAMES[card.kind];
+  if (card.kind === 'table') return isNamed ? KIND_NAMES.table : t('Looks a value up', '查表得出一个值');
+  if (card.kind === 'call') return isNamed ? KIND_NAMES.call : t('Runs it, then goes on', '走完另一个流程再继续');
   if (card.kind === 'part')
     return t(`${count(card.nodes.length, 'shape')}, in BPMN only`, `${card.nodes.length} 个图形，在 BPMN 图中修改`);
   if (card.kind !== 'copy') return '';
@@ -100,6 +88,8 @@ export function sentencesOf(of: Card | Process, process: Process): Sentence[] {
  */
 export function newCard(process: Process, kind: Kind, who: Attributes = { users: '' }, place?: Place): NewCard {
   const card = { kind, id: newId(process, kind), name: KIND_NAMES[kind] };
+  // Without a name, a fork is called after its kind, also when that changes.
+  if (kind === 'choice' || kind === 'both') return { ...card, name: '' };
   if (kind === 'copy') return { ...card, rules: [newRule(COPY, { ...who, when: 'passed' })] };
   if (kind === 'auto') return { ...card, own: { 'quorate:jobType': '' } };
   if (kind === 'table') return { ...card, own: { 'quorate:resultVariable': freeResult(process) } };

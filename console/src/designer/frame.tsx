@@ -6,7 +6,7 @@ import { Icon } from '../kit/icons';
 import { Face, IconButton } from '../kit/parts';
 import { address } from '../route';
 import { t } from '../words';
-import { canRedo, canUndo, mayEdit, openTab, pathOf, present, process, redo, saving, undo } from './draft';
+import { canRedo, canUndo, draft, mayEdit, openTab, pathOf, present, process, redo, saving, undo } from './draft';
 
 const TABS = [
   ['form', t('Form', '表单')],
@@ -33,6 +33,8 @@ function Saved() {
 
 export function Frame({ actions, children }: { actions?: ComponentChildren; children: ComponentChildren }) {
   const { id, name } = process.value;
+  const { deployed_version: version, version: saves, is_published } = draft.value;
+  const runs = version > 0 && (is_published || !saves) && saving.value === 'saved';
   return (
     <div class="designer">
       <header class="top steps">
@@ -45,7 +47,7 @@ export function Frame({ actions, children }: { actions?: ComponentChildren; chil
               {name || id}
             </button>
           </h1>
-          <span class="tag wide">{t('Draft', '草稿')}</span>
+          <span class="tag wide">{runs ? t(`Version ${version}`, `第${version}版`) : t('Draft', '草稿')}</span>
           <Saved />
           {present.value.map(it => (
             <span

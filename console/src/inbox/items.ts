@@ -2,6 +2,7 @@
 
 import { command, get, pages, type Schema, type Variables } from '../api/client';
 import { decided } from '../api/explain';
+import { groupName } from '../api/groups';
 import { definitionOf, nameOf } from '../api/known';
 import { asMe, me, session } from '../api/session';
 import { amountOf } from '../form/fields';
@@ -157,8 +158,8 @@ export function grouped(list: List, items: Item[], isNewestFirst: boolean): (Ite
     if (!task.assignee)
       return [
         t(
-          `Up for grabs: ${joined(task.candidate_groups) || 'you or others'}`,
-          `待领取：${joined(task.candidate_groups) || '你或其他人'}`,
+          `Up for grabs: ${joined(task.candidate_groups.map(groupName)) || 'you or others'}`,
+          `待领取：${joined(task.candidate_groups.map(groupName)) || '你或其他人'}`,
         ),
         Number.MAX_VALUE,
       ];

@@ -4,6 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { problemOf, type Problem, type Schema } from '../api/client';
 import { explain, outcomeWords, you } from '../api/explain';
+import { groupName } from '../api/groups';
 import { definitionOf, nameOf } from '../api/known';
 import { useLoad } from '../api/live';
 import { count, joined, t } from '../words';
@@ -134,7 +135,7 @@ function Work({ title, nodes }: { title: string; nodes: Waiting[] }) {
       ? t('Automatic', '自动')
       : wait.assignee
         ? you(wait.assignee)
-        : joined([...wait.candidate_users.map(nameOf), ...wait.candidate_groups]);
+        : joined([...wait.candidate_users.map(nameOf), ...wait.candidate_groups.map(groupName)]);
   return (
     <div>
       <h3>{title}</h3>

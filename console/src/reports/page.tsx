@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { get, pages, type Schema } from '../api/client';
+import { groupName } from '../api/groups';
 import { allDefinitions, nameOf } from '../api/known';
 import { useLoad } from '../api/live';
 import { may } from '../api/session';
@@ -215,7 +216,9 @@ function overdueColumns(tasks: Task[]): Shown<Task>[] {
   const late = (it: Task) => Math.max(0, since(it.due_at!));
   const title = (it: Task) => it.title ?? it.business_key ?? it.instance_key;
   const who = (it: Task) =>
-    it.assignee ? nameOf(it.assignee) : joined([...it.candidate_users.map(nameOf), ...it.candidate_groups]);
+    it.assignee
+      ? nameOf(it.assignee)
+      : joined([...it.candidate_users.map(nameOf), ...it.candidate_groups.map(groupName)]);
   return [
     {
       label: t('Title', '标题'),

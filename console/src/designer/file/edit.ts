@@ -348,7 +348,7 @@ export function emptyFile(key: string, name: string) {
              ${declarations.join('\n             ')}
              targetNamespace="https://quorate.dev/designer">
   <process id="" name="" isExecutable="true">
-    <startEvent id="_start" name="${t('Request', '发起')}"/>
+    <startEvent id="_start" name="${t('Start', '发起')}"/>
     <sequenceFlow id="_started" sourceRef="_start" targetRef="_end"/>
     <endEvent id="_end" name="${t('Approved', '已通过')}" quorate:outcome="approved"/>
   </process>

@@ -18,6 +18,7 @@ import {
   type Place,
 } from './edit';
 import { each, mergeSettings, mineOr, type Clash, type Three } from './merge-settings';
+import { KIND_NAMES } from './names';
 import { contentOf, isSame, mergeOrder, movedBetween, outlineOf, staying, within } from './outline';
 import type { Item, Outline } from './outline';
 
@@ -32,7 +33,8 @@ export function merge(base: Process, mine: Process, theirs: Process): { xml: str
   const say: Say = (how, { id }, field) => {
     const item = outlines[1].get(id) ?? outlines[2].get(id);
     const named = item?.card ?? item?.branch ?? mine.cards.get(id) ?? theirs.cards.get(id) ?? mine;
-    const name = named.name || (item?.branch && (mine.cards.get(item.parent)?.name || item.branch.when)) || id;
+    const card = item?.card ?? outlines.map(it => it.get(item?.parent ?? '')?.card).find(Boolean);
+    const name = named.name || card?.name || (card ? KIND_NAMES[card.kind] : id);
     conflicts.add(sentenceOf(how, field ? `${name}: ${field}` : name));
   };
   const wanted = wantedOf(outlines, say);

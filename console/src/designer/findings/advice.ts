@@ -6,6 +6,9 @@ import { branchTitle, titleOf } from '../board';
 import { cardOf, within, type Branch, type Card, type Process } from '../file/cards';
 import { change, moveBranch, remove, removeBranch } from '../file/edit';
 import { fieldsOf, FORM, isOn, rightOf, type Field } from '../form/fields';
+import { isDecisionRead } from '../settings/back';
+import { ruleIn } from '../settings/names';
+import { APPROVAL } from '../settings/sheet';
 import { NO_CONDITION, noSuchField, quoted, takeAll, type Finding, type Repair } from './finding';
 import { comparedBy, formulaOf, isPossible } from './overlap';
 
@@ -33,13 +36,24 @@ export function adviceFor(process: Process): Finding[] {
       ? []
       : conditions(process, fork, fieldsOf(process).length && (open < 0 || at < open) ? known : null)),
   ];
-  const found = cards.flatMap((it, at) => (it.branches.length ? ofFork(it, at) : []));
+  const found = cards.flatMap((it, at) => (it.branches.length ? ofFork(it, at) : lostRejection(process, it)));
   if (cards.every(it => it.kind === 'start' || it.kind === 'end'))
     found.push({
       isError: false,
       words: t('Nobody decides yet. Add a step with “+”.', '还没有审批步骤。点“+”添加一步。'),
     });
   return found;
+}
+
+function lostRejection(process: Process, card: Card): Finding[] {
+  if (ruleIn(card, APPROVAL)?.attributes.onReject !== 'line' || isDecisionRead(process, card)) return [];
+  const make = (now: Process) =>
+    change(now, card.id, it => void (ruleIn(it, APPROVAL)!.attributes.onReject = 'finish'));
+  const words = t(
+    'No condition after it asks for the decision, so a rejection goes on as if approved.',
+    '后面没有条件读取审批结果，拒绝后流程会像同意一样继续。',
+  );
+  return [{ card: card.id, isError: false, words, repair: { words: t('Let a rejection end it', '拒绝即结束'), make } }];
 }
 
 function emptyFork(fork: Card): Finding[] {

@@ -110,6 +110,8 @@ const noConditionHere =
     },
   ];
 
+const NO_TABLE = t('It does not say which decision table it uses.', '还没有选择决策表。');
+
 const RULES: Record<string, string | ((found: Found) => Said)> = {
   'task-open-to-all': namesNobody,
   'participants-missing': namesNobody,
@@ -169,10 +171,13 @@ const RULES: Record<string, string | ((found: Found) => Said)> = {
     '几条路在这里汇合，后面的步骤会重复进行。',
   ),
   'cycle-without-wait': t('The way runs in a circle in which nobody has work.', '这里形成了循环，且其中没有人处理。'),
-  'service-task-no-implementation': t('It does not say which job your system does.', '还没有写明由业务系统做什么。'),
+  'service-task-no-implementation': ({ process, id }) =>
+    process.cards.get(id)?.kind === 'table'
+      ? NO_TABLE
+      : t('It does not say which job your system does.', '还没有写明由业务系统做什么。'),
   'job-type-too-long': t('The name of its job is too long.', '任务名称太长。'),
   'called-element-missing': t('It does not say which process it runs.', '还没有选择子流程。'),
-  'decision-missing': t('It does not say which decision table it uses.', '还没有选择决策表。'),
+  'decision-missing': NO_TABLE,
   'number-invalid': t('One of its numbers is too small, too large or not whole.', '有一个数字太小、太大或不是整数。'),
   'field-invalid': t(
     'Its rights for a field contradict each other, or are not complete.',

@@ -34,7 +34,7 @@ function Discard({ of: { key, name, version, draft } }: { of: Listed }) {
       act={act}
     >
       <p>
-        {t('Its changes and its cases are gone for everybody.', '所有人的修改和用例都会删除。')}{' '}
+        {t('Its changes and its cases are gone for everybody.', '所有人的修改和案例都会删除。')}{' '}
         {version > 0 && t(`Version ${version} goes on running.`, `第${version}版继续运行。`)}
       </p>
     </Asking>

@@ -1,12 +1,12 @@
 // Where the flow goes after a rejection or a return.
 
 import { t } from '../../words';
-import { firstFormOf, forksAround, read, type Attributes, type Process, type Settings } from '../file/cards';
+import { firstFormOf, forksAround, read, within, type Attributes, type Process, type Settings } from '../file/cards';
 import { insert, newId } from '../file/edit';
 import { namesIn } from '../form/fields';
 import { Pick, say, type Option } from '../sentence';
 import { choice } from './choices';
-import { asksBefore, ruleIn, stepName } from './names';
+import { asksBefore, decisionName, ruleIn, stepName } from './names';
 import {
   APPROVAL,
   assign,
@@ -47,8 +47,11 @@ function targetsOf({ process, card }: Sheet) {
 }
 
 /** True if a condition behind the step reads its decision. */
-function isDecisionRead({ process, card }: Sheet) {
-  const cards = [...process.cards.values()];
+export function isDecisionRead(process: Process, card: Settings) {
+  const apart = forksAround(process, card.id).flatMap(({ fork, branch }) =>
+    fork.branches.flatMap(it => (it === branch ? [] : within(it.steps))),
+  );
+  const cards = [...process.cards.values()].filter(it => !apart.includes(it));
   const later = cards.slice(cards.findIndex(it => it.id === card.id) + 1);
   const nextAsk = later.findIndex(it => it.kind === 'ask');
   const reads = (when: string, isNear: boolean) =>
@@ -57,29 +60,31 @@ function isDecisionRead({ process, card }: Sheet) {
 }
 
 /** Adds the way that a rejection takes. Without one, the flow would go on as if the step were approved. */
-function withRejectedWay(xml: string, sheet: Sheet) {
-  const { process, card } = sheet;
+function withRejectedWay(xml: string, { process, card }: Sheet) {
   const end = {
     kind: 'end' as const,
     id: newId(process, 'end'),
     name: t('Rejected', '已拒绝'),
     own: { 'quorate:outcome': 'rejected', 'quorate:outcomeClass': 'rejected' },
   };
-  // A branch that others wait for can't end.
-  const steps = isBeside(sheet) ? [] : [end];
-  const branches = [{ name: t('rejected', '被拒绝'), when: '= decision = "reject"', steps }, { isOtherwise: true }];
+  // A branch that others wait for can't end, so the way parts where they have met again.
+  const around = forksAround(process, card.id).find(it => it.fork.kind !== 'choice')?.fork;
+  const rejected = around
+    ? { when: `= ${decisionName(card)} = "reject"` }
+    : { when: '= decision = "reject"', name: t('rejected', '被拒绝') };
+  const branches = [{ ...rejected, steps: [end] }, { isOtherwise: true }];
   const fork = {
     kind: 'choice' as const,
     id: newId(process, 'choice'),
     name: t('By decision', '按审批结果'),
     branches,
   };
-  return withOutcomes(insert(read(xml, process.id), { after: card.id }, fork), process.id);
+  return withOutcomes(insert(read(xml, process.id), { after: (around ?? card).id }, fork), process.id);
 }
 
 export function rejectLine(sheet: Sheet, spot: Spot): Line {
   const [targets, topic] = [targetsOf(sheet), t('After a rejection', '不通过之后')];
-  const isRead = () => isDecisionRead(sheet);
+  const isRead = () => isDecisionRead(sheet.process, sheet.card);
   const words: Attributes = { finish: t('ends', '结束'), line: t('takes another way', '走另一条路') };
   const nameOf = (it: string) => words[it] ?? t(`goes back to ${targets.nameOf(it)}`, `退回到${targets.nameOf(it)}`);
   const onChange = (onReject: string) => {
@@ -97,18 +102,10 @@ export function rejectLine(sheet: Sheet, spot: Spot): Line {
     onChange,
     options: () => ['finish', ...targets.ids(), 'line'].map(it => [it, nameOf(it)]),
   });
-  const isLost = value === 'line' && !isRead() && (
-    <p class="ga">
-      {t(
-        'No condition after it asks for the decision, so it goes on as if approved.',
-        '后面没有条件读取审批结果，流程会像同意一样继续。',
-      )}
-    </p>
-  );
   return {
     topic,
     isUsual: !spot.has('onReject'),
-    says: [say('If it is rejected, the process {0}', '不通过时，流程{0}', pick), isLost],
+    says: say('If it is rejected, the process {0}', '不通过时，流程{0}', pick),
   };
 }
 

@@ -1,0 +1,19 @@
+// What the cards are called.
+
+import { t } from '../../words';
+import type { Kind } from './cards';
+
+/** What a card of each kind is called before somebody names it. */
+export const KIND_NAMES: Record<Kind, string> = {
+  start: t('Start', '发起'),
+  ask: t('Approval', '审批'),
+  copy: t('Copy', '抄送'),
+  auto: t('Automatic step', '自动处理'),
+  table: t('Decision table', '决策表'),
+  call: t('Another process', '子流程'),
+  end: t('End', '结束'),
+  choice: t('By condition', '按条件'),
+  each: t('All that apply', '成立的都走'),
+  both: t('Side by side', '同时进行'),
+  part: t('Part', '图形部分'),
+};
