@@ -168,6 +168,27 @@ test('one submits once, and each step keeps the cells that it may not change', a
   });
 });
 
+test('what was typed into a table is not laid over rows that somebody else has moved', async t => {
+  const fields = `<form:field name="items" label="Items" type="table"><form:field name="item" label="Item" type="text"/>
+    <form:field name="price" label="Price" type="number"/></form:field>`;
+  const both = step('a', 'users="fin, lea"', '<quorate:field name="items.price" access="hidden"/>');
+  await server.deploy(file('moved', fields, [both.replace('<quorate:approval>', '<quorate:approval mode="all">')]));
+  const items = ['pen', 'ink', 'pad'].map((item, price) => ({ item, price }));
+  const start = { definition_key: 'moved', initiator: 'ines', variables: { items } };
+  const path = `/instances/${(await server.post('/v1/instances', start)).instance_key}`;
+  const page = await server.open(t, path, { user: 'fin' });
+  await page.getByLabel('Item 2').fill('red ink');
+  await server.post(`/v1${path}/nodes/a/complete`, {
+    operator: { user: 'lea' },
+    variables: { items: [null, {}, {}] },
+  });
+  await page.getByLabel('Item 3').waitFor({ state: 'detached', timeout: 10_000 });
+  await page.getByLabel('Item 1').fill('blue ink');
+  await page.getByRole('button', { name: 'Approve' }).click();
+  await until('it ends', async () => (await server.get(`/v1${path}`)).standing.outcome);
+  assert.deepEqual((await server.get(`/v1${path}`)).variables.items, [{ item: 'blue ink', price: 1 }, items[2]]);
+});
+
 test('a large form is drawn in a window, with the fields of another engine at its end', async t => {
   const fields = Array.from({ length: 200 }, (_, at) => `<form:field name="f${at}" label="Field ${at}" type="text"/>`);
   const foreign = `<camunda:formData><camunda:formField id="days" label="Days" type="long"><camunda:validation>

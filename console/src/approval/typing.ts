@@ -19,8 +19,33 @@ export const changedSince = (first: Variables, now: Variables): Variables =>
     Object.entries(now).filter(([name, value]) => JSON.stringify(first[name]) !== JSON.stringify(value)),
   );
 
+/** True if rows were removed or replaced, or added in the place of typed ones. The first column tells rows apart. */
+function haveMoved({ places, columns }: Field, before: unknown, typed: unknown) {
+  if (!places || !Array.isArray(before) || !Array.isArray(typed)) return false;
+  const { held } = places;
+  const label = (row: Variables) => JSON.stringify(row[columns[0]?.name ?? ''] ?? null);
+  if (held.length < before.length || (held.length > before.length && typed.length > before.length)) return true;
+  return before.some((row, at) => label(row) !== label(held[at]!));
+}
+
+/** The edits of a task. Those of a table whose rows have moved are left out, because they would hit other rows. */
+function useEdits(work: Case['work'], fields: Field[]) {
+  const tables: Variables = Object.fromEntries(fields.flatMap(it => (it.places ? [[it.name, it.places.held]] : [])));
+  const [all, setAll] = useUnsent<Variables>(`edits ${work?.task!.key}`, work?.draft?.variables ?? {});
+  const [typedOn, setTypedOn] = useUnsent(`rows ${work?.task!.key}`, tables);
+  const fitting = (edits: Variables) => {
+    const moved = fields.filter(it => haveMoved(it, typedOn[it.name], edits[it.name]));
+    return Object.fromEntries(Object.entries(edits).filter(([name]) => !moved.some(it => it.name === name)));
+  };
+  const set = (name: string, value: unknown) => {
+    setAll(old => ({ ...fitting(old), [name]: value }));
+    setTypedOn(() => tables);
+  };
+  return [fitting(all), set] as const;
+}
+
 export function useTyping({ work, variables, standing }: Case, fields: Field[]) {
-  const [edits, setEdits] = useUnsent<Variables>(`edits ${work?.task!.key}`, work?.draft?.variables ?? {});
+  const [edits, set] = useEdits(work, fields);
   const [opinion, setOpinion] = useUnsent(`opinion ${work?.task!.key}`, work?.draft?.opinion ?? '');
   const [isSaved, setSaved] = useState(Boolean(work?.draft));
   const [first] = useState(variables);
@@ -32,7 +57,7 @@ export function useTyping({ work, variables, standing }: Case, fields: Field[]) 
   const words = JSON.stringify([typed, opinion]);
   const latest = useRef(words);
   latest.current = words;
-  const forget = () => dropUnsent(`opinion ${task?.key}`, `edits ${task?.key}`);
+  const forget = () => dropUnsent(`opinion ${task?.key}`, `edits ${task?.key}`, `rows ${task?.key}`);
   const [opened] = useState(words);
   const hasTyped = useRef(false);
   hasTyped.current ||= words !== opened;
@@ -83,7 +108,7 @@ export function useTyping({ work, variables, standing }: Case, fields: Field[]) 
   return {
     values: { ...variables, ...edits },
     typed,
-    set: (name: string, value: unknown) => setEdits(old => ({ ...old, [name]: value })),
+    set,
     opinion,
     setOpinion: (text: string) => setOpinion(() => text),
     isSaved,
