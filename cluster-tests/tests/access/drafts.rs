@@ -2,6 +2,8 @@
 
 use super::*;
 
+mod agreement;
+
 /// A process with one step for a person.
 fn process(id: &str, assignee: &str) -> Value {
     let step = format!(r#"<userTask id="a" quorate:assignee="{assignee}"/>"#);
@@ -189,7 +191,8 @@ fn an_agreement_is_audited_and_outlives_its_approver(
     [olga, ed, eve]: [Caller; 3],
     mut rights: Value,
 ) {
-    for (name, code) in [("eve,olga", "INVALID_ARGUMENT"), ("eve", "OK")] {
+    for (name, code) in [("eve,olga", "INVALID_ARGUMENT"), ("*", "INVALID_ARGUMENT"), ("eve", "OK")]
+    {
         rights["approvers"] = json!({"users": [name]});
         assert_eq!(olga.code("SetProcessRights", leave(json!({"rights": rights}))), code);
     }

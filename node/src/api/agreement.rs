@@ -10,16 +10,17 @@ use std::time::Duration;
 use actors::request::{AnswerBody, Ask, Publishing, Start};
 use engine::{
     ADMIN_GROUP, ActOnInstance, Command, DefinitionRef, DraftChange, InstanceAction, Key,
-    NamedPeople, Operator, OutcomeClass, ProcessDraft, ProcessRights, Publication, PublicationEnd,
-    PublicationResult, Standing, View,
+    NamedPeople, NodeState, Operator, OutcomeClass, ProcessDraft, ProcessRights, Publication,
+    PublicationEnd, PublicationResult, REJECT, Standing, View,
 };
 use proto::v1;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::access::audit;
-use super::error::Answered;
+use super::error::{Answered, ApiError};
 use super::methods::found;
 use super::{Api, check, reply};
+use crate::convert;
 use crate::request::{DefinitionName, Found, Query};
 use crate::router::Router;
 
@@ -27,6 +28,8 @@ use crate::router::Router;
 pub(super) const BUILT_IN_KEY: &str = "quorate-publication";
 /// Pause between two looks at the publications that wait.
 const PAUSE: Duration = Duration::from_millis(500);
+/// The variables that tell people what they agree to.
+const FIXED_VARIABLES: [&str; 3] = ["definition_key", "draft_version", "changes"];
 
 /// Works for ever.
 pub(crate) async fn run(api: Api, router: Arc<Router>) {
@@ -68,17 +71,52 @@ async fn next_steps(api: &Api, draft: &ProcessDraft, asked: &Publication) -> Ans
     }
     let standing = standing(api, instance).await?;
     let Some(outcome) = &standing.outcome else { return Ok(()) };
+    let agreed_by = agreed_by(api, &standing).await?;
     let result = match outcome.class {
-        OutcomeClass::Completed => return deploy(api, key, asked, agreed_by(&standing)).await,
+        OutcomeClass::Completed if !has_rejected_step(api, instance).await? => {
+            check_unchanged(api, instance, &variables(key, asked)).await?;
+            return deploy(api, key, asked, agreed_by).await;
+        }
         OutcomeClass::Withdrawn => PublicationResult::Withdrawn,
-        OutcomeClass::Rejected
+        OutcomeClass::Completed
+        | OutcomeClass::Rejected
         | OutcomeClass::Terminated
         | OutcomeClass::Revoked
         | OutcomeClass::Voided
         | OutcomeClass::TimedOut
         | OutcomeClass::Abandoned => PublicationResult::Rejected,
     };
-    end(api, key, asked, agreed_by(&standing), result).await
+    end(api, key, asked, agreed_by, result).await
+}
+
+/// True if the last visit of a step has ended with a rejection, and no way back has undone it. A line may lead
+/// from there to an ordinary end. The result of the step counts, not a single vote.
+async fn has_rejected_step(api: &Api, instance: Key) -> Answered<bool> {
+    let graph = found!(api.read(Query::Graph { instance }, None).await?.1, Graph);
+    Ok(graph.nodes.iter().any(|it| {
+        it.decision.as_deref() == Some(REJECT)
+            && !matches!(it.state, NodeState::Returned | NodeState::Erased)
+    }))
+}
+
+/// Refuses an agreement in which people have read something else than what would be published.
+async fn check_unchanged(api: &Api, instance: Key, given: &Value) -> Answered<()> {
+    let query = Query::Instance { instance, with_variables: true };
+    let held = found!(api.read(query, None).await?.1, Instance).variables.unwrap_or_default();
+    let held: Value = serde_json::from_str(&convert::json::text(held))
+        .map_err(|error| ApiError::internal(error.to_string()))?;
+    // A form may send an empty text back as null.
+    let words = |value: &Value| match value {
+        Value::Null => String::new(),
+        Value::String(text) => text.trim().to_owned(),
+        other => other.to_string(),
+    };
+    match FIXED_VARIABLES.into_iter().find(|name| words(&held[*name]) != words(&given[*name])) {
+        None => Ok(()),
+        Some(name) => Err(ApiError::invalid(format!(
+            "the variable {name} was changed during the agreement; publish again"
+        ))),
+    }
 }
 
 async fn end(
@@ -114,22 +152,26 @@ async fn deploy(api: &Api, key: &str, asked: &Publication, agreed_by: Vec<String
     api.ask(Ask::PublishDraft(Box::new(publishing), files)).await.map(drop)
 }
 
-/// Starts the instance, or finds it again. Its variables come only from what can't change while it waits.
-async fn start(
-    api: &Api,
-    draft: &ProcessDraft,
-    asked: &Publication,
-    definition: &DefinitionRef,
-) -> Answered<Key> {
-    let variables = json!({
-        "definition_key": draft.key,
+/// The variables of the instance. They come only from what can't change while the publication waits.
+fn variables(key: &str, asked: &Publication) -> Value {
+    json!({
+        "definition_key": key,
         "draft_version": asked.draft_version,
         "name": asked.name,
         "note": asked.note,
         "changes": asked.changes.join("\n"),
         "approvers": asked.approvers.users,
         "approver_groups": asked.approvers.groups,
-    });
+    })
+}
+
+/// Starts the instance, or finds it again.
+async fn start(
+    api: &Api,
+    draft: &ProcessDraft,
+    asked: &Publication,
+    definition: &DefinitionRef,
+) -> Answered<Key> {
     let start = Start {
         definition: definition.key.to_string(),
         version: Some(definition.version),
@@ -137,7 +179,7 @@ async fn start(
         initiator: Some(asked.by.clone()).filter(|it| !it.is_empty()),
         // The starters of another process hold. Those of the built-in one only keep people out.
         groups: (*definition.key != *BUILT_IN_KEY).then(Vec::new),
-        variables: check::variables("variables", &variables.to_string())?,
+        variables: check::variables("variables", &variables(&draft.key, asked).to_string())?,
         request_id: Some(asked.id),
         at: None,
         view: View::Brief,
@@ -179,15 +221,25 @@ pub(super) async fn standing(api: &Api, instance: Key) -> Answered<Standing> {
     Ok(found!(api.unchecked().read(query, None).await?.1, Instance).standing)
 }
 
-/// The people whose approvals count, in their order.
-pub(super) fn agreed_by(standing: &Standing) -> Vec<String> {
+/// The people whose approvals count, in their order. To submit again at the start event is no approval.
+pub(super) async fn agreed_by(api: &Api, standing: &Standing) -> Answered<Vec<String>> {
     let mut people = Vec::new();
-    for it in standing.decisions.iter().filter(|it| it.undone.is_none()) {
-        if it.decision.as_deref() != Some("reject") && !people.contains(&it.operator) {
+    if standing.decisions.is_empty() {
+        return Ok(people);
+    }
+    let query =
+        Query::Trace { instance: standing.instance, after: 0, entries_max: check::PAGE_ITEMS_MAX };
+    let Found::Trace(first, _) = api.unchecked().read(query, None).await?.1 else {
+        return Err(reply::mismatch());
+    };
+    let start = first.into_iter().find_map(|it| it.node);
+    for it in &standing.decisions {
+        let counts = it.undone.is_none() && start.as_ref() != Some(&it.node);
+        if counts && it.decision.as_deref() != Some(REJECT) && !people.contains(&it.operator) {
             people.push(it.operator.clone());
         }
     }
-    people
+    Ok(people)
 }
 
 /// The newest version of a process.
@@ -222,7 +274,7 @@ pub(super) async fn definition(
 }
 
 /// The names stand in the file and not in variables, which an initiator or a system could change.
-fn built_in(approvers: &NamedPeople) -> String {
+pub(super) fn built_in(approvers: &NamedPeople) -> String {
     let users = approvers.users.iter().map(|it| ("users", it, false));
     let groups = approvers.groups.iter().map(|it| ("groups", it, true));
     let mut participants = String::new();

@@ -5,11 +5,14 @@
 use std::sync::Arc;
 
 use access::Right;
-use engine::ProcessDraft;
+use engine::{Operator, ProcessDraft};
 
 use super::{Call, lacks};
 use crate::api::Api;
 use crate::api::error::Answered;
+use crate::api::methods::found;
+use crate::api::reply;
+use crate::request::{Found, Query};
 
 /// The services whose reads the people of a draft need.
 const LENT_SERVICES: [&str; 3] = ["DefinitionService", "DecisionService", "PreviewService"];
@@ -41,6 +44,20 @@ impl Api {
         };
         let right = format!("deploy for {}, and is not among its {who}", draft.key);
         Err(lacks(&call.pass.caller.user, &right))
+    }
+
+    /// True if the caller takes part in the agreement that waits, for example after a transfer.
+    pub(in crate::api) async fn is_in_agreement(&self, draft: &ProcessDraft) -> Answered<bool> {
+        let call = self.call.as_ref().filter(|it| it.acts_for.is_none());
+        let (Some(call), Some(instance)) = (call, draft.waiting().and_then(|it| it.instance))
+        else {
+            return Ok(false);
+        };
+        // `Call::sight` does not look for the part of a caller who sees all instances.
+        let caller = &call.pass.caller;
+        let person = Operator { user: caller.user.clone(), groups: caller.groups.clone() };
+        let answer = self.unchecked().read(Query::Sight(instance, Some(person)), None).await?.1;
+        Ok(found!(answer, Sight).is_some_and(|it| it.takes_part))
     }
 
     /// True if the caller has one of these rights for a definition.

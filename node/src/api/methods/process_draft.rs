@@ -78,7 +78,11 @@ pub(super) async fn opened(api: &Api, key: String, part: Part) -> Answered<Draft
         return Err(ApiError::invalid(format!("{key} can't have a draft; take another key")));
     }
     let state = api.process_draft(&key).await?;
-    api.need_part(&state.draft, part)?;
+    if let Err(refusal) = api.need_part(&state.draft, part)
+        && (part > Part::Approver || !Box::pin(api.is_in_agreement(&state.draft)).await?)
+    {
+        return Err(refusal);
+    }
     Ok(state)
 }
 
@@ -214,6 +218,10 @@ async fn set_rights(
     let mut approvers = rights.approvers.users.iter().chain(&rights.approvers.groups);
     if let Some(name) = approvers.find(|it| it.contains(',')) {
         let message = format!("rights.approvers: a process would read {name} as several names");
+        return Err(ApiError::invalid(message));
+    }
+    if rights.approvers.users.iter().chain(&rights.approvers.groups).any(|it| it == "*") {
+        let message = "rights.approvers: * can't agree; name users or groups";
         return Err(ApiError::invalid(message));
     }
     let is_new = rights.agreement_key != before.rights.agreement_key;

@@ -7,7 +7,9 @@ use std::collections::BTreeMap;
 use access::Right;
 use actors::decisions;
 use actors::request::{AnswerBody, Deployed};
-use engine::{DraftChange, ProcessDraft, Publication, PublicationResult};
+use engine::{
+    ADMIN_GROUP, DraftChange, ProcessDraft, ProcessRights, Publication, PublicationResult,
+};
 use proto::v1;
 use uuid::Uuid;
 
@@ -108,6 +110,7 @@ async fn checked(
             format!("the trials have found {} problem(s), first: {first}", objections.len());
         return Err(ApiError::new("TRIAL_FAILED", message));
     }
+    Box::pin(check_approvers(api, &draft.rights)).await?;
     Ok(Publication {
         id: Uuid::new_v4(),
         draft_version: it.version,
@@ -123,6 +126,30 @@ async fn checked(
         withdrawn_by: None,
         end: None,
     })
+}
+
+/// The built-in agreement would leave out an approver who finds nobody, so fewer people would agree.
+async fn check_approvers(api: &Api, rights: &ProcessRights) -> Answered<()> {
+    let approvers = &rights.approvers;
+    // The administrators alone need no members, because they get the work that finds nobody.
+    let has_others =
+        !approvers.users.is_empty() || approvers.groups.iter().any(|it| it != ADMIN_GROUP);
+    if rights.agreement_key.is_some() || !has_others {
+        return Ok(());
+    }
+    let name = format!("{}.bpmn", agreement::BUILT_IN_KEY);
+    let file = v1::Resource { name, content: agreement::built_in(approvers).into() };
+    let found = trial::participants(&api.unchecked(), file).await?;
+    let users =
+        approvers.users.iter().map(|it| format!("the approver {it} is disabled or removed"));
+    let groups = approvers.groups.iter().map(|it| format!("the group {it} has no active member"));
+    match users.chain(groups).zip(found).find(|it| it.1.is_nobody) {
+        None => Ok(()),
+        Some((why, _)) => Err(ApiError::new(
+            "TRIAL_FAILED",
+            format!("{why}, and can't agree; change the approvers, or the directory"),
+        )),
+    }
 }
 
 /// Checks the files as a deployment does. Returns the newest version of each key that they bring.
@@ -212,8 +239,9 @@ pub(super) async fn shown_now(api: &Api, state: DraftState) -> v1::ProcessDraft 
     let mut draft = process_draft::shown(api, state);
     if let (Some(instance), Some(waiting)) = (instance, &mut draft.publication)
         && let Ok(standing) = agreement::standing(api, instance).await
+        && let Ok(agreed_by) = agreement::agreed_by(api, &standing).await
     {
-        waiting.agreed_by = agreement::agreed_by(&standing);
+        waiting.agreed_by = agreed_by;
     }
     draft
 }

@@ -138,6 +138,12 @@ pub(super) async fn objections(
     Ok(all)
 }
 
+/// Whom each participant in a file names today, in the order of the file.
+pub(super) async fn participants(api: &Api, file: v1::Resource) -> Answered<Vec<v1::People>> {
+    let steps = Sound::of(api, None, vec![file]).await?.people(api, None).await?.people;
+    Ok(steps.into_iter().flat_map(|it| it.participants).collect())
+}
+
 /// Refuses cases that are malformed, or too many.
 pub(super) fn check_cases(cases: &[v1::Case]) -> Answered<()> {
     cases_of(cases).map(drop)

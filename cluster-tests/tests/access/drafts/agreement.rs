@@ -1,0 +1,81 @@
+//! What counts as an agreement, and who may read the draft for it.
+
+use super::*;
+
+impl Caller {
+    /// Acts on the task of a user in the agreement that waits.
+    fn act(&self, method: &str, user: &str, mut request: Value) {
+        let inbox = self.good("ListInbox", json!({"user": user}));
+        request["task_key"] = inbox["tasks"][0]["key"].clone();
+        request["operator"] = json!({"user": user});
+        self.good(method, request);
+    }
+}
+
+#[test]
+fn a_process_agrees_only_without_a_rejection_and_to_what_was_asked() {
+    let cluster = Cluster::start_with(Settings::quick(1));
+    let ann = caller_at(&cluster, 1);
+    let (name, content) = Draft::new("board")
+        .node(r#"<userTask id="a" quorate:assignee="bea"/>"#)
+        .node(r#"<userTask id="tell" quorate:assignee="tom"/>"#)
+        .choice("which", "done")
+        .end("done")
+        .path("start -> a -> which")
+        .line_if("which", "tell", r#"decision = "reject""#)
+        .path("tell -> done")
+        .file();
+    let board = json!({"name": name, "content": String::from_utf8(content).unwrap()});
+    ann.good("Deploy", json!({"resources": [board]}));
+    ann.good("SetProcessRights", leave(json!({"rights": {"agreement_key": "board"}})));
+    let ask = || {
+        let version = ann.save(&[process("leave", "ann")], json!([]));
+        let request = json!({"version": version, "user": "ann", "changes": ["all is new"]});
+        ann.good("PublishProcessDraft", leave(request));
+    };
+
+    ask();
+    ann.act("CompleteTask", "bea", json!({"decision": "reject"}));
+    ann.act("CompleteTask", "tom", json!({"decision": "approve"}));
+    assert_eq!(ann.wait_for_end()["state"], "rejected");
+
+    for (variables, state) in [
+        (json!({"changes": "nothing"}), "failed"),
+        (json!({"draft_version": 99}), "failed"),
+        (json!({"definition_key": "other"}), "failed"),
+        (json!({"note": "please"}), "published"),
+    ] {
+        assert_eq!(ann.draft()["deployed_version"], 0);
+        ask();
+        ann.act("ReturnTask", "bea", json!({"to": "initiator", "reason": "why?"}));
+        ann.act("CompleteTask", "ann", json!({"variables": variables}));
+        ann.act("CompleteTask", "bea", json!({"decision": "approve"}));
+        assert_eq!(ann.wait_for_end()["state"], state, "{variables}");
+    }
+    assert_eq!(ann.draft()["publication"]["agreed_by"], json!(["bea"]));
+}
+
+#[test]
+fn no_approver_is_left_out_and_whoever_must_agree_reads_the_draft() {
+    let site = Site::start(1, "");
+    let root = site.root();
+    let [eve, fay] = ["eve", "fay"].map(|it| site.caller(it, ""));
+    let people = json!({"people": [{"id": "ann"}, {"id": "eve"}, {"id": "fay"}, {"id": "gone", "disabled": true}]});
+    root.good("ImportDirectory", json!({"resource": "people.json", "content": people.to_string()}));
+    for (approvers, answer) in [
+        (json!({"users": ["eve"], "groups": ["lwa"]}), "TRIAL_FAILED"),
+        (json!({"users": ["eve", "gone"]}), "TRIAL_FAILED"),
+        (json!({"users": ["eve"]}), "waiting"),
+    ] {
+        root.good("SetProcessRights", leave(json!({"rights": {"approvers": approvers}})));
+        assert_eq!(root.publish(&[process("leave", "ann")]), answer, "{approvers}");
+    }
+
+    let as_fay = |method: &str| fay.code(method, leave(json!({})));
+    assert_eq!(as_fay("GetProcessDraft"), "NOT_AUTHORIZED");
+    eve.act("TransferTask", "eve", json!({"to": "fay"}));
+    assert_eq!(["GetProcessDraft", "SaveProcessDraft"].map(as_fay), ["OK", "NOT_AUTHORIZED"]);
+    fay.act("CompleteTask", "fay", json!({"decision": "approve"}));
+    assert_eq!(root.wait_for_end()["state"], "published");
+    assert_eq!(as_fay("GetProcessDraft"), "NOT_AUTHORIZED");
+}
