@@ -47,7 +47,7 @@ pub use ctx::Warning;
 pub use data::divergence::divergences;
 pub use data::fields::FieldProblem;
 pub use data::fields::calculate::add_calculated;
-pub use data::form::{Form, absent_with, fields_of, form_of, visible};
+pub use data::form::{Form, absent_with, fields_of, form_of, unsettled_tables, visible};
 pub use directory::contact::{Contact, problem_of_muted};
 pub use directory::{
     ABSENCES_MAX, Absence, CALENDAR_DATES_MAX, Calendar, DEPARTMENTS_MAX, DIRECTORY_TEXT_BYTES_MAX,

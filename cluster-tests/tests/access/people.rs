@@ -240,7 +240,13 @@ fn a_hidden_column_is_in_no_answer_and_nobody_guesses_or_overwrites_it() {
     }
     assert_eq!(write(&carl, right.clone()), "FIELD_NOT_ALLOWED");
     carl.good("ReturnTask", json!({"task_key": task(&carl), "to": "initiator", "reason": "r"}));
+    let guess = json!({"instance_key": instance, "node": "b", "variables": {"items": right}});
+    assert_eq!(ines.code("PreviewRoute", guess), "NOT_AUTHORIZED");
     assert_eq!([write(&ines, right), write(&ines, json!([]))], ["FIELD_NOT_ALLOWED"; 2]);
+    let as_shown = json!({"task_key": task(&ines), "variables": {"items": [{"item": "table"}]},
+        "request_id": "6f1c1f0e-8a57-4d0b-9c55-0d3a4b1e7c21"});
+    assert_eq!([as_shown.clone(), as_shown].map(|it| ines.code("CompleteTask", it)), ["OK"; 2]);
+    assert!(bob.good("GetTask", json!({"task_key": task(&bob)})).to_string().contains(CANARY));
 }
 
 #[test]

@@ -141,6 +141,33 @@ fn hidden_cells_stay_with_their_rows() {
 }
 
 #[test]
+fn rows_that_may_have_moved_need_a_version_and_leave_the_draft() {
+    let draft = table("columns-stale", ITEMS, &[("items.price, items.total", "hidden")]);
+    let case = Case::start_with(&draft, two_rows());
+    let typed = json!({ "items": [null, { "units": 4 }], "note": "kept" });
+    good(case.work("n1", "ann", "draft", json!({ "variables": typed })));
+    let own = || good(get(&format!("/v1/tasks/{}?user=ann", case.key("n1", "ann"))));
+    assert_eq!(own()["draft"]["variables"], typed);
+    let rows = two_rows()["items"].take();
+    good(set(&case, json!({ "items": [rows[1], rows[0]] })));
+    assert_eq!(own()["draft"]["variables"], json!({ "note": "kept" }));
+    assert_eq!(refused(&complete(&case, typed.clone())), "VERSION_CONFLICT");
+    let back = json!({ "to": "initiator", "reason": "r", "variables": typed });
+    assert_eq!(refused(&case.work("n1", "ann", "return", back)), "VERSION_CONFLICT");
+    let read = json!({ "variables": typed, "expected_version": case.version() });
+    good(case.work("n1", "ann", "complete", read));
+    assert_eq!(
+        case.variables()["items"],
+        json!([{ "item": "pen", "units": 4, "price": 2, "total": 8 }])
+    );
+
+    let case = Case::of("columns-stale", two_rows());
+    good(set(&case, json!({ "items": [rows[1]] })));
+    good(complete(&case, json!({ "items": task(&case)["variables"]["items"] })));
+    assert_eq!(case.variables()["items"][0]["price"], 5);
+}
+
+#[test]
 fn one_column_of_a_table_that_is_only_read_can_be_required() {
     let draft = table("columns-fixed", ITEMS, &[("items.account", "required"), ("*", "read")]);
     let case = Case::start_with(&draft, two_rows());
@@ -161,6 +188,13 @@ fn a_deployment_refuses_rights_and_conditions_that_could_not_hold() {
     };
     assert_eq!(rules(ITEMS, &[("items.prize", "hidden")]), "form-column-invalid");
     assert_eq!(rules(ITEMS, &[("items", "hidden"), ("items.item", "read")]), "form-column-invalid");
+    for fields in [ITEMS, r#"<field name="goods" type="text"/>"#] {
+        assert_eq!(rules(fields, &[("goods.price", "hidden")]), "form-column-invalid");
+    }
+    let hiding = person("n1", "ann", &rights(&[("items.price", "hidden")]));
+    let formless =
+        Draft::new("columns-formless").node(&hiding).end("done").path("start -> n1 -> done");
+    assert_eq!(each(&deploy(&formless).json["findings"], "rule").join(" "), "form-column-invalid");
     let telling = ITEMS.replace("units &gt; 0", "units * price &lt; 100");
     assert_eq!(rules(&telling, &[("items.price", "hidden")]), "form-check-hidden");
     assert_eq!(rules(&telling, &[("items.price", "hidden"), ("items.units", "read")]), "");

@@ -153,6 +153,43 @@ pub fn form_of(
     Some(Form { text, sha256 })
 }
 
+/// The tables whose rows the holder of an open work item knows by their places, and that were set
+/// since its task opened. Rows that the holder has read before may have other places now.
+#[must_use]
+pub fn unsettled_tables<'i>(model: &Model, instance: &'i Instance, item: LocalId) -> Vec<&'i str> {
+    let Some(activity) = instance.item(item).and_then(|it| instance.activity(it.0)) else {
+        return Vec::new();
+    };
+    let rules = fields_of(model, activity.element);
+    let changed = instance.changed_since(activity.revision).map(|name| &**name);
+    changed.filter(|name| columns::goes_by_place(model, rules, name)).collect()
+}
+
+/// Refuses a change of such a table unless the request says which version it has read. Otherwise a
+/// cell that the holder can't see could land in another row. A preview writes nothing.
+pub(crate) fn check_places(
+    ctx: &Ctx<'_>,
+    item: LocalId,
+    variables: &Variables,
+    expected_version: Option<u64>,
+) -> Result<(), Rejection> {
+    if expected_version.is_some() || ctx.dry_run || variables.is_empty() {
+        return Ok(());
+    }
+    let state = ctx.state();
+    let is_changed = |name: &str| {
+        variables.get(name).is_some_and(|sent| {
+            visible(ctx.model, state, item).is_none_or(|seen| seen.get(name) != Some(sent))
+        })
+    };
+    match state.item(item).and_then(|it| state.activity(it.0)) {
+        Some(task) if unsettled_tables(ctx.model, state, item).into_iter().any(is_changed) => {
+            Err(Rejection::VersionConflict { expected: task.revision, found: state.version() })
+        }
+        _ => Ok(()),
+    }
+}
+
 /// The submitted variables that the holder of an open task may write. Forms send back everything
 /// that they show, so fields that are only read are left out. If such a field has changed since the
 /// task opened, there is a warning. If it has not changed but another value comes, that was never

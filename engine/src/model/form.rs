@@ -47,9 +47,6 @@ impl ReadyForm {
     pub(super) fn of(model: &Model) -> Result<Self, Vec<ModelProblem>> {
         let fields = &model.definition.form;
         let mut checker = Checker { model, fields, problems: Vec::new() };
-        if fields.is_empty() {
-            return Ok(Self::default());
-        }
         slots(fields).for_each(|slot| checker.names(slot));
         let order = checker.order();
         let entered = |(at, field): (usize, &FormField)| field.calculate.is_none().then_some(at);
@@ -253,10 +250,14 @@ impl Checker<'_> {
         for element in &model.definition.elements {
             let ElementKind::UserTask(task) = &element.kind else { continue };
             for (name, access) in &task.fields().named {
-                let table = name.split_once('.').and_then(|(table, _)| model.field(table));
-                let Some(table) = table.filter(|it| it.kind == FieldType::Table) else { continue };
-                let is_hidden = task.fields().access(&table.name) == FieldAccess::Hidden;
+                let Some((variable, _)) = name.split_once('.') else { continue };
+                let table = model.field(variable).filter(|it| it.kind == FieldType::Table);
+                let is_hidden = task.fields().access(variable) == FieldAccess::Hidden;
                 let (why, hint) = match columns::meant(model, name) {
+                    None if table.is_none() => (
+                        "the form has no such table",
+                        "Declare the table in the form of this process, also if a caller hands it in.",
+                    ),
                     None => ("the table has no such column", "Name a column of the table."),
                     Some(_) if is_hidden && *access != FieldAccess::Hidden => {
                         ("the table is hidden", "Show the table, and hide its other columns.")
@@ -264,7 +265,8 @@ impl Checker<'_> {
                     Some(_) => continue,
                 };
                 let message = format!("{} has a right to {name}, but {why}", element.id);
-                self.report(COLUMN_INVALID, table.position, message, hint);
+                let position = table.map_or(element.position, |it| it.position);
+                self.report(COLUMN_INVALID, position, message, hint);
             }
         }
     }

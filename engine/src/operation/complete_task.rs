@@ -45,6 +45,7 @@ pub(crate) fn complete(ctx: &mut Ctx<'_>, command: &CompleteTask) -> Result<(), 
     let decision_bytes = decision.as_ref().map_or(0, String::len);
     check_bytes("the decision", decision_bytes, ctx.limits.id_bytes_max)?;
     check_text(ctx, "the opinion", opinion.as_deref().unwrap_or(""))?;
+    form::check_places(ctx, id, variables, *expected_version)?;
     let variables = &form::written(ctx, task, variables)?;
     let place = match approval::step_of(ctx.state(), task) {
         Some(_) => Place::Seen(branch),

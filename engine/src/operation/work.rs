@@ -4,6 +4,7 @@
 use super::{activity_of, check_operator, check_version, find_item, is_owed_to, may_act};
 use crate::command::{ActOnItem, Operator, TaskRef, WorkAction};
 use crate::ctx::Ctx;
+use crate::data::form::check_places;
 use crate::key::LocalId;
 use crate::rejection::Rejection;
 use crate::{approval, back};
@@ -17,6 +18,7 @@ pub(crate) fn work(ctx: &mut Ctx<'_>, command: &ActOnItem) -> Result<(), Rejecti
         WorkAction::Return(action) => {
             let item = own(ctx)?;
             approval::check_decides(ctx, activity_of(ctx, item), item)?;
+            check_places(ctx, item, &action.variables, *expected_version)?;
             back::return_task(ctx, item, operator, action)
         }
         WorkAction::Transfer { to, note } => {
@@ -27,6 +29,7 @@ pub(crate) fn work(ctx: &mut Ctx<'_>, command: &ActOnItem) -> Result<(), Rejecti
         }
         WorkAction::Resolve { opinion, variables } => {
             let item = own_item(ctx, task, operator, true)?;
+            check_places(ctx, item, variables, *expected_version)?;
             approval::resolve(ctx, item, operator, opinion.as_deref(), variables)
         }
         WorkAction::AddApprover { users, position, note } => {

@@ -10,6 +10,17 @@ use crate::convert;
 use crate::request::Found;
 use crate::store::GroupStore;
 
+/// Takes tables out of the variables of a draft. A draft does not say on which rows it was typed.
+fn leave_out(variables_json: &mut String, tables: &[&str]) {
+    if !tables.is_empty()
+        && let Ok(expr::Value::Context(typed)) = expr::Value::parse_json(variables_json.as_str())
+    {
+        let mut kept = Variables::clone(&typed);
+        kept.retain(|name, _| !tables.contains(&&**name));
+        *variables_json = convert::json::text(kept);
+    }
+}
+
 impl Reading<'_> {
     /// An open task with the variables that its holder sees. If `user` is the holder, the draft is
     /// included.
@@ -20,7 +31,11 @@ impl Reading<'_> {
         let variables = engine::visible(&model, &instance, task.local()).ok_or_else(missing)?;
         let (of, item) = instance.item(task.local()).ok_or_else(missing)?;
         let is_holder = user.is_some_and(|it| item.data.assignee.as_ref() == Some(&it.user));
-        let draft = item.draft.clone().filter(|_| is_holder).map(convert::draft);
+        let draft = item.draft.clone().filter(|_| is_holder).map(|mut draft| {
+            let tables = engine::unsettled_tables(&model, &instance, task.local());
+            leave_out(&mut draft.variables_json, &tables);
+            convert::draft(draft)
+        });
         let activity = instance.activity(of).ok_or_else(missing)?;
         let fields = engine::fields_of(&model, activity.element);
         let field = |(name, access): (&String, &bpmn::FieldAccess)| v1::Field {

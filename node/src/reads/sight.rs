@@ -114,6 +114,10 @@ impl Work {
         sight: &mut Sight,
     ) {
         sight.with_form = self.forms.keys().copied().collect();
+        // A request that is sent again must lose the same tables, although its task is closed.
+        if !own.is_empty() {
+            add_parts(&seen_and_hidden(instance, Instance::ROOT_BRANCH, sight).1, sight);
+        }
         for id in own {
             let task = instance.item(**id).and_then(|it| instance.activity(it.0));
             if let Some(past) = self.forms.get(id) {
@@ -121,12 +125,9 @@ impl Work {
                 sight.writes = sight.writes.or(present.as_ref().unwrap_or(&past[1]));
             }
             let Some(task) = task else { continue };
-            let (seen, hidden): (Variables, Variables) =
-                instance.variables_seen(task.branch).into_iter().partition(|(name, value)| {
-                    sight.shown.has_whole(name)
-                        || sight.own.contains(&(name.to_string(), json::value_text(value)))
-                });
+            let (seen, hidden) = seen_and_hidden(instance, task.branch, sight);
             sight.unchanged.extend(seen);
+            add_parts(&hidden, sight);
             if self.resubmits.contains(id) {
                 sight.writes = sight
                     .writes
@@ -155,6 +156,22 @@ impl Work {
             .chain(askers)
             .map(String::as_str)
             .chain(instance.initiator())
+    }
+}
+
+/// The variables of a branch that a person sees whole, and the others.
+fn seen_and_hidden(instance: &Instance, branch: LocalId, sight: &Sight) -> (Variables, Variables) {
+    instance.variables_seen(branch).into_iter().partition(|(name, value)| {
+        sight.shown.has_whole(name)
+            || sight.own.contains(&(name.to_string(), json::value_text(value)))
+    })
+}
+
+/// Lets a person send back the columns that they see of these variables.
+fn add_parts(hidden: &Variables, sight: &mut Sight) {
+    for (name, value) in hidden {
+        let part = sight.shown.part_of(name, value);
+        sight.unchanged.extend(part.map(|part| (name.clone(), part)));
     }
 }
 

@@ -136,7 +136,7 @@ pub struct Sight {
     pub with_form: BTreeSet<LocalId>,
     /// What the person may write in any other: in a temporary step, or when they submit again.
     pub writes: Shown,
-    /// What they may send back there without a change.
+    /// What they may send back there without a change. A table has only the columns that they see.
     pub unchanged: engine::Variables,
     /// Who has started it.
     pub initiator: Option<String>,

@@ -65,18 +65,13 @@ pub(crate) fn merged(
     held: &Variables,
     (name, sent): (&str, &Value),
 ) -> Option<Result<Value, Refused>> {
-    let table = model.field(name)?;
-    if !table.columns.iter().any(|it| rules.named.contains_key(&path(table, it))) {
-        return None;
-    }
-    let columns =
-        Vec::from_iter(table.columns.iter().map(|it| (it, rules.access(&path(table, it)))));
-    let is_fixed = !rules.access(name).may_write();
-    if is_fixed && !columns.iter().any(|(_, access)| access.may_write()) {
-        return None;
-    }
     let held = held.get(name).map_or(&[][..], items);
-    Some(Table { table, columns, is_fixed }.merged(held, sent))
+    Some(Table::of(model, rules, name)?.merged(held, sent))
+}
+
+/// True for a table whose rows a node knows by their places.
+pub(crate) fn goes_by_place(model: &Model, rules: &Fields, name: &str) -> bool {
+    Table::of(model, rules, name).is_some_and(|it| it.goes_by_place())
 }
 
 /// A table at a node.
@@ -87,7 +82,23 @@ struct Table<'a> {
     is_fixed: bool,
 }
 
-impl Table<'_> {
+impl<'a> Table<'a> {
+    fn of(model: &'a Model, rules: &Fields, name: &str) -> Option<Self> {
+        let table = model.field(name)?;
+        if !table.columns.iter().any(|it| rules.named.contains_key(&path(table, it))) {
+            return None;
+        }
+        let columns =
+            Vec::from_iter(table.columns.iter().map(|it| (it, rules.access(&path(table, it)))));
+        let is_fixed = !rules.access(name).may_write();
+        let is_written = !is_fixed || columns.iter().any(|(_, access)| access.may_write());
+        is_written.then_some(Self { table, columns, is_fixed })
+    }
+
+    fn goes_by_place(&self) -> bool {
+        self.is_fixed || self.kept().next().is_some()
+    }
+
     fn merged(&self, held: &[Value], sent: &Value) -> Result<Value, Refused> {
         let refuse = |why| Err((self.table.name.clone(), why));
         let rows = items(sent);
@@ -101,7 +112,7 @@ impl Table<'_> {
                 return Err((path(self.table, column), "hidden"));
             }
         }
-        if !self.is_fixed && self.kept().next().is_none() {
+        if !self.goes_by_place() {
             return Ok(sent.clone());
         }
         if self.is_fixed && (rows.len() != held.len() || rows.contains(&Value::Null)) {

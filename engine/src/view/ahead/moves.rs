@@ -121,7 +121,7 @@ impl<'a> Walk<'a> {
             None => it.variables.clone(),
         };
         let user = Some(operator.user.clone()).filter(|user| user != next::NOBODY);
-        let command = command_of(it, task, operator, variables, is_excused);
+        let command = command_of(it, task, operator, variables, self.state.version(), is_excused);
         if !is_excused {
             // A step of a way ahead examines no fields, so the command is checked as a real one first.
             let Self { model, library, now, limits, .. } = *self;
@@ -321,6 +321,7 @@ fn command_of(
     task: TaskRef,
     operator: Operator,
     variables: Variables,
+    version: u64,
     dry_run: bool,
 ) -> Command {
     if it.kind == MoveKind::Return {
@@ -335,7 +336,7 @@ fn command_of(
             task,
             operator,
             action,
-            expected_version: None,
+            expected_version: Some(version),
             dry_run,
         });
     }
@@ -353,7 +354,7 @@ fn command_of(
         opinion: it.opinion.clone(),
         signature,
         variables,
-        expected_version: None,
+        expected_version: Some(version),
         batch: false,
         dry_run,
     })

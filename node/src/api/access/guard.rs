@@ -133,7 +133,11 @@ impl Call {
         let Some(sight) = self.instance(key).await? else { return Ok(()) };
         let is_own = |name: &str| sight.own.iter().any(|it| it.0 == name);
         let is_hidden = |name: &str, value| match sight.shown.part_of(name, value) {
-            Some(part) => part != *value && !sight.unchanged.contains_key(name),
+            Some(part) => {
+                let held = sight.unchanged.get(name);
+                part != *value
+                    && !held.is_some_and(|it| it == value || sight.writes.has_whole(name))
+            }
             None => !is_own(name),
         };
         match variables.into_iter().flatten().find(|&(name, value)| is_hidden(name, value)) {
@@ -224,7 +228,7 @@ impl Call {
         }
     }
 
-    async fn check_command(&self, instance: Key, command: &Command) -> Answered<()> {
+    async fn check_command(&self, instance: Key, command: &mut Command) -> Answered<()> {
         if let Some(sight) = self.as_person(instance).await? {
             let is_initiator = sight.initiator.as_ref() == Some(&self.pass.caller.user);
             let acknowledges = matches!(command, Command::Govern(it) if it.action == InstanceAction::AcknowledgeStart);
@@ -248,7 +252,9 @@ impl Call {
                 task,
                 action: WorkAction::SaveDraft { draft: Some((.., form)) },
                 ..
-            }) => self.check_writes(instance, task, &check::variables("variables", form)?).await,
+            }) => {
+                self.check_writes(instance, task, &mut check::variables("variables", form)?).await
+            }
             Command::ThrowError(it) => self.check_throw(instance.with_local(it.activity)).await,
             Command::ThrowEscalation(it) => {
                 self.check_throw(instance.with_local(it.activity)).await
@@ -284,7 +290,12 @@ impl Call {
     }
 
     /// A participant can give anybody a temporary step, or return to the initiator. That must not unlock a field.
-    async fn check_writes(&self, key: Key, task: &TaskRef, variables: &Variables) -> Answered<()> {
+    async fn check_writes(
+        &self,
+        key: Key,
+        task: &TaskRef,
+        variables: &mut Variables,
+    ) -> Answered<()> {
         let Some(sight) = self.as_person(key).await? else { return Ok(()) };
         for name in sight.initiator_variable.as_deref().into_iter().chain([INITIATOR]) {
             if variables.get(name) != sight.unchanged.get(name) {
@@ -294,6 +305,12 @@ impl Call {
         if matches!(task, TaskRef::Task(id) if sight.with_form.contains(id)) {
             return Ok(());
         }
+        // A table that comes back as it was shown lacks its hidden cells, so it must not be written.
+        variables.retain(|name, value| {
+            sight.shown.has_whole(name)
+                || sight.writes.has_whole(name)
+                || sight.unchanged.get(name) != Some(&*value)
+        });
         let mut locked = variables.iter().filter(|(name, _)| !sight.writes.has_whole(name));
         match locked.find(|(name, value)| sight.unchanged.get(*name) != Some(value)) {
             Some((name, _)) => Err(ApiError::new(
