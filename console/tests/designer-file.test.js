@@ -190,6 +190,9 @@ test('a copy brings its fields and messages into another process', () => {
     /<s:message id='(\w+)'.*messageRef='\1'/s,
   );
   assert.throws(() => paste(process, { after: 's' }, 'Dear Mia'), /holds no step/);
+  const withAmount = type => read(process.xml.replace(/(name=.amount.[^>]*type=.)\w+/, `$1${type}`));
+  assert.throws(() => pasted(process, id, withAmount('text')), /another kind of value/);
+  pasted(process, id, withAmount('number'));
 });
 
 test('a step can be put on a line in a part, and a node there can be renamed or removed', () => {

@@ -172,3 +172,28 @@ test('random pairs of edits lose nothing without saying so', () => {
   }
   assert(counts.clean > PAIRS * 0.7 && counts.unfit < PAIRS * 0.05, JSON.stringify(counts));
 });
+
+test('comments, lanes and shapes that were moved by hand stay, or the merge says that they do not', () => {
+  const lanes = `<laneSet><lane id="a"><flowNodeRef>law</flowNodeRef></lane><lane id="b"><flowNodeRef>seal</flowNodeRef></lane></laneSet>`;
+  const drawn = edited(base, file.tidy, text('<startEvent', `${lanes}<startEvent`));
+  const changes = [
+    text('<serviceTask', '<!-- mine --><serviceTask'),
+    text('<flowNodeRef>law</flowNodeRef></lane><lane id="b">', '</lane><lane id="b"><flowNodeRef>law</flowNodeRef>'),
+    it => it.xml.replace(/(bpmnElement="seal">\s*<dc:Bounds x=")/, '$19'),
+  ];
+  const [rename, comment] = [text('66%', '80%'), text('<endEvent', '<!-- theirs --><endEvent')];
+  for (const change of changes) {
+    const both = { xml: edited(drawn, change, rename).xml, conflicts: [] };
+    assert.deepEqual(file.merge(drawn, edited(drawn, change), edited(drawn, rename)), both);
+    assert.deepEqual(file.merge(drawn, edited(drawn, rename), edited(drawn, change)), both);
+    assert.match(
+      file.merge(drawn, edited(drawn, change), edited(drawn, comment)).conflicts.join(),
+      /Yours are left out/,
+    );
+  }
+});
+
+test('another language of a condition is a change', () => {
+  const [change] = compare(base, edited(base, text('<conditionExpression', '$& language="groovy"')));
+  assert.equal(change?.id, 'large-chief');
+});

@@ -136,6 +136,16 @@ test('a trial finds that the purchase template forgets a new supplier; the next 
   await approve('yan', admission.key);
   assert.equal(await outcomeOf(instance), 'signed');
   assert((await server.get('/v1/copies?user=bob')).copies.some(it => it.instance_key === instance));
+
+  // The admission is changed by itself. The next publication of the purchase must not take that back.
+  const { xml } = await server.get('/v1/definitions/purchase-contract-admission');
+  await server.deploy(xml.replace('Quality examines"', 'Quality visits"'));
+  await tab(page, 'Flow');
+  await rename(page, 'Seal it', 'Seal');
+  await tab(page, 'Publish');
+  await button(page, 'Take the newer one').click();
+  await publish(page, 3);
+  assert.match((await server.get('/v1/definitions/purchase-contract-admission')).xml, /Quality visits/);
 });
 
 test('an approval is drawn on an empty page, tried as each person, published, started and decided', async t => {

@@ -12,13 +12,15 @@ export function unsent<T>(name: string): T | null {
   return parseExact(sessionStorage.getItem(keyOf(name)) ?? 'null');
 }
 
+export const keepUnsent = (name: string, value: unknown) => sessionStorage.setItem(keyOf(name), JSON.stringify(value));
+
 /** Like `useState`. The name must not change while the component lives. */
 export function useUnsent<T>(name: string, first: T) {
   const [value, setValue] = useState<T>(() => unsent<T>(name) ?? first);
   const set = (next: (old: T) => T) =>
     setValue(old => {
       const now = next(old);
-      sessionStorage.setItem(keyOf(name), JSON.stringify(now));
+      keepUnsent(name, now);
       return now;
     });
   return [value, set] as const;

@@ -4,6 +4,7 @@ import type { Schema } from '../api/client';
 import { t } from '../words';
 import { read } from './file/cards';
 import { merge } from './file/merge';
+import { isSame as isEqual } from './file/outline';
 
 export type Case = Schema['Case'];
 
@@ -27,7 +28,16 @@ export function contentOf(reply: Pick<Schema['GetProcessDraftReply'], 'files' | 
 
 export const resourcesOf = (files: File[]) => files.map(it => ({ name: it.name, content: it.xml }));
 
-const isSame = (a: unknown, b: unknown) => a === b || JSON.stringify(a) === JSON.stringify(b);
+/** A value without its empty members. The server writes those of a case that the page has left out. */
+function filled(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(filled);
+  if (!value || typeof value !== 'object') return value;
+  const members = Object.entries(value).map(([name, it]) => [name, name === 'variables' ? it : filled(it)]);
+  return Object.fromEntries(members.filter(([, it]) => it && (typeof it !== 'object' || Object.keys(it).length)));
+}
+
+const isSame = (a: unknown, b: unknown) => isEqual(filled(a), filled(b));
+export const isSameContent = (a: Content, b: Content) => isSame(a, b);
 
 /** Merges lists whose entries have names. If both have changed an entry, `both` decides. */
 function mergeNamed<T extends { name?: string }>(base: T[], mine: T[], theirs: T[], both: (mine: T, theirs: T) => T[]) {

@@ -4,11 +4,12 @@ import { batch, computed, effect, signal } from '@preact/signals';
 import { ask, get, pause, problemOf, put, type Schema } from '../api/client';
 import { explain } from '../api/explain';
 import { session } from '../api/session';
+import { dropUnsent, keepUnsent, unsent } from '../api/unsent';
 import { toast, toastProblem } from '../kit/dialog';
 import { drawLater } from '../kit/pieces';
 import { go } from '../route';
 import { t } from '../words';
-import { contentOf, mergeContent, resourcesOf, type Case, type Content } from './content';
+import { contentOf, isSameContent, mergeContent, resourcesOf, type Case, type Content } from './content';
 import { read, type Process } from './file/cards';
 
 export type { Case };
@@ -19,16 +20,17 @@ const CHECK_AFTER_MS = 250;
 const VISIT_EVERY_MS = 3000;
 const RETRY_MS = 1000;
 const UNDO_STEPS_MAX = 200;
+const NAME_BYTES_MAX = 256;
 /** A longer file is edited in one task, and drawn in the next. */
 const QUICK_FILE_CHARS_MAX = 30_000;
 
-/** The state on the server. Whoever gets a newer one from an operation puts it here. */
+/** The state on the server. */
 export const draft = signal<Schema['ProcessDraft']>(undefined!);
 const content = signal<Content>(undefined!);
 /** The version of the draft that `content` began from. */
 const stored = signal<{ version: number; content: Content }>(undefined!);
-/** The deployed version that `content` began from. */
-let baseVersion = 0;
+/** The deployed version that the saved content began from, and one that was taken in since. */
+let [baseVersion, takenVersion] = [0, 0];
 const failure = signal<unknown>();
 
 export const key = computed(() => draft.value.definition_key);
@@ -50,6 +52,11 @@ export const example = signal('');
 export const checked = signal<Schema['CheckFilesReply']>();
 export const present = signal<Schema['DraftVisitor'][]>([]);
 export const takenBy = (id: string) => present.value.filter(it => it.element === id).map(it => it.user);
+
+/** Takes the state from the answer to an operation. Another draft may be open by now. */
+export function takeState(state: Schema['ProcessDraft']) {
+  if (state.definition_key === key.value) draft.value = state;
+}
 
 export const pathOf = (of: string, tab: Tab) => `/designer/${encodeURIComponent(of)}/${tab}`;
 
@@ -103,7 +110,7 @@ export const setCases = (list: Case[]) => attempt(() => set({ cases: list }));
 export const replace = (changed: Partial<Content>, base = 0) =>
   attempt(() => {
     set(changed);
-    baseVersion = Math.max(baseVersion, base);
+    takenVersion = Math.max(takenVersion, base);
   });
 
 /** Makes the change from one content to another, and keeps what others have changed since. */
@@ -179,8 +186,11 @@ async function pull() {
     stored.value = { version: reply.draft!.version, content: theirs };
     draft.value = reply.draft!;
   });
-  baseVersion = Math.max(baseVersion, draft.value.base_version);
+  baseVersion = draft.value.base_version;
 }
+
+const shortened = (name: string) =>
+  name.slice(0, new TextEncoder().encodeInto(name, new Uint8Array(NAME_BYTES_MAX)).read);
 
 /** Saves a version of a draft. */
 export const store = (definition_key: string, of: Content, expected_version: number, base_version: number) =>
@@ -189,14 +199,14 @@ export const store = (definition_key: string, of: Content, expected_version: num
     user: session.value.user,
     expected_version,
     base_version,
-    name: read(of.main.xml, definition_key).name,
+    name: shortened(read(of.main.xml, definition_key).name),
     files: resourcesOf([of.main, ...of.others]),
     cases: of.cases,
   });
 
 async function push(isNeeded: boolean) {
   while (mayEdit.value && (isChanged.value || (isNeeded && !stored.value.version))) {
-    const [sent, base] = [content.value, baseVersion];
+    const [sent, base] = [content.value, Math.max(baseVersion, takenVersion)];
     try {
       const reply = await untilKnown(() => store(key.value, sent, stored.value.version, base));
       batch(() => {
@@ -212,8 +222,8 @@ async function push(isNeeded: boolean) {
   }
 }
 
-/** Returns when the server has everything, so that `draft.value.version` is what the page shows. */
-export const saved = () => inTurn(() => push(true));
+/** Returns when the server has everything, with the version that the page shows. */
+export const saved = () => inTurn(() => push(true).then(() => stored.value.version));
 
 let hideFailure = () => {};
 
@@ -249,11 +259,30 @@ export const renew = () =>
     if (JSON.stringify(reply.visitors) !== JSON.stringify(present.value)) present.value = reply.visitors;
   });
 
+type Unsaved = { from: Content; to: Content; takenVersion: number };
+
+/** The tab keeps what the server does not have, while another draft is open or the person signs in again. */
+function keepUnsaved() {
+  if (!draft.value) return;
+  const unsaved: Unsaved = { from: stored.value.content, to: content.value, takenVersion };
+  if (isChanged.value) keepUnsent(`draft ${key.value}`, unsaved);
+  else dropUnsent(`draft ${key.value}`);
+}
+
+function restoreUnsaved() {
+  const unsaved = unsent<Unsaved>(`draft ${key.value}`);
+  if (!unsaved || !mayEdit.value) return;
+  dropUnsent(`draft ${key.value}`);
+  const restored = apply(unsaved.from, unsaved.to, content.value);
+  if (isSameContent(restored, content.value)) return;
+  replace(restored, unsaved.takenVersion);
+  toast({ words: t('Your changes that were not saved are back.', '已恢复你上次未保存的改动。') });
+}
+
 /** Reads a draft. A deployed process without one is shown as it runs, and gets one with the first change. */
 export const open = (definition_key: string) =>
   inTurn(async () => {
-    // A draft whose save was refused is kept, as long as no other one is opened.
-    if (draft.value && key.value === definition_key && isChanged.value) return true;
+    keepUnsaved();
     const reply = await newestOf(definition_key);
     const state = reply?.draft ?? (await visit(definition_key)).draft!;
     const running = reply ? undefined : await get('/v1/definitions/{definition_key}', { definition_key });
@@ -262,12 +291,13 @@ export const open = (definition_key: string) =>
     );
     read(first.main.xml, definition_key);
     const steps = reply ? await earlierSteps(definition_key) : [];
-    baseVersion = running?.definition!.version ?? state.base_version;
+    [baseVersion, takenVersion] = [running?.definition!.version ?? state.base_version, 0];
     batch(() => {
       [draft.value, content.value, stored.value] = [state, first, { version: state.version, content: first }];
       [done.value, undone.value, present.value, chosen.value] = [steps, [], [], ''];
       [checked.value, failure.value, example.value] = [undefined, undefined, session.value.user];
     });
+    restoreUnsaved();
     return true;
   });
 
@@ -289,7 +319,7 @@ function checkEachChange() {
 export function follow() {
   const of = key.value;
   const stopSaving = effect(() => {
-    const timer = content.value !== stored.peek().content ? setTimeout(save, SAVE_AFTER_MS) : 0;
+    const timer = content.value !== stored.value.content ? setTimeout(save, SAVE_AFTER_MS) : 0;
     return () => clearTimeout(timer);
   });
   const stopPacing = effect(() => void (xml.value.length > QUICK_FILE_CHARS_MAX && drawLater()));
@@ -312,7 +342,6 @@ export function follow() {
 }
 
 addEventListener('beforeunload', event => {
-  if (!draft.value || !isChanged.value) return;
-  save();
-  event.preventDefault();
+  if (draft.value && isChanged.value) (save(), event.preventDefault());
+  keepUnsaved();
 });

@@ -106,6 +106,15 @@ export function linesOf(process: Process, id: string) {
   return { first: lineAt(process.xml, element.start), text: (indent + sourceOf(element)).replace(/\r\n/g, '\n') };
 }
 
+/** The text of all nodes of a card, and of the lines that leave them. */
+export function sourceOfCard(process: Process, card: Card) {
+  const elements = processOf(treeOf(process), process.id).children;
+  return elements
+    .filter(it => process.owners.get(idOf(it)) === card)
+    .map(sourceOf)
+    .join('');
+}
+
 /** The settings of any node, also of one in a part. */
 export function nodeOf(process: Process, id: string) {
   const element = all(treeOf(process)).find(it => idOf(it) === id);

@@ -98,6 +98,8 @@ function fieldsReadBy(elements: Element[], form: Element | undefined) {
 export function paste(process: Process, place: Place, text: string, { keepsIds = false } = {}) {
   const copy = copyIn(text);
   const work = begin(process);
+  // A merge brings the form together by itself.
+  if (!keepsIds) refuseOtherKinds(formOf(work.scope), formOf(copy));
   const isOwn = (it: Element) => isNode(it) || it.key === 'sequenceFlow' || it.key === 'association';
   const own = copy.children.filter(isOwn);
   const isExit = (it: Element) => it.key === 'sequenceFlow' && !get(it, 'targetRef');
@@ -142,6 +144,29 @@ function copyIn(text: string) {
   if (!copy?.children.some(it => isNode(it) && idOf(it) === get(copy, 'copiedCard')))
     throw new Error(t('The clipboard holds no step. Copy one first.', '剪贴板里没有环节。请先复制一个。'));
   return copy;
+}
+
+/** Kinds of fields whose values are the same. */
+export const FAMILIES = [
+  ['text', 'longtext'],
+  ['number', 'percent', 'money'],
+];
+
+/** A condition that compares an amount would stop the process if it met a text. */
+function refuseOtherKinds(form: Element | undefined, copied: Element | undefined) {
+  const kindOf = (it: Element) =>
+    `${FAMILIES.find(family => family.includes(get(it, 'type'))) ?? get(it, 'type')} ${get(it, 'multiple') === 'true'}`;
+  const isOther = (here: Element) =>
+    copied?.children.some(it => get(it, 'name') === get(here, 'name') && kindOf(it) !== kindOf(here));
+  const field = form?.children.find(isOther);
+  const label = get(field, 'label') || get(field, 'name');
+  if (field)
+    throw new Error(
+      t(
+        `The step needs “${label}” with another kind of value than this form has. Change the kind of that field first.`,
+        `这个环节需要的“${label}”与本表单中的类型不同。请先修改该字段的类型。`,
+      ),
+    );
 }
 
 function addFields(scope: Element, fields: Element[]) {

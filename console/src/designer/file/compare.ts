@@ -3,7 +3,7 @@
 import type { Process, Rule } from './cards';
 import { idOf, processOf } from './graph';
 import { contentOf, isSame, movedBetween, outlineOf, type Item } from './outline';
-import { get, isDeclaration, localOf, parse, textOf, type Element } from './xml';
+import { child, get, isDeclaration, localOf, parse, textOf, type Element } from './xml';
 
 /** A setting as the file has it, with its value before and after. */
 export type Difference = [name: string, before?: string, after?: string];
@@ -152,6 +152,8 @@ export function restOf(process: Process) {
     else if (branches.has(id)) leave(/^(name|sourceRef|targetRef)$/, /^conditionExpression$/);
     else if (card?.close === id) leave(/^(lines|gatewayDirection)$/);
     else if (card && (card.kind !== 'part' || card.linesOut.includes(id))) leave(/^(sourceRef|targetRef)$/);
+    const language = branches.has(id) && get(child(element, 'conditionExpression'), 'language');
+    if (language && !/feel|uel|unified/i.test(language)) data.attributes.language = language;
     if (card?.kind === 'part' && element.key !== 'sequenceFlow') data.attributes.kind = element.key;
     const said = saidBy(data);
     const title = card?.id === id ? '' : get(element, 'name') || `${localOf(element.key)} ${id}`.trim();

@@ -21,8 +21,13 @@ import { each, mergeSettings, mineOr, type Clash, type Three } from './merge-set
 import { KIND_NAMES } from './names';
 import { contentOf, isSame, mergeOrder, movedBetween, outlineOf, staying, within } from './outline';
 import type { Item, Outline } from './outline';
+import { lacksWriting, writingOf } from './writing';
 
-type Say = (how: Parameters<Clash>[0] | 'rest' | 'lost', item: { id: string }, field?: string) => void;
+type Say = (
+  how: Parameters<Clash>[0] | 'rest' | 'lost' | 'my writing' | 'their writing',
+  item: { id: string },
+  field?: string,
+) => void;
 
 export function merge(base: Process, mine: Process, theirs: Process): { xml: string; conflicts: string[] } {
   if (mine.xml === base.xml || mine.xml === theirs.xml) return { xml: theirs.xml, conflicts: [] };
@@ -54,7 +59,10 @@ export function merge(base: Process, mine: Process, theirs: Process): { xml: str
   return { xml: result.xml, conflicts: [...conflicts] };
 }
 
-/** No edit can carry over what has no card. If I have changed such a thing, their changes go into my file. */
+/**
+ * No edit can carry over what has no card, nor comments and the drawing. If I have changed such a thing, their changes go
+ * into my file. What the process does counts for more than how it is written.
+ */
 function fileWith(three: Three<Process>, wanted: Outline, settings: Map<string, Settings>, say: Say) {
   const [, mine, theirs] = three;
   const [old, my, their] = each(three, restOf);
@@ -68,8 +76,21 @@ function fileWith(three: Three<Process>, wanted: Outline, settings: Map<string, 
     // If a card comes or goes, all that belongs to it does so too.
     return cards.filter(id => !id || three.every(it => it.owners.has(id)));
   };
+  const writings = each(three, writingOf);
+  const loses = (result: Process, side: 1 | 2) =>
+    lacksWriting(writings[0], writings[side], writingOf(result), id =>
+      [...three, result].every(it => it.owners.has(id)),
+    );
   let result = reshape(theirs, mine, wanted, settings);
-  if (lacking(result, my).length) result = reshape(mine, theirs, wanted, settings);
+  const needsMine = lacking(result, my).length > 0;
+  if (needsMine || loses(result, 1)) {
+    const inMine = reshape(mine, theirs, wanted, settings);
+    const unfit = (it: Process) => unmet(outlineOf(it), wanted).length;
+    const isBetter = !lacking(inMine, their).length && !loses(inMine, 2) && unfit(inMine) <= unfit(result);
+    if (needsMine || isBetter) result = inMine;
+    else say('my writing', mine);
+    if (needsMine && loses(result, 2)) say('their writing', mine);
+  }
   for (const id of lacking(result, their)) say('rest', { id });
   return result;
 }
@@ -81,6 +102,16 @@ function sentenceOf(how: Parameters<Say>[0], name: string) {
     return t(
       `Both of you changed what has no card. Yours holds, and their change at “${name}” is left out.`,
       `你们都修改了没有卡片的部分，保留了你的，对方在“${name}”的改动没有并入。`,
+    );
+  if (how === 'my writing')
+    return t(
+      'Your changes of comments, lanes or the drawing do not fit theirs. Yours are left out.',
+      '你对注释、泳道或图形的改动无法与对方的合并，你的没有并入。',
+    );
+  if (how === 'their writing')
+    return t(
+      'Their changes of comments, lanes or the drawing do not fit yours. Theirs are left out.',
+      '对方对注释、泳道或图形的改动无法与你的合并，对方的没有并入。',
     );
   if (how === 'removed')
     return t(

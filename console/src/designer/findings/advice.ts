@@ -94,14 +94,26 @@ function conditions(process: Process, fork: Card, known: string[] | null): Findi
 
 /** An empty field is neither larger nor smaller than anything, so the engine cannot choose a way. */
 function mayBeEmpty(process: Process, branch: Branch, names: string[]): Finding[] {
+  const isFilled = (it: Field) =>
+    it.isForeign ||
+    isOn(it, 'later') ||
+    it.attributes.calculate ||
+    it.attributes.default ||
+    [...process.cards.values()].some(card => rightOf(card, it) === 'required');
   const isAtRisk = (it: Field) =>
     names.includes(it.name) &&
     new RegExp(`(^|[^\\p{L}\\p{N}_.])${it.name}\\s*[<>]|^=\\s*${it.name}\\s*$`, 'u').test(branch.when) &&
-    !(it.isForeign || isOn(it, 'later') || it.attributes.calculate || it.attributes.default) &&
-    ![...process.cards.values()].some(card => rightOf(card, it) === 'required');
+    (it.attributes.show || !isFilled(it));
   const field = fieldsOf(process).find(isAtRisk);
   if (!field || /\bnull\b|is defined/.test(branch.when)) return [];
   const label = quoted(field.label);
+  // Neither a default nor a duty fills a field that does not appear.
+  if (field.attributes.show) {
+    const words = t(`If ${label} does not appear, the process hangs here.`, `如果${label}没有出现，流程会卡在这里。`);
+    return branch.when.includes(field.attributes.show.replace(/^\s*=/, '').trim())
+      ? []
+      : [{ card: branch.id, isError: false, words }];
+  }
   const make = (now: Process) =>
     change(now, now.id, copy => {
       const fields = copy.rules.find(it => it.name === FORM)!.children;

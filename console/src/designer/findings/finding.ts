@@ -2,7 +2,7 @@
 
 import { t } from '../../words';
 import { titleOf } from '../board';
-import { cardOf, type Branch, type Card, type Process } from '../file/cards';
+import { cardOf, within, type Branch, type Card, type Process } from '../file/cards';
 import { setForkKind } from '../file/edit';
 
 export interface Finding {
@@ -35,10 +35,11 @@ export function branchOf(process: Process, line: string): [fork: Card, branch: B
   for (const fork of process.cards.values()) for (const it of fork.branches) if (it.id === line) return [fork, it];
 }
 
-export const takeAll = (fork: Card): Repair => ({
-  words: t('Take all that apply', '成立的都走'),
-  make: process => setForkKind(process, fork.id, 'each'),
-});
+/** Branches can't run together if the process ends in one of them. */
+export function takeAll(fork: Card): Repair | undefined {
+  if (within([fork]).some(it => it.kind === 'end')) return undefined;
+  return { words: t('Take all that apply', '成立的都走'), make: process => setForkKind(process, fork.id, 'each') };
+}
 
 export const NO_CONDITION = t('This branch has no condition yet.', '这个分支还没有条件。');
 

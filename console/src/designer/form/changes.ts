@@ -2,6 +2,7 @@
 
 import { t } from '../../words';
 import { firstFormOf, type Attributes, type Card, type Process, type Rule, type Settings } from '../file/cards';
+import { FAMILIES } from '../file/clipboard';
 import { change, changeAll } from '../file/edit';
 import {
   dropRights,
@@ -188,10 +189,6 @@ export function moveField(process: Process, field: Field, to: Field) {
   });
 }
 
-const FAMILIES = [
-  ['text', 'longtext'],
-  ['number', 'percent', 'money'],
-];
 /** True if the values of a field stay what they are, so that nothing that reads it has to change. */
 export const keepsValues = (field: Field, type: string) =>
   FAMILIES.some(it => it.includes(field.type) && it.includes(type));

@@ -1,6 +1,6 @@
 // The fields of a process, everybody's right to them, and who reads them. It has no DOM, and it writes no file.
 
-import { linesOf, type Attributes, type Card, type Process, type Rule, type Settings } from '../file/cards';
+import { sourceOfCard, type Attributes, type Card, type Process, type Rule, type Settings } from '../file/cards';
 
 export type Right = 'required' | 'write' | 'read' | 'hidden';
 
@@ -180,7 +180,7 @@ function expressionsOf({ attributes, children }: Pick<Rule, 'attributes' | 'chil
 }
 
 /** The expressions in a piece of XML: values that begin like one, and the texts of elements. */
-export const expressionsInXml = (xml: string) =>
+const expressionsInXml = (xml: string) =>
   [
     ...xml.matchAll(
       /="\s*([=$#][^"]*)"|='\s*([=$#][^']*)'|<(?![^>]*documentation)[^/>][^>]*>(?:<!\[CDATA\[([^]*?)\]\]>|([^<]+))/g,
@@ -188,7 +188,7 @@ export const expressionsInXml = (xml: string) =>
   ].map(it => it.slice(1).join('').replaceAll('&quot;', '"').replace(/&\w+;/g, ' '));
 
 /** True if one of these expressions reads a field. Outside its table, a column is read through the table. */
-export function isReadBy(field: Field, expressions: string[]) {
+function isReadBy(field: Field, expressions: string[]) {
   return expressions.map(namesIn).some(names => {
     const hasHead = (head: string) => names.some(it => it.split('.')[0] === head);
     return field.table
@@ -205,7 +205,7 @@ export function readersOf(process: Process, field: Field): Reader[] {
   const settings = (it: Settings) => expressionsOf({ attributes: it.own, children: it.rules });
   for (const card of process.cards.values()) {
     for (const { id, name, when } of card.branches) add({ id, kind: 'branch', name }, [when]);
-    const expressions = card.kind === 'part' ? expressionsInXml(linesOf(process, card.id).text) : settings(card);
+    const expressions = card.kind === 'part' ? expressionsInXml(sourceOfCard(process, card)) : settings(card);
     add({ id: card.id, kind: 'card', name: card.name }, expressions);
   }
   add({ id: '', kind: 'process', name: process.name }, settings(process));
@@ -220,4 +220,20 @@ export function readersOf(process: Process, field: Field): Reader[] {
       else if (sibling.path === field.path) add(reader, [calculate, check], { ...field, table: undefined });
     }
   return readers;
+}
+
+/** The steps whose decision table or called process, in another file of the draft, reads a field. */
+export function filesReading(process: Process, field: Field, files: { xml: string }[]): Reader[] {
+  return [...process.cards.values()].flatMap(({ id, name, kind, own, rules }) => {
+    const said = [own, ...rules.map(it => it.attributes)].flatMap(it => Object.entries(it));
+    const getsAll = said.some(([key, value]) => /(inheritVariables|AllParentVariables)$/.test(key) && value === 'true');
+    const names = kind === 'table' ? /decision(Ref|Id)?$/ : kind === 'call' && getsAll && /^(calledElement|processId)$/;
+    const key = names && said.find(([attribute]) => names.test(attribute))?.[1];
+    const xml =
+      (key && files.find(it => new RegExp(`id=["']${key.replace(/\W/g, '\\$&')}["']`).test(it.xml))?.xml) || '';
+    // A called process shows the value in its field of the same name.
+    const shown = [...xml.matchAll(/:field name="([^"]+)"/g)].map(it => it[1]);
+    const expressions = [...expressionsInXml(xml), ...shown];
+    return isReadBy(field, expressions) ? [{ id, name, kind: 'card' as const, expressions }] : [];
+  });
 }

@@ -6,7 +6,7 @@ import { setParameters } from '../../route';
 import { t } from '../../words';
 import { branchTitle, titleOf } from '../board';
 import { openTab, others, process } from '../draft';
-import { expressionsInXml, isReadBy, readersOf, type Field, type Reader } from './fields';
+import { filesReading, readersOf, type Field, type Reader } from './fields';
 
 function wordsOf({ id, kind, name }: Reader) {
   if (kind === 'process') return t('The settings of the process', '流程设置');
@@ -17,21 +17,9 @@ function wordsOf({ id, kind, name }: Reader) {
   return branch ? t(`The condition “${title}”`, `条件“${title}”`) : t(`The step “${title}”`, `步骤“${title}”`);
 }
 
-/** The steps whose decision table, in another file of the draft, reads a field. */
-function tablesReading(field: Field): Reader[] {
-  return [...process.value.cards.values()].flatMap(({ id, name, kind, own, rules }) => {
-    const said = [own, ...rules.map(it => it.attributes)].flatMap(it => Object.entries(it));
-    const decision = kind === 'table' && said.find(([key]) => /decision(Ref|Id)?$/.test(key))?.[1];
-    const expressions = others.value.flatMap(it =>
-      decision && it.xml.includes(`id="${decision}"`) ? expressionsInXml(it.xml) : [],
-    );
-    return isReadBy(field, expressions) ? [{ id, name, kind: 'card' as const, expressions }] : [];
-  });
-}
-
 /** True if nothing reads the field, or this option of it. Otherwise it tells the person what does. */
 export function isFree(field: Field, option?: Field['options'][0]) {
-  const all = [...readersOf(process.value, field), ...tablesReading(field)];
+  const all = [...readersOf(process.value, field), ...filesReading(process.value, field, others.value)];
   const names = (it: string) => it.includes(JSON.stringify(option!.value)) || it.includes(`'${option!.value}'`);
   const readers = all.filter(it => !option || it.expressions.some(names));
   if (!readers.length) return true;

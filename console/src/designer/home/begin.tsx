@@ -14,6 +14,7 @@ import { pathOf, store } from '../draft';
 import { decode } from '../file/bytes';
 import { read } from '../file/cards';
 import { change, emptyFile, renameProcess } from '../file/edit';
+import { withOwnKeys } from '../others';
 
 export interface Listed {
   key: string;
@@ -75,9 +76,10 @@ export function FromNothing() {
   );
 }
 
-async function beginCopy(xml: string, of: string, name: string, others: File[] = []) {
+async function beginCopy(files: File[], of: string, name: string) {
   const key = await freeKey(name);
-  const renamed = read(renameProcess(read(xml, of), key), key);
+  const [main, ...others] = await withOwnKeys(files, of, key);
+  const renamed = read(renameProcess(read(main.xml, of), key), key);
   await begin(key, [{ name: `${key}.bpmn`, xml: change(renamed, key, it => void (it.name = name)) }, ...others]);
 }
 
@@ -85,10 +87,13 @@ export function FromCopy() {
   const all = useLoad(listProcesses, []).data ?? [];
   const act = async (fields: FormData) => {
     const { key: definition_key, draft } = all.find(it => it.key === fields.get('key'))!;
-    const xml = draft?.version
-      ? contentOf(await get('/v1/drafts/{definition_key}', { definition_key })).main.xml
-      : (await get('/v1/definitions/{definition_key}', { definition_key })).xml;
-    await beginCopy(xml, definition_key, String(fields.get('name')).trim());
+    const { main, others } = draft?.version
+      ? contentOf(await get('/v1/drafts/{definition_key}', { definition_key }))
+      : {
+          main: { name: '', xml: (await get('/v1/definitions/{definition_key}', { definition_key })).xml },
+          others: [],
+        };
+    await beginCopy([main, ...others], definition_key, String(fields.get('name')).trim());
   };
   return (
     <Asking title={t('Copy one of yours', '复制现有流程')} confirm={t('Copy', '复制')} act={act}>
@@ -108,7 +113,7 @@ export function FromCopy() {
 function Taken({ files: [main, ...others], by }: { files: File[]; by: Listed }) {
   const [isCopy, setCopy] = useState(false);
   const act = async (fields: FormData) => {
-    if (isCopy) return beginCopy(main.xml, by.key, String(fields.get('name')).trim(), others);
+    if (isCopy) return beginCopy([main, ...others], by.key, String(fields.get('name')).trim());
     const old = by.draft?.version
       ? contentOf(await get('/v1/drafts/{definition_key}', { definition_key: by.key }))
       : undefined;

@@ -14,7 +14,7 @@ import { useKeys } from '../../kit/keys';
 import { Face, Quorum } from '../../kit/parts';
 import { joined, t } from '../../words';
 import { draft, key, renew } from '../draft';
-import { ifKnown } from './files';
+import { ifKnown } from '../others';
 import { openRights } from './rights';
 
 export function needsAgreement() {

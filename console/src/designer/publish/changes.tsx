@@ -140,10 +140,13 @@ export function ifReadable(title: string, changes: () => Entry[]): Entry[] {
   }
 }
 
+/** The names of the decisions and processes in a file. */
+export const titleOfFile = (root: Element) =>
+  joined([...children(root, 'decision'), ...children(root, 'process')].map(it => get(it, 'name') || idOf(it)));
+
 function fileChanges(name: string, was?: string, is?: string): Entry[] {
   const root = parse((is ?? was)!);
-  const decisions = children(root, 'decision');
-  const title = joined([...decisions, ...children(root, 'process')].map(it => get(it, 'name') || idOf(it))) || name;
+  const [decisions, title] = [children(root, 'decision'), titleOfFile(root) || name];
   const head = { area: 'file' as const, title };
   if (!is) {
     const stays = t('No longer in the draft. What is deployed stays.', '不再包含在草稿中，已部署的版本保持不变。');

@@ -1,15 +1,13 @@
 // Reads the files of a published version, or of an earlier save of the draft.
 
-import { get, problemOf } from '../../api/client';
+import { get } from '../../api/client';
 import { useLoad } from '../../api/live';
-import { fileOf } from '../../definitions/shelf';
 import { drawLater } from '../../kit/pieces';
 import { t } from '../../words';
 import { contentOf, type Content, type File } from '../content';
 import { draft, key, others, process } from '../draft';
 import { read, type Process } from '../file/cards';
-import { idOf, processOf } from '../file/graph';
-import { child, parse } from '../file/xml';
+import { deployedAs, ifKnown } from '../others';
 
 export type Files = Pick<Content, 'main' | 'others'>;
 
@@ -28,13 +26,6 @@ function readAhead<F extends Files>(files: F) {
   return files;
 }
 
-/** Gives nothing for what is not there, or what the person may not read. */
-export const ifKnown = <T>(reading: Promise<T>) =>
-  reading.catch(error => {
-    if (!/NOT_FOUND|NOT_AUTHORIZED/.test(problemOf(error).code)) throw error;
-    return undefined;
-  });
-
 const savedContent = async (version: number) =>
   contentOf(await get('/v1/drafts/{definition_key}', { definition_key: key.value, version }));
 
@@ -51,35 +42,24 @@ export async function publishedFiles(version: number): Promise<Files> {
   return readAhead({ main: { name: definition!.resource, xml }, others: saved?.others ?? [] });
 }
 
-/** The first decision or process of a file. The checks tell of a file that has none. */
-function namedIn(xml: string) {
-  try {
-    const root = parse(xml);
-    const decision = child(root, 'decision');
-    return { key: idOf(decision ?? processOf(root)), isDecision: Boolean(decision) };
-  } catch {
-    return undefined;
-  }
-}
-
-/** What a publication of this file would replace. */
-async function deployedAs({ name, xml }: File) {
-  const of = namedIn(xml);
-  const found = of && (await ifKnown(fileOf(of)));
-  return found && { name, xml: found };
-}
-
 /** What runs now. It is null if nothing does. A decision may have been deployed by itself since the last publication. */
 export function useRunning() {
   const { deployed_version: version, publication } = draft.value;
-  const load = async (): Promise<{ files: Files | null }> => {
-    if (!version) return { files: null };
+  const load = async (): Promise<{ files: Files | null; published: File[] }> => {
+    if (!version) return { files: null, published: [] };
     const [files, ...found] = await Promise.all([publishedFiles(version), ...others.value.map(deployedAs)]);
     const deployed = found.filter(it => !!it);
     const rest = files.others.filter(it => !deployed.some(own => own.name === it.name));
-    return { files: { main: files.main, others: [...deployed, ...rest] } };
+    return { files: { main: files.main, others: [...deployed, ...rest] }, published: files.others };
   };
   return useLoad(load, [version, publication?.ended_at, others.value.map(it => it.name)]);
+}
+
+/** What was deployed in the place of files that the draft still has as they were published. It would take that back. */
+export function overtaking(running: ReturnType<typeof useRunning>['data']) {
+  const has = (files: File[], file: File) => files.some(it => it.name === file.name && it.xml === file.xml);
+  const unchanged = others.value.filter(it => has(running?.published ?? [], it));
+  return running?.files?.others.filter(it => unchanged.some(own => own.name === it.name && own.xml !== it.xml)) ?? [];
 }
 
 export const versionWords = (version: number) => t(`version ${version}`, `第${version}版`);

@@ -5,9 +5,12 @@ import { get } from '../../api/client';
 import { nameOf } from '../../api/known';
 import { useLoad } from '../../api/live';
 import { Note } from '../../kit/parts';
-import { t } from '../../words';
-import { mergeContent } from '../content';
-import { draft, key, mayEdit, replace } from '../draft';
+import { joined, t } from '../../words';
+import { mergeContent, type File } from '../content';
+import { draft, key, mayEdit, others, process, replace } from '../draft';
+import { parse } from '../file/xml';
+import { replacedWith } from '../others';
+import { titleOfFile } from './changes';
 import { publishedFiles, type Files } from './files';
 import { Entries, useComparison } from './list';
 
@@ -58,6 +61,44 @@ export function Meanwhile({ base, mine, theirs }: { base?: Files; mine: Files; t
           <Entries entries={their.entries} label={t('Their changes', '对方的改动')} />
         </>
       )}
+    </section>
+  );
+}
+
+/** Tables or called processes of the draft were published by themselves since. */
+export function Overtaken({ by }: { by: File[] }) {
+  const names = joined(by.map(it => `“${titleOfFile(parse(it.xml))}”`));
+  const take = () => replace({ others: others.value.map(own => by.find(it => it.name === own.name) ?? own) });
+  return (
+    <section class="meanwhile">
+      <Note tone="ga" icon="alert">
+        <p class="strong">{t(`Somebody has changed ${names} meanwhile`, `${names}已被他人修改`)}</p>
+        <p>
+          {t('This draft has the older state, and would take that back.', '草稿里还是旧的内容，发布会撤销对方的改动。')}
+        </p>
+        {mayEdit.value && (
+          <button class="btn sm" onClick={take}>
+            {t('Take the newer one', '改用新版本')}
+          </button>
+        )}
+      </Note>
+    </section>
+  );
+}
+
+/** A file is published with all of its processes. */
+export function Replaced() {
+  const { data } = useLoad(() => replacedWith(process.value), [process.value.xml]);
+  if (!data?.length) return null;
+  const names = joined(data.map(it => `“${it}”`));
+  return (
+    <section class="meanwhile">
+      <Note tone="ga" icon="alert">
+        {t(
+          `This file also holds ${names}, in another state than the one that runs. Publishing replaces that too.`,
+          `这个文件里还有${names}，内容与正在运行的不同。发布时也会替换它。`,
+        )}
+      </Note>
     </section>
   );
 }

@@ -11,9 +11,9 @@ import { draft, mayEdit, others, resources } from '../draft';
 import { isSame } from '../file/outline';
 import { Frame } from '../frame';
 import { waiting } from './agreement';
-import { savedFiles, useRunning, versionWords, type Files } from './files';
+import { overtaking, savedFiles, useRunning, versionWords, type Files } from './files';
 import { Entries, Numbered, summaryOf, useComparison, type Comparison } from './list';
-import { isOutdated, Meanwhile, useBase } from './meanwhile';
+import { isOutdated, Meanwhile, Overtaken, Replaced, useBase } from './meanwhile';
 import { Pane } from './pane';
 import { openRights } from './rights';
 import { against, bringBack, compareWith, filesOf, Versions, wordsOf } from './versions';
@@ -76,12 +76,15 @@ export function PublishTab() {
     ? wordsOf(earlier)
     : versionWords(hasBase ? draft.value.base_version : draft.value.deployed_version);
   const isAhead = asked.data && !isSame([asked.data.main, asked.data.others], [mine.main, mine.others]);
+  const newer = overtaking(running.data);
   return (
     <Frame actions={<Actions />}>
       <aside class="left compared" tabIndex={0} aria-label={t('Changes', '改动')}>
         {isOutdated() && !version && !earlier && running.data?.files && shown && (
           <Meanwhile base={base.data} mine={mine} theirs={running.data.files} />
         )}
+        {newer.length > 0 && !isOutdated() && !version && !earlier && <Overtaken by={newer} />}
+        {shown && !isOutdated() && !earlier && <Replaced />}
         {shown && <Head of={shown} name={name} isMine={hasBase && !earlier} />}
         {isAhead && !earlier && (
           <Note>
@@ -95,7 +98,7 @@ export function PublishTab() {
         {!shown && <Waiting of={[running, asked, base, chosenFiles].find(it => it.problem) ?? {}} />}
       </aside>
       <div class="hold">{shown && <Numbered of={shown} earlier={name} {...{ chosen, onChoose }} />}</div>
-      <Pane running={running.data?.files} comparison={comparison} />
+      <Pane running={running.data?.files} comparison={comparison} isOvertaken={newer.length > 0} />
     </Frame>
   );
 }

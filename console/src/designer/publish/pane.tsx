@@ -11,7 +11,7 @@ import { Icon } from '../../kit/icons';
 import { capOf, useKeys } from '../../kit/keys';
 import { Labelled, Note } from '../../kit/parts';
 import { joined, t, when } from '../../words';
-import { draft, key, process, renew, resources, saved } from '../draft';
+import { draft, key, process, renew, resources, saved, takeState } from '../draft';
 import { isSame } from '../file/outline';
 import { useCaseResults } from '../trial/cases';
 import { Agreement, Deciding, needsAgreement, useAgreement, waiting } from './agreement';
@@ -30,6 +30,8 @@ interface Props {
   /** What runs now, and how the draft differs from it. */
   running: Files | null | undefined;
   comparison: Comparison | undefined;
+  /** True if it would take back what was published of its other files. */
+  isOvertaken: boolean;
 }
 
 /** What changes, for those who must agree. The Publish tab shows them all of it. */
@@ -43,20 +45,20 @@ function changesIn({ entries }: Comparison) {
 
 async function publish(note: string, comparison: Comparison) {
   const seen = resources.value;
-  await saved();
+  const version = await saved();
   // The save may have brought in changes of somebody else, which this person has not seen.
   if (!isSame(seen, resources.value)) throw new Problem({ code: 'VERSION_CONFLICT' });
   const reply = await change('post', '/v1/drafts/{definition_key}/publish', {
     definition_key: key.value,
     user: session.value.user,
-    version: draft.value.version,
+    version,
     note: note.trim(),
     changes: changesIn(comparison),
   });
-  draft.value = reply.draft!;
+  takeState(reply.draft!);
 }
 
-export function Pane({ running, comparison }: Props) {
+export function Pane({ running, comparison, isOvertaken }: Props) {
   const [typed, setNote] = useUnsent<string | null>(`note ${key.value}`, null);
   const [moves, setMoves] = useState(false);
   const [isBusy, setBusy] = useState(false);
@@ -69,11 +71,12 @@ export function Pane({ running, comparison }: Props) {
   const isNewer = running?.main.xml !== process.value.xml;
   const newest = counts?.versions.find(it => it.running)?.version;
   const mayMove = Boolean(newest && isNewer && may_publish && may('administer', key.value) && !needsAgreement());
-  const obstacle = isOutdated()
-    ? t('Take in the newer version first', '请先并入新版本')
-    : isUnchanged
-      ? t('Nothing to publish', '没有要发布的改动')
-      : obstacleOf(results);
+  const obstacle =
+    isOutdated() || isOvertaken
+      ? t('Take in the newer version first', '请先并入新版本')
+      : isUnchanged
+        ? t('Nothing to publish', '没有要发布的改动')
+        : obstacleOf(results);
   const isReady = may_publish && !asked && !obstacle && !isBusy && comparison;
   const submit = async () => {
     if (!isReady) return;

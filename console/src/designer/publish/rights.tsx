@@ -11,7 +11,7 @@ import { openDialog } from '../../kit/dialog';
 import { Labelled, Note } from '../../kit/parts';
 import { Picker } from '../../kit/picker';
 import { joined, t } from '../../words';
-import { draft, key } from '../draft';
+import { draft, key, takeState } from '../draft';
 
 type People = Schema['NamedPeople'] | null | undefined;
 
@@ -64,7 +64,7 @@ function Setting() {
   processes.delete(AGREEMENT_KEY);
   const act = async () => {
     const reply = await change('put', '/v1/drafts/{definition_key}/rights', { definition_key: key.value, rights });
-    draft.value = reply.draft!;
+    takeState(reply.draft!);
     return t('The rights are set', '权限已保存');
   };
   const part = ([name, label, does]: (typeof PARTS)[number] | typeof READERS) => {

@@ -9,7 +9,8 @@ import { Waiting } from '../../kit/parts';
 import { parameter, setParameters } from '../../route';
 import { joined, t, when } from '../../words';
 import { draft, key, mayEdit, replace } from '../draft';
-import { ifKnown, publishedFiles, savedFiles, versionWords } from './files';
+import { ifKnown } from '../others';
+import { publishedFiles, savedFiles, versionWords } from './files';
 
 const LISTED_VERSIONS_MAX = 1000;
 
@@ -33,8 +34,10 @@ export const wordsOf = ({ kind, version }: Earlier) =>
 
 /** Puts the files into the draft, as one step of undo. The cases stay as they are. */
 export async function bringBack(earlier: Earlier) {
+  const of = key.value;
   const files = await filesOf(earlier).catch(toastProblem);
-  if (!files || !replace({ main: files.main, others: files.others })) return;
+  // Another draft may be open by now.
+  if (!files || key.value !== of || !replace({ main: files.main, others: files.others })) return;
   closeDialog();
   compareWith();
   const name = wordsOf(earlier);
