@@ -13,6 +13,7 @@ const [server] = await cluster(1);
 /** A test may put something between the page and the saves. */
 let onSave;
 const [request, storage] = [fetch, new Map()];
+globalThis.navigator ??= { languages: [] };
 Object.assign(globalThis, {
   addEventListener() {},
   location: { href: server.url },
@@ -155,6 +156,16 @@ test('a field is read by a condition anywhere in a part, and by a process that g
   assert(readers(purchase().main.xml, 'amount').includes('level'));
 });
 
+test('a field is read by a published table', async () => {
+  const { main, others } = purchase();
+  const table = { name: 'limit.dmn', content: others[0].xml.replace('>amount<', '>valid_until<') };
+  await server.post('/v1/definitions', { resources: [table] });
+  const { deciding_fields } = await server.post('/v1/trials/check', { resources: page.resourcesOf([main]) });
+  const process = page.read(main.xml);
+  const field = page.fieldsOf(process).find(it => it.name === 'valid_until');
+  assert.equal(page.filesReading(process, field, [], deciding_fields)[0]?.id, 'level');
+});
+
 test('a further process in the file is named if it would replace one that runs', async () => {
   const second = /<process.*<\/process>/s.exec(purchase().others[1].xml)[0];
   const both = page.read(leave('two').replace('</definitions>', `${second}$&`), 'two');
@@ -174,7 +185,7 @@ test('advice knows that a field may not appear, and offers no repair that would 
   ]);
   const { results } = await server.post('/v1/trials/cases', { resources, cases: [{ name: 'One', variables }] });
   assert.equal(results[0].holds, false);
-  assert.match(page.adviceFor(page.read(shown))[0].words, /does not appear, the process hangs/);
+  assert.match(page.adviceFor(page.read(shown)).at(-1).words, /does not appear, the process hangs/);
 
   const ended = xml.replace(
     'sourceRef="admit" targetRef="large-end"/>',

@@ -222,8 +222,16 @@ export function readersOf(process: Process, field: Field): Reader[] {
   return readers;
 }
 
-/** The steps whose decision table or called process, in another file of the draft, reads a field. */
-export function filesReading(process: Process, field: Field, files: { xml: string }[]): Reader[] {
+/**
+ * The steps whose decision table or called process, in another file of the draft, reads a field. If the engine says that
+ * a field is `deciding`, and nothing in the draft reads it, a published table does.
+ */
+export function filesReading(
+  process: Process,
+  field: Field,
+  files: { xml: string }[],
+  deciding: string[] = [],
+): Reader[] {
   return [...process.cards.values()].flatMap(({ id, name, kind, own, rules }) => {
     const said = [own, ...rules.map(it => it.attributes)].flatMap(it => Object.entries(it));
     const getsAll = said.some(([key, value]) => /(inheritVariables|AllParentVariables)$/.test(key) && value === 'true');
@@ -231,6 +239,8 @@ export function filesReading(process: Process, field: Field, files: { xml: strin
     const key = names && said.find(([attribute]) => names.test(attribute))?.[1];
     const xml =
       (key && files.find(it => new RegExp(`id=["']${key.replace(/\W/g, '\\$&')}["']`).test(it.xml))?.xml) || '';
+    if (kind === 'table' && key && !xml && deciding.includes(field.path) && !readersOf(process, field).length)
+      return [{ id, name, kind: 'card' as const, expressions: [] }];
     // A called process shows the value in its field of the same name.
     const shown = [...xml.matchAll(/:field name="([^"]+)"/g)].map(it => it[1]);
     const expressions = [...expressionsInXml(xml), ...shown];

@@ -5,7 +5,7 @@ import { Icon } from '../../kit/icons';
 import { setParameters } from '../../route';
 import { t } from '../../words';
 import { branchTitle, titleOf } from '../board';
-import { openTab, others, process } from '../draft';
+import { checked, openTab, others, process } from '../draft';
 import { filesReading, readersOf, type Field, type Reader } from './fields';
 
 function wordsOf({ id, kind, name }: Reader) {
@@ -19,7 +19,10 @@ function wordsOf({ id, kind, name }: Reader) {
 
 /** True if nothing reads the field, or this option of it. Otherwise it tells the person what does. */
 export function isFree(field: Field, option?: Field['options'][0]) {
-  const all = [...readersOf(process.value, field), ...filesReading(process.value, field, others.value)];
+  const all = [
+    ...readersOf(process.value, field),
+    ...filesReading(process.value, field, others.value, checked.value?.deciding_fields),
+  ];
   const names = (it: string) => it.includes(JSON.stringify(option!.value)) || it.includes(`'${option!.value}'`);
   const readers = all.filter(it => !option || it.expressions.some(names));
   if (!readers.length) return true;
