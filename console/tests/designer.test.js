@@ -188,6 +188,7 @@ test('an approval is drawn on an empty page, tried as each person, published, st
 
   const instance = await start(t, 'donation', { Amount: '5000' });
   const lea = await server.open(t, `/instances/${instance}`, { user: 'lea' });
+  await sees(lea, 'Because: Amount is more than €1,000');
   await lea.getByRole('button', { name: /^Approve/ }).click();
   await until('Lea has decided', async () =>
     (await server.get('/v1/done?user=lea')).items.some(it => it.instance_key === instance),

@@ -3,7 +3,8 @@
 import type { Schema } from '../api/client';
 import { decided, dueWords, outcomeWords, you } from '../api/explain';
 import { groupName } from '../api/groups';
-import { definitionOf, nameOf } from '../api/known';
+import { definitionOf, nameOf, type Definition } from '../api/known';
+import { useLoad } from '../api/live';
 import { may, session } from '../api/session';
 import { Icon, type IconName } from '../kit/icons';
 import { Face, Note, Quorum } from '../kit/parts';
@@ -241,7 +242,15 @@ export function Now({ of }: { of: Case }) {
 }
 
 /** The steps of a way. Those that are open at the same time stand together. */
-export function Ahead({ way }: { way: Schema['Way'] }) {
+export function Ahead({ way, definition }: { way: Schema['Way']; definition?: Definition }) {
+  // A line without a name is told by its condition. The words for that are large, so they come only if needed.
+  const isNeeded = way.steps.some(step => step.because.some(it => !it.name));
+  const load = () => import('../designer/because').then(it => it.conditionsOf(definition!));
+  const words = useLoad(
+    () => (isNeeded && definition ? load() : null),
+    [isNeeded, definition?.key, definition?.version],
+  );
+  const reasonOf = (it: Schema['WayReason']) => it.name || (words.problem ? it.condition : words.data?.(it.condition));
   const rounds = new Map<number, Schema['WayStep'][]>();
   for (const step of way.steps)
     if (step.kind !== 'passed' || step.passed_by) rounds.set(step.round, [...(rounds.get(step.round) ?? []), step]);
@@ -261,7 +270,7 @@ export function Ahead({ way }: { way: Schema['Way'] }) {
           {steps.length > 1 && <div class="row">{t('Side by side', '同时进行')}</div>}
           <div class={steps.length > 1 ? 'side-by' : ''}>
             {steps.map(it => (
-              <Step step={it} />
+              <Step step={it} because={joined(it.because.flatMap(it => reasonOf(it) || []))} />
             ))}
           </div>
         </li>
@@ -278,7 +287,7 @@ export function Ahead({ way }: { way: Schema['Way'] }) {
   );
 }
 
-function Step({ step }: { step: Schema['WayStep'] }) {
+function Step({ step, because }: { step: Schema['WayStep']; because: string }) {
   const [name, who] = [step.name ?? step.node, [...step.people.map(you), ...step.groups.map(groupName)]];
   const others: Record<string, string> = {
     passed: t('passed by a rule', '按规则跳过'),
@@ -291,7 +300,6 @@ function Step({ step }: { step: Schema['WayStep'] }) {
     step.needed && step.needed < who.length
       ? t(`. ${count(step.needed, 'vote is', 'votes are')} enough.`, `，${step.needed}票通过`)
       : '';
-  const because = joined(step.because.map(it => it.name ?? it.condition));
   return (
     <div>
       <div class="row">
@@ -369,7 +377,7 @@ export function Timeline({ of, way = of.graph.way }: { of: Case; way?: Schema['W
       {way && steps.length > 0 && (
         <>
           <div class="phase">{t('Then, with the form as it is', '接下来，按当前表单推算')}</div>
-          <Ahead way={{ ...way, steps }} />
+          <Ahead way={{ ...way, steps }} definition={definitionOf(standing)} />
         </>
       )}
     </>

@@ -70,7 +70,8 @@ const ICONS: Record<Kind, IconName> = {
   part: 'flow',
 };
 
-export const iconOf = (card: { kind: Kind }) => ICONS[card.kind];
+export const iconOf = ({ kind, own }: Pick<Card, 'kind'> & Partial<Card>) =>
+  own?.['quorate:outcomeClass'] === 'rejected' ? 'x' : ICONS[kind];
 export const titleOf = (card: { kind: Kind; name?: string }) => card.name || KIND_NAMES[card.kind];
 
 export function branchTitle(branch: Branch, process: Process) {

@@ -66,9 +66,9 @@ export interface Sentence {
 }
 
 /** Every setting but the name and the fields of the form. Each topic comes once. */
-export function sentencesOf(of: Card | Process, process: Process): Sentence[] {
+export function sentencesOf(of: Card | Process, process: Process, files?: Sheet['files']): Sentence[] {
   const topics = new Map<string, Sentence>();
-  for (const line of sectionsOf(new Sheet(of, process)).flatMap(it => it.lines)) {
+  for (const line of sectionsOf(new Sheet(of, process, undefined, files)).flatMap(it => it.lines)) {
     const words = line && spoken(line.says);
     if (!line || !words) continue;
     const before = topics.get(line.topic);

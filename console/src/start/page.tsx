@@ -263,7 +263,10 @@ function Filling({
             <span class="f">{t('follows the form', '随表单更新')}</span>
           </div>
           {preview.data?.way ? (
-            <Ahead way={{ ...preview.data.way, steps: preview.data.way.steps.filter(it => it.node !== step) }} />
+            <Ahead
+              definition={definition}
+              way={{ ...preview.data.way, steps: preview.data.way.steps.filter(it => it.node !== step) }}
+            />
           ) : (
             preview.problem?.isOpen || <Refusal problem={preview.problem} />
           )}

@@ -35,12 +35,12 @@ export const differing = (lines: Line[]) => lines.filter(it => (it.before ?? '')
 export const REMOVED: Line[] = [{ after: t('Removed', '删除') }];
 
 /** All changes of a process. Files that differ always have one. */
-export function processChanges(before: Process, after: Process): Entry[] {
+export function processChanges(before: Process, after: Process, files?: File[]): Entry[] {
   const changes = compare(before, after);
   const isWhole = (id?: string) => changes.some(it => it.id === id && !(it.before && it.after));
   // A fork that comes or goes takes its branches along.
   const told = changes.filter(it => !(it.after ?? it.before)!.branch || !isWhole((it.after ?? it.before)!.parent));
-  const entries = [...told.map(it => entryOf(it, before, after)), ...formChanges(before, after)];
+  const entries = [...told.map(it => entryOf(it, before, after, files)), ...formChanges(before, after)];
   const found = entries.filter(it => it.lines.length);
   return found.length || before.xml === after.xml ? found : [{ ...onlyWriting(), title: t('The file', '文件') }];
 }
@@ -58,11 +58,19 @@ const onlyWriting = (): Omit<Entry, 'title'> => ({
   ],
 });
 
-function entryOf({ id, before: was, after: is, isMoved, rest }: Change, before: Process, after: Process): Entry {
+function entryOf(
+  { id, before: was, after: is, isMoved, rest }: Change,
+  before: Process,
+  after: Process,
+  files?: File[],
+): Entry {
   const head = { at: id || undefined, area: 'flow' as const, title: titleIn(is ? after : before, (is ?? was)!) };
   if (!is) return { ...head, state: 'removed', lines: REMOVED };
   if (!was) {
-    const lines = [{ after: t(`New, ${placeOf(after, is)}`, `新增，${placeOf(after, is)}`) }, ...aboutNew(after, is)];
+    const lines = [
+      { after: t(`New, ${placeOf(after, is)}`, `新增，${placeOf(after, is)}`) },
+      ...aboutNew(after, is, files),
+    ];
     return { ...head, state: 'new', lines };
   }
   const moved = isMoved ? [{ topic: t('Moved', '移动'), before: placeOf(before, was), after: placeOf(after, is) }] : [];
@@ -93,8 +101,8 @@ const whenOf = (process: Process, { when, isOtherwise }: { when: string; isOther
   isOtherwise ? t('otherwise', '其他情况') : when && conditionWords(when, process);
 
 /** What is set at a card or branch, without what every such card has. */
-export function aboutNew(process: Process, { card, branch }: Pick<Item, 'card' | 'branch'>): Line[] {
-  const set = card ? sentencesOf(card, process).filter(it => !it.isUsual) : [];
+export function aboutNew(process: Process, { card, branch }: Pick<Item, 'card' | 'branch'>, files?: File[]): Line[] {
+  const set = card ? sentencesOf(card, process, files).filter(it => !it.isUsual) : [];
   const conditions = (card?.branches ?? [branch!]).map(it => whenOf(process, it));
   return [...set.map(it => it.words), ...conditions].filter(Boolean).map(after => ({ after }));
 }

@@ -35,19 +35,19 @@ export function useComparison(before: Files | null | undefined, after: Files | u
 function comparisonOf(before: Files | null, after: Files): Comparison {
   const now = processIn(after);
   const old = before && processIn(before);
-  const entries = old ? [...processChanges(old, now), ...otherChanges(before.others, after.others)] : [];
+  const entries = old ? [...processChanges(old, now, after.others), ...otherChanges(before.others, after.others)] : [];
   if (entries.length) return { drawn: withOldCards(old!, now), entries, hasChanges: true };
-  return { drawn: now, entries: [...contentsOf(now), ...otherChanges([], after.others)], hasChanges: false };
+  return { drawn: now, entries: [...contentsOf(now, after), ...otherChanges([], after.others)], hasChanges: false };
 }
 
-function contentsOf(process: Process): Entry[] {
+function contentsOf(process: Process, { others }: Files): Entry[] {
   const labels = fieldsOf(process).map(it => it.label);
   const head = { area: 'flow', state: 'new' } as const;
   const form = { ...head, at: process.steps[0]?.id, title: t('The form', '表单'), lines: [{ after: joined(labels) }] };
   const cards = [...process.cards.values()].filter(it => !['start', 'end', 'both'].includes(it.kind));
   const steps = cards.map(card => {
     // The words are made when they are drawn, a few cards at a time.
-    const lines = computed(() => aboutNew(process, { card }));
+    const lines = computed(() => aboutNew(process, { card }, others));
     return {
       ...head,
       at: card.id,

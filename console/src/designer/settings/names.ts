@@ -74,7 +74,7 @@ export function asksBefore(process: Process, id: string) {
 }
 
 const subjects = new WeakMap<Process, Subject[]>();
-export const decisionName = (card: Settings) => `decisions.${spelt(card.id)}`;
+export const decisionName = (card: { id: string }) => `decisions.${spelt(card.id)}`;
 
 /** Everything that a condition of this process can ask about. */
 export function subjectsOf(process: Process) {

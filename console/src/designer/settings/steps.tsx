@@ -254,6 +254,22 @@ function workSection(sheet: Sheet): Section {
   return { title, lines };
 }
 
+/** The decisions or processes in the other files of the draft. */
+function draftedIn(sheet: Sheet, isDecision: boolean) {
+  const drafted = sheet.files.flatMap(({ xml }) => [
+    ...xml.matchAll(isDecision ? /<(?:\w+:)?decision\s[^>]*/g : /<(?:\w+:)?process\s[^>]*/g),
+  ]);
+  const attribute = (tag: string, name: string) => new RegExp(`\\s${name}=(["'])(.*?)\\1`).exec(tag)?.[2];
+  return drafted.map(([tag]): Option => [
+    attribute(tag, 'id') ?? '',
+    attribute(tag, 'name') ?? attribute(tag, 'id') ?? '',
+    t('in this draft', '在本草稿中'),
+  ]);
+}
+
+const draftedName = (sheet: Sheet, isDecision: boolean, key: string) =>
+  draftedIn(sheet, isDecision).find(it => it[0] === key)?.[1] ?? key;
+
 /** Chooses among what is published, and what the other files of the draft have. */
 function Published({
   sheet,
@@ -268,15 +284,7 @@ function Published({
   onChange(value: string): void;
 }) {
   const published = (useShelf().data ?? []).filter(it => it.isDecision === isDecision && it.key !== sheet.process.id);
-  const drafted = sheet.files.flatMap(({ xml }) => [
-    ...xml.matchAll(isDecision ? /<(?:\w+:)?decision\s[^>]*/g : /<(?:\w+:)?process\s[^>]*/g),
-  ]);
-  const attribute = (tag: string, name: string) => new RegExp(`\\s${name}=(["'])(.*?)\\1`).exec(tag)?.[2];
-  const own = drafted.map(([tag]): Option => [
-    attribute(tag, 'id') ?? '',
-    attribute(tag, 'name') ?? attribute(tag, 'id') ?? '',
-    t('in this draft', '在本草稿中'),
-  ]);
+  const own = draftedIn(sheet, isDecision);
   const options = [
     ...own,
     ...published.filter(it => !own.some(([id]) => id === it.key)).map((it): Option => [it.key, it.name ?? it.key]),
@@ -300,7 +308,7 @@ function tableSection(sheet: Sheet): Section {
     <Published
       sheet={sheet}
       isDecision
-      words={value}
+      words={draftedName(sheet, true, value)}
       label={title}
       value={value}
       onChange={it => spot.set({ [name]: it })}
@@ -322,7 +330,7 @@ function callSection(sheet: Sheet): Section {
     <Published
       sheet={sheet}
       isDecision={false}
-      words={value}
+      words={draftedName(sheet, false, value)}
       label={title}
       value={value}
       onChange={it => spot.set({ [name]: it })}

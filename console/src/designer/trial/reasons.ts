@@ -12,6 +12,7 @@ import { isMeantToWin, stepNames } from '../findings/advice';
 import { branchOf, quoted, stepName, takeAll, type Finding } from '../findings/finding';
 import { cardOf } from '../file/cards';
 import { change } from '../file/edit';
+import { decisionName, subjectsOf } from '../settings/names';
 
 export type Reason = Schema['Reason'];
 
@@ -24,10 +25,24 @@ const fieldOf = (name: string, value?: unknown) =>
 export const valueWords = (values: Variables) =>
   joined(
     Object.entries(values).map(([name, value]) => {
+      const own = subjectsOf(process.value).find(it => it.name === name);
+      const isField = checked.value?.form.some(it => it.name === name);
       const field = fieldOf(name, value);
-      return field.label + t(': ', '：') + (textOf(field, value) || t('empty', '未填写'));
+      const option = own?.options.find(it => it.value === value)?.label;
+      const text = name === 'initiator' && value ? nameOf(String(value)) : !isField && option;
+      return (own ?? field).label + t(': ', '：') + (text || textOf(field, value) || t('empty', '未填写'));
     }),
   );
+
+/** The engine gives the decisions of all steps. Only those that the fork reads are a reason. */
+function readAt(fork: string, { decisions, ...values }: Variables): Variables {
+  const conditions =
+    cardOf(process.value, fork)
+      ?.branches.map(it => it.when)
+      .join() ?? '';
+  const read = Object.entries(decisions ?? {}).filter(([id]) => conditions.includes(id));
+  return { ...values, ...Object.fromEntries(read.map(([id, word]) => [decisionName({ id }), word])) };
+}
 
 export function endWords(outcome: Schema['Outcome']) {
   const card = outcome.end_node && outcome.cause === 'flow' && cardOf(process.value, outcome.end_node);
@@ -99,7 +114,7 @@ export function reasonWords({ kind, node, person, detail, values, message }: Rea
           `The way is ${lineWords(other) ?? `chosen at ${at}`}`,
           lineWords(other) ? `走${lineWords(other)}` : `在${at}选择了走向`,
         ),
-        valueWords(values as Variables),
+        valueWords(readAt(node, values as Variables)),
       ];
     case 'not_taken': {
       const branch = branchOf(process.value, other)?.[1];
