@@ -174,6 +174,7 @@ test('a rejection that takes another way is never lost, also in branches that ru
 
   const adviceOf = xml => designer.adviceFor(read(xml)).find(it => it.card === 'law');
   assert.equal(adviceOf(xml), undefined);
+  assert.match(adviceOf(designer.move(read(xml), 'seal', { after: 'law' })).words, /“Seal it” is still done/);
   xml = designer.remove(read(xml), read(xml).steps[2].id);
   assert.match(adviceOf(xml).words, /as if approved/);
   assert.equal(adviceOf(adviceOf(xml).repair.make(read(xml))), undefined);

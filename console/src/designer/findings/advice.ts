@@ -3,10 +3,10 @@
 import type { Schema } from '../../api/client';
 import { joined, t } from '../../words';
 import { branchTitle, titleOf } from '../board';
-import { cardOf, within, type Branch, type Card, type Process } from '../file/cards';
+import { cardOf, forksAround, within, type Branch, type Card, type Process } from '../file/cards';
 import { change, moveBranch, remove, removeBranch } from '../file/edit';
 import { fieldsOf, FORM, isOn, rightOf, type Field } from '../form/fields';
-import { isDecisionRead } from '../settings/back';
+import { untilDecisionRead } from '../settings/back';
 import { ruleIn } from '../settings/names';
 import { APPROVAL } from '../settings/sheet';
 import { NO_CONDITION, noSuchField, quoted, takeAll, type Finding, type Repair } from './finding';
@@ -45,14 +45,22 @@ export function adviceFor(process: Process): Finding[] {
   return found;
 }
 
+/** A rejection that takes another way goes on like an approval until a condition asks for it. */
 function lostRejection(process: Process, card: Card): Finding[] {
-  if (ruleIn(card, APPROVAL)?.attributes.onReject !== 'line' || isDecisionRead(process, card)) return [];
+  if (ruleIn(card, APPROVAL)?.attributes.onReject !== 'line') return [];
+  const between = untilDecisionRead(process, card);
+  const branch = forksAround(process, card.id).find(it => it.fork.kind !== 'choice')?.branch;
+  const next = between?.find(it => !it.branches.length && within(branch?.steps ?? []).includes(it));
+  if (between && !next) return [];
+  const name = next && quoted(titleOf(next));
+  const words = name
+    ? t(`After a rejection, ${name} is still done, as if it were approved.`, `拒绝后仍会像同意一样进行${name}。`)
+    : t(
+        'No condition after it asks for the decision, so a rejection goes on as if approved.',
+        '后面没有条件读取审批结果，拒绝后流程会像同意一样继续。',
+      );
   const make = (now: Process) =>
     change(now, card.id, it => void (ruleIn(it, APPROVAL)!.attributes.onReject = 'finish'));
-  const words = t(
-    'No condition after it asks for the decision, so a rejection goes on as if approved.',
-    '后面没有条件读取审批结果，拒绝后流程会像同意一样继续。',
-  );
   return [{ card: card.id, isError: false, words, repair: { words: t('Let a rejection end it', '拒绝即结束'), make } }];
 }
 

@@ -46,8 +46,8 @@ function targetsOf({ process, card }: Sheet) {
   return { ids, nameOf };
 }
 
-/** True if a condition behind the step reads its decision. */
-export function isDecisionRead(process: Process, card: Settings) {
+/** The cards between a step and the first condition that reads its decision; undefined if none does. */
+export function untilDecisionRead(process: Process, card: Settings) {
   const apart = forksAround(process, card.id).flatMap(({ fork, branch }) =>
     fork.branches.flatMap(it => (it === branch ? [] : within(it.steps))),
   );
@@ -56,7 +56,8 @@ export function isDecisionRead(process: Process, card: Settings) {
   const nextAsk = later.findIndex(it => it.kind === 'ask');
   const reads = (when: string, isNear: boolean) =>
     (isNear && namesIn(when).includes('decision')) || (when.includes('decisions') && when.includes(card.id));
-  return later.some((fork, at) => fork.branches.some(it => reads(it.when, nextAsk < 0 || at < nextAsk)));
+  const reader = later.findIndex((fork, at) => fork.branches.some(it => reads(it.when, nextAsk < 0 || at < nextAsk)));
+  return reader < 0 ? undefined : later.slice(0, reader);
 }
 
 /** Adds the way that a rejection takes. Without one, the flow would go on as if the step were approved. */
@@ -84,7 +85,7 @@ function withRejectedWay(xml: string, { process, card }: Sheet) {
 
 export function rejectLine(sheet: Sheet, spot: Spot): Line {
   const [targets, topic] = [targetsOf(sheet), t('After a rejection', '不通过之后')];
-  const isRead = () => isDecisionRead(sheet.process, sheet.card);
+  const isRead = () => Boolean(untilDecisionRead(sheet.process, sheet.card));
   const words: Attributes = { finish: t('ends', '结束'), line: t('takes another way', '走另一条路') };
   const nameOf = (it: string) => words[it] ?? t(`goes back to ${targets.nameOf(it)}`, `退回到${targets.nameOf(it)}`);
   const onChange = (onReject: string) => {
