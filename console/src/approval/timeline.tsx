@@ -151,7 +151,7 @@ function Voice({ voice, opinion }: { voice: Schema['Voice']; opinion?: string | 
     <div class="voice">
       <Face id={voice.person} />
       <span class={isMe ? 'strong' : ''}>
-        {voice.person ? you(voice.person) : joined(voice.candidates.map(nameOf))}
+        {voice.person ? you(voice.person) : joined(voice.candidates.map(it => groupName(nameOf(it))))}
         {voice.weight > 1 && <span class="f"> ×{voice.weight}</span>}{' '}
         {voice.has_veto && <span class="tag">{t('veto', '一票否决')}</span>}
       </span>

@@ -16,7 +16,7 @@ import { draft, key, takeState } from '../draft';
 type People = Schema['NamedPeople'] | null | undefined;
 
 /** The process in which the named people agree. Nobody has to choose it. */
-const AGREEMENT_KEY = 'quorate-publication';
+export const AGREEMENT_KEY = 'quorate-publication';
 const TITLE = t('Who may do what', '权限');
 const PARTS = [
   ['owners', t('Owners', '负责人'), t('edit, publish, and set these rights', '可以编辑、发布和设置权限')],

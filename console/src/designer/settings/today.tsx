@@ -55,6 +55,10 @@ export function Today({ card, of }: { card: Settings; of: 'people' | 'copies' })
   const sentences = [
     readsInitiator && say('If {0} starts it:', '如果由{0}发起：', initiator),
     !isNamed && users.length > 0 && t('The rule finds nobody, so it goes to them.', '按规则找不到人，所以交给他们。'),
+    !isNamed &&
+      !users.length &&
+      found.some(it => !it.is_nobody) &&
+      t('The rule finds nobody; see “What if”.', '按规则找不到人，见“例外情况”。'),
     isNamed && users.length > 0 && t(`${headcount(users.length)} today.`, `今天会是这 ${users.length} 人。`),
     found.every(it => it.is_nobody) && <span class="ga">{t('Today this is nobody.', '今天找不到人。')}</span>,
     away.length > 0 && joined(away) + t('.', '。'),
