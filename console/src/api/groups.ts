@@ -1,9 +1,10 @@
-// The directory has no names for groups. Those that the templates name get words here.
+// The directory has no names for groups. Those that the engine and the templates name get words here.
 
 import { t } from '../words';
 
 const GROUPS: Record<string, string> = {
   '*': t('everybody', '所有人'),
+  admin: t('Administrators', '流程管理员'),
   archive: t('Archive', '档案室'),
   board: t('The board', '管理层'),
   directors: t('Chief executive', '总经理'),
