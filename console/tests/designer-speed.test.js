@@ -131,10 +131,17 @@ test('forty cards and two hundred fields make no long task', async it => {
     // The first script that the test sends brings the code of Playwright with it.
     await page.evaluate(() => {});
     for (const [name, steps] of Object.entries(actsOn(page))) {
-      const tasks = await taskMs(page, async () => {
+      const act = async () => {
         for (const step of steps) await step();
         await page.evaluate(() => new Promise(done => requestAnimationFrame(() => requestIdleCallback(done))));
-      });
+      };
+      if (round && !slow().length) break;
+      // A trace takes time, and an act that has kept the limit needs no other.
+      if (best[name] <= TASK_MS_MAX) {
+        await act();
+        continue;
+      }
+      const tasks = await taskMs(page, act);
       assert(tasks.length, `the trace of “${name}” has no task`);
       best[name] = Math.min(best[name] ?? Infinity, Math.round(Math.max(...tasks)));
     }

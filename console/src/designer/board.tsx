@@ -5,7 +5,7 @@ import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { nameOf } from '../api/known';
 import { Icon, type IconName } from '../kit/icons';
 import { Face, IconButton } from '../kit/parts';
-import { usePieces } from '../kit/pieces';
+import { drawLater, useBeforeFrame, usePieces } from '../kit/pieces';
 import { count, joined, t } from '../words';
 import { conditionWords, describe } from './describe';
 import { within, type Branch, type Card, type Kind, type Process } from './file/cards';
@@ -91,7 +91,9 @@ const UNFOLDED_CARDS_MAX = 40;
 /** On a narrower canvas the process is one column. */
 const STACKED_WIDTH_PX_MAX = 480;
 /** A process with more cards, names and buttons appears in pieces. */
-const [AT_ONCE_ITEMS_MAX, PIECE_ITEMS_MAX] = [50, 16];
+const [AT_ONCE_ITEMS_MAX, PIECE_ITEMS_MAX] = [50, 10];
+/** With more cards, the frame that measures the room does not also draw them. */
+const QUICK_CARDS_MAX = 20;
 const [SCALE_MIN, SCALE_MAX, ZOOM_STEP] = [0.2, 1.6, 1.2];
 /** By itself a process shrinks to these scales at most, to fit the width and the height. */
 const [WIDE_SCALE_MIN, HIGH_SCALE_MIN] = [0.7, 0.88];
@@ -99,7 +101,7 @@ const [WIDE_SCALE_MIN, HIGH_SCALE_MIN] = [0.7, 0.88];
 export function Board(props: Props) {
   const { process, look, chosen, onChoose, plus, isSmall, reveals = chosen } = props;
   const view = useRef<HTMLDivElement>(null);
-  const room = useRoom(view);
+  const room = useRoom(view, process.cards.size > QUICK_CARDS_MAX);
   const [folds, setFolds] = useState<Record<string, boolean>>({});
   const [zoom, setZoom] = useState<number>();
   const isLarge = process.cards.size > UNFOLDED_CARDS_MAX;
@@ -115,11 +117,11 @@ export function Board(props: Props) {
   const [wide, high] = [room.width / layout.width, room.height / layout.height];
   const scale = zoom ?? Math.min(1, Math.max(wide, WIDE_SCALE_MIN), isStacked ? 1 : Math.max(high, HIGH_SCALE_MIN));
   const zoomTo = (wanted: number) => setZoom(Math.min(SCALE_MAX, Math.max(SCALE_MIN, wanted)));
-  useLayoutEffect(() => {
+  useBeforeFrame(() => {
     const { scrollWidth, clientWidth } = view.current!;
     view.current!.scrollLeft = (scrollWidth - clientWidth) / 2;
   }, [room.width, zoom, process.id]);
-  useLayoutEffect(() => {
+  useBeforeFrame(() => {
     const shown = reveals && view.current!.querySelector(`[data-id="${CSS.escape(reveals)}"]`);
     if (shown) shown.scrollIntoView({ block: 'nearest', inline: 'nearest' });
   }, [reveals, room.width, room.height, zoom]);
@@ -158,12 +160,13 @@ export function Board(props: Props) {
   );
 }
 
-function useRoom(view: RefObject<HTMLElement | null>) {
+function useRoom(view: RefObject<HTMLElement | null>, isSlow: boolean) {
   const [room, setRoom] = useState({ width: 0, height: 0 });
   useLayoutEffect(() => {
     // The size without scroll bars would change with the scale that it causes.
     const sizes = new ResizeObserver(() => {
       const { offsetWidth, offsetHeight } = view.current!;
+      if (isSlow) drawLater();
       if (offsetWidth) setRoom({ width: offsetWidth - 12, height: offsetHeight });
     });
     sizes.observe(view.current!.parentElement!);

@@ -6,7 +6,7 @@ import { explain } from '../api/explain';
 import { session } from '../api/session';
 import { dropUnsent, keepUnsent, unsent } from '../api/unsent';
 import { toast, toastProblem } from '../kit/dialog';
-import { drawLater } from '../kit/pieces';
+import { drawLater, paced } from '../kit/pieces';
 import { go } from '../route';
 import { t } from '../words';
 import { contentOf, isSameContent, mergeContent, resourcesOf, type Case, type Content } from './content';
@@ -21,7 +21,7 @@ const VISIT_EVERY_MS = 3000;
 const RETRY_MS = 1000;
 const UNDO_STEPS_MAX = 200;
 const NAME_BYTES_MAX = 256;
-/** A longer file is edited in one task, and drawn in the next. */
+/** A longer file is edited in one task, read in the next, and drawn in a third. */
 const QUICK_FILE_CHARS_MAX = 30_000;
 
 /** The state on the server. */
@@ -33,11 +33,16 @@ const stored = signal<{ version: number; content: Content }>(undefined!);
 let [baseVersion, takenVersion] = [0, 0];
 const failure = signal<unknown>();
 
+let lastRead: Process | undefined;
+/** Opening, showing and saving all need the cards of the same text. */
+const readOnce = (text: string, id: string) =>
+  lastRead?.xml === text && lastRead.id === id ? lastRead : (lastRead = read(text, id));
+
 export const key = computed(() => draft.value.definition_key);
 export const mayEdit = computed(() => draft.value.may_edit);
 export const main = computed(() => content.value.main);
 const xml = computed(() => main.value.xml);
-export const process = computed(() => read(xml.value, key.value));
+export const process = paced(() => readOnce(xml.value, key.value));
 export const others = computed(() => content.value.others);
 export const cases = computed(() => content.value.cases);
 export const resources = computed(() => resourcesOf([main.value, ...others.value]));
@@ -71,6 +76,9 @@ const [done, undone] = [signal<Step[]>([]), signal<Step[]>([])];
 export const canUndo = computed(() => done.value.length > 0);
 export const canRedo = computed(() => undone.value.length > 0);
 
+/** With a long file, the page is drawn in a task of its own. */
+export const pace = () => void (xml.value.length > QUICK_FILE_CHARS_MAX && drawLater());
+
 function set(changed: Partial<Content>) {
   if (!mayEdit.value)
     throw new Error(t('You may read this draft, but not change it.', '你只能查看这份草稿，不能修改。'));
@@ -78,6 +86,7 @@ function set(changed: Partial<Content>) {
   batch(() => {
     [done.value, undone.value] = [[...done.value.slice(1 - UNDO_STEPS_MAX), step], []];
     content.value = step[1];
+    pace();
   });
 }
 
@@ -199,7 +208,7 @@ export const store = (definition_key: string, of: Content, expected_version: num
     user: session.value.user,
     expected_version,
     base_version,
-    name: shortened(read(of.main.xml, definition_key).name),
+    name: shortened(readOnce(of.main.xml, definition_key).name),
     files: resourcesOf([of.main, ...of.others]),
     cases: of.cases,
   });
@@ -289,7 +298,7 @@ export const open = (definition_key: string) =>
     const first = contentOf(
       reply ?? { files: [{ name: running!.definition!.resource, content: running!.xml }], cases: [] },
     );
-    read(first.main.xml, definition_key);
+    readOnce(first.main.xml, definition_key);
     const steps = reply ? await earlierSteps(definition_key) : [];
     [baseVersion, takenVersion] = [running?.definition!.version ?? state.base_version, 0];
     batch(() => {
@@ -322,7 +331,7 @@ export function follow() {
     const timer = content.value !== stored.value.content ? setTimeout(save, SAVE_AFTER_MS) : 0;
     return () => clearTimeout(timer);
   });
-  const stopPacing = effect(() => void (xml.value.length > QUICK_FILE_CHARS_MAX && drawLater()));
+  const stopPacing = effect(pace);
   const stopChecking = checkEachChange();
   let isAsking = false;
   const listen = () => {

@@ -7,7 +7,7 @@ import { Icon } from '../kit/icons';
 import { setParameters } from '../route';
 import { count, t } from '../words';
 import { branchTitle } from './board';
-import { checked, edit, mayEdit, openTab, process, resources } from './draft';
+import { checked, edit, main, mayEdit, openTab, process } from './draft';
 import { adviceFor, peopleToday } from './findings/advice';
 import { branchOf, stepName, type Finding } from './findings/finding';
 import { inWords } from './findings/rules';
@@ -15,13 +15,14 @@ import { fieldsOf, withColumns } from './form/fields';
 
 export type { Finding };
 
+const fileName = computed(() => main.value.name);
 const labels = computed(() => new Map(withColumns(fieldsOf(process.value)).map(it => [it.name, it.label])));
 
 /** Errors come first, then the steps that find nobody. */
 export const findings = computed(() => {
   const [now, found] = [process.value, checked.value];
   const all = [
-    ...inWords(now, resources.value[0].name, labels.value, found?.findings ?? []),
+    ...inWords(now, fileName.value, labels.value, found?.findings ?? []),
     ...peopleToday(now, found?.people ?? []),
     ...adviceFor(now),
   ];

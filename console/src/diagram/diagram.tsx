@@ -4,6 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Schema } from '../api/client';
 import { Empty, IconButton } from '../kit/parts';
+import { useBeforeFrame } from '../kit/pieces';
 import { t } from '../words';
 import { useGestures, type Drag, type Dragging } from './gestures';
 import type { Viewer } from './viewer';
@@ -90,7 +91,7 @@ export function Diagram({ xml, process, label, states = {}, steps, notes, pins, 
   const painted = drag?.over ? { ...states, [drag.over]: 'target' } : states;
   useLayoutEffect(() => viewer?.paint(painted), [viewer, JSON.stringify(painted)]);
   useLayoutEffect(swap, [viewer]);
-  useLayoutEffect(() => void (reveals && viewer?.reveal(reveals)), [reveals, isEdited && viewer]);
+  useBeforeFrame(() => void (reveals && viewer?.reveal(reveals)), [reveals, isEdited && viewer]);
   const placed = (kind: string, where: 'under' | 'corner', items: Record<string, ComponentChildren> = {}) =>
     Object.entries(items).map(([id, content]) => {
       const at = content && viewer?.placeOf(id, where);

@@ -12,9 +12,10 @@ export interface Point {
 }
 
 type Add = (node: object, shape: object, parent?: object) => object;
+type Reader = { fromXML(xml: string, root: string): Promise<{ rootElement: object }> };
 type Noted = { node: object; shape: object; parent: object; drawn?: object };
 
-const PIECE_SHAPES_MAX = 12;
+const PIECE_SHAPES_MAX = 6;
 const nextTask = () => new Promise(done => setTimeout(done));
 
 const MARGIN = 28;
@@ -80,14 +81,18 @@ export class Viewer {
     this.viewer.on('root.set', 500, () => void (this.sheet.style.clipPath || (this.fit(), onPlane())));
   }
 
-  /** bpmn-js would draw all shapes in one task. They are noted instead, and drawn in pieces. */
+  /** bpmn-js would read the file and draw all shapes in one task. The shapes are noted instead, and drawn in pieces. */
   async open(xml: string, process?: string) {
     const importer = this.viewer.get<{ add: Add }>('bpmnImporter');
     const [add, noted] = [importer.add.bind(importer), [] as Noted[]];
     importer.add = (node, shape, parent) =>
       parent ? noted[noted.push({ node, shape, parent }) - 1] : add(node, shape);
     await nextTask();
-    await this.viewer.importXML(...(await drawable(xml, process)));
+    const [file, drawing] = await drawable(xml, process);
+    await nextTask();
+    const { rootElement } = await this.viewer.get<Reader>('moddle').fromXML(file, 'bpmn:Definitions');
+    await nextTask();
+    await this.viewer.importDefinitions(rootElement, drawing);
     for (const [at, it] of noted.entries()) {
       if (at % PIECE_SHAPES_MAX === 0) await nextTask();
       try {
@@ -119,7 +124,8 @@ export class Viewer {
     this.elements.forEach((element, drawn) => {
       const { id, incoming } = element.labelTarget ?? element;
       const isAhead = (states[id] ?? 'erased') === 'erased' && incoming?.some(leadsAhead);
-      if (element.parent) drawn.setAttribute('data-state', isAhead ? 'ahead' : (states[id] ?? ''));
+      const state = isAhead ? 'ahead' : (states[id] ?? '');
+      if (element.parent && state !== (drawn.dataset.state ?? '')) drawn.dataset.state = state;
     });
     this.focus = ['incident', 'current']
       .map(state => Object.keys(states).find(id => states[id] === state))

@@ -3,9 +3,10 @@
 import { batch, computed, signal } from '@preact/signals';
 import { Asking } from '../../kit/asking';
 import { closeDialog, openDialog, toast } from '../../kit/dialog';
+import { beforeDrawing } from '../../kit/pieces';
 import { count, joined, t } from '../../words';
 import { branchTitle, titleOf } from '../board';
-import { chosen, edit, process, undo } from '../draft';
+import { chosen, edit, main, process, undo } from '../draft';
 import { cardOf, within, type Card, type Process } from '../file/cards';
 import * as file from '../file/edit';
 import { branchAt, isSame, placeAt, placeBeside } from './walk';
@@ -48,9 +49,11 @@ function editAndChoose(make: (process: Process) => { xml: string; id: string }) 
   batch(() => {
     let made: ReturnType<typeof make>;
     if (!edit(it => (made = make(it)).xml)) return;
-    // A step that is put into a part has no card of its own.
-    chooseShape(made!.id);
-    if (chosen.value === made!.id) clicked.value = '';
+    beforeDrawing(() => {
+      // A step that is put into a part has no card of its own.
+      chooseShape(made.id);
+      if (chosen.value === made.id) clicked.value = '';
+    });
   });
 }
 
@@ -65,7 +68,8 @@ export function addBranch(fork: Card) {
   batch(() => {
     if (!edit(it => file.addBranch(it, fork.id))) return;
     const isNew = (id: string) => !fork.branches.some(it => it.id === id);
-    chosen.value = process.value.cards.get(fork.id)?.branches.find(it => isNew(it.id))?.id ?? fork.id;
+    const added = () => process.value.cards.get(fork.id)?.branches.find(it => isNew(it.id));
+    beforeDrawing(() => (chosen.value = added()?.id ?? fork.id));
   });
 }
 
@@ -122,7 +126,8 @@ export function remove(id: string, asks = true) {
     const near = [card ? '' : around!.fork.id, ...Object.values(before ?? {})];
     batch(() => {
       if (!edit(it => (card ? file.remove(it, id) : file.removeBranch(it, id)))) return;
-      chosen.value = near.find(it => process.value.cards.has(it) || branchAt(process.value, it)) ?? '';
+      const isLeft = (it: string) => process.value.cards.has(it) || branchAt(process.value, it);
+      beforeDrawing(() => (chosen.value = near.find(isLeft) ?? ''));
       offerUndo(t(`“${title}” is deleted`, `已删除“${title}”`));
     });
   };
@@ -144,9 +149,9 @@ export function remove(id: string, asks = true) {
 
 /** The offer ends with the next edit, because it would then undo that one. */
 function offerUndo(words: string) {
-  const { xml } = process.value;
+  const { xml } = main.value;
   const close = toast({ words, more: <button onClick={() => undo()}>{t('Undo', '撤销')}</button> });
-  const end = process.subscribe(it => it.xml !== xml && (close(), end()));
+  const end = main.subscribe(it => it.xml !== xml && (close(), end()));
 }
 
 export function openList() {

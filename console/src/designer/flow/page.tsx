@@ -1,13 +1,13 @@
 // The Flow tab: the process as cards or as a diagram, and the settings of what is chosen.
 
-import { useEffect, useLayoutEffect } from 'preact/hooks';
+import { useEffect } from 'preact/hooks';
 import { Icon } from '../../kit/icons';
 import { IconButton, Menu } from '../../kit/parts';
-import { usePieces } from '../../kit/pieces';
+import { useBeforeFrame, usePieces } from '../../kit/pieces';
 import { t } from '../../words';
 import { Board, branchTitle, iconOf, titleOf, type Look } from '../board';
 import { describe } from '../describe';
-import { chosen, mayEdit, openTab, process, takenBy } from '../draft';
+import { chosen, mayEdit, openTab, pace, process, takenBy } from '../draft';
 import { FindingBar, findingsAt } from '../findings';
 import { Frame } from '../frame';
 import { spoken } from '../sentence';
@@ -71,7 +71,7 @@ function lookOf({ id }: { id: string }): Look {
 function Cards() {
   const isAdding = Boolean(acts.adding.value) || acts.isFinding.value;
   // The focus follows the choice, unless the person works somewhere else.
-  useLayoutEffect(() => {
+  useBeforeFrame(() => {
     const { activeElement, body } = document;
     if (!isAdding && (activeElement === body || activeElement?.closest('.board'))) focusChosen();
   }, [chosen.value, process.value, isAdding]);
@@ -81,7 +81,7 @@ function Cards() {
       look={lookOf}
       branchLook={lookOf}
       chosen={chosen.value}
-      onChoose={id => ((acts.clicked.value = ''), (chosen.value = id))}
+      onChoose={id => ((acts.clicked.value = ''), (chosen.value = id), pace())}
       plus={mayEdit.value ? place => <Plus place={place} /> : undefined}
       onAddBranch={mayEdit.value ? acts.addBranch : undefined}
     />

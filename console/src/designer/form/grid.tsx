@@ -4,6 +4,7 @@ import { Fragment } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { nameOf } from '../../api/known';
 import { Icon } from '../../kit/icons';
+import { useBeforeFrame } from '../../kit/pieces';
 import { parameter, setParameters } from '../../route';
 import { count, t } from '../../words';
 import { titleOf } from '../board';
@@ -153,7 +154,7 @@ export function Grid(props: Props) {
     return () => removeEventListener('mouseup', end);
   }, []);
   const [added, setAdded] = useState(0);
-  useLayoutEffect(
+  useBeforeFrame(
     () => void (added && view.frame.current!.scrollTo({ top: view.frame.current!.scrollHeight })),
     [added],
   );
@@ -165,7 +166,7 @@ export function Grid(props: Props) {
       class="rights scroll"
       ref={view.frame}
       style={{ '--steps': steps.length, '--before': view.columns.first }}
-      onScroll={view.follow}
+      onScroll={view.onScroll}
     >
       <div
         role="grid"

@@ -1,6 +1,6 @@
 // The real form as the people of one step have it. The engine calculates, and says which fields appear.
 
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { ask, type Variables } from '../../api/client';
 import { nameOf, person } from '../../api/known';
 import { useLoad } from '../../api/live';
@@ -16,8 +16,8 @@ import type { Card } from '../file/cards';
 import { shownRight } from './changes';
 import { isNumeric, isOn, split, withColumns, type Field } from './fields';
 
-/** So many more fields are drawn at a time. */
-const PIECE_FIELDS = 16;
+/** A form with more fields is drawn in pieces, as far as the person scrolls. */
+const [AT_ONCE_FIELDS_MAX, PIECE_FIELDS] = [16, 4];
 const TRIAL_AFTER_MS = 250;
 const TYPES: Record<string, string> = { longtext: 'long_text', yesno: 'yes_no', percent: 'number' };
 
@@ -60,7 +60,7 @@ function exampleOf(field: Field): unknown {
     number: 3,
     percent: 10,
     money: 1200,
-    date: new Date().toLocaleDateString('sv'),
+    date: field.type === 'date' && new Date().toLocaleDateString('sv'),
     yesno: false,
     choice: field.options[0]?.value,
     people: user,
@@ -128,13 +128,7 @@ export function Pane(props: Props) {
 function Seen({ fields, step, isFirst }: Props) {
   const [typedIn, setTyped] = useState<Variables>({});
   const [drawn, setDrawn] = useState({ step: step.id, count: PIECE_FIELDS });
-  const count = drawn.step === step.id ? drawn.count : PIECE_FIELDS;
-  useEffect(() => {
-    const timer = setTimeout(() =>
-      setDrawn({ step: step.id, count: Math.min(count + PIECE_FIELDS, Math.max(count, fields.length)) }),
-    );
-    return () => clearTimeout(timer);
-  }, [step.id, count, fields.length]);
+  const count = fields.length <= AT_ONCE_FIELDS_MAX ? Infinity : drawn.step === step.id ? drawn.count : PIECE_FIELDS;
   const byPath = new Map(withColumns(fields).map(it => [it.path, it]));
   const rightOf = (path: string) => {
     const field = byPath.get(path)!;
@@ -177,5 +171,24 @@ function Seen({ fields, step, isFirst }: Props) {
     onChange: (name: string, value: unknown) => setTyped({ ...typedIn, [slotOf(name)]: value }),
   };
   if (!seen.length) return <p class="q">{t('This form is empty.', '表单里还没有内容。')}</p>;
-  return isFirst ? <Form {...props} /> : <WorkForm {...props} held={held} />;
+  return (
+    <>
+      {isFirst ? <Form {...props} /> : <WorkForm {...props} held={held} />}
+      {count < seen.length && (
+        <End key={`${step.id} ${count}`} onNear={() => setDrawn({ step: step.id, count: count + PIECE_FIELDS })} />
+      )}
+    </>
+  );
+}
+
+/** The end of what is drawn. It tells when it is less than half a pane out of view. */
+function End({ onNear }: { onNear(): void }) {
+  const mark = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    const near = { root: mark.current!.closest('.scroll'), rootMargin: '50%' };
+    const observer = new IntersectionObserver(all => all.some(it => it.isIntersecting) && onNear(), near);
+    observer.observe(mark.current!);
+    return () => observer.disconnect();
+  }, []);
+  return <div ref={mark} />;
 }

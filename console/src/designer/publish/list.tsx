@@ -13,7 +13,7 @@ import { processIn, type Files } from './files';
 
 /** So many entries are drawn at first, and so many more with each click. */
 const SHOWN_ENTRIES_MAX = 60;
-const PIECE_ENTRIES = 8;
+const PIECE_ENTRIES = 4;
 /** What is new shows so many lines before it is unfolded. */
 const NEW_LINES_MAX = 2;
 

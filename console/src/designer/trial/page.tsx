@@ -46,7 +46,7 @@ export function TrialTab() {
         <Cases onKeep={walk && !loaded.isStale ? () => keep(walk.moves) : undefined} />
       </aside>
       <div class="hold trial" aria-busy={loaded.isStale}>
-        <Way reply={walk?.reply} turn={turn} onChoose={choose} />
+        {walk || loaded.problem ? <Way reply={walk?.reply} turn={turn} onChoose={choose} /> : <div class="grow" />}
         <FindingBar first={walk && warningsIn(walk.reply).map(findingOf)} />
       </div>
       <aside class="pane trial" aria-label={t('Whose turn it is', '轮到谁')}>
