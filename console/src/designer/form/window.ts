@@ -82,7 +82,12 @@ export function useWindow(rows: string[], columns: number) {
     rows: {
       first,
       end,
-      style: { paddingTop: `${tops[first]}px`, paddingBottom: `${tops[rows.length] - tops[end]}px` },
+      style: {
+        paddingTop: `${tops[first]}px`,
+        paddingBottom: `${tops[rows.length] - tops[end]}px`,
+        // While rows are exchanged the table must not shrink, or the browser would scroll back from its end.
+        minHeight: first ? `${tops[rows.length]}px` : undefined,
+      },
     },
     columns: { first: left, end: right },
   };
