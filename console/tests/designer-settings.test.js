@@ -307,6 +307,15 @@ test('a vote, a condition and a decision table are set in words', async t => {
     (await server.post('/v1/trials', { resources, initiator: 'ines', variables })).tables[0].result;
   assert.equal(await resultOf({ payment: 'parts', valid_until: '2029-01-01' }), 'low');
   assert.equal(await resultOf({ payment: 'parts', valid_until: '2031-01-01' }), null);
+
+  // The same decision in a file of another name takes the place of the old one.
+  const buffer = Buffer.from(resources.at(-1).content.replace('low', 'uploaded'));
+  await pane.locator('input[type=file]').setInputFiles({ name: 'table (1).dmn', mimeType: 'text/xml', buffer });
+  const now = await until('the table is saved', async () => {
+    const { files } = await server.get('/v1/drafts/purchase-contract');
+    return files.some(it => it.content.includes('uploaded')) && files;
+  });
+  assert.equal(now.length, resources.length);
 });
 
 test('the candidates of another engine are replaced, not doubled', async t => {

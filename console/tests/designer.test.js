@@ -20,6 +20,7 @@ const answered = page => page.locator('.hold.trial[aria-busy=false]').waitFor();
 async function picture(page, name) {
   if (!process.env.QUORATE_PICTURES) return;
   await until('it is saved', async () => !(await page.locator('[data-saving=saving]').count()));
+  await page.locator('.toast').first().waitFor({ state: 'detached' });
   await page.screenshot({ path: join(process.env.QUORATE_PICTURES, `designer-${name}.png`), animations: 'disabled' });
 }
 

@@ -1,7 +1,7 @@
 // The draft that is open: its state, undo, and how it stays in step with the server and with other people.
 
 import { batch, computed, effect, signal } from '@preact/signals';
-import { ask, get, pause, problemOf, put, type Schema } from '../api/client';
+import { ask, get, pause, problemOf, put, type Problem, type Schema } from '../api/client';
 import { explain } from '../api/explain';
 import { session } from '../api/session';
 import { dropUnsent, keepUnsent, unsent } from '../api/unsent';
@@ -55,6 +55,8 @@ export const chosen = signal('');
 export const example = signal('');
 /** What the engine says about the files. It follows each change after a moment. */
 export const checked = signal<Schema['CheckFilesReply']>();
+/** Why there is no check. Somebody who only takes part in an agreement may read the draft, but not try it. */
+export const checkRefusal = signal<Problem>();
 export const present = signal<Schema['DraftVisitor'][]>([]);
 export const takenBy = (id: string) => present.value.filter(it => it.element === id).map(it => it.user);
 
@@ -305,6 +307,7 @@ export const open = (definition_key: string) =>
       [draft.value, content.value, stored.value] = [state, first, { version: state.version, content: first }];
       [done.value, undone.value, present.value, chosen.value] = [steps, [], [], ''];
       [checked.value, failure.value, example.value] = [undefined, undefined, session.value.user];
+      checkRefusal.value = undefined;
     });
     restoreUnsaved();
     return true;
@@ -317,7 +320,12 @@ function checkEachChange() {
     const check = () =>
       ask('/v1/trials/check', request).then(
         reply => isOver || (checked.value = reply),
-        error => isOver || (problemOf(error).isOpen ? (timer = setTimeout(check, RETRY_MS)) : toastProblem(error)),
+        error => {
+          if (isOver) return;
+          if (problemOf(error).isOpen) return void (timer = setTimeout(check, RETRY_MS));
+          checkRefusal.value = problemOf(error);
+          if (mayEdit.value) toastProblem(error);
+        },
       );
     let timer: number = setTimeout(check, checked.peek() ? CHECK_AFTER_MS : 0);
     return () => ((isOver = true), clearTimeout(timer));

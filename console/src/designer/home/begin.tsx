@@ -14,6 +14,7 @@ import { pathOf, store } from '../draft';
 import { decode } from '../file/bytes';
 import { read } from '../file/cards';
 import { change, emptyFile, renameProcess } from '../file/edit';
+import { AGREEMENT_KEY } from '../publish/rights';
 import { withOwnKeys } from '../others';
 
 export interface Listed {
@@ -32,6 +33,7 @@ export async function listProcesses(): Promise<Listed[]> {
     const key = draft.definition_key;
     listed.set(key, { key, name: draft.name || listed.get(key)?.name || key, version: draft.deployed_version, draft });
   }
+  listed.delete(AGREEMENT_KEY);
   return [...listed.values()];
 }
 

@@ -12,7 +12,6 @@ import { Empty, Menu, Search, Waiting } from '../../kit/parts';
 import { useTitle } from '../../route';
 import { t, when } from '../../words';
 import { pathOf } from '../draft';
-import { AGREEMENT_KEY } from '../publish/rights';
 import { listProcesses, type Listed } from './begin';
 
 const NEW = '/designer?template=expense';
@@ -88,7 +87,6 @@ export function Home() {
   const found = loaded.data
     ?.filter(
       it =>
-        it.key !== AGREEMENT_KEY &&
         (it.draft || may('deploy', it.key)) &&
         `${it.name} ${it.key}`.toLowerCase().includes(typed.trim().toLowerCase()),
     )

@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { Icon } from '../../kit/icons';
 import { Refusal } from '../../kit/parts';
 import { count, t } from '../../words';
-import { cases, checked } from '../draft';
+import { cases, checked, checkRefusal } from '../draft';
 import { FindingLine, findings } from '../findings';
 import { CaseLine, useCaseResults, verdictOf } from '../trial/cases';
 
@@ -53,7 +53,13 @@ export function Checks({ results }: { results: Results }) {
   return (
     <section class="set" aria-label={t('Checked', '已检查')}>
       <h2>{t('Checked', '已检查')}</h2>
-      {!checked.value && <Tick tone="f">{t('The engine is checking …', '引擎正在检查…')}</Tick>}
+      {!checked.value && (
+        <Tick tone="f">
+          {checkRefusal.value
+            ? t('It could not be checked here', '这里无法检查')
+            : t('The engine is checking …', '引擎正在检查…')}
+        </Tick>
+      )}
       {checked.value && isTaken && (
         <>
           <Tick tone="ma">{t('The engine takes this file', '引擎接受这个文件')}</Tick>

@@ -86,9 +86,13 @@ function Files({ sheet, own, published }: { sheet: Sheet; own?: string; publishe
   const take = (file: string, xml: string, decision: string) => {
     const point = (copy: Settings) =>
       assign(ruleIn(copy, 'zeebe:calledDecision')?.attributes ?? copy.own, { [name]: decision });
+    // The file that has this decision is replaced, whatever it is called. No other file is.
+    const has = (root?: Element) => root && decisionsIn(root).some(it => get(it, 'id') === decision);
+    const isTaken = file !== own && others.value.some(it => it.name === file);
+    const into = others.value.find(it => has(rootIn(it.xml)))?.name ?? (isTaken ? `${decision}-${file}` : file);
     replace({
       main: { ...main.value, xml: sheet.written(sheet.process, point) },
-      others: [...others.value.filter(it => it.name !== file), { name: file, xml }],
+      others: [...others.value.filter(it => it.name !== into), { name: into, xml }],
     });
   };
   const make = () => {
@@ -128,7 +132,10 @@ function Files({ sheet, own, published }: { sheet: Sheet; own?: string; publishe
         type="file"
         accept=".dmn,.xml"
         hidden
-        onChange={({ currentTarget: it }) => (upload(it.files![0]), (it.value = ''))}
+        onChange={({ currentTarget: it }) => {
+          upload(it.files![0]).catch(error => toast({ words: error.message, isBad: true }));
+          it.value = '';
+        }}
       />
     </div>
   );

@@ -7,12 +7,12 @@ import { download } from '../../kit/download';
 import { Icon } from '../../kit/icons';
 import { Menu, Refusal } from '../../kit/parts';
 import { t } from '../../words';
-import { cases, key, mayEdit, openTab, process, resources, setCases, type Case } from '../draft';
+import { cases, checked, key, mayEdit, openTab, process, resources, setCases, type Case } from '../draft';
 import { cardOf } from '../file/cards';
 import { branchOf } from '../findings/finding';
 import { editCase, outcomeTitle } from './keep';
 import { endWords, reasonWords, refusalWords, step, warningsOf } from './reasons';
-import { setTrial, trial } from './trial';
+import { askedFields, setTrial, trial } from './trial';
 
 export type CaseResult = Schema['CaseResult'];
 
@@ -63,7 +63,10 @@ export function verdictOf(result: CaseResult): [tone: 'ma' | 'ga' | 'ci', words:
 }
 
 function open({ name, initiator, variables = {}, moves = [] }: Case) {
-  setTrial({ initiator: initiator ?? undefined, given: variables, moves, from: name });
+  // The case runs without the fields that were added since, so they get no examples.
+  const unset = askedFields.value.filter(it => it.default == null && checked.value!.deciding_fields.includes(it.name));
+  const given = { ...Object.fromEntries(unset.map(it => [it.name, null])), ...variables };
+  setTrial({ initiator: initiator ?? undefined, given, moves, from: name });
   openTab('try');
 }
 

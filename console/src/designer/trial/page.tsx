@@ -8,7 +8,7 @@ import { Icon } from '../../kit/icons';
 import { useKeys } from '../../kit/keys';
 import { Empty, Face, Note, Waiting } from '../../kit/parts';
 import { t } from '../../words';
-import { example, openTab, process } from '../draft';
+import { checked, checkRefusal, example, openTab, process } from '../draft';
 import { cardOf } from '../file/cards';
 import { FindingBar } from '../findings';
 import { stepName } from '../findings/finding';
@@ -66,6 +66,7 @@ export function TrialTab() {
 }
 
 function NoTrial({ loaded }: { loaded: Loaded<Walk> }) {
+  if (!checked.value && checkRefusal.value) return <Waiting of={{ problem: checkRefusal.value }} />;
   if (loaded.problem?.code !== 'DEFINITION_INVALID') return <Waiting of={loaded} />;
   return (
     <Empty title={t('The draft has errors', '草稿里还有错误')}>

@@ -115,8 +115,8 @@ function RealOnes() {
   const take = async (it: Schema['InstanceSummary']) => {
     const { variables } = await get('/v1/instances/{instance_key}', { instance_key: it.key });
     const given = askedFields.value
-      .filter(field => field.name in variables)
-      .map(field => [field.name, variables[field.name]]);
+      .filter(field => field.name in variables || (!field.required && field.default == null))
+      .map(field => [field.name, variables[field.name] ?? null]);
     setTrial({ initiator: it.initiator ?? undefined, given: Object.fromEntries(given), moves: [], from: undefined });
   };
   const choiceOf = (it: Schema['InstanceSummary']): Choice => [

@@ -88,7 +88,7 @@ function WorkForm({
 }) {
   // The engine has not seen what is typed, so a field whose condition reads that may appear.
   const appears = (it: Field) =>
-    !work.absent.includes(it.name) || it.name in problems || namesIn(it.show!).some(name => name in typed);
+    !work.absent.includes(it.name) || it.name in problems || namesIn(it.show ?? '').some(name => name in typed);
   const all = fieldsIn(work).filter(appears);
   const isWritten = (it: Field) => !it.isLocked && it.type && !it.calculate;
   const decides = (it: Field) => checked.value!.deciding_fields.includes(it.name);
