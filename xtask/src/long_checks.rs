@@ -13,7 +13,7 @@ const FUZZ_SECONDS: u32 = 120;
 /// Cases of the random process test. `verify` runs only some of them.
 const RANDOM_CASES: &str = "20000";
 /// Tests that compare random sequences of operations with a reference model.
-const MODELS: [&str; 3] = ["active_path", "many_hands", "what_is_drawn"];
+const MODELS: [&str; 4] = ["active_path", "many_hands", "rules_of_people", "what_is_drawn"];
 /// Number of sequences for each of these tests.
 const SEQUENCES: &str = "100000";
 

@@ -172,24 +172,26 @@ fn asked_again(
 }
 
 /// Gives each of these work items to the person who may have it now, and removes items that nobody
-/// may have.
+/// may have. They are removed first, because an item that goes must not keep its holder from
+/// standing in for somebody.
 fn seated(ctx: &Ctx<'_>, element: ElementIndex, mut draft: Task, items: Vec<LocalId>) -> Task {
-    for id in items {
-        let Some(user) = draft.items[&id].data.assignee.clone() else { continue };
-        match Opening::of(element, &draft, id).seat(ctx, &user) {
-            Ok(seat) => {
-                let item = draft.items.get_mut(&id).expect("it is in the draft");
-                let item = Arc::make_mut(item);
-                item.data.assignee = seat.assignee;
-                item.data.candidate_users = seat.candidate_users;
-                item.substituted_from = seat.substituted_from.or(item.substituted_from.take());
-            }
-            Err(_) => {
-                draft.items.remove(&id);
-                draft.units.iter_mut().for_each(|unit| unit.items.retain(|it| *it != id));
-                draft.units.retain(|unit| !unit.items.is_empty());
-            }
+    let seat = |draft: &Task, id: LocalId| {
+        let user = draft.items.get(&id)?.data.assignee.as_deref()?;
+        Some(Opening::of(element, draft, id).seat(ctx, user))
+    };
+    for &id in &items {
+        if let Some(Err(_)) = seat(&draft, id) {
+            draft.items.remove(&id);
+            draft.units.iter_mut().for_each(|unit| unit.items.retain(|it| *it != id));
+            draft.units.retain(|unit| !unit.items.is_empty());
         }
+    }
+    for id in items {
+        let Some(Ok(seat)) = seat(&draft, id) else { continue };
+        let item = Arc::make_mut(draft.items.get_mut(&id).expect("it is in the draft"));
+        item.data.assignee = seat.assignee;
+        item.data.candidate_users = seat.candidate_users;
+        item.substituted_from = seat.substituted_from.or(item.substituted_from.take());
     }
     draft
 }

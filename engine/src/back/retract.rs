@@ -4,6 +4,8 @@
 //! If the task is still open, the vote opens again. If the task has ended, it opens again as it was
 //! before the decision. Everything that followed closes, and its visits leave the active path.
 
+use std::sync::Arc;
+
 use bpmn::{Approval, ElementIndex, ElementKind};
 
 use super::return_task::{open_for_initiator, rules_of};
@@ -130,6 +132,14 @@ fn reopen_vote(
             _ => continue,
         };
         return Err(Rejection::RetractNotPossible { reason: why });
+    }
+    // Somebody who comes earlier may have been asked again, and have ended the shared vote.
+    let mut reopened = open.clone();
+    Arc::make_mut(reopened.items.get_mut(&item).expect("it is in the task")).state =
+        ItemState::Open;
+    if approval::vote::moot(rules, &reopened).contains(&item) {
+        let reason = "somebody who shares this vote has said no since".to_owned();
+        return Err(Rejection::RetractNotPossible { reason });
     }
     let by = Some(operator.user.clone());
     ctx.emit(ItemChanged { item, change: ItemChange::Opened, by, at: ctx.now });

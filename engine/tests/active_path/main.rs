@@ -7,8 +7,6 @@
 //!
 //! `QUORATE_RANDOM_CASES` sets the number of processes for a longer run.
 
-#![allow(clippy::disallowed_methods, reason = "the number of cases comes from the environment")]
-
 mod net;
 mod reference;
 #[path = "../support/mod.rs"]
@@ -23,23 +21,13 @@ use engine::{
 use net::{Net, WAYS, blocks};
 use proptest::prelude::*;
 use reference::Reference;
+use support::random::config;
 use support::{Driver, model, variables};
 
 /// Commands at random before the rest is approved.
 const COMMANDS_MAX: usize = 24;
 /// Approvals that any of these processes ends with.
 const APPROVALS_MAX: usize = 2_000;
-
-fn config() -> ProptestConfig {
-    let given = std::env::var("QUORATE_RANDOM_CASES").ok();
-    let cases = given.and_then(|cases| cases.parse().ok()).unwrap_or(2_000);
-    ProptestConfig {
-        cases,
-        failure_persistence: None,
-        max_shrink_time: 20_000,
-        ..ProptestConfig::default()
-    }
-}
 
 /// What somebody does: with which of the open tasks, how, and with which variables.
 #[derive(Debug, Clone)]
@@ -211,7 +199,7 @@ fn given(again: bool, ways: [bool; WAYS]) -> Vec<String> {
 }
 
 proptest! {
-    #![proptest_config(config())]
+    #![proptest_config(config(2_000))]
 
     #[test]
     fn s2_11_returnable_is_what_the_active_path_holds(row in blocks(), deeds in deeds()) {

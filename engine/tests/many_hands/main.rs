@@ -4,8 +4,6 @@
 //!
 //! `QUORATE_RANDOM_CASES` sets the number of sequences for a longer run.
 
-#![allow(clippy::disallowed_methods, reason = "the number of cases comes from the environment")]
-
 mod oracle;
 #[path = "../support/mod.rs"]
 mod support;
@@ -19,19 +17,14 @@ use engine::{
 };
 use oracle::{Block, Oracle, START, blocks, person};
 use proptest::prelude::*;
+use support::random::config;
 use support::{Driver, model};
 
 /// Operations after which tasks are only decided, so that the process ends.
 const FREE_STEPS: usize = 40;
 
-fn config() -> ProptestConfig {
-    let given = std::env::var("QUORATE_RANDOM_CASES").ok();
-    let cases = given.and_then(|cases| cases.parse().ok()).unwrap_or(2_000);
-    ProptestConfig { cases, failure_persistence: None, ..ProptestConfig::default() }
-}
-
 proptest! {
-    #![proptest_config(config())]
+    #![proptest_config(config(2_000))]
 
     #[test]
     fn the_engine_stands_where_the_reference_model_stands(

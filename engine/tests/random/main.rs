@@ -6,8 +6,6 @@
 //!
 //! `QUORATE_RANDOM_CASES` sets the number of processes for a longer run.
 
-#![allow(clippy::disallowed_methods, reason = "the number of cases comes from the environment")]
-
 mod blocks;
 #[path = "../support/mod.rs"]
 mod support;
@@ -16,20 +14,8 @@ mod writer;
 
 use blocks::{blocks, calm_blocks};
 use proptest::prelude::*;
+use support::random::config;
 use walk::{Walk, calm, moved, returning_calmly};
-
-fn config(cases: u32) -> ProptestConfig {
-    let given = std::env::var("QUORATE_RANDOM_CASES").ok();
-    let cases = given.and_then(|given| given.parse().ok()).unwrap_or(cases);
-    ProptestConfig {
-        cases,
-        // Walks that a random model makes pointless are thrown away, the more the longer it runs.
-        max_global_rejects: cases.max(1_024),
-        failure_persistence: None,
-        max_shrink_time: 20_000,
-        ..ProptestConfig::default()
-    }
-}
 
 /// One process in so many is walked with tokens that are moved.
 const MOVED: u32 = 10;

@@ -76,6 +76,8 @@ pub(crate) struct Laws {
     had_right: BTreeMap<String, BTreeSet<String>>,
     /// Who assists at a node.
     assists: BTreeSet<(String, String)>,
+    /// Who had a vote at a node when it was last worked on.
+    deciders: BTreeMap<String, Vec<String>>,
     /// Nodes that were left, and whether they were rejected.
     pub(crate) decided: BTreeMap<String, bool>,
     /// A return went straight back, so what it skipped counts again.
@@ -119,6 +121,7 @@ impl Laws {
             rights: BTreeSet::new(),
             had_right: BTreeMap::new(),
             assists: BTreeSet::new(),
+            deciders: BTreeMap::new(),
             decided: BTreeMap::new(),
             goes_straight: false,
             amount: 1,
@@ -181,7 +184,10 @@ impl Laws {
         match event {
             TaskEvent::Opened(it) if it.items.iter().all(|new| new.id != it.task) => {
                 let node = name(scene, it.element);
-                self.keep_parts(node, &it.items, &it.units, &it.origin);
+                // Without somebody who has left, the rules may find all people and parts anew.
+                if !self.deciders.get(node).is_some_and(|it| it.iter().any(|it| scene.is_off(it))) {
+                    self.keep_parts(node, &it.items, &it.units, &it.origin);
+                }
                 self.give_rights(node, &it.items, &it.units, &it.origin);
             }
             TaskEvent::Decided(TaskDecided { task, by: Some(user), is_vote: true, .. }) => {
@@ -211,10 +217,15 @@ impl Laws {
             }
         }
         for (_, task, element) in tasks(before) {
-            for (id, item) in &task.items {
+            // Who had a vote that was passed over has one in the next round, too.
+            let deciding = task.items.iter().filter(|(id, _)| !is_assist(task, **id));
+            let holders = deciding.filter_map(|(_, it)| owner(it).or(it.data.assignee.as_deref()));
+            let deciders: Vec<String> = holders.map(str::to_owned).collect();
+            self.deciders.insert(name(scene, element).to_owned(), deciders.clone());
+            for item in task.items.values() {
                 let Some(who) = owner(item) else { continue };
                 let part = (name(scene, element).to_owned(), who.to_owned());
-                if is_assist(task, *id) {
+                if !deciders.contains(&part.1) {
                     self.assists.insert(part);
                 } else {
                     self.assists.remove(&part);

@@ -5,7 +5,7 @@
 //! for a longer run. `QUORATE_LAW` looks at one law only (`once`), or at one kind of command that breaks it
 //! (`once/transfer`); at the reference model, at what begins a line of its script (`retract a`).
 
-#![allow(clippy::disallowed_methods, reason = "the number of cases comes from the environment")]
+#![allow(clippy::disallowed_methods, reason = "the law to look at comes from the environment")]
 
 mod process;
 mod laws;
@@ -20,25 +20,15 @@ mod support;
 use process::{directories, processes};
 use proptest::prelude::*;
 use race::{Race, plans};
+use support::random::config;
 use walk::{Walk, deeds};
-
-fn config() -> ProptestConfig {
-    let given = std::env::var("QUORATE_RANDOM_CASES").ok();
-    let cases = given.and_then(|cases| cases.parse().ok()).unwrap_or(2_000);
-    ProptestConfig {
-        cases,
-        failure_persistence: None,
-        max_shrink_iters: 20_000,
-        ..ProptestConfig::default()
-    }
-}
 
 fn only() -> Option<String> {
     std::env::var("QUORATE_LAW").ok()
 }
 
 proptest! {
-    #![proptest_config(config())]
+    #![proptest_config(config(2_000))]
 
     #[test]
     fn laws_hold_whatever_people_do(

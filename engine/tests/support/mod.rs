@@ -9,6 +9,7 @@ pub mod library;
 pub mod notation;
 pub mod player;
 pub mod print;
+pub mod random;
 pub mod script;
 
 use std::sync::Arc;

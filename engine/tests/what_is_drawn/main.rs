@@ -7,8 +7,6 @@
 //!
 //! `QUORATE_RANDOM_CASES` sets the number of drawings for a longer run.
 
-#![allow(clippy::disallowed_methods, reason = "the number of cases comes from the environment")]
-
 mod drawing;
 mod game;
 mod games;
@@ -20,30 +18,14 @@ mod walk;
 use std::cell::Cell;
 
 use drawing::blocks;
-use proptest::prelude::*;
-use proptest::test_runner::{RngSeed, TestRunner};
+use proptest::test_runner::TestRunner;
+use support::random::config;
 use walk::{Walk, deeds};
-
-fn config() -> ProptestConfig {
-    let given = std::env::var("QUORATE_RANDOM_CASES").ok().and_then(|cases| cases.parse().ok());
-    // Without a number the walks are the same each time: what breaks them then is a change.
-    let (cases, rng_seed) = match given {
-        Some(cases) => (cases, RngSeed::Random),
-        None => (2_000, RngSeed::Fixed(1)),
-    };
-    ProptestConfig {
-        cases,
-        rng_seed,
-        failure_persistence: None,
-        max_shrink_time: 20_000,
-        ..ProptestConfig::default()
-    }
-}
 
 /// Walks at random; gives how many walks there were, and in how many the game knew all along what is open.
 fn walk(all: bool) -> (u32, u32) {
     let (walks, known) = (Cell::new(0), Cell::new(0));
-    let walked = TestRunner::new(config()).run(&(blocks(), deeds(all)), |(row, deeds)| {
+    let walked = TestRunner::new(config(2_000)).run(&(blocks(), deeds(all)), |(row, deeds)| {
         let is_known = Walk::of(&row, &deeds)?;
         walks.set(walks.get() + 1);
         known.set(known.get() + u32::from(is_known));
