@@ -10,6 +10,7 @@ import { dropUnsent } from '../api/unsent';
 import { store } from '../form/files';
 import { closeDialog, Dialog, openDialog } from '../kit/dialog';
 import { Labelled, Note, Refusal } from '../kit/parts';
+import { isSame } from '../kit/same';
 import { count, joined, t } from '../words';
 import { taskOf } from './case';
 
@@ -114,7 +115,6 @@ export function EffectLine({ work, of }: { work: Work; of: Decision }) {
   );
 }
 
-const isSame = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
 const CONFLICTS_MAX = 5;
 
 /**

@@ -1,10 +1,10 @@
 // What a draft holds, and how the changes of two people to it come together.
 
 import type { Schema } from '../api/client';
+import { isSame } from '../kit/same';
 import { t } from '../words';
 import { read } from './file/cards';
 import { merge } from './file/merge';
-import { isSame as isEqual } from './file/outline';
 
 export type Case = Schema['Case'];
 
@@ -36,15 +36,14 @@ function filled(value: unknown): unknown {
   return Object.fromEntries(members.filter(([, it]) => it && (typeof it !== 'object' || Object.keys(it).length)));
 }
 
-const isSame = (a: unknown, b: unknown) => isEqual(filled(a), filled(b));
-export const isSameContent = (a: Content, b: Content) => isSame(a, b);
+export const isSameContent = (a: unknown, b: unknown) => isSame(filled(a), filled(b));
 
 /** Merges lists whose entries have names. If both have changed an entry, `both` decides. */
 function mergeNamed<T extends { name?: string }>(base: T[], mine: T[], theirs: T[], both: (mine: T, theirs: T) => T[]) {
   return [...new Set([...theirs, ...mine].map(it => it.name))].flatMap(name => {
     const [old, own, other] = [base, mine, theirs].map(list => list.find(it => it.name === name));
-    if (isSame(own, old) || isSame(own, other)) return other ?? [];
-    if (isSame(other, old)) return own ?? [];
+    if (isSameContent(own, old) || isSameContent(own, other)) return other ?? [];
+    if (isSameContent(other, old)) return own ?? [];
     // A change counts for more than a removal.
     return own && other ? both(own, other) : (own ?? other ?? []);
   });

@@ -7,6 +7,7 @@ import { session } from '../api/session';
 import { dropUnsent, keepUnsent, unsent } from '../api/unsent';
 import { toast, toastProblem } from '../kit/dialog';
 import { drawLater, paced } from '../kit/pieces';
+import { isSame } from '../kit/same';
 import { go } from '../route';
 import { t } from '../words';
 import { contentOf, isSameContent, mergeContent, resourcesOf, type Case, type Content } from './content';
@@ -256,7 +257,7 @@ export const renew = () =>
     const reply = await visit(key.value);
     const state = reply.draft!;
     if (state.version !== stored.value.version) await pull();
-    else if (JSON.stringify(state) !== JSON.stringify(draft.value)) draft.value = state;
+    else if (!isSame(state, draft.value)) draft.value = state;
     if (!state.version && draft.value.version) {
       draft.value = state;
       toast({
@@ -267,7 +268,7 @@ export const renew = () =>
         isBad: true,
       });
     }
-    if (JSON.stringify(reply.visitors) !== JSON.stringify(present.value)) present.value = reply.visitors;
+    if (!isSame(reply.visitors, present.value)) present.value = reply.visitors;
   });
 
 type Unsaved = { from: Content; to: Content; takenVersion: number };

@@ -1,11 +1,11 @@
 // The other files of a draft: what they bring, and what is deployed under those keys.
 
 import { get, problemOf } from '../api/client';
+import { isSame } from '../kit/same';
 import type { File } from './content';
 import { read, type Process } from './file/cards';
 import { compare } from './file/compare';
 import { idOf, processOf } from './file/graph';
-import { isSame } from './file/outline';
 import { all, child, children, parse, set, write } from './file/xml';
 
 /** Attributes that hold the key of a process or a decision. */

@@ -6,8 +6,9 @@ import { may } from '../api/session';
 import { Findings, refusal } from '../kit/asking';
 import { toast } from '../kit/dialog';
 import { IconButton } from '../kit/parts';
+import { isSame } from '../kit/same';
 import { t } from '../words';
-import { isSame, write } from './changes';
+import { write } from './changes';
 
 type Days = Schema['Calendar'];
 

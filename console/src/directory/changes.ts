@@ -1,6 +1,7 @@
 // Changes the directory. An entry is always replaced as a whole, so each change begins with a fresh read.
 
 import { get, ownChanges, problemOf, send, type Schema } from '../api/client';
+import { isSame } from '../kit/same';
 
 export type Person = Schema['Person'];
 
@@ -23,8 +24,6 @@ export const readPerson = async (person_id: string) =>
 /** Null instead of the refusal that there is no such entry. */
 export const ifAny = <T>(read: Promise<T>) =>
   read.catch(error => (problemOf(error).code.endsWith('_NOT_FOUND') ? null : Promise.reject(error)));
-
-export const isSame = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
 
 /** The fields that the person has changed. What somebody else has changed meanwhile stays as it is. */
 export const changed = <T extends object>(before: T, typed: Partial<T>) =>

@@ -9,9 +9,10 @@ import { Asking, Entry, OWN_CHANGES, refusal, textIn } from '../kit/asking';
 import { openDialog, toastProblem } from '../kit/dialog';
 import { useKeys } from '../kit/keys';
 import { Empty, Face, IconButton, Labelled, Waiting } from '../kit/parts';
+import { isSame } from '../kit/same';
 import { go } from '../route';
 import { clock, day, joined, t, when } from '../words';
-import { isSame, readPerson, type Person } from './changes';
+import { readPerson, type Person } from './changes';
 import { CHANNELS, EditPerson, entriesOf, MEMBERSHIPS, One, personPath, RemovePerson } from './edit';
 
 type Absence = Schema['Absence'];

@@ -246,7 +246,7 @@ impl Laws {
             let items = items.iter().filter(|item| unit.items.contains(&item.id));
             // Who stands in for a voter votes.
             let own = items.filter(|it| it.item.substituted_from.is_none());
-            for who in own.filter_map(|it| it.item.data.assignee.clone()) {
+            for who in own.filter_map(|it| owner(&it.item)).map(str::to_owned) {
                 let decided =
                     |vote: &Vote| vote.who == who && vote.node == node && vote.as_approver;
                 let assists = self.assists.contains(&(node.to_owned(), who.clone()))

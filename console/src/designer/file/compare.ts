@@ -1,8 +1,9 @@
 // What differs between two files of a process. Where shapes stand does not count. It has no words for people.
 
+import { isSame } from '../../kit/same';
 import type { Process, Rule } from './cards';
 import { idOf, processOf } from './graph';
-import { contentOf, isSame, movedBetween, outlineOf, type Item } from './outline';
+import { contentOf, movedBetween, outlineOf, type Item } from './outline';
 import { child, get, isDeclaration, localOf, parse, textOf, type Element } from './xml';
 
 /** A setting as the file has it, with its value before and after. */

@@ -1,7 +1,8 @@
 // Merges what two people have set at one card or at the process: by attribute, by rule, by field and by right.
 
+import { isSame } from '../../kit/same';
 import type { Attributes, Rule, Settings } from './cards';
-import { isSame, mergeOrder } from './outline';
+import { mergeOrder } from './outline';
 
 /** The same thing before, after my changes and after theirs. */
 export type Three<T> = [base: T, mine: T, theirs: T];

@@ -1,6 +1,7 @@
 // Merges two files that began from the same one. It first works out the flow that both want, and then edits their file
 // until it has that flow. It never drops anybody's work without a sentence that says so.
 
+import { isSame } from '../../kit/same';
 import { t } from '../../words';
 import { read, type Process, type Settings } from './cards';
 import { restOf } from './compare';
@@ -19,7 +20,7 @@ import {
 } from './edit';
 import { each, mergeSettings, mineOr, type Clash, type Three } from './merge-settings';
 import { KIND_NAMES } from './names';
-import { contentOf, isSame, mergeOrder, movedBetween, outlineOf, staying, within } from './outline';
+import { contentOf, mergeOrder, movedBetween, outlineOf, staying, idsWithin } from './outline';
 import type { Item, Outline } from './outline';
 import { lacksWriting, writingOf } from './writing';
 
@@ -137,8 +138,8 @@ function keptOf([base, mine, theirs]: Three<Outline>, say: Say) {
     const isChanged = (id: string) => !isSame(contentOf(base.get(id)!), contentOf(worker.get(id)!));
     const isTouched = (id: string) => !base.has(id) || moved.has(id) || (!remover.has(id) && isChanged(id));
     for (const item of worker.values()) {
-      if (kept.has(item.id) || !within(worker, item.id).some(isTouched)) continue;
-      within(worker, item.id).forEach(it => kept.add(it));
+      if (kept.has(item.id) || !idsWithin(worker, item.id).some(isTouched)) continue;
+      idsWithin(worker, item.id).forEach(it => kept.add(it));
       say('removed', item);
     }
   }
@@ -224,7 +225,7 @@ type Edit = [name: string, make: () => string];
 
 function* editsOf(file: Process, source: Process, wanted: Outline): Generator<Edit> {
   const has = outlineOf(file);
-  const gone = [...has.values()].filter(it => !within(has, it.id).some(id => wanted.has(id)));
+  const gone = [...has.values()].filter(it => !idsWithin(has, it.id).some(id => wanted.has(id)));
   for (const { id, card } of gone) if (card) yield [`remove ${id}`, () => remove(file, id)];
   for (const item of has.values()) {
     const { id, card, branch, children } = wanted.get(item.id) ?? { ...item, children: [] };
@@ -249,7 +250,7 @@ function* editsOf(file: Process, source: Process, wanted: Outline): Generator<Ed
 
 /** Pastes a card of `source`, without the cards in it that the file has elsewhere. */
 function bring(file: Process, source: Process, id: string, place: Place) {
-  for (const inner of within(outlineOf(source), id))
+  for (const inner of idsWithin(outlineOf(source), id))
     if (file.cards.has(inner) && source.cards.has(inner)) source = read(remove(source, inner), source.id);
   return paste(file, place, copyOf(source, id), { keepsIds: true }).xml;
 }

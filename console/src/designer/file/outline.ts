@@ -36,9 +36,9 @@ export function contentOf({ card, branch }: Item) {
 }
 
 /** The item and everything in it. */
-export const within = (outline: Outline, id: string): string[] => [
+export const idsWithin = (outline: Outline, id: string): string[] => [
   id,
-  ...outline.get(id)!.children.flatMap(it => within(outline, it)),
+  ...outline.get(id)!.children.flatMap(it => idsWithin(outline, it)),
 ];
 
 /** As many entries as possible that both lists have in the same order. No list has an entry twice. */
@@ -78,12 +78,4 @@ export function mergeOrder(base: string[], mine: string[], theirs: string[], wan
     if (!placed.has(id) || theirStay.has(id) || !known.has(id)) last = id;
   }
   return order;
-}
-
-/** True if two plain values say the same, whatever the order of their members. */
-export function isSame(a: unknown, b: unknown): boolean {
-  if (a === b) return true;
-  if (typeof a !== 'object' || typeof b !== 'object' || !a || !b) return false;
-  const keys = [...Object.keys(a), ...Object.keys(b).filter(it => !(it in a))];
-  return keys.every(it => isSame(a[it as never], b[it as never]));
 }

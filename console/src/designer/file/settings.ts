@@ -104,20 +104,20 @@ function writeAttributes(element: Element, wanted: Attributes, without: string[]
   for (const key in wanted) if (wanted[key] !== old[key] && !without.includes(key)) set(element, key, wanted[key]);
 }
 
-function isSame(element: Element | undefined, rule: Rule | undefined): boolean {
+function says(element: Element | undefined, rule: Rule | undefined): boolean {
   if (!element || element.key !== rule?.name || element.children.length !== rule.children.length) return false;
   const attributes = element.attributes.filter(it => !isDeclaration(it));
   return (
     attributes.length === Object.keys(rule.attributes).length &&
     attributes.every(it => rule.attributes[it.key] === it.value) &&
-    element.children.every((it, at) => isSame(it, rule.children[at])) &&
+    element.children.every((it, at) => says(it, rule.children[at])) &&
     (element.children.length > 0 || textOf(element).trim() === (rule.text ?? ''))
   );
 }
 
 /** A rule keeps its element: the one that is the same, else the one with its name, else the next of its kind. */
 function pair(elements: Element[], wanted: Rule[]) {
-  const paired = wanted.map((it, at) => (isSame(elements[at], it) ? elements[at] : undefined));
+  const paired = wanted.map((it, at) => (says(elements[at], it) ? elements[at] : undefined));
   const free = new Set(elements.filter((_, at) => !paired[at]));
   const isOfKind = (element: Element, rule: Rule) => element.key === rule.name;
   const hasName = (element: Element, rule: Rule) =>
@@ -141,7 +141,7 @@ function writeRules(parent: Element, wanted: Rule[]) {
   parent.children = elements;
   for (const [at, rule] of wanted.entries()) {
     const element = elements[at];
-    if (isSame(element, rule)) continue;
+    if (says(element, rule)) continue;
     writeAttributes(element, rule.attributes);
     writeRules(element, rule.children);
     if (!rule.children.length && (rule.text || element.last)) setText(element, rule.text ?? '');

@@ -1,8 +1,8 @@
 // What a file holds that changes nothing of what it does: comments, places in lanes, and shapes that were moved by hand.
 
+import { isSame } from '../../kit/same';
 import type { Process } from './cards';
 import { idOf, isNode, processOf, referenceOf } from './graph';
-import { isSame } from './outline';
 import { isTidy } from './shapes';
 import { all, child, get, parse, textOf } from './xml';
 

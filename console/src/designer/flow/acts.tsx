@@ -4,12 +4,13 @@ import { batch, computed, signal } from '@preact/signals';
 import { Asking } from '../../kit/asking';
 import { closeDialog, openDialog, toast } from '../../kit/dialog';
 import { beforeDrawing } from '../../kit/pieces';
+import { isSame } from '../../kit/same';
 import { count, joined, t } from '../../words';
 import { branchTitle, titleOf } from '../board';
 import { chosen, edit, main, process, undo } from '../draft';
 import { cardOf, within, type Card, type Process } from '../file/cards';
 import * as file from '../file/edit';
-import { branchAt, isSame, placeAt, placeBeside } from './walk';
+import { branchAt, placeAt, placeBeside } from './walk';
 
 /** The place at which the list of `+` is open. */
 export const adding = signal<file.Place>();

@@ -3,6 +3,7 @@
 import { groupName } from '../../api/groups';
 import { departmentName, directory, nameOf } from '../../api/known';
 import { Icon, type IconName } from '../../kit/icons';
+import { isSame } from '../../kit/same';
 import { count, joined, t } from '../../words';
 import { branchTitle, iconOf, titleOf } from '../board';
 import { newCard } from '../describe';
@@ -11,7 +12,7 @@ import type { Attributes, Kind } from '../file/cards';
 import type { Place } from '../file/edit';
 import { add, adding, copied, moveTo, moving, paste } from './acts';
 import { List, type Entry } from './list';
-import { branchAt, isSame } from './walk';
+import { branchAt } from './walk';
 
 /** The kind, its letter, its name, and what it is for. */
 const KINDS: [Kind, string, string, string][] = [

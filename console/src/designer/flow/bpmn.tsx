@@ -4,6 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { Diagram, type States } from '../../diagram/diagram';
 import { IconButton } from '../../kit/parts';
+import { isSame } from '../../kit/same';
 import { t } from '../../words';
 import { chosen, edit, mayEdit, process } from '../draft';
 import { cardOf, linesOf, nodeOf, type Process } from '../file/cards';
@@ -13,7 +14,7 @@ import { addBranch, chooseShape, moving, remove, renaming, shape } from './acts'
 import { Plus } from './add';
 import { idAt, isDragging } from './drag';
 import { linesFrom } from './inside';
-import { branchAt, isSame, placeAt, placesOf } from './walk';
+import { branchAt, placeAt, placesOf } from './walk';
 
 /** Rules change no shape. Without them, the diagram is drawn again only if it looks otherwise. */
 const drawingOf = (xml: string) => xml.replace(/\s*<((?:[\w.-]+:)?extensionElements)>.*?<\/\1>/gs, '');

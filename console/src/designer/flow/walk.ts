@@ -1,5 +1,6 @@
 // Finds the way around in a process: what stands beside a card, and which places lie before and behind it.
 
+import { isSame } from '../../kit/same';
 import { forksAround, type Branch, type Card, type Process } from '../file/cards';
 import { placeOf, type Place } from '../file/edit';
 import { goesOn, layOut } from '../layout';
@@ -8,8 +9,6 @@ export type Direction = 'up' | 'down' | 'left' | 'right';
 
 /** The branch with this id, or the one in which the card with this id stands. */
 export const branchAt = (process: Process, id: string) => forksAround(process, id).at(-1);
-
-export const isSame = (one: Place, other?: Place) => JSON.stringify(one) === JSON.stringify(other);
 
 /** All places in reading order, without those inside the card `except`. */
 export function placesOf(process: Process, except?: string): Place[] {

@@ -121,11 +121,11 @@ function onKey(event: KeyboardEvent, { rows, steps, at, anchor, setAnchor, cellA
     view.frame.current!.querySelector<HTMLElement>(':scope > .add input')?.focus();
   } else if (move) {
     const isMarking = event.shiftKey && !isText;
-    const within = (it: number, least: number, end: number) => Math.max(least, Math.min(it, end - 1));
+    const clamp = (it: number, least: number, end: number) => Math.max(least, Math.min(it, end - 1));
     setAnchor(isMarking ? (anchor ?? at) : undefined);
     goTo({
-      row: within(at.row + move[0], 0, rows.length),
-      column: within(at.column + move[1], isMarking ? 0 : LABELS, steps.length),
+      row: clamp(at.row + move[0], 0, rows.length),
+      column: clamp(at.column + move[1], isMarking ? 0 : LABELS, steps.length),
     });
   } else if (event.key === ' ') fill(turned(cellAt(at)));
   else if (event.key.toLowerCase() in KEYS) fill(KEYS[event.key.toLowerCase()]);

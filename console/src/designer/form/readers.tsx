@@ -1,6 +1,7 @@
 // Keeps a field as it is while something reads it, and leads to that reader.
 
-import { closeDialog, Dialog, openDialog } from '../../kit/dialog';
+import { Telling } from '../../kit/asking';
+import { closeDialog, openDialog } from '../../kit/dialog';
 import { Icon } from '../../kit/icons';
 import { setParameters } from '../../route';
 import { t } from '../../words';
@@ -30,23 +31,15 @@ export function isFree(field: Field, option?: Field['options'][0]) {
   const title = t(`“${label}” is still needed`, `“${label}”仍在使用中`);
   const lead = (to: Reader) => (closeDialog(), to.field ? setParameters({ field: to.field }) : openTab('flow', to.id));
   openDialog(
-    <Dialog title={title}>
-      <div class="asks">
-        <h2>{title}</h2>
-        <p class="q">{t('These read it. Change them first.', '以下设置用到了它，请先修改这些设置。')}</p>
-        {readers.map(it => (
-          <button class="btn" onClick={() => lead(it)}>
-            <span class="cut">{wordsOf(it)}</span>
-            <Icon name="right" />
-          </button>
-        ))}
-        <div class="btns">
-          <button class="btn" onClick={closeDialog}>
-            {t('Close', '关闭')}
-          </button>
-        </div>
-      </div>
-    </Dialog>,
+    <Telling title={title}>
+      <p class="q">{t('These read it. Change them first.', '以下设置用到了它，请先修改这些设置。')}</p>
+      {readers.map(it => (
+        <button class="btn" onClick={() => lead(it)}>
+          <span class="cut">{wordsOf(it)}</span>
+          <Icon name="right" />
+        </button>
+      ))}
+    </Telling>,
   );
   return false;
 }

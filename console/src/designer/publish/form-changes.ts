@@ -1,10 +1,11 @@
 // What differs between the forms of two versions, field by field.
 
+import { isSame } from '../../kit/same';
 import { joined, t } from '../../words';
 import { titleOf } from '../board';
 import { conditionWords } from '../describe';
 import type { Process } from '../file/cards';
-import { isSame, staying } from '../file/outline';
+import { staying } from '../file/outline';
 import { fieldsOf, isOn, rightOf, withColumns, type Field } from '../form/fields';
 import { KINDS } from '../form/guess';
 import { differing, REMOVED, type Entry, type Line } from './changes';
