@@ -122,7 +122,7 @@ function pair(elements: Element[], wanted: Rule[]) {
   const isOfKind = (element: Element, rule: Rule) => element.key === rule.name;
   const hasName = (element: Element, rule: Rule) =>
     isOfKind(element, rule) && ['name', 'value'].some(it => rule.attributes[it] === get(element, it));
-  for (const fits of [isSame, hasName, isOfKind])
+  for (const fits of [says, hasName, isOfKind])
     for (const [at, rule] of wanted.entries()) {
       if (paired[at]) continue;
       for (const element of free) {
