@@ -103,13 +103,23 @@ function forked(conditions, rules = '<q:approval onReject="finish"><q:participan
 test('findings are said in words, and each repair leaves nothing to find', async t => {
   const approval = (attributes, who = 'users="mia"') =>
     `<q:approval onReject="finish" ${attributes}><q:participant ${who}/></q:approval>`;
+  const withField = (field, rights = '') =>
+    forked(['amount > 1'], approval('') + rights).replace('</form:fields>', `${field}$&`);
+  const items = `<form:field name="items" type="table">
+    <form:field name="cap" label="Highest price" type="number"/><form:field name="price" type="number" check="= price &lt; cap"/>
+  </form:field>`;
   const drafts = [
     [forked(['amount > 100', 'amount > 500']), 'never taken, because “way 0” always applies first', 'Try it first'],
     [forked(['days > 3']), 'If “Days” stays empty, the process hangs here.', 'Make it required'],
     [forked(['amount > 1'], approval('mode="vote"')), 'It does not say how many votes are enough.', 'More than half'],
     [forked(['amount > 1'], `${approval('')}<q:return to="gone"/>`), 'does not come before', 'Do not return there'],
+    [forked(['amount > 1'], `${approval('')}<q:return to="step0"/>`), 'does not come before', 'Do not return there'],
     [forked(['amount > 1'], '<q:approval onReject="finish"/>'), 'It names nobody', 'Ask the direct manager'],
     [forked(['weight > 3']), 'It reads “weight”, but the form has no such field.'],
+    [withField('<form:field name="sum" type="number" calculate="= days * rate"/>'), 'It reads “rate”, but'],
+    [withField('<form:field name="kind" type="choice"/>'), 'It has no options yet.'],
+    [withField('<form:field name="items" type="table"/>'), 'It has no columns yet.'],
+    [withField(items, '<q:field name="items.cap" access="hidden"/>'), 'would give “Highest price” away at “Step 0”'],
     [forked(['amount > 1'], approval('', 'groups="astronauts"')), 'It finds nobody today.'],
   ];
   const page = await server.open(t, '/designer', { user: 'ines' });

@@ -16,7 +16,10 @@ import { fieldsOf, withColumns } from './form/fields';
 export type { Finding };
 
 const fileName = computed(() => main.value.name);
-const labels = computed(() => new Map(withColumns(fieldsOf(process.value)).map(it => [it.name, it.label])));
+const labels = computed(() => {
+  const all = withColumns(fieldsOf(process.value));
+  return new Map([...all.map(it => [it.name, it.label] as const), ...all.map(it => [it.path, it.label] as const)]);
+});
 
 /** Errors come first, then the steps that find nobody. */
 export const findings = computed(() => {

@@ -218,7 +218,7 @@ function placeOf(lines: string[], { line, column }: Schema['Finding']) {
 
 const sentence = (words: string) => words.replace(/^./, it => it.toUpperCase()).replace(/[^.]$/, '$&.');
 
-/** `labels` has the label of each field and column by its name. */
+/** `labels` has the label of each field and column by its name, and by its path. */
 export function inWords(process: Process, file: string, labels: Map<string, string>, findings: Schema['Finding'][]) {
   const lines = findings.length ? process.xml.split('\n') : [];
   return findings.map((it): Finding => {
