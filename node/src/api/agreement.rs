@@ -3,13 +3,14 @@
 //! The request that asks for a publication does the first steps, and the leader of partition 0 does whatever is
 //! left. Both may do a step at the same time, and a new leader may do it again: the store lets it count once.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
 use actors::request::{AnswerBody, Ask, Publishing, Start};
 use engine::{
-    ADMIN_GROUP, ActOnInstance, Command, DefinitionRef, DraftChange, InstanceAction, Key,
+    ADMIN_GROUP, APPROVE, ActOnInstance, Command, DefinitionRef, DraftChange, InstanceAction, Key,
     NamedPeople, NodeState, Operator, OutcomeClass, ProcessDraft, ProcessRights, Publication,
     PublicationEnd, PublicationResult, REJECT, Standing, View,
 };
@@ -74,6 +75,7 @@ async fn next_steps(api: &Api, draft: &ProcessDraft, asked: &Publication) -> Ans
     let agreed_by = agreed_by(api, &standing).await?;
     let result = match outcome.class {
         OutcomeClass::Completed if !has_rejected_step(api, instance).await? => {
+            check_words(&standing)?;
             check_unchanged(api, instance, &variables(key, asked)).await?;
             return deploy(api, key, asked, agreed_by).await;
         }
@@ -93,10 +95,54 @@ async fn next_steps(api: &Api, draft: &ProcessDraft, asked: &Publication) -> Ans
 /// from there to an ordinary end. The result of the step counts, not a single vote.
 async fn has_rejected_step(api: &Api, instance: Key) -> Answered<bool> {
     let graph = found!(api.read(Query::Graph { instance }, None).await?.1, Graph);
+    let repeated = with_rejected_run(api, instance).await?;
     Ok(graph.nodes.iter().any(|it| {
-        it.decision.as_deref() == Some(REJECT)
+        (it.decision.as_deref() == Some(REJECT) || repeated.contains(&it.node))
             && !matches!(it.state, NodeState::Returned | NodeState::Erased)
     }))
+}
+
+/// The repeated steps in whose last visit a run was rejected. The graph knows only the last run.
+async fn with_rejected_run(api: &Api, instance: Key) -> Answered<Vec<String>> {
+    // For each such step and person, whether their last word was a rejection.
+    let mut steps: BTreeMap<String, BTreeMap<Option<String>, bool>> = BTreeMap::new();
+    let mut next = Some(0);
+    while let Some(after) = next {
+        let query = Query::Trace { instance, after, entries_max: check::PAGE_ITEMS_MAX };
+        let Found::Trace(page, more) = api.read(query, None).await?.1 else {
+            return Err(reply::mismatch());
+        };
+        next = page.last().filter(|_| more).map(|it| it.sequence);
+        for it in page {
+            let node = it.node.unwrap_or_default();
+            if it.kind == "loop.opened" {
+                steps.insert(node, BTreeMap::new());
+            } else if matches!(it.kind.as_str(), "task.completed" | "task.auto_rejected")
+                && let Some(words) = steps.get_mut(&node)
+            {
+                words.insert(it.operator, it.decision.as_deref() == Some(REJECT));
+            }
+        }
+    }
+    steps.retain(|_, words| words.values().any(|is_reject| *is_reject));
+    Ok(steps.into_keys().collect())
+}
+
+/// The engine counts every word but `reject` as an approval. The built-in agreement has no use for other words,
+/// so one of them may have been meant as a refusal.
+fn check_words(standing: &Standing) -> Answered<()> {
+    if *standing.definition.key != *BUILT_IN_KEY {
+        return Ok(());
+    }
+    for it in standing.decisions.iter().filter(|it| it.undone.is_none()) {
+        if let Some(word) = it.decision.as_deref().filter(|word| *word != APPROVE) {
+            return Err(ApiError::invalid(format!(
+                "{} has decided `{word}`, and only `approve` agrees; publish again",
+                it.operator
+            )));
+        }
+    }
+    Ok(())
 }
 
 /// Refuses an agreement in which people have read something else than what would be published.

@@ -60,11 +60,13 @@ fn no_approver_is_left_out_and_whoever_must_agree_reads_the_draft() {
     let site = Site::start(1, "");
     let root = site.root();
     let [eve, fay] = ["eve", "fay"].map(|it| site.caller(it, ""));
-    let people = json!({"people": [{"id": "ann"}, {"id": "eve"}, {"id": "fay"}, {"id": "gone", "disabled": true}]});
+    let people = json!({"people": [{"id": "ann"}, {"id": "eve", "groups": ["law", "seal"]}, {"id": "fay"}, {"id": "gone", "disabled": true}]});
     root.good("ImportDirectory", json!({"resource": "people.json", "content": people.to_string()}));
     for (approvers, answer) in [
         (json!({"users": ["eve"], "groups": ["lwa"]}), "TRIAL_FAILED"),
         (json!({"users": ["eve", "gone"]}), "TRIAL_FAILED"),
+        (json!({"users": ["eve"], "groups": ["law"]}), "TRIAL_FAILED"),
+        (json!({"groups": ["law", "seal"]}), "TRIAL_FAILED"),
         (json!({"users": ["eve"]}), "waiting"),
     ] {
         root.good("SetProcessRights", leave(json!({"rights": {"approvers": approvers}})));
@@ -78,4 +80,33 @@ fn no_approver_is_left_out_and_whoever_must_agree_reads_the_draft() {
     fay.act("CompleteTask", "fay", json!({"decision": "approve"}));
     assert_eq!(root.wait_for_end()["state"], "published");
     assert_eq!(as_fay("GetProcessDraft"), "NOT_AUTHORIZED");
+
+    assert_eq!(root.publish(&[process("leave", "fay")]), "waiting");
+    eve.act("CompleteTask", "eve", json!({"decision": "不同意"}));
+    assert_eq!(root.wait_for_end()["state"], "failed");
+}
+
+#[test]
+fn one_rejected_run_of_a_repeated_step_is_a_rejection() {
+    let cluster = Cluster::start_with(Settings::quick(1));
+    let ann = caller_at(&cluster, 1);
+    let each = r#"<userTask id="a" quorate:assignee="= who">
+        <multiInstanceLoopCharacteristics quorate:collection="= approvers" quorate:elementVariable="who"/></userTask>"#;
+    let board = Draft::new("board")
+        .node(each)
+        .node(r#"<task id="tell"/>"#)
+        .choice("which", "done")
+        .end("done")
+        .path("start -> a -> which")
+        .line_if("which", "tell", r#"decision = "reject""#)
+        .path("tell -> done");
+    ann.deploy(&board).unwrap();
+    let rights = json!({"approvers": {"users": ["bea", "tom"]}, "agreement_key": "board"});
+    ann.good("SetProcessRights", leave(json!({"rights": rights})));
+    for (first, state) in [("reject", "rejected"), ("approve", "published")] {
+        assert_eq!(ann.publish(&[process("leave", "ann")]), "waiting");
+        ann.act("CompleteTask", "bea", json!({"decision": first}));
+        ann.act("CompleteTask", "tom", json!({"decision": "approve"}));
+        assert_eq!(ann.wait_for_end()["state"], state);
+    }
 }

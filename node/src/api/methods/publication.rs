@@ -128,7 +128,8 @@ async fn checked(
     })
 }
 
-/// The built-in agreement would leave out an approver who finds nobody, so fewer people would agree.
+/// The built-in agreement would leave out an approver who finds nobody, so fewer people would agree. It would wait
+/// for ever for a group in which nobody has a vote left.
 async fn check_approvers(api: &Api, rights: &ProcessRights) -> Answered<()> {
     let approvers = &rights.approvers;
     // The administrators alone need no members, because they get the work that finds nobody.
@@ -143,13 +144,26 @@ async fn check_approvers(api: &Api, rights: &ProcessRights) -> Answered<()> {
     let users =
         approvers.users.iter().map(|it| format!("the approver {it} is disabled or removed"));
     let groups = approvers.groups.iter().map(|it| format!("the group {it} has no active member"));
-    match users.chain(groups).zip(found).find(|it| it.1.is_nobody) {
+    let empty = users.chain(groups).zip(&found).find(|it| it.1.is_nobody).map(|it| it.0);
+    let mut places = (approvers.users.len()..found.len()).zip(&approvers.groups);
+    let used_up = places.find(|it| is_used_up(&found, it.0)).map(|(_, group)| {
+        format!("the group {group} has only members who must agree in another place")
+    });
+    match empty.or(used_up) {
         None => Ok(()),
-        Some((why, _)) => Err(ApiError::new(
+        Some(why) => Err(ApiError::new(
             "TRIAL_FAILED",
             format!("{why}, and can't agree; change the approvers, or the directory"),
         )),
     }
+}
+
+/// True if each person of one participant is the only person of another one. Nobody has two votes.
+fn is_used_up(all: &[v1::People], own: usize) -> bool {
+    let is_needed = |user: &String| {
+        all.iter().enumerate().any(|(at, it)| at != own && it.users == std::slice::from_ref(user))
+    };
+    !all[own].users.is_empty() && all[own].users.iter().all(is_needed)
 }
 
 /// Checks the files as a deployment does. Returns the newest version of each key that they bring.
