@@ -110,3 +110,45 @@ fn one_rejected_run_of_a_repeated_step_is_a_rejection() {
         assert_eq!(ann.wait_for_end()["state"], state);
     }
 }
+
+#[test]
+fn a_node_that_caught_up_by_a_snapshot_has_the_drafts_and_ends_the_agreement() {
+    let settings = Settings::quick(3).with("raft", "snapshot_bytes", 1);
+    let cluster = Cluster::start_with(settings.with("raft", "keep_bytes", 0));
+    let first = caller_at(&cluster, 1);
+    cluster.kill(3);
+    let old = [process("leave", "ann")];
+    assert_eq!(first.publish(&old), "published");
+    first.good("SetProcessRights", leave(json!({"rights": {"approvers": {"users": ["eve"]}}})));
+    assert_eq!(first.publish(&[process("leave", "bob")]), "waiting");
+    let kept = |who: &Caller| {
+        ["GetProcessDraft", "ListProcessDraftVersions", "ListPublications"]
+            .map(|method| who.good(method, leave(json!({}))))
+    };
+    let before = kept(&first);
+    let log_of =
+        |node| caller_at(&cluster, node).good("GetStatus", json!({}))["partitions"][0].take();
+    let written = log_of(1)["applied_index"].as_u64().unwrap();
+    wait_for("no log has the drafts any more", || {
+        first.good("SetPreference", json!({"user": "ann", "name": "theme", "value": "dark"}));
+        [1, 2].into_iter().all(|node| log_of(node)["first_index"].as_u64().unwrap() > written)
+    });
+
+    cluster.spawn(3);
+    cluster.wait_node_ready(3);
+    // The leader answers all reads.
+    let third = caller_at(&cluster, 3);
+    for node in [1, 2] {
+        third.good("DrainNode", json!({"node_id": node}));
+    }
+    assert_eq!(log_of(3)["leader"], 3);
+    assert_eq!(kept(&third), before);
+    let published = third.good("GetProcessDraft", leave(json!({"version": 1})));
+    assert_eq!(published["files"], json!(old));
+    assert_eq!(
+        third.code("Deploy", json!({"resources": [process("leave", "x")]})),
+        "AGREEMENT_REQUIRED"
+    );
+    third.decide("eve", &third.draft()["publication"]["instance_key"], "approve");
+    assert_eq!(third.wait_for_end()["version"], 2);
+}
