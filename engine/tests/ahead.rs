@@ -101,6 +101,18 @@ fn f_68_what_nobody_knows_is_a_doubt() {
 }
 
 #[test]
+fn f_68_the_way_leads_through_a_step_at_which_two_groups_must_agree() {
+    let both = "start s -> a\n\
+         user a +mode=all who.groups=law/asOne who.groups=fin/asOne -> b\n\
+         user b who=bob -> e\n\
+         end e";
+    let way = look(&Driver::started(both, &[]), None).expect("a way");
+    assert_eq!(stops(&way), [""; 0]);
+    assert_eq!(shown(&way), ["b:bob"]);
+    assert_eq!(outcome(&way), Some("e"));
+}
+
+#[test]
 fn f_68_where_nothing_can_be_pretended_the_way_stops() {
     let circle = "start s -> a\nuser a who=ann -> x\nxor x -> a [= decision = \"approve\"], e default\nend e";
     let mut driver = Driver::started(circle, &[]);

@@ -100,20 +100,10 @@ pub(crate) fn check_decision(
 
 /// True for a word that people write when they mean `reject`.
 fn is_meant_as_reject(word: &str) -> bool {
-    const MEANT: [&str; 10] = [
-        "reject",
-        "rejected",
-        "refuse",
-        "refused",
-        "decline",
-        "declined",
-        "deny",
-        "denied",
-        "disapprove",
-        "no",
-    ];
+    const MEANT: &str = "reject rejected refuse refused decline declined deny denied disapprove no \
+                         false veto 拒绝 不同意 驳回 否决 不通过";
     let plain = word.trim().to_lowercase();
-    word != REJECT && MEANT.contains(&plain.as_str())
+    word != REJECT && MEANT.split(' ').any(|it| it == plain)
 }
 
 /// True if something that is required for some decisions is required for this one. Every word that

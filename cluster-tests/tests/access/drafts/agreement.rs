@@ -82,7 +82,7 @@ fn no_approver_is_left_out_and_whoever_must_agree_reads_the_draft() {
     assert_eq!(as_fay("GetProcessDraft"), "NOT_AUTHORIZED");
 
     assert_eq!(root.publish(&[process("leave", "fay")]), "waiting");
-    eve.act("CompleteTask", "eve", json!({"decision": "不同意"}));
+    eve.act("CompleteTask", "eve", json!({"decision": "never"}));
     assert_eq!(root.wait_for_end()["state"], "failed");
 }
 

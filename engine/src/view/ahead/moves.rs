@@ -15,7 +15,7 @@ use crate::flow::reason::{Reason, ReasonKind};
 use crate::instance::ActivityState;
 use crate::key::LocalId;
 use crate::operation::may_act;
-use crate::people::{Opening, reasons};
+use crate::people::{Opening, has_part, reasons};
 use crate::rejection::Rejection;
 use crate::{APPROVE, REJECT, step};
 
@@ -120,7 +120,7 @@ impl<'a> Walk<'a> {
             Some(item) => self.without_refused(node, item, &it.variables),
             None => it.variables.clone(),
         };
-        let user = Some(operator.user.clone()).filter(|user| user != next::NOBODY);
+        let user = Some(operator.user.clone()).filter(|user| !next::is_nobody(user));
         let command = command_of(it, task, operator, variables, self.state.version(), is_excused);
         if !is_excused {
             // A step of a way ahead examines no fields, so the command is checked as a real one first.
@@ -145,7 +145,7 @@ impl<'a> Walk<'a> {
                 break;
             };
             let item = self.state.task(open).and_then(|task| task.open_items().next());
-            let user = item.map(|(id, _)| self.somebody(id).user).filter(|it| it != next::NOBODY);
+            let user = item.map(|(id, _)| self.somebody(id).user).filter(|it| !next::is_nobody(it));
             let node = self.node_of(open).to_owned();
             self.pass(open);
             if !self.stopped.contains(&open) {
@@ -294,8 +294,18 @@ impl<'a> Walk<'a> {
         let is_played = self.record.as_ref().is_some_and(|it| !it.is_ahead);
         match is_played.then(|| self.people_of(id).into_iter().next()).flatten() {
             Some(user) => Operator { user, ..anybody },
-            None => anybody,
+            None => Operator { user: self.without_vote(id).unwrap_or(anybody.user), ..anybody },
         }
+    }
+
+    /// A candidate who has no other part in the task. Each unknown member of a group is another person.
+    fn without_vote(&self, id: LocalId) -> Option<String> {
+        let (task, item) = self.state.item(id).filter(|it| it.1.data.assignee.is_none())?;
+        let items = &self.state.task(task)?.items;
+        let count = if item.data.candidate_groups.is_empty() { 0 } else { items.len() };
+        let unknown = (1..=count).map(|length| next::NOBODY.repeat(length));
+        let mut all = item.data.candidate_users.iter().cloned().chain(unknown);
+        all.find(|user| items.iter().all(|(other, it)| *other == id || !has_part(it, user)))
     }
 
     /// A person with their groups. Whoever is not in the directory counts as a member of the groups

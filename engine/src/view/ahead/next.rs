@@ -16,6 +16,11 @@ use crate::people::resolver_in;
 /// The name of a person who is not known.
 pub(super) const NOBODY: &str = "-";
 
+/// True for the name of a person who is not known. Further ones in a task have longer names.
+pub(super) fn is_nobody(user: &str) -> bool {
+    user.trim_start_matches(NOBODY).is_empty()
+}
+
 /// A completion to try out. It is not refused because a person still has to enter something.
 pub(super) fn completion(
     task: TaskRef,

@@ -3,7 +3,7 @@
 use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
-use super::next::NOBODY;
+use super::next::is_nobody;
 use super::rounds::Mark;
 use super::{Walk, WayKind, WayStep};
 use crate::approval::{rules_of, vote};
@@ -130,7 +130,7 @@ impl Walk<'_> {
             }
         }
         let known = step.people.len();
-        step.people.retain(|person| person != NOBODY);
+        step.people.retain(|person| !is_nobody(person));
         if step.people.len() < known {
             let doubt = "somebody of a group has it who acts before";
             step.doubt.get_or_insert_with(|| doubt.to_owned());
