@@ -134,3 +134,37 @@ test('findings are said in words, and each repair leaves nothing to find', async
     await savedFile(server, page, `forked${at}`);
   }
 });
+
+test('one click each frees the draft of what deleted steps leave behind: their files, and what cases expect', async t => {
+  const files = purchaseFiles().map(it => ({ ...it, content: it.content.replaceAll(KEY, 'lean') }));
+  // The admission looks up the table too, and calls itself.
+  const calls = `<businessRuleTask id="look" quorate:decision="lean-limit" quorate:resultVariable="limit"/>
+    <sequenceFlow id="look-again" sourceRef="look" targetRef="again"/>
+    <callActivity id="again" calledElement="lean-admission"/>`;
+  files[2].content = files[2].content.replace(
+    /<sequenceFlow [^>]*?targetRef="(.*?)"\/>/,
+    (line, next) =>
+      `${line.replace(`targetRef="${next}"`, 'targetRef="look"')}${calls}<sequenceFlow id="on" sourceRef="again" targetRef="${next}"/>`,
+  );
+  const variables = { amount: 5, new_supplier: false, payment: 'parts' };
+  const expect = { reached: [{ node: 'level' }, { node: 'heads' }] };
+  await makeDraft(server, 'lean', files, { cases: [{ name: 'Small', initiator: 'ines', variables, expect }] });
+  const page = await server.open(t, '/designer/lean/flow', { user: 'dora' });
+  await page.locator('.board [data-id=level]').click();
+  await page.keyboard.press('Delete');
+  await page.getByRole('link', { name: 'Publish' }).click();
+  await sees(page, 'A case fails');
+  await button(page, 'Stop expecting deleted steps').click();
+  await sees(page, 'The case goes as expected');
+  const takeOut = button(page, 'Take it out of the draft');
+  assert.equal(await takeOut.count(), 0, 'the admission still needs the table');
+
+  await page.getByRole('link', { name: 'Flow' }).click();
+  await page.locator('.board [data-id=admit]').click();
+  await page.keyboard.press('Delete');
+  await takeOut.click();
+  await takeOut.click();
+  await savedFile(server, page, 'lean');
+  const saved = await server.get('/v1/drafts/lean');
+  assert.deepEqual([saved.files.length, saved.cases[0].expect.reached.map(it => it.node)], [1, ['heads']]);
+});

@@ -7,10 +7,11 @@ import { Icon } from '../kit/icons';
 import { setParameters } from '../route';
 import { count, t } from '../words';
 import { branchTitle } from './board';
-import { checked, edit, main, mayEdit, openTab, process } from './draft';
+import { checked, edit, main, mayEdit, openTab, others, process, setOther } from './draft';
 import { adviceFor, peopleToday } from './findings/advice';
 import { branchOf, stepName, type Finding } from './findings/finding';
 import { inWords } from './findings/rules';
+import { unusedFiles } from './findings/unused';
 import { fieldsOf, withColumns } from './form/fields';
 
 export type { Finding };
@@ -27,6 +28,7 @@ export const findings = computed(() => {
   const all = [
     ...inWords(now, fileName.value, labels.value, found?.findings ?? []),
     ...peopleToday(now, found?.people ?? []),
+    ...unusedFiles(now.xml, others.value),
     ...adviceFor(now),
   ];
   const rank = (it: Finding) => (it.isError ? 0 : it.isNobody ? 1 : 2);
@@ -67,7 +69,7 @@ export function FindingLine({ finding, isInPlace }: { finding: Finding; isInPlac
         {words}
       </p>
       {repair && mayEdit.value && (
-        <button class="btn sm" onClick={() => edit(repair.make)}>
+        <button class="btn sm" onClick={() => ('make' in repair ? edit(repair.make) : setOther(repair.removes, null))}>
           {repair.words}
         </button>
       )}
@@ -78,13 +80,13 @@ export function FindingLine({ finding, isInPlace }: { finding: Finding; isInPlac
 /** The most important finding, and a button for the others. Those in `first` replace what the draft has at their cards. */
 export function FindingBar({ first = [], children }: { first?: Finding[]; children?: ComponentChildren }) {
   const [isOpen, setOpen] = useState(false);
-  const [head, ...others] = [...first, ...findings.value.filter(it => !first.some(own => own.card === it.card))];
-  const hasErrors = others.some(it => it.isError);
+  const [head, ...rest] = [...first, ...findings.value.filter(it => !first.some(own => own.card === it.card))];
+  const hasErrors = rest.some(it => it.isError);
   return (
     <section class="findings" aria-label={t('Findings', '检查结果')}>
-      {isOpen && others.length > 0 && (
+      {isOpen && rest.length > 0 && (
         <div class="others scroll">
-          {others.map(it => (
+          {rest.map(it => (
             <FindingLine finding={it} />
           ))}
         </div>
@@ -102,13 +104,13 @@ export function FindingBar({ first = [], children }: { first?: Finding[]; childr
             )
           )}
         </div>
-        {others.length > 0 && (
+        {rest.length > 0 && (
           <button
             class={`btn bare sm ${hasErrors ? 'no' : ''}`}
             aria-expanded={isOpen}
             onClick={() => setOpen(!isOpen)}
           >
-            {t(count(others.length, 'more', 'more'), `还有${others.length}处`)}
+            {t(count(rest.length, 'more', 'more'), `还有${rest.length}处`)}
             <Icon name={isOpen ? 'down' : 'up'} />
           </button>
         )}

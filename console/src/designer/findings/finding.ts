@@ -18,10 +18,8 @@ export interface Finding {
   repair?: Repair;
 }
 
-export interface Repair {
-  words: string;
-  make(process: Process): string;
-}
+/** It makes a new text of the process, or removes another file from the draft. */
+export type Repair = { words: string } & ({ make(process: Process): string } | { removes: string });
 
 export const quoted = (name: string) => `“${name}”`;
 

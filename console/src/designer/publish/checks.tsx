@@ -7,6 +7,7 @@ import { count, t } from '../../words';
 import { cases, checked, checkRefusal } from '../draft';
 import { FindingLine, findings } from '../findings';
 import { CaseLine, useCaseResults, verdictOf } from '../trial/cases';
+import { DeletedSteps } from '../trial/keep';
 
 type Results = ReturnType<typeof useCaseResults>;
 
@@ -44,6 +45,7 @@ function Cases({ results: { data, problem, isStale } }: { results: Results }) {
         .map(it => (
           <CaseLine name={it.name} result={it} />
         ))}
+      <DeletedSteps />
     </Tick>
   );
 }

@@ -10,7 +10,7 @@ import { t } from '../../words';
 import { cases, checked, key, mayEdit, openTab, process, resources, setCases, type Case } from '../draft';
 import { cardOf } from '../file/cards';
 import { branchOf } from '../findings/finding';
-import { editCase, outcomeTitle } from './keep';
+import { DeletedSteps, editCase, outcomeTitle } from './keep';
 import { endWords, reasonWords, refusalWords, step, warningsOf } from './reasons';
 import { askedFields, setTrial, trial } from './trial';
 
@@ -123,6 +123,7 @@ export function Cases({ onKeep }: { onKeep?(): void }) {
         )}
       </h3>
       <ul>{cases.value.map(row)}</ul>
+      <DeletedSteps />
       {problem && !problem.isOpen && problem.code !== 'DEFINITION_INVALID' && <Refusal problem={problem} />}
       {cases.value.length ? (
         <button class="link f" onClick={exportCases}>

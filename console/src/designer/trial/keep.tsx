@@ -8,7 +8,7 @@ import { openDialog, toastProblem } from '../../kit/dialog';
 import { Labelled } from '../../kit/parts';
 import { joined, t } from '../../words';
 import { branchTitle, titleOf } from '../board';
-import { cases, checked, process, setCases, type Case } from '../draft';
+import { cases, checked, mayEdit, process, setCases, type Case } from '../draft';
 import { cardOf, within, type Card } from '../file/cards';
 import { branchOf } from '../findings/finding';
 import { runCases, type CaseResult } from './cases';
@@ -88,15 +88,32 @@ function wishAt(expect: Expectation, node: string): Wish {
   return expect.not_reached?.includes(node) ? 'not_reached' : '';
 }
 
+const isThere = (node?: string) => Boolean(cardOf(process.value, node!));
+
+/** What a case expects of a step that is gone cannot be shown, and would make it fail for ever. */
+const stillExpected = ({ expect }: Case): Expectation => ({
+  outcome: expect?.outcome,
+  reached: expect?.reached?.filter(it => isThere(it.node)) ?? [],
+  not_reached: expect?.not_reached?.filter(isThere) ?? [],
+});
+
+/** One click mends all cases that must reach a deleted step. */
+export function DeletedSteps() {
+  const missesOne = (it: Case) => it.expect?.reached?.some(({ node }) => !isThere(node));
+  if (!mayEdit.value || !cases.value.some(missesOne)) return null;
+  const mend = () => setCases(cases.value.map(it => (missesOne(it) ? { ...it, expect: stillExpected(it) } : it)));
+  return (
+    <p>
+      <button class="btn sm" onClick={mend}>
+        {t('Stop expecting deleted steps', '不再要求经过已删除的步骤')}
+      </button>
+    </p>
+  );
+}
+
 /** Without a `result`, the draft has errors, so nobody knows what the case does now. */
 function Keeping({ kept, result, isOld }: { kept: Case; result?: CaseResult; isOld?: boolean }) {
-  // What it expects of a step that is gone cannot be shown, and would make it fail for ever.
-  const isThere = (node?: string) => Boolean(cardOf(process.value, node!));
-  const [expect, setExpect] = useState<Expectation>({
-    outcome: kept.expect?.outcome,
-    reached: kept.expect?.reached?.filter(it => isThere(it.node)) ?? [],
-    not_reached: kept.expect?.not_reached?.filter(isThere) ?? [],
-  });
+  const [expect, setExpect] = useState(() => stillExpected(kept));
   const save = async (fields: FormData) => {
     const name = textIn(fields, 'name');
     const others = cases.value.filter(it => !isOld || it.name !== kept.name);
