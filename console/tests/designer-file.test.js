@@ -195,6 +195,15 @@ test('a copy brings its fields and messages into another process', () => {
   pasted(process, id, withAmount('number'));
 });
 
+test('a step that is cut and pasted is still the same step, and a second paste is a new one', () => {
+  const process = read(companyFile('purchase.bpmn'));
+  const [text, place] = [copyOf(process, 'large'), { after: 'manager' }];
+  const once = read(paste(read(remove(process, 'large')), place, text).xml);
+  assert.deepEqual([...once.cards.keys()].sort(), [...process.cards.keys()].sort());
+  assert.notEqual(paste(once, place, text).id, 'large');
+  assert.notEqual(paste(read(ODD), { after: 's' }, text).id, 'large');
+});
+
 test('a step can be put on a line in a part, and a node there can be renamed or removed', () => {
   const process = read(textOf(join(ROOT, 'demo/expense.bpmn')));
   const longer = read(insert(process, { line: 'finance-silent' }, ask('remind')));

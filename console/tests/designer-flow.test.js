@@ -149,6 +149,12 @@ test('the diagram edits the same file, and a part without a card is replaced whe
     renamed.split('</bpmn:process>')[0],
   );
 
+  // Nobody could give a fork in a part its conditions, or delete it again.
+  await button(page, 'Add a step on this line').click();
+  await page.getByRole('option', { name: 'Decision table' }).waitFor();
+  assert.equal(await page.getByRole('option', { name: /Conditions|Side by side/ }).count(), 0);
+  await press(page, 'Escape');
+
   await shape(page, 'director-approval').click();
   await isAccessible(page);
   await button(page, 'Add a step after Director approves').click();

@@ -94,7 +94,10 @@ function fieldsReadBy(elements: Element[], form: Element | undefined) {
   return found;
 }
 
-/** Puts a copy at a place, with new ids. With `keepsIds`, only ids that the file already has are replaced. */
+/**
+ * Puts a copy at a place, with new ids. In its own process, or with `keepsIds`, only ids that the file already has are
+ * replaced. So cases and running instances still know a step that was cut.
+ */
 export function paste(process: Process, place: Place, text: string, { keepsIds = false } = {}) {
   const copy = copyIn(text);
   const work = begin(process);
@@ -111,8 +114,11 @@ export function paste(process: Process, place: Place, text: string, { keepsIds =
     here.get(idOf(it))?.key === it.key && get(here.get(idOf(it)), 'name') === get(it, 'name');
   const missing = others.filter(it => !isHere(it));
   const ids = [...own, ...missing].flatMap(it => all(it)).filter(it => idOf(it) && !it.key.includes(':'));
+  const isOwnProcess = keepsIds || idOf(copy) === process.id;
   const fresh = new Map(
-    ids.filter(it => !keepsIds || taken.has(idOf(it))).map(it => [idOf(it), randomId(it.key.replace(/[A-Z].*/, ''))]),
+    ids
+      .filter(it => !isOwnProcess || taken.has(idOf(it)))
+      .map(it => [idOf(it), randomId(it.key.replace(/[A-Z].*/, ''))]),
   );
   const [entry, form] = [get(copy, 'copiedCard'), get(copy, 'firstForm')];
   const home = firstFormOf(process)?.id;

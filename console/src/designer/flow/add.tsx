@@ -94,9 +94,9 @@ function entriesFor(place: Place, text: string): Entry[] {
   const adds = (kind: Kind, name?: string, rule?: Attributes) => () =>
     add(place, it => ({ ...newCard(it, kind, rule, place), ...(name && { name }) }));
   const hasLetter = (letter: string) => Number(letter.toLowerCase() === typed);
-  const kinds = KINDS.filter(
-    ([kind, letter, title]) => hasLetter(letter) || fits(typed, title, OTHER_WORDS[kind] ?? ''),
-  )
+  // A fork in a part has no card, so nobody could give it conditions or delete it.
+  const kinds = KINDS.filter(([kind]) => !('line' in place && (kind === 'choice' || kind === 'both')))
+    .filter(([kind, letter, title]) => hasLetter(letter) || fits(typed, title, OTHER_WORDS[kind] ?? ''))
     .sort((a, b) => hasLetter(b[1]) - hasLetter(a[1]))
     .map(([kind, letter, title, more]): Entry => ({ icon: iconOf({ kind }), title, more, letter, act: adds(kind) }));
   if (!typed) {

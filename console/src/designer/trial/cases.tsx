@@ -53,7 +53,7 @@ function failureWords({ kind, node, detail, message }: Schema['CaseFailure'], re
 
 /** The colour of a result, and what is wrong with it or how it ends. */
 export function verdictOf(result: CaseResult): [tone: 'ma' | 'ga' | 'ci', words: string] {
-  if (!result.holds) return ['ci', result.failures.map(it => failureWords(it, result)).join(' ')];
+  if (!result.holds) return ['ci', [...new Set(result.failures.map(it => failureWords(it, result)))].join(' ')];
   const isTaken = (line: string) => {
     const first = branchOf(process.value, line)?.[1].steps[0];
     return !first || Boolean(result.found?.reached?.some(it => first.nodes.includes(it.node!)));
