@@ -58,7 +58,17 @@ test('a form is typed and pasted, gets its rules and rights, and the engine take
     input.dispatchEvent(new ClipboardEvent('paste', { clipboardData, cancelable: true }));
   });
 
+  await button(page, 'Rules of Payment').click();
+  await page.getByRole('button', { name: /^Option 1/ }).click();
+  await page.getByRole('textbox', { name: 'Option 1' }).fill('in advance');
+  await button(page, 'OK').click();
+  await sees(page, 'Another option has this text.');
+  await page.keyboard.press('Escape');
+
   await button(page, 'Rules of Share').click();
+  await page.getByRole('button', { name: /^Default/ }).click();
+  await page.getByRole('textbox', { name: 'Default' }).fill('1,000');
+  await button(page, 'OK').click();
   await button(page, 'Appears if').click();
   await pick(page, 'Field: choose', 'Payment');
   await pick(page, 'Value: choose', 'in advance');
@@ -111,7 +121,7 @@ test('a form is typed and pasted, gets its rules and rights, and the engine take
       ['amount', 'money', false, false, 'sum(items.sum_2)'],
     ],
   );
-  assert.equal(form[0].label, 'How we pay');
+  assert.deepEqual([form[0].label, form[1].default], ['How we pay', 1000]);
   const saved = await savedFile(server, page, 'made');
   assert.equal(saved.match(/name="cost_centre" access="required"/g).length, 2);
   assert.match(saved, /id="b".*name="items.price" access="hidden"/s);

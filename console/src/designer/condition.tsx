@@ -6,6 +6,7 @@ import { Icon } from '../kit/icons';
 import { IconButton } from '../kit/parts';
 import { date, joined, money, number, t } from '../words';
 import type { Field } from './form/fields';
+import { digitsOf } from './form/formulas';
 import { Entry, List, Pick, Several, spoken, Typed, Word, type Option } from './sentence';
 import { isName, needsValue, quoted, readCondition, spelt, undated, unquoted, writeCondition } from './settings/feel';
 import type { Clause, Groups, Op } from './settings/feel';
@@ -103,7 +104,7 @@ function optionsOf({ type, options }: Subject): Option[] {
 /** The FEEL for a typed value; undefined if it does not fit. */
 function typedValue(text: string, sort: string, op: Op) {
   if (sort === 'date') return /^\d{4}-\d\d-\d\d$/.test(text) ? `date("${text}")` : undefined;
-  const digits = text.replace(/[,，\s](?=\d{3}(\D|$))/g, '');
+  const digits = digitsOf(text);
   const isNumber = /^-?\d+(\.\d+)?$/.test(digits);
   if (sort === 'number' || /[<>]/.test(op)) return isNumber ? digits : undefined;
   if (sort === 'any' && /=/.test(op) && (isNumber || text === 'true' || text === 'false')) return digits;

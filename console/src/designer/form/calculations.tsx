@@ -8,7 +8,17 @@ import { edit, process } from '../draft';
 import { Entry, List, Pick, say, Typed, Word, type Option } from '../sentence';
 import { setAttributes, setWithResult } from './changes';
 import { fieldsOf, isNumeric, type Field } from './fields';
-import { boundsOf, calculationOf, canBeBound, checkOf, formulaOf, inputsOf, isNumber, messageOf } from './formulas';
+import {
+  boundsOf,
+  calculationOf,
+  canBeBound,
+  checkOf,
+  digitsOf,
+  formulaOf,
+  inputsOf,
+  isNumber,
+  messageOf,
+} from './formulas';
 import { signsOf, sourceOf, TODAY, type Bound, type Calculation, type Sign } from './formulas';
 
 /** So many names of fields are told beside a formula. */
@@ -190,8 +200,8 @@ function Limit({ field, peers, to, onChange }: Props & { to: string; onChange(to
             <Entry
               label={label}
               value={isNumber(to) ? to : ''}
-              check={it => !isNumber(it) && t('Enter a number.', '请输入数字。')}
-              onChange={it => (close(), onChange(it))}
+              check={it => !isNumber(digitsOf(it)) && t('Enter a number.', '请输入数字。')}
+              onChange={it => (close(), onChange(digitsOf(it)))}
             />
           )}
           {options().length > 0 && (

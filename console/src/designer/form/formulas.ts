@@ -13,6 +13,8 @@ export interface Bound {
 export const TODAY = 'today()';
 const NAME = '[\\p{L}_][\\p{L}\\p{N}_]*';
 export const isNumber = (text: string) => /^-?\d+(\.\d+)?$/.test(text);
+/** A typed number without what separates its thousands. */
+export const digitsOf = (text: string) => text.replace(/[,，\s](?=\d{3}(\D|$))/g, '');
 export const sourceOf = (attribute = '') => attribute.replace(/^\s*=/, '').trim();
 
 export const signsOf = (field: Field): Record<Sign, string> =>

@@ -2,7 +2,7 @@
 
 import { useMemo } from 'preact/hooks';
 import { t } from '../../words';
-import { checked, chosen, openTab, process } from '../draft';
+import { checked, chosen, mayEdit, openTab, process } from '../draft';
 import { FindingBar } from '../findings';
 import { Frame } from '../frame';
 import { stepsOf } from './changes';
@@ -46,10 +46,12 @@ export function FormTab() {
       <div class="hold">
         <Grid fields={fields} steps={steps} step={step} />
         <FindingBar>
-          <span class="f nw wide">
-            <kbd>R</kbd> <kbd>W</kbd> <kbd>M</kbd> <kbd>H</kbd> {t('set a right', '设权限')} · <kbd>⌥↑</kbd>{' '}
-            <kbd>⌥↓</kbd> {t('move', '移动')}
-          </span>
+          {mayEdit.value && (
+            <span class="f nw wide">
+              <kbd>R</kbd> <kbd>W</kbd> <kbd>M</kbd> <kbd>H</kbd> {t('set a right', '设权限')} · <kbd>⌥↑</kbd>{' '}
+              <kbd>⌥↓</kbd> {t('move', '移动')}
+            </span>
+          )}
         </FindingBar>
       </div>
       <Pane fields={fields} step={step} isFirst={step === steps[0]} />

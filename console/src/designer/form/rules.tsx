@@ -14,7 +14,7 @@ import { departments, people } from '../settings/names';
 import { AddCalculation, AddCheck, Calculated, Checked } from './calculations';
 import { moveField, removeField, setAttributes, setOptions } from './changes';
 import { fieldsOf, isNumeric, isOn, split, type Field } from './fields';
-import { isNumber } from './formulas';
+import { digitsOf, isNumber } from './formulas';
 import { isFree } from './readers';
 
 const CURRENCIES = ['CNY', 'EUR', 'USD', 'GBP', 'HKD', 'JPY'];
@@ -154,7 +154,7 @@ function defaultOf(field: Field) {
   const shared = {
     label: t('Default', '默认值'),
     none: t('none', '无'),
-    onChange: (it: string) => set(field, { default: it }),
+    onChange: (it: string) => set(field, { default: isNumeric(field) ? digitsOf(it) : it }),
   };
   const lists: Record<string, () => Option[]> = {
     choice: () => field.options.map(it => [it.value, it.label]),
@@ -168,7 +168,7 @@ function defaultOf(field: Field) {
   const options = lists[field.type];
   const named = { people: nameOf, department: departmentName }[field.type];
   const check = (it: string) =>
-    Boolean(it) && isNumeric(field) && !isNumber(it) && t('Enter a number.', '请输入数字。');
+    Boolean(it) && isNumeric(field) && !isNumber(digitsOf(it)) && t('Enter a number.', '请输入数字。');
   // The default of a table is JSON. Nobody is asked to write that.
   if (!value && ['files', 'table'].includes(field.type)) return;
   const control = !options ? (
@@ -207,13 +207,17 @@ function Options({ field }: { field: Field }) {
   const one = (option: Field['options'][0], at: number) => {
     const label = t(`Option ${at + 1}`, `选项${at + 1}`);
     const rest = options.toSpliced(at, 1);
+    const check = (text: string) =>
+      text
+        ? rest.some(it => it.label === text) && t('Another option has this text.', '已有相同的选项。')
+        : t('Enter a text.', '请输入内容。');
     return (
       <Word key={option.value} label={label} words={option.label}>
         {close => (
           <Entry
             label={label}
             value={option.label}
-            check={it => !it && t('Enter a text.', '请输入内容。')}
+            check={check}
             onChange={it => (close(), save(options.with(at, { ...option, label: it })))}
           >
             {at > 0 && (
@@ -237,13 +241,15 @@ function Options({ field }: { field: Field }) {
     <div class="parts">
       <span>{t('Options:', '选项：')}</span>
       {options.map(one)}
-      <Typed
-        label={t('New options', '新选项')}
-        value=""
-        none={t('add…', '添加…')}
-        hint={t('Separate several by commas.', '多个选项用逗号分隔。')}
-        onChange={add}
-      />
+      {mayEdit.value && (
+        <Typed
+          label={t('New options', '新选项')}
+          value=""
+          none={t('add…', '添加…')}
+          hint={t('Separate several by commas.', '多个选项用逗号分隔。')}
+          onChange={add}
+        />
+      )}
     </div>
   );
 }
@@ -257,6 +263,12 @@ interface ActsProps {
 }
 
 function Acts({ field, peers, among, addShow }: ActsProps) {
+  const name = (
+    <code class="f" title={t('Other systems and formulas know it by this name.', '其他系统和公式使用这个名字。')}>
+      {field.name}
+    </code>
+  );
+  if (!mayEdit.value) return name;
   const at = among.findIndex(it => it.path === field.path);
   const move = (to?: Field) => ({ disabled: !to, class: 'sm', onClick: () => edit(it => moveField(it, field, to!)) });
   return (
@@ -270,9 +282,7 @@ function Acts({ field, peers, among, addShow }: ActsProps) {
       <AddCheck field={field} peers={peers} />
       <AddCalculation field={field} peers={peers} />
       <span class="grow" />
-      <code class="f" title={t('Other systems and formulas know it by this name.', '其他系统和公式使用这个名字。')}>
-        {field.name}
-      </code>
+      {name}
       <IconButton icon="up" label={t('Move it up', '上移')} {...move(among[at - 1])} />
       <IconButton icon="down" label={t('Move it down', '下移')} {...move(among[at + 1])} />
       <button class="btn bare sm" onClick={() => remove(field)}>
