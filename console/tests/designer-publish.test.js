@@ -88,9 +88,11 @@ test('an owner asks, another person rejects and then agrees, and the starter rea
   const { rights } = (await server.get('/v1/drafts/agreed')).draft;
   assert.deepEqual([rights.approvers.users, rights.editors.groups], [['bob'], ['clerks']]);
 
-  const { instance_key } = (await server.get('/v1/drafts/agreed')).draft.publication;
-  const bob = await signedIn(t, 'bob', `/instances/${instance_key}`, { theme: 'dark' });
-  await bob.getByRole('link', { name: 'See the changes on the cards' }).click();
+  const bob = await signedIn(t, 'bob', '/', { theme: 'dark' });
+  const toChanges = bob.getByRole('link', { name: 'See the changes on the cards' });
+  await toChanges.waitFor();
+  await bob.goto(`/instances/${(await server.get('/v1/drafts/agreed')).draft.publication.instance_key}`);
+  await toChanges.click();
   await button(bob, 'Reject').click();
   await bob.getByLabel('Reason').fill('Not this week');
   await button(bob.getByRole('dialog'), 'Reject').click();
@@ -159,4 +161,21 @@ test('the changes stand in words and on the cards, instances move, and an old ve
     (await running('moved')).xml,
     changed.replace('Head decides', 'Chief decides').replace('"City"', '"Town"'),
   );
+});
+
+test('a process of the company decides, and whoever only takes part in it learns that it is over', async t => {
+  await server.deploy(withoutAudit(trip('board')).replace('name="Trip"', 'name="Change board"'));
+  await owned('ruled', trip('ruled'));
+  const ada = await signedIn(t, 'ada', '/designer/ruled/publish', { width: 390, height: 600 });
+  await button(ada, 'Change').click();
+  await ada.getByLabel('Who decides about a publication').selectOption('board');
+  await button(ada, 'Save').click();
+  await sees(ada.getByRole('complementary', { name: 'Publish' }), 'The process “Change board”');
+  await button(ada, 'Ask for agreement').click();
+  await sees(ada, 'Not yet');
+  const bob = await signedIn(t, 'bob', '/designer/ruled/publish');
+  await button(bob, 'Approve').click();
+  await sees(bob, 'It is decided');
+  const { y, height } = await ada.getByRole('link', { name: 'Start one' }).boundingBox();
+  assert(y > 0 && y + height <= 600, 'a phone shows the result');
 });

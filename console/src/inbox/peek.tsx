@@ -17,6 +17,7 @@ import {
 } from '../approval/acts';
 import { loadCase, type Case } from '../approval/case';
 import { answersOf, decide, EffectLine, isOwnRequest, onlyOnce, wants } from '../approval/decide';
+import { AboutPublication } from '../approval/publication';
 import { Now, PastList, pastOf } from '../approval/timeline';
 import { changedSince } from '../approval/typing';
 import { fieldsOf, isEmpty, textOf, type Field } from '../form/fields';
@@ -86,6 +87,7 @@ function Summary({ of }: { of: Case }) {
   const moneyFirst = fields.toSorted((a, b) => weightOf(b) - weightOf(a));
   return (
     <>
+      <AboutPublication variables={variables} />
       <dl class="facts">
         {moneyFirst.slice(0, FACTS_MAX).map(it => (
           <>

@@ -100,7 +100,8 @@ export function Home() {
   return (
     <div class="designer">
       <header class="top ruled">
-        <h1 class="nw grow">{title}</h1>
+        <h1 class="nw">{title}</h1>
+        <span class="grow" />
         <Search value={typed} onInput={setTyped} label={t('Name', '名称')} />
         {begins}
       </header>

@@ -15,7 +15,7 @@ import { Face, Quorum } from '../../kit/parts';
 import { joined, t } from '../../words';
 import { draft, key, renew } from '../draft';
 import { ifKnown } from '../others';
-import { openRights } from './rights';
+import { openRights, useDecider } from './rights';
 
 export function needsAgreement() {
   const { approvers, agreement_key } = draft.value.rights ?? {};
@@ -55,8 +55,8 @@ function voicesOf({ standing, trace, work }: Case): Voice[] {
   return [...[...last].map(([user, cell]) => ({ user, name: youOr(user), cell })), ...open];
 }
 
-function namedVoices({ approvers, agreement_key }: Schema['ProcessRights']): Voice[] {
-  if (agreement_key) return [{ name: t(`The process “${agreement_key}”`, `流程“${agreement_key}”`), cell: '' }];
+function namedVoices({ approvers }: Schema['ProcessRights'], decider?: string | null): Voice[] {
+  if (decider) return [{ name: t(`The process “${decider}”`, `流程“${decider}”`), cell: '' }];
   const users = (approvers?.users ?? []).map(user => ({
     user,
     name: youOr(user),
@@ -75,8 +75,8 @@ const STANDS: Record<string, [words: string, tone: string]> = {
 };
 
 export function Agreement({ of }: { of?: Case }) {
-  const asked = waiting();
-  const voices = asked && of ? voicesOf(of) : namedVoices(draft.value.rights ?? {});
+  const [asked, decider] = [waiting(), useDecider()];
+  const voices = asked && of ? voicesOf(of) : namedVoices(draft.value.rights ?? {}, decider);
   return (
     <section class="set">
       <h2>
@@ -106,10 +106,13 @@ export function Agreement({ of }: { of?: Case }) {
   );
 }
 
+/** Whoever only takes part in the agreement may not read the draft once it is decided. That is no failure. */
+const renewIfAllowed = () => ifKnown(renew());
+
 function Rejecting({ work }: { work: NonNullable<Case['work']> }) {
   const act = async (fields: FormData) => {
     if (!(await decide(work, { decision: 'reject', opinion: textIn(fields, 'reason') }))) return;
-    await renew();
+    await renewIfAllowed();
     return t('Rejected', '已拒绝');
   };
   return (
@@ -128,13 +131,14 @@ export function Deciding({ of, isShown }: { of?: Case; isShown: boolean }) {
   const busy = (act: () => Promise<unknown>) => async () => {
     if (isBusy) return;
     setBusy(true);
-    await act().then(renew).catch(toastProblem);
+    await act().then(renewIfAllowed).catch(toastProblem);
     setBusy(false);
   };
   const approve = busy(async () => work && isShown && decide(work, { decision: 'approve' }));
   const withdraw = busy(() => change('post', '/v1/drafts/{definition_key}/withdraw', { definition_key: key.value }));
   useKeys(work ? [['mod+Enter', t('approve', '同意'), approve]] : []);
-  const words = work ? t('Yours is missing', '还差你 1 票') : t('It waits for agreement', '等待同意');
+  const state = of?.standing.outcome ? t('It is decided', '审批已结束') : t('It waits for agreement', '等待同意');
+  const words = work ? t('Yours is missing', '还差你 1 票') : state;
   const isLast = !draft.value.rights?.agreement_key && !cells.includes('-');
   return (
     <footer class="foot">

@@ -162,6 +162,9 @@ function Foot({ obstacle, isNewer, onPublish }: { obstacle?: string; isNewer: bo
   );
 }
 
+/** On a phone, the top of the pane is out of sight of the button that publishes. */
+const reveal = (it: HTMLElement | null) => it?.scrollIntoView({ block: 'nearest' });
+
 /** What has come of the last publication, as long as it is news. */
 function Outcome({ isUnchanged, agreement }: { isUnchanged: boolean; agreement?: Case }) {
   const { publication, deployed_version: version } = draft.value;
@@ -172,7 +175,7 @@ function Outcome({ isUnchanged, agreement }: { isUnchanged: boolean; agreement?:
       when(own.ended_at!),
     ];
     return (
-      <section class="set published" role="status">
+      <section class="set published" role="status" ref={reveal}>
         <h2>
           <Icon name="done" />
           {t(`Version ${version} is published`, `第${version}版已发布`)}

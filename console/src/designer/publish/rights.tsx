@@ -36,17 +36,24 @@ const READERS = [
 export const namesOf = (people: People) =>
   joined([...(people?.users ?? []).map(nameOf), ...(people?.groups ?? []).map(groupName)]);
 
+/** The name of the process that decides about a publication. Whoever may not list processes reads its key. */
+export function useDecider() {
+  const id = draft.value.rights?.agreement_key;
+  const { data } = useLoad(() => (id ? allDefinitions() : null), [id]);
+  return data?.find(it => it.key === id)?.name ?? id;
+}
+
 export const openRights = () => openDialog(draft.value.may_publish ? <Setting /> : <Reading />);
 
 function Reading() {
-  const rights = draft.value.rights ?? {};
+  const [rights, decider] = [draft.value.rights ?? {}, useDecider()];
   return (
     <Telling title={TITLE}>
       <dl class="facts">
         {PARTS.map(([part, label]) => (
           <>
             <dt>{label}</dt>
-            <dd>{(part === 'approvers' && rights.agreement_key) || namesOf(rights[part]) || '–'}</dd>
+            <dd>{(part === 'approvers' && decider) || namesOf(rights[part]) || '–'}</dd>
           </>
         ))}
       </dl>
