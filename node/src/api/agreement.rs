@@ -3,7 +3,7 @@
 //! The request that asks for a publication does the first steps, and the leader of partition 0 does whatever is
 //! left. Both may do a step at the same time, and a new leader may do it again: the store lets it count once.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
@@ -95,17 +95,17 @@ async fn next_steps(api: &Api, draft: &ProcessDraft, asked: &Publication) -> Ans
 /// from there to an ordinary end. The result of the step counts, not a single vote.
 async fn has_rejected_step(api: &Api, instance: Key) -> Answered<bool> {
     let graph = found!(api.read(Query::Graph { instance }, None).await?.1, Graph);
-    let repeated = with_rejected_run(api, instance).await?;
+    let in_part = with_rejected_part(api, instance).await?;
     Ok(graph.nodes.iter().any(|it| {
-        (it.decision.as_deref() == Some(REJECT) || repeated.contains(&it.node))
+        (it.decision.as_deref() == Some(REJECT) || in_part.contains(&it.node))
             && !matches!(it.state, NodeState::Returned | NodeState::Erased)
     }))
 }
 
-/// The repeated steps in whose last visit a run was rejected. The graph knows only the last run.
-async fn with_rejected_run(api: &Api, instance: Key) -> Answered<Vec<String>> {
-    // For each such step and person, whether their last word was a rejection.
-    let mut steps: BTreeMap<String, BTreeMap<Option<String>, bool>> = BTreeMap::new();
+/// The steps in whose last visit a run or a temporary step was rejected. The graph knows only the last run, and no
+/// temporary step.
+async fn with_rejected_part(api: &Api, instance: Key) -> Answered<BTreeSet<String>> {
+    let mut rejections = Rejections::default();
     let mut next = Some(0);
     while let Some(after) = next {
         let query = Query::Trace { instance, after, entries_max: check::PAGE_ITEMS_MAX };
@@ -113,19 +113,54 @@ async fn with_rejected_run(api: &Api, instance: Key) -> Answered<Vec<String>> {
             return Err(reply::mismatch());
         };
         next = page.last().filter(|_| more).map(|it| it.sequence);
-        for it in page {
-            let node = it.node.unwrap_or_default();
-            if it.kind == "loop.opened" {
-                steps.insert(node, BTreeMap::new());
-            } else if matches!(it.kind.as_str(), "task.completed" | "task.auto_rejected")
-                && let Some(words) = steps.get_mut(&node)
-            {
-                words.insert(it.operator, it.decision.as_deref() == Some(REJECT));
-            }
+        for entry in page {
+            rejections.read(entry);
         }
     }
-    steps.retain(|_, words| words.values().any(|is_reject| *is_reject));
-    Ok(steps.into_keys().collect())
+    Ok(rejections.visits.into_iter().map(|it| it.0).collect())
+}
+
+/// The rejections in a trace that nothing has replaced.
+#[derive(Default)]
+struct Rejections {
+    /// Nodes with the numbers of their rejected visits. Each run has a number of its own.
+    visits: BTreeSet<(String, u32)>,
+    /// The repeated nodes.
+    repeated: BTreeSet<String>,
+    /// The node that was entered last. A retraction opens a loop again without entering its node.
+    entered: Option<String>,
+}
+
+impl Rejections {
+    fn read(&mut self, entry: v1::TraceEntry) {
+        let node = entry.node.unwrap_or_default();
+        match entry.kind.as_str() {
+            "node.entered" => {
+                if !self.repeated.contains(&node) {
+                    self.visits.retain(|it| it.0 != node);
+                }
+                self.entered = Some(node);
+            }
+            "loop.opened" => {
+                if self.entered.as_ref() == Some(&node) {
+                    self.visits.retain(|it| it.0 != node);
+                }
+                self.repeated.insert(node);
+            }
+            "task.retracted" => {
+                for undone in entry.path {
+                    self.visits.remove(&(undone.node, undone.visit));
+                }
+                self.entered = None;
+            }
+            "task.completed" | "task.auto_rejected"
+                if entry.decision.as_deref() == Some(REJECT) =>
+            {
+                self.visits.insert((node, entry.visit.unwrap_or_default()));
+            }
+            _ => {}
+        }
+    }
 }
 
 /// The engine counts every word but `reject` as an approval. The built-in agreement has no use for other words,

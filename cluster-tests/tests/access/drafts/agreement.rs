@@ -109,6 +109,54 @@ fn one_rejected_run_of_a_repeated_step_is_a_rejection() {
         ann.act("CompleteTask", "tom", json!({"decision": "approve"}));
         assert_eq!(ann.wait_for_end()["state"], state);
     }
+
+    // An approval of another run does not replace a rejection, also if the same person gives it.
+    assert_eq!(ann.publish(&[process("leave", "bob")]), "waiting");
+    ann.act("CompleteTask", "bea", json!({"decision": "reject"}));
+    ann.act("TransferTask", "tom", json!({"to": "bea"}));
+    ann.act("CompleteTask", "bea", json!({"decision": "approve"}));
+    assert_eq!(ann.wait_for_end()["state"], "rejected");
+}
+
+#[test]
+fn a_rejection_counts_in_a_temporary_step_and_until_it_is_itself_retracted() {
+    let cluster = Cluster::start_with(Settings::quick(1));
+    let ann = caller_at(&cluster, 1);
+    let rules = r#"<extensionElements><quorate:approval onReject="line"/></extensionElements>"#;
+    let each = format!(
+        r#"<userTask id="a" quorate:assignee="= who">{rules}
+        <multiInstanceLoopCharacteristics quorate:collection="= approvers" quorate:elementVariable="who"/></userTask>"#
+    );
+    let last = format!(r#"<userTask id="z" quorate:assignee="zoe">{rules}</userTask>"#);
+    let board = Draft::new("board").node(&each).node(&last).end("done");
+    ann.deploy(&board.path("start -> a -> z -> done")).unwrap();
+    let rights = json!({"approvers": {"users": ["bea", "tom"]}, "agreement_key": "board"});
+    ann.good("SetProcessRights", leave(json!({"rights": rights})));
+    let ask = |assignee: &str| {
+        assert_eq!(ann.publish(&[process("leave", assignee)]), "waiting");
+        ann.draft()["publication"]["instance_key"].take()
+    };
+    let decide = |user: &str, word: &str| ann.act("CompleteTask", user, json!({"decision": word}));
+
+    for (of_bea, state) in [("reject", "rejected"), ("approve", "published")] {
+        let instance = ask("ann");
+        decide("bea", of_bea);
+        decide("tom", "reject");
+        let request = json!({"instance_key": instance, "node": "a", "operator": {"user": "tom"}});
+        ann.good("RetractTask", request);
+        ann.act("TransferTask", "tom", json!({"to": "fay"}));
+        decide("fay", "approve");
+        decide("zoe", "approve");
+        assert_eq!(ann.wait_for_end()["state"], state);
+    }
+
+    let step = json!({"instance_key": ask("bob"), "node": "z", "before": true, "users": ["fay"],
+        "operator": {"user": "bea"}});
+    ann.good("InsertStep", step);
+    decide("bea", "approve");
+    decide("tom", "approve");
+    decide("fay", "reject");
+    assert_eq!(ann.wait_for_end()["state"], "rejected");
 }
 
 #[test]
