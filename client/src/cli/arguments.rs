@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
+use proto::v1;
 use serde_json::Value;
 
 use crate::Variables;
@@ -10,6 +11,8 @@ use crate::cli::report::Failure;
 
 /// Longest allowed duration.
 const DURATION_MAX: Duration = Duration::from_secs(3_660 * 24 * 60 * 60);
+/// Most bytes that a server takes as the name of a file.
+const NAME_BYTES_MAX: usize = 256;
 
 /// The variables in the arguments. If a name comes twice, the later value counts.
 pub(super) fn variables_of<'a>(
@@ -68,6 +71,20 @@ pub(crate) fn read_file(file: &Path) -> Result<Vec<u8>, Failure> {
         .map_err(|problem| Failure::Usage(format!("cannot read {}: {problem}", file.display())))
 }
 
+/// A BPMN or DMN file for a request.
+pub(super) fn resource(file: &Path) -> Result<v1::Resource, Failure> {
+    Ok(v1::Resource { name: name_of(file), content: read_file(file)? })
+}
+
+/// The path, so that a finding leads to the file. One that is too long loses its folders.
+fn name_of(file: &Path) -> String {
+    let path = file.display().to_string();
+    match file.file_name() {
+        Some(name) if path.len() > NAME_BYTES_MAX => name.to_string_lossy().into_owned(),
+        _ => path,
+    }
+}
+
 /// Reads `500ms`, `10s`, `2m` or `1h`.
 pub(crate) fn duration(text: &str) -> Result<Duration, String> {
     let digits = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
@@ -111,6 +128,12 @@ mod tests {
         {
             assert!(matches!(read(&[argument]), Err(Failure::Usage(_))), "{argument}");
         }
+    }
+
+    #[test]
+    fn a_file_is_named_by_its_path_unless_that_is_too_long() {
+        assert_eq!(name_of(Path::new("flows/a.bpmn")), "flows/a.bpmn");
+        assert_eq!(name_of(Path::new(&format!("{}a.bpmn", "flows/".repeat(50)))), "a.bpmn");
     }
 
     #[test]

@@ -11,7 +11,7 @@ use uuid::Uuid;
 
 use crate::Client;
 use crate::cli::access::{self, Audit, SetPassword, SignIn};
-use crate::cli::arguments::{json_of, read_file};
+use crate::cli::arguments::{json_of, read_file, resource};
 use crate::cli::cluster::{self, Status, Wait};
 use crate::cli::files::{self, Get, Put};
 use crate::cli::flags::{Flags, OutputFormat};
@@ -122,8 +122,7 @@ struct Deploy {
 async fn deploy(command: Deploy, client: &Client, flags: &Flags) -> Result<(), Failure> {
     let mut resources = Vec::with_capacity(command.files.len());
     for file in &command.files {
-        resources
-            .push(v1::Resource { name: file.display().to_string(), content: read_file(file)? });
+        resources.push(resource(file)?);
     }
     let what = match command.files.as_slice() {
         [one] => one.display().to_string(),

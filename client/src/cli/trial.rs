@@ -1,13 +1,14 @@
 //! `quorate try`: runs cases against files that are not deployed.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::Args;
 use proto::reflect::DynamicMessage;
 use proto::{json, v1};
+use serde_json::{Map, Value};
 
 use crate::Client;
-use crate::cli::arguments::read_file;
+use crate::cli::arguments::{read_file, resource};
 use crate::cli::flags::Flags;
 use crate::cli::print::{show, with_progress};
 use crate::cli::report::Failure;
@@ -30,12 +31,11 @@ pub(super) async fn run(command: Try, client: &Client, flags: &Flags) -> Result<
     let mut request =
         v1::RunCasesRequest { definition_key: command.definition, ..Default::default() };
     for file in &command.files {
-        request
-            .resources
-            .push(v1::Resource { name: file.display().to_string(), content: read_file(file)? });
+        request.resources.push(resource(file)?);
     }
     for file in &command.cases {
-        request.cases.extend(cases_in(file)?);
+        let wrong = |why: String| Failure::Usage(format!("{}: {why}", file.display()));
+        request.cases.extend(cases_in(&read_file(file)?).map_err(wrong)?);
     }
     let count = request.cases.len();
     let reply = with_progress(format!("trying {count} case(s)"), client.call(request)).await?;
@@ -49,21 +49,31 @@ pub(super) async fn run(command: Try, client: &Client, flags: &Flags) -> Result<
 }
 
 /// The cases of a file. One without cases is refused, because it could never fail.
-fn cases_in(file: &Path) -> Result<Vec<v1::Case>, Failure> {
-    let wrong = |why: String| Failure::Usage(format!("{}: {why}", file.display()));
-    let members: serde_json::Map<String, serde_json::Value> =
-        serde_json::from_slice(&read_file(file)?).map_err(|it| wrong(it.to_string()))?;
-    if members.keys().any(|name| name != "cases") {
-        return Err(wrong("write {\"cases\": [...]} and nothing else".to_owned()));
+fn cases_in(content: &[u8]) -> Result<Vec<v1::Case>, String> {
+    // Some editors begin a file with a byte order mark.
+    let content = content.strip_prefix("\u{feff}".as_bytes()).unwrap_or(content);
+    let mut members: Map<String, Value> =
+        serde_json::from_slice(content).map_err(|it| it.to_string())?;
+    let given = members.remove("cases").filter(|_| members.is_empty());
+    let Some(Value::Array(given)) = given else {
+        return Err("write {\"cases\": [...]} and nothing else".to_owned());
+    };
+    if given.is_empty() {
+        return Err("it has no cases".to_owned());
     }
-    let described = proto::http::find("RunCases").map_err(wrong)?;
-    let mut message = DynamicMessage::new(described.input());
-    json::fill(&mut message, members).map_err(wrong)?;
-    let read: v1::RunCasesRequest = message.transcode_to().map_err(|it| wrong(it.to_string()))?;
-    if read.cases.is_empty() {
-        return Err(wrong("it has no cases".to_owned()));
+    let mut cases = Vec::new();
+    for (at, case) in given.into_iter().enumerate() {
+        let read = request_with(case).map_err(|why| format!("case {}: {why}", at + 1))?;
+        cases.extend(read.cases);
     }
-    Ok(read.cases)
+    Ok(cases)
+}
+
+/// Reads one case as the server would.
+fn request_with(case: Value) -> Result<v1::RunCasesRequest, String> {
+    let mut message = DynamicMessage::new(proto::http::find("RunCases")?.input());
+    json::fill(&mut message, Map::from_iter([("cases".to_owned(), Value::Array(vec![case]))]))?;
+    message.transcode_to::<v1::RunCasesRequest>().map_err(|it| it.to_string())
 }
 
 /// One line for a case, and one below it for each failure and warning.
@@ -74,4 +84,21 @@ fn text(result: &v1::CaseResult) -> String {
     let failures = result.failures.iter().map(|it| format!("       {}", it.message));
     let warnings = result.warnings.iter().map(|it| format!("       warning: {}", it.message));
     [head].into_iter().chain(failures).chain(warnings).collect::<Vec<_>>().join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_of_cases_may_begin_with_a_byte_order_mark() {
+        let cases = cases_in("\u{feff}{\"cases\": [{\"name\": \"a\"}]}".as_bytes()).unwrap();
+        assert_eq!(cases[0].name, "a");
+    }
+
+    #[test]
+    fn a_malformed_case_is_told_by_its_number() {
+        let why = cases_in(br#"{"cases": [{"name": "a"}, {"mane": "b"}]}"#).unwrap_err();
+        assert!(why.starts_with("case 2: "), "{why}");
+    }
 }

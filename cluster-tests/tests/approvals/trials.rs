@@ -408,6 +408,11 @@ fn a_case_fails_for_each_thing_that_is_not_as_expected() {
         json!([case(large(), json!([]), json!({}))]),
     );
     assert_eq!(failures(&stuck[0]), ["no_end vote"]);
+
+    let cases = json!([{ "name": "one" }, { "name": "two", "moves": [{ "kind": "reject" }] }]);
+    let request = json!({ "resources": contract("trial-fails", None, "ann, bob"), "cases": cases });
+    let answer = post("/v1/trials/cases", &request);
+    assert!(text(&answer.json["detail"]).starts_with(r#"case 2 "two": "#), "{}", answer.text);
 }
 
 #[test]

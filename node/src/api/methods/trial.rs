@@ -18,6 +18,8 @@ use crate::request::{Found, Query, Question, TrialQuery};
 const MOVES_MAX: usize = 200;
 /// Most cases of one request or draft.
 const CASES_MAX: usize = 100;
+/// Most characters of the name of a case that a refusal repeats.
+const NAME_CHARS_SHOWN: usize = 64;
 
 pub(super) fn methods(to: &mut Methods) {
     to.method(check_files).method(run_trial).method(run_cases);
@@ -153,7 +155,14 @@ fn cases_of(cases: &[v1::Case]) -> Answered<Vec<Case>> {
     if !cases.is_empty() {
         check::count("cases", "entries", cases.len(), CASES_MAX)?;
     }
-    cases.iter().cloned().map(case_of).collect()
+    let read = |(at, case): (usize, &v1::Case)| {
+        case_of(case.clone()).map_err(|error| {
+            let v1::ErrorDetail { code, message, .. } = error.refusal();
+            let name: String = case.name.chars().take(NAME_CHARS_SHOWN).collect();
+            ApiError::new(code, format!("case {} {name:?}: {message}", at + 1))
+        })
+    };
+    cases.iter().enumerate().map(read).collect()
 }
 
 fn case_of(case: v1::Case) -> Answered<Case> {
