@@ -11,8 +11,8 @@ use crate::instance::Task;
 
 /// The people of a task that the flow returned to, by its own rules: everybody of its last round,
 /// or those who did not approve. None means that the rules of the node search again: if everybody
-/// competes for the task again, or if nobody was asked before. People who may no longer act are
-/// left out when the task opens.
+/// competes for the task again, if nobody was asked before, or if a temporary step rejected the node.
+/// People who may no longer act are left out when the task opens.
 pub(super) fn of(ctx: &Ctx<'_>, spot: Spot, rules: &Approval) -> Option<Arc<Task>> {
     if rules.back.participant == ReturnParticipant::Compete {
         return None;
@@ -27,5 +27,5 @@ pub(super) fn of(ctx: &Ctx<'_>, spot: Spot, rules: &Approval) -> Option<Arc<Task
         }
         return (!handlers.is_empty()).then(|| approval::of_people(&handlers));
     };
-    approval::anew(rules, done, rules.back.only_dissenters)
+    approval::anew(rules, done, rules.back.only_dissenters).filter(|_| !done.is_of_step())
 }

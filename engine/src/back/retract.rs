@@ -220,7 +220,8 @@ fn carry_out(
 ) {
     let visit = spot.visit(ctx.state());
     let plan = visit.straight_back.clone();
-    let vote = visit.done.as_deref().map(|done| approval::before(done, &operator.user));
+    let own = visit.done.as_deref().filter(|done| !done.is_of_step());
+    let vote = own.map(|done| approval::before(done, &operator.user));
     let way = set_aside::way_back(ctx.state(), spot.branch);
     let path = leave::undone(ctx.model, ctx.state(), &way.undone(ctx.state(), spot), Some(spot));
     let went = WentBack {

@@ -260,13 +260,18 @@ pub struct Done {
     pub at: Millis,
     /// Set if it was decided without a person.
     pub automatic: Option<Automatic>,
-    /// The task as it was when it closed, unless it was only one person with a simple vote.
+    /// The task as it was when it closed, unless it was the node's own and had one simple vote.
     pub vote: Option<Arc<Task>>,
     /// Revision of the instance after it. It shows which of two results came first.
     pub revision: u64,
 }
 
 impl Done {
+    /// True for the reject of a temporary step. Its people are not those of the node.
+    pub(crate) fn is_of_step(&self) -> bool {
+        self.vote.as_ref().is_some_and(|it| matches!(it.origin, TaskOrigin::Inserted { .. }))
+    }
+
     /// The result of a node that nobody decided.
     pub(crate) fn nobody(at: Millis, revision: u64) -> Self {
         Self {

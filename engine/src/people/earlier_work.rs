@@ -51,7 +51,7 @@ impl<'s> Passed<'s> {
             return None;
         }
         let (done, passes) = (self.done, is_approval(self.done.decision.as_deref()));
-        let Some(vote) = done.vote.as_deref() else {
+        let Some(vote) = done.vote.as_deref().filter(|_| !done.is_of_step()) else {
             let spoke = done.handlers.iter().any(|it| it == user);
             let approves = passes && done.dissenters.iter().all(|it| it != user);
             let saw = self.visit.guarded.as_deref();

@@ -120,7 +120,7 @@ impl Instance {
         done.at = decided.at;
         done.revision = self.revision;
         let is_simple = vote.items.len() == 1 && vote.units.iter().all(|unit| unit.weight == 1);
-        done.vote = (!is_simple).then(|| Arc::new(vote));
+        done.vote = (!is_simple || self.is_step(decided.task)).then(|| Arc::new(vote));
         done
     }
 

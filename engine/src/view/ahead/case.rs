@@ -7,6 +7,7 @@ use bpmn::{ElementIndex, ElementKind};
 use serde::{Deserialize, Serialize};
 
 use super::moves::{MoveKind, TrialMove};
+use super::next::is_nobody;
 use super::record::Record;
 use super::{TriedStart, Walk};
 use crate::command::DefinitionRef;
@@ -118,7 +119,10 @@ pub(super) fn found(walk: &Walk<'_>) -> Expectation {
         );
         match walk.record.as_ref().and_then(|it| it.reached.get(&element)) {
             _ if is_no_step => {}
-            Some(people) => found.reached.push((node.id.clone(), people.iter().cloned().collect())),
+            Some(people) => {
+                let known = people.iter().filter(|it| !is_nobody(it));
+                found.reached.push((node.id.clone(), known.cloned().collect()));
+            }
             None => found.not_reached.push(node.id.clone()),
         }
     }

@@ -94,7 +94,7 @@ impl Walk<'_> {
         match event {
             Event::Task(TaskEvent::Opened(opened)) => step = self.with_people(step, opened.task),
             Event::Task(TaskEvent::NodePassed(passed)) => {
-                step.people.extend(passed.by.clone());
+                step.people.extend(passed.by.iter().filter(|it| !is_nobody(it)).cloned());
                 step.passed_by = Some(passed.automatic.clone());
             }
             _ => {}
