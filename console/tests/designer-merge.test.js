@@ -66,6 +66,21 @@ test('where both change the same, mine holds, and what one has worked in is not 
   }
 });
 
+test('if both paste the same cut step, the merge says whose change is left out', () => {
+  const cut = edited(base, remove('seal'));
+  const paste = after => it => file.paste(it, { after }, file.copyOf(base, 'seal')).xml;
+  const conflicts = (...theirs) => file.merge(cut, edited(cut, paste('heads')), edited(cut, ...theirs)).conflicts;
+  assert.deepEqual(conflicts(paste('heads'), text('66%', '80%')), []);
+  assert.match(
+    conflicts(
+      paste('heads'),
+      set('seal', it => (it.name = 'Stamp')),
+    ).join(),
+    /Both of you changed/,
+  );
+  assert.match(conflicts(paste('archive')).join(), /Both of you changed/);
+});
+
 test('forks that are moved into each other are both there', () => {
   const into = (id, branch) => it => file.move(it, id, { branch });
   const result = merged([into('large', 'checks-law')], [into('checks', 'large-chief')]);

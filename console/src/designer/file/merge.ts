@@ -157,7 +157,11 @@ function wantedOf(outlines: Three<Outline>, say: Say): Outline {
   for (const id of keptOf(outlines, say)) {
     const [old, my, their] = each(outlines, it => it.get(id));
     wanted.set(id, my && their ? mergeItem([old ?? their, my, their], say) : { ...(my ?? their)! });
-    if (moved.every(it => it.has(id)) && !isSame(placeIn(mine, my!), placeIn(theirs, their!))) say('both', { id });
+    // Both may have pasted the same cut step.
+    const isNewTwice = !old && my && their;
+    if (isNewTwice && !isSame(contentOf(my), contentOf(their))) say('both', { id });
+    const isPlacedTwice = isNewTwice || moved.every(it => it.has(id));
+    if (isPlacedTwice && !isSame(placeIn(mine, my!), placeIn(theirs, their!))) say('both', { id });
   }
   for (const item of wanted.values()) {
     const lists = each(outlines, it => it.get(item.id)?.children ?? []);
