@@ -14,7 +14,7 @@ after(end);
 
 const EDIT_COUNT = process.env.QUORATE_EDITS ?? 6;
 const outfile = join(folder(), 'file.mjs');
-const contents = ['cards', 'edit', 'bytes'].map(it => `export * from './${it}';`).join('');
+const contents = ['cards', 'edit', 'bytes', '../uses'].map(it => `export * from './${it}';`).join('');
 await build({
   stdin: { contents, resolveDir: join(ROOT, 'console/src/designer/file') },
   bundle: true,
@@ -202,6 +202,32 @@ test('a step that is cut and pasted is still the same step, and a second paste i
   assert.deepEqual([...once.cards.keys()].sort(), [...process.cards.keys()].sort());
   assert.notEqual(paste(once, place, text).id, 'large');
   assert.notEqual(paste(read(ODD), { after: 's' }, text).id, 'large');
+});
+
+test('a file that is used is never called unused', () => {
+  const bpmn = body => `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL">${body}</definitions>`;
+  const dmn = (namespace, body) =>
+    `<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" namespace="${namespace}">${body}</definitions>`;
+  const table = dmn('rules', '<decision id="limit"/>');
+  const field = value => `<flowable:field name="decisionTableReferenceKey">${value}</flowable:field>`;
+  const unused = (step, ...others) =>
+    file.unusedBy(
+      step,
+      others.map((xml, at) => ({ name: `${at}`, xml })),
+    ).length;
+  for (const [step, ...others] of [
+    ['<zeebe:calledDecision decisionId=" limit "/>', table],
+    [field('<flowable:string>\n  <![CDATA[ limit ]]>\n</flowable:string>'), table],
+    [field('<flowable:expression>${which}</flowable:expression>'), table],
+    ['<task camunda:decisionRef="li${rest}"/>', table],
+    ['<task decisionRef="all"/>', dmn('rules', '<decision id="limit"/><decisionService id="all"/>')],
+    ['<task decisionRef="rate"/>', dmn('rules', '<businessKnowledgeModel id="rate"/>')],
+    ['<task decisionRef="top"/>', dmn('types', ''), dmn('rules', '<import namespace="types"/><decision id="top"/>')],
+    ['<sendTask/>', bpmn('<process id="p"><startEvent><messageEventDefinition/></startEvent></process>')],
+  ])
+    assert.equal(unused(step, ...others), 0, step);
+  assert.equal(unused('<task decisionRef="limits"/>', table, dmn('rules', '<decision id="limits"/>')), 1);
+  assert.equal(unused('<task/>', bpmn('<process id="p"><startEvent/></process>')), 1);
 });
 
 test('a step can be put on a line in a part, and a node there can be renamed or removed', () => {

@@ -6,8 +6,7 @@ import type { File } from './content';
 import { read, type Process } from './file/cards';
 import { compare } from './file/compare';
 import { idOf, processOf } from './file/graph';
-import { all, child, children, parse, set, write, type Element } from './file/xml';
-import { rootIn } from './settings/dmn';
+import { all, child, children, parse, set, write } from './file/xml';
 
 /** Attributes that hold the key of a process or a decision. */
 const KEYS =
@@ -31,12 +30,6 @@ function namedIn(xml: string) {
     return undefined;
   }
 }
-
-const broughtIn = (root?: Element) => root?.children.filter(it => BROUGHT.test(it.key)) ?? [];
-const parsed = new WeakMap<File, Element[]>();
-
-/** The processes and decisions of a file. It is parsed once. */
-export const broughtBy = (file: File) => parsed.get(file) ?? parsed.set(file, broughtIn(rootIn(file.xml))).get(file)!;
 
 /** What a publication of this file would replace. */
 export async function deployedAs({ name, xml }: File): Promise<File | undefined> {
@@ -75,7 +68,7 @@ export async function withOwnKeys([main, ...others]: File[], from: string, to: s
   const files = [main, ...others.filter((it, at) => namedIn(it.xml) && it.xml !== deployed[at]?.xml)];
   const roots = files.map(it => parse(it.xml));
   const own = (name: string) => (name.startsWith(`${from}-`) ? to + name.slice(from.length) : `${to}-${name}`);
-  const brought = roots.slice(1).flatMap(broughtIn);
+  const brought = roots.slice(1).flatMap(root => root.children.filter(it => BROUGHT.test(it.key)));
   const keys = new Set(brought.map(idOf));
   for (const element of roots.flatMap(it => all(it)))
     for (const { key, value } of element.attributes) {
