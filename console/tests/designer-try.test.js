@@ -135,6 +135,41 @@ test('findings are said in words, and each repair leaves nothing to find', async
   }
 });
 
+test('one click frees the cases that reject or return at a deleted step', async t => {
+  const files = purchaseFiles().map(it => ({ ...it, content: it.content.replaceAll(KEY, 'freed') }));
+  const start = { initiator: 'ines', variables: { amount: 5, new_supplier: false, payment: 'parts' } };
+  const expect = { outcome: 'heads', reached: [{ node: 'law' }], not_reached: ['seal', 'chief'] };
+  const cases = [
+    { name: 'Refused', ...start, moves: [{ node: 'law' }, { kind: 'reject', node: 'heads' }], expect },
+    {
+      name: 'Returned',
+      ...start,
+      moves: [
+        { kind: 'return', node: 'heads' },
+        { kind: 'reject', node: 'begun' },
+      ],
+    },
+    { name: 'Approved', ...start, moves: [{ node: 'heads' }, { node: 'archive' }], expect: { outcome: 'other' } },
+  ];
+  await makeDraft(server, 'freed', files, { cases });
+  const page = await server.open(t, '/designer/freed/flow', { user: 'dora' });
+  await page.locator('.board [data-id=heads]').click();
+  await page.keyboard.press('Delete');
+  await page.getByRole('link', { name: 'Publish' }).click();
+  await sees(page, 'A step at which it acts is gone.');
+  await button(page, 'Stop expecting deleted steps').click();
+  await sees(page, 'A case fails');
+  await savedFile(server, page, 'freed');
+  const [refused, returned, approved] = (await server.get('/v1/drafts/freed')).cases;
+  const nodes = list => (list ?? []).map(it => it.node).join();
+  assert.deepEqual(
+    [refused, returned, approved].map(it => nodes(it.moves)),
+    ['law', '', 'archive'],
+  );
+  assert.deepEqual([nodes(refused.expect.reached), refused.expect.not_reached], ['law', ['chief']]);
+  assert.equal(approved.expect.outcome, 'other', 'what fails for another cause still fails');
+});
+
 test('one click each frees the draft of what deleted steps leave behind: their files, and what cases expect', async t => {
   const files = purchaseFiles().map(it => ({ ...it, content: it.content.replaceAll(KEY, 'lean') }));
   // The admission looks up the table too, and calls itself.

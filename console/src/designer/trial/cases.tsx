@@ -33,6 +33,8 @@ function failureWords({ kind, node, detail, message }: Schema['CaseFailure'], re
   const at = step(node ?? '');
   if (kind === 'not_reached' && !cardOf(process.value, node!))
     return t('A step that it must reach is gone.', '它必须经过的一步已被删除。');
+  if (kind === 'refused' && node && !cardOf(process.value, node))
+    return t('A step at which it acts is gone.', '它要操作的一步已被删除。');
   const words: Record<string, () => string> = {
     not_reached: () => t(`It does not reach ${at}.`, `没有经过${at}。`),
     reached: () => t(`It reaches ${at}, and must not.`, `不应经过${at}，却经过了。`),

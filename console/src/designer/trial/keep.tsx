@@ -97,14 +97,47 @@ const stillExpected = ({ expect }: Case): Expectation => ({
   not_reached: expect?.not_reached?.filter(isThere) ?? [],
 });
 
-/** One click mends all cases that must reach a deleted step. */
+const isAtDeletedStep = ({ node, to }: Move) => [node, to].some(it => it && !isThere(it));
+const namesDeletedStep = (it: Case) =>
+  it.moves?.some(isAtDeletedStep) || it.expect?.reached?.some(({ node }) => !isThere(node));
+
+/** The case without deleted steps. If it turned at one, its later moves go too, and what its new way does not meet. */
+async function freed(old: Case): Promise<Case> {
+  const { moves = [] } = old;
+  const turn = moves.findIndex(
+    it => isAtDeletedStep(it) && (it.kind === 'reject' || it.kind === 'return' || it.decision),
+  );
+  const expect = stillExpected(old);
+  const kept = {
+    ...old,
+    moves: moves.slice(0, turn < 0 ? undefined : turn).filter(it => !isAtDeletedStep(it)),
+    expect,
+  };
+  if (turn < 0) return kept;
+  const [{ failures }] = await runCases([kept]);
+  const fails = (kind: string, node?: string) => failures.some(it => it.kind === kind && (!node || it.node === node));
+  return {
+    ...kept,
+    expect: {
+      outcome: fails('outcome') ? undefined : expect.outcome,
+      reached: expect.reached!.filter(it => !fails('not_reached', it.node)),
+      not_reached: expect.not_reached!.filter(it => !fails('reached', it)),
+    },
+  };
+}
+
+async function freeAll() {
+  const old = cases.value.filter(namesDeletedStep);
+  const mended = await Promise.all(old.map(freed));
+  setCases(cases.value.map(it => mended[old.indexOf(it)] ?? it));
+}
+
+/** One click mends all cases that must reach a deleted step, or that act at one. */
 export function DeletedSteps() {
-  const missesOne = (it: Case) => it.expect?.reached?.some(({ node }) => !isThere(node));
-  if (!mayEdit.value || !cases.value.some(missesOne)) return null;
-  const mend = () => setCases(cases.value.map(it => (missesOne(it) ? { ...it, expect: stillExpected(it) } : it)));
+  if (!mayEdit.value || !cases.value.some(namesDeletedStep)) return null;
   return (
     <p>
-      <button class="btn sm" onClick={mend}>
+      <button class="btn sm" onClick={() => freeAll().catch(toastProblem)}>
         {t('Stop expecting deleted steps', '不再要求经过已删除的步骤')}
       </button>
     </p>
