@@ -86,6 +86,10 @@ fn obstacle(
     if plan.between.iter().any(|it| ctx.state().is_of_earlier_version(it)) {
         return Some("the instance has another version now".to_owned());
     }
+    let node = plan.between[0].element;
+    if ctx.state().inserted().values().any(|it| it.element == node && !it.before) {
+        return Some("a temporary step follows the node".to_owned());
+    }
     let passed = plan.between[1..].iter().flat_map(|visit| in_order(ctx.state(), branch, visit));
     let nodes = passed.map(|(_, it)| it.element).chain([target]);
     for name in nodes.flat_map(|it| guarded(ctx, it)) {
