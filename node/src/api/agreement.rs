@@ -11,8 +11,8 @@ use std::time::Duration;
 use actors::request::{AnswerBody, Ask, Publishing, Start};
 use engine::{
     ADMIN_GROUP, APPROVE, ActOnInstance, Command, DefinitionRef, DraftChange, InstanceAction, Key,
-    NamedPeople, NodeState, Operator, OutcomeClass, ProcessDraft, ProcessRights, Publication,
-    PublicationEnd, PublicationResult, REJECT, Standing, View,
+    NamedPeople, Operator, OutcomeClass, ProcessDraft, ProcessRights, Publication, PublicationEnd,
+    PublicationResult, REJECT, Standing, View,
 };
 use proto::v1;
 use serde_json::{Value, json};
@@ -91,76 +91,51 @@ async fn next_steps(api: &Api, draft: &ProcessDraft, asked: &Publication) -> Ans
     end(api, key, asked, agreed_by, result).await
 }
 
-/// True if the last visit of a step has ended with a rejection, and no way back has undone it. A line may lead
-/// from there to an ordinary end. The result of the step counts, not a single vote.
-async fn has_rejected_step(api: &Api, instance: Key) -> Answered<bool> {
-    let graph = found!(api.read(Query::Graph { instance }, None).await?.1, Graph);
-    let in_part = with_rejected_part(api, instance).await?;
-    Ok(graph.nodes.iter().any(|it| {
-        (it.decision.as_deref() == Some(REJECT) || in_part.contains(&it.node))
-            && !matches!(it.state, NodeState::Returned | NodeState::Erased)
-    }))
+/// True if a step has ended with a rejection that nobody has retracted, also in a called instance. A line may lead
+/// from there to an ordinary end, or to another round; but the draft is the same in each round. The result of the
+/// step counts, not a single vote.
+async fn has_rejected_step(api: &Api, agreement: Key) -> Answered<bool> {
+    let mut instances = vec![agreement];
+    while let Some(instance) = instances.pop() {
+        // Each run of a repeated step is a visit with a number of its own.
+        let mut rejected: BTreeSet<(String, u32)> = BTreeSet::new();
+        for entry in whole_trace(api, instance).await? {
+            match entry.kind.as_str() {
+                "call.child_started" => {
+                    instances.extend(entry.related_key.map(|it| Key(it.cast_unsigned())));
+                }
+                "task.retracted" => {
+                    for undone in entry.path {
+                        rejected.remove(&(undone.node, undone.visit));
+                    }
+                }
+                "task.completed" | "task.auto_rejected"
+                    if entry.decision.as_deref() == Some(REJECT) =>
+                {
+                    rejected
+                        .insert((entry.node.unwrap_or_default(), entry.visit.unwrap_or_default()));
+                }
+                _ => {}
+            }
+        }
+        if !rejected.is_empty() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
-/// The steps in whose last visit a run or a temporary step was rejected. The graph knows only the last run, and no
-/// temporary step.
-async fn with_rejected_part(api: &Api, instance: Key) -> Answered<BTreeSet<String>> {
-    let mut rejections = Rejections::default();
-    let mut next = Some(0);
+async fn whole_trace(api: &Api, instance: Key) -> Answered<Vec<v1::TraceEntry>> {
+    let (mut entries, mut next) = (Vec::new(), Some(0));
     while let Some(after) = next {
         let query = Query::Trace { instance, after, entries_max: check::PAGE_ITEMS_MAX };
         let Found::Trace(page, more) = api.read(query, None).await?.1 else {
             return Err(reply::mismatch());
         };
         next = page.last().filter(|_| more).map(|it| it.sequence);
-        for entry in page {
-            rejections.read(entry);
-        }
+        entries.extend(page);
     }
-    Ok(rejections.visits.into_iter().map(|it| it.0).collect())
-}
-
-/// The rejections in a trace that nothing has replaced.
-#[derive(Default)]
-struct Rejections {
-    /// Nodes with the numbers of their rejected visits. Each run has a number of its own.
-    visits: BTreeSet<(String, u32)>,
-    /// The repeated nodes.
-    repeated: BTreeSet<String>,
-    /// The node that was entered last. A retraction opens a loop again without entering its node.
-    entered: Option<String>,
-}
-
-impl Rejections {
-    fn read(&mut self, entry: v1::TraceEntry) {
-        let node = entry.node.unwrap_or_default();
-        match entry.kind.as_str() {
-            "node.entered" => {
-                if !self.repeated.contains(&node) {
-                    self.visits.retain(|it| it.0 != node);
-                }
-                self.entered = Some(node);
-            }
-            "loop.opened" => {
-                if self.entered.as_ref() == Some(&node) {
-                    self.visits.retain(|it| it.0 != node);
-                }
-                self.repeated.insert(node);
-            }
-            "task.retracted" => {
-                for undone in entry.path {
-                    self.visits.remove(&(undone.node, undone.visit));
-                }
-                self.entered = None;
-            }
-            "task.completed" | "task.auto_rejected"
-                if entry.decision.as_deref() == Some(REJECT) =>
-            {
-                self.visits.insert((node, entry.visit.unwrap_or_default()));
-            }
-            _ => {}
-        }
-    }
+    Ok(entries)
 }
 
 /// The engine counts every word but `reject` as an approval. The built-in agreement has no use for other words,

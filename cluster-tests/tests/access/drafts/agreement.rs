@@ -160,6 +160,31 @@ fn a_rejection_counts_in_a_temporary_step_and_until_it_is_itself_retracted() {
 }
 
 #[test]
+fn a_rejection_counts_in_each_run_of_a_called_process() {
+    let cluster = Cluster::start_with(Settings::quick(1));
+    let ann = caller_at(&cluster, 1);
+    let ask = r#"<userTask id="a" quorate:assignee="bea">
+        <extensionElements><quorate:approval onReject="line"/></extensionElements></userTask>"#;
+    ann.deploy(&Draft::new("ask").node(ask).end("done").path("start -> a -> done")).unwrap();
+    let each = r#"<callActivity id="c" calledElement="ask">
+        <multiInstanceLoopCharacteristics isSequential="true" quorate:collection="= approvers"
+            quorate:elementVariable="who"/></callActivity>"#;
+    ann.deploy(&Draft::new("board").node(each).end("done").path("start -> c -> done")).unwrap();
+    let rights = json!({"approvers": {"users": ["bea", "tom"]}, "agreement_key": "board"});
+    ann.good("SetProcessRights", leave(json!({"rights": rights})));
+    for (first, state) in [("reject", "rejected"), ("approve", "published")] {
+        assert_eq!(ann.publish(&[process("leave", "ann")]), "waiting");
+        for word in [first, "approve"] {
+            wait_for("the called process asks bea", || {
+                ann.good("ListInbox", json!({"user": "bea"}))["tasks"][0].is_object()
+            });
+            ann.act("CompleteTask", "bea", json!({"decision": word}));
+        }
+        assert_eq!(ann.wait_for_end()["state"], state);
+    }
+}
+
+#[test]
 fn a_node_that_caught_up_by_a_snapshot_has_the_drafts_and_ends_the_agreement() {
     let settings = Settings::quick(3).with("raft", "snapshot_bytes", 1);
     let cluster = Cluster::start_with(settings.with("raft", "keep_bytes", 0));
