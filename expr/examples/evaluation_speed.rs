@@ -1,4 +1,4 @@
-//! Prints how long one evaluation takes: `cargo run --release -p expr --example speed`.
+//! Prints how long one evaluation takes: `cargo run --release -p expr --example evaluation_speed`.
 
 use std::collections::BTreeMap;
 use std::error::Error;

@@ -1,4 +1,4 @@
-//! Prints how long one decision takes: `cargo run --release -p dmn --example speed`.
+//! Prints how long one decision takes: `cargo run --release -p dmn --example decision_speed`.
 
 use std::collections::BTreeMap;
 use std::error::Error;

@@ -1,6 +1,6 @@
 //! Prints how long it takes to import a model of a thousand elements of many kinds.
 //!
-//! `cargo run --release -p bpmn --example speed`
+//! `cargo run --release -p bpmn --example import_speed`
 
 #![allow(
     clippy::disallowed_types,
