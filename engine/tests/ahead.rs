@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use engine::{
     Command, CompleteTask, Event, NodePassed, Operator, Rejection, TaskData, TaskEvent, TaskOpened,
-    TaskRef, Tried, Variables, Way, WayKind, ahead,
+    TaskRef, TrialMove, Tried, TriedStart, Variables, Way, WayKind, ahead, trial,
 };
 use support::{Driver, script};
 
@@ -110,6 +110,25 @@ fn f_68_the_way_leads_through_a_step_at_which_two_groups_must_agree() {
     assert_eq!(stops(&way), [""; 0]);
     assert_eq!(shown(&way), ["b:bob"]);
     assert_eq!(outcome(&way), Some("e"));
+}
+
+#[test]
+fn in_a_trial_a_member_of_a_group_gives_the_vote_that_is_their_own() {
+    let script = "start s -> a\n\
+         user a +mode=all who.groups=law/asOne who=fin -> e\n\
+         end e\n---\nperson fin groups=law\nperson lea groups=law\nstart by=ines\n";
+    let Driver { model, library, instance, now, limits, .. } =
+        script::run(script, |_, _| {}).expect("it starts");
+    let start = TriedStart { initiator: None, variables: Variables::new() };
+    let moves = ["fin", "lea"].map(|user| TrialMove {
+        node: Some("a".into()),
+        user: Some(user.into()),
+        ..TrialMove::default()
+    });
+    let file = (&*model, instance.definition().clone());
+    let (tried, refused) = trial(file, &library, (&start, &moves), now, &limits).expect("a trial");
+    assert_eq!(refused, None);
+    assert!(tried.work.is_empty());
 }
 
 #[test]

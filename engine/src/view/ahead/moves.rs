@@ -105,10 +105,13 @@ impl<'a> Walk<'a> {
         is_excused: bool,
     ) -> Result<Option<String>, Rejection> {
         let items = self.items_at(node);
-        let own = items
-            .iter()
-            .copied()
-            .find(|id| it.user.as_ref().is_none_or(|user| self.may_act(*id, user)));
+        let offered = items.iter().copied();
+        let mut offered =
+            offered.filter(|id| it.user.as_ref().is_none_or(|user| self.may_act(*id, user)));
+        // Who has a vote of their own may not also take that of their group.
+        let may_have =
+            |id: &LocalId| it.user.as_ref().is_some_and(|user| self.people_of(*id).contains(user));
+        let own = offered.clone().find(may_have).or_else(|| offered.next());
         let operator = match (own.or(items.first().copied()), &it.user) {
             (Some(item), Some(user)) => self.as_operator(item, user),
             (Some(item), None) => self.somebody(item),
