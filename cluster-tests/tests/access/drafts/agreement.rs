@@ -10,6 +10,13 @@ impl Caller {
         request["operator"] = json!({"user": user});
         self.good(method, request);
     }
+
+    /// Lets bea and tom agree in the process `board`.
+    fn agree_by(&self, board: &Draft) {
+        self.deploy(board).unwrap();
+        let rights = json!({"approvers": {"users": ["bea", "tom"]}, "agreement_key": "board"});
+        self.good("SetProcessRights", leave(json!({"rights": rights})));
+    }
 }
 
 #[test]
@@ -100,9 +107,7 @@ fn one_rejected_run_of_a_repeated_step_is_a_rejection() {
         .path("start -> a -> which")
         .line_if("which", "tell", r#"decision = "reject""#)
         .path("tell -> done");
-    ann.deploy(&board).unwrap();
-    let rights = json!({"approvers": {"users": ["bea", "tom"]}, "agreement_key": "board"});
-    ann.good("SetProcessRights", leave(json!({"rights": rights})));
+    ann.agree_by(&board);
     for (first, state) in [("reject", "rejected"), ("approve", "published")] {
         assert_eq!(ann.publish(&[process("leave", "ann")]), "waiting");
         ann.act("CompleteTask", "bea", json!({"decision": first}));
@@ -129,9 +134,7 @@ fn a_rejection_counts_in_a_temporary_step_and_until_it_is_itself_retracted() {
     );
     let last = format!(r#"<userTask id="z" quorate:assignee="zoe">{rules}</userTask>"#);
     let board = Draft::new("board").node(&each).node(&last).end("done");
-    ann.deploy(&board.path("start -> a -> z -> done")).unwrap();
-    let rights = json!({"approvers": {"users": ["bea", "tom"]}, "agreement_key": "board"});
-    ann.good("SetProcessRights", leave(json!({"rights": rights})));
+    ann.agree_by(&board.path("start -> a -> z -> done"));
     let ask = |assignee: &str| {
         assert_eq!(ann.publish(&[process("leave", assignee)]), "waiting");
         ann.draft()["publication"]["instance_key"].take()
@@ -169,9 +172,7 @@ fn a_rejection_counts_in_each_run_of_a_called_process() {
     let each = r#"<callActivity id="c" calledElement="ask">
         <multiInstanceLoopCharacteristics isSequential="true" quorate:collection="= approvers"
             quorate:elementVariable="who"/></callActivity>"#;
-    ann.deploy(&Draft::new("board").node(each).end("done").path("start -> c -> done")).unwrap();
-    let rights = json!({"approvers": {"users": ["bea", "tom"]}, "agreement_key": "board"});
-    ann.good("SetProcessRights", leave(json!({"rights": rights})));
+    ann.agree_by(&Draft::new("board").node(each).end("done").path("start -> c -> done"));
     for (first, state) in [("reject", "rejected"), ("approve", "published")] {
         assert_eq!(ann.publish(&[process("leave", "ann")]), "waiting");
         for word in [first, "approve"] {
@@ -180,6 +181,38 @@ fn a_rejection_counts_in_each_run_of_a_called_process() {
             });
             ann.act("CompleteTask", "bea", json!({"decision": word}));
         }
+        assert_eq!(ann.wait_for_end()["state"], state);
+    }
+}
+
+#[test]
+fn a_rejection_in_a_repeated_sub_process_stands_after_another_run_and_after_a_return() {
+    let cluster = Cluster::start_with(Settings::quick(1));
+    let ann = caller_at(&cluster, 1);
+    let each = r#"<subProcess id="each">
+        <multiInstanceLoopCharacteristics isSequential="true" quorate:collection="= approvers" quorate:elementVariable="who"/>
+        <startEvent id="in"/><endEvent id="out"/>
+        <userTask id="a" quorate:assignee="= who"><extensionElements><quorate:approval onReject="line"/></extensionElements></userTask>
+        <sequenceFlow id="to-a" sourceRef="in" targetRef="a"/><sequenceFlow id="to-out" sourceRef="a" targetRef="out"/></subProcess>"#;
+    let last = r#"<userTask id="z" quorate:assignee="zoe"/>"#;
+    let board = Draft::new("board").node(each).node(last).end("done");
+    ann.agree_by(&board.path("start -> each -> z -> done"));
+    let decide = |user: &str, word: &str| ann.act("CompleteTask", user, json!({"decision": word}));
+    for (of_bea, returns, state) in [
+        ("reject", false, "rejected"),
+        ("reject", true, "rejected"),
+        ("approve", true, "published"),
+    ] {
+        assert_eq!(ann.publish(&[process("leave", "ann")]), "waiting");
+        decide("bea", of_bea);
+        decide("tom", "approve");
+        if returns {
+            ann.act("ReturnTask", "zoe", json!({"to": "initiator", "reason": "once more"}));
+            ann.act("CompleteTask", "ann", json!({}));
+            decide("bea", "approve");
+            decide("tom", "approve");
+        }
+        decide("zoe", "approve");
         assert_eq!(ann.wait_for_end()["state"], state);
     }
 }
