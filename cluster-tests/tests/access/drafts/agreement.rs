@@ -207,8 +207,7 @@ fn a_rejection_in_a_repeated_sub_process_stands_after_another_run_and_after_a_re
         decide("bea", of_bea);
         decide("tom", "approve");
         if returns {
-            ann.act("ReturnTask", "zoe", json!({"to": "initiator", "reason": "once more"}));
-            ann.act("CompleteTask", "ann", json!({}));
+            ann.act("ReturnTask", "zoe", json!({"to": "node", "node": "each"}));
             decide("bea", "approve");
             decide("tom", "approve");
         }
