@@ -61,7 +61,7 @@ caught_up
 [[ $(docker image inspect --format '{{len .Config.Volumes}}' "$QUORATE_IMAGE") -eq 1 ]] || fail "the image must have one volume"
 [[ $(docker exec "${nodes[0]}" stat --format=%u /proc/1) -eq 10001 ]] || fail "the node does not run as user 10001"
 
-quorate deploy ../demo/expense.bpmn >/dev/null
+quorate deploy ../tools/demo/expense.bpmn >/dev/null
 : >"$notes/acknowledged"
 start_instances &
 client=$!

@@ -186,7 +186,7 @@ test('a copy brings its fields and messages into another process', () => {
   );
   assert.equal(ruleOf(process, process.cards.get(id).branches[0].steps[0].id, 'quorate:return').to, 'initiator');
   assert.match(
-    pasted(read(textOf(join(ROOT, 'demo/order.bpmn'))), 'wait', process)[0].xml,
+    pasted(read(textOf(join(ROOT, 'tools/demo/order.bpmn'))), 'wait', process)[0].xml,
     /<s:message id='(\w+)'.*messageRef='\1'/s,
   );
   assert.throws(() => paste(process, { after: 's' }, 'Dear Mia'), /holds no step/);
@@ -231,7 +231,7 @@ test('a file that is used is never called unused', () => {
 });
 
 test('a step can be put on a line in a part, and a node there can be renamed or removed', () => {
-  const process = read(textOf(join(ROOT, 'demo/expense.bpmn')));
+  const process = read(textOf(join(ROOT, 'tools/demo/expense.bpmn')));
   const longer = read(insert(process, { line: 'finance-silent' }, ask('remind')));
   assert.equal(file.cardOf(longer, 'remind').id, 'finance-objection');
   const branchOf = xml =>
@@ -242,7 +242,7 @@ test('a step can be put on a line in a part, and a node there can be renamed or 
   assert.deepEqual(branchOf(file.removeNode(longer, 'no-objection')), ['ask finance-objection']);
   assert.deepEqual(branchOf(file.removeNode(longer, 'finance-objection')), []);
   assert.throws(
-    () => file.removeNode(read(textOf(join(ROOT, 'demo/order.bpmn'))), 'payment'),
+    () => file.removeNode(read(textOf(join(ROOT, 'tools/demo/order.bpmn'))), 'payment'),
     /together with its part/,
   );
   assert.equal(

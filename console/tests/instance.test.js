@@ -23,7 +23,7 @@ const CALLER = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL"
 let server;
 before(async () => {
   [server] = await cluster(1);
-  await server.deploy(readFileSync(join(ROOT, 'demo/expense.bpmn'), 'utf8'));
+  await server.deploy(readFileSync(join(ROOT, 'tools/demo/expense.bpmn'), 'utf8'));
   await server.deploy(CALLER);
 });
 after(end);

@@ -1,4 +1,4 @@
-# What demo/run.sh needs besides the `quorate` command itself.
+# What tools/demo/run.sh needs besides the `quorate` command itself.
 
 # shellcheck shell=bash
 client_port=() instance=() founders=(1 2 3) generation=1

@@ -3,8 +3,8 @@
 # goes back, is taken back, gets one more approver and is corrected. Then a purchase, for which the engine calls an ERP.
 # At last a fourth node joins, and the first one leaves; the cluster is saved, and restored into a new one.
 #
-#   demo/run.sh              the demo
-#   demo/run.sh MODEL        the same, and drives the processes of this BPMN file to their ends
+#   tools/demo/run.sh              the demo
+#   tools/demo/run.sh MODEL        the same, and drives the processes of this BPMN file to their ends
 #
 # QUORATE      the program; by default the one that `make build` built
 # MODEL_ARGS   more arguments for starting the processes of MODEL, such as '-v amount=1200'
@@ -23,8 +23,8 @@ program=$(realpath -- "$program")
 seconds_max=120
 folder=$(mktemp -d "${TMPDIR:-/tmp}/quorate-demo.XXXXXX")
 pids=(0 0 0 0)
-# shellcheck source=demo/lib.sh
-. demo/lib.sh
+# shellcheck source=tools/demo/lib.sh
+. tools/demo/lib.sh
 trap clean_up EXIT
 trap 'is_fault=no failure=interrupted; exit 130' INT TERM
 
@@ -42,8 +42,8 @@ say "export QUORATE_ENDPOINT=$QUORATE_ENDPOINT"
 run quorate cluster wait --timeout 30s
 
 step "deploying the expense approval"
-run quorate deploy demo/expense.bpmn
-check "the same file again is the same version" "$(quorate deploy demo/expense.bpmn --get definitions.0.created)" false
+run quorate deploy tools/demo/expense.bpmn
+check "the same file again is the same version" "$(quorate deploy tools/demo/expense.bpmn --get definitions.0.created)" false
 if [[ -n $model ]]; then
     step "deploying $model"
     run quorate deploy "$model" || give_up "$model was refused; see the findings above"
@@ -140,7 +140,7 @@ alone=https://127.0.0.1:${client_port[leader]}
 check "node $leader knows the end of trip-1" "$(quorate instance get "$main" --endpoint "$alone" --get standing.outcome.code)" approved
 
 step "a contract: ines drafts it, law and finance check it side by side"
-run quorate deploy demo/contract.bpmn
+run quorate deploy tools/demo/contract.bpmn
 contract=$(quorate start contract --business-key c-1 --initiator ines --get standing.instance_key)
 run quorate task complete --instance "$contract" --node draft --user ines --decision submit
 run quorate task returnable "$(task_of "$contract" law)"
@@ -186,7 +186,7 @@ check "her refusals in the audit" "$(grep VoidInstance "$folder/audit" | grep '"
 
 step "a purchase: the ERP is asked before mia approves. A strong block refuses"
 start_erp
-run quorate deploy demo/purchase.bpmn
+run quorate deploy tools/demo/purchase.bpmn
 purchase=$(quorate start purchase --business-key p-1 --initiator ann -v amount=50000 --get instance_key)
 approve=(quorate task complete --instance "$purchase" --node approve --user mia --decision approve)
 said "there is no budget" 4 "${approve[@]}"

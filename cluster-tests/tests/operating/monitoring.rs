@@ -31,7 +31,7 @@ fn alerts_and_panels_name_only_metrics_of_a_node() {
         ends.iter().map(move |end| format!("{name}{end}"))
     });
     let series: BTreeSet<String> = series.collect();
-    for file in ["monitoring/alerts.yaml", "monitoring/dashboard.json"] {
+    for file in ["packaging/monitoring/alerts.yaml", "packaging/monitoring/dashboard.json"] {
         let text = read(file);
         let named = words(&text, "quorate_");
         assert!(named.len() > 15, "{file} names only {named:?}");
@@ -42,7 +42,7 @@ fn alerts_and_panels_name_only_metrics_of_a_node() {
 
 #[test]
 fn every_alert_has_its_advice_and_its_test() {
-    let (rules, page) = (read("monitoring/alerts.yaml"), read("docs/alerts.md"));
+    let (rules, page) = (read("packaging/monitoring/alerts.yaml"), read("docs/alerts.md"));
     let mut names = BTreeSet::new();
     for rule in rules.split("- alert: ").skip(1) {
         let name = rule.lines().next().unwrap();
@@ -51,7 +51,7 @@ fn every_alert_has_its_advice_and_its_test() {
         names.insert(name);
     }
     assert_eq!(names, page.lines().filter_map(|line| line.strip_prefix("## ")).collect());
-    assert_eq!(names, words(&read("monitoring/alerts-test.yaml"), "Quorate"));
+    assert_eq!(names, words(&read("packaging/monitoring/alerts-test.yaml"), "Quorate"));
 }
 
 #[test]
@@ -59,10 +59,10 @@ fn prometheus_takes_the_rules_and_the_queries_of_the_panels() {
     if !is_installed("promtool", "command -v promtool") {
         return;
     }
-    run(command("promtool").args(["check", "config", "monitoring/prometheus.yaml"]));
-    run(command("promtool").args(["test", "rules", "monitoring/alerts-test.yaml"]));
+    run(command("promtool").args(["check", "config", "packaging/monitoring/prometheus.yaml"]));
+    run(command("promtool").args(["test", "rules", "packaging/monitoring/alerts-test.yaml"]));
 
-    let dashboard = read("monitoring/dashboard.json").replace("$__rate_interval", "1m");
+    let dashboard = read("packaging/monitoring/dashboard.json").replace("$__rate_interval", "1m");
     let dashboard: Value = dashboard.parse().unwrap();
     let panels = dashboard["panels"].as_array().unwrap().iter();
     let queries = panels.filter_map(|panel| panel["targets"].as_array()).flatten().enumerate();

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use bpmn::{ImportedProcesses, Limits, Problem, Severity, import};
 
 fn folder() -> Option<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/models");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/models");
     folder.is_dir().then_some(folder)
 }
 

@@ -219,8 +219,8 @@ mod tests {
 
     #[test]
     fn every_code_has_its_repair_and_the_guide_says_the_same() {
-        let errors = include_str!("../../docs/errors.md");
-        let guide = include_str!("../../docs/integrators.md");
+        let errors = include_str!("../../../docs/errors.md");
+        let guide = include_str!("../../../docs/integrators.md");
         let told = rows(guide, "### What to do with a refusal");
         for (code, repair) in &told {
             let word = match Repair::of(code) {

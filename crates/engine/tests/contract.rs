@@ -12,7 +12,7 @@ use support::Driver;
 
 /// The process of the demo, drafted by ines and submitted; with other siblings if wanted.
 fn submitted(siblings: &str) -> Driver {
-    let file = include_str!("../../demo/contract.bpmn");
+    let file = include_str!("../../../tools/demo/contract.bpmn");
     let said = "siblings=\"cancel\"";
     assert!(file.contains(said), "the demo says what becomes of finance");
     let file = file.replace(said, &format!("siblings=\"{siblings}\""));

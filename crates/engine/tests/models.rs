@@ -90,7 +90,7 @@ const APPROVERS: &str = r#"
 </definitions>"#;
 
 fn folder() -> Option<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/models");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/models");
     folder.is_dir().then_some(folder)
 }
 

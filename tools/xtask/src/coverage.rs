@@ -14,14 +14,14 @@ use crate::tree::{self, File};
 /// The page.
 const PAGE: &str = "docs/bpmn-coverage.md";
 /// Folder of the golden scripts. It has a folder for each element and a file for each behaviour.
-const SCRIPTS: &str = "engine/tests/scripts/";
+const SCRIPTS: &str = "crates/engine/tests/scripts/";
 
 const INTRODUCTION: &str = "# BPMN coverage
 
 Written by `cargo xtask coverage`; do not edit. `cargo xtask tidy` fails while it is stale.
 
 The column of Quorate counts behaviours: golden scripts below
-[engine/tests/scripts](../engine/tests/scripts) that run a model and hold every fact of it. Their names
+[crates/engine/tests/scripts](../engine/tests/scripts) that run a model and hold every fact of it. Their names
 are the [index](#behaviours) below. The other columns are what we know of Camunda 8.7 (Zeebe), Camunda
 7.24 and Flowable 7.1 from their documentation, their sources and, for the last two, from running them;
 corrections are welcome. **yes**: executed. **part**: executed in part, or parsed and without the effect

@@ -9,7 +9,7 @@ use cargo_metadata::{Metadata, MetadataCommand};
 use crate::verify::cargo;
 
 /// The file with the version and the commit of the last release.
-const RELEASED: &str = "xtask/released.txt";
+const RELEASED: &str = "tools/xtask/released.txt";
 /// The variable that names the compiler of RocksDB. With another value, RocksDB would be compiled again.
 const COMPILER: &str = "CXX_x86_64_unknown_linux_gnu";
 

@@ -26,10 +26,10 @@ impl File {
     }
 }
 
-/// The root of the repository: the folder above this crate.
+/// The root of the repository: two folders above this crate.
 pub(crate) fn root() -> PathBuf {
     let own = Path::new(env!("CARGO_MANIFEST_DIR"));
-    own.parent().expect("this crate stands in a folder of the root").to_owned()
+    own.ancestors().nth(2).expect("this crate stands in tools/").to_owned()
 }
 
 /// Every text file of the repository, sorted by path. Files that are not UTF-8 are left out.

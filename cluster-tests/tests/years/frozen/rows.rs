@@ -84,7 +84,7 @@ fn carrying(record: &Record) -> Carried {
 pub(super) async fn written(records: Vec<Record>) -> Vec<String> {
     let (mut lines, mut firsts) = (Vec::new(), Firsts::new());
     for file in ["events.txt", "dispatches.txt", "mending.txt"] {
-        let text = std::fs::read_to_string(path("engine/tests/frozen").join(file)).unwrap();
+        let text = std::fs::read_to_string(path("crates/engine/tests/frozen").join(file)).unwrap();
         let facts = Vec::from_iter(text.lines().map(|it| it.split_once(' ').unwrap()));
         for (number, history) in
             facts.split(|it| it.0 == "=").filter(|it| !it.is_empty()).enumerate()

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use crate::tree::File;
 
-const RULES: &str = "bpmn/src/rules.rs";
+const RULES: &str = "crates/bpmn/src/rules.rs";
 /// Most bytes between a hint and its report.
 const NEAR_BYTES: usize = 900;
 
@@ -78,7 +78,7 @@ fn rule(line: &str) -> Option<Rule<'_>> {
 /// The hint before the first report of a rule that has a constant hint.
 fn hint(files: &[File], constant: &str) -> String {
     let name = format!("rules::{constant}");
-    let sources = files.iter().filter(|file| file.path.starts_with("bpmn/src/") && file.is("rs"));
+    let sources = files.iter().filter(|file| file.path.starts_with("crates/bpmn/src/") && file.is("rs"));
     for file in sources {
         let reports = file.text.match_indices(&name).filter(|(at, _)| {
             let next = file.text[at + name.len()..].chars().next();

@@ -111,7 +111,7 @@ fn edges_of(package: &Package) -> Problems {
     let name = package.name.as_str();
     let Some(allowed) = ALLOWED.iter().find(|allowed| allowed.name == name) else {
         return vec![format!(
-            "{name}: not in the table of crates; add it to xtask/src/tidy/crates.rs with what it may use"
+            "{name}: not in the table of crates; add it to tools/xtask/src/tidy/crates.rs with what it may use"
         )];
     };
     let mut problems = Problems::new();
@@ -132,7 +132,7 @@ fn refuse(allowed: &Allowed, dependency: &Dependency) -> Option<String> {
         let fine = allowed.uses.contains(&used) || in_tests && allowed.tests_use.contains(&used);
         return (!fine).then(|| {
             format!(
-                "{name}: must not use {used}; the allowed edges are in xtask/src/tidy/crates.rs"
+                "{name}: must not use {used}; the allowed edges are in tools/xtask/src/tidy/crates.rs"
             )
         });
     }

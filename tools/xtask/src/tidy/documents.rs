@@ -11,13 +11,13 @@ const MAP_LINES_MAX: usize = 300;
 
 /// Files and folders with stable codes.
 const CODE_SOURCES: [&str; 7] = [
-    "dmn/src/error.rs",
-    "engine/src/rejection.rs",
-    "engine/src/event/incident.rs",
+    "crates/dmn/src/error.rs",
+    "crates/engine/src/rejection.rs",
+    "crates/engine/src/event/incident.rs",
     "raft-store/src/error.rs",
     "actors/src/",
     "node/src/",
-    "client/src/cli/report.rs",
+    "crates/client/src/cli/report.rs",
 ];
 
 /// The documents that explain the codes. Each code must be in one of them.
@@ -209,7 +209,7 @@ mod tests {
 
     #[test]
     fn a_path_that_is_not_there_is_found() {
-        let text = "`xtask/src/main.rs` `xtask/none.rs` `other/none.rs` `xtask/<name>` `a`".into();
+        let text = "`tools/xtask/src/main.rs` `xtask/none.rs` `other/none.rs` `xtask/<name>` `a`".into();
         let found = paths(&crate::tree::root(), &[File { path: "README.md".into(), text }]);
         assert_eq!(found, ["README.md:1: xtask/none.rs is not there"]);
     }

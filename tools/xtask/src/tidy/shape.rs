@@ -45,7 +45,7 @@ const SHARED_NAMES: [&str; 10] = [
 const CIRCLE_ROOMS_MAX: [(&str, usize); 6] =
     [("bpmn", 7), ("expr", 16), ("dmn", 4), ("engine", 19), ("raft-store", 4), ("actors", 5)];
 
-/// Most files directly in `engine/src`, next to its folders.
+/// Most files directly in `crates/engine/src`, next to its folders.
 const ENGINE_FILES_MAX: usize = 10;
 
 /// The source of a file without comments, texts and tests.
@@ -106,7 +106,7 @@ pub(super) fn circles(files: &[File]) -> Problems {
         } else if largest.len() < rooms_max {
             let count = largest.len();
             problems.push(format!(
-                "xtask/src/tidy/shape.rs: the largest circle of {of} has {count} rooms now; lower it"
+                "tools/xtask/src/tidy/shape.rs: the largest circle of {of} has {count} rooms now; lower it"
             ));
         }
     }
@@ -153,11 +153,11 @@ fn reach(rooms: &BTreeMap<String, BTreeSet<String>>, from: &str) -> BTreeSet<Str
     seen
 }
 
-/// Finds too many loose files in `engine/src`.
+/// Finds too many loose files in `crates/engine/src`.
 pub(super) fn loose(files: &[File]) -> Problems {
     let count = sources(files, "engine").filter(|(path, _)| !path.contains('/')).count();
     let problem =
-        || format!("engine/src has {count} files beside its folders, at most {ENGINE_FILES_MAX}");
+        || format!("crates/engine/src has {count} files beside its folders, at most {ENGINE_FILES_MAX}");
     (count > ENGINE_FILES_MAX).then(problem).into_iter().collect()
 }
 
@@ -188,6 +188,6 @@ mod tests {
             file("proto/src/d.rs", "use crate::a::X;"),
         ];
         let found = circles(&files);
-        assert!(found.iter().any(|it| it.starts_with("proto/src") && it.contains("a, b, c;")));
+        assert!(found.iter().any(|it| it.starts_with("crates/proto/src") && it.contains("a, b, c;")));
     }
 }

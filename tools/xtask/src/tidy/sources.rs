@@ -16,7 +16,7 @@ const FUNCTION_LINES_MAX: usize = 70;
 
 /// Longer functions that existed before the limit, as `path::function lines`. They may only get
 /// shorter.
-const RATCHET: &str = "xtask/ratchet.txt";
+const RATCHET: &str = "tools/xtask/ratchet.txt";
 
 /// Files without an opening comment.
 pub(super) fn opening(files: &[File]) -> Problems {
@@ -161,21 +161,21 @@ pub(super) fn machine_paths(files: &[File]) -> Problems {
 pub(super) fn scripts(files: &[File]) -> Problems {
     let elements: Vec<&str> = files
         .iter()
-        .filter_map(|file| file.path.strip_prefix("engine/src/element/")?.strip_suffix(".rs"))
+        .filter_map(|file| file.path.strip_prefix("crates/engine/src/element/")?.strip_suffix(".rs"))
         .filter(|name| *name != "mod" && !name.contains('/'))
         .collect();
     if elements.is_empty() {
-        return vec!["engine/src/element: no element was found".to_owned()];
+        return vec!["crates/engine/src/element: no element was found".to_owned()];
     }
     let has_scripts = |name: &str| {
-        let folder = format!("engine/tests/scripts/{name}/");
+        let folder = format!("crates/engine/tests/scripts/{name}/");
         files.iter().any(|file| file.path.starts_with(&folder))
     };
     elements
         .into_iter()
         .filter(|name| !has_scripts(name))
         .map(|name| {
-            format!("engine/src/element/{name}.rs: no script in engine/tests/scripts/{name}/")
+            format!("crates/engine/src/element/{name}.rs: no script in crates/engine/tests/scripts/{name}/")
         })
         .collect()
 }
@@ -223,7 +223,7 @@ mod tests {
 
     #[test]
     fn an_element_without_scripts_is_found() {
-        let element = source("engine/src/element/end_event.rs", "//! x\n");
+        let element = source("crates/engine/src/element/end_event.rs", "//! x\n");
         let script = source("engine/tests/scripts/end_event/ends.txt", "x\n");
         assert_eq!(scripts(std::slice::from_ref(&element)).len(), 1);
         assert!(scripts(&[element, script]).is_empty());
