@@ -14,12 +14,12 @@ use raft_store::{
 };
 use tokio::time::Instant;
 
-use crate::config::Config;
+use cluster::config::Config;
 use crate::metrics::Metrics;
-use crate::raft::Group;
-use crate::router::{Pause, Router};
-use crate::spans::Span;
-use crate::store::GroupStore;
+use cluster::raft::Group;
+use cluster::router::{Pause, Router};
+use cluster::spans::Span;
+use reads::store::GroupStore;
 
 /// Starts the actors of one leadership of a group.
 ///

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use access::certificate::{Certified, issue, make_authority, node_name};
 use clap::{Args, Subcommand, value_parser};
 
-use crate::exit_error::Coded;
+use cluster::exit_error::Coded;
 
 /// The arguments.
 #[derive(Debug, Args)]

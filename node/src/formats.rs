@@ -9,25 +9,25 @@ use openraft::raft::{
 };
 use raft_store::{Formats, Held, NodeId, TypeConfig};
 
-use crate::api::access::rows::{Hold, Password, Role, Token};
-use crate::request::{Found, Read};
+use api::access::rows::{Hold, Password, Role, Token};
+use reads::request::{Found, Read};
 
 /// Shows the types of the store, of the actors and of the node.
 pub fn formats(to: &mut impl Formats) {
     raft_store::formats(to);
     to.add::<engine::Reply>("reply");
     to.add::<actors::MailReply>("mail-reply");
-    to.add::<crate::api::HandoverPart>("handover");
+    to.add::<api::HandoverPart>("handover");
     to.add::<(Token, Role, Password, Hold, proto::v1::AuditEntry)>("access");
     to.add::<(AppendEntriesRequest<TypeConfig>, AppendEntriesResponse<TypeConfig>)>("append");
     to.add::<(VoteRequest<TypeConfig>, VoteResponse<TypeConfig>)>("vote");
     to.add::<(TransferLeaderRequest<TypeConfig>, TransferLeaderResponse<TypeConfig>)>("transfer");
-    to.add::<(crate::raft::SnapshotPart, Option<SnapshotResponse<TypeConfig>>)>("chunk");
+    to.add::<(cluster::raft::SnapshotPart, Option<SnapshotResponse<TypeConfig>>)>("chunk");
     to.add::<(Ask, Result<Answer, Failure>)>("ask");
     to.add::<(Read, Result<(u64, Found), Failure>)>("read");
-    to.add::<((NodeId, Vec<Held>), crate::node_reports::Account)>("account");
-    to.add::<(crate::members::Roster, crate::members::Change)>("roster");
-    to.add::<crate::router::LeadAsk>("lead");
-    to.add::<(crate::router::BackupAsk, Result<u64, Failure>)>("backup");
-    to.add::<(NodeId, crate::raft::Checksums)>("differs");
+    to.add::<((NodeId, Vec<Held>), cluster::node_reports::Account)>("account");
+    to.add::<(cluster::members::Roster, cluster::members::Change)>("roster");
+    to.add::<cluster::router::LeadAsk>("lead");
+    to.add::<(cluster::router::BackupAsk, Result<u64, Failure>)>("backup");
+    to.add::<(NodeId, cluster::raft::Checksums)>("differs");
 }

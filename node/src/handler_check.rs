@@ -9,7 +9,7 @@ use futures::future::try_join_all;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::exit_error::Coded;
+use cluster::exit_error::Coded;
 
 /// Name of the only endpoint.
 const NAME: &str = "checked";

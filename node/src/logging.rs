@@ -22,8 +22,8 @@ use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 
 use self::lines::Lines;
-use crate::config::{LogConfig, log_filter};
-use crate::exit_error::Coded;
+use cluster::config::{LogConfig, log_filter};
+use cluster::exit_error::Coded;
 
 /// Longest wait for the last lines before the process ends.
 const LAST_LINES_TIMEOUT: Duration = Duration::from_secs(1);

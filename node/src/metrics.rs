@@ -21,11 +21,11 @@ use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 use raft_store::Store;
 
-use crate::api::overload::Class;
-use crate::clock::ClusterClock;
+use api::overload::Class;
+use reads::clock::ClusterClock;
 use crate::logging::lines_dropped;
-use crate::outside::NodeOutside;
-use crate::raft::{Group, Groups, Voter};
+use cluster::outside::NodeOutside;
+use cluster::raft::{Group, Groups, Voter};
 
 /// Labels of a request.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -133,7 +133,7 @@ struct Sample {
     applied_index: u64,
     counts: raft_store::Counts,
     actors: actors::Figures,
-    found: crate::raft::Comparison,
+    found: cluster::raft::Comparison,
     level: u64,
     log_bytes: u64,
     removal_backlog: u64,

@@ -9,11 +9,14 @@ use raft_store::Stop;
 use sd_notify::NotifyState;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-use crate::config::{Config, Source, dump, load};
-use crate::exit_error::{Coded, EXIT_FATAL};
+use cluster::config::{Config, Source, dump, load};
+use cluster::exit_error::{Coded, EXIT_FATAL};
 use crate::handler_check::HandlerCheck;
 use crate::server::{FatalHook, Listeners, Server, ServerHandle};
-use crate::{backup, dev, logging, spans};
+use crate::backup;
+use crate::dev;
+use crate::logging;
+use cluster::spans;
 
 /// A replicated BPMN engine in one program.
 #[derive(Debug, Parser)]

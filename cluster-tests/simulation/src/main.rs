@@ -19,9 +19,9 @@ mod ledger;
 mod check;
 
 // These two files of the server need nothing else of it, so the simulation runs them as they are.
-#[path = "../../../node/src/raft/barrier.rs"]
+#[path = "../../../crates/cluster/src/raft/barrier.rs"]
 mod barrier;
-#[path = "../../../node/src/store.rs"]
+#[path = "../../../crates/reads/src/store.rs"]
 mod store;
 
 use std::process::ExitCode;

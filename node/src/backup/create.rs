@@ -12,7 +12,7 @@ use uuid::Uuid;
 
 use super::manifest::{BEGUN, File, MANIFEST, Manifest, Tenant, sha256};
 use super::place::{Place, TRANSFERS_MAX};
-use crate::exit_error::Coded;
+use cluster::exit_error::Coded;
 use crate::logging;
 
 /// How often a backup is begun, if it breaks off again and again.

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::place::{Place, TRANSFERS_MAX};
-use crate::exit_error::Coded;
+use cluster::exit_error::Coded;
 
 /// The file that is written first.
 pub(super) const BEGUN: &str = "begun";

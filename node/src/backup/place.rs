@@ -9,7 +9,7 @@ use endpoints::Bucket;
 use tokio::fs;
 use tokio::io::AsyncWriteExt;
 
-use crate::exit_error::Coded;
+use cluster::exit_error::Coded;
 
 /// Most bytes of a file that is read from S3. The manifest of the largest backups needs so many.
 const FILE_BYTES_MAX: usize = 1024 * 1024 * 1024;

@@ -9,8 +9,8 @@ use raft_store::FatalHook;
 use tokio::task::JoinSet;
 
 pub use self::company::CompanyLanguage;
-use crate::config::{Config, Source, load};
-use crate::exit_error::Coded;
+use cluster::config::{Config, Source, load};
+use cluster::exit_error::Coded;
 use crate::server::{Listeners, Server, ServerHandle};
 
 /// The demo's file.

@@ -14,11 +14,11 @@ use prometheus_client::metrics::gauge::ConstGauge;
 use raft_store::{NodeId, Store};
 use rustix::time::{ClockId, clock_gettime};
 
-use crate::disk::Disk;
-use crate::node_reports::Accounts;
-use crate::peer::Links;
-use crate::raft::{Group, Groups};
-use crate::spans;
+use cluster::disk::Disk;
+use cluster::node_reports::Accounts;
+use cluster::peer::Links;
+use cluster::raft::{Group, Groups};
+use cluster::spans;
 
 pub(crate) struct Vitals {
     pub(crate) node: NodeId,

@@ -16,7 +16,7 @@ use tower::ServiceExt;
 use super::port::Answer;
 use super::ready::Readiness;
 use super::tenant::Running;
-use crate::api::access::{Door, Visitor};
+use api::access::{Door, Visitor};
 
 struct Admin {
     door: Arc<Door>,

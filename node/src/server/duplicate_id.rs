@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 
-use crate::exit_error::Coded;
-use crate::members::OF_ANOTHER_FOUNDING;
-use crate::peer::{Link, LinkState, Links};
+use cluster::exit_error::Coded;
+use cluster::members::OF_ANOTHER_FOUNDING;
+use cluster::peer::{Link, LinkState, Links};
 
 /// Longest wait for the first attempt to reach each peer.
 const FIRST_ATTEMPT: Duration = Duration::from_millis(2_500);

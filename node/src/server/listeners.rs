@@ -5,8 +5,8 @@ use std::net::SocketAddr;
 
 use tokio::net::TcpListener;
 
-use crate::config::Addresses;
-use crate::exit_error::Coded;
+use cluster::config::Addresses;
+use cluster::exit_error::Coded;
 
 /// The bound ports of a node.
 #[derive(Debug)]

@@ -29,13 +29,13 @@ use tokio_util::sync::CancellationToken;
 
 use self::port::Listening;
 use self::tenant::{Greeting, Running, Tasks};
-use crate::api::access::{Door, Keeper};
-use crate::config::{Addresses, Config};
-use crate::exit_error::Coded;
-use crate::members::Members;
-use crate::peer::{self};
-use crate::request::{Read, ReadAnswer};
-use crate::router::follow_roster;
+use api::access::{Door, Keeper};
+use cluster::config::{Addresses, Config};
+use cluster::exit_error::Coded;
+use cluster::members::Members;
+use cluster::peer::{self};
+use reads::request::{Read, ReadAnswer};
+use cluster::router::follow_roster;
 
 /// Pause between two looks at the files of `[tls]`.
 const RELOAD_PAUSE: Duration = Duration::from_secs(1);
@@ -108,7 +108,7 @@ impl Server {
         let keepers = tenants.iter().map(|it| {
             Keeper::new(it.router.config.clone(), it.api.clone(), it.router.accounts.clock.clone())
         });
-        let door = Arc::new(Door::new(keepers.collect::<Result<_, _>>()?));
+        let door = Arc::new(Door::new(keepers.collect::<Result<_, _>>()?, crate::console::answer));
         tasks.peers.spawn(
             listen(Port::Public, &tasks.stop_peers, admin::answer(door.clone(), &tenants))
                 .serve(listeners.admin),

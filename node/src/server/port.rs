@@ -26,9 +26,9 @@ use tokio_util::either::Either;
 use tokio_util::sync::CancellationToken;
 
 use super::timed_body;
-use crate::api::access::Visitor;
-use crate::config::Config;
-use crate::peer;
+use api::access::Visitor;
+use cluster::config::Config;
+use cluster::peer;
 
 /// Most connections at a time. More wait until they are accepted.
 const CONNECTIONS_MAX: usize = 10_000;

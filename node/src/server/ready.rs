@@ -12,9 +12,9 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use crate::disk::Disk;
-use crate::peer::Links;
-use crate::raft::{Group, Groups, Voter};
+use cluster::disk::Disk;
+use cluster::peer::Links;
+use cluster::raft::{Group, Groups, Voter};
 
 /// Pause between two checks before the node is ready for the first time.
 const PAUSE: Duration = Duration::from_millis(5);

@@ -16,18 +16,22 @@ use uuid::Uuid;
 
 use super::duplicate_id;
 use super::ready::Readiness;
-use crate::api::{Api, Local, access::ldap, agreement, inbound};
-use crate::config::Config;
-use crate::disk::Disk;
-use crate::exit_error::Coded;
-use crate::members::Members;
+use api::{Api, Local, access::ldap, agreement, inbound};
+use cluster::config::Config;
+use cluster::disk::Disk;
+use cluster::exit_error::Coded;
+use cluster::members::Members;
 use crate::metrics::{Metrics, Vitals};
-use crate::outside::NodeOutside;
-use crate::peer::{Greeter, Guests, Hello, Links, PROTOCOL, PeerService, Serve};
-use crate::raft::{self, Founding, Group, Groups, Memory, Voter, open_groups};
-use crate::request::Read;
-use crate::router::{Router, Source, sameness};
-use crate::{actor_ports, codec, level, orders, retention};
+use cluster::outside::NodeOutside;
+use cluster::peer::{Greeter, Guests, Hello, Links, PROTOCOL, PeerService, Serve};
+use cluster::raft::{self, Founding, Group, Groups, Memory, Voter, open_groups};
+use reads::request::Read;
+use cluster::router::{Router, Source, sameness};
+use crate::actor_ports;
+use cluster::codec;
+use cluster::level;
+use api::orders;
+use cluster::retention;
 
 /// Longest wait until all parts of a stopped node have released its data folder.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);

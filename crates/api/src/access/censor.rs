@@ -1,0 +1,184 @@
+//! Takes out of an answer what its caller may not see.
+//!
+//! It goes by the description of the messages, so a new method is censored too. A message with an `instance_key`
+//! is about that instance; any other one is about the instance of the message around it, or of the call.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, PoisonError};
+
+use engine::Key;
+use futures::future::try_join_all;
+use prost::Message;
+use proto::reflect::{DynamicMessage, ReflectMessage, Value};
+use proto::v1;
+use serde_json::Map;
+
+use super::Call;
+use super::call::broken;
+use crate::error::{Answered, ApiError};
+use reads::request::{HIDDEN, Sight};
+
+/// Fields with variables by name. Every other field with JSON is left out as a whole.
+const VARIABLES: [&str; 3] = ["variables_json", "fields_json", "inputs_json"];
+/// Fields in which the engine or a worker may quote a variable.
+const QUOTES: [&str; 5] = ["message", "problem", "doubt", "auto_skip_failed", "correlation_key"];
+/// Refusals that may do so.
+const QUOTING: [&str; 4] =
+    ["SERVICE_FAILED", "PRE_EVENT_FAILED", "NO_ROUTE_MATCHED", "NO_PARTICIPANT"];
+
+type Sights = BTreeMap<Key, Option<Arc<Sight>>>;
+
+pub(super) async fn answer(call: &Call, answered: Answered<Vec<u8>>) -> Answered<Vec<u8>> {
+    let taken = || {
+        ApiError::new(
+            "IDEMPOTENCY_CONFLICT",
+            "the business key or request id is taken; choose another one",
+        )
+    };
+    match answered {
+        Ok(bytes) => {
+            let mut reply =
+                DynamicMessage::decode(call.rule.method.output(), &*bytes).map_err(broken)?;
+            // Only a start can be answered with the instance of somebody else.
+            if whole(call, &mut reply).await? { Ok(reply.encode_to_vec()) } else { Err(taken()) }
+        }
+        Err(error) => {
+            let mut detail = proto::json::dynamic(error.refusal());
+            Err(ApiError(Box::new(match whole(call, &mut detail).await? {
+                true => detail.transcode_to().map_err(broken)?,
+                false if error.0.code == "IDEMPOTENCY_CONFLICT" => return Err(taken()),
+                false => v1::ErrorDetail { standing: None, instance_key: None, ..*error.0 },
+            })))
+        }
+    }
+}
+
+/// Censors a message. False if the caller may see nothing of it.
+async fn whole(call: &Call, message: &mut DynamicMessage) -> Answered<bool> {
+    let sights = || call.sights.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let (of_call, mut keys) = (sights(), BTreeSet::new());
+    collect(message, &mut keys);
+    try_join_all(keys.into_iter().map(|key| call.sight(key))).await?;
+    let around = of_call.values().flatten().next().filter(|_| of_call.len() == 1);
+    Ok(censor(call, &sights(), around.map(|it| &**it), message))
+}
+
+fn inner(message: &DynamicMessage) -> impl Iterator<Item = &DynamicMessage> {
+    message
+        .fields()
+        .flat_map(|(_, it)| it.as_list().unwrap_or(std::slice::from_ref(it)))
+        .filter_map(Value::as_message)
+}
+
+/// The first key that a request names.
+pub(super) fn named_key(request: &DynamicMessage) -> Option<Key> {
+    let own = request
+        .fields()
+        .filter(|(field, _)| field.name().ends_with("key"))
+        .find_map(|(_, it)| it.as_i64());
+    own.map(|it| Key(it.cast_unsigned())).or_else(|| inner(request).find_map(named_key))
+}
+
+fn instance_of(message: &DynamicMessage) -> Option<Key> {
+    let name = match message.descriptor().name() {
+        "InstanceSummary" => "key",
+        // It says what its caller waits for.
+        "ChildWait" => return None,
+        // It only names the instance in which people agree.
+        "Publication" => return None,
+        _ => "instance_key",
+    };
+    message
+        .get_field_by_name(name)?
+        .as_i64()
+        .filter(|it| *it != 0)
+        .map(|it| Key(it.cast_unsigned()))
+}
+
+fn collect(message: &DynamicMessage, keys: &mut BTreeSet<Key>) {
+    keys.extend(instance_of(message));
+    inner(message).for_each(|it| collect(it, keys));
+}
+
+fn censor(
+    call: &Call,
+    sights: &Sights,
+    around: Option<&Sight>,
+    message: &mut DynamicMessage,
+) -> bool {
+    let sight = match instance_of(message)
+        .map(|key| sights.get(&key)?.as_deref().filter(|it| call.sees(it)))
+    {
+        Some(None) => return false,
+        Some(own) => own,
+        // The result of an item of a batch is about the instance of its task.
+        None => named_key(message)
+            .and_then(|key| sights.get(&key.instance())?.as_deref())
+            .filter(|_| around.is_none())
+            .or(around),
+    };
+    let (limited, mut gone) = (sight.filter(|it| call.limit(it).is_some()), Vec::new());
+    let quotes = if limited.is_some() { quoting_fields(message) } else { &[] };
+    for (field, value) in message.fields_mut() {
+        let stays = match (value, limited) {
+            (Value::Message(inner), _) => censor(call, sights, sight, inner),
+            (Value::List(all), _) => {
+                all.retain_mut(|it| {
+                    it.as_message_mut().is_none_or(|it| censor(call, sights, sight, it))
+                });
+                true
+            }
+            (Value::String(json), Some(sight)) if VARIABLES.contains(&field.name()) => {
+                *json = shown(sight, json);
+                true
+            }
+            (Value::String(text), Some(_)) if quotes.contains(&field.name()) => {
+                *text = HIDDEN.to_owned();
+                true
+            }
+            (_, limited) => limited.is_none() || !field.name().ends_with("_json"),
+        };
+        gone.extend((!stays).then_some(field));
+    }
+    gone.iter().for_each(|it| message.clear_field(it));
+    true
+}
+
+/// The fields of a message that may quote a variable. What people have written for each other stays.
+fn quoting_fields(message: &DynamicMessage) -> &'static [&'static str] {
+    let text = |name| {
+        message
+            .get_field_by_name(name)
+            .and_then(|it| Some(it.as_str()?.to_owned()))
+            .unwrap_or_default()
+    };
+    match message.descriptor().name() {
+        "WayStop" => &["reason"],
+        "FieldProblem" => &[],
+        "ErrorDetail" | "ItemResult" if !QUOTING.contains(&&*text("code")) => &[],
+        "TraceEntry"
+            if !text("operator").is_empty()
+                && !["job", "dispatch"].iter().any(|it| text("kind").starts_with(it)) =>
+        {
+            &[]
+        }
+        _ => &QUOTES,
+    }
+}
+
+fn shown(sight: &Sight, json: &str) -> String {
+    let mut variables: Map<String, serde_json::Value> =
+        serde_json::from_str(json).unwrap_or_default();
+    variables.retain(|name, value| {
+        if sight.shown.has_whole(name) || sight.own.contains(&(name.clone(), value.to_string())) {
+            return true;
+        }
+        let rows = value.as_array_mut().into_iter().flatten();
+        for row in rows.filter_map(serde_json::Value::as_object_mut) {
+            row.retain(|column, _| sight.shown.left_out(name).all(|it| it != column));
+        }
+        // A searchable table is a text, from which no column can be taken out.
+        sight.shown.has(name) && (value.is_array() || value.is_null())
+    });
+    serde_json::Value::Object(variables).to_string()
+}

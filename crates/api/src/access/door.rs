@@ -1,0 +1,305 @@
+//! The door of the client port: finds the tenant of a request by its credentials, before its body is read.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use access::certificate::Certified;
+use access::{Rate, Right, secret};
+use axum::body::{Body, HttpBody};
+use axum::extract::Request;
+use axum::http::HeaderValue;
+use axum::http::header::{AUTHORIZATION, CACHE_CONTROL, CONTENT_TYPE, ORIGIN};
+use axum::http::request::Parts;
+use axum::response::{IntoResponse, Response};
+use base64::prelude::{BASE64_STANDARD, Engine};
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use proto::{ApiRequest, v1};
+use tonic::Status;
+use tower::ServiceExt;
+
+use super::keeper::{Keeper, MARK, Pass, Proof};
+use super::{audit, browser, lacks, not_valid, strangers, too_often, unauthenticated};
+use crate::error::{Answered, ApiError};
+use crate::overload::Permits;
+use crate::rest::problem::problem;
+use crate::check;
+
+/// Attempts a minute to sign in from one address, on one node.
+const SIGN_INS_MAX: u32 = 120;
+/// Paths that tell nothing about a tenant, and so need no credentials.
+const OPEN: [&str; 3] = ["/grpc.health.v1.Health/", "/grpc.reflection.", "/v1/openapi.json"];
+
+/// The other end of a connection.
+pub(crate) struct Visitor {
+    pub(crate) address: SocketAddr,
+    /// Whom its certificate names, if it has shown one.
+    pub(crate) certified: Option<Certified>,
+    /// Set by its first request that may come in. Without one, the connection soon ends.
+    pub(crate) may_stay: AtomicBool,
+}
+
+type Service = Box<dyn Fn(Request) -> BoxFuture<'static, Response> + Send + Sync>;
+
+/// Answers a request for a page of the console, which needs no credentials.
+pub type Pages = fn(&Request) -> Option<Response>;
+
+pub(crate) struct Door {
+    pages: Pages,
+    /// That of the server itself comes first.
+    tenants: Vec<(Arc<Keeper>, Service)>,
+    sign_ins: Rate,
+    permits: Arc<Permits>,
+}
+
+fn is_grpc(request: &Parts) -> bool {
+    request
+        .headers
+        .get(CONTENT_TYPE)
+        .is_some_and(|it| it.as_bytes().starts_with(b"application/grpc"))
+}
+
+fn refusal(error: ApiError, request: &Parts) -> Response {
+    if is_grpc(request) {
+        Status::from(error).into_http()
+    } else {
+        problem(&error.into(), request.uri.path().to_owned())
+    }
+}
+
+impl Door {
+    pub(crate) fn new(keepers: Vec<Arc<Keeper>>, pages: Pages) -> Self {
+        let served = |keeper: Arc<Keeper>| {
+            let service = keeper.api.clone().into_service();
+            (
+                keeper,
+                Box::new(move |request| {
+                    service.clone().oneshot(request).map(IntoResponse::into_response).boxed()
+                }) as Service,
+            )
+        };
+        Self {
+            pages,
+            permits: Permits::new(keepers[0].config.limits.requests_at_once as usize),
+            tenants: keepers.into_iter().map(served).collect(),
+            sign_ins: Rate::new(SIGN_INS_MAX, Duration::from_secs(60)),
+        }
+    }
+
+    fn is_guarded(&self) -> bool {
+        self.tenants[0].0.api.is_guarded
+    }
+
+    /// The one keeper that fits. Credentials that fit two tenants count for none.
+    pub(super) fn keeper(&self, fits: impl Fn(&Keeper) -> bool) -> Option<&Arc<Keeper>> {
+        let mut fitting = self.tenants.iter().map(|it| &it.0).filter(|it| fits(it));
+        fitting.next().filter(|_| fitting.next().is_none())
+    }
+
+    pub(crate) fn answer(
+        self: &Arc<Self>,
+        visitor: &Arc<Visitor>,
+        mut request: Request,
+    ) -> BoxFuture<'static, Response> {
+        if let Some(page) = (self.pages)(&request) {
+            return std::future::ready(page).boxed();
+        }
+        if !self.is_guarded() {
+            request
+                .extensions_mut()
+                .insert(self.permits.share(visitor.address.ip(), visitor.address));
+            return self.tenants[0].1(request);
+        }
+        let path = request.uri().path();
+        // The signature of a webhook is its credentials.
+        let webhook = path
+            .strip_prefix("/inbound/")
+            .map(|name| self.tenants.iter().find(|it| it.0.api.inbound.contains_key(name)));
+        let is_open = !request.headers().contains_key(AUTHORIZATION)
+            && OPEN.iter().any(|it| path.starts_with(it));
+        if webhook.is_none() && !is_open {
+            return self.clone().let_in(visitor.clone(), request).boxed();
+        }
+        let Some(_seat) = strangers::seat(visitor.address.ip()) else {
+            let error =
+                too_often("requests without credentials from this address", Duration::from_secs(1));
+            return std::future::ready(refusal(error, &request.into_parts().0)).boxed();
+        };
+        let request = if is_open { request.map(strangers::small) } else { request };
+        let (answer, visitor) =
+            (webhook.flatten().unwrap_or(&self.tenants[0]).1(request), visitor.clone());
+        Box::pin(async move {
+            let answer = answer.await;
+            visitor.may_stay.fetch_or(!is_open && answer.status().is_success(), Ordering::Relaxed);
+            // A refusal of gRPC must end with its headers.
+            answer.map(|body| {
+                if body.is_end_stream() {
+                    body
+                } else {
+                    Body::new(strangers::Seated { body, _seat })
+                }
+            })
+        })
+    }
+
+    async fn let_in(self: Arc<Self>, visitor: Arc<Visitor>, request: Request) -> Response {
+        let (mut request, body) = request.into_parts();
+        let may_be_cached = !is_grpc(&request);
+        let mut response = if request.uri.path().starts_with("/auth/") {
+            Box::pin(browser::answer(&self, &visitor, &request))
+                .await
+                .unwrap_or_else(|error| refusal(error, &request))
+        } else {
+            let pass = match self.pass(&visitor, &request).await {
+                Ok(pass) => pass,
+                Err(error) => return refusal(error, &request),
+            };
+            let (keeper, service) = self
+                .tenants
+                .iter()
+                .find(|it| std::ptr::eq(&*it.0, pass.keeper()))
+                .expect("a pass comes from a keeper");
+            if request.uri.path().contains(gateway::SERVICE) {
+                request.extensions.insert(gateway::SignedIn(keeper.tenant().into()));
+            }
+            let caller = (keeper.tenant(), &pass.caller.user);
+            request.extensions.insert(self.permits.share(caller, visitor.address));
+            request.extensions.insert(pass);
+            service(Request::from_parts(request, body)).await
+        };
+        if may_be_cached {
+            response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+        }
+        response
+    }
+
+    /// The tenant whose metrics a request may read.
+    pub(crate) async fn operated_by(
+        &self,
+        visitor: &Visitor,
+        request: &Parts,
+    ) -> Result<String, Response> {
+        if !self.is_guarded() {
+            return Ok(String::new());
+        }
+        match self.pass(visitor, request).await {
+            Ok(pass) if pass.caller.rights.has(Right::Operate, None) => {
+                Ok(pass.keeper().tenant().to_owned())
+            }
+            Ok(pass) => Err(refusal(lacks(&pass.caller.user, Right::Operate.name()), request)),
+            Err(error) => Err(refusal(error, request)),
+        }
+    }
+
+    pub(super) async fn pass(&self, visitor: &Visitor, request: &Parts) -> Answered<Pass> {
+        let header = request
+            .headers
+            .get(AUTHORIZATION)
+            .map(|it| it.to_str().ok().and_then(|it| it.split_once(' ')).unwrap_or_default());
+        let signs_in = || {
+            [v1::SignInRequest::PATH, "/v1/sessions", browser::PASSWORD]
+                .contains(&request.uri.path())
+        };
+        let shown = match (header, browser::session(request), &visitor.certified) {
+            (Some((scheme, token)), ..) if scheme.eq_ignore_ascii_case("bearer") => {
+                self.of_token(token.trim())
+            }
+            (Some((scheme, pair)), ..) if scheme.eq_ignore_ascii_case("basic") && signs_in() => {
+                Some(Box::pin(self.of_password(visitor, pair)).await?)
+            }
+            (Some(_), ..) => {
+                return Err(unauthenticated("the header Authorization has no bearer token"));
+            }
+            (None, Some(token), _) => {
+                browser::check_not_forged(request)?;
+                self.of_token(token)
+            }
+            (None, None, Some(it)) => {
+                // A browser shows its certificate for any page.
+                if request.headers.contains_key(ORIGIN) {
+                    browser::check_not_forged(request)?;
+                }
+                self.keeper(|keeper| {
+                    !it.organization.is_empty()
+                        && keeper.config.access.organization == it.organization
+                })
+                .zip(Some(Proof::Certificate(it.name.clone())))
+            }
+            (None, None, None) => return Err(unauthenticated("the request has no credentials")),
+        };
+        let (keeper, proof) = shown.ok_or_else(not_valid)?;
+        let pass = keeper.admit(proof.into(), visitor.address).await?;
+        visitor.may_stay.store(true, Ordering::Relaxed);
+        keeper
+            .requests
+            .take(&pass.caller.user)
+            .map_err(|wait| too_often("requests of this caller", wait))?;
+        Ok(pass)
+    }
+
+    fn of_token(&self, token: &str) -> Option<(&Arc<Keeper>, Proof)> {
+        let fingerprint = secret::fingerprint(token);
+        if let Some(keeper) = self.keeper(|it| it.root == Some(fingerprint)) {
+            return Some((keeper, Proof::Root));
+        }
+        let Some(rest) = token.strip_prefix(MARK) else {
+            return Some((
+                self.keeper(|it| it.provider.as_ref().is_some_and(|it| it.is_named_in(token)))?,
+                Proof::Provider(token.to_owned()),
+            ));
+        };
+        let (tenant, rest) = rest.split_once('.')?;
+        Some((
+            self.keeper(|it| it.tenant() == tenant)?,
+            Proof::Token(rest.split_once('.')?.0.to_owned(), fingerprint),
+        ))
+    }
+
+    pub(super) fn count_sign_in(&self, visitor: &Visitor) -> Answered<()> {
+        self.sign_ins
+            .take(&visitor.address.ip().to_string())
+            .map_err(|wait| too_often("attempts to sign in from this address", wait))
+    }
+
+    /// Checks `user:password`. A person of a tenant writes `tenant/user`.
+    async fn of_password(&self, visitor: &Visitor, pair: &str) -> Answered<(&Arc<Keeper>, Proof)> {
+        self.count_sign_in(visitor)?;
+        let pair = BASE64_STANDARD
+            .decode(pair)
+            .ok()
+            .and_then(|it| String::from_utf8(it).ok())
+            .unwrap_or_default();
+        let (name, password) = pair
+            .split_once(':')
+            .filter(|it| check::id("user", it.0.to_owned()).is_ok())
+            .ok_or_else(not_valid)?;
+        let of_tenant = name
+            .split_once('/')
+            .and_then(|(tenant, user)| Some((self.keeper(|it| it.tenant() == tenant)?, user)));
+        let (keeper, user) = of_tenant.unwrap_or((&self.tenants[0].0, name));
+        let proof = keeper.try_password(user, password.to_owned()).await?;
+        // Nobody waits for the audit here, because that time would tell who exists.
+        tokio::spawn(audit::password_tried(
+            keeper.clone(),
+            user.to_owned(),
+            visitor.address,
+            proof.clone(),
+        ));
+        let wrong = || {
+            ApiError::new(
+                "UNAUTHENTICATED",
+                format!(
+                    "the name or the password is wrong{}",
+                    if self.tenants.len() > 1 {
+                        "; a person of a tenant signs in as TENANT/USER"
+                    } else {
+                        ""
+                    }
+                ),
+            )
+        };
+        Ok((keeper, proof.ok_or_else(wrong)?))
+    }
+}

@@ -1,0 +1,538 @@
+//! Checks each thing that a call asks of the router. So a bulk call or a stream can do no more than single calls.
+
+use std::sync::{Arc, PoisonError};
+
+use access::Right;
+use actors::decisions;
+use actors::request::{AnswerBody, Ask, DirectoryAsk, MailAsk, Start};
+use engine::{
+    ActOnItem, Command, CompleteTask, DirectoryEdit, InstanceAction, Key, Operator, OrderChange,
+    RequestMade, ReturnTask, TaskRef, Variables, WorkAction,
+};
+use proto::v1;
+
+use super::{Call, lacks};
+use crate::error::{Answered, ApiError};
+use crate::methods::found;
+use crate::{Api, check, reply};
+use reads::request::{
+    DefinitionName, Found, LinesOf, Preview, Query, Read, ReadAnswer, Search, Shown, Sight,
+};
+
+const INITIATOR: &str = "initiator";
+
+/// One answer for an instance that is not there, and for one that the caller may not see.
+pub(super) fn unseen() -> ApiError {
+    ApiError::new(
+        "INSTANCE_NOT_FOUND",
+        "there is no such instance, or you take no part in it and lack the right see; check the key",
+    )
+}
+
+impl Call {
+    fn api(&self) -> &Api {
+        &self.pass.keeper().api
+    }
+
+    /// True if the caller has a right for a definition, or for all. Acting for somebody needs that right there too.
+    pub(crate) fn has(&self, right: Right, definition: Option<&str>) -> bool {
+        let rights = &self.pass.caller.rights;
+        rights.has(right, definition)
+            && (self.acts_for.is_none() || rights.has(Right::ActFor, definition))
+    }
+
+    fn may(&self, definition: Option<&str>) -> bool {
+        self.rule.rights.iter().any(|it| self.has(*it, definition))
+    }
+
+    /// True if no form hides anything from this call.
+    pub(super) fn sees_all(&self, definition: Option<&str>) -> bool {
+        let own = self
+            .rule
+            .rights
+            .iter()
+            .filter(|it| !matches!(it, Right::See | Right::Start | Right::Deploy));
+        [Right::ActFor, Right::Administer].iter().chain(own).any(|it| self.has(*it, definition))
+    }
+
+    /// True if the caller may know of an instance.
+    pub(super) fn sees(&self, sight: &Sight) -> bool {
+        let definition = Some(&*sight.definition);
+        self.sees_all(definition)
+            || self.has(Right::See, definition)
+            || (self.acts_for.is_none() && (sight.takes_part || sight.administers))
+    }
+
+    /// The variables of an instance that the caller sees. None if these are all.
+    pub(super) fn limit<'s>(&self, sight: &'s Sight) -> Option<&'s Shown> {
+        Some(&sight.shown).filter(|it| {
+            **it != Shown::ALL && !sight.administers && !self.sees_all(Some(&sight.definition))
+        })
+    }
+
+    pub(super) fn lacks(&self, definition: Option<&str>) -> ApiError {
+        let caller = &self.pass.caller;
+        let has_own = self.rule.rights.is_empty()
+            || self.rule.rights.iter().any(|it| caller.rights.has(*it, definition));
+        let wanted = if has_own { &[Right::ActFor][..] } else { &self.rule.rights };
+        let names = Vec::from_iter(wanted.iter().map(|it| it.name())).join(" or ");
+        match definition {
+            Some(key) => lacks(&caller.user, &format!("{names} for {key}")),
+            None if wanted.iter().any(|it| caller.rights.has_somewhere(*it)) => {
+                lacks(&caller.user, &format!("{names} for all definitions"))
+            }
+            None => lacks(&caller.user, &names),
+        }
+    }
+
+    fn need(&self, definition: Option<&str>) -> Answered<()> {
+        self.may(definition).then_some(()).ok_or_else(|| self.lacks(definition))
+    }
+
+    pub(super) async fn sight(&self, key: Key) -> Answered<Option<Arc<Sight>>> {
+        let (key, sights) =
+            (key.instance(), || self.sights.lock().unwrap_or_else(PoisonError::into_inner));
+        if let Some(known) = sights().get(&key) {
+            return Ok(known.clone());
+        }
+        let (caller, is_own) = (&self.pass.caller, self.acts_for.is_none() && !self.sees_all(None));
+        let person =
+            is_own.then(|| Operator { user: caller.user.clone(), groups: caller.groups.clone() });
+        let sight: Option<Arc<Sight>> = match (self.api().read)(Read {
+            query: Query::Sight(key, person),
+            freshness: Default::default(),
+        })
+        .await
+        .map_err(ApiError::from)
+        {
+            Err(error) if error.refusal().code == "INSTANCE_NOT_FOUND" => None,
+            answered => found!(answered?.found, Sight).map(Into::into),
+        };
+        // A stream of jobs would remember without end.
+        if !self.sees_all(None) {
+            sights().insert(key, sight.clone());
+        }
+        Ok(sight)
+    }
+
+    /// Refuses an instance for which the caller may not call this method. Returns its sight if something is hidden.
+    pub(super) async fn instance(&self, key: Key) -> Answered<Option<Arc<Sight>>> {
+        if self.sees_all(None) && (self.rule.is_for_self || self.may(None)) {
+            return Ok(None);
+        }
+        let sight =
+            Box::pin(self.sight(key)).await?.filter(|it| self.sees(it)).ok_or_else(unseen)?;
+        if !self.rule.is_for_self {
+            self.need(Some(&sight.definition))?;
+        }
+        Ok(self.limit(&sight).is_some().then_some(sight))
+    }
+
+    /// The same for a call that tries other values. Guesses at a hidden one would show it.
+    async fn trial(&self, key: Key, variables: Option<&Variables>) -> Answered<()> {
+        let Some(sight) = self.instance(key).await? else { return Ok(()) };
+        let is_own = |name: &str| sight.own.iter().any(|it| it.0 == name);
+        let is_hidden = |name: &str, value| match sight.shown.part_of(name, value) {
+            Some(part) => {
+                let held = sight.unchanged.get(name);
+                part != *value
+                    && !held.is_some_and(|it| it == value || sight.writes.has_whole(name))
+            }
+            None => !is_own(name),
+        };
+        match variables.into_iter().flatten().find(|&(name, value)| is_hidden(name, value)) {
+            Some((name, _)) => Err(lacks(
+                &self.pass.caller.user,
+                &format!("administer, and no form of their work shows {name}"),
+            )),
+            None => Ok(()),
+        }
+    }
+
+    /// What the trace says beside the operator of a command.
+    fn made(&self) -> Option<RequestMade> {
+        let own = || self.pass.caller.user.clone();
+        match self.acts_for.as_deref() {
+            None if self.has_person => None,
+            None | Some("") => Some(RequestMade { by: own(), through: None }),
+            Some(person) => Some(RequestMade { by: person.to_owned(), through: Some(own()) }),
+        }
+    }
+
+    pub(crate) async fn check_ask(&self, ask: &mut Ask) -> Answered<()> {
+        match ask {
+            Ask::Start(Start { definition, at, made, variables, .. }) => {
+                *made = self.made();
+                self.need(Some(definition))?;
+                if !self.sees_all(Some(definition)) {
+                    self.check_initiator(variables, INITIATOR, Some(&self.pass.caller.user))?;
+                }
+                let may_choose = at.is_none()
+                    || self.sees_all(Some(definition))
+                    || self.has(Right::Publish, None);
+                may_choose.then_some(()).ok_or_else(|| {
+                    lacks(&self.pass.caller.user, "publish, which a start at another event needs")
+                })
+            }
+            Ask::Command { instance, command, made, request_id, .. } => {
+                *made = self.made();
+                self.instance(*instance).await?;
+                match (self.check_command(*instance, command).await, *request_id) {
+                    // A request that is sent again gets its first reply, whatever has changed since.
+                    (Err(error), Some(id)) if !command.is_dry_run() => {
+                        let query = Query::IsAnswered(*instance, id);
+                        let found =
+                            (self.api().read)(Read { query, freshness: Default::default() })
+                                .await?
+                                .found;
+                        found!(found, IsAnswered).then_some(()).ok_or(error)
+                    }
+                    (checked, _) => checked,
+                }
+            }
+            Ask::Ahead { instance, tried } => {
+                if let (Some(tried), Some(sight)) = (&mut *tried, self.instance(*instance).await?) {
+                    tried.sees_less = sight.shown != Shown::ALL;
+                }
+                self.trial(*instance, tried.as_ref().map(|it| &it.variables)).await
+            }
+            // The right to start is enough for a preview, but not for its file.
+            Ask::Deploy { .. } if !self.pass.caller.rights.has_somewhere(Right::Deploy) => {
+                Err(lacks(&self.pass.caller.user, Right::Deploy.name()))
+            }
+            // The files of a trial may bring other keys. They are only checked.
+            Ask::Deploy { dry_run: true, .. } if !self.rule.changes => Ok(()),
+            Ask::Deploy { resources, .. } if !self.may(None) => {
+                Box::pin(self.check_files(resources.clone())).await
+            }
+            Ask::Directory(
+                DirectoryAsk::Mute(person, _) | DirectoryAsk::SetAbsences { person, .. },
+            ) if *person == self.pass.caller.user || self.has(Right::ActFor, None) => Ok(()),
+            Ask::Directory(DirectoryAsk::Edit(DirectoryEdit { handlers, .. }))
+                if self.rule.rights == [Right::Deploy] =>
+            {
+                handlers
+                    .iter()
+                    .try_for_each(|it| self.need(Some(&*it.0).filter(|it| !it.is_empty())))
+            }
+            // Its items come from a search, and a cancel has read the order. Both were checked.
+            Ask::Order(_, change) => {
+                if let OrderChange::Placed(order, ..) = change {
+                    order.made = self.made();
+                }
+                Ok(())
+            }
+            // A handover notes how far it is.
+            Ask::Mail(MailAsk::Answered { .. }) => Ok(()),
+            _ => self.need(None),
+        }
+    }
+
+    async fn check_command(&self, instance: Key, command: &mut Command) -> Answered<()> {
+        if let Some(sight) = self.as_person(instance).await? {
+            let is_initiator = sight.initiator.as_ref() == Some(&self.pass.caller.user);
+            let acknowledges = matches!(command, Command::Govern(it) if it.action == InstanceAction::AcknowledgeStart);
+            if !sight.takes_part || (acknowledges && !is_initiator) {
+                return Err(lacks(
+                    &self.pass.caller.user,
+                    "administer, and this is not their own work",
+                ));
+            }
+        }
+        match command {
+            Command::CompleteTask(CompleteTask { task, variables, .. })
+            | Command::Work(ActOnItem {
+                task,
+                action:
+                    WorkAction::Resolve { variables, .. }
+                    | WorkAction::Return(ReturnTask { variables, .. }),
+                ..
+            }) => self.check_writes(instance, task, variables).await,
+            Command::Work(ActOnItem {
+                task,
+                action: WorkAction::SaveDraft { draft: Some((.., form)) },
+                ..
+            }) => {
+                self.check_writes(instance, task, &mut check::variables("variables", form)?).await
+            }
+            Command::ThrowError(it) => self.check_throw(instance.with_local(it.activity)).await,
+            Command::ThrowEscalation(it) => {
+                self.check_throw(instance.with_local(it.activity)).await
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// The sight of an instance, unless a right lets the caller act there without taking part.
+    async fn as_person(&self, key: Key) -> Answered<Option<Arc<Sight>>> {
+        if self.sees_all(None) {
+            return Ok(None);
+        }
+        let sight = Box::pin(self.sight(key)).await?.ok_or_else(unseen)?;
+        Ok(Some(sight).filter(|it| !it.administers && !self.sees_all(Some(&it.definition))))
+    }
+
+    /// Expressions read a variable with that name in the place of the real initiator.
+    fn check_initiator(
+        &self,
+        variables: &Variables,
+        name: &str,
+        real: Option<&str>,
+    ) -> Answered<()> {
+        let is_true =
+            variables.get(name).is_none_or(|it| Some(it) == real.map(Into::into).as_ref());
+        is_true.then_some(()).ok_or_else(|| {
+            lacks(
+                &self.pass.caller.user,
+                &format!("act-for, so the variable {name} must name the initiator"),
+            )
+        })
+    }
+
+    /// A participant can give anybody a temporary step, or return to the initiator. That must not unlock a field.
+    async fn check_writes(
+        &self,
+        key: Key,
+        task: &TaskRef,
+        variables: &mut Variables,
+    ) -> Answered<()> {
+        let Some(sight) = self.as_person(key).await? else { return Ok(()) };
+        for name in sight.initiator_variable.as_deref().into_iter().chain([INITIATOR]) {
+            if variables.get(name) != sight.unchanged.get(name) {
+                self.check_initiator(variables, name, sight.initiator.as_deref())?;
+            }
+        }
+        if matches!(task, TaskRef::Task(id) if sight.with_form.contains(id)) {
+            return Ok(());
+        }
+        // A table that comes back as it was shown lacks its hidden cells, so it must not be written.
+        variables.retain(|name, value| {
+            sight.shown.has_whole(name)
+                || sight.writes.has_whole(name)
+                || sight.unchanged.get(name) != Some(&*value)
+        });
+        let mut locked = variables.iter().filter(|(name, _)| !sight.writes.has_whole(name));
+        match locked.find(|(name, value)| sight.unchanged.get(*name) != Some(value)) {
+            Some((name, _)) => Err(ApiError::new(
+                "FIELD_NOT_ALLOWED",
+                format!(
+                    "no form of your work lets you write {name}; leave it out, or see whether the task is still yours"
+                ),
+            )),
+            None => Ok(()),
+        }
+    }
+
+    /// A worker must not end the task of a person.
+    async fn check_throw(&self, activity: Key) -> Answered<()> {
+        match Box::pin(self.sight(activity))
+            .await?
+            .filter(|it| it.forms.contains_key(&activity.local()))
+        {
+            Some(it)
+                if !self.has(Right::Administer, Some(&it.definition))
+                    && !self.has(Right::ActFor, Some(&it.definition)) =>
+            {
+                Err(lacks(
+                    &self.pass.caller.user,
+                    "administer, which a throw from the task of a person needs",
+                ))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Only the files say which definitions they bring.
+    async fn check_files(&self, resources: Vec<(String, Vec<u8>)>) -> Answered<()> {
+        let AnswerBody::Deployed(all) =
+            (self.api().ask)(Ask::Deploy { resources, dry_run: true }).await?.1.body
+        else {
+            return Err(reply::mismatch());
+        };
+        all.iter().try_for_each(|it| self.need(Some(decisions::id_of(&it.key).unwrap_or(&it.key))))
+    }
+
+    pub(crate) async fn read(&self, mut read: Read) -> Answered<ReadAnswer> {
+        if matches!(read.query, Query::Definitions { key: None, .. } | Query::Startable(..))
+            && !self.may(None)
+        {
+            return Box::pin(self.own_definitions(read)).await;
+        }
+        self.check_query(&mut read.query).await?;
+        let mut answer = (self.api().read)(read).await?;
+        let is_own = |it: &v1::Order| self.may(None) || it.operator == self.pass.caller.user;
+        match &mut answer.found {
+            Found::Orders(all) => all.retain(is_own),
+            Found::Order(reply, ..) if !reply.order.as_ref().is_some_and(is_own) => {
+                return Err(self.lacks(None));
+            }
+            _ => {}
+        }
+        Ok(answer)
+    }
+
+    async fn check_query(&self, query: &mut Query) -> Answered<()> {
+        match query {
+            Query::Instance { instance: key, .. }
+            | Query::Trace { instance: key, .. }
+            | Query::Graph { instance: key }
+            | Query::Task { task: key, .. }
+            | Query::Returnable { item: key }
+            | Query::Dispatch(key)
+            | Query::Definition { which: DefinitionName::OfInstance(key), .. } => {
+                self.instance(*key).await.map(drop)
+            }
+            Query::RouteCheck { instance, variables } => {
+                self.trial(*instance, Some(variables)).await
+            }
+            Query::NodeLines { of: LinesOf::Instance(key), variables, .. } => {
+                self.trial(*key, variables.as_ref()).await
+            }
+            // Its text is signed, so nothing can be taken out.
+            Query::Form { task, .. } => match self.instance(*task).await? {
+                Some(it)
+                    if it
+                        .forms
+                        .get(&task.local())
+                        .is_none_or(|form| it.shown.or(form) != it.shown) =>
+                {
+                    Err(lacks(
+                        &self.pass.caller.user,
+                        "administer, and this form has fields that are hidden from them",
+                    ))
+                }
+                _ => Ok(()),
+            },
+            Query::Definition { which: DefinitionName::Key { key, .. }, .. }
+            | Query::Starters(DefinitionName::Key { key, .. }, _)
+            | Query::NodeLines { of: LinesOf::Definition { key, .. }, .. }
+            | Query::Definitions { key: Some(key), .. }
+            | Query::Decisions { id: Some(key), .. }
+            | Query::Decision { id: key, .. }
+            | Query::Evaluate { id: key, .. }
+            | Query::Report(key, _)
+            | Query::Handlers(key) => self.need(Some(&**key).filter(|it| !it.is_empty())),
+            Query::Preview(preview) => self.check_preview(preview),
+            Query::Trial(trial) => self.need(Some(&trial.key)),
+            Query::Feed(feed) => self.need(feed.definition.as_deref()),
+            Query::Search(search)
+            | Query::IncidentGroups(search)
+            | Query::VersionCounts(search)
+                if !self.rule.is_for_self =>
+            {
+                self.narrow(search).await
+            }
+            _ => self.check_own_list(query),
+        }
+    }
+
+    fn check_preview(&self, preview: &mut Preview) -> Answered<()> {
+        let (key, user) = (Some(preview.key.as_str()), &self.pass.caller.user);
+        self.need(key)?;
+        preview.respects_forms = !self.sees_all(key);
+        if !preview.respects_forms {
+            return Ok(());
+        }
+        self.check_initiator(&preview.tried.variables, INITIATOR, Some(user))
+    }
+
+    fn check_own_list(&self, query: &mut Query) -> Answered<()> {
+        match query {
+            // Numbers can't be censored.
+            Query::Counts(_) if self.acts_for.is_some() && !self.has(Right::ActFor, None) => {
+                Err(self.lacks(None))
+            }
+            // An order belongs to its operator, so the caller would never see this one.
+            Query::Order(_) if self.acts_for.is_some() => self.need(None),
+            Query::Search(search) if self.acts_for.is_some() && !self.has(Right::ActFor, None) => {
+                let own = self
+                    .pass
+                    .caller
+                    .rights
+                    .definitions()
+                    .into_iter()
+                    .filter(|it| self.has(Right::ActFor, Some(it)));
+                search.definitions = Some(own.map(str::to_owned).collect());
+                Ok(())
+            }
+            // A cursor would say whether a guess has found something.
+            Query::Inbox(it)
+                if (self.acts_for.is_some() || !self.rule.is_for_self)
+                    && !self.sees_all(it.narrow.definition.as_deref())
+                    && it.narrow != Default::default() =>
+            {
+                Err(self.lacks(it.narrow.definition.as_deref()))
+            }
+            // The lists of a person are censored line by line, and colleagues know each other.
+            Query::Search(_)
+            | Query::Inbox(_)
+            | Query::Counts(_)
+            | Query::Done(_)
+            | Query::Copies(..)
+            | Query::Directory(_)
+            | Query::Order(_)
+            | Query::Orders => Ok(()),
+            _ => self.need(None),
+        }
+    }
+
+    async fn narrow(&self, search: &mut Search) -> Answered<()> {
+        let named = search.filter.definition_key.as_deref();
+        named.map_or(Ok(()), |_| self.need(named))?;
+        search.respects_forms = !self.sees_all(named);
+        search.definitions =
+            (!self.may(None)).then(|| self.definitions().map(str::to_owned).collect());
+        if let Some(key) = search.instance {
+            self.instance(key).await?;
+        }
+        Ok(())
+    }
+
+    fn definitions(&self) -> impl Iterator<Item = &str> {
+        self.pass.caller.rights.definitions().into_iter().filter(|it| self.may(Some(it)))
+    }
+
+    /// A page of the definitions that the caller has a right for. Not even its cursor names another one.
+    async fn own_definitions(&self, mut read: Read) -> Answered<ReadAnswer> {
+        let (mut own, mut wanted, mut last) = (Vec::new(), None, None::<v1::Definition>);
+        loop {
+            let (Query::Definitions { after, definitions_max: max, .. }
+            | Query::Startable(_, after, max)) = &mut read.query
+            else {
+                return Err(reply::mismatch());
+            };
+            let wanted =
+                *wanted.get_or_insert(std::mem::replace(max, check::PAGE_ITEMS_MAX / 2) as usize);
+            *after = last.map(|it| (it.key, it.version)).or(after.take());
+            let ReadAnswer { positions, found } = (self.api().read)(read.clone()).await?;
+            let page: Vec<v1::Startable>;
+            (last, page) = match found {
+                Found::Startable(page, last) => (last, page),
+                Found::Definitions(page, more) => (
+                    page.last().filter(|_| more).cloned(),
+                    page.into_iter()
+                        .map(|it| v1::Startable { definition: Some(it), unrestricted: false })
+                        .collect(),
+                ),
+                _ => return Err(reply::mismatch()),
+            };
+            own.extend(
+                page.into_iter()
+                    .filter(|it| it.definition.as_ref().is_some_and(|it| self.may(Some(&it.key)))),
+            );
+            let more = own.len() > wanted;
+            if more || last.is_none() {
+                own.truncate(wanted);
+                let last = own.last().filter(|_| more).and_then(|it| it.definition.clone());
+                let found = match read.query {
+                    Query::Startable(..) => Found::Startable(own, last),
+                    _ => Found::Definitions(
+                        own.into_iter().filter_map(|it| it.definition).collect(),
+                        more,
+                    ),
+                };
+                return Ok(ReadAnswer { positions, found });
+            }
+        }
+    }
+}

@@ -1,0 +1,224 @@
+//! The rows about access in the replicated state.
+
+use std::collections::BTreeSet;
+
+use access::Rights;
+use access::secret::Fingerprint;
+use actors::request::Ask;
+use engine::{AccessChange, DirectoryEdit, KeptChange};
+use futures::TryStreamExt;
+use proto::v1;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+use crate::error::{Answered, ApiError, TOO_LARGE};
+use crate::methods::found;
+use crate::{Api, reply};
+use cluster::codec;
+use reads::request::{AccessQuery, Found, HOLDS, Query};
+
+/// Most roles, and most holds. All of them are read at once.
+const FEW_MAX: usize = 500;
+/// Most people whose preferences are removed at a time.
+const FORGOTTEN_MAX: usize = 64;
+/// Most bytes of a row.
+const ROW_BYTES_MAX: usize = 32 * 1024;
+
+/// A kind of row.
+pub(crate) trait Row: Serialize + DeserializeOwned {
+    /// What the names of its rows begin with.
+    const PREFIX: &str;
+}
+
+/// A token or a session. Its id is a letter for that, the time at which it ends, and a random part.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Token {
+    pub(crate) secret: Fingerprint,
+    pub(crate) owner: String,
+    pub(crate) made_by: String,
+    pub(crate) expires_ms: u64,
+    pub(crate) origin: Origin,
+}
+
+/// Where a token comes from.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) enum Origin {
+    /// Somebody has made it, with exactly these rights.
+    Made(Rights),
+    /// It is a session, and ends with the password whose hash has this fingerprint.
+    Password(Fingerprint),
+    /// It is a session, and the provider has named these groups.
+    Provider(Vec<String>),
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Role {
+    pub(crate) rights: Rights,
+    pub(crate) groups: Vec<String>,
+    pub(crate) people: Vec<String>,
+}
+
+/// The hash of a password.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Password(pub(crate) String);
+
+/// The reason for a hold.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Hold(pub(crate) String);
+
+impl Row for Token {
+    const PREFIX: &str = "token/";
+}
+
+impl Row for Role {
+    const PREFIX: &str = "role/";
+}
+
+impl Row for Password {
+    const PREFIX: &str = "password/";
+}
+
+impl Row for Hold {
+    const PREFIX: &str = HOLDS;
+}
+
+impl Token {
+    /// The first letter of the ids of sessions, or of other tokens.
+    pub(crate) fn letter(is_session: bool) -> &'static str {
+        if is_session { "s" } else { "t" }
+    }
+
+    pub(crate) fn shown(self, id: String) -> v1::Token {
+        let rights =
+            if let Origin::Made(rights) = self.origin { rights.words() } else { Vec::new() };
+        v1::Token {
+            id,
+            owner: self.owner,
+            rights,
+            made_by: self.made_by,
+            expires_at_ms: self.expires_ms.cast_signed(),
+        }
+    }
+}
+
+/// Rows from a name on.
+pub(crate) async fn page<R: Row>(
+    api: &Api,
+    from: &str,
+    limit: usize,
+) -> Answered<Vec<(String, R)>> {
+    let query = Query::Access(AccessQuery::Rows(R::PREFIX.into(), from.into(), limit));
+    let rows = found!(api.read(query, None).await?.1, Rows).into_iter();
+    rows.map(|(name, bytes)| Ok((name, codec::decode(&bytes).map_err(ApiError::internal)?)))
+        .collect()
+}
+
+/// All roles or holds.
+pub(crate) async fn all<R: Row>(api: &Api) -> Answered<Vec<(String, R)>> {
+    page(api, "", usize::MAX).await
+}
+
+pub(crate) async fn get<R: Row>(api: &Api, name: &str) -> Answered<Option<R>> {
+    Ok(page(api, name, 1).await?.pop().filter(|it| it.0 == name).map(|it| it.1))
+}
+
+/// Writes rows, or removes those without a value. It returns when every node knows.
+pub(crate) async fn write<R: Row>(
+    api: &Api,
+    rows: Vec<(String, Option<R>)>,
+) -> Answered<v1::AccessChanged> {
+    let rows: Vec<_> = rows
+        .into_iter()
+        .map(|(name, row)| {
+            (R::PREFIX.to_owned() + &name, row.map(|it| codec::encode(&it).to_vec()))
+        })
+        .collect();
+    if let Some(large) = rows.iter().flat_map(|it| &it.1).find(|it| it.len() > ROW_BYTES_MAX) {
+        return Err(ApiError::too_large("what is to be kept", large.len(), ROW_BYTES_MAX));
+    }
+    api.ask(Ask::Access(AccessChange { id: Uuid::now_v7(), rows, audit: None })).await?;
+    super::settle().await;
+    Ok(v1::AccessChanged {})
+}
+
+/// Writes a role or a hold, if there is room.
+pub(crate) async fn put_among_few<R: Row>(
+    api: &Api,
+    name: String,
+    row: R,
+) -> Answered<v1::AccessChanged> {
+    if all::<R>(api).await?.iter().filter(|it| it.0 != name).count() >= FEW_MAX {
+        return Err(ApiError::new(
+            TOO_LARGE,
+            format!("there are {FEW_MAX} of them already; remove one first"),
+        ));
+    }
+    write(api, vec![(name, Some(row))]).await
+}
+
+/// Removes a row. A misspelt name must not look like a success.
+pub(crate) async fn remove<R: Row>(
+    api: &Api,
+    what: &str,
+    name: String,
+) -> Answered<v1::AccessChanged> {
+    if get::<R>(api, &name).await?.is_none() {
+        // It may be a repeat, and the first answer was lost.
+        super::settle().await;
+        return Err(ApiError::new(
+            &format!("{}_NOT_FOUND", what.to_uppercase()),
+            format!("there is no such {what}, or it is gone already; see `quorate {what} list`"),
+        ));
+    }
+    write::<R>(api, vec![(name, None)]).await
+}
+
+/// Removes the tokens, passwords and preferences of people, and takes them out of all roles. Their uploads
+/// belong to nobody after that.
+pub(crate) async fn forget(api: &Api, users: &BTreeSet<String>) -> Answered<()> {
+    let own = api.unchecked();
+    futures::stream::iter(users.clone().into_iter().map(Ok))
+        .try_for_each_concurrent(FORGOTTEN_MAX, async |user| {
+            own.ask(Ask::Kept(KeptChange::Forget(user))).await.map(drop)
+        })
+        .await?;
+    let (mut tokens, mut from) = (Vec::new(), Some(String::new()));
+    while let Some(first) = from {
+        let page = page::<Token>(api, &first, usize::MAX).await?;
+        from = page.last().map(|it| format!("{}\0", it.0));
+        tokens.extend(
+            page.into_iter()
+                .filter(|it| users.contains(&it.1.owner))
+                .map(|it| (it.0, None::<Token>)),
+        );
+    }
+    let mut roles = Vec::new();
+    for (name, mut role) in all::<Role>(api).await? {
+        if role.people.extract_if(.., |it| users.contains(it)).count() > 0 {
+            roles.push((name, Some(role)));
+        }
+    }
+    futures::future::try_join3(
+        write(api, tokens),
+        write(api, roles),
+        write::<Password>(api, users.iter().map(|it| (it.clone(), None)).collect()),
+    )
+    .await
+    .map(drop)
+}
+
+/// Returns what the audit says about an edit of the directory. If it brings the id of a removed person back,
+/// that may be another person, so the old credentials end first.
+pub(crate) async fn before_edit(api: &Api, edit: &DirectoryEdit) -> Answered<String> {
+    let groups = edit
+        .people
+        .iter()
+        .map(|(id, it)| (id.clone(), it.groups.iter().chain(&it.roles).cloned().collect()));
+    let query = AccessQuery::Effect { groups: groups.collect(), replace: edit.replace };
+    let (back, effect) = found!(api.read(Query::Access(query), None).await?.1, Effect);
+    if !back.is_empty() {
+        forget(api, &back).await?;
+    }
+    Ok(effect)
+}

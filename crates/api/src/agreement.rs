@@ -1,0 +1,345 @@
+//! Carries publications out: starts the instance in which people agree, waits for its end, and deploys.
+//!
+//! The request that asks for a publication does the first steps, and the leader of partition 0 does whatever is
+//! left. Both may do a step at the same time, and a new leader may do it again: the store lets it count once.
+
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+use std::sync::Arc;
+use std::time::Duration;
+
+use actors::request::{AnswerBody, Ask, Publishing, Start};
+use engine::{
+    ADMIN_GROUP, APPROVE, ActOnInstance, Command, DefinitionRef, DraftChange, InstanceAction, Key,
+    NamedPeople, Operator, OutcomeClass, ProcessDraft, ProcessRights, Publication, PublicationEnd,
+    PublicationResult, REJECT, Standing, View,
+};
+use proto::v1;
+use serde_json::{Value, json};
+
+use super::access::audit;
+use super::error::{Answered, ApiError};
+use super::methods::found;
+use super::{Api, check, reply};
+use reads::convert;
+use reads::request::{DefinitionName, Found, Query};
+use cluster::router::Router;
+
+/// The key of the process in `agreement.bpmn`.
+pub(super) const BUILT_IN_KEY: &str = "quorate-publication";
+/// Pause between two looks at the publications that wait.
+const PAUSE: Duration = Duration::from_millis(500);
+/// The variables that tell people what they agree to.
+const FIXED_VARIABLES: [&str; 3] = ["definition_key", "draft_version", "changes"];
+
+/// Works for ever.
+pub(crate) async fn run(api: Api, router: Arc<Router>) {
+    let group = &router.groups[0];
+    loop {
+        tokio::time::sleep(PAUSE).await;
+        let drafts = group.actors().and_then(|_| group.reader.kept(|it| it.process_drafts()).ok());
+        for draft in drafts.iter().flatten() {
+            if let Err(error) = advance(&api, draft).await {
+                let error = &error.refusal().message;
+                tracing::warn!(event = "publication_waits", definition = draft.key, error);
+            }
+        }
+    }
+}
+
+/// Takes the publication that waits as far as it can go now. A refusal that would not pass ends it as failed.
+pub(super) async fn advance(api: &Api, draft: &ProcessDraft) -> Answered<()> {
+    let (api, Some(asked)) = (&api.unchecked(), draft.waiting()) else { return Ok(()) };
+    match Box::pin(next_steps(api, draft, asked)).await {
+        Err(error) if !error.is_passing() => {
+            let result = PublicationResult::Failed(error.refusal().message.clone());
+            end(api, &draft.key, asked, Vec::new(), result).await
+        }
+        other => other,
+    }
+}
+
+async fn next_steps(api: &Api, draft: &ProcessDraft, asked: &Publication) -> Answered<()> {
+    let key = &draft.key;
+    let instance = match (asked.instance, &asked.agreement) {
+        (Some(instance), _) => instance,
+        (None, Some(definition)) => start(api, draft, asked, definition).await?,
+        (None, None) => return deploy(api, key, asked, Vec::new()).await,
+    };
+    if let Some(user) = &asked.withdrawn_by {
+        end_instance(api, instance, user).await?;
+        return end(api, key, asked, Vec::new(), PublicationResult::Withdrawn).await;
+    }
+    let standing = standing(api, instance).await?;
+    let Some(outcome) = &standing.outcome else { return Ok(()) };
+    let agreed_by = agreed_by(api, &standing).await?;
+    let result = match outcome.class {
+        OutcomeClass::Completed if !has_rejected_step(api, instance).await? => {
+            check_words(&standing)?;
+            check_unchanged(api, instance, &variables(key, asked)).await?;
+            return deploy(api, key, asked, agreed_by).await;
+        }
+        OutcomeClass::Withdrawn => PublicationResult::Withdrawn,
+        OutcomeClass::Completed
+        | OutcomeClass::Rejected
+        | OutcomeClass::Terminated
+        | OutcomeClass::Revoked
+        | OutcomeClass::Voided
+        | OutcomeClass::TimedOut
+        | OutcomeClass::Abandoned => PublicationResult::Rejected,
+    };
+    end(api, key, asked, agreed_by, result).await
+}
+
+/// True if a step has ended with a rejection that nobody has retracted, also in a called instance. A line may lead
+/// from there to an ordinary end, or to another round; but the draft is the same in each round. The result of the
+/// step counts, not a single vote.
+async fn has_rejected_step(api: &Api, agreement: Key) -> Answered<bool> {
+    let mut instances = vec![agreement];
+    while let Some(instance) = instances.pop() {
+        // Each run of a repeated step is a visit with a number of its own.
+        let mut rejected: BTreeSet<(String, u32)> = BTreeSet::new();
+        for entry in whole_trace(api, instance).await? {
+            match entry.kind.as_str() {
+                "call.child_started" => {
+                    instances.extend(entry.related_key.map(|it| Key(it.cast_unsigned())));
+                }
+                "task.retracted" => {
+                    for undone in entry.path {
+                        rejected.remove(&(undone.node, undone.visit));
+                    }
+                }
+                "task.completed" | "task.auto_rejected"
+                    if entry.decision.as_deref() == Some(REJECT) =>
+                {
+                    rejected
+                        .insert((entry.node.unwrap_or_default(), entry.visit.unwrap_or_default()));
+                }
+                _ => {}
+            }
+        }
+        if !rejected.is_empty() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+async fn whole_trace(api: &Api, instance: Key) -> Answered<Vec<v1::TraceEntry>> {
+    let (mut entries, mut next) = (Vec::new(), Some(0));
+    while let Some(after) = next {
+        let query = Query::Trace { instance, after, entries_max: check::PAGE_ITEMS_MAX };
+        let Found::Trace(page, more) = api.read(query, None).await?.1 else {
+            return Err(reply::mismatch());
+        };
+        next = page.last().filter(|_| more).map(|it| it.sequence);
+        entries.extend(page);
+    }
+    Ok(entries)
+}
+
+/// The engine counts every word but `reject` as an approval. The built-in agreement has no use for other words,
+/// so one of them may have been meant as a refusal.
+fn check_words(standing: &Standing) -> Answered<()> {
+    if *standing.definition.key != *BUILT_IN_KEY {
+        return Ok(());
+    }
+    for it in standing.decisions.iter().filter(|it| it.undone.is_none()) {
+        if let Some(word) = it.decision.as_deref().filter(|word| *word != APPROVE) {
+            return Err(ApiError::invalid(format!(
+                "{} has decided `{word}`, and only `approve` agrees; publish again",
+                it.operator
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Refuses an agreement in which people have read something else than what would be published.
+async fn check_unchanged(api: &Api, instance: Key, given: &Value) -> Answered<()> {
+    let query = Query::Instance { instance, with_variables: true };
+    let held = found!(api.read(query, None).await?.1, Instance).variables.unwrap_or_default();
+    let held: Value = serde_json::from_str(&convert::json::text(held))
+        .map_err(|error| ApiError::internal(error.to_string()))?;
+    // A form may send an empty text back as null.
+    let words = |value: &Value| match value {
+        Value::Null => String::new(),
+        Value::String(text) => text.trim().to_owned(),
+        other => other.to_string(),
+    };
+    match FIXED_VARIABLES.into_iter().find(|name| words(&held[*name]) != words(&given[*name])) {
+        None => Ok(()),
+        Some(name) => Err(ApiError::invalid(format!(
+            "the variable {name} was changed during the agreement; publish again"
+        ))),
+    }
+}
+
+async fn end(
+    api: &Api,
+    key: &str,
+    asked: &Publication,
+    agreed_by: Vec<String>,
+    result: PublicationResult,
+) -> Answered<()> {
+    let end = PublicationEnd { at: api.now()?, agreed_by, result };
+    api.change_draft(key, DraftChange::End(asked.id, end)).await
+}
+
+async fn deploy(api: &Api, key: &str, asked: &Publication, agreed_by: Vec<String>) -> Answered<()> {
+    // No call of a person makes this deployment, so none has put it into the audit.
+    if api.is_guarded && asked.agreement.is_some() {
+        let request = json!({
+            "definition_key": key, "version": asked.draft_version, "agreed_by": agreed_by
+        });
+        let entry = v1::AuditEntry {
+            user: asked.by.clone(),
+            credentials: "agreement".into(),
+            operation: "PublishProcessDraft".into(),
+            request_json: request.to_string(),
+            act: uuid::Uuid::now_v7().to_string(),
+            ..Default::default()
+        };
+        audit::write(api, api.now()?, &entry, "AGREED").await?;
+    }
+    let files = api.draft_content(key, asked.draft_version).await?.files;
+    let files = files.into_iter().map(|it| (it.name, it.content)).collect();
+    let publishing = Publishing { key: key.to_owned(), id: asked.id, agreed_by };
+    api.ask(Ask::PublishDraft(Box::new(publishing), files)).await.map(drop)
+}
+
+/// The variables of the instance. They come only from what can't change while the publication waits.
+fn variables(key: &str, asked: &Publication) -> Value {
+    json!({
+        "definition_key": key,
+        "draft_version": asked.draft_version,
+        "name": asked.name,
+        "note": asked.note,
+        "changes": asked.changes.join("\n"),
+        "approvers": asked.approvers.users,
+        "approver_groups": asked.approvers.groups,
+    })
+}
+
+/// Starts the instance, or finds it again.
+async fn start(
+    api: &Api,
+    draft: &ProcessDraft,
+    asked: &Publication,
+    definition: &DefinitionRef,
+) -> Answered<Key> {
+    let start = Start {
+        definition: definition.key.to_string(),
+        version: Some(definition.version),
+        business_key: None,
+        initiator: Some(asked.by.clone()).filter(|it| !it.is_empty()),
+        // The starters of another process hold. Those of the built-in one only keep people out.
+        groups: (*definition.key != *BUILT_IN_KEY).then(Vec::new),
+        variables: check::variables("variables", &variables(&draft.key, asked).to_string())?,
+        request_id: Some(asked.id),
+        at: None,
+        view: View::Brief,
+        ack_token: None,
+        made: None,
+    };
+    let AnswerBody::Reply(started) = api.ask(Ask::Start(start)).await?.1 else {
+        return Err(reply::mismatch());
+    };
+    let instance = started.standing.instance;
+    api.change_draft(&draft.key, DraftChange::Started(asked.id, instance)).await?;
+    Ok(instance)
+}
+
+/// Takes the work out of people's lists. A process may forbid a withdrawal, and it may be over already.
+async fn end_instance(api: &Api, instance: Key, user: &str) -> Answered<()> {
+    for action in [InstanceAction::Withdraw, InstanceAction::Terminate] {
+        let command = Command::Govern(ActOnInstance {
+            operator: Operator { user: user.to_owned(), groups: vec![ADMIN_GROUP.to_owned()] },
+            action,
+            reason: Some("The publication was withdrawn.".to_owned()),
+            expected_version: None,
+            dry_run: false,
+        });
+        let (request_id, view) = (Some(uuid::Uuid::new_v4()), View::None);
+        let ack_token = Some(engine::ACK_ALL.to_owned());
+        let ask = Ask::Command { instance, command, request_id, view, ack_token, made: None };
+        match api.ask(ask).await {
+            Err(error) if !error.is_passing() => {}
+            other => return other.map(drop),
+        }
+    }
+    Ok(())
+}
+
+/// Where an agreement stands.
+pub(super) async fn standing(api: &Api, instance: Key) -> Answered<Standing> {
+    let query = Query::Instance { instance, with_variables: false };
+    Ok(found!(api.unchecked().read(query, None).await?.1, Instance).standing)
+}
+
+/// The people whose approvals count, in their order. To submit again at the start event is no approval.
+pub(super) async fn agreed_by(api: &Api, standing: &Standing) -> Answered<Vec<String>> {
+    let mut people = Vec::new();
+    if standing.decisions.is_empty() {
+        return Ok(people);
+    }
+    let query =
+        Query::Trace { instance: standing.instance, after: 0, entries_max: check::PAGE_ITEMS_MAX };
+    let Found::Trace(first, _) = api.unchecked().read(query, None).await?.1 else {
+        return Err(reply::mismatch());
+    };
+    let start = first.into_iter().find_map(|it| it.node);
+    for it in &standing.decisions {
+        let counts = it.undone.is_none() && start.as_ref() != Some(&it.node);
+        if counts && it.decision.as_deref() != Some(REJECT) && !people.contains(&it.operator) {
+            people.push(it.operator.clone());
+        }
+    }
+    Ok(people)
+}
+
+/// The newest version of a process.
+pub(super) async fn newest(api: &Api, key: &str) -> Answered<DefinitionRef> {
+    let which = DefinitionName::Key { key: key.to_owned(), version: None };
+    match api.unchecked().read(Query::Definition { which, with_file: false }, None).await?.1 {
+        Found::Definition(it, ..) => Ok(DefinitionRef { key: key.into(), version: it.version }),
+        _ => Err(reply::mismatch()),
+    }
+}
+
+/// The version of the process in which people must agree. The built-in one is deployed each time, so the version
+/// has exactly this file, whatever else was deployed under its key.
+pub(super) async fn definition(
+    api: &Api,
+    rights: &ProcessRights,
+) -> Answered<Option<DefinitionRef>> {
+    if !rights.needs_agreement() {
+        return Ok(None);
+    }
+    if let Some(key) = &rights.agreement_key {
+        return newest(api, key).await.map(Some);
+    }
+    let resources = vec![(format!("{BUILT_IN_KEY}.bpmn"), built_in(&rights.approvers).into())];
+    let AnswerBody::Deployed(all) =
+        api.unchecked().ask(Ask::Deploy { resources, dry_run: false }).await?.1
+    else {
+        return Err(reply::mismatch());
+    };
+    let version = all.first().ok_or_else(reply::mismatch)?.version;
+    Ok(Some(DefinitionRef { key: BUILT_IN_KEY.into(), version }))
+}
+
+/// The names stand in the file and not in variables, which an initiator or a system could change.
+pub(super) fn built_in(approvers: &NamedPeople) -> String {
+    let users = approvers.users.iter().map(|it| ("users", it, false));
+    let groups = approvers.groups.iter().map(|it| ("groups", it, true));
+    let mut participants = String::new();
+    for (kind, name, as_one) in users.chain(groups) {
+        // A text of JSON is a text of FEEL too. So no name is read as an expression.
+        let text = json!(name).to_string().replace('&', "&amp;");
+        let text = text.replace('<', "&lt;").replace('\'', "&apos;");
+        write!(participants, "<quorate:participant {kind}='= {text}' asOne='{as_one}'/>")
+            .expect("a string takes any text");
+    }
+    include_str!("agreement.bpmn").replace("<!-- participants -->", &participants)
+}

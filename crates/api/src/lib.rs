@@ -1,0 +1,231 @@
+//! The APIs of a node: gRPC and REST on one port.
+//!
+//! This module converts and checks, and decides nothing about a process. Every request goes to the router
+//! through `Api::ask` or `Api::read`, where its rights are checked.
+
+pub(crate) mod access;
+mod check;
+pub mod orders;
+mod cursor;
+mod directory;
+pub(crate) mod error;
+#[cfg(test)]
+mod fixtures;
+pub(crate) mod inbound;
+mod local;
+mod methods;
+pub(crate) mod order_item;
+pub(crate) mod overload;
+pub(crate) mod agreement;
+mod reply;
+mod rest;
+
+pub(crate) use methods::HandoverPart;
+
+pub(crate) use local::Local;
+
+use std::convert::Infallible;
+use std::future::Future;
+use std::sync::Arc;
+use std::time::Duration;
+
+use actors::request::{Answer, AnswerBody, Ask, Failure, Start};
+use axum::BoxError;
+use axum::body::{Body, Bytes, HttpBody};
+use axum::http::Request;
+use axum::response::Response;
+use engine::{Partition, View};
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use proto::v1;
+use tokio::sync::watch;
+use tower::{Service, ServiceExt, service_fn};
+
+use crate::error::{Answered, ApiError};
+use crate::overload::Class;
+use reads::request::{Found, Freshness, Query, Read, ReadAnswer};
+use reads::convert;
+use cluster::spans;
+
+type AskFn = dyn Fn(Ask) -> BoxFuture<'static, Result<(Partition, Answer), Failure>> + Send + Sync;
+type ReadFn = dyn Fn(Read) -> BoxFuture<'static, Result<ReadAnswer, Failure>> + Send + Sync;
+
+/// An answer, and the position of the log at which it is true.
+type Replied = (Option<v1::Position>, AnswerBody);
+
+type CountFn = dyn Fn(&'static str, Class, &str, Duration) + Send + Sync;
+
+/// A command with the token of a weak block that the person has read.
+fn with_ack_token(mut ask: Ask, token: Option<String>) -> Answered<Ask> {
+    if let Ask::Command { ack_token, .. } | Ask::Start(Start { ack_token, .. }) = &mut ask {
+        *ack_token = check::optional_id("ack_token", token)?;
+    }
+    Ok(ask)
+}
+
+/// The base of both APIs: the two functions of the router, and whether the node serves requests.
+#[derive(Clone)]
+pub struct Api {
+    ask: Arc<AskFn>,
+    read: Arc<ReadFn>,
+    ready: watch::Receiver<bool>,
+    count: Arc<CountFn>,
+    /// The sources of events, for the webhooks among them.
+    pub(crate) inbound: Arc<endpoints::Sources>,
+    /// Its own node. A test with fixed answers has none.
+    pub(crate) local: Option<Arc<Local>>,
+    /// True if callers must sign in.
+    pub(crate) is_guarded: bool,
+    /// The call that it serves. Without one, it serves the node itself, which may do everything.
+    call: Option<Arc<access::Call>>,
+}
+
+impl Api {
+    /// Creates the APIs over a router. While `ready` is false, everything except the status of the
+    /// cluster is refused with `NODE_NOT_READY`.
+    pub fn new<A, R, AskFuture, ReadFuture>(ask: A, read: R, ready: watch::Receiver<bool>) -> Self
+    where
+        A: Fn(Ask) -> AskFuture + Send + Sync + 'static,
+        R: Fn(Read) -> ReadFuture + Send + Sync + 'static,
+        AskFuture: Future<Output = Result<(Partition, Answer), Failure>> + Send + 'static,
+        ReadFuture: Future<Output = Result<ReadAnswer, Failure>> + Send + 'static,
+    {
+        Self {
+            ask: Arc::new(move |request| Box::pin(ask(request))),
+            read: Arc::new(move |request| Box::pin(read(request))),
+            ready,
+            count: Arc::new(|_, _, _, _| ()),
+            inbound: Arc::default(),
+            local: None,
+            is_guarded: false,
+            call: None,
+        }
+    }
+
+    /// Also calls `count` with the name, class, code and duration of every answered call.
+    #[must_use]
+    pub(crate) fn counted(
+        self,
+        count: impl Fn(&'static str, Class, &str, Duration) + Send + Sync + 'static,
+    ) -> Self {
+        Self { count: Arc::new(count), ..self }
+    }
+
+    /// Both APIs as one service. Must be called inside the runtime, because it spawns a task for
+    /// the gRPC health service.
+    pub fn into_service<B>(
+        self,
+    ) -> impl Service<Request<B>, Response = Response, Error = Infallible, Future: Send + 'static>
+    + Clone
+    + Send
+    + Sync
+    + 'static
+    where
+        B: HttpBody<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
+    {
+        let standard = methods::standard_services(&self).merge(inbound::router(self.clone()));
+        let services = Arc::new(methods::Services::of(self));
+        let public = services.clone();
+        let gateway = gateway::router(Arc::new(move |path, request, caller| {
+            rest::call_encoded(&public, path, &request, caller.clone()).boxed()
+        }));
+        let others = standard
+            .merge(gateway)
+            .merge(rest::router(&services))
+            .fallback(rest::fallback)
+            .with_state(());
+        service_fn(move |request: Request<B>| {
+            let mut request = request.map(Body::new);
+            spans::note_parent(&mut request);
+            if services.serve(&request) {
+                services.answer(request).map(Ok).left_future()
+            } else {
+                Box::pin(others.clone().oneshot(request)).right_future()
+            }
+        })
+    }
+
+    /// Sends a request.
+    async fn ask(&self, ask: Ask) -> Answered<Replied> {
+        self.ask_since(ask, None).await
+    }
+
+    /// Sends a command. Its reply has the view that the caller asks for, or else the one in `ask`.
+    async fn command(
+        &self,
+        mut ask: Ask,
+        asked: Option<View>,
+        known: Option<u64>,
+    ) -> Answered<v1::CommandReply> {
+        let (Ask::Command { view, .. } | Ask::Start(Start { view, .. })) = &mut ask else {
+            return Err(reply::mismatch());
+        };
+        *view = asked.unwrap_or(*view);
+        let view = *view;
+        reply::command_reply(self.ask_since(ask, known).await?, view)
+    }
+
+    /// Sends a request. Leaves out decisions of the standing that a caller who knows this version
+    /// has seen.
+    async fn ask_since(&self, mut ask: Ask, known: Option<u64>) -> Answered<Replied> {
+        self.serving()?;
+        if let Some(call) = &self.call {
+            Box::pin(call.check_ask(&mut ask)).await?;
+            Box::pin(call.check_references(&ask)).await?;
+        }
+        let changes_people = self.call.is_some() && matches!(ask, Ask::Directory(_));
+        let mut answered = (self.ask)(ask).await;
+        if changes_people {
+            access::settle().await;
+        }
+        let standing = match &mut answered {
+            Ok((_, Answer { body: AnswerBody::Reply(reply), .. })) => Some(&mut reply.standing),
+            Err(Failure::Rejected { standing, .. }) => standing.as_deref_mut(),
+            _ => None,
+        };
+        if let Some(standing) = standing {
+            error::since(standing, known);
+        }
+        let (partition, answer) = answered?;
+        Ok((Some(convert::position((partition, answer.position))), answer.body))
+    }
+
+    /// Reads one partition. Returns its log position too.
+    async fn read(
+        &self,
+        query: Query,
+        freshness: Option<v1::Freshness>,
+    ) -> Answered<(Option<v1::Position>, Found)> {
+        let (positions, found) = self.read_all(query, freshness).await?;
+        Ok((positions.into_iter().next(), found))
+    }
+
+    /// Reads all partitions. Returns their log positions too.
+    async fn read_all(
+        &self,
+        query: Query,
+        freshness: Option<v1::Freshness>,
+    ) -> Answered<(Vec<v1::Position>, Found)> {
+        let freshness = check::freshness(freshness)?;
+        self.serving()?;
+        let ReadAnswer { positions, found } = match &self.call {
+            Some(call) => Box::pin(call.read(Read { query, freshness })).await?,
+            None => (self.read)(Read { query, freshness }).await?,
+        };
+        Ok((positions.into_iter().map(convert::position).collect(), found))
+    }
+
+    /// The state of the cluster as this node sees it. This works even while the node does not serve
+    /// requests.
+    async fn status(&self) -> Answered<v1::GetStatusReply> {
+        let read = Read { query: Query::Status, freshness: Freshness::default() };
+        match (self.read)(read).await?.found {
+            Found::Status(status) => Ok(status),
+            _ => Err(reply::mismatch()),
+        }
+    }
+
+    fn serving(&self) -> Answered<()> {
+        if *self.ready.borrow() { Ok(()) } else { Err(ApiError::not_ready()) }
+    }
+}

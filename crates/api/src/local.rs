@@ -1,0 +1,89 @@
+//! What some methods need of their own node, beside the two functions of the router.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::time::Duration;
+
+use actors::ports::Clock;
+use tokio::sync::Semaphore;
+
+use super::Api;
+use super::access::too_often;
+use super::error::{Answered, ApiError};
+use cluster::outside::NodeOutside;
+use cluster::router::{Router, Source};
+
+/// One tenant on this node.
+pub(crate) struct Local {
+    pub(super) router: Arc<Router>,
+    pub(super) outside: Arc<NodeOutside>,
+    pub(super) streams: Arc<Seats>,
+    pub(super) uploads: Arc<Seats>,
+    pub(super) backups: Arc<Seats>,
+    /// All tenants, for backups. Only the server itself has them.
+    pub(crate) tenants: OnceLock<Arc<[Source]>>,
+    /// A node sends one piece of an upload at a time. So a command waits behind few of them.
+    pub(super) piece_turn: Semaphore,
+}
+
+impl Local {
+    pub(crate) fn new(router: Arc<Router>, outside: Arc<NodeOutside>) -> Arc<Self> {
+        let (streams, uploads, backups, tenants) = Default::default();
+        Arc::new(Self {
+            router,
+            outside,
+            streams,
+            uploads,
+            backups,
+            tenants,
+            piece_turn: Semaphore::new(1),
+        })
+    }
+}
+
+impl Api {
+    /// Its node, while that serves requests.
+    pub(super) fn local(&self) -> Answered<&Local> {
+        self.serving()?;
+        self.local.as_deref().ok_or_else(ApiError::not_ready)
+    }
+
+    /// The time of the cluster.
+    pub(super) fn now(&self) -> Answered<engine::Millis> {
+        Ok(self.local()?.router.accounts.clock.now())
+    }
+
+    /// The API of the node itself, for a method that has checked its caller.
+    pub(super) fn unchecked(&self) -> Self {
+        Self { call: None, ..self.clone() }
+    }
+}
+
+/// Counts what each caller has open.
+#[derive(Default)]
+pub(super) struct Seats(Mutex<HashMap<String, usize>>);
+
+/// It is free again when it is dropped.
+pub(super) struct Seat(Arc<Seats>, String);
+
+impl Seats {
+    pub(super) fn take(self: &Arc<Self>, caller: &str, what: &str, max: usize) -> Answered<Seat> {
+        let mut taken = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let count = taken.entry(caller.to_owned()).or_default();
+        if *count >= max {
+            let what = format!("{what} of this caller: {max} at a time");
+            return Err(too_often(&what, Duration::from_secs(1)));
+        }
+        *count += 1;
+        Ok(Seat(self.clone(), caller.to_owned()))
+    }
+}
+
+impl Drop for Seat {
+    fn drop(&mut self) {
+        let mut taken = self.0.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((caller, count @ 2..)) = taken.remove_entry(&self.1) {
+            taken.insert(caller, count - 1);
+        }
+    }
+}

@@ -1,0 +1,155 @@
+//! `quorate.v1.BackupService`: sends everything that the cluster holds. It never writes a backup itself.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actors::ports::Clock;
+use axum::body::Body;
+use engine::Upload;
+use futures::{Stream, StreamExt, TryStreamExt, stream};
+use proto::v1;
+use proto::v1::backup_part::Part;
+use tokio::sync::mpsc;
+use tonic::{Response, Status};
+use tower::service_fn;
+
+use super::file::{bucket_failed, digest_of, object_name};
+use super::{Handler, Methods, grpc};
+use crate::Api;
+use crate::access::{Pass, Proof, Rule};
+use crate::error::{Answered, ApiError};
+use reads::convert;
+use cluster::outside::NodeOutside;
+use cluster::router::{Content, Source, View, cut, unavailable};
+
+/// Most backups that one node sends at a time.
+const BACKUPS_MAX: usize = 2;
+/// A backup ends if its caller takes nothing for this long, because it holds old rows on disk.
+const STALL_TIMEOUT: Duration = Duration::from_secs(120);
+/// Uploads that are fetched from S3 at a time.
+const FETCHES_MAX: usize = 4;
+
+type Parts = mpsc::Sender<Answered<v1::BackupPart>>;
+
+pub(super) fn methods(to: &mut Methods) {
+    let api = to.api.clone();
+    let handler: Handler = Arc::new(move |request| {
+        let api = api.clone();
+        let opened = service_fn(move |request: tonic::Request<v1::TakeBackupRequest>| {
+            let opened = Box::pin(open(api.clone(), request.extensions().get().cloned()));
+            async move { Ok::<_, Status>(Response::new(opened.await?.map_err(Status::from).boxed())) }
+        });
+        Box::pin(async move { grpc().server_streaming(opened, request).await.map(Body::new) })
+    });
+    to.handlers.insert(proto::TAKE_BACKUP.to_owned(), handler);
+}
+
+async fn open(
+    api: Api,
+    pass: Option<Pass>,
+) -> Answered<impl Stream<Item = Answered<v1::BackupPart>>> {
+    let check = |api: &Api| tenants(api).map(drop);
+    let api = api.for_audited_stream(pass, Rule::of(proto::TAKE_BACKUP), check).await?;
+    let (local, tenants) = (api.local()?, tenants(&api)?);
+    let has_all = tenants[0].router.config.check_no_tenant_is_left_out();
+    has_all.map_err(|why| ApiError::new("OPERATION_NOT_POSSIBLE", why))?;
+    let seat = local.backups.take("", "backups", BACKUPS_MAX)?;
+    let (views, stops) = (cut(&tenants).await?, local.router.draining.clone());
+    let (parts, mut receiver) = mpsc::channel(1);
+    // A task of its own lets go of the rows even if nobody reads the stream.
+    tokio::spawn(async move {
+        let sent = tokio::select! {
+            sent = send_all(&tenants, views, &parts) => sent,
+            error = api.revoked() => Err(error),
+            () = stops.cancelled() => Err(ApiError::not_ready()),
+        };
+        drop((seat, tenants));
+        match sent {
+            Ok(()) => tracing::info!(event = "backup_sent"),
+            Err(error) => {
+                tracing::warn!(event = "backup_broke_off", why = error.refusal().message);
+                // A caller who does not get this misses the end.
+                let _ = parts.send_timeout(Err(error), STALL_TIMEOUT).await;
+            }
+        }
+    });
+    Ok(stream::poll_fn(move |context| receiver.poll_recv(context)))
+}
+
+/// All tenants, if the caller may have them. Whoever keeps the people of one tenant can get each of
+/// its rights, so no right is enough for the data of the others.
+fn tenants(api: &Api) -> Answered<Arc<[Source]>> {
+    let is_root = api.call.as_ref().is_none_or(|call| *call.pass.proof == Proof::Root);
+    let all = api.local()?.tenants.get().filter(|all| is_root || all.len() == 1);
+    all.cloned().ok_or_else(|| {
+        let message = "a backup holds all tenants; take it with the root token of the server";
+        ApiError::new("NOT_AUTHORIZED", message)
+    })
+}
+
+async fn send_all(tenants: &[Source], views: Vec<View>, parts: &Parts) -> Answered<()> {
+    send(parts, Part::Head(head(tenants, &views))).await?;
+    let mut end = v1::BackupEnd::default();
+    for (source, view) in tenants.iter().zip(views) {
+        let tenant = &source.router.config.source.tenant;
+        let piece = |partition, object, content| {
+            Part::Piece(v1::BackupPiece { tenant: tenant.clone(), partition, object, content })
+        };
+        let mut contents = view.read();
+        let uploads = loop {
+            let content =
+                contents.recv().await.ok_or_else(|| unavailable("its thread has ended"))?;
+            match content.map_err(unavailable)? {
+                Content::Rows(of, rows) => send(parts, piece(of.0.into(), None, rows)).await?,
+                Content::Uploads(uploads) => break uploads,
+            }
+        };
+        let (outside, tenant) = (source.outside.clone(), tenant.clone());
+        let fetches = stream::iter(uploads)
+            .map(move |upload| fetch(outside.clone(), object_name(&tenant, &upload), upload));
+        let mut fetched = fetches.buffered(FETCHES_MAX);
+        while let Some((name, content)) = fetched.try_next().await? {
+            match content {
+                Some(content) => send(parts, piece(0, Some(name), content)).await?,
+                None => end.lost_objects.push(name),
+            }
+        }
+    }
+    send(parts, Part::End(end)).await
+}
+
+fn head(tenants: &[Source], views: &[View]) -> v1::BackupHead {
+    let server = &tenants[0].router;
+    let tenant = |(source, view): (&Source, &View)| v1::BackupTenant {
+        name: source.router.config.source.tenant.clone(),
+        indexes: view.indexes.clone(),
+    };
+    v1::BackupHead {
+        cluster_id: server.config.cluster.id.clone(),
+        generation: server.config.cluster.generation,
+        taken_at_ms: convert::millis(server.accounts.clock.now()),
+        version: env!("CARGO_PKG_VERSION").into(),
+        store_format: raft_store::FORMAT_VERSION,
+        level: views.iter().map(|it| it.level).max().unwrap_or_default(),
+        tenants: tenants.iter().zip(views).map(tenant).collect(),
+    }
+}
+
+/// The name of an upload, and its content unless that is lost. One lost upload must not prevent all backups.
+async fn fetch(
+    outside: Arc<NodeOutside>,
+    name: String,
+    upload: Upload,
+) -> Answered<(String, Option<Vec<u8>>)> {
+    let bucket = outside.bucket.as_ref();
+    let bucket = bucket.ok_or_else(|| bucket_failed("this node has no files.s3_url".to_owned()))?;
+    let found = bucket.find(&name, engine::UPLOAD_BYTES_MAX).await.map_err(bucket_failed)?;
+    let Some(content) = found else { return Ok((name, None)) };
+    let is_right = digest_of(content.clone()).await? == upload.digest;
+    Ok((name, is_right.then(|| content.into())))
+}
+
+async fn send(parts: &Parts, part: Part) -> Answered<()> {
+    let sent = parts.send_timeout(Ok(v1::BackupPart { part: Some(part) }), STALL_TIMEOUT).await;
+    sent.map_err(|_| unavailable("the caller no longer reads the backup").into())
+}

@@ -1,0 +1,147 @@
+//! `quorate.v1.DefinitionService`: deploying files and reading what was deployed.
+
+use actors::request::{AnswerBody, Ask, Deployed};
+use proto::v1;
+
+use super::instance::lines;
+use super::{Answered, Methods, version};
+use crate::error::ApiError;
+use crate::{Api, check, cursor, reply};
+use reads::convert;
+use reads::request::{DefinitionName, Found, LinesOf, Query};
+
+pub(super) fn methods(to: &mut Methods) {
+    to.method(deploy)
+        .method(list_definitions)
+        .method(get_definition)
+        .method(get_node_lines)
+        .method(list_startable)
+        .method(get_starters);
+}
+
+async fn deploy(api: Api, request: v1::DeployRequest) -> Answered<v1::DeployReply> {
+    let (position, body) = api.ask(deployment(request)?).await?;
+    let AnswerBody::Deployed(deployed) = body else { return Err(reply::mismatch()) };
+    let is_process = |deployed: &Deployed| actors::decisions::id_of(&deployed.key).is_none();
+    let (processes, decisions): (Vec<_>, Vec<_>) = deployed.into_iter().partition(is_process);
+    Ok(v1::DeployReply {
+        position,
+        definitions: processes.into_iter().map(convert::deployed).collect(),
+        decisions: decisions.into_iter().map(convert::deployed_decision).collect(),
+    })
+}
+
+pub(super) fn deployment(request: v1::DeployRequest) -> Answered<Ask> {
+    let v1::DeployRequest { resources, dry_run } = request;
+    let (count, count_max) = (resources.len(), check::RESOURCES_MAX);
+    if resources.is_empty() {
+        return Err(ApiError::invalid("resources is empty; send at least one file"));
+    }
+    if count > count_max {
+        let message = format!("resources has {count} files, send at most {count_max}");
+        return Err(ApiError::invalid(message));
+    }
+    let bytes = resources.iter().map(|resource| resource.content.len()).sum();
+    if bytes > check::MODEL_BYTES_MAX {
+        return Err(ApiError::too_large("resources", bytes, check::MODEL_BYTES_MAX));
+    }
+    let file = |resource: v1::Resource| {
+        let name = check::id("resources.name", resource.name)?;
+        if resource.content.is_empty() {
+            return Err(ApiError::invalid(format!("{name} is empty; send a BPMN or DMN file")));
+        }
+        Ok((name, resource.content))
+    };
+    let resources = resources.into_iter().map(file).collect::<Answered<_>>()?;
+    Ok(Ask::Deploy { resources, dry_run })
+}
+
+async fn list_definitions(
+    api: Api,
+    request: v1::ListDefinitionsRequest,
+) -> Answered<v1::ListDefinitionsReply> {
+    let page = request.page.unwrap_or_default();
+    let query = Query::Definitions {
+        key: check::optional_id("definition_key", request.definition_key)?,
+        after: cursor::definition(page.cursor.as_deref())?,
+        definitions_max: check::page_size(page.page_size)?,
+    };
+    let (position, found) = api.read(query, request.freshness).await?;
+    let Found::Definitions(page, truncated) = found else { return Err(reply::mismatch()) };
+    Ok(v1::ListDefinitionsReply {
+        next_cursor: reply::next_definition(truncated, &page),
+        definitions: page,
+        truncated,
+        position,
+    })
+}
+
+async fn get_definition(
+    api: Api,
+    request: v1::GetDefinitionRequest,
+) -> Answered<v1::GetDefinitionReply> {
+    use v1::get_definition_request::Which;
+    let which = match (request.which, request.version) {
+        (Some(Which::DefinitionKey(key)), found) => {
+            DefinitionName::Key { key: check::id("definition_key", key)?, version: version(found)? }
+        }
+        (Some(Which::InstanceKey(key)), None) => {
+            DefinitionName::OfInstance(check::instance_key("instance_key", key)?)
+        }
+        (Some(Which::InstanceKey(_)), Some(_)) => {
+            let message = "version goes with definition_key; an instance is pinned to its own";
+            return Err(ApiError::invalid(message));
+        }
+        (None, _) => return Err(ApiError::invalid("send definition_key or instance_key")),
+    };
+    let query = Query::Definition { which, with_file: true };
+    let (position, found) = api.read(query, request.freshness).await?;
+    let Found::Definition(definition, xml, form) = found else { return Err(reply::mismatch()) };
+    Ok(v1::GetDefinitionReply {
+        definition: Some(definition),
+        xml: xml.unwrap_or_default(),
+        form,
+        position,
+    })
+}
+
+async fn get_node_lines(
+    api: Api,
+    request: v1::GetDefinitionNodeLinesRequest,
+) -> Answered<v1::NodeLinesReply> {
+    let key = check::id("definition_key", request.definition_key)?;
+    let of = LinesOf::Definition { key, version: version(request.version)? };
+    lines(api, of, request.node, request.variables_json, request.freshness).await
+}
+
+async fn list_startable(
+    api: Api,
+    request: v1::ListStartableRequest,
+) -> Answered<v1::ListStartableReply> {
+    let (user, groups) =
+        (check::id("user", request.user)?, check::groups("groups", request.groups)?);
+    let page = request.page.unwrap_or_default();
+    let query = Query::Startable(
+        engine::Operator { user, groups },
+        cursor::definition(page.cursor.as_deref())?,
+        check::page_size(page.page_size)?,
+    );
+    let (position, found) = api.read(query, request.freshness).await?;
+    let Found::Startable(definitions, last) = found else { return Err(reply::mismatch()) };
+    Ok(v1::ListStartableReply {
+        definitions,
+        truncated: last.is_some(),
+        next_cursor: reply::next_definition(true, last.as_slice()),
+        position,
+    })
+}
+
+async fn get_starters(api: Api, request: v1::GetStartersRequest) -> Answered<v1::GetStartersReply> {
+    let which = DefinitionName::Key {
+        key: check::id("definition_key", request.definition_key)?,
+        version: version(request.version)?,
+    };
+    let (position, found) =
+        api.read(Query::Starters(which, request.expand), request.freshness).await?;
+    Ok(v1::GetStartersReply { position, ..super::found!(found, Starters) })
+}

@@ -1,0 +1,35 @@
+//! `quorate.v1.PreviewService`: trying a start out. It is a read, so it keeps nothing.
+
+use proto::v1;
+
+use super::route::way;
+use super::trial::start_of;
+use super::{Answered, Methods, found, version};
+use crate::{Api, check, reply};
+use reads::convert;
+use reads::request::{Found, Preview, Query};
+
+pub(super) fn methods(to: &mut Methods) {
+    to.method(preview_start);
+}
+
+async fn preview_start(
+    api: Api,
+    request: v1::PreviewStartRequest,
+) -> Answered<v1::PreviewStartReply> {
+    let preview = Preview {
+        key: check::id("definition_key", request.definition_key)?,
+        version: version(request.version)?,
+        groups: check::groups("groups", request.groups)?,
+        tried: start_of(request.initiator, &request.variables_json)?,
+        respects_forms: false,
+    };
+    let (_, found) = api.read(Query::Preview(Box::new(preview)), None).await?;
+    let mut found = *found!(found, Way);
+    Ok(v1::PreviewStartReply {
+        variables_json: convert::json::text(std::mem::take(&mut found.variables)),
+        problems: convert::form::problems(std::mem::take(&mut found.problems)),
+        absent: std::mem::take(&mut found.absent),
+        way: Some(way(found)),
+    })
+}

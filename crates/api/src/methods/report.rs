@@ -1,0 +1,88 @@
+//! `quorate.v1.ReportService`: figures about the work of a definition.
+
+use std::cmp::Reverse;
+
+use engine::Key;
+use proto::v1;
+use raft_store::CardKind;
+
+use super::search::search;
+use super::{Answered, Methods, found};
+use crate::{Api, check, reply};
+use reads::request::{Figures, Found, Hit, Query, Report};
+
+/// Most instances of a report.
+const INSTANCES_MAX: u32 = 5_000;
+/// Instances that one query reads. So each query is short, and a caller who leaves ends the work.
+const PORTION_INSTANCES: u32 = 250;
+/// Most people that a report names.
+const PEOPLE_MAX: usize = 10_000;
+
+pub(super) fn methods(to: &mut Methods) {
+    to.method(get_report).method(count_instances);
+}
+
+async fn get_report(api: Api, request: v1::GetReportRequest) -> Answered<v1::GetReportReply> {
+    let v1::GetReportRequest { definition_key, since_ms, before_ms, freshness } = request;
+    let definition = check::id("definition_key", definition_key)?;
+    let definition_key = Some(definition.clone());
+    let filter = v1::Filter { definition_key, since_ms, before_ms, ..Default::default() };
+    let mut search = search(CardKind::Instance, Some(filter), None, None)?;
+    (search.backwards, search.items_max) = (true, PORTION_INSTANCES);
+    let mut report = Report::default();
+    for _ in 0..INSTANCES_MAX / PORTION_INSTANCES {
+        let (_, found) = api.read_all(Query::Search(search.clone()), freshness.clone()).await?;
+        let page = found!(found, Hits);
+        let keys = page.items.into_iter().filter_map(|(_, hit)| match hit {
+            Hit::Instance(it) => Some(Key(it.key.cast_unsigned())),
+            _ => None,
+        });
+        let query = Query::Report(definition.clone(), keys.collect());
+        report = report.and(found!(api.read_all(query, freshness.clone()).await?.1, Report));
+        search.behind = page.next;
+        if report.capped || page.next.is_none() {
+            break;
+        }
+    }
+    report.capped |= search.behind.is_some();
+    Ok(reply_of(report))
+}
+
+/// Steps stand in the order of the file, and people with the most work come first.
+fn reply_of(report: Report) -> v1::GetReportReply {
+    let (mut steps, mut people) = (Vec::from_iter(report.steps), Vec::from_iter(report.people));
+    steps.sort_by_key(|(_, it)| it.place);
+    people.sort_by_key(|(_, it)| Reverse(it.done + it.open));
+    v1::GetReportReply {
+        instances: report.instances,
+        capped: report.capped || people.len() > PEOPLE_MAX,
+        steps: steps.into_iter().map(|(id, it)| line(id, it.name, &it.figures)).collect(),
+        people: people.into_iter().take(PEOPLE_MAX).map(|(id, it)| line(id, None, &it)).collect(),
+    }
+}
+
+fn line(id: String, name: Option<String>, figures: &Figures) -> v1::ReportLine {
+    let Figures { done, rejected, returned, late, open, overdue, total_ms, longest_ms } = *figures;
+    let mean_ms = total_ms.checked_div(done.into()).unwrap_or(0);
+    v1::ReportLine { id, name, done, rejected, returned, late, open, overdue, mean_ms, longest_ms }
+}
+
+async fn count_instances(
+    api: Api,
+    request: v1::CountInstancesRequest,
+) -> Answered<v1::CountInstancesReply> {
+    let filter = v1::Filter {
+        definition_key: Some(check::id("definition_key", request.definition_key)?),
+        state: Some("running".to_owned()),
+        ..Default::default()
+    };
+    let query = Query::VersionCounts(search(CardKind::Instance, Some(filter), None, None)?);
+    let counts = found!(api.read_all(query, request.freshness).await?.1, VersionCounts);
+    let versions = counts.by_version.into_iter().rev();
+    Ok(v1::CountInstancesReply {
+        versions: versions
+            .map(|(version, running)| v1::VersionCount { version, running })
+            .collect(),
+        capped: counts.capped,
+    })
+}

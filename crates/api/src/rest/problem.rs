@@ -1,0 +1,66 @@
+//! Refusals as `application/problem+json` (RFC 9457).
+
+use axum::http::header::{CONTENT_TYPE, RETRY_AFTER};
+use axum::http::{HeaderValue, StatusCode};
+use axum::response::{IntoResponse, Response};
+use proto::v1;
+use serde_json::Value;
+use tonic::{Code, Status};
+
+use crate::error::{INTERNAL, class_of};
+
+/// The media type of a problem.
+const PROBLEM_JSON: &str = "application/problem+json";
+
+/// The response to a refused request.
+pub(crate) fn problem(status: &Status, path: String) -> Response {
+    let unknown = || v1::ErrorDetail {
+        code: INTERNAL.to_owned(),
+        message: status.message().to_owned(),
+        ..v1::ErrorDetail::default()
+    };
+    let detail = proto::detail_of(status).unwrap_or_else(unknown);
+    let http = if status.code() == Code::NotFound { 404 } else { class_of(&detail.code).http };
+    let mut body = proto::json::value(&detail);
+    let members = body.as_object_mut().expect("a message is an object");
+    let message = members.remove("message").unwrap_or_default();
+    let own: [(&str, Value); 5] = [
+        ("type", format!("urn:quorate:problem:{}", detail.code).into()),
+        ("title", title(&detail.code).into()),
+        ("status", http.into()),
+        ("detail", message),
+        ("instance", path.into()),
+    ];
+    members.extend(own.map(|(name, value)| (name.to_owned(), value)));
+    let status = StatusCode::from_u16(http).expect("the table has valid statuses");
+    let mut response = (status, body.to_string()).into_response();
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(PROBLEM_JSON));
+    if status == StatusCode::UNAUTHORIZED {
+        headers.insert("www-authenticate", HeaderValue::from_static("Bearer"));
+    }
+    if let Some(wait_ms) = detail.retry_after_ms {
+        headers.insert(RETRY_AFTER, HeaderValue::from(wait_ms.div_ceil(1000).max(1)));
+    }
+    response
+}
+
+/// `TASK_NOT_OPEN` in words: "Task not open".
+fn title(code: &str) -> String {
+    let mut title = code.to_ascii_lowercase().replace('_', " ");
+    if let Some(first) = title.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    title
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn codes_have_titles() {
+        assert_eq!(title("TASK_NOT_OPEN"), "Task not open");
+        assert_eq!(title(""), "");
+    }
+}

@@ -1,0 +1,168 @@
+//! Joins the dispatchers to the endpoints, and follows changes of their configuration.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use actors::SpanCause;
+use actors::ports::Outside;
+use bpmn::Receiver;
+use endpoints::{Bucket, CallFailed, CloudEvent, Connections, Patience, Sources};
+use engine::{AttemptFailed, Attempted, Dispatch, Key};
+use futures::future::BoxFuture;
+use opentelemetry::trace::SpanKind;
+use tokio_util::sync::CancellationToken;
+
+use crate::config::{Config, load};
+use reads::convert;
+use crate::exit_error::Coded;
+use crate::members::Members;
+use crate::spans::{self, Span};
+
+/// Pause between two looks at the configuration file and the files of secrets.
+const RELOAD_PAUSE: Duration = Duration::from_secs(1);
+
+/// The endpoints of this node.
+pub(crate) struct NodeOutside {
+    config: Arc<Config>,
+    pub(crate) connections: Connections,
+    pub(crate) sources: Arc<Sources>,
+    /// Where new uploads go, unless the nodes keep them.
+    pub(crate) bucket: Option<Bucket>,
+    members: Arc<Members>,
+}
+
+impl NodeOutside {
+    pub(crate) fn new(config: Arc<Config>, members: Arc<Members>) -> Result<Self, Coded> {
+        Ok(Self {
+            connections: config.connections()?,
+            sources: Arc::new(config.sources()?),
+            bucket: config.bucket()?,
+            config,
+            members,
+        })
+    }
+
+    /// Takes over every change of `[endpoints]` and `[outbound]` until `stop`. A wrong file changes nothing.
+    pub(crate) async fn reload(self: Arc<Self>, stop: CancellationToken) {
+        let (mut last_read, mut last_error) = (None, None);
+        while self.config.source.file.is_some()
+            && stop.run_until_cancelled(tokio::time::sleep(RELOAD_PAUSE)).await.is_some()
+        {
+            let this = self.clone();
+            let look = move || {
+                let read = load(&this.config.source).map_err(|error| error.message);
+                // A file that is being written may look valid, so it counts when it is seen twice.
+                let taken = (last_read.as_ref() == Some(&read)).then(|| {
+                    read.clone()
+                        .and_then(|it| this.connections.configure(&it.endpoints, &it.outbound))
+                });
+                (read, taken)
+            };
+            let Ok((read, taken)) = tokio::task::spawn_blocking(look).await else { return };
+            match &taken {
+                Some(Ok(true)) => tracing::info!(event = "endpoints_reloaded"),
+                Some(Err(error)) if last_error.as_ref() != Some(error) => tracing::error!(
+                    event = "endpoints_not_reloaded",
+                    error,
+                    "the old endpoints stay"
+                ),
+                _ => {}
+            }
+            (last_read, last_error) = (Some(read), taken.and_then(Result::err));
+        }
+    }
+
+    async fn send(
+        &self,
+        key: Key,
+        dispatch: &Dispatch,
+        request: &str,
+        cause: Option<SpanCause>,
+    ) -> Result<String, CallFailed> {
+        let patience = Patience {
+            timeout_ms: dispatch.options.timeout_ms,
+            is_urgent: dispatch.reservation().is_some(),
+        };
+        let Receiver::Endpoint(name) = &dispatch.receiver else {
+            return self.connections.fetch(dispatch.key, request, patience).await;
+        };
+        let mut added = format!("\"attempt\":{}", dispatch.progress.attempts + 1);
+        if dispatch.is_notice() {
+            let console =
+                Some(self.config.console.url.trim_end_matches('/')).filter(|it| !it.is_empty());
+            let link =
+                serde_json::json!(console.map(|url| format!("{url}/instances/{}", key.instance())));
+            added += &format!(",\"link\":{link}");
+        }
+        let event = CloudEvent {
+            id: dispatch.key,
+            kind: CloudEvent::kind_of(&dispatch.event, dispatch.phase()),
+            cluster: self.config.cluster.id.clone(),
+            subject: key.instance().to_string(),
+            time: jiff::Timestamp::from_millisecond(convert::millis(dispatch.opened_at))
+                .unwrap_or_default(),
+            // The request is an object with members, and may be large, so it is not parsed for this.
+            data: format!("{{{added},{}", &request[1..]),
+            traceparent: cause.map(spans::traceparent),
+        };
+        self.connections.send(name, &event, patience).await
+    }
+}
+
+impl Outside for NodeOutside {
+    fn endpoints(&self) -> BTreeMap<String, bool> {
+        self.connections.names()
+    }
+
+    fn tenant(&self) -> Option<&str> {
+        Some(&*self.config.source.tenant).filter(|it| !it.is_empty())
+    }
+
+    fn channels(&self) -> Vec<(String, &'static str)> {
+        self.connections.channels()
+    }
+
+    fn calls_max(&self, receiver: &Receiver) -> usize {
+        self.connections.calls_max(receiver.name())
+    }
+
+    fn turn<'a>(&'a self, receiver: &'a Receiver) -> BoxFuture<'a, ()> {
+        Box::pin(self.connections.turn(receiver.name(), self.members.roster().members.len()))
+    }
+
+    fn call<'a>(
+        &'a self,
+        key: Key,
+        dispatch: &'a Dispatch,
+        request: String,
+    ) -> BoxFuture<'a, Attempted> {
+        Box::pin(async move {
+            let since = Instant::now();
+            let span = Span::child("call", SpanKind::Client);
+            let cause = span.as_ref().and_then(Span::cause);
+            let answer = self.send(key, dispatch, &request, cause).await;
+            if let Some(mut span) = span {
+                span.set("quorate.instance", key.instance().to_string());
+                span.set("quorate.endpoint", dispatch.receiver.name().to_owned());
+                span.set("quorate.event", CloudEvent::kind_of(&dispatch.event, dispatch.phase()));
+                span.set("quorate.attempt", i64::from(dispatch.progress.attempts) + 1);
+                if answer.is_err() {
+                    span.fail();
+                }
+            }
+            if let Err(failed) = &answer
+                && dispatch.progress.failures >= dispatch.retries()
+            {
+                tracing::warn!(event = "dispatch_failed", dispatch = %key, receiver = dispatch.receiver.name(), error = failed.message);
+            }
+            Attempted {
+                fence: dispatch.progress.fence,
+                owner: format!("node {}", self.config.node.id),
+                took_ms: since.elapsed().as_millis() as u64,
+                answer: answer
+                    .map_err(|it| AttemptFailed { message: it.message, is_final: it.is_final }),
+            }
+        })
+    }
+}

@@ -1,0 +1,87 @@
+//! Reads a feed, and waits for new entries.
+//!
+//! Every node applies the log of every partition. So after a first look at the leader, a reader
+//! waits for entries that this node applies, and sends no further requests to the leader.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actors::request::Failure;
+use tokio::time::Instant;
+
+use super::Router;
+use super::read::mismatch;
+use crate::raft::Group;
+use reads::request::{Consistency, FeedQuery, Found, Freshness, Query, Read, ReadAnswer, rejected};
+
+/// Pause between two looks, so that several new entries come together.
+const LOOK_PAUSE: Duration = Duration::from_millis(5);
+
+impl Router {
+    /// Reads steps of a feed. If there are none and the caller wants to wait, it waits for the
+    /// first.
+    pub(super) async fn read_feed(
+        &self,
+        read: Read,
+        mut query: FeedQuery,
+    ) -> Result<ReadAnswer, Failure> {
+        let partition = query.partition;
+        let Some(group) = self.groups.get(usize::from(partition.0)) else {
+            let last = self.partitions().saturating_sub(1);
+            let message = format!("there is no partition {partition}; send 0 to {last}");
+            return Err(Failure::Invalid { message });
+        };
+        let wait_ms = query.wait_ms.min(self.config.limits.poll_wait_ms_max);
+        let end = Instant::now() + Duration::from_millis(wait_ms);
+        let mut freshness = read.freshness;
+        self.check_end(&query, &freshness).await?;
+        loop {
+            let until = Instant::now() + self.config.request_timeout();
+            let look = Read { query: Query::Feed(query.clone()), freshness: freshness.clone() };
+            let (position, found) = self.read_partition(partition, &look, until).await?;
+            let Found::Feed(page) = &found else { return Err(mismatch()) };
+            let has_news = !page.entries.is_empty() || page.removed_until > query.after;
+            if has_news || page.truncated || Instant::now() >= end {
+                return Ok(ReadAnswer { positions: vec![(partition, position)], found });
+            }
+            if self.draining.is_cancelled() {
+                let message = "this node is about to stop; go on at another one".into();
+                return Err(Failure::Unavailable { message });
+            }
+            query.after = page.next_after;
+            tokio::select! {
+                _ = group.wait_applied(position + 1, end) => {}
+                () = self.draining.cancelled() => {}
+            }
+            // Everything that this node has applied is committed, and the node has applied
+            // everything that was read so far.
+            freshness.consistency = Consistency::Stale;
+            tokio::time::sleep(LOOK_PAUSE).await;
+        }
+    }
+
+    /// Refuses to wait after the end of a partition's log: entries before that index would be
+    /// missed, and later ones would look new. If this node is behind, it asks the leader where the
+    /// end is. While nobody knows the end, nothing is refused.
+    async fn check_end(&self, query: &FeedQuery, freshness: &Freshness) -> Result<(), Failure> {
+        let (partition, after) = (query.partition, query.after);
+        let is_here = |group: &Arc<Group>| group.applied_index() >= after;
+        if self.groups.get(usize::from(partition.0)).is_none_or(is_here) {
+            return Ok(());
+        }
+        let query = Query::Feed(FeedQuery { steps_max: 1, ..query.clone() });
+        let freshness = Freshness { consistency: Consistency::Linearizable, ..freshness.clone() };
+        let until = Instant::now() + self.config.request_timeout();
+        let look = Read { query, freshness };
+        match self.read_partition(partition, &look, until).await {
+            Ok((end, _)) if after > end => {
+                let message = format!(
+                    "the feed of partition {partition} ends at {end} and was asked for what is behind \
+                     {after}; go on from a position that this partition gave, or from 0"
+                );
+                Err(rejected("FEED_POSITION_UNKNOWN", message, false))
+            }
+            Ok(_) | Err(_) => Ok(()),
+        }
+    }
+}

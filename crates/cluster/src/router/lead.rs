@@ -1,0 +1,214 @@
+//! Moves leaderships: when an operator asks for it, away from a drained node, and back to the preferred nodes.
+//!
+//! A leadership only ever goes to a node that is in step. So no wish leaves a partition without a leader.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actors::request::Failure;
+use engine::Partition;
+use futures::future::BoxFuture;
+use raft_store::NodeId;
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep};
+
+use super::{Attempt, Router};
+use crate::peer::Kind;
+use crate::raft::{self, BEHIND_MAX, Group};
+use reads::request::rejected;
+
+/// Longest time that a node tries to get or to lose its leaderships for a request.
+const MOVE_TIMEOUT: Duration = Duration::from_secs(5);
+/// Longest wait until a node hears of a new leader.
+const NEWS_TIMEOUT: Duration = Duration::from_secs(2);
+/// Pause between two attempts, and between two looks of a drained node.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// What one node is asked to do.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(crate) enum LeadAsk {
+    /// Give all leaderships away, and keep them away.
+    Drain,
+    /// End that.
+    Undrain,
+    /// Become the leader of a partition.
+    Take(Partition),
+    /// Give the leadership of a partition to this node.
+    Give(Partition, NodeId),
+}
+
+fn not_possible(why: String) -> Failure {
+    rejected("OPERATION_NOT_POSSIBLE", format!("{why}; see `quorate cluster status`"), false)
+}
+
+/// Waits until something is true, but not for long.
+async fn wait_for(is_true: impl Fn() -> bool) {
+    let until = Instant::now() + NEWS_TIMEOUT;
+    while !is_true() && Instant::now() < until {
+        sleep(PAUSE / 10).await;
+    }
+}
+
+impl Router {
+    /// Carries out the request of an operator at its node. After that, this node knows the new leaders.
+    pub(crate) async fn lead(&self, node: NodeId, ask: LeadAsk) -> Result<(), Failure> {
+        self.lead_at(node, ask).await?;
+        let is_known = |group: &Arc<Group>| match ask {
+            LeadAsk::Drain => group.leader_at_work().is_some_and(|it| it != node),
+            LeadAsk::Take(it) => it != group.partition || group.leader_at_work() == Some(node),
+            LeadAsk::Undrain | LeadAsk::Give(..) => true,
+        };
+        wait_for(|| self.groups.iter().all(is_known)).await;
+        Ok(())
+    }
+
+    async fn lead_at(&self, node: NodeId, ask: LeadAsk) -> Result<(), Failure> {
+        let here = async || self.lead_here(ask).await;
+        match self.at(&self.groups[0], node, 2 * MOVE_TIMEOUT, (Kind::Lead, &ask), here).await {
+            Attempt::Done(outcome) => outcome,
+            Attempt::ElseWhere(_) => Err(not_possible(format!("node {node} can't be reached"))),
+            Attempt::Unknown(message) => Err(Failure::Unavailable { message }),
+        }
+    }
+
+    /// It is boxed, because a node that takes a partition asks its leader in the same way.
+    pub(super) fn lead_here(&self, ask: LeadAsk) -> BoxFuture<'_, Result<(), Failure>> {
+        Box::pin(async move {
+            let (node, placement) = (self.config.node.id, &self.accounts.placement);
+            match ask {
+                LeadAsk::Drain => self.drain().await,
+                LeadAsk::Undrain if placement.is_drained_by_server() => Err(not_possible(format!(
+                    "the operator of the server has drained node {node} for all tenants"
+                ))),
+                LeadAsk::Undrain => {
+                    placement.set_drained(false);
+                    Ok(())
+                }
+                LeadAsk::Take(partition) => {
+                    placement.pin(partition);
+                    let taken = self.take(self.group(partition)?).await;
+                    taken.inspect_err(|_| placement.unpin(partition))
+                }
+                LeadAsk::Give(partition, to) => {
+                    if !raft::give(node, self.group(partition)?, to).await {
+                        let why = format!("node {to} is not in step in partition {partition}");
+                        return Err(not_possible(why));
+                    }
+                    placement.unpin(partition);
+                    Ok(())
+                }
+            }
+        })
+    }
+
+    async fn drain(&self) -> Result<(), Failure> {
+        let (node, until) = (self.config.node.id, Instant::now() + MOVE_TIMEOUT);
+        let applied: Vec<u64> = self.groups.iter().map(|it| it.applied_index()).collect();
+        self.accounts.exchange().await;
+        if !self.is_majority(self.accounts.reached().count()) {
+            let why = format!("without node {node}, the nodes that answer are no majority");
+            return Err(not_possible(why));
+        }
+        let others = self.accounts.undrained();
+        let heard = Vec::from_iter(others.iter().filter_map(|it| self.accounts.heard_from(*it)));
+        for (number, own) in applied.into_iter().enumerate() {
+            let mut reached = heard.iter().filter_map(|it| it.account.partitions.get(number));
+            if !reached.any(|it| it.last_index + BEHIND_MAX >= own) {
+                return Err(not_possible(format!(
+                    "in partition {number}, every other node is drained or not in step"
+                )));
+            }
+        }
+        self.accounts.placement.set_drained(true);
+        tracing::info!(event = "node_drained");
+        while self.leads_any() {
+            if Instant::now() > until {
+                let message = format!("node {node} is drained but still leads; ask again");
+                return Err(Failure::Unavailable { message });
+            }
+            sleep(PAUSE / 10).await;
+        }
+        Ok(())
+    }
+
+    async fn take(&self, group: &Group) -> Result<(), Failure> {
+        let (node, until) = (self.config.node.id, Instant::now() + MOVE_TIMEOUT);
+        if self.accounts.placement.is_drained() {
+            return Err(not_possible(format!("node {node} is drained; undo that first")));
+        }
+        self.accounts.exchange().await;
+        if !self.is_majority(self.accounts.reached().count() + 1) {
+            return Err(not_possible(format!("node {node} reaches no majority")));
+        }
+        let late = || Failure::Unavailable {
+            message: format!("node {node} does not lead partition {} yet", group.partition),
+        };
+        let mut last = late();
+        while group.leader() != Some(node) {
+            if Instant::now() > until {
+                return Err(last);
+            }
+            let Some(leader) = group.leader() else {
+                sleep(PAUSE).await;
+                continue;
+            };
+            match self.lead_at(leader, LeadAsk::Give(group.partition, node)).await {
+                Ok(()) => {
+                    last = late();
+                    wait_for(|| group.leader() == Some(node)).await;
+                }
+                Err(failure) => {
+                    last = failure;
+                    sleep(PAUSE).await;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Gives away whatever this node comes to lead while it is drained. It never ends.
+    pub(crate) async fn stay_drained(self: Arc<Self>) {
+        loop {
+            sleep(PAUSE).await;
+            if self.accounts.placement.is_drained() && self.leads_any() {
+                self.accounts.exchange().await;
+                raft::hand_over(self.config.node.id, &self.groups, &self.accounts.undrained())
+                    .await;
+            }
+        }
+    }
+
+    /// Hands leaderships to the preferred nodes, one at a time. It never ends.
+    pub(crate) async fn balance(self: Arc<Self>) {
+        let node = self.config.node.id;
+        let wanted = |group: &Group| {
+            self.links.members.roster().preferred_leader(group.partition).filter(|to| {
+                group.leader() == Some(node)
+                    && !self.accounts.placement.is_pinned(group.partition)
+                    && self.accounts.undrained().contains(to)
+            })
+        };
+        loop {
+            sleep(Duration::from_millis(self.config.raft.balance_ms)).await;
+            if self.groups.iter().any(|it| wanted(it).is_some()) {
+                // The preferred node may have been drained since it last answered.
+                self.accounts.exchange().await;
+            }
+            for group in self.groups.iter() {
+                if let Some(to) = wanted(group)
+                    && raft::give(node, group, to).await
+                {
+                    break;
+                }
+            }
+        }
+    }
+
+    fn leads_any(&self) -> bool {
+        self.groups.iter().any(|it| it.leader() == Some(self.config.node.id))
+    }
+
+    fn is_majority(&self, nodes: usize) -> bool {
+        2 * nodes > self.links.members.roster().voters().len()
+    }
+}

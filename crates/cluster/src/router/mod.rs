@@ -1,0 +1,469 @@
+//! Brings a request to its partition, to the leader of that partition, and its answer back.
+//!
+//! Every node accepts every request, and sends it to the leader that it knows. A node that no
+//! longer leads says so, and the request goes to the next one until its time is over. A leader that
+//! is paused or cut off does not answer; then the request goes on as soon as another node leads. A
+//! request that may have been carried out is repeated only if it has an idempotency key.
+
+mod changes;
+mod cut;
+mod feed;
+mod jobs;
+mod lead;
+mod members;
+mod follow_roster;
+mod pause;
+mod read;
+pub(crate) mod sameness;
+mod serve;
+mod status;
+mod storage;
+
+pub(crate) use changes::Looks;
+pub(crate) use cut::{Content, Source, View, cut, unavailable};
+pub(crate) use follow_roster::follow_roster;
+pub(crate) use lead::LeadAsk;
+pub(crate) use pause::{BackupAsk, Pause};
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use actors::SpanCause;
+use actors::request::{Answer, Ask, Failure, MailAsk, home_of};
+use engine::Partition;
+use futures::future::try_join_all;
+use opentelemetry::trace::SpanKind;
+use raft_store::NodeId;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+use uuid::Uuid;
+
+use crate::codec;
+use crate::config::Config;
+use crate::disk::Disk;
+use crate::node_reports::Accounts;
+use crate::peer::{CallError, Greeter, Kind, Links};
+use crate::raft::{Group, Groups, Memory};
+use reads::reads::Reads;
+use reads::request::rejected;
+use crate::spans::Span;
+
+/// Pause before a request looks for a leader again, if no change wakes it earlier.
+const LOOK_AGAIN: Duration = Duration::from_millis(50);
+/// How long an old leader may still answer once a new one is known. If it handed over on purpose,
+/// it answers at once.
+const LAST_ANSWER: Duration = Duration::from_millis(100);
+/// Namespace of the digests that spread business keys over the partitions. Never changes.
+const BUSINESS_KEYS: Uuid = Uuid::from_u128(0x6f0d_95d6_58c4_4a0e_9d3c_27f1_7a0b_5e42);
+
+/// Sends requests to the nodes that serve them.
+pub(crate) struct Router {
+    pub(crate) config: Arc<Config>,
+    pub(crate) groups: Arc<Groups>,
+    pub(crate) links: Arc<Links>,
+    pub(crate) accounts: Arc<Accounts>,
+    pub(crate) disk: Arc<Disk>,
+    pub(crate) reads: Arc<Reads>,
+    /// Ends parked requests for jobs with an empty answer.
+    pub(crate) draining: CancellationToken,
+    /// Those of all tenants, to try out a new node. Only the router of the server itself has them.
+    pub(crate) greeters: OnceLock<Vec<Greeter>>,
+    pub(crate) pause: Arc<Pause>,
+    turn: AtomicUsize,
+    lookout: changes::Lookout,
+}
+
+/// The result of one attempt at a leader.
+enum Attempt<T> {
+    /// The final result, good or bad.
+    Done(Result<T, Failure>),
+    /// Nothing was done. Another node may lead.
+    ElseWhere(Option<NodeId>),
+    /// The request may have been carried out.
+    Unknown(String),
+}
+
+/// The partition that a business key belongs to. It is the same on every node and never changes.
+fn partition_of(definition: &str, business_key: &str, partitions: u16) -> Partition {
+    let mut name = Vec::with_capacity(definition.len() + business_key.len() + 1);
+    name.extend_from_slice(definition.as_bytes());
+    name.push(0);
+    name.extend_from_slice(business_key.as_bytes());
+    let digest = Uuid::new_v5(&BUSINESS_KEYS, &name).as_u128();
+    let number = digest % u128::from(partitions);
+    Partition(u16::try_from(number).expect("the number of partitions is a u16"))
+}
+
+/// True if a repeat can't carry out the request twice.
+fn is_idempotent(ask: &Ask) -> bool {
+    match ask {
+        Ask::Start(start) => start.business_key.is_some() || start.request_id.is_some(),
+        Ask::Command { request_id, .. } => request_id.is_some(),
+        Ask::Install(_) | Ask::Deploy { .. } | Ask::Directory(_) | Ask::CorrelateTo(_) => true,
+        Ask::Mail(MailAsk::Publish(publish)) => publish.request_id.is_some(),
+        Ask::Mail(
+            MailAsk::Correlate(_)
+            | MailAsk::Subscribe { .. }
+            | MailAsk::Unsubscribe { .. }
+            | MailAsk::Answered { .. }
+            | MailAsk::Signal { .. },
+        ) => true,
+        Ask::Ahead { .. } | Ask::Remove(_) | Ask::Order(..) | Ask::Access(_) => true,
+        Ask::Kept(_) | Ask::PublishDraft(..) => true,
+        Ask::ActivateJobs { .. } => false,
+    }
+}
+
+impl Router {
+    pub(crate) fn new(
+        config: Arc<Config>,
+        groups: Arc<Groups>,
+        links: Arc<Links>,
+        disk: Arc<Disk>,
+        memory: Arc<Memory>,
+    ) -> Self {
+        let accounts = Arc::new(Accounts::new(
+            groups.clone(),
+            links.clone(),
+            memory,
+            disk.clone(),
+            config.upgrade.allowed(),
+        ));
+        Self {
+            config,
+            reads: Arc::new(Reads::new(accounts.clock.clone())),
+            accounts,
+            groups,
+            links,
+            disk,
+            draining: CancellationToken::new(),
+            greeters: OnceLock::new(),
+            pause: Arc::default(),
+            turn: AtomicUsize::new(0),
+            lookout: changes::Lookout::new(),
+        }
+    }
+
+    /// Number of partitions.
+    pub(crate) fn partitions(&self) -> u16 {
+        self.config.cluster.partitions
+    }
+
+    /// Carries out a request of a client.
+    pub(crate) async fn ask(
+        self: &Arc<Self>,
+        mut ask: Ask,
+    ) -> Result<(Partition, Answer), Failure> {
+        if let Ask::Start(start) = &mut ask
+            && !self.config.engine.enforce_starters
+        {
+            start.groups = None;
+        }
+        let partition = match &ask {
+            Ask::Start(start) => match &start.business_key {
+                Some(key) => partition_of(&start.definition, key, self.partitions()),
+                // A start that goes on after a weak block has its instance already.
+                None => match start.ack_token.as_deref().and_then(engine::instance_of_token) {
+                    Some(warned) => warned.partition(),
+                    None => self.any_partition(start.request_id),
+                },
+            },
+            Ask::Command { instance, .. } | Ask::Ahead { instance, .. } => instance.partition(),
+            Ask::Deploy { .. } | Ask::Order(..) | Ask::Access(_) | Ask::Directory(_) => {
+                Partition(0)
+            }
+            Ask::Kept(_) | Ask::PublishDraft(..) => Partition(0),
+            Ask::Install(_) => {
+                return Err(Failure::Invalid {
+                    message: "only partition 0 installs what it decided".into(),
+                });
+            }
+            Ask::ActivateJobs(wish) => return self.activate_jobs(wish).await,
+            Ask::Remove(finished) => finished.instance.partition(),
+            Ask::CorrelateTo(asked) => asked.instance.partition(),
+            Ask::Mail(MailAsk::Publish(publish)) => home_of(&publish.at, self.partitions()),
+            Ask::Mail(MailAsk::Correlate(asked)) => home_of(&asked.at, self.partitions()),
+            Ask::Mail(MailAsk::Subscribe { .. } | MailAsk::Unsubscribe { .. }) => {
+                return Err(Failure::Invalid {
+                    message: "only instances subscribe to messages".into(),
+                });
+            }
+            Ask::Mail(MailAsk::Answered { id, .. }) => self.any_partition(Some(*id)),
+            Ask::Mail(MailAsk::Signal { .. }) => return self.broadcast(ask).await,
+        };
+        Ok((partition, self.ask_partition(partition, ask).await?))
+    }
+
+    /// Sends a signal to every partition. Returns the answer of partition 0 once all have it.
+    async fn broadcast(&self, ask: Ask) -> Result<(Partition, Answer), Failure> {
+        let all = (0..self.partitions()).map(|number| {
+            let partition = Partition(number);
+            let ask = ask.clone();
+            async move { Ok((partition, self.ask_partition(partition, ask).await?)) }
+        });
+        let answers = try_join_all(all).await?;
+        answers
+            .into_iter()
+            .next()
+            .ok_or_else(|| Failure::Unavailable { message: "the cluster has no partition".into() })
+    }
+
+    /// The partition for a start without a business key. A request id always leads to the same
+    /// partition, so that a repeat is noticed. Otherwise a partition that this node leads is
+    /// preferred.
+    fn any_partition(&self, request_id: Option<Uuid>) -> Partition {
+        if let Some(id) = request_id {
+            return partition_of("", &id.to_string(), self.partitions());
+        }
+        let turn = self.turn.fetch_add(1, Ordering::Relaxed);
+        let count = self.groups.len();
+        let here = (0..count)
+            .map(|step| &self.groups[(turn + step) % count])
+            .find(|group| group.actors().is_some());
+        here.unwrap_or(&self.groups[turn % count]).partition
+    }
+
+    fn group(&self, partition: Partition) -> Result<&Arc<Group>, Failure> {
+        self.groups.get(usize::from(partition.0)).ok_or_else(|| Failure::NotFound {
+            code: "INSTANCE_NOT_FOUND".into(),
+            message: format!(
+                "the key or position is not of this cluster: there is no partition {partition}"
+            ),
+        })
+    }
+
+    /// Carries out a request at the leader of a partition.
+    pub(crate) async fn ask_partition(
+        &self,
+        partition: Partition,
+        ask: Ask,
+    ) -> Result<Answer, Failure> {
+        self.ask_until(partition, &ask, Instant::now() + self.config.request_timeout()).await
+    }
+
+    async fn ask_until(
+        &self,
+        partition: Partition,
+        ask: &Ask,
+        until: Instant,
+    ) -> Result<Answer, Failure> {
+        let attempt = |group, leader, left| {
+            self.at(group, leader, left, (Kind::Ask, ask), async move || {
+                self.ask_here(group, ask.clone()).await
+            })
+        };
+        self.at_leader(partition, until, is_idempotent(ask), attempt).await
+    }
+
+    /// Tries one leader after another until one answers or the time is over.
+    async fn at_leader<'s, T, F>(
+        &'s self,
+        partition: Partition,
+        until: Instant,
+        may_repeat: bool,
+        attempt: impl Fn(&'s Arc<Group>, NodeId, Duration) -> F,
+    ) -> Result<T, Failure>
+    where
+        F: Future<Output = Attempt<T>>,
+    {
+        let group = self.group(partition)?;
+        let mut hint = None;
+        let mut unknown: Option<String> = None;
+        loop {
+            let mut changes = group.changes();
+            let left = until.saturating_duration_since(Instant::now());
+            if left.is_zero() {
+                return Err(Failure::Unavailable { message: timed_out(partition, unknown) });
+            }
+            // During a handover two nodes name each other. So a second hint is not followed at once.
+            let takes_hint = hint.is_none();
+            let target = hint.take().or_else(|| group.leader());
+            let tried = match target {
+                Some(leader) if may_repeat => {
+                    while_leading(group, leader, attempt(group, leader, left)).await
+                }
+                Some(leader) => attempt(group, leader, left).await,
+                None => Attempt::ElseWhere(None),
+            };
+            match tried {
+                // That refusal would say that nothing was done.
+                Attempt::Done(Err(Failure::Overloaded { .. })) if unknown.is_some() => {
+                    return Err(Failure::Unavailable { message: timed_out(partition, unknown) });
+                }
+                Attempt::Done(outcome) => return outcome,
+                Attempt::ElseWhere(other) => {
+                    hint = other.filter(|other| takes_hint && Some(*other) != target)
+                }
+                Attempt::Unknown(reason) if may_repeat => unknown = Some(reason),
+                Attempt::Unknown(reason) => {
+                    let message =
+                        format!("{reason}; the outcome is unknown, look before you repeat");
+                    return Err(Failure::Unavailable { message });
+                }
+            }
+            if hint.is_none() {
+                let again = (Instant::now() + LOOK_AGAIN).min(until);
+                // The next round looks for a leader, whether there was a change or not.
+                let _ = tokio::time::timeout_at(again, changes.changed()).await;
+            }
+        }
+    }
+
+    /// Tries one leader: this node carries the request out as `here`, another one gets `call`.
+    async fn at<T: DeserializeOwned>(
+        &self,
+        group: &Arc<Group>,
+        leader: NodeId,
+        left: Duration,
+        call: (Kind, &impl Serialize),
+        here: impl AsyncFnOnce() -> Result<T, Failure>,
+    ) -> Attempt<T> {
+        if leader == self.config.node.id {
+            return match tokio::time::timeout(left, Box::pin(here())).await {
+                Ok(outcome) => outcome_of(outcome),
+                Err(_) => Attempt::Unknown("no answer in time".into()),
+            };
+        }
+        let (kind, payload) = (call.0, codec::encode(call.1));
+        match self.forward(leader, kind, group.partition, payload, left).await {
+            Ok(bytes) => match codec::decode::<Result<T, Failure>>(&bytes) {
+                Ok(outcome) => outcome_of(outcome),
+                Err(text) => Attempt::Unknown(text),
+            },
+            Err(attempt) => attempt,
+        }
+    }
+
+    /// Carries out a request if this node leads the partition.
+    pub(crate) async fn ask_here(&self, group: &Group, ask: Ask) -> Result<Answer, Failure> {
+        if self.disk.is_full() {
+            let message = format!(
+                "node {} has less than {} bytes free on its data disk and takes no writes; make room",
+                self.config.node.id,
+                self.disk.free_bytes_min()
+            );
+            return Err(rejected("DISK_FULL", message, true));
+        }
+        if let Ask::ActivateJobs(wish) = &ask {
+            self.reads.workers.note(&wish.job_type);
+        }
+        match group.actors() {
+            Some(actors) => actors.ask(ask).await,
+            None => Err(Failure::NotLeader { leader: group.leader() }),
+        }
+    }
+
+    async fn forward<T>(
+        &self,
+        to: NodeId,
+        kind: Kind,
+        partition: Partition,
+        payload: bytes::Bytes,
+        left: Duration,
+    ) -> Result<bytes::Bytes, Attempt<T>> {
+        let link = self.links.get(to).ok_or(Attempt::ElseWhere(None))?;
+        let span = Span::child("forward", SpanKind::Client);
+        let call = link.call(kind, partition.0, payload, left);
+        let answer = SpanCause::within(span.as_ref().and_then(Span::cause), call).await;
+        if let Some(mut span) = span {
+            span.set("quorate.partition", i64::from(partition.0));
+            span.set("quorate.leader", to.cast_signed());
+            if answer.is_err() {
+                span.fail();
+            }
+        }
+        answer.map_err(|error| match error {
+            CallError::Unreachable { .. } | CallError::Refused { .. } => Attempt::ElseWhere(None),
+            CallError::Lost { .. } => Attempt::Unknown(error.to_string()),
+        })
+    }
+}
+
+/// Runs an attempt at a leader. It is given up once another node leads.
+async fn while_leading<T>(
+    group: &Group,
+    leader: NodeId,
+    attempt: impl Future<Output = Attempt<T>>,
+) -> Attempt<T> {
+    let succeeded = async {
+        group.succeeded(leader).await;
+        tokio::time::sleep(LAST_ANSWER).await;
+    };
+    tokio::select! {
+        biased;
+        tried = attempt => tried,
+        () = succeeded => Attempt::Unknown(format!("node {leader} leads no more and did not answer")),
+    }
+}
+
+fn outcome_of<T>(outcome: Result<T, Failure>) -> Attempt<T> {
+    match outcome {
+        Err(Failure::NotLeader { leader }) => Attempt::ElseWhere(leader),
+        Err(Failure::Unavailable { message }) => Attempt::Unknown(message),
+        done => Attempt::Done(done),
+    }
+}
+
+fn timed_out(partition: Partition, unknown: Option<String>) -> String {
+    match unknown {
+        Some(reason) => {
+            format!("{reason}; the outcome is unknown, repeat with the same request id")
+        }
+        None => {
+            format!("partition {partition} has no leader that can be reached; nothing was done")
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_business_key_always_leads_to_the_same_partition() {
+        // If any of these changes, existing clusters lose "exactly one instance per key".
+        let places: Vec<u16> = ["a", "b", "order-1", "order-2", "报销-7"]
+            .map(|key| partition_of("expense", key, 4).0)
+            .to_vec();
+        assert_eq!(places, [2, 1, 0, 1, 0]);
+        assert_ne!(
+            (0..64).map(|n| partition_of("a", &n.to_string(), 64).0).collect::<Vec<_>>(),
+            (0..64).map(|n| partition_of("b", &n.to_string(), 64).0).collect::<Vec<_>>(),
+            "the definition is part of the key"
+        );
+    }
+
+    #[test]
+    fn business_keys_are_spread_evenly() {
+        let mut counts = [0_u32; 4];
+        for number in 0..4_000 {
+            counts[usize::from(partition_of("expense", &number.to_string(), 4).0)] += 1;
+        }
+        assert!(counts.iter().all(|count| (900..1_100).contains(count)), "{counts:?}");
+    }
+
+    #[test]
+    fn only_what_carries_a_key_is_repeated() {
+        let start = |business_key: Option<&str>, request_id| {
+            Ask::Start(actors::request::Start {
+                groups: None,
+                definition: "expense".into(),
+                version: None,
+                business_key: business_key.map(str::to_owned),
+                initiator: None,
+                variables: engine::Variables::new(),
+                request_id,
+                at: None,
+                view: engine::View::Full,
+                ack_token: None,
+                made: None,
+            })
+        };
+        assert!(!is_idempotent(&start(None, None)));
+        assert!(is_idempotent(&start(Some("a"), None)));
+        assert!(is_idempotent(&start(None, Some(Uuid::from_u128(1)))));
+    }
+}
