@@ -1,0 +1,118 @@
+//! Every fault once, and a test that is aimed at each bug that is planted below the engine.
+
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
+
+use cluster_tests::chaos::{Deck, FAULTS, Fault, Plan, Run};
+use planted::Bug;
+
+/// An aimed test must find its bug within this time.
+const AIMED_MAX: Duration = Duration::from_secs(20);
+/// Clusters that have the bug. One round may miss it, and only few rounds fit into that time.
+const AIMED_CLUSTERS: usize = 2;
+/// Clusters among which the faults are shared.
+const CLUSTERS: usize = 4;
+
+/// Each test runs several clusters, and has a time to keep.
+static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
+
+fn run(clusters: usize) -> Run {
+    Run { program: env!("CARGO_BIN_EXE_chaos").into(), clusters }
+}
+
+#[test]
+fn nothing_is_lost_doubled_or_stuck_under_each_fault() {
+    let _alone = ONE_AT_A_TIME.lock();
+    let seed = rand::random::<u32>().into();
+    let deck = Deck::new(&[(String::new(), 1)], seed, FAULTS.len().div_ceil(CLUSTERS));
+    let tally = run(CLUSTERS).all(deck.take(CLUSTERS), |_| true).unwrap();
+    println!("{tally:?}");
+    assert_eq!(tally.violations, [""; 0]);
+    assert_eq!(tally.too_rare(), [""; 0], "too few of these were acknowledged");
+    for fault in FAULTS {
+        let counts = if fault.is_possible() { &tally.faults } else { &tally.skipped };
+        assert!(counts.contains_key(fault.name), "{} is not counted", fault.name);
+    }
+}
+
+#[test]
+fn the_page_explains_each_fault_and_each_bug() {
+    let page = include_str!("../../../docs/reliability.md");
+    let page = page.split("<!-- report").next().unwrap();
+    for name in FAULTS.iter().map(|it| it.name).chain(Bug::ALL.iter().map(|it| it.name())) {
+        assert!(page.contains(&format!("`{name}`")), "{name} is missing");
+    }
+}
+
+/// The faults show one of the symptoms if the servers have the bug, and nothing if they have not.
+fn aim(bug: Bug, nodes: usize, faults: &[&str], symptoms: &[&str]) {
+    if !faults.iter().all(|name| Fault::named(name).is_possible()) {
+        return;
+    }
+    let _alone = ONE_AT_A_TIME.lock();
+    let faults = faults.iter().map(|name| (*name).to_owned()).collect();
+    let sound = Plan { seed: rand::random::<u32>().into(), nodes, faults, bug: None };
+    let planted = Plan { bug: Some(bug.name().to_owned()), ..sound.clone() };
+    let shows = |found: &[String]| found.iter().any(|it| symptoms.iter().any(|s| it.contains(s)));
+    std::thread::scope(|scope| {
+        let without = scope.spawn(|| run(1).one(sound));
+        let plans = (planted.seed..).map(|seed| Plan { seed, ..planted.clone() });
+        let (since, mut shown_after) = (Instant::now(), None);
+        let with = run(AIMED_CLUSTERS).all(plans, |sum| {
+            shown_after = shown_after.or(shows(&sum.violations).then(|| since.elapsed()));
+            shown_after.is_none() && since.elapsed() < AIMED_MAX
+        });
+        let (took, found) = (shown_after.unwrap_or(since.elapsed()), with.unwrap().violations);
+        println!("{} after {took:.1?}: {found:#?}", bug.name());
+        assert_eq!(without.join().unwrap().unwrap().violations, [""; 0], "without the bug");
+        assert!(shows(&found), "none of {symptoms:?} was found");
+        assert!(took <= AIMED_MAX, "it was found too late");
+    });
+}
+
+const LOST: &[&str] = &["acknowledged-kept", "start-kept"];
+const STALE: &[&str] = &["no-stale-answer", "position-kept"];
+/// The checker sees it, or the nodes notice it first.
+const DIFFERS: &[&str] = &["replicas-equal", "REPLICA_DIFFERS"];
+
+#[test]
+fn a_log_without_fsync_loses_commands_in_a_power_cut() {
+    aim(Bug::NoFsync, 1, &["power-cut-all"], LOST);
+}
+
+#[test]
+fn forgotten_request_ids_let_a_repeat_act_twice() {
+    aim(Bug::ForgottenRequestIds, 3, &["link-reset"], &["happened-once"]);
+}
+
+#[test]
+fn an_answer_before_the_commit_is_lost_with_its_leader() {
+    aim(Bug::AnswerBeforeCommit, 3, &["kill-cut-off-leader"; 2], LOST);
+}
+
+#[test]
+fn a_local_read_is_stale_on_a_node_that_is_cut_off() {
+    aim(Bug::StaleLocalRead, 3, &["link-delay", "link-deaf-leader"], STALE);
+}
+
+#[test]
+fn an_applied_index_apart_from_its_rows_makes_a_killed_replica_differ() {
+    aim(Bug::AppliedIndexApart, 3, &["kill-follower"; 2], DIFFERS);
+}
+
+#[test]
+fn a_vote_after_a_wipe_elects_a_leader_that_lacks_commands() {
+    // A node that has more than its new leader ends. Then there may be no majority left to ask.
+    let symptoms = [LOST, &["the leader has lost some of it", "is appended behind a log"]].concat();
+    aim(Bug::VoteAfterWipe, 3, &["folder-wiped-witness"], &symptoms);
+}
+
+#[test]
+fn a_dispatch_without_its_record_comes_under_two_keys() {
+    aim(Bug::DispatchWithoutRecord, 3, &[], &["one-key"]);
+}
+
+#[test]
+fn a_snapshot_without_its_last_chunk_makes_a_wiped_replica_differ() {
+    aim(Bug::SnapshotWithoutLastChunk, 3, &["folder-wiped"], DIFFERS);
+}

@@ -1,0 +1,27 @@
+//! Every test against running servers, as one program.
+
+mod support;
+
+mod api;
+mod bad_input;
+mod reads;
+mod waits;
+mod events;
+mod families;
+mod sizes;
+mod approvals;
+mod access;
+mod documents;
+mod nodes;
+mod logging;
+#[cfg(target_os = "linux")]
+mod clocks;
+mod failover;
+mod bring_up;
+mod members;
+mod load;
+mod chaos;
+mod retention;
+mod backup;
+mod operating;
+mod years;
