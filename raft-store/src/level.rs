@@ -43,6 +43,7 @@ impl Release {
     ///
     /// # Panics
     /// If somebody has asked for the release before.
+    #[cfg(feature = "testing")]
     pub fn pretend(self) {
         RELEASE.set(self).expect("a program says first which release it is");
     }

@@ -25,6 +25,7 @@ mod snapshot;
 mod state;
 mod store;
 mod tables;
+#[cfg(feature = "testing")]
 pub mod testing;
 mod types;
 
@@ -37,7 +38,9 @@ pub use formats::{Formats, formats};
 pub use identity::{FORMAT_VERSION, Identity};
 pub use level::{FIRST_LEVEL, Level, Release};
 pub use log::{LogReader, LogStore};
-pub use options::{FaultHook, FaultPoint, Options};
+#[cfg(feature = "testing")]
+pub use options::FaultHook;
+pub use options::{FaultPoint, Options};
 pub use peer_memory::Held;
 pub use proposer::{NotCommitted, Proposer};
 pub use room::FolderBytes;

@@ -1,7 +1,5 @@
 //! Limits and sizes of the store, each with its unit last.
 
-use std::sync::Arc;
-
 const MIB: usize = 1024 * 1024;
 
 /// A kind of write that a test can make fail.
@@ -18,7 +16,8 @@ pub enum FaultPoint {
 }
 
 /// Called before each write. `Some(reason)` makes the write fail with that reason.
-pub type FaultHook = Arc<dyn Fn(FaultPoint) -> Option<String> + Send + Sync>;
+#[cfg(feature = "testing")]
+pub type FaultHook = std::sync::Arc<dyn Fn(FaultPoint) -> Option<String> + Send + Sync>;
 
 /// How a store is opened.
 #[derive(Clone)]
@@ -46,9 +45,11 @@ pub struct Options {
     /// Most bytes of old files that a snapshot holds on disk. Above this it is renewed.
     pub pinned_bytes_max: u64,
     /// For tests: makes chosen writes fail.
+    #[cfg(feature = "testing")]
     pub fault: Option<FaultHook>,
     /// For the simulation: no thread writes or flushes. The owner says when, by
     /// [`crate::Store::sync_log`] and [`crate::Store::flush_state`]. A store that is dropped loses the rest.
+    #[cfg(feature = "testing")]
     pub is_stepped: bool,
 }
 
@@ -66,15 +67,35 @@ impl Default for Options {
             state_cache_bytes: 32 * MIB,
             instance_cache_bytes_max: 2 * MIB,
             pinned_bytes_max: MIB as u64,
+            #[cfg(feature = "testing")]
             fault: None,
+            #[cfg(feature = "testing")]
             is_stepped: false,
         }
     }
 }
 
+#[cfg(feature = "testing")]
 impl Options {
     /// The failure that a test wants for this write, if any.
     pub(crate) fn fault(&self, point: FaultPoint) -> Option<String> {
         self.fault.as_ref().and_then(|hook| hook(point))
+    }
+
+    /// Whether the simulation does the work of the store's threads.
+    pub(crate) fn is_stepped(&self) -> bool {
+        self.is_stepped
+    }
+}
+
+/// Without the feature `testing`, nothing can make a write fail or stop the threads.
+#[cfg(not(feature = "testing"))]
+impl Options {
+    pub(crate) fn fault(&self, _: FaultPoint) -> Option<String> {
+        None
+    }
+
+    pub(crate) fn is_stepped(&self) -> bool {
+        false
     }
 }

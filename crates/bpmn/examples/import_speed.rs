@@ -1,4 +1,5 @@
-//! Prints how long it takes to import a model of a thousand elements of many kinds.
+//! Prints how long it takes to import a model of a thousand elements of many kinds, and the
+//! largest files that the limits let through. Fails if one takes longer than a release build may.
 //!
 //! `cargo run --release -p bpmn --example import_speed`
 
@@ -8,7 +9,14 @@
     reason = "the crate reads no clock, this example measures it"
 )]
 
+#[allow(dead_code, reason = "the tests use the rest")]
+#[path = "../tests/bpmn/common/mod.rs"]
+mod common;
+#[path = "../tests/bpmn/large_files.rs"]
+mod large_files;
+
 use std::fmt::Write;
+use std::hint::black_box;
 use std::time::Instant;
 
 /// Elements of one block.
@@ -39,6 +47,32 @@ fn main() {
         micros[ROUNDS / 2] as f64 / 1000.0,
         micros[ROUNDS - 1] as f64 / 1000.0
     );
+    let imports = |what: &str, millis_max, xml: &str| {
+        is_in_time(what, millis_max, || drop(black_box(bpmn::import(xml.as_bytes(), &limits))))
+    };
+    let mut is_quick = imports("the model above", 50, &xml);
+    for ((rule, bomb), millis_max) in large_files::bombs().into_iter().zip([50, 200]) {
+        is_quick &= imports(rule, millis_max, &bomb);
+    }
+    for (what, _, xml) in large_files::at_the_limits() {
+        is_quick &= imports(&format!("many {what}"), 2_000, &xml);
+    }
+    if !is_quick {
+        eprintln!("an import took too long");
+        std::process::exit(1);
+    }
+}
+
+/// Prints the best time of five, which leaves out other work on the machine. False if it is too long.
+fn is_in_time(what: &str, millis_max: u128, work: impl Fn()) -> bool {
+    let once = |_| {
+        let start = Instant::now();
+        work();
+        start.elapsed().as_millis()
+    };
+    let millis = (0..5).map(once).fold(u128::MAX, u128::min);
+    println!("{millis:>8} ms  {what}, allowed are {millis_max}");
+    millis <= millis_max
 }
 
 /// Blocks of ten elements each, one behind the other.

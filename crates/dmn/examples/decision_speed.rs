@@ -1,4 +1,13 @@
-//! Prints how long one decision takes: `cargo run --release -p dmn --example decision_speed`.
+//! Prints how long one decision takes, and the largest files that the limits let through. Fails if
+//! one of those takes longer than a release build may.
+//!
+//! `cargo run --release -p dmn --example decision_speed`
+
+#[allow(dead_code, reason = "the tests use the rest")]
+#[path = "../tests/dmn/common/mod.rs"]
+mod common;
+#[path = "../tests/dmn/large_files.rs"]
+mod large_files;
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -34,7 +43,45 @@ fn main() -> Result<(), Box<dyn Error>> {
         let nanoseconds = start.elapsed().as_nanos() / u128::from(EVALUATIONS);
         println!("{nanoseconds:>8} ns  {what}");
     }
-    Ok(())
+    if large_files_are_in_time() { Ok(()) } else { Err("a large file took too long".into()) }
+}
+
+fn large_files_are_in_time() -> bool {
+    let imports = |what: &str, millis_max, xml: &str| {
+        is_in_time(&format!("import of many {what}"), millis_max, || {
+            drop(black_box(common::model(xml)))
+        })
+    };
+    let table = large_files::long_table();
+    let mut is_quick = imports("rules", 2_000, &table);
+    let model = common::model(&table);
+    let scope = common::scope(large_files::FOR_THE_LAST_RULE);
+    let limits = expr::Limits { fuel_steps_max: 1_000_000, ..expr::Limits::default() };
+    is_quick &= is_in_time("the last of many rules matches", 500, || {
+        drop(black_box(model.decide("d", &scope, &limits)));
+    });
+    for ((what, xml), millis_max) in large_files::wide_graphs().into_iter().zip([1_000, 2_000]) {
+        is_quick &= imports(what, millis_max, &xml);
+    }
+    for (what, xml) in large_files::large_contexts() {
+        is_quick &= is_in_time(&format!("import and decision with many {what}"), 2_000, || {
+            drop(black_box(common::model(&xml).decide("d", &scope, &expr::Limits::default())));
+        });
+    }
+    is_quick
+}
+
+/// Prints the best time of five, which leaves out other work on the machine. False if it is too long.
+#[expect(clippy::disallowed_types)]
+fn is_in_time(what: &str, millis_max: u128, work: impl Fn()) -> bool {
+    let once = |_| {
+        let start = std::time::Instant::now();
+        work();
+        start.elapsed().as_millis()
+    };
+    let millis = (0..5).map(once).fold(u128::MAX, u128::min);
+    println!("{millis:>8} ms  {what}, allowed are {millis_max}");
+    millis <= millis_max
 }
 
 /// A table that gives the groups for an amount and a category.

@@ -19,8 +19,8 @@ mod watermark;
 mod writer;
 
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 
 use engine::Partition;
 use rocksdb::{DB, DBCompressionType, Options as DbOptions};
@@ -73,7 +73,8 @@ pub(crate) struct Log {
     pub(crate) shared: Arc<LogShared>,
     writer: Option<std::thread::JoinHandle<()>>,
     /// The writer of a stepped store, which has no thread.
-    stepped: Option<Mutex<Writer>>,
+    #[cfg(feature = "testing")]
+    stepped: Option<std::sync::Mutex<Writer>>,
 }
 
 impl Log {
@@ -105,16 +106,23 @@ impl Log {
             figures: LogFigures::default(),
         });
         let writer = Writer::new(shared.clone(), watermark, chains);
-        if options.is_stepped {
-            let stepped = Some(Mutex::new(writer));
+        #[cfg(feature = "testing")]
+        if options.is_stepped() {
+            let stepped = Some(std::sync::Mutex::new(writer));
             return Ok(Self { shared, writer: None, stepped });
         }
         let writer =
             std::thread::Builder::new().name("log-writer".into()).spawn(move || writer.run())?;
-        Ok(Self { shared, writer: Some(writer), stepped: None })
+        Ok(Self {
+            shared,
+            writer: Some(writer),
+            #[cfg(feature = "testing")]
+            stepped: None,
+        })
     }
 
     /// Lets the writer of a stepped store write what is queued.
+    #[cfg(feature = "testing")]
     pub(crate) fn step(&self) {
         if let Some(writer) = self.stepped.as_ref().filter(|_| self.shared.queue.depth() > 0) {
             crate::state::lock(writer).round(&mut Default::default());

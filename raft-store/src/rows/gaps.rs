@@ -102,7 +102,7 @@ mod tests {
         let db = DB::open_default(folder.path()).unwrap();
         let prefix = RowKey::new(Partition(0), table::DUE);
         let (gaps, mut wanted) = (Gaps::default(), BTreeSet::new());
-        let mut random = StdRng::seed_from_u64(1);
+        let mut random = StdRng::seed_from_u64(seeds::seed(1));
         for _ in 0..3_000 {
             let mut rows = Rows::of(&db);
             for _ in 0..3 {

@@ -83,7 +83,7 @@ pub(super) struct Flusher {
 
 impl Flusher {
     pub(super) fn start(shared: Arc<StateShared>) -> io::Result<Self> {
-        if shared.options.is_stepped {
+        if shared.options.is_stepped() {
             return Ok(Self { shared, thread: None });
         }
         let for_thread = shared.clone();

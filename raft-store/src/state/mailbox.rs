@@ -135,7 +135,7 @@ mod tests {
     #[test]
     fn rows_always_say_what_the_shelf_says() {
         let at = Address { name: "paid".into(), key: "k".into() };
-        for seed in 0..8 {
+        for seed in (0..8).map(seeds::seed) {
             let folder = tempfile::tempdir().unwrap();
             let db = DB::open_default(folder.path()).unwrap();
             let mut memory =

@@ -146,7 +146,7 @@ impl StateShared {
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> io::Result<T> {
-        if self.options.is_stepped {
+        if self.options.is_stepped() {
             return Ok(work());
         }
         tokio::task::spawn_blocking(work).await.map_err(io::Error::other)
@@ -275,7 +275,7 @@ pub(crate) fn db_options(options: &Options) -> DbOptions {
     table.set_pin_top_level_index_and_filter(true);
     table.set_pin_l0_filter_and_index_blocks_in_cache(true);
     db.set_block_based_table_factory(&table);
-    if options.is_stepped {
+    if options.is_stepped() {
         let crashing = db.get_options_from_string("avoid_flush_during_shutdown=true");
         return crashing.expect("RocksDB has this option");
     }

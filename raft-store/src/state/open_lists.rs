@@ -185,7 +185,7 @@ mod tests {
         let db = DB::open_default(folder.path()).unwrap();
         let prefix = RowKey::new(Partition(0), table::TASK_BY_USER).text("pay");
         let (lists, mut wanted) = (OpenLists::default(), BTreeMap::new());
-        let mut random = StdRng::seed_from_u64(1);
+        let mut random = StdRng::seed_from_u64(seeds::seed(1));
         let mut most = 0;
         for round in 0..900_u32 {
             let mut rows = Rows::of(&db);

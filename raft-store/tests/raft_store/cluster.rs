@@ -1,7 +1,5 @@
 //! Three members in one process: commits, restarts, catching up by log and by snapshot.
 
-mod common;
-
 use engine::{Applied, Partition, Record};
 use openraft::Raft as OpenRaft;
 use openraft::async_runtime::WatchReceiver;
@@ -11,7 +9,7 @@ use raft_store::{
     raft_config,
 };
 
-use common::{P0, done, start};
+use crate::common::{self, P0, done, start};
 
 const P1: Partition = Partition(1);
 

@@ -1,7 +1,5 @@
 //! The directory: its rows, the order of its changes, what is shared and what a snapshot brings.
 
-mod common;
-
 use std::sync::Arc;
 
 use engine::{
@@ -11,7 +9,7 @@ use openraft::RaftSnapshotBuilder;
 use openraft::storage::RaftStateMachine;
 use raft_store::{StateMachine, Store};
 
-use common::{P0, P1, apply, open};
+use crate::common::{P0, P1, apply, open};
 
 fn person(title: &str) -> Person {
     Person { title: Some(title.into()), groups: vec!["staff".into()], ..Person::default() }

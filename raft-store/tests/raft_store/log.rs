@@ -1,7 +1,5 @@
 //! The log across restarts, crashes, damage and failed writes.
 
-mod common;
-
 use std::fs::File;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
@@ -14,7 +12,9 @@ use raft_store::{
     Entry, FaultPoint, Held, Identity, LogId, Options, StateMachine, Store, TypeConfig,
 };
 
-use common::{P0, P1, append, blank, copy, id, identity, never, open, read, recorder, try_open};
+use crate::common::{
+    P0, P1, append, blank, copy, id, identity, never, open, read, recorder, try_open,
+};
 
 fn ids(term: u64, range: std::ops::Range<u64>) -> Vec<LogId> {
     range.map(|index| id(term, index)).collect()

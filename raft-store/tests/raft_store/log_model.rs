@@ -1,7 +1,5 @@
 //! The log against a model: random appends, truncations, purges, votes, restarts and crashes.
 
-mod common;
-
 use std::ops::Range;
 
 use openraft::alias::VoteOf;
@@ -11,7 +9,7 @@ use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use tempfile::TempDir;
 
-use common::{P0, append, blank, copy, id, identity, never, read};
+use crate::common::{P0, append, blank, copy, id, identity, never, read};
 
 /// What the log must say.
 #[derive(Default, Clone)]
@@ -185,7 +183,7 @@ impl Run {
 
 #[test]
 fn the_log_says_what_the_model_says() {
-    for seed in 0..8 {
+    for seed in (0..8).map(seeds::seed) {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).build();
         runtime.unwrap().block_on(async {
             let mut run = Run::new(seed);

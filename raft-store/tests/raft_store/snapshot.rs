@@ -1,7 +1,5 @@
 //! Snapshots: built, sent, received, installed, interrupted.
 
-mod common;
-
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,7 +12,7 @@ use raft_store::{
     TasksOf,
 };
 
-use common::{P0, P1, apply, copy, id, identity, key, never, open, recorder, start};
+use crate::common::{self, P0, P1, apply, copy, id, identity, key, never, open, recorder, start};
 
 /// Applies starts `from..=to` as the entries with these indexes.
 async fn fill(machine: &mut StateMachine, from: u64, to: u64) {

@@ -1,7 +1,5 @@
 //! What applying records makes true, and what is left of it after a crash.
 
-mod common;
-
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,9 +18,9 @@ use raft_store::{
 };
 use tempfile::TempDir;
 
-use common::{
-    P0, TASK, append, apply, blank, claimed, completed, copy, digest, entry, identity, key, never,
-    open, recorder, request, start, step,
+use crate::common::{
+    self, P0, TASK, append, apply, blank, claimed, completed, copy, digest, entry, identity, key,
+    never, open, recorder, request, start, step,
 };
 
 fn machine() -> (TempDir, Store, StateMachine) {

@@ -1,13 +1,11 @@
 //! openraft's own contract tests for log store and state machine.
 
-mod common;
-
 use openraft::StorageError;
 use openraft::testing::log::{StoreBuilder, Suite};
 use raft_store::{LogStore, StateMachine, Store, TypeConfig};
 use tempfile::TempDir;
 
-use common::{P0, open};
+use crate::common::{P0, open};
 
 struct Builder;
 

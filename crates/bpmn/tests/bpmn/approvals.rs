@@ -2,14 +2,13 @@
 
 #![allow(clippy::disallowed_methods, reason = "the test reads the reference")]
 
-mod common;
-
 use bpmn::{
     Approval, CopyMoment, DeadlineAction, Dedupe, Definition, ElementKind, FieldAccess, Merge,
     Mode, OnEmpty, OnReject, OnSelf, ParticipantPart, Resubmit, ReturnParticipant, ReturnStrategy,
     ReturnTo, Siblings, Threshold, UserTask, Veto, Who, Withdraw,
 };
-use common::{definition, file, notices, of, process, short, shorts, user_task};
+
+use crate::common::{self, definition, file, notices, of, process, short, shorts, user_task};
 
 fn task(inside: &str) -> UserTask {
     user_task(&format!(
@@ -197,8 +196,10 @@ fn s2_57_going_back_is_set_per_node() {
 /// The examples of the reference are accepted as they stand there.
 #[test]
 fn the_examples_of_the_reference_are_accepted() {
-    let page =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/approval-rules.md"));
+    let page = std::fs::read_to_string(concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../docs/approval-rules.md"
+    ));
     let page = page.expect("the reference");
     let mut examples = page.split("```xml\n").skip(1).filter_map(|rest| rest.split("```").next());
     let ours = |xml: &str| xml.replace("quorate:", "q:");

@@ -1,12 +1,13 @@
 //! What files of Camunda 7 compile to.
 
-mod common;
-
 use bpmn::{
     Binding, CodeTrigger, DecisionMapping, ElementKind, Moment, Repeat, ServiceTask, Text, Throw,
     Trigger,
 };
-use common::{definition, element, file, job, kind, mappings, notices, of, short, single, through};
+
+use crate::common::{
+    self, definition, element, file, job, kind, mappings, notices, of, short, single, through,
+};
 
 /// Element `x` with these extension elements.
 fn with(tag: &str, attributes: &str, extensions: &str) -> String {

@@ -1,12 +1,11 @@
 //! What the elements and attributes of each dialect compile to.
 
-mod common;
-
 use bpmn::{
     Catch, Definition, ElementKind, EndEvent, ExpressionLanguage, ServiceTask, Text, Throw, Timer,
     Trigger, UserTask,
 };
-use common::{
+
+use crate::common::{
     definition, file, job, kind, of, problems, process, run, service_task, short, shorts, through,
     user_task,
 };

@@ -1,9 +1,8 @@
 //! What files of Flowable and Activiti compile to.
 
-mod common;
-
 use bpmn::{Binding, DataType, DecisionMapping, ElementKind, Repeat, ServiceTask, Throw, Trigger};
-use common::{
+
+use crate::common::{
     definition, element, file, job, kind, mappings, notices, of, process, short, single, through,
 };
 

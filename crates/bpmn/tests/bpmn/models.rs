@@ -2,16 +2,24 @@
 
 #![allow(clippy::disallowed_methods, reason = "the crate does no I/O, this test reads its models")]
 
-mod common;
-
 use std::collections::BTreeSet;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use bpmn::{ImportedProcesses, Limits, Problem, Severity, import};
 
+use crate::common;
+
 fn folder() -> Option<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/models");
-    folder.is_dir().then_some(folder)
+    if !folder.is_dir() {
+        // The harness hides what `eprintln!` prints in a test that passes.
+        let line =
+            "skipped: the models of other tools are missing; put them in ../shared/data/models\n";
+        let _gone = std::io::stderr().write_all(line.as_bytes());
+        return None;
+    }
+    Some(folder)
 }
 
 fn read(folder: &Path, name: &str) -> Result<ImportedProcesses, Vec<Problem>> {

@@ -1,13 +1,9 @@
-//! Hostile and broken files: never a panic, never slow.
-
-#![allow(clippy::disallowed_types, reason = "the crate reads no clock, this test measures it")]
-
-mod common;
-
-use std::time::Instant;
+//! Hostile and broken files: never a panic. The example `import_speed` times the large ones.
 
 use bpmn::{Limits, import};
-use common::{file, process, run, through};
+
+use crate::common::{self, file, process, run, through};
+use crate::large_files;
 
 /// A file with something of everything.
 fn rich() -> String {
@@ -69,7 +65,7 @@ fn richest() -> String {
     )
 }
 
-/// A small generator (xorshift) so that every run tries the same files.
+/// A small generator (xorshift). Its seed must not be 0.
 struct Random(u64);
 
 impl Random {
@@ -102,6 +98,7 @@ fn try_import(bytes: &[u8]) -> bool {
 
 #[test]
 fn cut_and_flipped_files_never_panic() {
+    let seed = seeds::seed(1);
     // Of the larger file every third place is tried.
     for (xml, step) in [(rich(), 1), (richest(), 3)] {
         assert!(run(&xml).is_ok(), "{:#?}", run(&xml));
@@ -109,7 +106,7 @@ fn cut_and_flipped_files_never_panic() {
         let mut accepted = 0;
         for at in (0..bytes.len()).step_by(step) {
             accepted += usize::from(try_import(&bytes[..at]));
-            let mut random = Random(at as u64 + 1);
+            let mut random = Random(seed + at as u64);
             for _ in 0..4 {
                 let mut broken = bytes.to_vec();
                 broken[at] = u8::try_from(random.below(256)).unwrap();
@@ -129,7 +126,7 @@ fn cut_and_flipped_files_never_panic() {
 fn exchanged_words_never_panic() {
     for xml in [rich(), richest()] {
         let words: Vec<&str> = xml.split_inclusive(|c: char| !c.is_alphanumeric()).collect();
-        let mut random = Random(7);
+        let mut random = Random(seeds::seed(7));
         for _ in 0..4_000 {
             let mut broken = words.clone();
             for _ in 0..=random.below(4) {
@@ -141,80 +138,23 @@ fn exchanged_words_never_panic() {
     }
 }
 
-fn millis(work: impl FnOnce()) -> u128 {
-    let start = Instant::now();
-    work();
-    start.elapsed().as_millis()
-}
-
 #[test]
-fn attribute_and_namespace_bombs_are_refused_quickly() {
-    let attributes: String = (0..10_000).map(|n| format!(" a{n}='1'")).collect();
-    let bomb = format!("<definitions{attributes}/>");
-    let spent =
-        millis(|| assert_eq!(run(&bomb).unwrap_err()[0].rule.as_str(), "xml-too-many-attributes"));
-    assert!(spent < 50, "{spent} ms");
-    let nested: String = (0..99).map(|n| format!("<a xmlns:n{n}='urn:{n}'>")).collect();
-    let bomb = format!("{nested}{}", "<b xmlns:m='urn:m'/>".repeat(19_000));
-    let spent =
-        millis(|| assert_eq!(run(&bomb).unwrap_err()[0].rule.as_str(), "xml-too-many-namespaces"));
-    assert!(spent < 200, "{spent} ms");
-}
-
-#[test]
-fn files_at_the_limits_take_their_time_but_not_more() {
-    let long_line: String =
-        (0..9_000).map(|n| format!("<scriptTask id='t{n}' name='{}'/>", "n".repeat(300))).collect();
-    let candidates = format!("<userTask id='x' c:candidateUsers='{}'/>", "a,".repeat(30_000));
-    let expressions = format!("<serviceTask id='x' c:expression='{}'/>", "${a}".repeat(16_000));
-    let extensions: String = (0..19_000).map(|n| format!("<c:e{n}/>")).collect();
-    let extensions =
-        format!("<task id='x'><extensionElements>{extensions}</extensionElements></task>");
-    let processes: String = (0..19_000).map(|n| format!("<process id='p{n}'/>")).collect();
-    let namespaced: String = (0..55).map(|n| format!(" xmlns:n{n}='urn:{n}'")).collect();
-    let namespaced = format!(
-        "<startEvent id='s'/><sequenceFlow sourceRef='s' targetRef='e'/><endEvent id='e'/><group{namespaced}>{}</group>",
-        "<b xmlns:m='urn:m'/>".repeat(19_000)
-    );
-    let links: String = (0..4_000)
-        .map(|n| {
-            format!("<intermediateCatchEvent id='c{n}'><linkEventDefinition name='l{n}'/></intermediateCatchEvent>")
-        })
-        .collect();
-    let undone: String = (0..4_000)
-        .map(|n| {
-            format!("<boundaryEvent id='b{n}' attachedToRef='x'><compensateEventDefinition/></boundaryEvent><association sourceRef='b{n}' targetRef='x'/>")
-        })
-        .collect();
-    let data: String = (0..19_000).map(|n| format!("<dataObject id='d{n}'/>")).collect();
-    let ad_hoc: String = (0..9_000)
-        .map(|n| format!("<adHocSubProcess id='a{n}'><task id='t{n}'/></adHocSubProcess>"))
-        .collect();
-    let files = [
-        process(&links),
-        through(&format!("<task id='x'/>{undone}")),
-        through(&format!("<task id='x'/>{data}")),
-        through(&format!("<task id='x'/>{ad_hoc}")),
-        process(&long_line),
-        through(&candidates),
-        through(&expressions),
-        through(&extensions),
-        file(&processes),
-        process(&namespaced),
-    ];
-    // The promise is that of the release profile.
-    let millis_max = if cfg!(debug_assertions) { 20_000 } else { 2_000 };
-    for (at, xml) in files.iter().enumerate() {
-        let mut accepted = false;
-        let spent = millis(|| accepted = try_import(xml.as_bytes()));
-        // The sound ones show that the readers were reached, not only the scan.
-        assert_eq!(accepted, [2, 3, 5, 6, 7, 9].contains(&at), "file {at}");
-        assert!(spent < millis_max, "file {at}: {spent} ms");
+fn attribute_and_namespace_bombs_are_refused_by_their_limits() {
+    for (rule, bomb) in large_files::bombs() {
+        assert_eq!(run(&bomb).unwrap_err()[0].rule.as_str(), rule);
     }
 }
 
 #[test]
-fn a_model_of_a_thousand_elements_imports_in_milliseconds() {
+fn files_at_the_limits_are_read() {
+    for (what, is_accepted, xml) in large_files::at_the_limits() {
+        // The sound ones show that the readers were reached, not only the scan.
+        assert_eq!(try_import(xml.as_bytes()), is_accepted, "many {what}");
+    }
+}
+
+#[test]
+fn a_model_of_a_thousand_elements_imports() {
     let mut body = String::from("<startEvent id='t0'/>");
     for n in 1..1_000 {
         let before = n - 1;
@@ -224,15 +164,7 @@ fn a_model_of_a_thousand_elements_imports_in_milliseconds() {
         ));
     }
     body.push_str("<sequenceFlow id='last' sourceRef='t999' targetRef='e'/><endEvent id='e'/>");
-    let xml = process(&body);
-    // The best of many: other work on the machine is not what is measured.
-    let spent = (0..20)
-        .map(|_| millis(|| assert_eq!(common::definition(&xml).elements.len(), 1_001)))
-        .min()
-        .unwrap();
-    // The promise is that of the release profile.
-    let millis_max = if cfg!(debug_assertions) { 1_000 } else { 50 };
-    assert!(spent < millis_max, "{spent} ms");
+    assert_eq!(common::definition(&process(&body)).elements.len(), 1_001);
 }
 
 #[test]

@@ -1,9 +1,8 @@
 //! What the elements of BPMN itself compile to: events, scopes, compensation, links and gateways.
 
-mod common;
-
 use bpmn::{ElementKind, ExpressionLanguage, Repeat, SubProcessKind, Text, Throw, Trigger};
-use common::{definition, element, file, mappings, notices, of, short, single, through};
+
+use crate::common::{definition, element, file, mappings, notices, of, short, single, through};
 
 const ROOTS: &str = "<message id='m' name='M' q:correlationKey='= key' q:timeToLive='PT1H'/><message id='n' name='=\"N\"'/><signal id='g' name='G'/>
 <timerEventDefinition id='later'><timeDuration>PT1H</timeDuration></timerEventDefinition>";

@@ -1,11 +1,12 @@
 //! What files of Camunda 8 compile to.
 
-mod common;
-
 use bpmn::{
     Binding, DecisionMapping, ElementKind, Moment, Repeat, ServiceTask, Throw, Timer, Trigger,
 };
-use common::{definition, element, file, kind, mappings, notices, of, short, single, through};
+
+use crate::common::{
+    self, definition, element, file, kind, mappings, notices, of, short, single, through,
+};
 
 /// Element `x` with these extension elements.
 fn with(tag: &str, attributes: &str, extensions: &str, rest: &str) -> String {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::support::{Script, Turn, hangs_up, nobody, refusal, serve};
 use quorate_client::{Client, ErrorKind, JobFailure, Options, api};
@@ -11,9 +11,10 @@ use uuid::Uuid;
 
 async fn client(addresses: Vec<String>) -> Client {
     let options = Options {
-        call_timeout: Duration::from_secs(20),
-        attempt_timeout: Duration::from_millis(500),
-        connect_timeout: Duration::from_secs(2),
+        // They only end a hang. Tests count attempts, so a busy machine must not add one.
+        call_timeout: Duration::from_secs(60),
+        attempt_timeout: Duration::from_secs(20),
+        connect_timeout: Duration::from_secs(20),
         ..Options::default()
     };
     Client::connect(addresses, options).await.unwrap()
@@ -86,7 +87,8 @@ async fn the_next_endpoint_is_asked_and_then_preferred() {
 async fn a_node_that_hangs_costs_one_attempt() {
     let (stuck, stuck_script) = serve(vec![Turn::Hang], vec![]).await;
     let (good, good_script) = serve(vec![], vec![]).await;
-    client(vec![stuck, good]).await.call(resolve()).await.unwrap();
+    let options = Options { call_timeout: Duration::from_secs(60), ..Options::default() };
+    Client::connect(vec![stuck, good], options).await.unwrap().call(resolve()).await.unwrap();
     assert_eq!(ids(&stuck_script), ids(&good_script));
 }
 
@@ -94,12 +96,11 @@ async fn a_node_that_hangs_costs_one_attempt() {
 async fn the_call_timeout_ends_the_repeats() {
     let options = Options { call_timeout: Duration::from_millis(300), ..Options::default() };
     let client = Client::connect(vec![nobody().await], options).await.unwrap();
-    let begin = Instant::now();
-    let error = client.call(resolve()).await.unwrap_err();
-    assert!(begin.elapsed() < Duration::from_secs(5), "{:?}", begin.elapsed());
+    let call = tokio::time::timeout(Duration::from_secs(60), client.call(resolve()));
+    let error = call.await.expect("the call ends").unwrap_err();
     assert_eq!(error.kind, ErrorKind::Unavailable);
     assert_eq!(error.code, "UNAVAILABLE");
-    assert!(error.retryable && error.message.contains("gave up"), "{error}");
+    assert!(error.retryable && error.message.contains("gave up after 0.3 s"), "{error}");
 }
 
 #[tokio::test]

@@ -1,9 +1,7 @@
 //! Boxed expressions: contexts, invocations, lists, relations, conditions, loops, filters, and
 //! business knowledge models.
 
-mod common;
-
-use common::{code, decision, file, json, literal, table};
+use crate::common::{self, code, decision, file, json, literal, table};
 
 fn entry(name: &str, inner: &str) -> String {
     match name {

@@ -1,8 +1,6 @@
 //! Files as the modelers of the market write them.
 
-mod common;
-
-use common::{file, json, literal, run};
+use crate::common::{file, json, literal, run};
 
 #[test]
 fn every_version_of_dmn_is_read() {

@@ -1,9 +1,8 @@
 //! What fails is null and says why; everything else goes on.
 
-mod common;
-
-use common::{file, literal, model, run, scope, table};
 use dmn::{DecisionOutcome, Severity};
+
+use crate::common::{file, literal, model, run, scope, table};
 
 fn outcome(xml: &str, id: &str) -> DecisionOutcome {
     model(xml).decide(id, &scope(r#"{"n":1}"#), &expr::Limits::default()).unwrap()

@@ -1,8 +1,6 @@
 //! Functions as values: of texts, boxed ones, business knowledge models and decision services.
 
-mod common;
-
-use common::{decide, file, json, literal, model, scope};
+use crate::common::{decide, file, json, literal, model, scope};
 
 fn knowledge(name: &str, parameters: &[(&str, &str)], body: &str) -> String {
     let parameters: String = parameters

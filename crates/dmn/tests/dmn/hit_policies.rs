@@ -1,8 +1,6 @@
 //! Each hit policy: what it gives for no, one and several matching rules, and when it fails.
 
-mod common;
-
-use common::{code, decide, decision, json, table};
+use crate::common::{self, code, decide, decision, json, table};
 
 /// A table over `n` whose rules overlap: 1 matches rule 1, 2 matches rules 1 and 2, 3 matches
 /// rules 2 and 3, 4 matches nothing.

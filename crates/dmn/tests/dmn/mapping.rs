@@ -1,9 +1,8 @@
 //! How results become variables: the mappings of Camunda 7 for each shape of result.
 
-mod common;
-
-use common::{decide, decision, literal, table};
 use dmn::{ResultMapping, map_result};
+
+use crate::common::{decide, decision, literal, table};
 
 const MAPPINGS: [ResultMapping; 5] = [
     ResultMapping::AsIs,

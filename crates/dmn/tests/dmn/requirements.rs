@@ -1,8 +1,6 @@
 //! Decisions that require others: evaluated first, once each, and seen under all their names.
 
-mod common;
-
-use common::{code, decide, file, json, literal, table};
+use crate::common::{self, code, decide, file, json, literal, table};
 
 fn requires(ids: &[&str]) -> String {
     ids.iter()

@@ -1,14 +1,10 @@
-//! Hostile and broken files: never a panic, never slow.
+//! Hostile and broken files: never a panic. The example `decision_speed` times the large ones.
 
-#![allow(clippy::disallowed_types, reason = "the crate reads no clock, this test measures it")]
-
-mod common;
-
-use std::time::Instant;
-
-use common::{decision, file, literal, run, scope, table};
 use dmn::{Limits, import};
 use proptest::prelude::*;
+
+use crate::common::{self, decision, file, literal, run, scope, table};
+use crate::large_files;
 
 /// A file with something of everything.
 fn rich() -> String {
@@ -47,7 +43,7 @@ fn rich() -> String {
     ))
 }
 
-/// A small generator (xorshift) so that every run tries the same files.
+/// A small generator (xorshift). Its seed must not be 0.
 struct Random(u64);
 
 impl Random {
@@ -96,12 +92,13 @@ fn the_rich_file_is_sound() {
 
 #[test]
 fn cut_and_flipped_files_never_panic() {
+    let seed = seeds::seed(1);
     let xml = rich();
     let bytes = xml.as_bytes();
     let mut accepted = 0;
     for at in 0..bytes.len() {
         accepted += usize::from(try_import(&bytes[..at]));
-        let mut random = Random(at as u64 + 1);
+        let mut random = Random(seed + at as u64);
         for _ in 0..3 {
             let mut broken = bytes.to_vec();
             broken[at] = u8::try_from(random.below(256)).unwrap();
@@ -119,7 +116,7 @@ fn cut_and_flipped_files_never_panic() {
 fn exchanged_words_never_panic() {
     let xml = rich();
     let words: Vec<&str> = xml.split_inclusive(|c: char| !c.is_alphanumeric()).collect();
-    let mut random = Random(7);
+    let mut random = Random(seeds::seed(7));
     for _ in 0..6_000 {
         let mut broken = words.clone();
         for _ in 0..=random.below(4) {
@@ -131,6 +128,8 @@ fn exchanged_words_never_panic() {
 }
 
 proptest! {
+    #![proptest_config(seeds::config(256))]
+
     #[test]
     fn random_bytes_never_panic(bytes in prop::collection::vec(any::<u8>(), 0..400)) {
         prop_assert!(!try_import(&bytes));
@@ -157,83 +156,25 @@ proptest! {
     }
 }
 
-fn millis(work: impl FnOnce()) -> u128 {
-    let start = Instant::now();
-    work();
-    start.elapsed().as_millis()
-}
-
 #[test]
-fn a_table_at_the_limits_takes_its_time_but_not_more() {
-    let rules: Vec<String> =
-        (0..10_000).map(|n| format!("[{n}..{}] | \"c{n}\" | {n}", n + 1)).collect();
-    let rules: Vec<&str> = rules.iter().map(String::as_str).collect();
-    let xml = decision(&table("hitPolicy=\"FIRST\"", &["in n", "in c", "out r"], &rules));
-    let mut model = None;
-    let spent = millis(|| model = Some(common::model(&xml)));
-    assert!(spent < 2_000, "{spent} ms");
-    let variables = scope(r#"{"n":9999.5,"c":"c9999"}"#);
+fn a_table_at_the_limits_is_decided_within_its_fuel() {
+    let model = common::model(&large_files::long_table());
+    let variables = scope(large_files::FOR_THE_LAST_RULE);
     let limits = expr::Limits { fuel_steps_max: 1_000_000, ..expr::Limits::default() };
-    let mut value = None;
-    let spent =
-        millis(|| value = Some(model.unwrap().decide("d", &variables, &limits).unwrap().value));
-    assert_eq!(value, Some(expr::Value::from(9_999)));
-    assert!(spent < 500, "{spent} ms");
+    assert_eq!(model.decide("d", &variables, &limits).unwrap().value, expr::Value::from(9_999));
 }
 
 #[test]
-fn wide_graphs_and_many_functions_import_quickly() {
-    let functions: String = (0..900)
-        .map(|n| format!("<businessKnowledgeModel id=\"k{n}\" name=\"k{n}\"><encapsulatedLogic>{}</encapsulatedLogic></businessKnowledgeModel>", literal("1")))
-        .collect();
-    let calls: String = (0..9_000)
-        .map(|n| format!("<invocation>{}</invocation>", literal(&format!("k{}", n % 900))))
-        .collect();
-    let xml = file(&format!("{functions}<decision id=\"d\"><list>{calls}</list></decision>"));
-    let spent = millis(|| assert!(run(&xml).is_ok()));
-    assert!(spent < 1_000, "{spent} ms");
-    let requirements: String = (0..200)
-        .map(|n| format!("<informationRequirement><requiredDecision href=\"#d{n}\"/></informationRequirement>"))
-        .collect();
-    let decisions: String =
-        (0..200).map(|n| format!("<decision id=\"d{n}\">{}</decision>", literal("1"))).collect();
-    let users: String = (0..200)
-        .map(|n| format!("<decision id=\"u{n}\">{requirements}{}</decision>", literal("d7")))
-        .collect();
-    let spent = millis(|| assert!(run(&file(&format!("{decisions}{users}"))).is_ok()));
-    assert!(spent < 2_000, "{spent} ms");
+fn wide_graphs_and_many_functions_import() {
+    for (what, xml) in large_files::wide_graphs() {
+        assert!(run(&xml).is_ok(), "many {what}");
+    }
 }
 
 #[test]
-fn many_entries_calls_and_bindings_import_quickly() {
-    let entries: String = (0..30_000)
-        .map(|n| format!("<contextEntry><variable name=\"e{n}\"/>{}</contextEntry>", literal("1")))
-        .collect();
-    let functions: String = (0..900)
-        .map(|n| format!("<contextEntry><variable name=\"f{n}\"/><functionDefinition>{}</functionDefinition></contextEntry>", literal("1")))
-        .collect();
-    let calls: String = (0..9_000)
-        .map(|n| {
-            format!(
-                "<contextEntry><variable name=\"c{n}\"/>{}</contextEntry>",
-                literal(&format!("1 + f{}()", n % 900))
-            )
-        })
-        .collect();
-    let bindings: String =
-        (0..30_000).map(|n| format!("<binding><parameter name=\"p{n}\"/></binding>")).collect();
-    let files = [
-        format!("<context>{entries}</context>"),
-        format!("<context>{functions}{calls}</context>"),
-        format!(
-            "<context>{functions}<contextEntry><variable name=\"c\"/><invocation>{}{bindings}</invocation></contextEntry></context>",
-            literal("f1")
-        ),
-    ];
-    for (at, logic) in files.iter().enumerate() {
-        let xml = decision(logic);
-        let spent = millis(|| assert!(try_import(xml.as_bytes()), "file {at}"));
-        assert!(spent < 2_000, "file {at}: {spent} ms");
+fn many_entries_calls_and_bindings_import() {
+    for (what, xml) in large_files::large_contexts() {
+        assert!(try_import(xml.as_bytes()), "many {what}");
     }
 }
 

@@ -1,11 +1,10 @@
 //! One row per rule: a small file that breaks it, and everything that is then reported.
 
-mod common;
-
 use std::collections::BTreeSet;
 
-use common::{decision, file, literal, run, table};
 use dmn::{ImportedModel, Limits, Problem, RULES, Severity, import};
+
+use crate::common::{decision, file, literal, run, table};
 
 /// What is expected: rule ids with the element they name, in document order.
 type Expected = &'static [(&'static str, &'static str)];

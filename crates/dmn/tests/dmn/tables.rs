@@ -1,8 +1,6 @@
 //! Decision tables as people write them: invoices, Chinese names, dates, names of cells.
 
-mod common;
-
-use common::{code, decide, decision, json, table};
+use crate::common::{self, code, decide, decision, json, table};
 
 /// Who approves an invoice.
 fn invoice() -> String {

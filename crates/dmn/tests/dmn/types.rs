@@ -1,9 +1,7 @@
 //! Declared types: variables of the caller are read as them, values are made to fit them, and what
 //! does not fit is null, with the reason.
 
-mod common;
-
-use common::{decision, file, literal, model, scope};
+use crate::common::{self, decision, file, literal, model, scope};
 
 const TYPES: &str = r#"
 <itemDefinition name="tNumbers" isCollection="true"><typeRef>number</typeRef></itemDefinition>

@@ -223,7 +223,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(16))]
+        #![proptest_config(seeds::exactly(16))]
 
         #[test]
         fn it_is_a_sorted_map_and_its_copies_stay_as_they_were(

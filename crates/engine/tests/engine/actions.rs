@@ -1,8 +1,6 @@
 //! What a task says of itself is what its commands do: the actions of each person, and the approvals
 //! that are enough. Both are compared in every state that a few commands lead to.
 
-mod support;
-
 use std::collections::BTreeSet;
 
 use engine::{
@@ -10,7 +8,8 @@ use engine::{
     LocalId, Operator, Position, ReturnTask, SiblingPolicy, Step, TaskEvent, TaskRef, WorkAction,
     actions, step, voting,
 };
-use support::Driver;
+
+use crate::support::Driver;
 
 const PEOPLE: [&str; 6] = ["ann", "bob", "carl", "new", "ines", "root"];
 /// Attributes of the task `b`.

@@ -2,15 +2,14 @@
 
 #![allow(clippy::disallowed_methods, reason = "the test reads the scripts")]
 
-mod support;
-
 use std::path::{Path, PathBuf};
 
 use engine::{
     Command, CompleteTask, Event, NodePassed, Operator, Rejection, TaskData, TaskEvent, TaskOpened,
     TaskRef, TrialMove, Tried, TriedStart, Variables, Way, WayKind, ahead, trial,
 };
-use support::{Driver, script};
+
+use crate::support::{self, Driver, script};
 
 fn look(driver: &Driver, tried: Option<&Tried>) -> Result<Way, Rejection> {
     let Driver { model, library, instance, now, limits, .. } = driver;

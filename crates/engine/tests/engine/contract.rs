@@ -1,18 +1,17 @@
 //! The contract of the demo is sent back: everybody decides once, and it is signed once.
 
-mod support;
-
 use std::sync::Arc;
 
 use engine::{
     ActOnItem, BackTo, Command, Event, Limits, Model, NodeEntered, Operator, ReturnTask, TaskRef,
     TokenEvent, WorkAction,
 };
-use support::Driver;
+
+use crate::support::Driver;
 
 /// The process of the demo, drafted by ines and submitted; with other siblings if wanted.
 fn submitted(siblings: &str) -> Driver {
-    let file = include_str!("../../../tools/demo/contract.bpmn");
+    let file = include_str!("../../../../tools/demo/contract.bpmn");
     let said = "siblings=\"cancel\"";
     assert!(file.contains(said), "the demo says what becomes of finance");
     let file = file.replace(said, &format!("siblings=\"{siblings}\""));

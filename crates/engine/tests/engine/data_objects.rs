@@ -3,11 +3,10 @@
 //! Types are those of XML Schema that the import knows. Objects typed by a JSON Schema, which S3-46
 //! offers as an extension, are not there: `json` says only that it is an object or a list.
 
-mod support;
-
 use engine::{Command, Instance, Rejection, SetVariables, Step};
 use expr::Value;
-use support::{Driver, notation, variables};
+
+use crate::support::{self, Driver, notation, variables};
 
 const AMOUNT: &str = "<dataObject id=\"d1\" name=\"amount\" itemSubjectRef=\"xsd:int\"/>\n\
                       start s -> a\n\

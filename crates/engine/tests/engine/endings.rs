@@ -2,10 +2,9 @@
 
 #![allow(clippy::disallowed_methods, reason = "test")]
 
-mod support;
-
 use engine::{Cause, Ending, OutcomeClass, Standing};
-use support::Driver;
+
+use crate::support::{self, Driver};
 
 const MODEL: &str = "policy revokeDays=30
 start s -> a

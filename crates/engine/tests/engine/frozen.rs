@@ -7,8 +7,6 @@
 
 #![allow(clippy::disallowed_methods, reason = "the test reads the recorded histories")]
 
-mod support;
-
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::Path;
@@ -17,7 +15,8 @@ use engine::{
     ActivityState, Attempted, Command, CompleteTask, DispatchAction, Event, FailJob, Instance, Key,
     Millis, Operator, Partition, StartInstance, Step, TaskRef,
 };
-use support::{Driver, variables};
+
+use crate::support::{self, Driver, variables};
 
 /// Scripts whose histories hold, with those below, every event.
 const SCRIPTS: &[&str] = &[

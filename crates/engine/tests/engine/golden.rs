@@ -2,17 +2,17 @@
 //! that happened. File names are the index of behaviour.
 //!
 //! A script holds `model`, `---`, then commands; under each command stands what it printed:
-//! `+` facts, `>` effects, `=` where the instance is, `!` a refusal. `UPDATE_GOLDEN=1 cargo test`
+//! `+` facts, `>` effects, `=` where the instance is, `!` a refusal. With `UPDATE_GOLDEN=1` the test
 //! writes what happened into the scripts; read the difference before you keep it.
 
 #![allow(clippy::disallowed_methods, reason = "the runner reads and writes its scripts")]
-
-mod support;
 
 use std::fmt::Write as _;
 use std::fs;
 use std::panic::catch_unwind;
 use std::path::{Path, PathBuf};
+
+use crate::support;
 
 #[test]
 fn every_script_does_what_it_says() {

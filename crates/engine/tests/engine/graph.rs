@@ -2,10 +2,9 @@
 
 #![allow(clippy::disallowed_methods, reason = "the test reads the scripts")]
 
-mod support;
-
 use engine::{Graph, NodeState, Standing, graph};
-use support::{Driver, script};
+
+use crate::support::{Driver, script};
 
 fn drawn(text: &str) -> Graph {
     let driver = script::run(text, |_, printed| assert!(!printed.starts_with('!'), "{printed}"));

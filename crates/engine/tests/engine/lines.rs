@@ -1,9 +1,8 @@
 //! Which outgoing lines would be taken, asked without taking them.
 
-mod support;
-
 use engine::{Limits, lines};
-use support::{model, variables};
+
+use crate::support::{model, variables};
 
 fn taken(text: &str, node: &str, pairs: &[&str]) -> Vec<Option<bool>> {
     let model = model(text);

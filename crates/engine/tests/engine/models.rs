@@ -3,16 +3,16 @@
 
 #![allow(clippy::disallowed_methods, reason = "the engine does no I/O, this test reads its models")]
 
-mod support;
-
 use std::collections::BTreeSet;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bpmn::{Definition, ElementKind};
 use engine::{Command, DefinitionRef, Limits, Model, StartInstance, Status, Variables};
-use support::player::choices;
-use support::{Driver, variables};
+
+use crate::support::player::choices;
+use crate::support::{Driver, variables};
 
 /// Every executable file.
 const FILES: [&str; 16] = [
@@ -91,7 +91,14 @@ const APPROVERS: &str = r#"
 
 fn folder() -> Option<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/models");
-    folder.is_dir().then_some(folder)
+    if !folder.is_dir() {
+        // The harness hides what `eprintln!` prints in a test that passes.
+        let line =
+            "skipped: the models of other tools are missing; put them in ../shared/data/models\n";
+        let _gone = std::io::stderr().write_all(line.as_bytes());
+        return None;
+    }
+    Some(folder)
 }
 
 /// A number that looks like chance and is the same in every run.

@@ -3,13 +3,12 @@
 //!
 //! One test for each probe. The one of a delegated task belongs to delegation and is tested with it.
 
-mod support;
-
 use engine::{
     ActOnItem, BackTo, Command, CompleteTask, Event, Operator, Rejection, ReturnTask, SetVariables,
     SiblingPolicy, Status, Step, TaskRef, TokenEvent, WorkAction,
 };
-use support::{Driver, variables};
+
+use crate::support::{Driver, variables};
 
 fn open_tasks(driver: &Driver) -> Vec<String> {
     let element = |index| driver.model.definition().element(index).id.clone();

@@ -1,10 +1,9 @@
 //! Timers of start events, which fire before any instance is there.
 
-mod support;
-
 use engine::mailbox::{StartTimer, next_firing, timers_of};
 use engine::{Limits, Millis};
-use support::{EPOCH, model};
+
+use crate::support::{EPOCH, model};
 
 /// The timers of the start events of a process, as they fire from `now` on.
 fn timers(start: &str, now: Millis) -> Result<Vec<StartTimer>, String> {

@@ -3,13 +3,12 @@
 //! never earlier and never later, it is the turn of those whose turn it is, and a vote in one branch
 //! never touches another.
 
-mod support;
-
 use engine::{
     ActOnItem, Activity, BackTo, Command, CompleteTask, Event, Instance, LocalId, Operator,
     Position, Rejection, ReturnTask, TaskDecided, TaskEvent, TaskRef, WorkAction, check, step,
 };
-use support::Driver;
+
+use crate::support::Driver;
 
 const NAMES: [&str; 4] = ["ann", "bob", "carl", "dora"];
 

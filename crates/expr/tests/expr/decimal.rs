@@ -164,7 +164,7 @@ fn the_ends_of_the_functions() {
 
 proptest! {
     // The oracle is slow.
-    #![proptest_config(ProptestConfig { cases: 60, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(seeds::exactly(60))]
 
     #[test]
     fn roots_have_all_their_digits(digits in "[1-9][0-9]{0,33}", exponent in -60..30_i32) {
@@ -188,7 +188,7 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 20_000, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(seeds::config(20_000))]
 
     #[test]
     fn addition_and_subtraction_round_once(left in some_decimal(), right in some_decimal()) {

@@ -1,11 +1,10 @@
 //! FEEL, operator by operator and function by function.
 
-mod common;
-
 use std::collections::BTreeMap;
 
-use common::{Error, Expected, Json, check};
 use expr::{EvalErrorKind, Language, Limits, Value, parse};
+
+use crate::common::{Error, Expected, Json, check};
 
 const SCOPE: &str = r#"{
     "amount": 1500, "dept": "finance", "金额": 2000.50, "nothing": null, "flag": true,

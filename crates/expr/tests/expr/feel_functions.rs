@@ -1,9 +1,8 @@
 //! The built-in functions that `feel.rs` does not have, and arguments by name.
 
-mod common;
-
-use common::{Error, Expected, Json, check};
 use expr::{EvalErrorKind, Language};
+
+use crate::common::{Error, Expected, Json, check};
 
 fn feel(rows: &[(&str, Expected)]) {
     check(

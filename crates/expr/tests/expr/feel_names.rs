@@ -1,12 +1,11 @@
 //! Names of several words, the scopes of names, contexts, and functions that an expression defines.
 
-mod common;
-
-use common::{Error, Expected, Json, check};
 use expr::{
     EvalErrorKind, KnownNames, Language, Limits, Value, evaluate, evaluate_unary_tests, parse,
     parse_unary_tests_with, parse_with,
 };
+
+use crate::common::{Error, Expected, Json, check};
 
 const SCOPE: &str = r#"{
     "total price": 12, "line 2 amount": 7, "订单 金额": 99, "a": 5, "b": 3, "a-b": 1000,

@@ -1,9 +1,8 @@
 //! Ranges as values, and the functions on them.
 
-mod common;
-
-use common::{Expected, Json, check};
 use expr::Language;
+
+use crate::common::{Expected, Json, check};
 
 fn feel(rows: &[(&str, Expected)]) {
     check(Language::Feel, r#"{"low": 1, "high": 5, "nothing": null}"#, rows);

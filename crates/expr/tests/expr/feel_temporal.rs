@@ -1,9 +1,8 @@
 //! Dates, times and durations of FEEL.
 
-mod common;
-
-use common::{Error, Expected, Json, check};
 use expr::{EvalErrorKind, Language, Limits, Scope, Value, evaluate, parse};
+
+use crate::common::{Error, Expected, Json, check};
 
 fn feel(rows: &[(&str, Expected)]) {
     check(Language::Feel, "{}", rows);

@@ -397,7 +397,7 @@ fn run_tests(source: &str, limits: &Limits, scope: &Value) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 20_000, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(seeds::config(20_000))]
 
     #[test]
     fn no_text_panics(source in ".{0,60}") {
@@ -623,7 +623,7 @@ fn some_expression() -> impl Strategy<Value = String> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 10_000, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(seeds::config(10_000))]
 
     #[test]
     fn every_expression_evaluates_to_a_value_or_an_error(source in some_expression()) {

@@ -1,10 +1,9 @@
 //! The `${}` language of the Java engines.
 
-mod common;
-
-use common::{Error, Expected, Json, check};
 use expr::EvalErrorKind::{DivisionByZero, Type, UnknownVariable};
 use expr::{Language, Limits, ParseErrorKind, Scope, Value, evaluate, parse};
+
+use crate::common::{Error, Expected, Json, check};
 
 const SCOPE: &str = r#"{
     "amount": 1500, "dept": "finance", "nothing": null, "flag": true, "text": "12", "blank": "",

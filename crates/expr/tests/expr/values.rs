@@ -203,7 +203,7 @@ fn some_value() -> impl Strategy<Value = Value> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 2_000, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(seeds::config(2_000))]
 
     #[test]
     fn json_round_trips(value in some_value()) {

@@ -7,7 +7,7 @@ use proto::http;
 #[test]
 fn every_operation_is_there() {
     let known: BTreeSet<String> =
-        include_str!("operations.txt").lines().map(str::to_owned).collect();
+        include_str!("../operations.txt").lines().map(str::to_owned).collect();
     let name = |of: &proto::reflect::MethodDescriptor| {
         format!("{}.{}", of.parent_service().name(), of.name())
     };

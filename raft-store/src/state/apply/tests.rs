@@ -300,8 +300,9 @@ fn is_index(of: u8) -> bool {
 
 #[test]
 fn index_rows_and_counts_always_say_what_the_instances_say() {
-    for seed in 0..16 {
-        let Walk { records, instances, done } = Walk::of(seed, 300 + 100 * seed);
+    for number in 0..16 {
+        let seed = seeds::seed(number);
+        let Walk { records, instances, done } = Walk::of(seed, 300 + 100 * number);
         let mut replica = Replica::new();
         let answers = replica.apply(&records, 2);
         assert!(!done.is_empty(), "somebody did something");
@@ -333,7 +334,7 @@ fn index_rows_and_counts_always_say_what_the_instances_say() {
 
 #[test]
 fn replicas_write_the_same_rows_however_they_group_entries_and_restart() {
-    let steps = Walk::of(1, 3_000).records;
+    let steps = Walk::of(seeds::seed(1), 3_000).records;
     // Each record comes again, some before their request is forgotten and some after.
     let records: Vec<Record> = steps.chunks(30).flat_map(|part| [part, part].concat()).collect();
     let (mut steady, mut restarted) = (Replica::new(), Replica::new());
@@ -347,7 +348,7 @@ fn replicas_write_the_same_rows_however_they_group_entries_and_restart() {
 
 #[test]
 fn a_checkpoint_of_an_older_layout_is_folded_from_the_history_and_replaced() {
-    let Walk { records, instances, .. } = Walk::of(2, 3_000);
+    let Walk { records, instances, .. } = Walk::of(seeds::seed(2), 3_000);
     let (early, late) = records.split_at(2_700);
     let mut replica = Replica::new();
     replica.apply(early, 9);
@@ -365,7 +366,7 @@ fn a_checkpoint_of_an_older_layout_is_folded_from_the_history_and_replaced() {
 
 #[test]
 fn a_removal_takes_a_long_history_in_parts_and_leaves_no_row() {
-    let mut walk = Walk::of(3, 8_000);
+    let mut walk = Walk::of(seeds::seed(3), 8_000);
     for (key, instance) in walk.instances.clone() {
         let delivered =
             instance.parcels().keys().map(|id| Event::from(ParcelDelivered { parcel: *id }));

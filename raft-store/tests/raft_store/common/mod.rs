@@ -1,7 +1,5 @@
 //! What the tests of the store share: opening folders, making entries, copying folders.
 
-#![allow(dead_code, reason = "each test file uses a part of it")]
-
 use std::ffi::OsStr;
 use std::fs;
 use std::path::{Path, PathBuf};

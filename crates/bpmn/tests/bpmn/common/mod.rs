@@ -1,7 +1,5 @@
 //! Small models for the tests of this crate.
 
-#![allow(dead_code, reason = "each test file is a crate of its own and uses what it needs")]
-
 use bpmn::{
     Definition, Element, ElementKind, ExpressionLanguage, ImportedProcesses, JobTask, Limits,
     MappingSource, Problem, ServiceTask, Text, UserTask, import,

@@ -1,7 +1,7 @@
 //! Rules of loops, variables, calls, decisions and scripts.
 
 use super::Expected;
-use super::common::{file, through};
+use crate::common::{file, through};
 
 pub(super) fn rows() -> Vec<(Expected, String)> {
     let mut rows = repeat_rows();

@@ -1,7 +1,7 @@
 //! Rules of approvals and policies.
 
 use super::Expected;
-use super::common::{file, process, through};
+use crate::common::{file, process, through};
 
 pub(super) fn rows() -> Vec<(Expected, String)> {
     [

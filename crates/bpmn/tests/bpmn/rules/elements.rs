@@ -1,7 +1,7 @@
 //! Rules of the file's elements and of what has no effect.
 
 use super::Expected;
-use super::common::{file, process, through};
+use crate::common::{file, process, through};
 
 /// A whole process in small.
 const SMALL: &str =

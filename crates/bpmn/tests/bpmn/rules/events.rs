@@ -1,7 +1,7 @@
 //! Rules of events and of what they refer to.
 
 use super::Expected;
-use super::common::{file, through};
+use crate::common::{file, through};
 
 /// Messages, signals, errors and escalations, good and bad ones.
 const ROOTS: &str = "<message id='m' name='M'/><message id='m0'/><message id='mx' name='=name'/>

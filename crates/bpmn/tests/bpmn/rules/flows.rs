@@ -1,7 +1,7 @@
 //! Rules of sequence flows.
 
 use super::Expected;
-use super::common::{process, through};
+use crate::common::{process, through};
 
 /// An exclusive gateway `x` with two flows `a` and `b` that have these conditions.
 fn gateway(attributes: &str, a: &str, b: &str) -> String {

@@ -3,7 +3,7 @@
 use bpmn::{ElementKind, FieldAccess, FieldType};
 
 use super::Expected;
-use super::common::{definition, through};
+use crate::common::{definition, through};
 
 const FORM: &str = "xmlns='https://quorate.dev/form'";
 

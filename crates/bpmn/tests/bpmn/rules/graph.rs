@@ -1,7 +1,7 @@
 //! Rules of the graph and of timers.
 
 use super::Expected;
-use super::common::{process, through};
+use crate::common::{process, through};
 
 const TIMER: &str =
     "<timerEventDefinition><timeDuration>PT5M</timeDuration></timerEventDefinition>";

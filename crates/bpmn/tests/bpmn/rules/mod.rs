@@ -1,8 +1,5 @@
 //! One row per rule: a small file that breaks it, and everything that is then reported.
 
-#[path = "../common/mod.rs"]
-mod common;
-
 mod xml;
 mod elements;
 mod flows;
@@ -17,7 +14,8 @@ mod forms;
 use std::collections::BTreeSet;
 
 use bpmn::{Limits, Problem, RULES, Severity, import};
-use common::{problems, process, run, through};
+
+use crate::common::{problems, process, run, through};
 
 /// What is expected: rule ids with the element they name, in document order.
 type Expected = &'static [(&'static str, &'static str)];

@@ -1,8 +1,8 @@
 //! Rules of sub-processes, compensation and gateways that wait.
 
 use super::Expected;
-use super::common::through;
 use super::events::with_roots;
+use crate::common::through;
 
 const INSIDE: &str =
     "<startEvent id='i'/><sequenceFlow sourceRef='i' targetRef='j'/><endEvent id='j'/>";

@@ -1,7 +1,7 @@
 //! Rules of tasks.
 
 use super::Expected;
-use super::common::through;
+use crate::common::through;
 
 pub(super) fn rows() -> Vec<(Expected, String)> {
     let service = |attributes: &str| through(&format!("<serviceTask id='x' {attributes}/>"));

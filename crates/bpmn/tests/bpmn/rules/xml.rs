@@ -1,7 +1,7 @@
 //! Rules of the bytes, the XML and the ids.
 
 use super::Expected;
-use super::common::{file, process, through};
+use crate::common::{file, process, through};
 
 pub(super) fn rows() -> Vec<(Expected, String)> {
     let attributes: String = (0..65).map(|n| format!(" a{n}='1'")).collect();

@@ -354,6 +354,8 @@ fn check(desk: &Desk) {
 }
 
 proptest! {
+    #![proptest_config(seeds::config(256))]
+
     #[test]
     fn no_message_is_lost_or_taken_twice(ops in prop::collection::vec(op(), 1..120)) {
         let (mut desk, mut truth) = (Desk::new(), Truth::default());

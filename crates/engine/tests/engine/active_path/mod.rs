@@ -9,8 +9,6 @@
 
 mod net;
 mod reference;
-#[path = "../support/mod.rs"]
-mod support;
 
 use std::collections::BTreeSet;
 
@@ -21,8 +19,9 @@ use engine::{
 use net::{Net, WAYS, blocks};
 use proptest::prelude::*;
 use reference::Reference;
-use support::random::config;
-use support::{Driver, model, variables};
+use seeds::config;
+
+use crate::support::{Driver, model, variables};
 
 /// Commands at random before the rest is approved.
 const COMMANDS_MAX: usize = 24;

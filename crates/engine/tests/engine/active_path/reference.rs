@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::net::{Kind, Net, WAYS};
+use super::net::{Kind, Net, WAYS};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum At {

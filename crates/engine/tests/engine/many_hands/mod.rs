@@ -5,8 +5,6 @@
 //! `QUORATE_RANDOM_CASES` sets the number of sequences for a longer run.
 
 mod oracle;
-#[path = "../support/mod.rs"]
-mod support;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -17,8 +15,9 @@ use engine::{
 };
 use oracle::{Block, Oracle, START, blocks, person};
 use proptest::prelude::*;
-use support::random::config;
-use support::{Driver, model};
+use seeds::config;
+
+use crate::support::{Driver, model};
 
 /// Operations after which tasks are only decided, so that the process ends.
 const FREE_STEPS: usize = 40;

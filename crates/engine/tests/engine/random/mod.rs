@@ -7,14 +7,12 @@
 //! `QUORATE_RANDOM_CASES` sets the number of processes for a longer run.
 
 mod blocks;
-#[path = "../support/mod.rs"]
-mod support;
 mod walk;
 mod writer;
 
 use blocks::{blocks, calm_blocks};
 use proptest::prelude::*;
-use support::random::config;
+use seeds::config;
 use walk::{Walk, calm, moved, returning_calmly};
 
 /// One process in so many is walked with tokens that are moved.

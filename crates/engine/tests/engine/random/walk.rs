@@ -11,9 +11,9 @@ use engine::{
 use proptest::prelude::*;
 
 use super::blocks::Block;
-use super::support::player::{Choice, choices};
-use super::support::{Driver, model, variables};
 use super::writer::process;
+use crate::support::player::{Choice, choices};
+use crate::support::{Driver, model, variables};
 
 /// Picks after which only what brings the process nearer to its end may happen.
 const FREE_STEPS: usize = 80;

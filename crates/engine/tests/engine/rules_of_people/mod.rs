@@ -14,13 +14,11 @@ mod steps;
 mod walk;
 mod model;
 mod race;
-#[path = "../support/mod.rs"]
-mod support;
 
 use process::{directories, processes};
 use proptest::prelude::*;
 use race::{Race, plans};
-use support::random::config;
+use seeds::config;
 use walk::{Walk, deeds};
 
 fn only() -> Option<String> {

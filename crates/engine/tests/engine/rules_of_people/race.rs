@@ -9,9 +9,9 @@ use proptest::prelude::*;
 
 use super::model::{Seat, Unit, Vote};
 use super::process::{HOUR, How};
-use super::support::script::{command, due};
-use super::support::{Driver, approvals, model};
 use super::walk::{Deed, Deeds};
+use crate::support::script::{command, due};
+use crate::support::{Driver, approvals, model};
 
 /// Where the process stands.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -11,8 +11,8 @@ use proptest::prelude::*;
 
 use super::laws::{Laws, Scene, Wrong};
 use super::process::{HOUR, PEOPLE, People, Person, Process};
-use super::support::script::{command, due};
-use super::support::{Driver, EPOCH, approvals, model};
+use crate::support::script::{command, due};
+use crate::support::{Driver, EPOCH, approvals, model};
 
 /// What somebody does, as numbers that choose among what is there.
 pub(crate) type Deed = [u8; 5];

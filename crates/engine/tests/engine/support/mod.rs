@@ -1,6 +1,6 @@
 //! Shared by the engine's tests: a short notation for models, and a driver that checks after every
 //! step that the invariants hold, that replay equals the live state and that encoding round-trips.
-#![allow(dead_code, unreachable_pub, reason = "each test binary uses a part of this")]
+#![allow(unreachable_pub, reason = "a test program exports nothing")]
 
 pub mod approvals;
 pub mod facts;
@@ -9,7 +9,6 @@ pub mod library;
 pub mod notation;
 pub mod player;
 pub mod print;
-pub mod random;
 pub mod script;
 
 use std::sync::Arc;

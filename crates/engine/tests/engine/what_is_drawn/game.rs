@@ -4,7 +4,7 @@ mod flow;
 
 use std::collections::BTreeSet;
 
-use crate::drawing::{Event, Kind, Maker, Net, WAYS, Work};
+use super::drawing::{Event, Kind, Maker, Net, WAYS, Work};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum At {

@@ -11,15 +11,13 @@ mod drawing;
 mod game;
 mod games;
 mod laws;
-#[path = "../support/mod.rs"]
-mod support;
 mod walk;
 
 use std::cell::Cell;
 
 use drawing::blocks;
 use proptest::test_runner::TestRunner;
-use support::random::config;
+use seeds::config;
 use walk::{Walk, deeds};
 
 /// Walks at random; gives how many walks there were, and in how many the game knew all along what is open.

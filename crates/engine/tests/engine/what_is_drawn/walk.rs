@@ -18,7 +18,7 @@ use super::drawing::{Block, Kind, Net, WAYS, Work};
 use super::game::Open;
 use super::games::Games;
 use super::laws::Laws;
-use super::support::{Driver, model, variables};
+use crate::support::{Driver, model, variables};
 use words::line;
 
 /// Commands at random before the rest is done.
@@ -462,7 +462,7 @@ impl<'n> Walk<'n> {
         self.command(&activate).expect("it is offered");
         let attempt = self.driver.instance.job(job).map(|job| job.attempt);
         let mut variables = set(given);
-        variables.extend(super::support::variables(&[&format!("found={found}")]));
+        variables.extend(crate::support::variables(&[&format!("found={found}")]));
         if answers {
             variables.extend(answer(job));
         }

@@ -5,11 +5,9 @@ use expr::{EvalErrorKind, Language, Limits, Value, evaluate, parse};
 /// What a row expects: the JSON of the value with its exact digits, or an error.
 pub(crate) enum Expected {
     Json(&'static str),
-    #[allow(dead_code, reason = "some tables have no errors")]
     Error(EvalErrorKind),
 }
 
-#[allow(unused_imports, reason = "some tables have no errors")]
 pub(crate) use Expected::{Error, Json};
 
 /// Runs rows of source and expected result over one scope and reports every row that differs.

@@ -1,7 +1,7 @@
 //! How the tokens of the game move along the lines, until all wait.
 
 use super::{At, Game, Group, Token, Visit};
-use crate::drawing::{Kind, Maker, Reads};
+use crate::what_is_drawn::drawing::{Kind, Maker, Reads};
 
 impl Game<'_> {
     pub(super) fn open(&mut self, token: usize) -> usize {

@@ -1,0 +1,15 @@
+//! What BPMN files compile to, and what is reported about those that are wrong.
+
+mod common;
+mod large_files;
+
+mod scopes;
+mod approvals;
+mod dialects;
+mod camunda;
+mod flowable;
+mod zeebe;
+mod models;
+mod rules;
+mod frozen_order;
+mod robustness;

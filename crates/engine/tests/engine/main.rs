@@ -1,0 +1,23 @@
+//! The engine from outside: golden scripts first, then examples, then random processes against
+//! reference models. `cargo test --workspace --test engine golden` runs only the scripts.
+
+mod support;
+
+mod golden;
+mod frozen;
+mod actions;
+mod ahead;
+mod contract;
+mod data_objects;
+mod endings;
+mod graph;
+mod lines;
+mod models;
+mod probes;
+mod start_timer;
+mod votes;
+mod random;
+mod active_path;
+mod many_hands;
+mod rules_of_people;
+mod what_is_drawn;

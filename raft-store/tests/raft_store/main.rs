@@ -1,0 +1,11 @@
+//! The store on real files: its log, its state, snapshots, and clusters in one process.
+
+mod common;
+
+mod log;
+mod log_model;
+mod state;
+mod directory;
+mod snapshot;
+mod suite;
+mod cluster;
