@@ -2,7 +2,7 @@
 # Runs a real broker on loopback until its standard input ends.
 #
 #   broker.sh rabbitmq|kafka FOLDER PORT PORT PORT    clients use the first port
-#   broker.sh has-rabbitmq|has-kafka                  fails if it is not installed
+#   broker.sh lacks rabbitmq|kafka                    prints what is missing, if anything is
 #   broker.sh fetch-kafka                             gets Kafka with Maven, unless it is there
 set -euo pipefail
 
@@ -19,6 +19,14 @@ fetch_kafka() {
 POM
     mvn --batch-mode --quiet --file "$jars.new/pom.xml" -DoutputDirectory=. org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies
     mv "$jars.new" "$jars"
+}
+
+lacks_rabbitmq() { [[ -x $rabbitmq ]] || echo rabbitmq-server; }
+
+lacks_kafka() {
+    if ! command -v java >/dev/null; then echo java
+    elif [[ ! -d $jars ]]; then echo "Kafka $kafka_version"
+    fi
 }
 
 run_rabbitmq() {
@@ -48,8 +56,7 @@ PROPERTIES
 }
 
 case $1 in
-has-rabbitmq) [[ -x $rabbitmq ]] ;;
-has-kafka) [[ -d $jars ]] && command -v java >/dev/null ;;
+lacks) "lacks_$2" ;;
 fetch-kafka) [[ -d $jars ]] || fetch_kafka ;;
 rabbitmq | kafka)
     # The broker and its children get a process group of their own, which is killed as a whole.

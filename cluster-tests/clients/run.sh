@@ -3,18 +3,18 @@
 # or s3, which is Python with a server of S3; or otlp, which is Python with the protocol of OpenTelemetry.
 #
 #   run.sh fetch LANGUAGE        gets its client, unless it is there
-#   run.sh has LANGUAGE          fails if the language or its client is missing
+#   run.sh lacks LANGUAGE        prints what is missing, if the language or its client is
 #   run.sh run LANGUAGE FILE …   runs a program
 set -euo pipefail
 
 language=$2
 case $language in
-python) tool=python3 packages='pyzeebe==4.7.0 aiosmtpd==1.4.6' ;;
-s3) tool=python3 packages='moto[server]==5.2.7' ;;
-otlp) tool=python3 packages='opentelemetry-proto==1.46.2 grpcio==1.86.1' ;;
-node) tool=npm packages='@camunda8/sdk@8.8.13 tsx@4.23.16 oidc-provider@8.8.1' ;;
-java) tool=mvn packages='8.7.26' ;;
-go) tool=go packages='github.com/camunda/zeebe/clients/go/v8/pkg/zbc@v8.3.0' ;;
+python) tool=python3 packages='pyzeebe==4.7.0 aiosmtpd==1.4.6' client='the Python package pyzeebe (with aiosmtpd)' ;;
+s3) tool=python3 packages='moto[server]==5.2.7' client='the Python package moto' ;;
+otlp) tool=python3 packages='opentelemetry-proto==1.46.2 grpcio==1.86.1' client='the Python package opentelemetry-proto (with grpcio)' ;;
+node) tool=npm packages='@camunda8/sdk@8.8.13 tsx@4.23.16 oidc-provider@8.8.1' client='the npm package @camunda8/sdk (with tsx and oidc-provider)' ;;
+java) tool=mvn packages='8.7.26' client='the Java library zeebe-client-java' ;;
+go) tool=go packages='github.com/camunda/zeebe/clients/go/v8/pkg/zbc@v8.3.0' client='the Go module of the Zeebe client' ;;
 *) echo "run.sh: unknown language $language" >&2; exit 2 ;;
 esac
 home=${QUORATE_CACHE:-$HOME/.cache/quorate}/$language-$(cksum <<<"$packages" | cut -d' ' -f1)
@@ -46,7 +46,11 @@ run_go() {
 }
 
 case $1 in
-has) [[ -f $home/complete ]] && command -v "$tool" >/dev/null ;;
+lacks)
+    if ! command -v "$tool" >/dev/null; then echo "$tool"
+    elif [[ ! -f $home/complete ]]; then echo "$client"
+    fi
+    ;;
 fetch)
     [[ ! -f $home/complete ]] || exit 0
     mkdir -p "$home" && cd "$home"

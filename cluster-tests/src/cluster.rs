@@ -15,6 +15,7 @@ use crate::ports;
 use crate::process::{Server, reaper};
 use crate::rest;
 use crate::settings::{Ports, Settings, file};
+use crate::turn::{Load, take_turn};
 
 /// How long all nodes of a cluster may take until they serve requests.
 const READY_PATIENCE: Duration = Duration::from_secs(60);
@@ -55,12 +56,13 @@ impl Cluster {
         cluster
     }
 
-    /// Writes the configuration files and starts nothing.
+    /// Waits for the turn of the test, writes the configuration files and starts nothing.
     ///
     /// # Panics
     /// If the temporary folder can't be written.
     #[must_use]
     pub fn prepare(settings: Settings) -> Self {
+        take_turn(if settings.nodes > 1 { Load::Nodes } else { Load::Light });
         let folder = tempfile::Builder::new()
             .prefix("quorate-")
             .tempdir()
@@ -426,6 +428,7 @@ impl Shared {
 
     /// The running cluster.
     pub fn get(&self) -> &Cluster {
+        take_turn(Load::Light);
         self.cluster.get_or_init(|| Cluster::start_with((self.settings)()))
     }
 }

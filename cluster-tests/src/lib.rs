@@ -4,6 +4,9 @@
 //! Modules stand in the order in which a test uses them. Tests must only use a server's ports, its
 //! files and signals.
 
+mod turn;
+mod skip;
+mod seed;
 mod binary;
 mod process;
 mod clock;
@@ -23,11 +26,14 @@ pub mod workload;
 pub mod chaos;
 pub mod checker;
 
-pub use binary::{is_installed, server_binary};
+pub use binary::server_binary;
 pub use clock::Clock;
 pub use cluster::{Cluster, Shared};
 pub use process::Server;
+pub use seed::seed;
 pub use settings::Settings;
+pub use skip::{CLIENTS_SCRIPT, Lack, has_client, is_installed, lacks_nothing};
+pub use turn::{Load, take_turn};
 pub use wait::{eventually, within};
 
 /// Secrets of tests contain this. A [`Cluster`] fails at its end if a log does.

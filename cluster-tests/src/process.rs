@@ -162,8 +162,8 @@ fn append(path: &Path) -> File {
 /// servers that are still noted, and removes the folder. This is needed because clusters that
 /// several tests share are never dropped.
 pub(crate) fn reaper(folder: &Path, keep: bool) -> Child {
-    let script = r#"read -r _; for p in "$1"/pids/*; do kill -9 "${p##*/}" 2>/dev/null; done
-        sleep 0.3; [ "$2" = keep ] || rm -rf "$1""#;
+    let script = r#"read -r _; for p in "$1"/pids/*; do kill -9 "${p##*/}" 2>/dev/null && killed=1; done
+        [ -z "$killed" ] || sleep 0.3; [ "$2" = keep ] || rm -rf "$1""#;
     Command::new("sh")
         .args(["-c", script, "reaper"])
         .arg(folder)

@@ -1,11 +1,13 @@
 //! The program behind `make chaos`: docs/reliability.md. It must only print and report what it has
 //! measured.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::process::{Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
 use clap::{Args, Parser, Subcommand};
+use cluster_tests::Lack;
 use cluster_tests::chaos::report::{self, Entry, Measured, Search};
 use cluster_tests::chaos::{Deck, FAULTS, Fault, Plan, Run, Tally, round};
 use planted::Bug;
@@ -111,6 +113,9 @@ fn carry_out(Arguments { what, report, clusters, seed }: Arguments) -> Result<()
     let program = std::env::current_exe().expect("a program knows its file");
     let run = Run { program, clusters: clusters.into() };
     let (seed, since) = (seed.unwrap_or_else(rand::random).into(), Instant::now());
+    if !matches!(what, What::Simulation { .. } | What::Inside { .. }) {
+        BTreeSet::from_iter(FAULTS.iter().filter_map(Fault::lack)).into_iter().for_each(Lack::skip);
+    }
     // A long run outlasts the next commit.
     let commit = commit();
     let (result, wrong) = match what {

@@ -17,6 +17,7 @@ use super::machine::{Need, shell};
 use super::network;
 use super::proxy::Direction;
 use super::rig::{Rig, STORAGE_FAILED, Step};
+use crate::skip::Lack;
 
 /// Exit code of a node that can't use its data folder.
 const FOLDER_REFUSED: i32 = 73;
@@ -92,10 +93,16 @@ impl Fault {
         found.unwrap_or_else(|| panic!("there is no fault {name}"))
     }
 
-    /// True if this machine allows it. If not, that is said aloud.
+    /// Why this machine does not allow it. None if it does.
+    #[must_use]
+    pub fn lack(&self) -> Option<&'static Lack> {
+        self.needs.and_then(Need::lack)
+    }
+
+    /// True if this machine allows it.
     #[must_use]
     pub fn is_possible(&self) -> bool {
-        self.needs.is_none_or(Need::is_met)
+        self.lack().is_none()
     }
 }
 

@@ -1,10 +1,9 @@
 //! What faults need of the machine, and whether it allows that.
 
-use std::io::Write as _;
 use std::process::Command;
 use std::sync::OnceLock;
 
-use crate::binary::is_installed;
+use crate::skip::Lack;
 
 /// Something that not every machine allows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,22 +23,23 @@ const TRY_NETWORKS: &str = r#"unshare --net sh -ec 'ip link add hub type bridge;
 const TRY_TRACING: &str = "sleep 1 & strace -o /dev/null -p $!";
 
 impl Need {
-    /// Tries it once. If the machine lacks or forbids it, this says so aloud.
-    pub(super) fn is_met(self) -> bool {
-        static MET: [OnceLock<bool>; 3] = [const { OnceLock::new() }; 3];
+    /// Tries it once. Returns what the machine lacks or forbids.
+    pub(super) fn lack(self) -> Option<&'static Lack> {
+        static LACKS: [OnceLock<Option<Lack>>; 3] = [const { OnceLock::new() }; 3];
         let (what, tools, attempt) = match self {
             Self::Mounts => ("mounting XFS", ["mkfs.xfs", "xfs_io"].as_slice(), TRY_MOUNTS),
             Self::Networks => ("making networks", ["ip", "nft"].as_slice(), TRY_NETWORKS),
             Self::Tracing => ("tracing a process", ["strace"].as_slice(), TRY_TRACING),
         };
-        *MET[self as usize].get_or_init(|| {
-            let has = |tool: &&str| is_installed(tool, &format!("{PATH}; command -v {tool}"));
-            let refused = |why: &String| {
-                // The test harness would hide what `eprintln` prints.
-                let _gone = writeln!(std::io::stderr(), "skipped: {what} is forbidden here: {why}");
-            };
-            tools.iter().all(has) && try_shell(attempt).inspect_err(refused).is_ok()
-        })
+        let find = || {
+            let is_missing = |tool: &&&str| try_shell(&format!("command -v {tool}")).is_err();
+            if let Some(tool) = tools.iter().find(is_missing) {
+                return Some(Lack::Tool((*tool).to_owned()));
+            }
+            let what = format!("{what} is forbidden here ({})", try_shell(attempt).err()?);
+            Some(Lack::Other { what, how: "run as root, on a machine that allows it" })
+        };
+        LACKS[self as usize].get_or_init(find).as_ref()
     }
 }
 

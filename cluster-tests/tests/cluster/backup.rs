@@ -8,7 +8,7 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use cluster_tests::models::{Draft, two_steps};
-use cluster_tests::{Cluster, Settings, server_binary, within};
+use cluster_tests::{Cluster, Load, Settings, server_binary, take_turn, within};
 use futures::future::{join_all, select_all};
 use proto::v1;
 use quorate_client::{Client, Options};
@@ -225,6 +225,7 @@ fn delayed(port: u16) -> u16 {
 /// in others, and its rows alone are no backup.
 #[tokio::test]
 async fn backups_under_traffic_go_on_in_clusters_of_other_sizes() {
+    take_turn(Load::Heavy);
     let (old, folder) = (prepare(3, 1), tempfile::tempdir().unwrap());
     let (direct, late) = (old.peer_port(3), delayed(old.peer_port(3)));
     let text = std::fs::read_to_string(old.config(1)).unwrap();
@@ -282,6 +283,7 @@ async fn choked(place: &Path, cluster: &Cluster) -> (Child, u64, [TcpStream; 2])
 
 #[tokio::test]
 async fn a_backup_outlives_its_node_and_an_interrupted_one_never_counts() {
+    take_turn(Load::Heavy);
     let (old, folder) = (prepare(3, 1), tempfile::tempdir().unwrap());
     let client = run(&old).await;
     deploy_relay(&client).await;

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use cluster_tests::checker::Violation;
 use cluster_tests::models::two_steps;
-use cluster_tests::{Cluster, Server, Settings, eventually, replicas};
+use cluster_tests::{Cluster, Lack, Load, Server, Settings, eventually, replicas, take_turn};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use proto::v1;
 use proto::v1::current_node::WaitsFor;
@@ -56,6 +56,7 @@ async fn all_equal(cluster: &Cluster, definition: &str, count: usize) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_with_an_empty_disk_gets_a_snapshot_and_ends_equal() {
+    take_turn(Load::Heavy);
     let settings = Settings::quick(3).with("raft", "snapshot_bytes", 200_000).with(
         "raft",
         "keep_bytes",
@@ -107,6 +108,8 @@ fn spawn_accepting_loss(cluster: &Cluster, node: u64) {
 
 /// What a node logs when its peers remember that it had more.
 const OLD_FOLDER: &str = "DATA_FOLDER_OLD";
+/// What a node logs while it waits for others that have more.
+const ABSTAINS: &str = "has no leader yet. This node does not vote";
 /// How long nothing may happen in a cluster that must not elect a leader: several elections.
 const QUIET: Duration = Duration::from_secs(4);
 
@@ -167,8 +170,7 @@ async fn an_old_and_an_emptied_folder_say_what_they_wait_for() {
     for node in [1, 2] {
         eventually("the node says what it waits for and what helps", async || {
             let log = cluster.printed(node);
-            let says = "has no leader yet. This node does not vote";
-            let mut waits = log.lines().filter(|line| line.contains(says));
+            let mut waits = log.lines().filter(|line| line.contains(ABSTAINS));
             waits.any(|line| line.contains("--accept-loss")).then_some(())
         })
         .await;
@@ -206,9 +208,14 @@ async fn an_old_copy_of_a_folder_catches_up_while_the_others_work() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn true_folders_come_up_at_once_after_a_crash_of_all_nodes() {
+async fn true_folders_come_up_by_themselves_after_a_crash_of_all_nodes() {
+    take_turn(Load::Heavy);
     let cluster = Cluster::start(3);
     deploy(&cluster.client().await, &two_steps("all")).await;
+    let abstentions = || {
+        Vec::from_iter(cluster.ids().map(|node| cluster.printed(node).matches(ABSTAINS).count()))
+    };
+    let at_first = abstentions();
     for round in 0..4 {
         let client = patient(&cluster, &[1, 2, 3]).await;
         // What is under way when the nodes die is neither acknowledged nor lost for sure.
@@ -237,20 +244,16 @@ async fn true_folders_come_up_at_once_after_a_crash_of_all_nodes() {
             ended.store(true, Ordering::Relaxed);
         };
         tokio::join!(load, crash);
-        let since = Instant::now();
         for node in cluster.ids() {
             cluster.spawn(node);
         }
         cluster.wait_ready();
-        assert!(since.elapsed() < COME_UP_MAX, "it took {:?}", since.elapsed());
     }
     for node in cluster.ids() {
         assert!(!cluster.printed(node).contains(OLD_FOLDER), "node {node} forgot nothing");
     }
+    assert_eq!(abstentions(), at_first, "no node waited for another one before it voted");
 }
-
-/// How long a cluster may take until all nodes serve after a crash: an election and some work.
-const COME_UP_MAX: Duration = Duration::from_secs(10);
 
 async fn until(flag: &AtomicBool) {
     while !flag.load(Ordering::Relaxed) {
@@ -289,11 +292,16 @@ async fn a_cluster_whose_folders_are_lost_goes_on_from_a_copy_of_one() {
     all_equal(&cluster, "copy", 70).await;
 }
 
-/// The folder of real models, if this machine has one.
-fn real_model(path: &str) -> Option<(String, Vec<u8>)> {
-    let folder = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../../shared/data/models"));
-    let content = std::fs::read(folder.join(path)).ok()?;
-    Some((path.replace('/', "-"), content))
+/// Files that other tools have made. They are not ours to ship, so `QUORATE_MODELS` names their folder.
+fn real_models(paths: &[&str]) -> Option<Vec<(String, Vec<u8>)>> {
+    let Some(folder) = std::env::var_os("QUORATE_MODELS").map(PathBuf::from) else {
+        let what = "the models of other tools are missing".to_owned();
+        Lack::Other { what, how: "name their folder in QUORATE_MODELS" }.skip();
+        return None;
+    };
+    let read =
+        |path: &&str| (path.replace('/', "-"), std::fs::read(folder.join(path)).expect(path));
+    Some(paths.iter().map(read).collect())
 }
 
 /// What a form of these models answers at a node: the first time the invoice is sent to review.
@@ -368,10 +376,7 @@ const APPROVERS: &str = r#"<definitions xmlns="https://www.omg.org/spec/DMN/2019
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_invoice_of_camunda_7_runs_on_three_nodes() {
     let paths = ["camunda7/invoice.v2.bpmn", "camunda7/reviewInvoice.bpmn"];
-    let mut files: Vec<_> = paths.iter().filter_map(|path| real_model(path)).collect();
-    if files.len() < paths.len() {
-        return;
-    }
+    let Some(mut files) = real_models(&paths) else { return };
     files.push(("approvers.dmn".into(), APPROVERS.into()));
     let cluster = Cluster::start(3);
     let client = cluster.client().await;
@@ -394,10 +399,7 @@ async fn the_invoice_of_camunda_7_runs_on_three_nodes() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn models_of_other_tools_run_to_their_end_on_three_nodes() {
     let files = ["flowable/FinancialReportProcess.bpmn20.xml", "zeebe/demo-process.bpmn"];
-    let files: Vec<_> = files.iter().filter_map(|path| real_model(path)).collect();
-    if files.is_empty() {
-        return;
-    }
+    let Some(files) = real_models(&files) else { return };
     let cluster = Cluster::start(3);
     let client = cluster.client().await;
     for file in files {

@@ -1,30 +1,29 @@
 //! Every fault once, and a test that is aimed at each bug that is planted below the engine.
 
-use std::sync::Mutex;
-use std::time::{Duration, Instant};
-
 use cluster_tests::chaos::{Deck, FAULTS, Fault, Plan, Run};
+use cluster_tests::{Load, seed, server_binary, take_turn};
 use planted::Bug;
 
-/// An aimed test must find its bug within this time.
-const AIMED_MAX: Duration = Duration::from_secs(20);
-/// Clusters that have the bug. One round may miss it, and only few rounds fit into that time.
+/// An aimed test must find its bug within so many rounds.
+const AIMED_ROUNDS_MAX: usize = 8;
+/// Clusters that have the bug. One round may miss it.
 const AIMED_CLUSTERS: usize = 2;
 /// Clusters among which the faults are shared.
 const CLUSTERS: usize = 4;
 
-/// Each test runs several clusters, and has a time to keep.
-static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-
 fn run(clusters: usize) -> Run {
+    // If the server has to be built, that happens here and not in each round.
+    server_binary();
     Run { program: env!("CARGO_BIN_EXE_chaos").into(), clusters }
 }
 
 #[test]
 fn nothing_is_lost_doubled_or_stuck_under_each_fault() {
-    let _alone = ONE_AT_A_TIME.lock();
-    let seed = rand::random::<u32>().into();
-    let deck = Deck::new(&[(String::new(), 1)], seed, FAULTS.len().div_ceil(CLUSTERS));
+    if let Some(lack) = FAULTS.iter().find_map(Fault::lack) {
+        lack.skip();
+    }
+    take_turn(Load::Alone);
+    let deck = Deck::new(&[(String::new(), 1)], seed(), FAULTS.len().div_ceil(CLUSTERS));
     let tally = run(CLUSTERS).all(deck.take(CLUSTERS), |_| true).unwrap();
     println!("{tally:?}");
     assert_eq!(tally.violations, [""; 0]);
@@ -46,27 +45,23 @@ fn the_page_explains_each_fault_and_each_bug() {
 
 /// The faults show one of the symptoms if the servers have the bug, and nothing if they have not.
 fn aim(bug: Bug, nodes: usize, faults: &[&str], symptoms: &[&str]) {
-    if !faults.iter().all(|name| Fault::named(name).is_possible()) {
-        return;
+    if let Some(lack) = faults.iter().find_map(|name| Fault::named(name).lack()) {
+        return lack.skip();
     }
-    let _alone = ONE_AT_A_TIME.lock();
+    take_turn(Load::Alone);
     let faults = faults.iter().map(|name| (*name).to_owned()).collect();
-    let sound = Plan { seed: rand::random::<u32>().into(), nodes, faults, bug: None };
+    let sound = Plan { seed: seed(), nodes, faults, bug: None };
     let planted = Plan { bug: Some(bug.name().to_owned()), ..sound.clone() };
     let shows = |found: &[String]| found.iter().any(|it| symptoms.iter().any(|s| it.contains(s)));
     std::thread::scope(|scope| {
         let without = scope.spawn(|| run(1).one(sound));
         let plans = (planted.seed..).map(|seed| Plan { seed, ..planted.clone() });
-        let (since, mut shown_after) = (Instant::now(), None);
-        let with = run(AIMED_CLUSTERS).all(plans, |sum| {
-            shown_after = shown_after.or(shows(&sum.violations).then(|| since.elapsed()));
-            shown_after.is_none() && since.elapsed() < AIMED_MAX
-        });
-        let (took, found) = (shown_after.unwrap_or(since.elapsed()), with.unwrap().violations);
-        println!("{} after {took:.1?}: {found:#?}", bug.name());
+        let with =
+            run(AIMED_CLUSTERS).all(plans.take(AIMED_ROUNDS_MAX), |sum| !shows(&sum.violations));
+        let with = with.unwrap();
+        println!("{} after {} rounds: {:#?}", bug.name(), with.rounds, with.violations);
         assert_eq!(without.join().unwrap().unwrap().violations, [""; 0], "without the bug");
-        assert!(shows(&found), "none of {symptoms:?} was found");
-        assert!(took <= AIMED_MAX, "it was found too late");
+        assert!(shows(&with.violations), "none of {symptoms:?} was found");
     });
 }
 

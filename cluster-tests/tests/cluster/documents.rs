@@ -3,12 +3,14 @@
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
-use std::net::TcpListener;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use cluster_tests::{Cluster, Settings, is_installed, ports, rest, server_binary};
+use cluster_tests::{
+    CLIENTS_SCRIPT, Cluster, Load, Settings, has_client, is_installed, ports, rest, server_binary,
+    take_turn,
+};
 use rustix::process::{Pid, Signal, kill_process_group};
 
 /// Begins the first line of a block that is run.
@@ -59,6 +61,7 @@ fn examples_run_after(before: &str, settings: Settings, page: &str, blocks_min: 
     let cluster = Cluster::start_with(settings);
     let output = bash(&script)
         .current_dir(root())
+        .env("TMPDIR", cluster.folder())
         .env("QUORATE_ENDPOINT", cluster.rest(1))
         .output()
         .expect("bash can be run");
@@ -83,15 +86,16 @@ fn bash(script: &str) -> Command {
 /// The guide starts its own nodes, in an empty folder. Its ports from 7400 are moved to a free hundred.
 #[test]
 fn the_guide_for_operators_runs_from_top_to_bottom() {
+    take_turn(Load::Nodes);
     let guide = std::fs::read_to_string(root().join("docs/operators.md")).expect("it is there");
     // `ports::free` gives out none of these, so no other test takes one meanwhile.
-    let is_free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok();
-    let hundred = (75..100).find(|it| (it * 100..it * 100 + 100).all(is_free)).expect("ports");
+    let hundred =
+        (75..100).find(|it| (it * 100..it * 100 + 100).all(ports::is_free)).expect("ports");
     let script = script(&guide).replace("127.0.0.1:74", &format!("127.0.0.1:{hundred}"));
     assert!(script.matches(MARK).count() >= 12, "{script}");
     let folder = tempfile::tempdir().expect("a folder");
     let mut shell = bash(&format!("exec >said 2>&1\n{script}"));
-    shell.current_dir(&folder).env("no_proxy", "*").process_group(0);
+    shell.current_dir(&folder).env("TMPDIR", folder.path()).env("no_proxy", "*").process_group(0);
     let mut shell = shell.spawn().expect("bash can be run");
     let status = shell.wait().expect("it ends");
     let _none_left = kill_process_group(Pid::from_child(&shell), Signal::KILL);
@@ -187,14 +191,19 @@ fn events_are_true_with_the_handler_in_rust() {
 
 #[test]
 fn events_are_true_with_the_handler_in_python() {
-    if is_installed("Python", "python3 -c 'import sqlite3'") {
+    if is_installed("python3", "command -v python3")
+        && is_installed("the module sqlite3 of Python", "python3 -c 'import sqlite3'")
+    {
         events_run_with("python3 docs/handlers/handler.py");
     }
 }
 
 #[test]
 fn events_are_true_with_the_handler_in_java() {
-    if is_installed("Java with Gson", "command -v javac && test -f /usr/share/java/gson.jar") {
+    if is_installed("javac", "command -v javac")
+        && is_installed("the Java library Gson", "test -f /usr/share/java/gson.jar")
+    {
+        take_turn(Load::Heavy);
         events_run_with("java -cp /usr/share/java/gson.jar docs/handlers/Handler.java");
     }
 }
@@ -219,45 +228,61 @@ fn examples_of_finding_and_mending_are_true() {
     examples_run("docs/finding.md", 5);
 }
 
-#[test]
-fn the_workers_to_copy_work() {
+/// Runs the page about workers with one of the workers that it shows. `program` is None if this machine can't.
+fn worker_works(file: &str, program: Option<String>) {
     let read = |path: &str| std::fs::read_to_string(root().join(path)).expect("it is there");
-    let script = root().join("cluster-tests/clients/run.sh");
-    for (language, file) in [
-        ("rust", "worker.rs"),
-        ("python", "worker.py"),
-        ("node", "worker.ts"),
-        ("java", "Worker.java"),
-        ("go", "worker.go"),
-    ] {
-        let file = format!("docs/workers/{file}");
-        assert!(read("docs/workers.md").contains(&read(&file)), "the page shows {file}");
-        let worker = match language {
-            "rust" => env!("CARGO_BIN_EXE_example-worker").to_owned(),
-            _ if is_installed(language, &format!("{script:?} has {language}")) => {
-                format!("{script:?} run {language} {file}")
-            }
-            _ => continue,
-        };
-        let before = format!(
-            "{worker} ${{QUORATE_ENDPOINT#http://}} >/dev/null 2>&1 &\ntrap \"kill -9 $!\" EXIT\necho {file}\n"
-        );
-        examples_run_after(&before, Settings::quick(1), "docs/workers.md", 1);
-    }
+    let file = format!("docs/workers/{file}");
+    assert!(read("docs/workers.md").contains(&read(&file)), "the page shows {file}");
+    let Some(program) = program else { return };
+    let before = format!(
+        "{program} ${{QUORATE_ENDPOINT#http://}} >/dev/null 2>&1 &\ntrap \"kill -9 $!\" EXIT\n"
+    );
+    examples_run_after(&before, Settings::quick(1), "docs/workers.md", 1);
+}
+
+fn worker_works_in(language: &str, file: &str) {
+    let program = format!("{CLIENTS_SCRIPT:?} run {language} docs/workers/{file}");
+    worker_works(file, has_client(language).then_some(program));
+}
+
+#[test]
+fn the_worker_to_copy_works_in_rust() {
+    worker_works("worker.rs", Some(env!("CARGO_BIN_EXE_example-worker").to_owned()));
+}
+
+#[test]
+fn the_worker_to_copy_works_in_python() {
+    worker_works_in("python", "worker.py");
+}
+
+#[test]
+fn the_worker_to_copy_works_in_typescript() {
+    worker_works_in("node", "worker.ts");
+}
+
+#[test]
+fn the_worker_to_copy_works_in_java() {
+    take_turn(Load::Heavy);
+    worker_works_in("java", "Worker.java");
+}
+
+#[test]
+fn the_worker_to_copy_works_in_go() {
+    take_turn(Load::Heavy);
+    worker_works_in("go", "worker.go");
 }
 
 #[test]
 fn the_secure_cluster_is_true() {
-    let (clients, port, folder) =
-        ("cluster-tests/clients", ports::free(1)[0], tempfile::tempdir().expect("a folder"));
-    if is_installed("node", &format!("{:?} has node", root().join(clients).join("run.sh"))) {
+    if has_client("node") {
+        take_turn(Load::Nodes);
+        let (clients, port) = ("cluster-tests/clients", ports::free(1)[0]);
         let before = format!(
-            r#"export ISSUER=http://127.0.0.1:{port} ERP_SECRET=known-to-erp TMPDIR={:?} no_proxy='*'
+            r#"export ISSUER=http://127.0.0.1:{port} ERP_SECRET=known-to-erp no_proxy='*'
             {clients}/run.sh run node {clients}/provider.cjs {port} >/dev/null 2>&1 &
             trap 'kill -9 $(jobs -p)' EXIT
             curl --silent --retry 60 --retry-delay 1 --retry-connrefused "$ISSUER/jwks"
-            "#,
-            folder.path()
+            "#
         );
         examples_run_after(&before, Settings::quick(1), "docs/security.md", 11);
     }

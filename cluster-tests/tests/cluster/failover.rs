@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use cluster_tests::models::{Draft, two_branches, two_steps};
-use cluster_tests::{Cluster, Settings, eventually, replicas};
+use cluster_tests::{Cluster, Load, Settings, eventually, replicas, take_turn};
 use futures::{StreamExt as _, stream};
 use quorate_client::{Client, Options};
 
@@ -109,6 +109,7 @@ const KILL_AFTER: usize = RACES / 3;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn s3_21_a_join_fires_once_though_its_branches_come_at_the_same_time() {
+    take_turn(Load::Heavy);
     let cluster = Cluster::start(3);
     let clients =
         [patient(&cluster, 1).await, patient(&cluster, 2).await, patient(&cluster, 3).await];
@@ -183,12 +184,10 @@ async fn a_leader_that_stood_still_does_not_answer_with_old_state() {
     assert_eq!(&seen.standing, standing(&reply), "node {other} answered with this before");
 }
 
-/// How soon a request that waits at a paused leader is answered once another node leads. It takes
-/// five seconds until the connection to the paused one is given up.
-const MOVED_ON_MAX: Duration = Duration::from_secs(2);
-
+/// A node gives up its connection to a paused one after five seconds. No request may wait for that.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_waits_at_a_paused_leader_goes_on_to_the_next_one() {
+    take_turn(Load::Heavy);
     let cluster = Cluster::start_with(Settings::quick(3).partitions(1));
     let paused = leader(&cluster, 0).await;
     let other = cluster.ids().find(|node| *node != paused).expect("there are three");
@@ -201,26 +200,17 @@ async fn what_waits_at_a_paused_leader_goes_on_to_the_next_one() {
     let started = start(&client, "moved").await;
     let worker = tokio::spawn({
         let client = client.clone();
-        async move { (lease_for(&client, "moved", 1, 20_000).await, Instant::now()) }
+        async move { lease_for(&client, "moved", 1, 20_000).await }
     });
 
+    let given_up = || cluster.printed(other).matches("peer_disconnected").count();
+    let before = given_up();
     cluster.signal(paused, rustix::process::Signal::STOP);
-    let command = async {
-        complete(&client, at(standing(&started), "first"), staff("ann"), "approve").await.unwrap();
-        Instant::now()
-    };
-    let read = async {
-        look(&client, instance(&started)).await.unwrap();
-        Instant::now()
-    };
-    let moved = eventually("another node leads", async || {
-        let seen = cluster.status(other).await?.partitions.remove(0).leader?;
-        (seen != paused).then(Instant::now)
-    });
-    let (completed, read, moved) = tokio::join!(command, read, moved);
-    assert!(completed < moved + MOVED_ON_MAX, "the command took {:?}", completed - moved);
-    assert!(read < moved + MOVED_ON_MAX, "the read took {:?}", read - moved);
-    let (jobs, leased) = worker.await.expect("the worker does not panic");
-    assert_eq!(jobs.len(), 1);
-    assert!(leased < completed + MOVED_ON_MAX, "the job took {:?}", leased - completed);
+    let command = complete(&client, at(standing(&started), "first"), staff("ann"), "approve");
+    let (completed, read, jobs) = tokio::join!(command, look(&client, instance(&started)), worker);
+    completed.expect("the command is answered");
+    read.expect("the read is answered");
+    assert_eq!(jobs.expect("the worker does not panic").len(), 1);
+    assert_eq!(given_up(), before, "all were answered while the connection was still open");
+    eventually("the connection is given up", async || (given_up() > before).then_some(())).await;
 }

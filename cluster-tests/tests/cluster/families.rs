@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use cluster_tests::models::Draft;
-use cluster_tests::{Cluster, Settings, eventually, rest, within};
+use cluster_tests::{Cluster, Load, Settings, eventually, rest, take_turn, within};
 use futures::future::join_all;
 use proto::v1;
 use quorate_client::Client;
@@ -69,6 +69,7 @@ fn termination(instance_key: i64) -> v1::TerminateInstanceRequest {
 
 #[tokio::test]
 async fn a_family_can_be_ended_while_it_grows() {
+    take_turn(Load::Heavy);
     let cluster = Cluster::start_with(Settings::quick(1).partitions(1));
     let client = cluster.client().await;
     deploy(&client, &twice()).await;
@@ -86,6 +87,7 @@ async fn a_family_can_be_ended_while_it_grows() {
 
 #[tokio::test]
 async fn a_process_that_calls_itself_starves_nobody_and_can_be_ended() {
+    take_turn(Load::Heavy);
     let cluster = Cluster::start_with(Settings::quick(1).partitions(1));
     let client = cluster.client().await;
     let child = Draft::new("child").end("done").path("start -> done");

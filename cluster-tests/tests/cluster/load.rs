@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::time::Duration;
 
 use cluster_tests::models::{Draft, two_steps};
-use cluster_tests::{Cluster, Settings, eventually, rest};
+use cluster_tests::{Cluster, Load, Settings, eventually, rest, take_turn};
 use futures::future::join_all;
 use quorate_client::{Client, Options};
 use rustix::process::Signal;
@@ -45,6 +45,7 @@ fn turned_away(cluster: &Cluster, node: u64, class: &str) -> u64 {
 /// Both clients use a follower, so all their requests are forwarded.
 #[tokio::test]
 async fn a_greedy_client_is_turned_away_while_a_modest_one_works_and_timers_fire() {
+    take_turn(Load::Heavy);
     let settings = Settings::quick(3).partitions(1).with("raft", "balance_ms", 0);
     let settings = settings.with("raft", "election_max_ms", 2_000);
     let cluster = Cluster::start_with(settings.with("limits", "requests_at_once", 2));

@@ -1,4 +1,7 @@
 //! Every test against running servers, as one program.
+//!
+//! The tests run side by side, so none may change the process: its environment, folder, signals or limits.
+//! One that keeps a core busy says so first, with [`cluster_tests::take_turn`].
 
 mod support;
 

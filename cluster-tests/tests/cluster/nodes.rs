@@ -5,7 +5,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use cluster_tests::models::two_steps;
-use cluster_tests::{Cluster, Server, Settings, rest};
+use cluster_tests::{Cluster, Load, Server, Settings, rest, take_turn};
 use proto::v1;
 use quorate_client::{ErrorKind, Options};
 use serde_json::json;
@@ -139,6 +139,7 @@ async fn every_node_tells_how_all_are_and_how_a_dead_one_was() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_that_are_stopped_together_log_no_error() {
+    take_turn(Load::Heavy);
     let cluster = Cluster::start_with(Settings::quick(3).partitions(16));
     deploy(&cluster.client().await, &two_steps("stopped")).await;
     for node in cluster.ids() {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use cluster_tests::models::Draft;
-use cluster_tests::{Cluster, Settings, eventually, replicas};
+use cluster_tests::{Cluster, Load, Settings, eventually, replicas, take_turn};
 use futures::future::join_all;
 use proto::v1;
 use quorate_client::Client;
@@ -44,6 +44,7 @@ async fn until_left(client: &Client, definition: &str, count: usize) {
 
 #[tokio::test]
 async fn every_removed_instance_is_exported_though_leaders_are_killed() {
+    take_turn(Load::Heavy);
     let export = tempfile::tempdir().unwrap();
     let cluster = Cluster::start_with(removing(3, export.path()));
     let client = cluster.client().await;
@@ -132,6 +133,7 @@ async fn what_is_still_needed_or_not_exported_stays() {
 
 #[tokio::test]
 async fn a_feed_says_what_it_lacks_while_a_long_history_is_removed() {
+    take_turn(Load::Heavy);
     let cluster = Cluster::start_with(Settings::quick(1).partitions(1));
     let client = cluster.client().await;
     deploy(

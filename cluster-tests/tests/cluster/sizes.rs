@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use cluster_tests::models::Draft;
-use cluster_tests::{Cluster, eventually, rest};
+use cluster_tests::{Cluster, Load, eventually, rest, take_turn};
 use futures::future::join_all;
 use proto::v1;
 use quorate_client::{Client, Options};
@@ -189,6 +189,7 @@ fn read_feed(cluster: &Cluster, partition: u16) {
 }
 
 async fn the_largest_of_everything(nodes: usize) {
+    take_turn(Load::Heavy);
     let cluster = Cluster::start(nodes);
     let client = patient(&cluster).await;
     let written = write(&client).await;

@@ -1,6 +1,7 @@
 //! Uploads and preferences: who gets them, what bounds them, and where they are kept.
 
 use cluster_tests::rest;
+use cluster_tests::{Load, take_turn};
 use sha2::{Digest, Sha256};
 
 use super::*;
@@ -139,12 +140,19 @@ fn preferences_are_ones_own_and_bounded() {
     let audit = site.audit();
     assert_eq!(set(&boss, "own", json!(1)), "OK");
     assert_eq!(site.audit(), audit);
-    let times = (0..100).map(|number| {
-        let since = Instant::now();
-        assert_eq!(set(&ann, &format!("p{number:02}"), json!({"n": number})), "OK");
-        since.elapsed()
+    // A change of rights is answered only when no node trusts the old ones. A preference must not wait for that.
+    let changes = std::thread::scope(|scope| {
+        let preferences = scope.spawn(|| {
+            for number in 0..100 {
+                assert_eq!(set(&ann, &format!("p{number:02}"), json!({"n": number})), "OK");
+            }
+        });
+        let role =
+            |number| json!({"name": "some", "rights": ["see"], "groups": [format!("g{number}")]});
+        let meanwhile = (0..100).take_while(|_| !preferences.is_finished());
+        meanwhile.map(|number| boss.good("SetRole", role(number))).count()
     });
-    assert!(times.min().unwrap() < Duration::from_millis(400));
+    assert!(changes < 50, "{changes} changes of rights took as long as 100 preferences");
     assert_eq!(set(&ann, "more", json!(1)), "LIMIT_REACHED");
     assert_eq!(set(&ann, "p00", json!("x".repeat(16 * 1024))), "TOO_LARGE");
     assert_eq!([set(&ann, "p00", json!([2])), set(&ann, "p01", Value::Null)], ["OK"; 2]);
@@ -166,6 +174,7 @@ fn preferences_are_ones_own_and_bounded() {
 
 #[test]
 fn the_largest_file_travels_in_a_snapshot_and_outlives_its_leader() {
+    take_turn(Load::Heavy);
     let settings = Settings::quick(3).with("raft", "snapshot_bytes", 2 * MIB);
     let cluster = Cluster::start_with(settings.with("raft", "keep_bytes", MIB / 2));
     let options = Options { call_timeout: Duration::from_secs(60), ..Options::default() };

@@ -19,7 +19,7 @@ use std::sync::{LazyLock, Mutex};
 use std::time::{Duration, Instant};
 
 use cluster_tests::models::Draft;
-use cluster_tests::{CANARY, Cluster, Settings, is_installed, ports, server_binary};
+use cluster_tests::{CANARY, Cluster, Settings, has_client, is_installed, ports, server_binary};
 use quorate_client::{Client, Credentials, Error, Options, api as v1};
 use serde_json::{Value, json};
 
@@ -61,7 +61,7 @@ impl Helper {
     }
 
     fn provider(port: u16) -> Option<Self> {
-        is_installed("node", &format!("'{CLIENTS}/run.sh' has node")).then(|| {
+        has_client("node").then(|| {
             Self::on(
                 port,
                 Command::new(format!("{CLIENTS}/run.sh")).args([
@@ -92,7 +92,7 @@ struct Bucket {
 
 impl Bucket {
     fn start() -> Option<Self> {
-        is_installed("moto", &format!("'{CLIENTS}/run.sh' has s3")).then_some(())?;
+        has_client("s3").then_some(())?;
         let (port, folder) = (ports::free(1)[0], tempfile::tempdir().unwrap());
         let mut server = Command::new(format!("{CLIENTS}/run.sh"));
         server.args(["run", "s3", &format!("{CLIENTS}/bucket.py"), &port.to_string()]);

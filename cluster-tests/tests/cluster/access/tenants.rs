@@ -1,5 +1,6 @@
 //! What one tenant sees is the same with and without another one.
 
+use cluster_tests::seed;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
@@ -124,7 +125,7 @@ fn view(caller: &Caller) -> Vec<Value> {
 
 #[test]
 fn random_work_of_another_tenant_changes_nothing() {
-    let (seed, sites) = (rand::random::<u64>(), [Site::start(1, ""), Site::start(1, B)]);
+    let (seed, sites) = (seed(), [Site::start(1, ""), Site::start(1, B)]);
     let (callers, other) = (sites.each_ref().map(Site::root), sites[1].at(1, &root_token("b")));
     callers.iter().for_each(|it| deploy(it, "1"));
     deploy(&other, "2");

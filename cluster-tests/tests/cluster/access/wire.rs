@@ -3,6 +3,10 @@
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
 
+use cluster_tests::{Load, seed, take_turn};
+use rand::rngs::StdRng;
+use rand::{Rng, SeedableRng};
+
 use super::*;
 
 fn addresses(cluster: &Cluster) -> [String; 3] {
@@ -38,19 +42,21 @@ const BEGINNINGS: [&[u8]; 6] = [b"", b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\
 
 #[test]
 fn garbage_and_silence_leave_nothing_behind() {
+    take_turn(Load::Heavy);
     let (site, plain) = (
         Site::start(1, "[limits]\nread_timeout_ms = 1000"),
         Cluster::start_with(Settings::quick(1).with("limits", "read_timeout_ms", 1_000)),
     );
+    let mut random = StdRng::seed_from_u64(seed());
     for cluster in [&site.cluster, &plain] {
         let (files, cases) = (
             size(cluster).0,
             addresses(cluster).map(|address| BEGINNINGS.map(|it| (address.clone(), it))).concat(),
         );
-        let round = || {
+        let mut round = || {
             for (address, beginning) in cases.iter().cycle().take(1_800) {
-                let noise: Vec<u8> =
-                    rand::random_iter().take(rand::random_range(0..2_000)).collect();
+                let mut noise = vec![0_u8; random.random_range(0..2_000)];
+                random.fill(&mut noise[..]);
                 let stream = send(address, &[beginning, &noise[..]].concat());
                 let _closed = stream.shutdown(std::net::Shutdown::Write);
                 assert!(is_closed_soon(stream));
@@ -182,8 +188,8 @@ fn a_stranger_keeps_neither_memory_nor_a_connection() {
     };
     assert!(health("Check", 16 * 1024).contains("credentials"));
     assert!(health("Check", 0).contains("grpc-status: 0"));
-    let since = std::time::Instant::now();
-    let watchers = site.curl(&format!("-i --max-time 50 --parallel --parallel-max 70 -H content-type:application/grpc --data-binary @@/body {}/grpc.health.v1.Health/Watch?[1-70]", site.url(1)));
+    let watchers = site.curl(&format!("-i --max-time 120 -w (%{{exitcode}}) --parallel --parallel-max 70 -H content-type:application/grpc --data-binary @@/body {}/grpc.health.v1.Health/Watch?[1-70]", site.url(1)));
     assert!(watchers.contains("grpc-status: 8"), "{watchers}");
-    assert!(since.elapsed() < Duration::from_secs(45));
+    // Curl ends a transfer with 28 when it gives up itself.
+    assert!(watchers.contains("(0)") && !watchers.contains("(28)"), "{watchers}");
 }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use cluster_tests::models::Draft;
 use cluster_tests::rest::{self, Answer};
-use cluster_tests::{Cluster, Settings};
+use cluster_tests::{Cluster, Load, Settings, take_turn};
 use serde_json::{Value, json};
 
 use super::case::{each, good, operator, people, person, text};
@@ -363,6 +363,7 @@ fn end(book: &mut Book<'_>) {
 
 #[test]
 fn x_01_a_book_of_replies_is_what_the_engine_has_in_every_operation() {
+    take_turn(Load::Heavy);
     let cluster = Cluster::start_with(Settings::quick(3));
     let is_over = AtomicBool::new(false);
     std::thread::scope(|scope| {

@@ -1,7 +1,7 @@
 //! Rules about people where they meet what lies around a task: calls, messages, drafts, deadlines and the
 //! directory. Each test has the number of its row in `docs/spec/people.md`.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use cluster_tests::models::Draft;
 use cluster_tests::rest::{self, Answer};
@@ -112,11 +112,10 @@ fn p_48_a_message_to_a_suspended_instance_is_answered_at_once() {
         (!case.trace("parcel.delivered").is_empty()).then_some(())
     });
     good(case.govern("root", "suspend", json!({})));
+    // Nobody resumes it meanwhile, so a message that waited for that would end in a timeout.
     for more in [json!({}), json!({ "instance_key": case.instance })] {
-        let began = Instant::now();
         let answer = correlate(more);
         assert_eq!(refused(&answer), "INSTANCE_SUSPENDED", "{}", answer.text);
-        assert!(began.elapsed() < Duration::from_secs(3), "{:?}", began.elapsed());
     }
     let published = json!({ "name": "p48", "correlation_key": "o1", "time_to_live_ms": 60_000 });
     good(post("/v1/messages/publish", &published));

@@ -1,13 +1,14 @@
 //! The packages, the image and the chart, each around the program under test.
 
 use std::collections::BTreeMap;
-use std::io::Write;
 use std::os::unix::net::UnixDatagram;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use cluster_tests::{Cluster, Settings, eventually, is_installed, server_binary};
+use cluster_tests::{
+    Cluster, Lack, Load, Settings, eventually, is_installed, server_binary, take_turn,
+};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::operating::{Helper, command, outcome, read, root, run};
@@ -32,13 +33,17 @@ fn what_is_shipped_has_no_planted_bug() {
     assert!(features(&["--workspace"]).contains("bugs"));
     assert!(!features(&["--package", "node"]).contains("bugs"));
     let makefile = read("Makefile");
-    let (_, recipe) = makefile.split_once("\nshipped:").unwrap();
+    let (_, recipe) = makefile.split_once("\nbuild:").unwrap();
     assert!(recipe.lines().nth(1).unwrap().ends_with("--package node --bin quorate"));
 }
 
 #[test]
 fn the_packages_have_a_program_that_runs_and_a_hardened_unit() {
-    if !is_installed("dpkg and systemd", "command -v dpkg-deb && command -v systemd-analyze") {
+    take_turn(Load::Nodes);
+    if !["dpkg-deb", "systemd-analyze"]
+        .iter()
+        .all(|it| is_installed(it, &format!("command -v {it}")))
+    {
         return;
     }
     let folder = tempfile::tempdir().unwrap();
@@ -93,24 +98,24 @@ fn systemd_hears_of_the_start_before_the_cluster_is_there_and_of_the_stop() {
 
 #[test]
 fn killed_containers_lose_nothing() {
-    let compose = "command -v docker && (command -v docker-compose || docker compose version)";
-    if !is_installed("Docker with Compose", compose) {
+    let compose = "command -v docker-compose || docker compose version";
+    if !is_installed("docker", "command -v docker") || !is_installed("Docker Compose", compose) {
         return;
     }
     let base = run(command(root().join("docker/base.sh")).arg("path"));
-    let why = if Path::new(base.trim()).exists() {
-        let mut test = command(root().join("docker/with-engine.sh"));
-        let output = test.arg("docker/kill-test.sh").arg(server_binary()).output().unwrap();
-        let [out, err] = [output.stdout, output.stderr].map(|it| String::from_utf8(it).unwrap());
-        if output.status.code() != Some(NO_ENGINE) {
-            return assert!(output.status.success() && out.contains("kill test: ok"), "{out}{err}");
-        }
-        err
-    } else {
-        "the image has no base; `docker/base.sh make` needs root".to_owned()
-    };
-    // The test harness would hide what `eprintln` prints.
-    let _gone = writeln!(std::io::stderr(), "skipped: the test of containers: {}", why.trim());
+    if !Path::new(base.trim()).exists() {
+        let what = "the image has no base".to_owned();
+        return Lack::Other { what, how: "run `docker/base.sh make` as root" }.skip();
+    }
+    take_turn(Load::Heavy);
+    let mut test = command(root().join("docker/with-engine.sh"));
+    let output = test.arg("docker/kill-test.sh").arg(server_binary()).output().unwrap();
+    let [out, err] = [output.stdout, output.stderr].map(|it| String::from_utf8(it).unwrap());
+    if output.status.code() == Some(NO_ENGINE) {
+        let what = err.trim().to_owned();
+        return Lack::Other { what, how: "start Docker, or run as root" }.skip();
+    }
+    assert!(output.status.success() && out.contains("kill test: ok"), "{out}{err}");
 }
 
 fn has_helm() -> bool {

@@ -5,13 +5,15 @@ use std::net::{TcpListener, TcpStream};
 use cluster_tests::models::Draft;
 use cluster_tests::requests::{deployment, start_of};
 use cluster_tests::third_party::{PASS, Reaction, ThirdParty};
-use cluster_tests::{CANARY, Cluster, Settings, eventually, is_installed, ports, server_binary};
+use cluster_tests::{
+    CANARY, CLIENTS_SCRIPT, Cluster, Settings, eventually, has_client, ports, server_binary,
+};
 use proto::reflect::prost::Message;
 use proto::{ApiRequest, v1};
 use serde_json::{Value, json};
 use tempfile::NamedTempFile;
 
-use crate::operating::{Helper, command, metric, outcome, root, run};
+use crate::operating::{Helper, command, metric, outcome, run};
 
 const CALLER: &str = "00f067aa0ba902b7";
 
@@ -23,12 +25,11 @@ struct Collector {
 
 impl Collector {
     async fn start() -> Option<Self> {
-        let script = root().join("cluster-tests/clients/run.sh");
-        if !is_installed("OTLP for Python", &format!("{script:?} has otlp")) {
+        if !has_client("otlp") {
             return None;
         }
         let (port, file) = (ports::free(1)[0], NamedTempFile::new().unwrap());
-        let mut python = command(script);
+        let mut python = command(CLIENTS_SCRIPT);
         python.args(["run", "otlp", "cluster-tests/clients/collector.py", &port.to_string()]);
         let _process = Helper(python.arg(file.path()).spawn().unwrap());
         eventually("it listens", async || TcpStream::connect(("127.0.0.1", port)).ok()).await;

@@ -4,7 +4,7 @@ use std::process::Command;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use cluster_tests::models::{self, Draft};
-use cluster_tests::{Cluster, Settings, server_binary, within};
+use cluster_tests::{Cluster, Load, Settings, server_binary, take_turn, within};
 use futures::future::join_all;
 use proto::v1;
 use quorate_client::Client;
@@ -70,6 +70,7 @@ async fn storage_names_the_large_definition_and_the_log_goes_by_bytes() {
 async fn the_removal_keeps_up_while_the_load_goes_on() {
     const CLIENTS: usize = 200;
     const REMOVED_MIN: u64 = 1_500;
+    take_turn(Load::Heavy);
     let cluster = Cluster::start_with(removing());
     let client = cluster.client().await;
     deploy(&client, &Draft::new("short").end("done").path("start -> done")).await;

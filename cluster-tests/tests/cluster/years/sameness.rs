@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use cluster_tests::{Cluster, Settings, models, within};
+use cluster_tests::{Cluster, Load, Settings, models, take_turn, within};
 use proto::v1;
 
 use crate::support::{deploy, start};
@@ -54,6 +54,7 @@ fn differing(status: &v1::GetStatusReply) -> Vec<u64> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_that_differs_stops_under_load_and_stays_stopped_until_it_is_replaced() {
+    take_turn(Load::Heavy);
     let cluster = cluster().await;
     spoil(&cluster, 2, COUNTS).await;
     lead(&cluster, 2).await;

@@ -12,7 +12,7 @@ use std::time::Duration;
 use cluster_tests::checker::check;
 use cluster_tests::history::Kind;
 use cluster_tests::workload::{Shop, Worker};
-use cluster_tests::{Cluster, Settings, models, replicas, server_binary, within};
+use cluster_tests::{Cluster, Load, Settings, models, replicas, server_binary, take_turn, within};
 use proto::v1;
 use quorate_client::{Client, Error};
 use tokio::task::JoinSet;
@@ -94,6 +94,7 @@ async fn write_something_new(client: &Client) -> Result<v1::SetPreferenceReply, 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_programs_serve_together_and_the_way_back_is_open_until_the_level_rises() {
+    take_turn(Load::Heavy);
     let released = std::env::var_os(RELEASED).map(PathBuf::from);
     let (old, new) = match &released {
         Some(old) => (old.clone(), server_binary().to_owned()),

@@ -4,7 +4,7 @@ use std::mem::ManuallyDrop;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use cluster_tests::{is_installed, ports, within};
+use cluster_tests::{Load, lacks_nothing, ports, take_turn, within};
 use lapin::options::{BasicGetOptions, QueueDeclareOptions};
 use rdkafka::consumer::{BaseConsumer, Consumer};
 use rdkafka::producer::{FutureProducer, FutureRecord};
@@ -28,7 +28,7 @@ struct Broker {
 
 impl Broker {
     fn installed(kind: &'static str) -> Option<Self> {
-        is_installed(kind, &format!("'{SCRIPT}' has-{kind}")).then(|| Self {
+        lacks_nothing(SCRIPT, kind).then(|| Self {
             kind,
             ports: ports::free(3),
             folder: tempfile::tempdir().unwrap(),
@@ -98,6 +98,7 @@ fn are_the_events_of(case: &Case, mut events: Vec<Value>) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn rabbitmq_has_every_event_that_it_confirmed() {
+    take_turn(Load::Heavy);
     let Some(mut broker) = Broker::installed("rabbitmq") else { return };
     broker.start();
     let url = format!("amqp://127.0.0.1:{}", broker.ports[0]);
@@ -158,6 +159,7 @@ async fn rabbitmq_has_every_event_that_it_confirmed() {
 
 #[tokio::test]
 async fn kafka_has_the_events_of_an_instance_under_its_key() {
+    take_turn(Load::Heavy);
     let Some(mut broker) = Broker::installed("kafka") else { return };
     broker.start();
     let address = format!("127.0.0.1:{}", broker.ports[0]);

@@ -208,21 +208,42 @@ fn the_same_with_a_third_party_that_acts_and_then_fails_or_is_down() {
     assert!(kill_at_every_position(true) >= 13);
 }
 
-#[test]
-fn a_third_party_that_is_down_for_minutes_gets_everything_once() {
+/// The third party goes down before a submit, and the leader dies. `outage` gets the instance and the moment
+/// of the submit, and returns when the third party shall come back.
+fn gets_everything_once_after(pause: &str, outage: impl FnOnce(&Case, Instant)) {
     let party = ThirdParty::start();
     let _own = three_nodes(&party, 5_000);
-    party.on("minutes", |_| weak());
-    let options = format!(r#"{RESERVES} pause="PT0.1S""#);
-    let case = behind_n1("minutes", &handler("task.before_submit, task.submitted", &options));
+    party.on("outage", |_| weak());
+    let options = format!(r#"{RESERVES} pause="{pause}""#);
+    let case = behind_n1("outage", &handler("task.before_submit, task.submitted", &options));
     let token = case.submit(json!({})).json["ack_token"].take();
     party.go_down();
     good(case.submit(json!({"ack_token": token})));
     let since = Instant::now();
     replace(leader());
-    // This is the outage itself. The eleventh attempt comes after 144 seconds.
-    std::thread::sleep(Duration::from_secs(140).saturating_sub(since.elapsed()));
+    outage(&case, since);
     party.come_up();
     assert_eq!(case.rest(), ["confirmed", "delivered", "delivered"]);
-    assert_eq!(words(&party.calls("minutes"), "phase"), ["try", "confirm", "notify"]);
+    assert_eq!(words(&party.calls("outage"), "phase"), ["try", "confirm", "notify"]);
+}
+
+#[test]
+fn a_third_party_that_is_down_for_ten_attempts_gets_everything_once() {
+    gets_everything_once_after("PT0.001S", |case, _| {
+        wait_for("ten attempts have failed", || {
+            let has_failed =
+                |it: &Value| it["state"] == "paused" && it["attempts"].as_u64() >= Some(10);
+            case.dispatches().as_array()?.iter().any(has_failed).then_some(())
+        });
+    });
+}
+
+/// Nodes do not follow a clock that jumps, so these minutes have to pass.
+#[test]
+#[ignore = "long run"]
+fn long_a_third_party_that_is_down_for_minutes_gets_everything_once() {
+    // The eleventh attempt comes after 144 seconds.
+    gets_everything_once_after("PT0.1S", |_, since| {
+        std::thread::sleep(Duration::from_secs(140).saturating_sub(since.elapsed()));
+    });
 }

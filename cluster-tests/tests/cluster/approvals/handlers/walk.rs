@@ -99,7 +99,7 @@ fn every_reservation_is_confirmed_or_cancelled_as_its_operation_went() {
         _ => PASS,
     });
     good(deploy(&process()));
-    for seed in 0..30 {
+    for seed in (cluster_tests::seed()..).take(30) {
         let case = &Case::of("walk", json!({"amount": 1}));
         std::thread::scope(|scope| {
             for mut random in [seed, seed + 1_000].map(StdRng::seed_from_u64) {

@@ -216,18 +216,22 @@ fn s3_14_s3_27_s3_28_s3_32_the_next_leader_does_the_stored_jobs_in_order_under_t
 #[test]
 fn s3_47_timers_that_are_due_during_a_failover_fire_once_and_soon() {
     let _own = three_nodes(Settings::quick(3).partitions(1));
-    good(deploy(
-        &Draft::new("s3-47").timer("wait", "PT0.3S").end("done").path("start -> wait -> done"),
-    ));
+    for (id, duration) in [("s3-47", "PT0.3S"), ("s3-47-later", "PT2S")] {
+        good(deploy(
+            &Draft::new(id).timer("wait", duration).end("done").path("start -> wait -> done"),
+        ));
+    }
     let cases: Vec<_> = (0..20).map(|_| Case::of("s3-47", json!({}))).collect();
     kill_leader();
     // A read is answered once there is a leader again.
     cases[0].standing();
-    let led_ms = jiff::Timestamp::now().as_millisecond();
+    let later = Case::of("s3-47-later", json!({}));
+    later.ends();
+    let later_ms = ms(&later.trace("timer.fired")[0]["at"]);
     for case in cases {
         case.ends();
         let fired = case.trace("timer.fired");
-        assert!(fired.len() == 1 && ms(&fired[0]["at"]) < led_ms + 2_000, "{fired:?}");
+        assert!(fired.len() == 1 && ms(&fired[0]["at"]) <= later_ms, "{fired:?}");
     }
 }
 

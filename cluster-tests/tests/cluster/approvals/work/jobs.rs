@@ -147,16 +147,30 @@ async fn a_poll_that_ends_while_its_lease_is_written_gives_the_job_back() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn s3_15_a_waiting_worker_has_a_new_job_at_once() {
     jobs("s3-15", &[]);
+    let client = cluster().client().await;
     let (mut stream, mut waits) =
-        (cluster().client().await.stream_jobs(wanted("s3-15", 9)).await.unwrap(), Vec::new());
+        (client.stream_jobs(wanted("s3-15", 9)).await.unwrap(), Vec::new());
+    // The wait is counted in commands, which a slow machine slows down too. If the job waited until its
+    // partition looks for work by itself, once a second, hundreds of them would be answered first.
     for _ in 0..9 {
         Case::of("s3-15", json!({"p": 0}));
-        let since = Instant::now();
-        assert_eq!(next(&mut stream).await.jobs.len(), 1);
-        waits.push(since.elapsed());
+        let mut answered = 0;
+        let commands = async {
+            loop {
+                let (user, name, value_json) =
+                    ("s3-15".into(), "count".into(), Some(answered.to_string()));
+                client.call(v1::SetPreferenceRequest { user, name, value_json }).await.unwrap();
+                answered += 1;
+            }
+        };
+        tokio::select! {
+            reply = next(&mut stream) => assert_eq!(reply.jobs.len(), 1),
+            () = commands => {}
+        }
+        waits.push(answered);
     }
-    waits.sort();
-    assert!(waits[4] < Duration::from_millis(100), "{waits:?}");
+    waits.sort_unstable();
+    assert!(waits[4] < 50, "{waits:?}");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Random filters and orders against a plain filter over what the test has started.
 
+use cluster_tests::{Load, take_turn};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
@@ -61,9 +62,10 @@ fn fill() {
 
 #[test]
 fn every_filter_and_order_gives_exactly_what_fits() {
+    take_turn(Load::Heavy);
     let _own = own_cluster(Settings::quick(1));
     fill();
-    let mut random = StdRng::seed_from_u64(17);
+    let mut random = StdRng::seed_from_u64(cluster_tests::seed());
     let number = |line: &Value| text(&line["business_key"])[1..].parse::<usize>().unwrap();
     for (kind, own, time, sorts) in [
         ("tasks", OF_TASKS, "opened_at", &["time", "due", "priority"][..]),

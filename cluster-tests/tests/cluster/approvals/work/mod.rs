@@ -18,7 +18,7 @@ use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
 use cluster_tests::models::Draft;
-use cluster_tests::{Settings, is_installed, rest};
+use cluster_tests::{Settings, has_client, rest};
 use serde_json::{Value, json};
 
 use super::case::*;
@@ -90,10 +90,6 @@ fn kill_leader() {
 struct Program(Child, mpsc::Receiver<String>);
 
 impl Program {
-    fn is_there(language: &str) -> bool {
-        is_installed(language, &format!("'{CLIENTS}/run.sh' has {language}"))
-    }
-
     fn start(language: &str, arguments: &[&str]) -> Self {
         let mut child = Command::new(format!("{CLIENTS}/run.sh"))
             .args(["run", language])

@@ -43,7 +43,7 @@ fn received(receivers: &mut Program) -> Value {
 
 #[test]
 fn each_person_hears_once_of_each_event_on_each_chosen_channel() {
-    if !Program::is_there("python") {
+    if !has_client("python") {
         return;
     }
     let (ports, (_file, secret)) = (ports::free(2), secret());
@@ -165,7 +165,7 @@ fn a_signed_webhook_counts_once_also_across_a_failover() {
 
 #[test]
 fn an_earlier_signer_hears_of_a_return_and_a_missing_mailbox_is_not_tried_again() {
-    if !Program::is_there("python") {
+    if !has_client("python") {
         return;
     }
     let (ports, (_file, secret)) = (ports::free(2), secret());

@@ -1,5 +1,7 @@
 //! The real clients of Zeebe run one scenario. Their workers double `n`, throw an error for 0, and fail below it.
 
+use cluster_tests::{Load, take_turn};
+
 use super::*;
 
 #[test]
@@ -14,16 +16,18 @@ fn the_javascript_client() {
 
 #[test]
 fn the_java_client() {
+    take_turn(Load::Heavy);
     scenario("java", "Client.java");
 }
 
 #[test]
 fn the_go_client() {
+    take_turn(Load::Heavy);
     scenario("go", "client.go");
 }
 
 fn scenario(language: &str, file: &str) {
-    if !Program::is_there(language) {
+    if !has_client(language) {
         return;
     }
     let _own = three_nodes(Settings::quick(3));
