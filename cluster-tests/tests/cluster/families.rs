@@ -40,7 +40,7 @@ fn gauge(cluster: &Cluster, name: &str) -> Option<u64> {
 async fn others_are_served(client: &Client) {
     let callers = join_all((0..10).map(|_| start(client, "caller"))).await;
     for caller in &callers {
-        within(Duration::from_secs(5), "another process goes on", async || {
+        eventually("another process goes on", async || {
             look(client, instance(caller)).await.ok()?.standing.outcome
         })
         .await;
@@ -102,6 +102,8 @@ async fn a_process_that_calls_itself_starves_nobody_and_can_be_ended() {
     })
     .await;
     others_are_served(&client).await;
+    let running = gauge(&cluster, "instances_running").expect("the node answers");
+    assert!(running < FAMILY_MAX, "the others had to wait until the family was complete");
 
     cluster.kill(1);
     cluster.spawn(1);

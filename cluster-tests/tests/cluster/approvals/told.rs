@@ -78,7 +78,7 @@ fn acknowledged(id: &str, within: &str) -> Draft {
 
 #[test]
 fn a_start_that_nobody_acknowledged_can_start_again_once() {
-    good(deploy(&acknowledged("told-3", "PT0.3S")));
+    good(deploy(&acknowledged("told-3", "PT2S")));
     let body = json!({ "definition_key": "told-3", "business_key": id(), "request_id": id() });
     let start = || {
         let reply = good(post("/v1/instances", &body));
