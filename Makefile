@@ -1,77 +1,99 @@
-# The short way to everything. All targets use the one release profile and one target folder
-# (CARGO_TARGET_DIR if it is set, else ./target) and build the whole workspace: a part of it would
-# choose other features of shared dependencies and compile RocksDB a second time.
+# The short way to everything. Output goes to CARGO_TARGET_DIR if it is set, else to ./target.
+#
+# Daily work uses the quick profile (target/debug) and always selects the whole workspace: a part of it
+# would choose other features of shared dependencies, and compile them a second time.
 
 SHELL := /bin/bash
 CARGO := cargo
 TARGET := $(if $(CARGO_TARGET_DIR),$(CARGO_TARGET_DIR),target)
+QUICK := $(CARGO) build --locked --workspace
+OPTIMISED := $(CARGO) build --locked --release
 
-.PHONY: help setup build demo test chaos pictures bench dependencies package image
+.PHONY: help setup run test test-programs demo demo-programs console pictures
+.PHONY: build package image bench chaos chaos-programs dependencies
 
 help:
-	@echo 'make setup             install what the build needs (Debian, Ubuntu)'
-	@echo 'make build             build the program with its console: target/release/quorate'
+	@echo "make run               build and start one node with its console; ARGS='--lang zh' passes flags"
+	@echo 'make test              run every test, and list what was skipped'
 	@echo 'make demo              three nodes, approvals, a killed leader; ends with "demo: ok"'
 	@echo 'make demo MODEL=FILE   the same, and drive the processes of FILE to their ends;'
 	@echo "                       MODEL_ARGS='-v amount=12' gives their first variables"
-	@echo 'make test              run every test'
-	@echo 'make chaos HOURS=n     put faults on real servers, and add the result to docs/reliability.md'
+	@echo 'make console           show each change of console/src at once, beside `make run`'
 	@echo 'make pictures          take the pictures of the console in docs/pictures'
-	@echo 'make bench ARGS=...    run the load generator'
+	@echo 'make build             the optimised program, as it is shipped: target/release/quorate'
 	@echo 'make package           a .deb and a tar in target/package'
 	@echo 'make image             the container image quorate:latest'
+	@echo 'make bench ARGS=...    run the load generator'
+	@echo 'make chaos HOURS=n     put faults on real servers, and add the result to docs/reliability.md'
 	@echo 'make dependencies      check licences and advisories, and write the bill of materials'
+	@echo 'make setup             install what the build needs (Debian, Ubuntu); the others do it first'
 
 # Quick and offline when nothing is missing.
 setup:
 	@.ci/setup
 
-console/node_modules/.package-lock.json: console/package-lock.json | setup
+MODULES := console/node_modules/.package-lock.json
+$(MODULES): console/package-lock.json | setup
 	cd console && npm ci --ignore-scripts --no-audit --no-fund
 
 # The build of the program packs these files. They are written only after a change, because that compiles `node` again.
 CONSOLE := console/dist/index.html
-$(CONSOLE): console/node_modules/.package-lock.json console/build.js $(shell find console/src -type f -not -name schema.d.ts)
+$(CONSOLE): $(MODULES) console/build.js console/tsconfig.json $(shell find console/src -type f -not -name schema.d.ts)
 	node console/build.js
 
+run: setup $(CONSOLE)
+	$(QUICK) --bin quorate
+	@exec $(TARGET)/debug/quorate dev $(ARGS)
+
+test-programs: setup $(CONSOLE)
+	$(CARGO) test --locked --workspace --tests --no-run
+
+test: test-programs
+	@.ci/test
+
+demo-programs: setup $(CONSOLE)
+	$(QUICK) --bin quorate --bin example-handler
+
+demo: demo-programs
+	@tools/demo/run.sh $(if $(MODEL),'$(MODEL)')
+
+PORT := 8000
+SERVER := http://127.0.0.1:7400
+console: $(MODULES)
+	@exec node console/build.js --watch $(PORT) $(SERVER)
+
+pictures: setup $(CONSOLE)
+	$(QUICK) --bin quorate
+	node console/tests/pictures.js
+	QUORATE_PICTURES=$(CURDIR)/docs/pictures node --test console/tests/designer.test.js
+
+# Only `node` is selected, because other members turn on the planted bugs and the machinery of tests.
+# No other target writes target/release/quorate.
 build: setup $(CONSOLE)
-	$(CARGO) build --locked --release --workspace
+	$(OPTIMISED) --package node --bin quorate
 
-demo: build
-	@demo/run.sh $(if $(MODEL),'$(MODEL)')
+package: build
+	packaging/build.sh $(TARGET)/release/quorate $(TARGET)/package
 
-# A test program that hangs is ended, so that its output names the test.
-test: export CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_RUNNER := timeout --foreground --verbose 20m
-test: setup $(CONSOLE)
-	$(CARGO) test --locked --release --workspace
-	console/test.sh
+image: build
+	docker/base.sh make
+	docker/build.sh $(TARGET)/release/quorate
+
+# With `node` selected too, the load generator shares the dependencies of the program.
+bench: build
+	$(OPTIMISED) --package node --package bench --bin bench
+	$(TARGET)/release/bench $(ARGS)
+
+chaos-programs: setup $(CONSOLE)
+	$(OPTIMISED) --workspace --bin chaos --bin simulation --bin quorate-planted
 
 HOURS := 1
 CLUSTERS := 4
 CHAOS := $(TARGET)/release/chaos --report docs/reliability.md --clusters $(CLUSTERS)
-chaos: build
+chaos: build chaos-programs
 	$(CHAOS) faults --hours $(HOURS) $(ARGS)
 	$(CHAOS) simulation --seconds $$(awk 'BEGIN { print int($(HOURS) * 360) + 1 }')
 	$(CHAOS) planted
 
-pictures: build
-	node console/tests/pictures.js
-	QUORATE_PICTURES=$(CURDIR)/docs/pictures node --test console/tests/designer.test.js
-
-bench: build
-	$(TARGET)/release/bench $(ARGS)
-
-# What is shipped is built apart from the tests, because they turn the planted bugs on.
-.PHONY: shipped
-shipped: setup $(CONSOLE)
-	$(CARGO) build --locked --release --package node --bin quorate
-
-package: shipped
-	packaging/build.sh $(TARGET)/release/quorate $(TARGET)/package
-
-image: shipped
-	docker/base.sh make
-	docker/build.sh $(TARGET)/release/quorate
-
-dependencies: build
+dependencies: setup
 	@.ci/dependencies

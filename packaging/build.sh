@@ -16,8 +16,9 @@ add_documents() {
     mkdir -p "$1/docs" "$1/packaging"
     cp LICENSE README.md "$1/"
     cp docs/*.md "$1/docs/"
-    cp -r monitoring "$1/"
-    cp -r packaging/{README.md,chart,quorate.service,quorate.toml} "$1/packaging/"
+    # The documents name the folder in packaging/. Configurations of operators may name this one.
+    cp -r packaging/monitoring "$1/"
+    cp -r packaging/{README.md,chart,monitoring,quorate.service,quorate.toml} "$1/packaging/"
 }
 
 name=quorate-$version-linux-$architecture

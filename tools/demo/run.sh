@@ -6,7 +6,7 @@
 #   tools/demo/run.sh              the demo
 #   tools/demo/run.sh MODEL        the same, and drives the processes of this BPMN file to their ends
 #
-# QUORATE      the program; by default the one that `make build` built
+# QUORATE      the program, with example-handler in its folder; by default the one that `make demo` built
 # MODEL_ARGS   more arguments for starting the processes of MODEL, such as '-v amount=1200'
 #
 # Every line that begins with $ is a command you can repeat in a terminal of your own.
@@ -15,9 +15,9 @@ set -euo pipefail
 model=${1:-}
 [[ -z $model || -r $model ]] || { echo "demo: cannot read $model" >&2; exit 2; }
 [[ -z $model ]] || model=$(realpath -- "$model")
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
-program=${QUORATE:-${CARGO_TARGET_DIR:-target}/release/quorate}
-[[ -x $program ]] || { echo "demo: $program is not there; run: make build" >&2; exit 2; }
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+program=${QUORATE:-${CARGO_TARGET_DIR:-target}/debug/quorate}
+[[ -x $program ]] || { echo "demo: $program is not there; run: make demo" >&2; exit 2; }
 program=$(realpath -- "$program")
 
 seconds_max=120
