@@ -19,7 +19,8 @@ const PAGE: &str = "index.html";
 /// The page of a program that was built without the console.
 const NOT_BUILT: &str = "<!doctype html><html lang=en><meta charset=utf-8><title>Quorate</title>\
     <h1>This program was built without its console</h1>\
-    <p>Install Node 18 or newer, and run <code>make build</code> in the checkout. \
+    <p>Install Node 18 or newer with npm. Then run <code>cargo install</code> again with \
+    <code>--force</code>, or <code>make build</code> in the checkout. \
     The API works without it: <a href=/v1/openapi.json>/v1/openapi.json</a>.";
 
 /// The viewer of diagrams needs inline styles.
