@@ -21,7 +21,7 @@ const INTRODUCTION: &str = "# BPMN coverage
 Written by `cargo xtask coverage`; do not edit. `cargo xtask tidy` fails while it is stale.
 
 The column of Quorate counts behaviours: golden scripts below
-[crates/engine/tests/scripts](../engine/tests/scripts) that run a model and hold every fact of it. Their names
+[crates/engine/tests/scripts](../crates/engine/tests/scripts) that run a model and hold every fact of it. Their names
 are the [index](#behaviours) below. The other columns are what we know of Camunda 8.7 (Zeebe), Camunda
 7.24 and Flowable 7.1 from their documentation, their sources and, for the last two, from running them;
 corrections are welcome. **yes**: executed. **part**: executed in part, or parsed and without the effect
@@ -142,9 +142,9 @@ mod tests {
     #[test]
     fn a_row_counts_the_scripts_of_its_words() {
         let files = [
-            file("engine/tests/scripts/a/timer_ends_it", ""),
-            file("engine/tests/scripts/a/message", ""),
-            file("engine/tests/scripts/b/timer", ""),
+            file("crates/engine/tests/scripts/a/timer_ends_it", ""),
+            file("crates/engine/tests/scripts/a/message", ""),
+            file("crates/engine/tests/scripts/b/timer", ""),
         ];
         let behaviours = behaviours(&files);
         assert_eq!(matching("a", &behaviours), 2);

@@ -1,41 +1,51 @@
-//! Checks that take longer than `verify` may: an upgrade from the last release, the fuzzers of `fuzz/`, and many more random
-//! processes.
+//! Checks that take longer than `verify` may: an upgrade from the last release, the tests whose names
+//! begin with `long_`, the random tests with new seeds, and the fuzzers of `tools/fuzz/`.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use crate::verify::cargo;
+use crate::verify::{cargo, test};
 
 /// The fuzzers, by name.
 const TARGETS: [&str; 4] = ["bpmn_import", "dmn_import", "feel", "uel"];
 /// How long each fuzzer runs.
 const FUZZ_SECONDS: u32 = 120;
-/// Cases of the random process test. `verify` runs only some of them.
+/// Cases of each property test. `verify` runs fewer, and always the same.
 const RANDOM_CASES: &str = "20000";
-/// Tests that compare random sequences of operations with a reference model.
-const MODELS: [&str; 4] = ["active_path", "many_hands", "rules_of_people", "what_is_drawn"];
+/// Tests of the engine that compare random sequences of operations with a reference model.
+const MODELS: [&str; 4] = ["active_path::", "many_hands::", "rules_of_people::", "what_is_drawn::"];
 /// Number of sequences for each of these tests.
 const SEQUENCES: &str = "100000";
 
-/// Runs the upgrade, the fuzzers, then the random processes.
+/// Runs the long checks.
 ///
 /// # Errors
-/// The first run that failed. A fuzzer leaves the input that caused it in `fuzz/artifacts`.
+/// The first run that failed. A fuzzer leaves the input that caused it in `tools/fuzz/artifacts`.
 pub(crate) fn run(root: &Path) -> Result<(), String> {
+    // The gate compiles only the features of the whole workspace, and `make build` has fewer.
+    cargo(root, &["check", "--locked", "--package", "node", "--bin", "quorate"], &[])?;
     crate::release::upgrade(root, None)?;
+    let search = [("QUORATE_RANDOM_CASES", RANDOM_CASES)];
+    test(root, &["--tests", "--", "--ignored", "long_"], &search)?;
+    // All tests, so that no list of the random ones has to be kept.
+    let others = MODELS.iter().flat_map(|model| ["--skip", model]);
+    test(root, &Vec::from_iter(["--tests", "--"].into_iter().chain(others)), &search)?;
+    let models = [&["--test", "engine", "--"][..], &MODELS].concat();
+    test(root, &models, &[("QUORATE_RANDOM_CASES", SEQUENCES)])?;
+    fuzz(root)
+}
+
+fn fuzz(root: &Path) -> Result<(), String> {
     install_cargo_fuzz(root)?;
     let limit = format!("-max_total_time={FUZZ_SECONDS}");
     for target in TARGETS {
-        let run = ["fuzz", "run", target, "--", &limit, "-timeout=10", "-rss_limit_mb=2048"];
+        let run = ["fuzz", "run", "--fuzz-dir", "tools/fuzz", target];
+        let limits = ["--", &limit, "-timeout=10", "-rss_limit_mb=2048"];
         // The instrumentation for libFuzzer needs a compiler option that only nightly compilers
         // accept without this variable.
-        cargo(root, &run, &[("RUSTC_BOOTSTRAP", "1")])?;
+        cargo(root, &[&run[..], &limits].concat(), &[("RUSTC_BOOTSTRAP", "1")])?;
     }
-    let random = ["test", "--release", "--workspace", "--test", "random"];
-    cargo(root, &random, &[("QUORATE_RANDOM_CASES", RANDOM_CASES)])?;
-    let mut models = vec!["test", "--release", "--workspace"];
-    models.extend(MODELS.iter().flat_map(|test| ["--test", test]));
-    cargo(root, &models, &[("QUORATE_RANDOM_CASES", SEQUENCES)])
+    Ok(())
 }
 
 fn install_cargo_fuzz(root: &Path) -> Result<(), String> {

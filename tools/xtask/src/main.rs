@@ -41,9 +41,9 @@ enum Command {
     Coverage,
     /// Print the bill of materials of the program, as CycloneDX.
     Sbom,
-    /// Runs everything that must pass before a change is merged. Writes nothing.
+    /// Runs the gate, .ci/run, with the tools that this machine has.
     Verify {
-        /// Also runs the fuzzers, each for a limited time, more random processes, and `upgrade`.
+        /// Also runs `upgrade`, the long tests, the random tests with new seeds, and the fuzzers.
         #[arg(long)]
         long: bool,
     },
@@ -53,7 +53,7 @@ enum Command {
         #[arg(long, value_name = "PROGRAM")]
         old: Option<PathBuf>,
     },
-    /// Writes the frozen formats anew. Only for a release.
+    /// Adds what is new to the frozen formats. Only for a release.
     Freeze,
     /// Formats the code.
     Fix,

@@ -2,6 +2,7 @@
 //! and what to do. No check writes anything.
 
 mod crates;
+mod features;
 mod documents;
 mod purity;
 mod shape;
@@ -22,7 +23,10 @@ type Problems = Vec<String>;
 pub(crate) fn run(root: &Path) -> Result<(), String> {
     let files = tree::files(root);
     let mut problems = crates::edges(root);
+    problems.extend(crates::test_programs(root));
     problems.extend(crates::order(&files));
+    problems.extend(features::shipped(root));
+    problems.extend(features::same_in_tests(root));
     problems.extend(purity::same_lints(&files));
     problems.extend(purity::impure_words(&files));
     problems.extend(sources::opening(&files));
@@ -30,14 +34,15 @@ pub(crate) fn run(root: &Path) -> Result<(), String> {
     problems.extend(sources::left_open(&files));
     problems.extend(sources::machine_paths(&files));
     problems.extend(sources::scripts(&files));
-    problems.extend(documents::links(root, &files));
-    problems.extend(documents::paths(root, &files));
+    problems.extend(documents::links(&files));
+    problems.extend(documents::paths(&files));
     problems.extend(documents::map_length(&files));
     problems.extend(documents::error_codes(&files));
     problems.extend(coverage::stale(&files));
     problems.extend(shape::names(&files));
     problems.extend(shape::circles(&files));
     problems.extend(shape::loose(&files));
+    problems.extend(shape::top_level(&files));
     if problems.is_empty() {
         println!("tidy: {} files, nothing to mend", files.len());
         return Ok(());
@@ -66,6 +71,26 @@ mod tests {
     #[test]
     fn crates_use_only_what_the_table_allows() {
         none(crates::edges(&tree::root()));
+    }
+
+    #[test]
+    fn a_crate_has_one_test_program() {
+        none(crates::test_programs(&tree::root()));
+    }
+
+    #[test]
+    fn the_shipped_program_has_nothing_of_the_tests() {
+        none(features::shipped(&tree::root()));
+    }
+
+    #[test]
+    fn tests_compile_no_dependency_again() {
+        none(features::same_in_tests(&tree::root()));
+    }
+
+    #[test]
+    fn the_top_level_has_only_the_named_folders() {
+        none(shape::top_level(&files()));
     }
 
     #[test]
@@ -110,12 +135,12 @@ mod tests {
 
     #[test]
     fn links_between_documents_resolve() {
-        none(documents::links(&tree::root(), &files()));
+        none(documents::links(&files()));
     }
 
     #[test]
     fn paths_that_documents_name_are_there() {
-        none(documents::paths(&tree::root(), &files()));
+        none(documents::paths(&files()));
     }
 
     #[test]

@@ -1,27 +1,15 @@
-//! Everything that must pass before a change is merged, with the fastest checks first. Every build
-//! uses the release profile, so that RocksDB is compiled only once for tests, demo and benchmarks.
+//! Starts the gate, whose checks stand in `.ci/run` and nowhere else, and starts cargo for the other
+//! commands.
 
 use std::path::Path;
 use std::process::Command;
 
-use crate::{requirements, tidy};
-
-/// Rows of the specification that must have a test by now.
-const COVERED: &str = "docs/spec/covered.txt";
-
-/// Checks everything and writes nothing but build output.
+/// Runs the gate with the tools that this machine has. It writes nothing but build output.
 ///
 /// # Errors
-/// The first check that failed.
+/// If a check fails.
 pub(crate) fn verify(root: &Path) -> Result<(), String> {
-    cargo(root, &["fmt", "--all", "--check"], &[])?;
-    tidy::run(root)?;
-    requirements::run(root, Some(Path::new(COVERED)))?;
-    let clippy = ["clippy", "--release", "--workspace", "--all-targets", "--", "-D", "warnings"];
-    cargo(root, &clippy, &[])?;
-    cargo(root, &["test", "--release", "--workspace"], &[])?;
-    let doc = ["doc", "--release", "--workspace", "--no-deps"];
-    cargo(root, &doc, &[("RUSTDOCFLAGS", "-D warnings")])
+    run(root, &root.join(".ci/run").to_string_lossy(), &["--as-installed"], &[])
 }
 
 /// Repairs what a machine can repair.
@@ -41,9 +29,39 @@ pub(crate) fn cargo(
     arguments: &[&str],
     environment: &[(&str, &str)],
 ) -> Result<(), String> {
-    let line = format!("cargo {}", arguments.join(" "));
+    run(root, "cargo", arguments, environment)
+}
+
+/// Builds the program, and runs the tests that `selection` names, as `make test` builds them.
+///
+/// # Errors
+/// If the build or a test fails.
+pub(crate) fn test(
+    root: &Path,
+    selection: &[&str],
+    environment: &[(&str, &str)],
+) -> Result<(), String> {
+    cargo(root, &["build", "--locked", "--workspace", "--bin", "quorate"], &[])?;
+    cargo(root, &[&["test", "--locked", "--workspace"], selection].concat(), environment)
+}
+
+fn run(
+    root: &Path,
+    program: &str,
+    arguments: &[&str],
+    environment: &[(&str, &str)],
+) -> Result<(), String> {
+    let line = format!("{program} {}", arguments.join(" "));
     println!("> {line}");
-    let status = Command::new("cargo")
+    let mut command = Command::new(program);
+    // `cargo run` has set these for this program. Some build scripts watch them, and would run again.
+    for (name, _) in std::env::vars_os() {
+        let text = name.to_string_lossy();
+        if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
+            command.env_remove(&name);
+        }
+    }
+    let status = command
         .args(arguments)
         .envs(environment.iter().copied())
         .current_dir(root)

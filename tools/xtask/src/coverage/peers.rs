@@ -180,7 +180,7 @@ const ENDS: &[Row] = &[
 const DATA: &[Row] = &[
     said(
         "Data object with a type and a default",
-        "yes: `crates/engine/tests/data_objects.rs`",
+        "yes: `crates/engine/tests/engine/data_objects.rs`",
         ["no", "no", "yes, of a simple type"],
     ),
     said("Data object typed by a JSON Schema", "no", NONE),

@@ -78,7 +78,8 @@ fn rule(line: &str) -> Option<Rule<'_>> {
 /// The hint before the first report of a rule that has a constant hint.
 fn hint(files: &[File], constant: &str) -> String {
     let name = format!("rules::{constant}");
-    let sources = files.iter().filter(|file| file.path.starts_with("crates/bpmn/src/") && file.is("rs"));
+    let sources =
+        files.iter().filter(|file| file.path.starts_with("crates/bpmn/src/") && file.is("rs"));
     for file in sources {
         let reports = file.text.match_indices(&name).filter(|(at, _)| {
             let next = file.text[at + name.len()..].chars().next();

@@ -1,4 +1,4 @@
-//! Checks which crate uses which, and the order of the crates.
+//! Checks which crate uses which, the order of the crates, and the number of their test programs.
 
 use std::path::Path;
 
@@ -17,10 +17,14 @@ struct Allowed {
     tests_use: &'static [&'static str],
 }
 
+/// The crate that gives random tests their seeds. The tests of every crate may use it.
+const SEEDS: &str = "seeds";
+
 /// The crates in reading order. A new dependency changes the architecture, so change this table and
 /// ARCHITECTURE.md together.
 const ALLOWED: &[Allowed] = &[
     Allowed { name: "planted", uses: &[], tests_use: &[] },
+    Allowed { name: SEEDS, uses: &[], tests_use: &[] },
     Allowed { name: "xml", uses: &[], tests_use: &[] },
     Allowed { name: "bpmn", uses: &["xml"], tests_use: &[] },
     Allowed { name: "expr", uses: &[], tests_use: &[] },
@@ -34,12 +38,47 @@ const ALLOWED: &[Allowed] = &[
     Allowed { name: "access", uses: &[], tests_use: &[] },
     Allowed { name: "gateway", uses: &["proto"], tests_use: &[] },
     Allowed {
-        name: "node",
+        name: "reads",
+        uses: &["bpmn", "expr", "dmn", "engine", "raft-store", "actors", "proto"],
+        tests_use: &[],
+    },
+    Allowed {
+        name: "cluster",
         uses: &[
             "planted",
             "bpmn",
             "expr",
-            "dmn",
+            "engine",
+            "raft-store",
+            "actors",
+            "proto",
+            "endpoints",
+            "access",
+            "reads",
+        ],
+        tests_use: &[],
+    },
+    // Not the client: a change of the command line must not compile the API again.
+    Allowed {
+        name: "api",
+        uses: &[
+            "bpmn",
+            "expr",
+            "engine",
+            "raft-store",
+            "actors",
+            "proto",
+            "endpoints",
+            "access",
+            "gateway",
+            "reads",
+            "cluster",
+        ],
+        tests_use: &[],
+    },
+    Allowed {
+        name: "node",
+        uses: &[
             "engine",
             "raft-store",
             "actors",
@@ -47,7 +86,9 @@ const ALLOWED: &[Allowed] = &[
             "quorate-client",
             "endpoints",
             "access",
-            "gateway",
+            "reads",
+            "cluster",
+            "api",
         ],
         tests_use: &[],
     },
@@ -99,12 +140,26 @@ pub(super) const PURE: [&str; 5] = ["xml", "bpmn", "expr", "dmn", "engine"];
 
 /// Dependencies that the table does not allow.
 pub(super) fn edges(root: &Path) -> Problems {
-    let metadata = MetadataCommand::new().manifest_path(root.join("Cargo.toml")).no_deps().exec();
-    let packages = match metadata {
-        Ok(metadata) => metadata.packages,
-        Err(error) => return vec![format!("Cargo.toml: cargo metadata: {error}")],
-    };
-    packages.iter().flat_map(edges_of).collect()
+    each_package(root, edges_of)
+}
+
+/// Crates with more than one program of integration tests. Each is linked, and run, on its own.
+pub(super) fn test_programs(root: &Path) -> Problems {
+    each_package(root, |package| {
+        let tests = package.targets.iter().filter(|target| target.is_test());
+        let names = Vec::from_iter(tests.map(|target| &target.name));
+        let problem = || {
+            format!("{}: has the test programs {names:?}; make them modules of one", package.name)
+        };
+        (names.len() > 1).then(problem).into_iter().collect()
+    })
+}
+
+fn each_package(root: &Path, check: fn(&Package) -> Problems) -> Problems {
+    match MetadataCommand::new().manifest_path(root.join("Cargo.toml")).no_deps().exec() {
+        Ok(metadata) => metadata.packages.iter().flat_map(check).collect(),
+        Err(error) => vec![format!("Cargo.toml: cargo metadata: {error}")],
+    }
 }
 
 fn edges_of(package: &Package) -> Problems {
@@ -129,7 +184,8 @@ fn refuse(allowed: &Allowed, dependency: &Dependency) -> Option<String> {
     let in_tests = dependency.kind == DependencyKind::Development;
     let is_ours = dependency.path.is_some();
     if is_ours {
-        let fine = allowed.uses.contains(&used) || in_tests && allowed.tests_use.contains(&used);
+        let is_for_tests = [SEEDS, name].contains(&used) || allowed.tests_use.contains(&used);
+        let fine = allowed.uses.contains(&used) || in_tests && is_for_tests;
         return (!fine).then(|| {
             format!(
                 "{name}: must not use {used}; the allowed edges are in tools/xtask/src/tidy/crates.rs"
@@ -147,17 +203,22 @@ pub(super) fn order(files: &[File]) -> Problems {
         return vec!["Cargo.toml or ARCHITECTURE.md is missing".to_owned()];
     };
     let members = members(&manifest.text);
-    let mapped: Vec<&str> = map
-        .text
-        .lines()
-        .filter_map(|line| line.strip_prefix("### `")?.strip_suffix("/`"))
-        .collect();
+    let mapped = mapped(&map.text, &members);
     if members == mapped {
         return Problems::new();
     }
     vec![format!(
         "ARCHITECTURE.md: the code map has {mapped:?}, Cargo.toml has {members:?}; give both one order"
     )]
+}
+
+/// The members that begin a heading, a row or an item of the code map, as `` `folder/` ``.
+fn mapped<'a>(map: &'a str, members: &[&str]) -> Vec<&'a str> {
+    let folder = |line: &'a str| {
+        let (mark, rest) = line.split_once(" `")?;
+        ["###", "|", "-"].contains(&mark).then_some(rest.split_once("/`")?.0)
+    };
+    map.lines().filter_map(folder).filter(|folder| members.contains(folder)).collect()
 }
 
 /// Folders of the workspace's members, as written.
@@ -177,6 +238,12 @@ mod tests {
     #[test]
     fn members_are_read_in_the_order_written() {
         assert_eq!(members("members = [\n    \"b\",\n    \"a\",\n]\n"), ["b", "a"]);
+    }
+
+    #[test]
+    fn the_code_map_is_read_from_headings_rows_and_items() {
+        let map = "### `b/`\nSee `a/`.\n| `docs/` | x |\n| `c/d/` | y |\n- `a/`: z\n";
+        assert_eq!(mapped(map, &["a", "b", "c/d"]), ["b", "c/d", "a"]);
     }
 
     #[test]

@@ -4,18 +4,21 @@ use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
 use super::{Problems, file};
-use crate::tree::File;
+use crate::tree::{self, File};
 
-/// Most lines of ARCHITECTURE.md, so that people read it again.
-const MAP_LINES_MAX: usize = 300;
+/// Most bytes of ARCHITECTURE.md, so that people read it again.
+const MAP_BYTES_MAX: usize = 12_000;
 
 /// Files and folders with stable codes.
-const CODE_SOURCES: [&str; 7] = [
+const CODE_SOURCES: [&str; 10] = [
     "crates/dmn/src/error.rs",
     "crates/engine/src/rejection.rs",
     "crates/engine/src/event/incident.rs",
     "raft-store/src/error.rs",
     "actors/src/",
+    "crates/reads/src/",
+    "crates/cluster/src/",
+    "crates/api/src/",
     "node/src/",
     "crates/client/src/cli/report.rs",
 ];
@@ -27,7 +30,7 @@ const CODE_LISTS: [&str; 3] = ["docs/errors.md", "docs/operators.md", "docs/deci
 const NOT_CODES: [&str; 6] = ["ASKED", "POST", "CARGO_PKG_VERSION", "OUT_DIR", "NO_COLOR", "FILE"];
 
 /// Relative links in Markdown without a target.
-pub(super) fn links(root: &Path, files: &[File]) -> Problems {
+pub(super) fn links(files: &[File]) -> Problems {
     let mut problems = Problems::new();
     for file in files.iter().filter(|file| file.is("md")) {
         let folder = Path::new(&file.path).parent().unwrap_or(Path::new(""));
@@ -38,7 +41,7 @@ pub(super) fn links(root: &Path, files: &[File]) -> Problems {
                 "" => PathBuf::from(&file.path),
                 path => normal(&folder.join(path)),
             };
-            if !path.is_empty() && !root.join(&wanted).exists() {
+            if !path.is_empty() && !tree::has(files, &wanted.to_string_lossy()) {
                 problems.push(format!("{place}: link to {target}, which is not there"));
             } else if !heading.is_empty() && !has_heading(files, &wanted, heading) {
                 problems.push(format!("{place}: link to {target}, which has no such heading"));
@@ -74,13 +77,13 @@ fn targets(text: &str) -> Vec<(usize, &str)> {
 
 /// Files and folders that documents name but that do not exist. The specification is left out,
 /// because it names files of other projects.
-pub(super) fn paths(root: &Path, files: &[File]) -> Problems {
+pub(super) fn paths(files: &[File]) -> Problems {
     let mut problems = Problems::new();
     let documents = files.iter().filter(|file| file.is("md"));
     for document in documents.filter(|file| !file.path.starts_with("docs/spec/")) {
         for (at, line) in document.text.lines().enumerate() {
-            for name in line.split('`').skip(1).step_by(2).filter(|name| is_own_path(root, name)) {
-                if !root.join(name).exists() {
+            for name in line.split('`').skip(1).step_by(2).filter(|name| is_own_path(files, name)) {
+                if !tree::has(files, name) {
                     problems.push(format!("{}:{}: {name} is not there", document.path, at + 1));
                 }
             }
@@ -89,12 +92,12 @@ pub(super) fn paths(root: &Path, files: &[File]) -> Problems {
     problems
 }
 
-/// True for a path from the root into an existing folder. Patterns are not paths.
-fn is_own_path(root: &Path, name: &str) -> bool {
+/// True for a path from the root into a folder of the repository. Patterns are not paths.
+fn is_own_path(files: &[File], name: &str) -> bool {
     let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"/._-".contains(&byte));
     let folder = name.split_once('/').map(|(folder, _)| folder);
     is_plain
-        && folder.is_some_and(|folder| !["", "."].contains(&folder) && root.join(folder).is_dir())
+        && folder.is_some_and(|folder| !["", "."].contains(&folder) && tree::has(files, folder))
 }
 
 /// The path without `..`.
@@ -142,11 +145,11 @@ pub(super) fn map_length(files: &[File]) -> Problems {
     let Some(map) = file(files, "ARCHITECTURE.md") else {
         return vec!["ARCHITECTURE.md is missing".to_owned()];
     };
-    let lines = map.text.lines().count();
-    if lines <= MAP_LINES_MAX {
+    let bytes = map.text.len();
+    if bytes <= MAP_BYTES_MAX {
         return Problems::new();
     }
-    vec![format!("ARCHITECTURE.md: {lines} lines, at most {MAP_LINES_MAX}; shorten it")]
+    vec![format!("ARCHITECTURE.md: {bytes} bytes, at most {MAP_BYTES_MAX}; shorten it")]
 }
 
 /// Stable codes that no document explains.
@@ -198,20 +201,22 @@ mod tests {
         assert_eq!(targets(text), [(1, "b.md"), (5, "h.md#i")]);
     }
 
+    fn file(path: &str, text: &str) -> File {
+        File { path: path.into(), text: text.into() }
+    }
+
     #[test]
     fn a_broken_link_and_a_missing_heading_are_found() {
-        let file = |path: &str, text: &str| File { path: path.into(), text: text.into() };
-        let files =
-            [file("README.md", "[a](LICENSE) [b](none.md) [c](#here) [d](#there)\n## Here\n")];
-        let found = links(&crate::tree::root(), &files);
+        let text = "[a](LICENSE) [b](none.md) [c](#here) [d](#there)\n## Here\n";
+        let found = links(&[file("README.md", text), file("LICENSE", "")]);
         assert_eq!(found.len(), 2, "{found:?}");
     }
 
     #[test]
     fn a_path_that_is_not_there_is_found() {
-        let text = "`tools/xtask/src/main.rs` `xtask/none.rs` `other/none.rs` `xtask/<name>` `a`".into();
-        let found = paths(&crate::tree::root(), &[File { path: "README.md".into(), text }]);
-        assert_eq!(found, ["README.md:1: xtask/none.rs is not there"]);
+        let text = "`a/b/c.rs` `a/b/` `a/b/c` `target/package` `a/<name>` `a`";
+        let found = paths(&[file("README.md", text), file("a/b/c.rs", "")]);
+        assert_eq!(found, ["README.md:1: a/b/c is not there"]);
     }
 
     #[test]

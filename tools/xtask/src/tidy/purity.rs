@@ -35,7 +35,9 @@ const IMPURE_MODULES: [&str; 7] = ["time", "fs", "net", "env", "io", "thread", "
 pub(super) fn same_lints(files: &[File]) -> Problems {
     let texts: Vec<Option<&str>> = PURE
         .iter()
-        .map(|name| file(files, &format!("{name}/clippy.toml")).map(|file| file.text.as_str()))
+        .map(|name| {
+            file(files, &format!("crates/{name}/clippy.toml")).map(|file| file.text.as_str())
+        })
         .collect();
     if texts[0].is_some() && texts.iter().all(|text| *text == texts[0]) {
         return Problems::new();
@@ -48,7 +50,7 @@ pub(super) fn impure_words(files: &[File]) -> Problems {
     let mut problems = Problems::new();
     let mut count = 0;
     for name in PURE {
-        let folder = format!("{name}/src/");
+        let folder = format!("crates/{name}/src/");
         for file in files.iter().filter(|file| file.path.starts_with(&folder) && file.is("rs")) {
             count += 1;
             for (at, word) in impure_in(&file.text) {

@@ -1,5 +1,5 @@
 //! Checks the structure of the crates: a type name has one meaning, imports between the modules of
-//! a crate form no new cycles, and the engine has no further loose files.
+//! a crate form no new cycles, and neither the engine nor the top level grows further.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,20 +7,37 @@ use super::Problems;
 use crate::rust;
 use crate::tree::File;
 
-/// Crates of the program.
-const CRATES: [&str; 13] = [
-    "xml",
-    "bpmn",
-    "expr",
-    "dmn",
-    "engine",
+/// The folders at the top of the repository, beside those that begin with a dot.
+const TOP_LEVEL: [&str; 10] = [
+    "node",
     "raft-store",
     "actors",
-    "proto",
-    "client",
-    "endpoints",
-    "access",
-    "gateway",
+    "cluster-tests",
+    "docker",
+    "crates",
+    "console",
+    "docs",
+    "tools",
+    "packaging",
+];
+
+/// Folders of the crates of the program.
+const CRATES: [&str; 16] = [
+    "crates/xml",
+    "crates/bpmn",
+    "crates/expr",
+    "crates/dmn",
+    "crates/engine",
+    "raft-store",
+    "actors",
+    "crates/proto",
+    "crates/client",
+    "crates/endpoints",
+    "crates/access",
+    "crates/gateway",
+    "crates/reads",
+    "crates/cluster",
+    "crates/api",
     "node",
 ];
 
@@ -42,8 +59,15 @@ const SHARED_NAMES: [&str; 10] = [
 
 /// Number of top-level modules (files or folders of `src`) in the largest cycle of imports of each
 /// crate, when this check was written. The numbers may only get smaller.
-const CIRCLE_ROOMS_MAX: [(&str, usize); 6] =
-    [("bpmn", 7), ("expr", 16), ("dmn", 4), ("engine", 19), ("raft-store", 4), ("actors", 5)];
+const CIRCLE_ROOMS_MAX: [(&str, usize); 7] = [
+    ("crates/bpmn", 7),
+    ("crates/expr", 16),
+    ("crates/dmn", 4),
+    ("crates/engine", 19),
+    ("raft-store", 4),
+    ("actors", 5),
+    ("crates/api", 3),
+];
 
 /// Most files directly in `crates/engine/src`, next to its folders.
 const ENGINE_FILES_MAX: usize = 10;
@@ -155,10 +179,22 @@ fn reach(rooms: &BTreeMap<String, BTreeSet<String>>, from: &str) -> BTreeSet<Str
 
 /// Finds too many loose files in `crates/engine/src`.
 pub(super) fn loose(files: &[File]) -> Problems {
-    let count = sources(files, "engine").filter(|(path, _)| !path.contains('/')).count();
-    let problem =
-        || format!("crates/engine/src has {count} files beside its folders, at most {ENGINE_FILES_MAX}");
+    let count = sources(files, "crates/engine").filter(|(path, _)| !path.contains('/')).count();
+    let problem = || {
+        format!(
+            "crates/engine/src has {count} files beside its folders, at most {ENGINE_FILES_MAX}"
+        )
+    };
     (count > ENGINE_FILES_MAX).then(problem).into_iter().collect()
+}
+
+/// Finds further folders at the top of the repository.
+pub(super) fn top_level(files: &[File]) -> Problems {
+    let folders = files.iter().filter_map(|file| Some(file.path.split_once('/')?.0));
+    let further = folders.filter(|it| !it.starts_with('.') && !TOP_LEVEL.contains(it));
+    let problem =
+        |folder| format!("{folder}/: the top level has only {TOP_LEVEL:?}; move it into one");
+    BTreeSet::from_iter(further).into_iter().map(problem).collect()
 }
 
 #[cfg(test)]
@@ -172,22 +208,30 @@ mod tests {
     #[test]
     fn a_name_in_two_crates_is_found() {
         let files = [
-            file("bpmn/src/a.rs", "pub struct Route {\n}\npub struct Limits;"),
-            file("engine/src/flow/a.rs", "pub enum Route<T> {}\npub struct Limits;"),
+            file("crates/bpmn/src/a.rs", "pub struct Route {\n}\npub struct Limits;"),
+            file("crates/engine/src/flow/a.rs", "pub enum Route<T> {}\npub struct Limits;"),
         ];
         assert_eq!(names(&files).len(), 1);
         assert!(names(&files[..1]).is_empty());
     }
 
     #[test]
+    fn a_further_folder_at_the_top_is_found() {
+        let files = ["README.md", ".ci/run", "crates/a/b", "demo/a", "demo/b"];
+        assert_eq!(top_level(&files.map(|path| file(path, ""))).len(), 1);
+    }
+
+    #[test]
     fn a_circle_is_found_through_others() {
         let files = [
-            file("proto/src/a.rs", "use crate::b::X;"),
-            file("proto/src/b/mod.rs", "use crate::{c::Y, Z};"),
-            file("proto/src/c.rs", "// crate::d\nfn f() { crate::a::g(); }"),
-            file("proto/src/d.rs", "use crate::a::X;"),
+            file("crates/proto/src/a.rs", "use crate::b::X;"),
+            file("crates/proto/src/b/mod.rs", "use crate::{c::Y, Z};"),
+            file("crates/proto/src/c.rs", "// crate::d\nfn f() { crate::a::g(); }"),
+            file("crates/proto/src/d.rs", "use crate::a::X;"),
         ];
         let found = circles(&files);
-        assert!(found.iter().any(|it| it.starts_with("crates/proto/src") && it.contains("a, b, c;")));
+        assert!(
+            found.iter().any(|it| it.starts_with("crates/proto/src") && it.contains("a, b, c;"))
+        );
     }
 }

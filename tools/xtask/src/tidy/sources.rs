@@ -119,7 +119,7 @@ fn in_it(file: &File, module: &str) -> bool {
 
 /// Unfinished work.
 pub(super) fn left_open(files: &[File]) -> Problems {
-    let in_code = ["todo!", "unimplemented!", "#[ignore"];
+    let in_code = ["todo!", "unimplemented!"];
     // Put together here so that the check does not find this file.
     let in_comments = [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("XX", "X")];
     let mut problems = Problems::new();
@@ -127,12 +127,19 @@ pub(super) fn left_open(files: &[File]) -> Problems {
         let code = rust::blank(&file.text);
         let marked = in_code.iter().flat_map(|word| rust::find_word(&code, word));
         let noted = in_comments.iter().flat_map(|word| rust::find_word(&file.text, word));
-        for at in marked.chain(noted) {
+        let ignored = rust::find_word(&code, "#[ignore").into_iter();
+        let never_run = ignored.filter(|at| !is_long_test(&code[*at..]));
+        for at in marked.chain(noted).chain(never_run) {
             let line = file.line(at);
             problems.push(format!("{}:{line}: left open; finish it or take it out", file.path));
         }
     }
     problems
+}
+
+/// True if the next function is one that `cargo xtask verify --long` runs.
+fn is_long_test(code: &str) -> bool {
+    code.split_once("fn ").is_some_and(|(_, name)| name.starts_with("long_"))
 }
 
 /// Paths that exist on one machine only.
@@ -161,7 +168,9 @@ pub(super) fn machine_paths(files: &[File]) -> Problems {
 pub(super) fn scripts(files: &[File]) -> Problems {
     let elements: Vec<&str> = files
         .iter()
-        .filter_map(|file| file.path.strip_prefix("crates/engine/src/element/")?.strip_suffix(".rs"))
+        .filter_map(|file| {
+            file.path.strip_prefix("crates/engine/src/element/")?.strip_suffix(".rs")
+        })
         .filter(|name| *name != "mod" && !name.contains('/'))
         .collect();
     if elements.is_empty() {
@@ -222,9 +231,16 @@ mod tests {
     }
 
     #[test]
+    fn only_a_test_of_the_long_run_may_be_ignored() {
+        let test = |name| source("a.rs", &format!("#[ignore = \"why\"]\nasync fn {name}() {{}}"));
+        assert!(left_open(&[test("long_outage")]).is_empty());
+        assert_eq!(left_open(&[test("outage")]).len(), 1);
+    }
+
+    #[test]
     fn an_element_without_scripts_is_found() {
         let element = source("crates/engine/src/element/end_event.rs", "//! x\n");
-        let script = source("engine/tests/scripts/end_event/ends.txt", "x\n");
+        let script = source("crates/engine/tests/scripts/end_event/ends.txt", "x\n");
         assert_eq!(scripts(std::slice::from_ref(&element)).len(), 1);
         assert!(scripts(&[element, script]).is_empty());
     }
