@@ -411,24 +411,3 @@ fn copy_folder(from: &Path, to: &Path) {
 async fn connect(endpoints: Vec<String>, options: Options) -> Client {
     Client::connect(endpoints, options).await.expect("the addresses are well formed")
 }
-
-/// A cluster that the tests of one file share. It ends with the test process.
-#[derive(Debug)]
-pub struct Shared {
-    cluster: std::sync::OnceLock<Cluster>,
-    settings: fn() -> Settings,
-}
-
-impl Shared {
-    /// A cluster that the first test which needs it will start.
-    #[must_use]
-    pub const fn new(settings: fn() -> Settings) -> Self {
-        Self { cluster: std::sync::OnceLock::new(), settings }
-    }
-
-    /// The running cluster.
-    pub fn get(&self) -> &Cluster {
-        take_turn(Load::Light);
-        self.cluster.get_or_init(|| Cluster::start_with((self.settings)()))
-    }
-}
