@@ -1,7 +1,8 @@
 // Builds the console into dist/, from where the build of the program packs it.
 // `node build.js PORT SERVER` serves it instead, built anew for each page, with the API of a running server.
+// With `--watch`, as under `make console`, open pages load again when a file of src/ changes.
 
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, watch, writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { basename, extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -51,6 +52,7 @@ function write({ files, first }) {
   const bytes = first.reduce((sum, name) => sum + gzipSync(files.get(name), { level: 9 }).length, 0);
   console.log(`console: the first load has ${bytes} bytes with gzip`);
   if (bytes > FIRST_LOAD_BYTES_MAX) throw new Error(`at most ${FIRST_LOAD_BYTES_MAX} bytes are allowed`);
+  mkdirSync('dist', { recursive: true });
   for (const old of readdirSync('dist')) if (old !== '.gitignore') rmSync(`dist/${old}`);
   // The page comes last, because make takes it for the end of the build.
   for (const [name, content] of files) {
@@ -60,7 +62,29 @@ function write({ files, first }) {
   }
 }
 
-function serve(port, server) {
+/** Calls `changed` after each change below src/. Node 18 can't watch a whole tree, so each folder has a watcher. */
+function watchSources(changed) {
+  let [watchers, timer] = [[], undefined];
+  const below = folder => readdirSync(folder, { withFileTypes: true }).filter(it => it.isDirectory());
+  const folders = folder => [folder, ...below(folder).flatMap(it => folders(`${folder}/${it.name}`))];
+  const begin = () => {
+    watchers.forEach(it => it.close());
+    watchers = folders('src').map(it => watch(it, touched));
+  };
+  // An editor saves a file in several steps.
+  const touched = () => {
+    clearTimeout(timer);
+    timer = setTimeout(() => (begin(), changed()), 50);
+  };
+  begin();
+}
+
+function serve(port, server, watches) {
+  if (!/^http:\/\/(127(\.\d+){3}|localhost|\[::1\])(:\d+)?\/?$/.test(server))
+    throw new Error(`${server} is not a node on loopback, such as http://127.0.0.1:7400`);
+  const reload = '<script>new EventSource("/reload").onmessage = () => location.reload()</script>';
+  const pages = new Set();
+  if (watches) watchSources(() => pages.forEach(it => it.write('data: changed\n\n')));
   const types = { '.js': 'text/javascript', '.css': 'text/css', '.svg': 'image/svg+xml', '.html': 'text/html' };
   let built;
   createServer(async (asked, answer) => {
@@ -71,12 +95,20 @@ function serve(port, server) {
       answer.on('close', () => passed.destroy());
       return asked.pipe(passed.on('error', () => answer.destroy()));
     }
+    if (watches && asked.url === '/reload') {
+      pages.add(answer.on('close', () => pages.delete(answer)));
+      return answer.writeHead(200, { 'content-type': 'text/event-stream' }).flushHeaders();
+    }
     const name = asked.url.startsWith('/assets/') ? basename(asked.url) : 'index.html';
+    // esbuild prints what is wrong, and the last good pages stay.
     if (name === 'index.html') built = await bundle().catch(() => built);
-    answer.writeHead(200, { 'content-type': types[extname(name)] ?? 'text/plain' }).end(built?.files.get(name));
+    answer.writeHead(200, { 'content-type': types[extname(name)] ?? 'text/plain' });
+    const content = built?.files.get(name) ?? '';
+    answer.end(watches && name === 'index.html' ? content + reload : content);
   }).listen(port, '127.0.0.1', () => console.log(`console: http://127.0.0.1:${port}/`));
 }
 
-const [port, server = 'http://127.0.0.1:7400'] = process.argv.slice(2);
-if (port) serve(port, server);
+const words = process.argv.slice(2);
+const [port, server = 'http://127.0.0.1:7400'] = words.filter(it => it !== '--watch');
+if (port) serve(port, server, words.includes('--watch'));
 else write(await bundle());

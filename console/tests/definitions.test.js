@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { cluster, end, isAccessible, ROOT, sees } from './world.js';
 
-const demo = name => readFileSync(join(ROOT, 'demo', name), 'utf8');
+const demo = name => readFileSync(join(ROOT, 'tools/demo', name), 'utf8');
 const expense = key => demo('expense.bpmn').replace('id="expense"', `id="${key}"`);
 
 let server;

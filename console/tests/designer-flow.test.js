@@ -8,7 +8,10 @@ import { makeDraft, purchaseFiles, savedFile } from './designer.js';
 import { company, end, isAccessible, ROOT, sees, until } from './world.js';
 
 const KEY = 'purchase-contract';
-const EXPENSE = readFileSync(join(ROOT, 'tools/demo/expense.bpmn'), 'utf8').replace('id="expense"', 'id="drawn-elsewhere"');
+const EXPENSE = readFileSync(join(ROOT, 'tools/demo/expense.bpmn'), 'utf8').replace(
+  'id="expense"',
+  'id="drawn-elsewhere"',
+);
 
 let server;
 before(async () => (server = await company()));

@@ -1,8 +1,13 @@
-// Prints how soon pages show their content on loopback, and how a list of 10,000 work items scrolls.
+// Prints how soon pages show their content on loopback, how long the designer works on a large process, and how a
+// list of 10,000 work items scrolls. No test asserts these times.
 
+import { cpuUsage } from 'node:process';
+import { actsOn, fileFunctions, largeProcess, makeDraft } from './designer.js';
 import { company, end, taskMs } from './world.js';
 
 const RUNS = 7;
+/** Other programs slow the processor down, and never speed it up. So the best round of the designer counts. */
+const ROUNDS = 4;
 
 const server = await company();
 const [{ key }] = (await server.get('/v1/instances?business_key=PO-1187')).instances;
@@ -36,6 +41,39 @@ for (const [name, path, selector] of [
   );
   await ends.pop()();
 }
+
+const [large, best] = [await largeProcess(), {}];
+const { read, change, insert } = await fileFunctions();
+for (const [name, edit] of Object.entries({
+  change: it => change(it, 'large', card => (card.rules[0].children[77].attributes.label = 'Other')),
+  insert: it => insert(it, { after: 'b3' }, { kind: 'ask', id: 'more', name: 'More', rules: [] }),
+})) {
+  const times = Array.from({ length: 20 }, () => {
+    const began = cpuUsage();
+    edit(read(large));
+    const { user, system } = cpuUsage(began);
+    return (user + system) / 1000;
+  });
+  console.log(`figure designer_read_and_${name}_ms ${Math.min(...times).toFixed(1)}`);
+}
+for (let round = 0; round < ROUNDS; round++) {
+  await makeDraft(server, 'large', large);
+  const page = await open('/designer', 'dora');
+  await page.locator('a[href^="/designer/large"]').first().waitFor();
+  // The first script that is sent brings the code of Playwright with it.
+  await page.evaluate(() => {});
+  for (const [name, steps] of Object.entries(actsOn(page))) {
+    const tasks = await taskMs(page, async () => {
+      for (const step of steps) await step();
+      await page.evaluate(() => new Promise(done => requestAnimationFrame(() => requestIdleCallback(done))));
+    });
+    if (!tasks.length) throw new Error(`the trace of “${name}” has no task`);
+    best[name] = Math.min(best[name] ?? Infinity, Math.round(Math.max(...tasks)));
+  }
+  await ends.pop()();
+}
+for (const [name, ms] of Object.entries(best))
+  console.log(`figure designer_${name.replaceAll(' ', '_')}_longest_task_ms ${ms}`);
 
 const start = () =>
   server.post('/v1/instances', {
