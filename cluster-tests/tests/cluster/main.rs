@@ -28,3 +28,5 @@ mod retention;
 mod backup;
 mod operating;
 mod years;
+#[cfg(target_os = "linux")]
+mod promises;
