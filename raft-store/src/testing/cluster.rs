@@ -109,29 +109,27 @@ impl Cluster {
         self.members.insert(id, Member { id, folder, store, groups, failure });
     }
 
-    /// Stops a member; its folder stays.
+    /// Stops a member; its folder stays, and can be opened again at once.
     ///
     /// # Panics
     /// If it is not running, or a part of it is still in use elsewhere.
     pub async fn stop_member(&mut self, id: NodeId) {
+        let store = self.end_groups(id).await;
+        let (log, state) = (store.log.shared.clone(), store.state.shared.clone());
+        close(store);
+        // A database locks its folder until its last owner is gone.
+        drop(take_when_unshared(log).await);
+        drop(take_when_unshared(state).await);
+    }
+
+    async fn end_groups(&mut self, id: NodeId) -> Store {
         self.network.leave(id);
         let member = self.members.remove(&id).expect("the member runs");
         for raft in &member.groups {
             raft.shutdown().await.expect("a group ends");
         }
         drop(member.groups);
-        let mut store = member.store;
-        // Tasks of the groups let go of their parts a moment after they end.
-        let store = loop {
-            match Arc::try_unwrap(store) {
-                Ok(store) => break store,
-                Err(shared) => store = shared,
-            }
-            tokio::task::yield_now().await;
-        };
-        if !store.has_failed() {
-            store.close().expect("the store closes");
-        }
+        take_when_unshared(member.store).await
     }
 
     /// One group of a member.
@@ -176,7 +174,27 @@ impl Cluster {
     pub async fn stop(mut self) {
         let ids: Vec<NodeId> = self.members.keys().copied().collect();
         for id in ids {
-            self.stop_member(id).await;
+            close(self.end_groups(id).await);
         }
     }
+}
+
+fn close(store: Store) {
+    if !store.has_failed() {
+        store.close().expect("the store closes");
+    }
+}
+
+/// Tasks of the groups let go of their parts a moment after the groups end.
+async fn take_when_unshared<T>(mut shared: Arc<T>) -> T {
+    let taken = tokio::time::timeout(WAIT, async {
+        loop {
+            match Arc::try_unwrap(shared) {
+                Ok(part) => return part,
+                Err(still_shared) => shared = still_shared,
+            }
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
+    });
+    taken.await.expect("nobody else holds a part of a stopped member")
 }
