@@ -111,7 +111,11 @@ const GATEWAYS: &[Row] = &[
 
 const STARTS: &[Row] = &[
     row("None", &["start_event"], ALL),
-    said("Message, signal, timer: of a process", "yes: `cluster-tests/tests/events.rs`", ALL),
+    said(
+        "Message, signal, timer: of a process",
+        "yes: `cluster-tests/tests/cluster/events.rs`",
+        ALL,
+    ),
     said(
         "Condition: of a process",
         "no: `event-definition-not-executed`",

@@ -57,6 +57,10 @@ const SHARED_NAMES: [&str; 10] = [
     "Variables",
 ];
 
+/// Names that mean several things, and are public only because `reads`, `cluster` and `api` are crates
+/// of their own. The list may only get shorter.
+const DOUBLED_NAMES: [&str; 6] = ["Call", "Kind", "Link", "Links", "Part", "View"];
+
 /// Number of top-level modules (files or folders of `src`) in the largest cycle of imports of each
 /// crate, when this check was written. The numbers may only get smaller.
 const CIRCLE_ROOMS_MAX: [(&str, usize); 7] = [
@@ -99,7 +103,8 @@ pub(super) fn names(files: &[File]) -> Problems {
                     && words.next().is_some_and(|word| kinds.contains(&word));
                 let name = words.next().unwrap_or_default();
                 let name: String = name.chars().take_while(|it| it.is_alphanumeric()).collect();
-                if is_type && !SHARED_NAMES.contains(&name.as_str()) {
+                let is_known = SHARED_NAMES.iter().chain(&DOUBLED_NAMES).any(|it| *it == name);
+                if is_type && !is_known {
                     found.entry(name).or_default().insert(of);
                 }
             }
