@@ -24,6 +24,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     config.enable_type_names();
     // Nodes hand replies on to each other in an encoding of their own.
     config.type_attribute(".quorate", "#[derive(serde::Serialize, serde::Deserialize)]");
+    // A field that a node of an older release does not send gets its default.
+    config.message_attribute(".quorate", "#[serde(default)]");
     config.compile_fds(compiler.file_descriptor_set())?;
     // Others serve this one, so it is no part of the API.
     prost_build::compile_fds(protox::compile(["quorate/handler/v1/handler.proto"], ["."])?)?;

@@ -14,8 +14,8 @@ use raft_store::{
 };
 use tokio::time::Instant;
 
-use cluster::config::Config;
 use crate::metrics::Metrics;
+use cluster::config::Config;
 use cluster::raft::Group;
 use cluster::router::{Pause, Router};
 use cluster::spans::Span;

@@ -27,6 +27,9 @@ const NOT_BUILT: &str = "<!doctype html><html lang=en><meta charset=utf-8><title
 const POLICY: &str = "default-src 'none'; script-src 'self'; connect-src 'self'; img-src 'self' data:; \
     style-src 'self' 'unsafe-inline'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
 
+/// False if the program was built without Node.
+pub(crate) const IS_BUILT: bool = !FILES.is_empty();
+
 /// The answer, if the request is one for a page or a file of the console.
 pub(super) fn answer(request: &Request) -> Option<Response> {
     answer_from(FILES, request)

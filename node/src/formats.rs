@@ -1,8 +1,7 @@
-//! Names every type that nodes send to each other, or that they put into rows themselves. A test compares
-//! them with those of the last release. A new kind of call, or a new value that is encoded on its own, gets a
-//! line here.
+//! Names every type that is stored or sent in bincode. A test compares them with those of the last
+//! release. A new value that is encoded on its own gets a line here. Requests and answers between
+//! nodes are tagged, and are not among them.
 
-use actors::request::{Answer, Ask, Failure};
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
@@ -10,7 +9,6 @@ use openraft::raft::{
 use raft_store::{Formats, Held, NodeId, TypeConfig};
 
 use api::access::rows::{Hold, Password, Role, Token};
-use reads::request::{Found, Read};
 
 /// Shows the types of the store, of the actors and of the node.
 pub fn formats(to: &mut impl Formats) {
@@ -23,11 +21,9 @@ pub fn formats(to: &mut impl Formats) {
     to.add::<(VoteRequest<TypeConfig>, VoteResponse<TypeConfig>)>("vote");
     to.add::<(TransferLeaderRequest<TypeConfig>, TransferLeaderResponse<TypeConfig>)>("transfer");
     to.add::<(cluster::raft::SnapshotPart, Option<SnapshotResponse<TypeConfig>>)>("chunk");
-    to.add::<(Ask, Result<Answer, Failure>)>("ask");
-    to.add::<(Read, Result<(u64, Found), Failure>)>("read");
+
     to.add::<((NodeId, Vec<Held>), cluster::node_reports::Account)>("account");
     to.add::<(cluster::members::Roster, cluster::members::Change)>("roster");
-    to.add::<cluster::router::LeadAsk>("lead");
-    to.add::<(cluster::router::BackupAsk, Result<u64, Failure>)>("backup");
+
     to.add::<(NodeId, cluster::raft::Checksums)>("differs");
 }

@@ -21,11 +21,11 @@ use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 use raft_store::Store;
 
-use api::overload::Class;
-use reads::clock::ClusterClock;
 use crate::logging::lines_dropped;
+use api::overload::Class;
 use cluster::outside::NodeOutside;
 use cluster::raft::{Group, Groups, Voter};
+use reads::clock::ClusterClock;
 
 /// Labels of a request.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]

@@ -9,13 +9,13 @@ use raft_store::Stop;
 use sd_notify::NotifyState;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-use cluster::config::{Config, Source, dump, load};
-use cluster::exit_error::{Coded, EXIT_FATAL};
-use crate::handler_check::HandlerCheck;
-use crate::server::{FatalHook, Listeners, Server, ServerHandle};
 use crate::backup;
 use crate::dev;
+use crate::handler_check::HandlerCheck;
 use crate::logging;
+use crate::server::{FatalHook, Listeners, Server, ServerHandle};
+use cluster::config::{Config, Source, dump, load};
+use cluster::exit_error::{Coded, EXIT_FATAL};
 use cluster::spans;
 
 /// A replicated BPMN engine in one program.

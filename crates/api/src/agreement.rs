@@ -19,11 +19,11 @@ use serde_json::{Value, json};
 
 use super::access::audit;
 use super::error::{Answered, ApiError};
-use super::methods::found;
 use super::{Api, check, reply};
-use reads::convert;
-use reads::request::{DefinitionName, Found, Query};
 use cluster::router::Router;
+use reads::convert;
+use reads::queries::{GetDefinition, GetInstance, GetTrace, TracePage};
+use reads::request::DefinitionName;
 
 /// The key of the process in `agreement.bpmn`.
 pub(super) const BUILT_IN_KEY: &str = "quorate-publication";
@@ -33,7 +33,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 const FIXED_VARIABLES: [&str; 3] = ["definition_key", "draft_version", "changes"];
 
 /// Works for ever.
-pub(crate) async fn run(api: Api, router: Arc<Router>) {
+pub async fn run(api: Api, router: Arc<Router>) {
     let group = &router.groups[0];
     loop {
         tokio::time::sleep(PAUSE).await;
@@ -128,10 +128,8 @@ async fn has_rejected_step(api: &Api, agreement: Key) -> Answered<bool> {
 async fn whole_trace(api: &Api, instance: Key) -> Answered<Vec<v1::TraceEntry>> {
     let (mut entries, mut next) = (Vec::new(), Some(0));
     while let Some(after) = next {
-        let query = Query::Trace { instance, after, entries_max: check::PAGE_ITEMS_MAX };
-        let Found::Trace(page, more) = api.read(query, None).await?.1 else {
-            return Err(reply::mismatch());
-        };
+        let query = GetTrace { instance, after, entries_max: check::PAGE_ITEMS_MAX };
+        let TracePage { entries: page, more } = api.find(query).await?;
         next = page.last().filter(|_| more).map(|it| it.sequence);
         entries.extend(page);
     }
@@ -157,8 +155,8 @@ fn check_words(standing: &Standing) -> Answered<()> {
 
 /// Refuses an agreement in which people have read something else than what would be published.
 async fn check_unchanged(api: &Api, instance: Key, given: &Value) -> Answered<()> {
-    let query = Query::Instance { instance, with_variables: true };
-    let held = found!(api.read(query, None).await?.1, Instance).variables.unwrap_or_default();
+    let query = GetInstance { instance, with_variables: true };
+    let held = api.find(query).await?.variables.unwrap_or_default();
     let held: Value = serde_json::from_str(&convert::json::text(held))
         .map_err(|error| ApiError::internal(error.to_string()))?;
     // A form may send an empty text back as null.
@@ -273,8 +271,8 @@ async fn end_instance(api: &Api, instance: Key, user: &str) -> Answered<()> {
 
 /// Where an agreement stands.
 pub(super) async fn standing(api: &Api, instance: Key) -> Answered<Standing> {
-    let query = Query::Instance { instance, with_variables: false };
-    Ok(found!(api.unchecked().read(query, None).await?.1, Instance).standing)
+    let query = GetInstance { instance, with_variables: false };
+    Ok(api.unchecked().find(query).await?.standing)
 }
 
 /// The people whose approvals count, in their order. To submit again at the start event is no approval.
@@ -284,10 +282,8 @@ pub(super) async fn agreed_by(api: &Api, standing: &Standing) -> Answered<Vec<St
         return Ok(people);
     }
     let query =
-        Query::Trace { instance: standing.instance, after: 0, entries_max: check::PAGE_ITEMS_MAX };
-    let Found::Trace(first, _) = api.unchecked().read(query, None).await?.1 else {
-        return Err(reply::mismatch());
-    };
+        GetTrace { instance: standing.instance, after: 0, entries_max: check::PAGE_ITEMS_MAX };
+    let first = api.unchecked().find(query).await?.entries;
     let start = first.into_iter().find_map(|it| it.node);
     for it in &standing.decisions {
         let counts = it.undone.is_none() && start.as_ref() != Some(&it.node);
@@ -301,10 +297,8 @@ pub(super) async fn agreed_by(api: &Api, standing: &Standing) -> Answered<Vec<St
 /// The newest version of a process.
 pub(super) async fn newest(api: &Api, key: &str) -> Answered<DefinitionRef> {
     let which = DefinitionName::Key { key: key.to_owned(), version: None };
-    match api.unchecked().read(Query::Definition { which, with_file: false }, None).await?.1 {
-        Found::Definition(it, ..) => Ok(DefinitionRef { key: key.into(), version: it.version }),
-        _ => Err(reply::mismatch()),
-    }
+    let found = api.unchecked().find(GetDefinition { which, with_file: false }).await?;
+    Ok(DefinitionRef { key: key.into(), version: found.definition.version })
 }
 
 /// The version of the process in which people must agree. The built-in one is deployed each time, so the version

@@ -290,7 +290,7 @@ mod tests {
     fn integrators_read_the_limits_that_there_are() {
         let options = actors::Options::default();
         let limits = &options.limits;
-        let page = reads::reads::PAGE_BYTES_MAX;
+        let page = reads::queries::PAGE_BYTES_MAX;
         assert_eq!(options.poll_bytes_max, page);
         let rows = [
             ("request, but for the two that bring files", shown(COMMAND_BYTES_MAX)),

@@ -17,7 +17,7 @@ pub(crate) struct ApiError(pub(super) Box<v1::ErrorDetail>);
 
 /// A kind of refusal with its statuses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Class {
+pub struct Class {
     /// Status of gRPC.
     pub(crate) grpc: tonic::Code,
     /// Status of HTTP.

@@ -1,18 +1,23 @@
 //! A router that answers with fixed data, for the tests of both APIs.
 
+use std::sync::Arc;
+
 use actors::request::{Answer, AnswerBody, Ask, DirectoryChanged, Failure, MailAsk, Remedy};
 use engine::{
     Closed, ClosedKind, Command, Current, DefinitionRef, Key, LastTransition, Millis, Partition,
     Person, Plan, Reply, Standing, TaskData, WaitsFor, Warning,
 };
 use proto::v1;
+use raft_store::ListedItem;
 use tokio::sync::watch;
 
+use crate::backend::{Backend, Later};
 use crate::{Api, check};
-use reads::request::{
-    CountsView, DirectoryQuery, DirectoryView, Found, InstanceView, Paged, Query, Rank, Ranked,
-    Read, ReadAnswer,
+use reads::queries::{
+    CountInbox, Found, GetDepartment, GetInstance, GetPerson, ListCopies, ListDirectory, ListDone,
+    ListInbox, Read, ReadAnswer, ReadFeed, SortInbox,
 };
+use reads::request::{CountsView, DirectoryView, InstanceView, Paged, Rank, Ranked};
 
 /// The only instance.
 pub(crate) const INSTANCE: Key = Key(1 << 21);
@@ -127,17 +132,11 @@ fn changed() -> DirectoryChanged {
 }
 
 /// A directory with one person.
-fn directory(query: DirectoryQuery) -> Result<Found, Failure> {
-    if let DirectoryQuery::Department(id) = query {
-        let message = format!("there is no department {id} in the directory");
-        return Err(Failure::NotFound { code: "DEPARTMENT_NOT_FOUND".into(), message });
-    }
-    let more = matches!(query, DirectoryQuery::List { after: None, .. });
+fn directory(more: bool) -> DirectoryView {
     let ann = Person { groups: vec!["clerks".into()], ..Person::default() };
     let people = vec![("ann".to_owned(), ann)];
     let calendar = Some(Default::default());
-    let view = DirectoryView { revision: 3, people, calendar, more, ..Default::default() };
-    Ok(Found::Directory(Box::new(view)))
+    DirectoryView { revision: 3, people, calendar, more, ..Default::default() }
 }
 
 /// The reply to a start.
@@ -156,8 +155,13 @@ pub(crate) fn reply() -> Reply {
     }
 }
 
-/// An open task.
-pub(crate) fn task_of(key: Key) -> v1::Task {
+/// The row of an open task.
+pub(crate) fn listed(key: Key) -> ListedItem {
+    raft_store::decode(&raft_store::encode(&(key, Millis(0), "")))
+        .expect("it is a row without content")
+}
+
+fn task_of(key: Key) -> v1::Task {
     v1::Task {
         key: key.0.cast_signed(),
         instance_key: key.instance().0.cast_signed(),
@@ -232,13 +236,13 @@ fn unvisited() -> engine::RefusedNode {
 }
 
 /// An answer at the position that all answers here have.
-fn at(body: AnswerBody) -> Result<(Partition, Answer), Failure> {
+pub(crate) fn at(body: AnswerBody) -> Result<(Partition, Answer), Failure> {
     Ok((Partition(0), Answer { position: 7, body }))
 }
 
 /// An API in which the instance exists and all its tasks are claimed.
 pub(crate) fn api(ready: bool) -> Api {
-    let ask = async |ask: Ask| match ask {
+    let ask = |ask: Ask| match ask {
         Ask::Start(_) => at(AnswerBody::Reply(Box::new(reply()))),
         Ask::Directory(_) => at(AnswerBody::Directory(changed())),
         Ask::Mail(MailAsk::Answered { .. }) => at(AnswerBody::Answered(None)),
@@ -271,38 +275,80 @@ pub(crate) fn api(ready: bool) -> Api {
             remedy: None,
         }),
     };
-    let read = async |read: Read| {
-        let found = match read.query {
-            Query::Instance { .. } => {
-                let json = r#"{"amount":12345678901234567890.10}"#;
-                let variables = check::variables("variables", json).expect("it is an object");
-                let (standing, variables) = (standing(), Some(variables));
-                Found::Instance(Box::new(InstanceView { standing, title: None, variables }))
-            }
-            Query::Inbox(query) if query.sort.is_some() => {
-                Found::Sorted(ranked(task_of(Key(INSTANCE.0 + 3))))
-            }
-            Query::Directory(query) => directory(query)?,
-            Query::Inbox(_) => Found::Inbox(Paged {
-                items: vec![task_of(Key(INSTANCE.0 + 3))],
-                next: Some(vec![Key(INSTANCE.0 + 3)]),
-            }),
-            Query::Counts(_) => {
-                Found::Counts(CountsView { assigned: 3, offered: 1_000, unread_copies: 2 })
-            }
-            // An export reads to the end, so the second page is the last.
-            Query::Done(it) if it.behind.is_some() => {
-                Found::Done(Ranked { next: None, ..ranked(done()) })
-            }
-            Query::Done(_) => Found::Done(ranked(done())),
-            Query::Copies(..) => Found::Copies(ranked(copy())),
-            // The second request of a subscriber is refused, so that its stream ends.
-            Query::Feed(feed_query) if feed_query.after < 50 => Found::Feed(feed(feed_query.after)),
-            _ => return Err(Failure::Unavailable { message: "no fixture".into() }),
-        };
-        Ok(ReadAnswer { positions: vec![(Partition(0), 7)], found })
-    };
-    let (sender, receiver) = watch::channel(ready);
-    drop(sender);
-    Api::new(ask, read, receiver)
+    api_of(ask, read, ready)
+}
+
+fn read(Read { query, .. }: Read) -> Result<Found, Failure> {
+    let task = Key(INSTANCE.0 + 3);
+    Ok(if query.get::<GetInstance>().is_some() {
+        let json = r#"{"amount":12345678901234567890.10}"#;
+        let variables = Some(check::variables("variables", json).expect("it is an object"));
+        Found::of::<GetInstance>(InstanceView { standing: standing(), title: None, variables })
+    } else if query.get::<SortInbox>().is_some() {
+        Found::of::<SortInbox>(ranked(listed(task)))
+    } else if query.get::<ListInbox>().is_some() {
+        Found::of::<ListInbox>(Paged { items: vec![listed(task)], next: Some(vec![task]) })
+    } else if let Some(GetDepartment { id }) = query.get() {
+        let message = format!("there is no department {id} in the directory");
+        return Err(Failure::NotFound { code: "DEPARTMENT_NOT_FOUND".into(), message });
+    } else if query.get::<GetPerson>().is_some() {
+        Found::of::<GetPerson>(directory(false))
+    } else if let Some(ListDirectory { after, .. }) = query.get() {
+        Found::of::<ListDirectory>(directory(after.is_none()))
+    } else if query.get::<CountInbox>().is_some() {
+        Found::of::<CountInbox>(CountsView { assigned: 3, offered: 1_000, unread_copies: 2 })
+    } else if let Some(ListDone { of }) = query.get() {
+        // An export reads to the end, so the second page is the last.
+        let page = ranked(done());
+        Found::of::<ListDone>(Ranked { next: page.next.filter(|_| of.behind.is_none()), ..page })
+    } else if query.get::<ListCopies>().is_some() {
+        Found::of::<ListCopies>(ranked(copy()))
+    } else if let Some(ReadFeed { after: after @ ..50, .. }) = query.get() {
+        // The second request of a subscriber is refused, so that its stream ends.
+        Found::of::<ReadFeed>(feed(*after))
+    } else {
+        return Err(no_fixture());
+    })
+}
+
+fn no_fixture() -> Failure {
+    Failure::Unavailable { message: "no fixture".into() }
+}
+
+/// An API that gets its answers from two functions.
+pub(crate) fn api_of(
+    ask: impl Fn(Ask) -> Result<(Partition, Answer), Failure> + Send + Sync + 'static,
+    read: fn(Read) -> Result<Found, Failure>,
+    ready: bool,
+) -> Api {
+    Api::new(Arc::new(Fixed { ask, read }), watch::channel(ready).1)
+}
+
+struct Fixed<A> {
+    ask: A,
+    read: fn(Read) -> Result<Found, Failure>,
+}
+
+impl<A: Fn(Ask) -> Result<(Partition, Answer), Failure> + Send + Sync> Backend for Fixed<A> {
+    fn ask(&self, ask: Ask) -> Later<'_, (Partition, Answer)> {
+        Box::pin(async { (self.ask)(ask) })
+    }
+
+    fn read(&self, read: Read) -> Later<'_, ReadAnswer> {
+        Box::pin(async {
+            Ok(ReadAnswer { positions: vec![(Partition(0), 7)], found: (self.read)(read)? })
+        })
+    }
+
+    fn tasks<'a>(
+        &'a self,
+        rows: &'a [ListedItem],
+        _: &'a [(Partition, u64)],
+    ) -> Later<'a, Vec<v1::Task>> {
+        Box::pin(async { Ok(rows.iter().map(|it| task_of(it.key)).collect()) })
+    }
+
+    fn status(&self) -> Later<'_, v1::GetStatusReply> {
+        Box::pin(async { Err(no_fixture()) })
+    }
 }

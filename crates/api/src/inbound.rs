@@ -51,7 +51,7 @@ async fn publish(api: Api, message: InboundMessage) -> Answered<()> {
 }
 
 /// Reads all brokers for ever.
-pub(crate) async fn consume(mut api: Api) {
+pub async fn consume(mut api: Api) {
     let _stopped = api.ready.wait_for(|is_ready| *is_ready).await.is_err();
     let sources = api.inbound.clone();
     let failed = |error: ApiError| match error.refusal() {

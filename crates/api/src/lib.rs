@@ -3,29 +3,31 @@
 //! This module converts and checks, and decides nothing about a process. Every request goes to the router
 //! through `Api::ask` or `Api::read`, where its rights are checked.
 
-pub(crate) mod access;
+#![allow(missing_docs, reason = "only the program uses this crate")]
+
+pub mod access;
+pub mod backend;
 mod check;
 pub mod orders;
 mod cursor;
 mod directory;
-pub(crate) mod error;
+pub mod error;
 #[cfg(test)]
 mod fixtures;
-pub(crate) mod inbound;
+pub mod inbound;
 mod local;
 mod methods;
-pub(crate) mod order_item;
-pub(crate) mod overload;
-pub(crate) mod agreement;
+pub mod order_item;
+pub mod overload;
+pub mod agreement;
 mod reply;
 mod rest;
 
-pub(crate) use methods::HandoverPart;
+pub use methods::HandoverPart;
 
-pub(crate) use local::Local;
+pub use local::Local;
 
 use std::convert::Infallible;
-use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -34,21 +36,19 @@ use axum::BoxError;
 use axum::body::{Body, Bytes, HttpBody};
 use axum::http::Request;
 use axum::response::Response;
-use engine::{Partition, View};
+use engine::View;
 use futures::FutureExt;
-use futures::future::BoxFuture;
+
 use proto::v1;
 use tokio::sync::watch;
 use tower::{Service, ServiceExt, service_fn};
 
+use crate::backend::Backend;
 use crate::error::{Answered, ApiError};
 use crate::overload::Class;
-use reads::request::{Found, Freshness, Query, Read, ReadAnswer};
-use reads::convert;
 use cluster::spans;
-
-type AskFn = dyn Fn(Ask) -> BoxFuture<'static, Result<(Partition, Answer), Failure>> + Send + Sync;
-type ReadFn = dyn Fn(Read) -> BoxFuture<'static, Result<ReadAnswer, Failure>> + Send + Sync;
+use reads::convert;
+use reads::queries::{AnyQuery, Query, Read, ReadAnswer};
 
 /// An answer, and the position of the log at which it is true.
 type Replied = (Option<v1::Position>, AnswerBody);
@@ -63,19 +63,18 @@ fn with_ack_token(mut ask: Ask, token: Option<String>) -> Answered<Ask> {
     Ok(ask)
 }
 
-/// The base of both APIs: the two functions of the router, and whether the node serves requests.
+/// The base of both APIs: the router, and whether the node serves requests.
 #[derive(Clone)]
 pub struct Api {
-    ask: Arc<AskFn>,
-    read: Arc<ReadFn>,
+    backend: Arc<dyn Backend>,
     ready: watch::Receiver<bool>,
     count: Arc<CountFn>,
     /// The sources of events, for the webhooks among them.
-    pub(crate) inbound: Arc<endpoints::Sources>,
+    pub inbound: Arc<endpoints::Sources>,
     /// Its own node. A test with fixed answers has none.
-    pub(crate) local: Option<Arc<Local>>,
+    pub local: Option<Arc<Local>>,
     /// True if callers must sign in.
-    pub(crate) is_guarded: bool,
+    pub is_guarded: bool,
     /// The call that it serves. Without one, it serves the node itself, which may do everything.
     call: Option<Arc<access::Call>>,
 }
@@ -83,16 +82,9 @@ pub struct Api {
 impl Api {
     /// Creates the APIs over a router. While `ready` is false, everything except the status of the
     /// cluster is refused with `NODE_NOT_READY`.
-    pub fn new<A, R, AskFuture, ReadFuture>(ask: A, read: R, ready: watch::Receiver<bool>) -> Self
-    where
-        A: Fn(Ask) -> AskFuture + Send + Sync + 'static,
-        R: Fn(Read) -> ReadFuture + Send + Sync + 'static,
-        AskFuture: Future<Output = Result<(Partition, Answer), Failure>> + Send + 'static,
-        ReadFuture: Future<Output = Result<ReadAnswer, Failure>> + Send + 'static,
-    {
+    pub fn new(backend: Arc<dyn Backend>, ready: watch::Receiver<bool>) -> Self {
         Self {
-            ask: Arc::new(move |request| Box::pin(ask(request))),
-            read: Arc::new(move |request| Box::pin(read(request))),
+            backend,
             ready,
             count: Arc::new(|_, _, _, _| ()),
             inbound: Arc::default(),
@@ -104,7 +96,7 @@ impl Api {
 
     /// Also calls `count` with the name, class, code and duration of every answered call.
     #[must_use]
-    pub(crate) fn counted(
+    pub fn counted(
         self,
         count: impl Fn(&'static str, Class, &str, Duration) + Send + Sync + 'static,
     ) -> Self {
@@ -174,7 +166,7 @@ impl Api {
             Box::pin(call.check_references(&ask)).await?;
         }
         let changes_people = self.call.is_some() && matches!(ask, Ask::Directory(_));
-        let mut answered = (self.ask)(ask).await;
+        let mut answered = self.backend.ask(ask).await;
         if changes_people {
             access::settle().await;
         }
@@ -191,38 +183,47 @@ impl Api {
     }
 
     /// Reads one partition. Returns its log position too.
-    async fn read(
+    async fn read<Q: Query>(
         &self,
-        query: Query,
+        query: Q,
         freshness: Option<v1::Freshness>,
-    ) -> Answered<(Option<v1::Position>, Found)> {
-        let (positions, found) = self.read_all(query, freshness).await?;
-        Ok((positions.into_iter().next(), found))
+    ) -> Answered<(Option<v1::Position>, Q::Answer)> {
+        let ReadAnswer { positions, found } = self.read_any(Box::new(query), freshness).await?;
+        Ok((positions.into_iter().next().map(convert::position), found.take::<Q>()))
     }
 
     /// Reads all partitions. Returns their log positions too.
-    async fn read_all(
+    async fn read_all<Q: Query>(
         &self,
-        query: Query,
+        query: Q,
         freshness: Option<v1::Freshness>,
-    ) -> Answered<(Vec<v1::Position>, Found)> {
-        let freshness = check::freshness(freshness)?;
+    ) -> Answered<(Vec<v1::Position>, Q::Answer)> {
+        let ReadAnswer { positions, found } = self.read_any(Box::new(query), freshness).await?;
+        Ok((positions.into_iter().map(convert::position).collect(), found.take::<Q>()))
+    }
+
+    /// Reads the newest state, where no position is needed.
+    async fn find<Q: Query>(&self, query: Q) -> Answered<Q::Answer> {
+        Ok(self.read_any(Box::new(query), None).await?.found.take::<Q>())
+    }
+
+    async fn read_any(
+        &self,
+        query: Box<dyn AnyQuery>,
+        freshness: Option<v1::Freshness>,
+    ) -> Answered<ReadAnswer> {
+        let read = Read { query, freshness: check::freshness(freshness)? };
         self.serving()?;
-        let ReadAnswer { positions, found } = match &self.call {
-            Some(call) => Box::pin(call.read(Read { query, freshness })).await?,
-            None => (self.read)(Read { query, freshness }).await?,
-        };
-        Ok((positions.into_iter().map(convert::position).collect(), found))
+        match &self.call {
+            Some(call) => Box::pin(call.read(read)).await,
+            None => Ok(self.backend.read(read).await?),
+        }
     }
 
     /// The state of the cluster as this node sees it. This works even while the node does not serve
     /// requests.
     async fn status(&self) -> Answered<v1::GetStatusReply> {
-        let read = Read { query: Query::Status, freshness: Freshness::default() };
-        match (self.read)(read).await?.found {
-            Found::Status(status) => Ok(status),
-            _ => Err(reply::mismatch()),
-        }
+        Ok(self.backend.status().await?)
     }
 
     fn serving(&self) -> Answered<()> {

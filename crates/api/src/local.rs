@@ -1,4 +1,4 @@
-//! What some methods need of their own node, beside the two functions of the router.
+//! What some methods need of their own node, beside their backend.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
@@ -14,20 +14,20 @@ use cluster::outside::NodeOutside;
 use cluster::router::{Router, Source};
 
 /// One tenant on this node.
-pub(crate) struct Local {
+pub struct Local {
     pub(super) router: Arc<Router>,
     pub(super) outside: Arc<NodeOutside>,
     pub(super) streams: Arc<Seats>,
     pub(super) uploads: Arc<Seats>,
     pub(super) backups: Arc<Seats>,
     /// All tenants, for backups. Only the server itself has them.
-    pub(crate) tenants: OnceLock<Arc<[Source]>>,
+    pub tenants: OnceLock<Arc<[Source]>>,
     /// A node sends one piece of an upload at a time. So a command waits behind few of them.
     pub(super) piece_turn: Semaphore,
 }
 
 impl Local {
-    pub(crate) fn new(router: Arc<Router>, outside: Arc<NodeOutside>) -> Arc<Self> {
+    pub fn new(router: Arc<Router>, outside: Arc<NodeOutside>) -> Arc<Self> {
         let (streams, uploads, backups, tenants) = Default::default();
         Arc::new(Self {
             router,

@@ -13,14 +13,14 @@ use raft_store::OrderRow;
 
 use crate::error::ApiError;
 use crate::order_item::{ask, result};
-use reads::reads::unreadable;
 use cluster::router::Router;
+use reads::queries::unreadable;
 
 /// Longest pause between two looks at the orders.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// Works for ever.
-pub(crate) async fn run(router: Arc<Router>) {
+pub async fn run(router: Arc<Router>) {
     let group = &router.groups[0];
     loop {
         let changed = group.reader.order_changed();

@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 const PAUSE: Duration = Duration::from_secs(2);
 
 /// Knows whether there is enough space to write.
-pub(crate) struct Disk {
+pub struct Disk {
     data: PathBuf,
     free_bytes_min: u64,
     is_full: AtomicBool,
@@ -21,14 +21,14 @@ pub(crate) struct Disk {
 
 /// The size of a disk, and what is free of it.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-pub(crate) struct Space {
-    pub(crate) bytes: u64,
-    pub(crate) free_bytes: u64,
+pub struct Space {
+    pub bytes: u64,
+    pub free_bytes: u64,
 }
 
 impl Disk {
     /// Makes the first check at once.
-    pub(crate) fn new(data: PathBuf, free_bytes_min: u64) -> Self {
+    pub fn new(data: PathBuf, free_bytes_min: u64) -> Self {
         let disk =
             Self { data, free_bytes_min, is_full: AtomicBool::new(false), space: Mutex::default() };
         disk.look();
@@ -36,22 +36,22 @@ impl Disk {
     }
 
     /// True if less than the minimum is free.
-    pub(crate) fn is_full(&self) -> bool {
+    pub fn is_full(&self) -> bool {
         self.is_full.load(Ordering::Relaxed)
     }
 
     /// The result of the last check.
-    pub(crate) fn space(&self) -> Option<Space> {
+    pub fn space(&self) -> Option<Space> {
         *self.space.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Free bytes below which nothing is written.
-    pub(crate) fn free_bytes_min(&self) -> u64 {
+    pub fn free_bytes_min(&self) -> u64 {
         self.free_bytes_min
     }
 
     /// Checks again and again until `stop`.
-    pub(crate) async fn watch(self: Arc<Self>, stop: CancellationToken) {
+    pub async fn watch(self: Arc<Self>, stop: CancellationToken) {
         while stop.run_until_cancelled(tokio::time::sleep(PAUSE)).await.is_some() {
             self.look();
         }

@@ -20,7 +20,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Refuses to hold a level that the data folder has left behind.
-pub(crate) fn check_hold(config: &Config, store: &Store) -> Result<(), Coded> {
+pub fn check_hold(config: &Config, store: &Store) -> Result<(), Coded> {
     let level = store.level().map_err(|error| Coded::data(error.code(), error.to_string()))?;
     let allowed = config.upgrade.allowed();
     if level > allowed {
@@ -33,7 +33,7 @@ pub(crate) fn check_hold(config: &Config, store: &Store) -> Result<(), Coded> {
 }
 
 /// Looks for ever.
-pub(crate) async fn run(router: Arc<Router>) {
+pub async fn run(router: Arc<Router>) {
     loop {
         tokio::time::sleep(PAUSE).await;
         for group in router.groups.iter().filter(|it| it.actors().is_some()) {

@@ -18,12 +18,12 @@ use raft_store::{LeaderId, Level, NodeId, Part, Release};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
-use reads::clock::{ClusterClock, passed_ms};
 use crate::codec;
 use crate::disk::{Disk, Space};
 use crate::members::Roster;
 use crate::peer::{Kind, Link, Links};
 use crate::raft::{Checksums, Group, Groups, Memory, Placement};
+use reads::clock::{ClusterClock, passed_ms};
 
 /// Pause between two rounds.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -37,17 +37,17 @@ const SILENCE_MS_MAX: u64 = 3_000;
 
 /// What a node tells about itself. A later release may send more behind it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Account {
+pub struct Account {
     /// Its own clock, without jumps.
     own_ms: i64,
     /// How far its clock is ahead of the cluster's time.
     pub(crate) clock_ahead_ms: i64,
     /// Progress of its partitions, by number.
-    pub(crate) partitions: Vec<Reached>,
+    pub partitions: Vec<Reached>,
     /// Version of its program.
     pub(crate) version: String,
     /// When it was started, by its own clock.
-    pub(crate) started_at_ms: i64,
+    pub started_at_ms: i64,
     /// The disk of its data folder, if the system tells.
     pub(crate) disk: Option<Space>,
     /// True while it gives its leaderships away.
@@ -65,31 +65,31 @@ pub(crate) struct Account {
     /// The checksums of its replicas, by partition.
     checksums: Vec<Checksums>,
     /// True if it is ready in all its tenants.
-    pub(crate) is_ready: bool,
+    pub is_ready: bool,
 }
 
 /// Progress of a partition on a node.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-pub(crate) struct Reached {
+pub struct Reached {
     /// Last index in the log.
-    pub(crate) last_index: u64,
+    pub last_index: u64,
     /// Last index that is applied.
     pub(crate) applied_index: u64,
 }
 
 /// The last answer of another node.
 #[derive(Debug, Clone)]
-pub(crate) struct Heard {
-    pub(crate) account: Account,
+pub struct Heard {
+    pub account: Account,
     pub(crate) at: Millis,
 }
 
 /// The last answers of the other nodes, and the time that results from them.
-pub(crate) struct Accounts {
-    pub(crate) clock: Arc<ClusterClock>,
-    pub(crate) placement: Arc<Placement>,
+pub struct Accounts {
+    pub clock: Arc<ClusterClock>,
+    pub placement: Arc<Placement>,
     /// Says whether this node is ready in all its tenants. It is set when all of them run.
-    pub(crate) is_ready: OnceLock<Box<dyn Fn() -> bool + Send + Sync>>,
+    pub is_ready: OnceLock<Box<dyn Fn() -> bool + Send + Sync>>,
     started_at_ms: i64,
     level_allowed: Level,
     disk: Arc<Disk>,
@@ -127,7 +127,7 @@ impl Accounts {
     }
 
     /// Asks all nodes again and again until `stop`.
-    pub(crate) async fn watch(self: Arc<Self>, stop: CancellationToken) {
+    pub async fn watch(self: Arc<Self>, stop: CancellationToken) {
         loop {
             self.exchange().await;
             let pause = if self.clock.is_set() { PAUSE } else { FIRST_PAUSE };
@@ -138,7 +138,7 @@ impl Accounts {
     }
 
     /// Tells every other node about this one, and asks for its account.
-    pub(crate) async fn exchange(&self) {
+    pub async fn exchange(&self) {
         let (told, links, members) = (self.memory.told(), self.links.all(), &self.links.members);
         let mut answers = join_all(links.iter().map(|link| ask(link, &told))).await;
         for answer in &mut answers {
@@ -160,7 +160,7 @@ impl Accounts {
     }
 
     /// The last answer of another node, if it has answered since this node started.
-    pub(crate) fn heard_from(&self, node: NodeId) -> Option<Heard> {
+    pub fn heard_from(&self, node: NodeId) -> Option<Heard> {
         self.heard().get(&node).cloned()
     }
 
@@ -171,7 +171,7 @@ impl Accounts {
     }
 
     /// True if another node is connected and has answered lately.
-    pub(crate) fn reaches(&self, node: NodeId) -> bool {
+    pub fn reaches(&self, node: NodeId) -> bool {
         let silence_ms = |heard: Heard| self.clock.now().0.saturating_sub(heard.at.0);
         self.links.get(node).is_some_and(|link| link.is_up())
             && self.heard_from(node).map(silence_ms).is_some_and(|ms| ms <= SILENCE_MS_MAX)
@@ -210,19 +210,19 @@ impl Accounts {
     }
 
     /// Those of them that are not drained.
-    pub(crate) fn undrained(&self) -> Vec<NodeId> {
+    pub fn undrained(&self) -> Vec<NodeId> {
         let may_lead = |it: &NodeId| self.heard_from(*it).is_some_and(|it| !it.account.is_drained);
         self.reached().filter(may_lead).collect()
     }
 
     /// Answers [`Kind::Account`].
-    pub(crate) fn answer(&self, told: &[u8]) -> Result<Bytes, String> {
+    pub fn answer(&self, told: &[u8]) -> Result<Bytes, String> {
         self.memory.hear(told)?;
         Ok(codec::encode(&self.account()))
     }
 
     /// The account that this node sends when it is asked.
-    pub(crate) fn account(&self) -> Account {
+    pub fn account(&self) -> Account {
         let reached = |group: &Arc<Group>| Reached {
             last_index: group.raft.metrics().borrow_watched().last_log_index.unwrap_or(0),
             applied_index: group.applied_index(),

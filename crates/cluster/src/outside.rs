@@ -14,26 +14,26 @@ use opentelemetry::trace::SpanKind;
 use tokio_util::sync::CancellationToken;
 
 use crate::config::{Config, load};
-use reads::convert;
 use crate::exit_error::Coded;
 use crate::members::Members;
 use crate::spans::{self, Span};
+use reads::convert;
 
 /// Pause between two looks at the configuration file and the files of secrets.
 const RELOAD_PAUSE: Duration = Duration::from_secs(1);
 
 /// The endpoints of this node.
-pub(crate) struct NodeOutside {
+pub struct NodeOutside {
     config: Arc<Config>,
-    pub(crate) connections: Connections,
-    pub(crate) sources: Arc<Sources>,
+    pub connections: Connections,
+    pub sources: Arc<Sources>,
     /// Where new uploads go, unless the nodes keep them.
-    pub(crate) bucket: Option<Bucket>,
+    pub bucket: Option<Bucket>,
     members: Arc<Members>,
 }
 
 impl NodeOutside {
-    pub(crate) fn new(config: Arc<Config>, members: Arc<Members>) -> Result<Self, Coded> {
+    pub fn new(config: Arc<Config>, members: Arc<Members>) -> Result<Self, Coded> {
         Ok(Self {
             connections: config.connections()?,
             sources: Arc::new(config.sources()?),
@@ -44,7 +44,7 @@ impl NodeOutside {
     }
 
     /// Takes over every change of `[endpoints]` and `[outbound]` until `stop`. A wrong file changes nothing.
-    pub(crate) async fn reload(self: Arc<Self>, stop: CancellationToken) {
+    pub async fn reload(self: Arc<Self>, stop: CancellationToken) {
         let (mut last_read, mut last_error) = (None, None);
         while self.config.source.file.is_some()
             && stop.run_until_cancelled(tokio::time::sleep(RELOAD_PAUSE)).await.is_some()

@@ -45,7 +45,7 @@ struct Sink {
 ///
 /// # Errors
 /// If the exporter refuses the address, or a variable of OpenTelemetry in the environment.
-pub(crate) fn begin(config: &Config) -> Result<(), Coded> {
+pub fn begin(config: &Config) -> Result<(), Coded> {
     let telemetry = &config.telemetry;
     if telemetry.collector.is_empty() {
         return Ok(());
@@ -93,7 +93,7 @@ async fn send(exporter: SpanExporter, mut waiting: mpsc::Receiver<SpanData>) {
 }
 
 /// Waits a moment for the spans that are not sent yet.
-pub(crate) async fn finish() {
+pub async fn finish() {
     let (ended, until) =
         (ENDED.load(Ordering::Relaxed), tokio::time::Instant::now() + FINISH_TIMEOUT);
     while sent() + dropped() < ended && tokio::time::Instant::now() < until {
@@ -102,12 +102,12 @@ pub(crate) async fn finish() {
 }
 
 /// Spans that the collector has taken.
-pub(crate) fn sent() -> u64 {
+pub fn sent() -> u64 {
     SENT.load(Ordering::Relaxed)
 }
 
 /// Spans that were lost, because the collector was away or too slow.
-pub(crate) fn dropped() -> u64 {
+pub fn dropped() -> u64 {
     DROPPED.load(Ordering::Relaxed)
 }
 
@@ -139,7 +139,7 @@ impl Parent {
 
 /// Moves `traceparent` into the extensions of a request. REST and the gateway hand these on to the
 /// operations that they call.
-pub(crate) fn note_parent(request: &mut Request) {
+pub fn note_parent(request: &mut Request) {
     if SINK.get().is_some()
         && let Some(header) = request.headers().get("traceparent")
         && let Some(parent) = header.to_str().ok().and_then(Parent::read)
@@ -154,11 +154,11 @@ pub(crate) fn traceparent(cause: SpanCause) -> String {
 }
 
 /// A span that is recorded. It ends when it is dropped.
-pub(crate) struct Span(Option<Box<SpanData>>);
+pub struct Span(Option<Box<SpanData>>);
 
 impl Span {
     /// The span of an operation, if its caller records it, or has no opinion and the lot falls on it.
-    pub(crate) fn of_request(operation: &'static str, request: &Request) -> Option<Self> {
+    pub fn of_request(operation: &'static str, request: &Request) -> Option<Self> {
         let one_in = SINK.get()?.sample_one_in;
         let parent = match request.extensions().get::<Parent>() {
             Some(parent) => parent.is_sampled.then_some(parent.cause)?,
@@ -172,7 +172,7 @@ impl Span {
     }
 
     /// A span under the current cause, if there is one.
-    pub(crate) fn child(name: &'static str, kind: SpanKind) -> Option<Self> {
+    pub fn child(name: &'static str, kind: SpanKind) -> Option<Self> {
         SINK.get()?;
         Some(Self::under(SpanCause::current()?, name, kind))
     }
@@ -198,20 +198,20 @@ impl Span {
     }
 
     /// The cause of all that happens inside this span.
-    pub(crate) fn cause(&self) -> Option<SpanCause> {
+    pub fn cause(&self) -> Option<SpanCause> {
         let ids = &self.0.as_ref()?.span_context;
         Some(SpanCause { trace_id: ids.trace_id().to_bytes(), span_id: ids.span_id().to_bytes() })
     }
 
     /// Adds an attribute.
-    pub(crate) fn set(&mut self, key: &'static str, value: impl Into<Value>) {
+    pub fn set(&mut self, key: &'static str, value: impl Into<Value>) {
         if let Some(span) = &mut self.0 {
             span.attributes.push(KeyValue::new(key, value));
         }
     }
 
     /// Marks the span as failed. The text of an error may quote data, so it is left out.
-    pub(crate) fn fail(&mut self) {
+    pub fn fail(&mut self) {
         if let Some(span) = &mut self.0 {
             span.status = Status::error("");
         }

@@ -30,13 +30,13 @@ const PASSED: ClockId = ClockId::Boottime;
 const PASSED: ClockId = ClockId::Monotonic;
 
 /// Milliseconds that have passed since some moment before this program's start.
-pub(crate) fn passed_ms() -> i64 {
+pub fn passed_ms() -> i64 {
     let passed = clock_gettime(PASSED);
     passed.tv_sec * 1_000 + passed.tv_nsec / 1_000_000
 }
 
 /// The clock of one node.
-pub(crate) struct ClusterClock {
+pub struct ClusterClock {
     rule: Mutex<Rule>,
     /// True once there is a time for decisions.
     is_set: watch::Sender<bool>,
@@ -45,7 +45,7 @@ pub(crate) struct ClusterClock {
 impl ClusterClock {
     /// Creates the clock of a node in a cluster of `nodes`. `newest` is the newest time that the
     /// partitions have used so far.
-    pub(crate) fn new(nodes: usize, newest: Millis) -> Self {
+    pub fn new(nodes: usize, newest: Millis) -> Self {
         let newest = i64::try_from(newest.0).unwrap_or(i64::MAX);
         let rule = Rule::new(nodes, Moment::now(), newest);
         let is_set = watch::Sender::new(rule.taken.is_some());
@@ -53,29 +53,29 @@ impl ClusterClock {
     }
 
     /// Waits until there is a time for decisions. Like leading, this needs a majority of nodes.
-    pub(crate) async fn set(&self) {
+    pub async fn set(&self) {
         // The sender exists as long as this clock.
         let _ = self.is_set.subscribe().wait_for(|is_set| *is_set).await;
     }
 
     /// True once there is a time for decisions.
-    pub(crate) fn is_set(&self) -> bool {
+    pub fn is_set(&self) -> bool {
         *self.is_set.borrow()
     }
 
     /// This machine's clock without its jumps. This is sent to the other nodes.
-    pub(crate) fn own_ms(&self) -> i64 {
+    pub fn own_ms(&self) -> i64 {
         self.rule().own + passed_ms()
     }
 
     /// How far this machine's clock is ahead of the cluster's time; negative if it is behind.
-    pub(crate) fn ahead_ms(&self) -> i64 {
+    pub fn ahead_ms(&self) -> i64 {
         self.rule().ahead_ms
     }
 
     /// Reads this machine's clock and compares it with the others. Each of those is given as its
     /// difference to [`passed_ms`]. The cluster has `nodes` now.
-    pub(crate) fn look(&self, nodes: usize, others: &[i64]) {
+    pub fn look(&self, nodes: usize, others: &[i64]) {
         let mut rule = self.rule();
         rule.nodes = nodes;
         let was_ahead_ms = rule.ahead_ms;

@@ -1,17 +1,17 @@
 //! Converts types of the engine and the router to types of the API. It decides nothing.
 
 mod decision;
-pub(crate) mod form;
-pub(crate) mod json;
-pub(crate) mod trial;
-mod plan;
+pub mod form;
+pub mod json;
+pub mod trial;
+pub mod plan;
 mod voting;
 mod wait;
 
-pub(crate) use decision::{decision, deployed_decision};
-pub(crate) use plan::{plan, refused, warning};
-pub(crate) use voting::voting;
-pub(crate) use wait::current;
+pub use decision::{decision, deployed_decision};
+pub use plan::{plan, refused, warning};
+pub use voting::voting;
+pub use wait::current;
 
 use actors::request::{Deployed, Finding, LeasedJob};
 use bpmn::FieldAccess;
@@ -22,27 +22,27 @@ use engine::{
 use proto::v1;
 
 /// A key. The highest bit of a key is always zero.
-pub(crate) fn key(key: Key) -> i64 {
+pub fn key(key: Key) -> i64 {
     key.0.cast_signed()
 }
 
 /// A time. The year 292,000,000 is the latest one.
-pub(crate) fn millis(at: Millis) -> i64 {
+pub fn millis(at: Millis) -> i64 {
     i64::try_from(at.0).unwrap_or(i64::MAX)
 }
 
 /// Keys.
-pub(crate) fn keys(keys: Vec<Key>) -> Vec<i64> {
+pub fn keys(keys: Vec<Key>) -> Vec<i64> {
     keys.into_iter().map(key).collect()
 }
 
 /// A position in a log.
-pub(crate) fn position((partition, index): (Partition, u64)) -> v1::Position {
+pub fn position((partition, index): (Partition, u64)) -> v1::Position {
     v1::Position { partition: partition.0.into(), index }
 }
 
 /// The state of an instance.
-pub(crate) fn standing(standing: Standing) -> v1::Standing {
+pub fn standing(standing: Standing) -> v1::Standing {
     v1::Standing {
         instance_key: key(standing.instance),
         definition_key: standing.definition.key.as_ref().to_owned(),
@@ -77,7 +77,7 @@ fn suspension(suspension: Suspension) -> v1::Suspension {
 }
 
 /// How an instance finished.
-pub(crate) fn outcome(ending: Ending) -> v1::Outcome {
+pub fn outcome(ending: Ending) -> v1::Outcome {
     v1::Outcome {
         class: outcome_class(ending.class).into(),
         code: ending.code,
@@ -133,7 +133,7 @@ pub(crate) fn incident(trouble: Trouble) -> v1::Incident {
 }
 
 /// A decision of a person.
-pub(crate) fn last_transition(transition: LastTransition) -> v1::LastTransition {
+pub fn last_transition(transition: LastTransition) -> v1::LastTransition {
     v1::LastTransition {
         task_key: key(transition.task),
         node: transition.node,
@@ -151,7 +151,7 @@ pub(crate) fn last_transition(transition: LastTransition) -> v1::LastTransition 
 }
 
 /// A finding of a deployment check.
-pub(crate) fn finding(finding: Finding) -> v1::Finding {
+pub fn finding(finding: Finding) -> v1::Finding {
     v1::Finding {
         resource: finding.resource,
         rule: finding.rule,
@@ -165,7 +165,7 @@ pub(crate) fn finding(finding: Finding) -> v1::Finding {
 }
 
 /// A deployed definition.
-pub(crate) fn deployed(deployed: Deployed) -> v1::DeployedDefinition {
+pub fn deployed(deployed: Deployed) -> v1::DeployedDefinition {
     v1::DeployedDefinition {
         key: deployed.key,
         version: deployed.version,
@@ -177,7 +177,7 @@ pub(crate) fn deployed(deployed: Deployed) -> v1::DeployedDefinition {
 }
 
 /// A leased job.
-pub(crate) fn job(job: LeasedJob) -> v1::Job {
+pub fn job(job: LeasedJob) -> v1::Job {
     let header = |(name, value): (String, String)| v1::Header { name, value };
     v1::Job {
         key: key(job.key),
@@ -232,7 +232,7 @@ pub(crate) fn access(access: FieldAccess) -> v1::FieldAccess {
 }
 
 /// An order without its progress.
-pub(crate) fn order(order: &Order, state: &str, items: usize) -> v1::Order {
+pub fn order(order: &Order, state: &str, items: usize) -> v1::Order {
     let action = match &order.action {
         OrderAction::Mend(it) if it.skips => "skip incidents",
         OrderAction::Mend(_) => "retry incidents",
@@ -254,7 +254,7 @@ pub(crate) fn order(order: &Order, state: &str, items: usize) -> v1::Order {
 }
 
 /// An item of an order. It has this state unless it was refused.
-pub(crate) fn order_result(item: OrderItem, state: &str) -> v1::OrderResult {
+pub fn order_result(item: OrderItem, state: &str) -> v1::OrderResult {
     v1::OrderResult {
         key: key(item.key),
         instance_key: key(item.key.instance()),

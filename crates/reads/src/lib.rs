@@ -4,7 +4,8 @@
 #![allow(missing_docs, reason = "only the other crates of the server use this one")]
 
 pub mod request;
-pub mod reads;
+pub mod queries;
+pub mod tagged;
 pub mod convert;
 pub mod trace;
 pub mod store;

@@ -12,7 +12,7 @@ use raft_store::{ReadError, StateReader};
 use uuid::Uuid;
 
 /// The committed state of one group.
-pub(crate) struct GroupStore(pub(crate) StateReader);
+pub struct GroupStore(pub StateReader);
 
 type Answered<T> = Result<T, StoreError>;
 

@@ -7,7 +7,7 @@ mod dispatch;
 mod flow;
 mod people;
 
-pub(crate) use people::{automatic_word, origin_word};
+pub use people::{automatic_word, origin_word};
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -12,8 +12,8 @@ use uuid::Uuid;
 
 use super::manifest::{BEGUN, File, MANIFEST, Manifest, Tenant, sha256};
 use super::place::{Place, TRANSFERS_MAX};
-use cluster::exit_error::Coded;
 use crate::logging;
+use cluster::exit_error::Coded;
 
 /// How often a backup is begun, if it breaks off again and again.
 const ATTEMPTS_MAX: u32 = 3;

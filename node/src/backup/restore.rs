@@ -14,11 +14,11 @@ use uuid::Uuid;
 
 use super::manifest::{Manifest, Tenant};
 use super::place::{self, Place};
+use crate::server::{RESTORING, open_store, unwritable};
 use cluster::config::Config;
 use cluster::exit_error::Coded;
 use cluster::members::Members;
 use cluster::raft::Voter;
-use crate::server::{RESTORING, open_store, unwritable};
 
 /// Restores the node of a configuration, and says what comes next.
 ///

@@ -9,9 +9,9 @@ use raft_store::FatalHook;
 use tokio::task::JoinSet;
 
 pub use self::company::CompanyLanguage;
+use crate::server::{Listeners, Server, ServerHandle};
 use cluster::config::{Config, Source, load};
 use cluster::exit_error::Coded;
-use crate::server::{Listeners, Server, ServerHandle};
 
 /// The demo's file.
 const DEMO: &[u8] = include_bytes!("../../demo/expense.bpmn");
@@ -109,9 +109,15 @@ pub fn greeting(handle: &ServerHandle, data: &Path) -> String {
         7400 => String::new(),
         _ => format!(" --endpoint http://{client}"),
     };
+    let console = match crate::console::IS_BUILT {
+        true => format!("http://{client}/"),
+        false => {
+            "none: this program was built without Node. Install Node, and build it again".into()
+        }
+    };
     format!(
         "quorate {version}  single node, data in {data} (kept between runs)\n\
-         Console  http://{client}/\n\
+         Console  {console}\n\
          REST     http://{client}/v1   gRPC  {client}\n\
          Metrics  http://{admin}/metrics   Log  {data}/{LOG_FILE}\n\
          Demo     `expense-approval` is deployed. Try:  quorate start expense-approval{address} --initiator ann -v amount=1200"

@@ -34,8 +34,8 @@ use cluster::config::{Addresses, Config};
 use cluster::exit_error::Coded;
 use cluster::members::Members;
 use cluster::peer::{self};
-use reads::request::{Read, ReadAnswer};
-use cluster::router::follow_roster;
+
+use cluster::router::{Router, follow_roster};
 
 /// Pause between two looks at the files of `[tls]`.
 const RELOAD_PAUSE: Duration = Duration::from_secs(1);
@@ -212,12 +212,10 @@ impl ServerHandle {
         self.tenants[0].router.ask(ask).await
     }
 
-    /// Carries out a read, as if a client had sent it to this node.
-    ///
-    /// # Errors
-    /// See [`Failure`].
-    pub async fn read(&self, read: Read) -> Result<ReadAnswer, Failure> {
-        self.tenants[0].router.read(read).await
+    /// The router of this node, for reads that come from no client.
+    #[must_use]
+    pub fn router(&self) -> &Router {
+        &self.tenants[0].router
     }
 
     /// Stops the node: hands over leadership, lets requests finish, and brings everything to disk.

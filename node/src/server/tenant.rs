@@ -4,7 +4,6 @@ use std::sync::{Arc, RwLock};
 use std::time::{Duration, Instant};
 
 use access::Tls;
-use actors::request::Ask;
 use bytes::Bytes;
 use futures::FutureExt;
 use prometheus_client::registry::Registry;
@@ -16,22 +15,22 @@ use uuid::Uuid;
 
 use super::duplicate_id;
 use super::ready::Readiness;
+use crate::metrics::{Metrics, Vitals};
 use api::{Api, Local, access::ldap, agreement, inbound};
 use cluster::config::Config;
 use cluster::disk::Disk;
 use cluster::exit_error::Coded;
 use cluster::members::Members;
-use crate::metrics::{Metrics, Vitals};
 use cluster::outside::NodeOutside;
 use cluster::peer::{Greeter, Guests, Hello, Links, PROTOCOL, PeerService, Serve};
 use cluster::raft::{self, Founding, Group, Groups, Memory, Voter, open_groups};
-use reads::request::Read;
-use cluster::router::{Router, Source, sameness};
+
 use crate::actor_ports;
+use api::orders;
 use cluster::codec;
 use cluster::level;
-use api::orders;
 use cluster::retention;
+use cluster::router::{Router, Source, sameness};
 
 /// Longest wait until all parts of a stopped node have released its data folder.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -389,15 +388,7 @@ impl ServePeers {
 
 /// Both APIs over the router, with metrics.
 fn api(router: &Arc<Router>, metrics: &Arc<Metrics>, serves: watch::Receiver<bool>) -> Api {
-    let (asks, reads, metrics) = (router.clone(), router.clone(), metrics.clone());
-    let ask = move |ask: Ask| {
-        let router = asks.clone();
-        async move { router.ask(ask).await }
-    };
-    let read = move |read: Read| {
-        let router = reads.clone();
-        async move { router.read(read).await }
-    };
+    let metrics = metrics.clone();
     let count = move |name, class, code: &str, took| metrics.request(name, class, code, took);
-    Api::new(ask, read, serves).counted(count)
+    Api::new(Arc::new(router.clone()), serves).counted(count)
 }

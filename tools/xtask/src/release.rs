@@ -1,59 +1,28 @@
 //! The last release: freezes its formats, and runs its program in one cluster with the present one.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use cargo_metadata::{Metadata, MetadataCommand};
 
-use crate::tree::{self, File};
 use crate::verify::{cargo, test};
 
 /// The file with the version and the commit of each release, the last one last.
 const RELEASED: &str = "tools/xtask/released.txt";
 /// The variable that names the compiler of RocksDB. With another value, RocksDB would be compiled again.
 const COMPILER: &str = "CXX_x86_64_unknown_linux_gnu";
-/// The frozen file that holds one number, the level of the last release.
-const LEVEL: &str = "frozen/level.txt";
 
-/// Adds the formats of the present program to the frozen files.
+/// Writes the formats of the present version into a new folder.
 ///
 /// # Errors
-/// If a released format has changed, or would be taken out. The files then stay as they were.
+/// If a released format has changed, or this version has its folder already.
 pub(crate) fn freeze(root: &Path) -> Result<(), String> {
     let frozen = ["--test", "cluster", "years::frozen::"];
     test(root, &frozen, &[])?;
-    let before = tree::files(root);
-    let written = test(root, &frozen, &[("QUORATE_FREEZE", "1")]);
-    let after = tree::files(root);
-    let changed =
-        Vec::from_iter(before.iter().filter(|it| it.path.contains("/frozen/")).filter_map(|old| {
-            let new = after.iter().find(|it| it.path == old.path).map_or("", |it| &it.text);
-            (new != old.text).then_some((old, new))
-        }));
-    let outcome = written.and_then(|()| changed.iter().try_for_each(|it| only_adds(it.0, it.1)));
-    if let Err(why) = outcome {
-        for (old, _) in changed {
-            fs::write(root.join(&old.path), &old.text)
-                .map_err(|error| format!("{why}\nput back {}: {error}", old.path))?;
-        }
-        return Err(format!("{why}\nthe frozen files stay as they were"));
-    }
+    test(root, &frozen, &[("QUORATE_FREEZE", "1")])?;
     println!("commit the files; then add a line with the version and that commit to {RELEASED}");
     Ok(())
-}
-
-/// Checks that the new text of a frozen file says all that the old one says.
-fn only_adds(old: &File, new: &str) -> Result<(), String> {
-    let lost = if old.path.ends_with(LEVEL) {
-        let level = |text: &str| text.trim().parse::<u32>().ok();
-        (level(new) < level(&old.text)).then_some(old.text.trim())
-    } else {
-        let kept = BTreeSet::from_iter(new.lines());
-        old.text.lines().find(|line| !kept.contains(line))
-    };
-    lost.map_or(Ok(()), |line| Err(format!("{} would lose what a release says: {line}", old.path)))
 }
 
 /// Upgrades a cluster from the last release, or from the program `old`, and sets it back.
@@ -133,16 +102,6 @@ fn git(root: &Path, arguments: &[&str]) -> Result<(), String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_freeze_may_only_add() {
-        let file = |path: &str, text: &str| File { path: path.into(), text: text.into() };
-        let shapes = file("frozen/shapes.txt", "a\nb\n");
-        assert!(only_adds(&shapes, "a\nc\nb\n").is_ok());
-        assert!(only_adds(&shapes, "a\nb2\n").is_err());
-        assert!(only_adds(&file(LEVEL, "9\n"), "10\n").is_ok());
-        assert!(only_adds(&file(LEVEL, "9\n"), "8\n").is_err());
-    }
 
     #[test]
     fn the_last_line_names_the_last_release() {

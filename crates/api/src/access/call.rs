@@ -6,11 +6,11 @@ use std::sync::{Arc, LazyLock, Mutex, OnceLock};
 use access::Right;
 use actors::SpanCause;
 use engine::{ADMIN_GROUP, ADMIN_OF, Key};
+use futures::FutureExt;
 use futures::future::{BoxFuture, ready};
-use futures::{FutureExt, TryFutureExt};
-use prost::Message;
+
 use proto::reflect::{DynamicMessage, MethodDescriptor};
-use proto::{ApiRequest, NamedPerson, http};
+use proto::{NamedPerson, http};
 
 use super::keeper::{LEASE, is_admin_group};
 use super::{Pass, audit, censor, lacks, too_often, unauthenticated};
@@ -76,28 +76,33 @@ pub(crate) struct Call {
 /// Carries a request out, and encodes its reply.
 type Work = Box<dyn FnOnce(Api) -> BoxFuture<'static, Answered<Vec<u8>>> + Send>;
 
+/// A request of any method, with the function that answers it.
+pub(crate) trait Asked: Send {
+    /// The person in whose name it is made, if it has a field for one.
+    fn person(&mut self) -> Option<NamedPerson<'_>>;
+    fn is_dry_run(&self) -> bool;
+    /// True if it may wait for something to happen.
+    fn waits(&self) -> bool;
+    fn encode(&self) -> Vec<u8>;
+    /// Carries it out, and encodes the reply.
+    fn answer(self: Box<Self>, api: Api) -> BoxFuture<'static, Answered<Vec<u8>>>;
+}
+
 /// Answers a request as far as its credentials allow.
-pub(crate) async fn guarded<R, A>(
+pub(crate) async fn guarded(
     api: Api,
     pass: Option<Pass>,
     rule: &'static Rule,
-    mut request: R,
-    answer: impl FnOnce(Api, R) -> A + Send + 'static,
-) -> Answered<R::Reply>
-where
-    R: ApiRequest,
-    A: Future<Output = Answered<R::Reply>> + Send + 'static,
-{
+    mut request: Box<dyn Asked>,
+) -> Answered<Vec<u8>> {
     let call =
         if api.is_guarded { Some(Call::begin(pass, rule, request.person()).await?) } else { None };
     match call.map(|call| Call { is_dry_run: request.is_dry_run(), ..call }) {
-        Some(call) if !call.is_plain() || request.wait_ms() > 0 => {
-            let asked = request.encode_to_vec();
-            let work: Work =
-                Box::new(move |api| answer(api, request).map_ok(|it| it.encode_to_vec()).boxed());
-            R::Reply::decode(&*watched(api, call, asked, work).await?).map_err(broken)
+        Some(call) if !call.is_plain() || request.waits() => {
+            let asked = request.encode();
+            watched(api, call, asked, Box::new(move |api| request.answer(api))).await
         }
-        call => answer(Api { call: call.map(Arc::new), ..api }, request).await,
+        call => request.answer(Api { call: call.map(Arc::new), ..api }).await,
     }
 }
 

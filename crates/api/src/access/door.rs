@@ -22,10 +22,10 @@ use tower::ServiceExt;
 
 use super::keeper::{Keeper, MARK, Pass, Proof};
 use super::{audit, browser, lacks, not_valid, strangers, too_often, unauthenticated};
+use crate::check;
 use crate::error::{Answered, ApiError};
 use crate::overload::Permits;
 use crate::rest::problem::problem;
-use crate::check;
 
 /// Attempts a minute to sign in from one address, on one node.
 const SIGN_INS_MAX: u32 = 120;
@@ -33,20 +33,20 @@ const SIGN_INS_MAX: u32 = 120;
 const OPEN: [&str; 3] = ["/grpc.health.v1.Health/", "/grpc.reflection.", "/v1/openapi.json"];
 
 /// The other end of a connection.
-pub(crate) struct Visitor {
-    pub(crate) address: SocketAddr,
+pub struct Visitor {
+    pub address: SocketAddr,
     /// Whom its certificate names, if it has shown one.
-    pub(crate) certified: Option<Certified>,
+    pub certified: Option<Certified>,
     /// Set by its first request that may come in. Without one, the connection soon ends.
-    pub(crate) may_stay: AtomicBool,
+    pub may_stay: AtomicBool,
 }
 
 type Service = Box<dyn Fn(Request) -> BoxFuture<'static, Response> + Send + Sync>;
 
 /// Answers a request for a page of the console, which needs no credentials.
-pub type Pages = fn(&Request) -> Option<Response>;
+pub(crate) type Pages = fn(&Request) -> Option<Response>;
 
-pub(crate) struct Door {
+pub struct Door {
     pages: Pages,
     /// That of the server itself comes first.
     tenants: Vec<(Arc<Keeper>, Service)>,
@@ -70,7 +70,7 @@ fn refusal(error: ApiError, request: &Parts) -> Response {
 }
 
 impl Door {
-    pub(crate) fn new(keepers: Vec<Arc<Keeper>>, pages: Pages) -> Self {
+    pub fn new(keepers: Vec<Arc<Keeper>>, pages: Pages) -> Self {
         let served = |keeper: Arc<Keeper>| {
             let service = keeper.api.clone().into_service();
             (
@@ -98,7 +98,7 @@ impl Door {
         fitting.next().filter(|_| fitting.next().is_none())
     }
 
-    pub(crate) fn answer(
+    pub fn answer(
         self: &Arc<Self>,
         visitor: &Arc<Visitor>,
         mut request: Request,
@@ -176,7 +176,7 @@ impl Door {
     }
 
     /// The tenant whose metrics a request may read.
-    pub(crate) async fn operated_by(
+    pub async fn operated_by(
         &self,
         visitor: &Visitor,
         request: &Parts,

@@ -7,17 +7,19 @@ use actors::decisions;
 use actors::request::{AnswerBody, Ask, DirectoryAsk, MailAsk, Start};
 use engine::{
     ActOnItem, Command, CompleteTask, DirectoryEdit, InstanceAction, Key, Operator, OrderChange,
-    RequestMade, ReturnTask, TaskRef, Variables, WorkAction,
+    Partition, RequestMade, ReturnTask, TaskRef, Variables, WorkAction,
 };
 use proto::v1;
 
 use super::{Call, lacks};
 use crate::error::{Answered, ApiError};
-use crate::methods::found;
 use crate::{Api, check, reply};
-use reads::request::{
-    DefinitionName, Found, LinesOf, Preview, Query, Read, ReadAnswer, Search, Shown, Sight,
+use reads::queries::{
+    AnyQuery, CountInbox, CountVersions, DefinitionPage, Found, GetForm, GetOrder, GetSight,
+    GroupIncidents, IsAnswered, ListDefinitions, ListInbox, ListOrders, ListStartable, Preview,
+    Query, Read, ReadAnswer, SortInbox, StartablePage, Subject,
 };
+use reads::request::{Freshness, Inbox, Search, Shown, Sight};
 
 const INITIATOR: &str = "initiator";
 
@@ -98,16 +100,11 @@ impl Call {
         let (caller, is_own) = (&self.pass.caller, self.acts_for.is_none() && !self.sees_all(None));
         let person =
             is_own.then(|| Operator { user: caller.user.clone(), groups: caller.groups.clone() });
-        let sight: Option<Arc<Sight>> = match (self.api().read)(Read {
-            query: Query::Sight(key, person),
-            freshness: Default::default(),
-        })
-        .await
-        .map_err(ApiError::from)
-        {
-            Err(error) if error.refusal().code == "INSTANCE_NOT_FOUND" => None,
-            answered => found!(answered?.found, Sight).map(Into::into),
-        };
+        let sight: Option<Arc<Sight>> =
+            match self.unchecked(GetSight { instance: key, person }, Freshness::default()).await {
+                Err(error) if error.refusal().code == "INSTANCE_NOT_FOUND" => None,
+                answered => answered?.found.map(Into::into),
+            };
         // A stream of jobs would remember without end.
         if !self.sees_all(None) {
             sights().insert(key, sight.clone());
@@ -180,12 +177,9 @@ impl Call {
                 match (self.check_command(*instance, command).await, *request_id) {
                     // A request that is sent again gets its first reply, whatever has changed since.
                     (Err(error), Some(id)) if !command.is_dry_run() => {
-                        let query = Query::IsAnswered(*instance, id);
-                        let found =
-                            (self.api().read)(Read { query, freshness: Default::default() })
-                                .await?
-                                .found;
-                        found!(found, IsAnswered).then_some(()).ok_or(error)
+                        let query = IsAnswered { instance: *instance, request_id: id };
+                        let is_answered = self.unchecked(query, Freshness::default()).await?.found;
+                        is_answered.then_some(()).ok_or(error)
                     }
                     (checked, _) => checked,
                 }
@@ -345,84 +339,82 @@ impl Call {
     /// Only the files say which definitions they bring.
     async fn check_files(&self, resources: Vec<(String, Vec<u8>)>) -> Answered<()> {
         let AnswerBody::Deployed(all) =
-            (self.api().ask)(Ask::Deploy { resources, dry_run: true }).await?.1.body
+            self.api().backend.ask(Ask::Deploy { resources, dry_run: true }).await?.1.body
         else {
             return Err(reply::mismatch());
         };
         all.iter().try_for_each(|it| self.need(Some(decisions::id_of(&it.key).unwrap_or(&it.key))))
     }
 
+    /// Answers a query as far as the caller may see it.
     pub(crate) async fn read(&self, mut read: Read) -> Answered<ReadAnswer> {
-        if matches!(read.query, Query::Definitions { key: None, .. } | Query::Startable(..))
-            && !self.may(None)
-        {
-            return Box::pin(self.own_definitions(read)).await;
+        if !self.may(None) {
+            if let Some(query) = read.query.get::<ListDefinitions>().filter(|it| it.key.is_none()) {
+                return Box::pin(self.own_definitions(query, &read.freshness)).await;
+            }
+            if let Some(query) = read.query.get::<ListStartable>() {
+                return Box::pin(self.own_startable(query, &read.freshness)).await;
+            }
         }
-        self.check_query(&mut read.query).await?;
-        let mut answer = (self.api().read)(read).await?;
+        self.check_query(&mut *read.query).await?;
         let is_own = |it: &v1::Order| self.may(None) || it.operator == self.pass.caller.user;
-        match &mut answer.found {
-            Found::Orders(all) => all.retain(is_own),
-            Found::Order(reply, ..) if !reply.order.as_ref().is_some_and(is_own) => {
+        if let Some(query) = read.query.get::<ListOrders>() {
+            let ReadAnswer { positions, mut found } =
+                self.unchecked(query.clone(), read.freshness).await?;
+            found.retain(is_own);
+            return Ok(ReadAnswer { positions, found: Found::of::<ListOrders>(found) });
+        }
+        if let Some(query) = read.query.get::<GetOrder>() {
+            let ReadAnswer { positions, found } =
+                self.unchecked(query.clone(), read.freshness).await?;
+            if !found.reply.order.as_ref().is_some_and(is_own) {
                 return Err(self.lacks(None));
             }
-            _ => {}
+            return Ok(ReadAnswer { positions, found: Found::of::<GetOrder>(found) });
         }
-        Ok(answer)
+        Ok(self.api().backend.read(read).await?)
     }
 
-    async fn check_query(&self, query: &mut Query) -> Answered<()> {
-        match query {
-            Query::Instance { instance: key, .. }
-            | Query::Trace { instance: key, .. }
-            | Query::Graph { instance: key }
-            | Query::Task { task: key, .. }
-            | Query::Returnable { item: key }
-            | Query::Dispatch(key)
-            | Query::Definition { which: DefinitionName::OfInstance(key), .. } => {
-                self.instance(*key).await.map(drop)
-            }
-            Query::RouteCheck { instance, variables } => {
-                self.trial(*instance, Some(variables)).await
-            }
-            Query::NodeLines { of: LinesOf::Instance(key), variables, .. } => {
-                self.trial(*key, variables.as_ref()).await
-            }
-            // Its text is signed, so nothing can be taken out.
-            Query::Form { task, .. } => match self.instance(*task).await? {
-                Some(it)
-                    if it
-                        .forms
-                        .get(&task.local())
-                        .is_none_or(|form| it.shown.or(form) != it.shown) =>
-                {
-                    Err(lacks(
-                        &self.pass.caller.user,
-                        "administer, and this form has fields that are hidden from them",
-                    ))
-                }
-                _ => Ok(()),
-            },
-            Query::Definition { which: DefinitionName::Key { key, .. }, .. }
-            | Query::Starters(DefinitionName::Key { key, .. }, _)
-            | Query::NodeLines { of: LinesOf::Definition { key, .. }, .. }
-            | Query::Definitions { key: Some(key), .. }
-            | Query::Decisions { id: Some(key), .. }
-            | Query::Decision { id: key, .. }
-            | Query::Evaluate { id: key, .. }
-            | Query::Report(key, _)
-            | Query::Handlers(key) => self.need(Some(&**key).filter(|it| !it.is_empty())),
-            Query::Preview(preview) => self.check_preview(preview),
-            Query::Trial(trial) => self.need(Some(&trial.key)),
-            Query::Feed(feed) => self.need(feed.definition.as_deref()),
-            Query::Search(search)
-            | Query::IncidentGroups(search)
-            | Query::VersionCounts(search)
-                if !self.rule.is_for_self =>
+    async fn unchecked<Q: Query>(
+        &self,
+        query: Q,
+        freshness: Freshness,
+    ) -> Answered<ReadAnswer<Q::Answer>> {
+        Ok(self.api().backend.read(Read::new(query, freshness)).await?.take::<Q>())
+    }
+
+    /// Most queries only need the right for their subject.
+    async fn check_query(&self, query: &mut dyn AnyQuery) -> Answered<()> {
+        if let Some(form) = query.get::<GetForm>() {
+            return self.check_form(form.task).await;
+        }
+        if let Some(preview) = query.get_mut::<Preview>() {
+            return self.check_preview(preview);
+        }
+        if let Some(search) = search_of(query).filter(|_| !self.rule.is_for_self) {
+            return self.narrow(search).await;
+        }
+        match query.any_subject() {
+            Subject::Instance(key) => self.instance(key).await.map(drop),
+            Subject::Trial(key, variables) => self.trial(key, variables).await,
+            Subject::Definition(key) => self.need(Some(key)),
+            Subject::Tenant => self.need(None),
+            Subject::Own => self.check_own_list(query),
+        }
+    }
+
+    /// The text of a form is signed, so nothing can be taken out.
+    async fn check_form(&self, task: Key) -> Answered<()> {
+        match self.instance(task).await? {
+            Some(it)
+                if it.forms.get(&task.local()).is_none_or(|form| it.shown.or(form) != it.shown) =>
             {
-                self.narrow(search).await
+                Err(lacks(
+                    &self.pass.caller.user,
+                    "administer, and this form has fields that are hidden from them",
+                ))
             }
-            _ => self.check_own_list(query),
+            _ => Ok(()),
         }
     }
 
@@ -436,44 +428,32 @@ impl Call {
         self.check_initiator(&preview.tried.variables, INITIATOR, Some(user))
     }
 
-    fn check_own_list(&self, query: &mut Query) -> Answered<()> {
-        match query {
+    fn check_own_list(&self, query: &mut dyn AnyQuery) -> Answered<()> {
+        let is_for_other = self.acts_for.is_some();
+        if is_for_other && !self.has(Right::ActFor, None) {
             // Numbers can't be censored.
-            Query::Counts(_) if self.acts_for.is_some() && !self.has(Right::ActFor, None) => {
-                Err(self.lacks(None))
+            if query.get::<CountInbox>().is_some() {
+                return Err(self.lacks(None));
             }
-            // An order belongs to its operator, so the caller would never see this one.
-            Query::Order(_) if self.acts_for.is_some() => self.need(None),
-            Query::Search(search) if self.acts_for.is_some() && !self.has(Right::ActFor, None) => {
-                let own = self
-                    .pass
-                    .caller
-                    .rights
-                    .definitions()
-                    .into_iter()
-                    .filter(|it| self.has(Right::ActFor, Some(it)));
+            if let Some(search) = query.get_mut::<Search>() {
+                let all = self.pass.caller.rights.definitions().into_iter();
+                let own = all.filter(|it| self.has(Right::ActFor, Some(it)));
                 search.definitions = Some(own.map(str::to_owned).collect());
-                Ok(())
             }
-            // A cursor would say whether a guess has found something.
-            Query::Inbox(it)
-                if (self.acts_for.is_some() || !self.rule.is_for_self)
-                    && !self.sees_all(it.narrow.definition.as_deref())
-                    && it.narrow != Default::default() =>
-            {
-                Err(self.lacks(it.narrow.definition.as_deref()))
-            }
-            // The lists of a person are censored line by line, and colleagues know each other.
-            Query::Search(_)
-            | Query::Inbox(_)
-            | Query::Counts(_)
-            | Query::Done(_)
-            | Query::Copies(..)
-            | Query::Directory(_)
-            | Query::Order(_)
-            | Query::Orders => Ok(()),
-            _ => self.need(None),
         }
+        // An order belongs to its operator, so the caller would never see this one.
+        if is_for_other && query.get::<GetOrder>().is_some() {
+            return self.need(None);
+        }
+        // A cursor would say whether a guess has found something.
+        if let Some(Inbox { narrow, .. }) = inbox_of(query)
+            && (is_for_other || !self.rule.is_for_self)
+            && !self.sees_all(narrow.definition.as_deref())
+            && *narrow != Default::default()
+        {
+            return Err(self.lacks(narrow.definition.as_deref()));
+        }
+        Ok(())
     }
 
     async fn narrow(&self, search: &mut Search) -> Answered<()> {
@@ -492,47 +472,80 @@ impl Call {
         self.pass.caller.rights.definitions().into_iter().filter(|it| self.may(Some(it)))
     }
 
-    /// A page of the definitions that the caller has a right for. Not even its cursor names another one.
-    async fn own_definitions(&self, mut read: Read) -> Answered<ReadAnswer> {
-        let (mut own, mut wanted, mut last) = (Vec::new(), None, None::<v1::Definition>);
+    async fn own_definitions(
+        &self,
+        query: &ListDefinitions,
+        freshness: &Freshness,
+    ) -> Answered<ReadAnswer> {
+        let page = |after, definitions_max| ListDefinitions { key: None, after, definitions_max };
+        let split = |DefinitionPage { definitions, more }| {
+            let last = definitions.last().filter(|_| more).cloned();
+            (definitions, last)
+        };
+        let wanted = (query.after.clone(), query.definitions_max);
+        let (positions, definitions, more) =
+            self.own_page(page, split, |it| Some(it), wanted, freshness).await?;
+        let found = Found::of::<ListDefinitions>(DefinitionPage { definitions, more });
+        Ok(ReadAnswer { positions, found })
+    }
+
+    async fn own_startable(
+        &self,
+        query: &ListStartable,
+        freshness: &Freshness,
+    ) -> Answered<ReadAnswer> {
+        let page =
+            |after, definitions_max| ListStartable { after, definitions_max, ..query.clone() };
+        let split = |it: StartablePage| (it.definitions, it.last);
+        let wanted = (query.after.clone(), query.definitions_max);
+        let (positions, definitions, more) =
+            self.own_page(page, split, |it| it.definition.as_ref(), wanted, freshness).await?;
+        let last = definitions.last().filter(|_| more).and_then(|it| it.definition.clone());
+        let found = Found::of::<ListStartable>(StartablePage { definitions, last });
+        Ok(ReadAnswer { positions, found })
+    }
+
+    /// A page of the definitions that the caller has a right for, and whether there are more. Not even
+    /// its cursor names another one. `split` gives the items of an answer, and where the next one begins.
+    async fn own_page<Q: Query, T>(
+        &self,
+        page: impl Fn(After, u32) -> Q,
+        split: fn(Q::Answer) -> (Vec<T>, Option<v1::Definition>),
+        definition: fn(&T) -> Option<&v1::Definition>,
+        (mut after, wanted): (After, u32),
+        freshness: &Freshness,
+    ) -> Answered<(Vec<(Partition, u64)>, Vec<T>, bool)> {
+        let mut own = Vec::new();
         loop {
-            let (Query::Definitions { after, definitions_max: max, .. }
-            | Query::Startable(_, after, max)) = &mut read.query
-            else {
-                return Err(reply::mismatch());
-            };
-            let wanted =
-                *wanted.get_or_insert(std::mem::replace(max, check::PAGE_ITEMS_MAX / 2) as usize);
-            *after = last.map(|it| (it.key, it.version)).or(after.take());
-            let ReadAnswer { positions, found } = (self.api().read)(read.clone()).await?;
-            let page: Vec<v1::Startable>;
-            (last, page) = match found {
-                Found::Startable(page, last) => (last, page),
-                Found::Definitions(page, more) => (
-                    page.last().filter(|_| more).cloned(),
-                    page.into_iter()
-                        .map(|it| v1::Startable { definition: Some(it), unrestricted: false })
-                        .collect(),
-                ),
-                _ => return Err(reply::mismatch()),
-            };
-            own.extend(
-                page.into_iter()
-                    .filter(|it| it.definition.as_ref().is_some_and(|it| self.may(Some(&it.key)))),
-            );
-            let more = own.len() > wanted;
+            let query = page(after, check::PAGE_ITEMS_MAX / 2);
+            let ReadAnswer { positions, found } = self.unchecked(query, freshness.clone()).await?;
+            let (items, last) = split(found);
+            let is_own = |it: &T| definition(it).is_some_and(|it| self.may(Some(&it.key)));
+            own.extend(items.into_iter().filter(is_own));
+            let more = own.len() > wanted as usize;
             if more || last.is_none() {
-                own.truncate(wanted);
-                let last = own.last().filter(|_| more).and_then(|it| it.definition.clone());
-                let found = match read.query {
-                    Query::Startable(..) => Found::Startable(own, last),
-                    _ => Found::Definitions(
-                        own.into_iter().filter_map(|it| it.definition).collect(),
-                        more,
-                    ),
-                };
-                return Ok(ReadAnswer { positions, found });
+                own.truncate(wanted as usize);
+                return Ok((positions, own, more));
             }
+            after = last.map(|it| (it.key, it.version));
         }
     }
+}
+
+/// The key and version of the last definition of a page.
+type After = Option<(String, u32)>;
+
+fn search_of(query: &mut dyn AnyQuery) -> Option<&mut Search> {
+    if query.get::<GroupIncidents>().is_some() {
+        return query.get_mut::<GroupIncidents>().map(|it| &mut it.search);
+    }
+    if query.get::<CountVersions>().is_some() {
+        return query.get_mut::<CountVersions>().map(|it| &mut it.search);
+    }
+    query.get_mut()
+}
+
+fn inbox_of(query: &dyn AnyQuery) -> Option<&Inbox> {
+    let sorted = || query.get::<SortInbox>().map(|it| &it.inbox);
+    query.get::<ListInbox>().map(|it| &it.inbox).or_else(sorted)
 }

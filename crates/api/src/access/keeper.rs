@@ -18,11 +18,10 @@ use proto::v1;
 use super::rows::{self, Origin, Password, Role, Token};
 use super::{not_valid, too_often};
 use crate::error::{Answered, ApiError};
-use crate::methods::found;
-use crate::{Api, check, reply};
+use crate::{Api, check};
 use cluster::config::Config;
 use cluster::exit_error::Coded;
-use reads::request::{AccessQuery, Found, Query};
+use reads::queries::{GetAccessRevision, GetGroups};
 
 /// How long a node trusts what it knows, and how long a call trusts its pass.
 pub(super) const LEASE: Duration = Duration::from_millis(200);
@@ -80,7 +79,7 @@ pub(crate) struct Pass {
     at: Instant,
 }
 
-pub(crate) struct Keeper {
+pub struct Keeper {
     pub(crate) config: Arc<Config>,
     /// It serves the node itself, so nothing is checked.
     pub(crate) api: Api,
@@ -144,11 +143,7 @@ impl From<OidcFailed> for ApiError {
 }
 
 impl Keeper {
-    pub(crate) fn new(
-        config: Arc<Config>,
-        api: Api,
-        clock: Arc<dyn Clock>,
-    ) -> Result<Arc<Self>, Coded> {
+    pub fn new(config: Arc<Config>, api: Api, clock: Arc<dyn Clock>) -> Result<Arc<Self>, Coded> {
         let [refusals, guesses] =
             [REFUSALS_MAX, GUESSES_MAX].map(|it| Rate::new(it, Duration::from_secs(60)));
         Ok(Arc::new(Self {
@@ -218,10 +213,7 @@ impl Keeper {
             .map_err(|_| silent())?;
         if !self.was_asked(now, LEASE / 2) {
             let asked = Some(Instant::now());
-            let revision = found!(
-                self.api.read(Query::Access(AccessQuery::Revision), None).await?.1,
-                Revision
-            );
+            let revision = self.api.find(GetAccessRevision {}).await?;
             let mut known = self.known();
             if known.revision != revision || known.callers.len() >= CALLERS_MAX {
                 known.callers.clear();
@@ -273,10 +265,7 @@ impl Keeper {
         expires_ms: u64,
     ) -> Answered<Caller> {
         let user = check::id("user", user).map_err(|_| not_valid())?;
-        let listed = found!(
-            self.api.read(Query::Access(AccessQuery::Groups(user.clone())), None).await?.1,
-            Groups
-        );
+        let listed = self.api.find(GetGroups { user: user.clone() }).await?;
         let (mut groups, mut rights) =
             (BTreeSet::from_iter(listed.ok_or_else(not_valid)?), Rights::default());
         let roles = if let Origin::Made(_) = origin {

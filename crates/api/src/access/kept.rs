@@ -10,12 +10,12 @@ use actors::request::{Ask, MailAsk};
 use engine::Key;
 
 use super::{Call, Pass, unauthenticated};
+use crate::Api;
 use crate::error::{Answered, ApiError};
-use crate::methods::found;
-use crate::{Api, reply};
 use cluster::codec;
-use reads::reads::Audience;
-use reads::request::{Found, KeptQuery, Query, REFERENCE, digests_in};
+use reads::queries::Audience;
+use reads::queries::{FindForeignUploads, ListNamedUploads};
+use reads::request::{REFERENCE, digests_in};
 
 impl Call {
     /// Refuses the preferences of another person, unless the caller acts for everybody.
@@ -27,8 +27,8 @@ impl Call {
     /// The digests of the uploads that the caller sees in an instance.
     pub(crate) async fn uploads_seen(&self, instance: Key) -> Answered<BTreeSet<String>> {
         let limit = self.instance(instance).await?.map(|it| Box::new((*it).clone()));
-        let query = Query::NamedUploads { instance, user: self.pass.caller.user.clone(), limit };
-        Ok(found!(self.pass.keeper().api.read(query, None).await?.1, Digests))
+        let query = ListNamedUploads { instance, user: self.pass.caller.user.clone(), limit };
+        self.pass.keeper().api.find(query).await
     }
 
     /// Refuses a request with the reference of a file that the caller has neither stored nor sees in its instance.
@@ -53,8 +53,8 @@ impl Call {
         if written.is_empty() {
             return Ok(());
         }
-        let query = Query::Kept(KeptQuery::Foreign(caller.user.clone(), written));
-        let mut foreign = found!(self.pass.keeper().api.read(query, None).await?.1, Digests);
+        let query = FindForeignUploads { owner: caller.user.clone(), digests: written };
+        let mut foreign = self.pass.keeper().api.find(query).await?;
         if let (Ask::Command { instance, .. }, false) = (ask, foreign.is_empty()) {
             foreign = &foreign - &self.uploads_seen(instance.instance()).await?;
         }

@@ -14,21 +14,15 @@ use uuid::Uuid;
 use super::audit;
 use super::call::broken;
 use crate::error::Answered;
-use crate::methods::found;
 use crate::{Api, check, reply};
-use reads::request::{DirectoryQuery, Found, Query};
+use reads::queries::ListDirectory;
 
 /// How often a node looks whether it leads.
 const LOOK: Duration = Duration::from_secs(1);
 /// Longest pause after a failure.
 const RETRY_SECONDS: u64 = 30;
 
-pub(crate) async fn follow(
-    api: Api,
-    config: LdapConfig,
-    clock: Arc<dyn Clock>,
-    leads: impl Fn() -> bool,
-) {
+pub async fn follow(api: Api, config: LdapConfig, clock: Arc<dyn Clock>, leads: impl Fn() -> bool) {
     if config.url.is_empty() {
         return;
     }
@@ -82,9 +76,8 @@ async fn take_over(api: &Api, config: &LdapConfig, clock: &dyn Clock) -> Answere
 async fn people(api: &Api) -> Answered<BTreeMap<String, Person>> {
     let (mut all, mut after) = (BTreeMap::new(), None);
     loop {
-        let query =
-            Query::Directory(DirectoryQuery::List { after, entries_max: check::PAGE_ITEMS_MAX });
-        let page = found!(api.read(query, None).await?.1, Directory);
+        let query = ListDirectory { after, entries_max: check::PAGE_ITEMS_MAX };
+        let page = api.find(query).await?;
         after = page.last();
         all.extend(page.people);
         if !page.more {

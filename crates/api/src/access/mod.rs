@@ -14,12 +14,12 @@ mod kept;
 mod process_draft;
 pub(super) mod audit;
 mod browser;
-pub(crate) mod rows;
-pub(crate) mod ldap;
+pub mod rows;
+pub mod ldap;
 
-pub(super) use call::{Call, Rule, guarded};
-pub(crate) use door::{Door, Visitor};
-pub(crate) use keeper::Keeper;
+pub(super) use call::{Asked, Call, Rule, guarded};
+pub use door::{Door, Visitor};
+pub use keeper::Keeper;
 pub(super) use keeper::{Pass, Proof, settle};
 pub(super) use kept::Listener;
 pub(super) use process_draft::Part;

@@ -10,9 +10,7 @@ use engine::{Operator, ProcessDraft};
 use super::{Call, lacks};
 use crate::Api;
 use crate::error::Answered;
-use crate::methods::found;
-use crate::reply;
-use reads::request::{Found, Query};
+use reads::queries::GetSight;
 
 /// The services whose reads the people of a draft need.
 const LENT_SERVICES: [&str; 3] = ["DefinitionService", "DecisionService", "PreviewService"];
@@ -56,8 +54,8 @@ impl Api {
         // `Call::sight` does not look for the part of a caller who sees all instances.
         let caller = &call.pass.caller;
         let person = Operator { user: caller.user.clone(), groups: caller.groups.clone() };
-        let answer = self.unchecked().read(Query::Sight(instance, Some(person)), None).await?.1;
-        Ok(found!(answer, Sight).is_some_and(|it| it.takes_part))
+        let answer = self.unchecked().find(GetSight { instance, person: Some(person) }).await?;
+        Ok(answer.is_some_and(|it| it.takes_part))
     }
 
     /// True if the caller has one of these rights for a definition.

@@ -12,11 +12,11 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use crate::Api;
 use crate::error::{Answered, ApiError, TOO_LARGE};
-use crate::methods::found;
-use crate::{Api, reply};
 use cluster::codec;
-use reads::request::{AccessQuery, Found, HOLDS, Query};
+use reads::queries::{EditEffect, GetEditEffect, ListAccessRows};
+use reads::request::HOLDS;
 
 /// Most roles, and most holds. All of them are read at once.
 const FEW_MAX: usize = 500;
@@ -33,7 +33,7 @@ pub(crate) trait Row: Serialize + DeserializeOwned {
 
 /// A token or a session. Its id is a letter for that, the time at which it ends, and a random part.
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct Token {
+pub struct Token {
     pub(crate) secret: Fingerprint,
     pub(crate) owner: String,
     pub(crate) made_by: String,
@@ -53,7 +53,7 @@ pub(crate) enum Origin {
 }
 
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Role {
+pub struct Role {
     pub(crate) rights: Rights,
     pub(crate) groups: Vec<String>,
     pub(crate) people: Vec<String>,
@@ -61,11 +61,11 @@ pub(crate) struct Role {
 
 /// The hash of a password.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Password(pub(crate) String);
+pub struct Password(pub(crate) String);
 
 /// The reason for a hold.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Hold(pub(crate) String);
+pub struct Hold(pub(crate) String);
 
 impl Row for Token {
     const PREFIX: &str = "token/";
@@ -108,8 +108,8 @@ pub(crate) async fn page<R: Row>(
     from: &str,
     limit: usize,
 ) -> Answered<Vec<(String, R)>> {
-    let query = Query::Access(AccessQuery::Rows(R::PREFIX.into(), from.into(), limit));
-    let rows = found!(api.read(query, None).await?.1, Rows).into_iter();
+    let query = ListAccessRows { prefix: R::PREFIX.into(), from: from.into(), rows_max: limit };
+    let rows = api.find(query).await?.into_iter();
     rows.map(|(name, bytes)| Ok((name, codec::decode(&bytes).map_err(ApiError::internal)?)))
         .collect()
 }
@@ -215,8 +215,8 @@ pub(crate) async fn before_edit(api: &Api, edit: &DirectoryEdit) -> Answered<Str
         .people
         .iter()
         .map(|(id, it)| (id.clone(), it.groups.iter().chain(&it.roles).cloned().collect()));
-    let query = AccessQuery::Effect { groups: groups.collect(), replace: edit.replace };
-    let (back, effect) = found!(api.read(Query::Access(query), None).await?.1, Effect);
+    let query = GetEditEffect { groups: groups.collect(), replace: edit.replace };
+    let EditEffect { back, json: effect } = api.find(query).await?;
     if !back.is_empty() {
         forget(api, &back).await?;
     }

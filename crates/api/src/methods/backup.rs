@@ -18,9 +18,9 @@ use super::{Handler, Methods, grpc};
 use crate::Api;
 use crate::access::{Pass, Proof, Rule};
 use crate::error::{Answered, ApiError};
-use reads::convert;
 use cluster::outside::NodeOutside;
 use cluster::router::{Content, Source, View, cut, unavailable};
+use reads::convert;
 
 /// Most backups that one node sends at a time.
 const BACKUPS_MAX: usize = 2;

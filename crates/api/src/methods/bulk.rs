@@ -15,12 +15,13 @@ use proto::v1;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{Answered, Methods, command_of, found, inner, operator, page, view};
+use super::{Answered, Methods, command_of, inner, operator, page, view};
 use crate::error::ApiError;
-use crate::{Api, check, cursor, reply, with_ack_token};
+use crate::{Api, check, cursor, with_ack_token};
 use cluster::codec;
 use reads::convert;
-use reads::request::{Found, InboxFilter, InboxNarrow, InboxQuery, Page, Query};
+use reads::queries::ListInbox;
+use reads::request::{Inbox, InboxFilter, InboxNarrow, Page};
 
 /// Code of an item that was done.
 const DONE: &str = "OK";
@@ -166,7 +167,7 @@ fn result(outcome: Outcome) -> v1::ItemResult {
 /// The instances and work items in one part of a handover. They are remembered, so that a repeat
 /// does not give away work that came later. The instances remember their own replies.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Part {
+pub struct Part {
     work: Vec<(Key, Vec<Key>)>,
     next: Option<Vec<Key>>,
 }
@@ -238,19 +239,15 @@ async fn find(api: &Api, asked: &Handover) -> Answered<Part> {
         let replace = DirectoryAsk::Replace { person, by, definition: asked.definition.clone() };
         api.ask(Ask::Directory(replace)).await?;
     }
-    let query = Query::Inbox(InboxQuery {
+    let inbox = Inbox {
         user: asked.from.clone(),
         groups: Vec::new(),
         filter: InboxFilter::All,
         narrow: InboxNarrow { definition: asked.definition.clone(), ..InboxNarrow::default() },
-        sort: None,
-        page: asked.page.clone(),
-        behind: None,
-    });
-    let paged = found!(api.read(query, None).await?.1, Inbox);
+    };
+    let paged = api.find(ListInbox { inbox, page: asked.page.clone() }).await?;
     let mut by_instance: BTreeMap<Key, Vec<Key>> = BTreeMap::new();
-    for task in paged.items {
-        let key = Key(task.key.cast_unsigned());
+    for key in paged.items.iter().map(|it| it.key) {
         by_instance.entry(key.instance()).or_default().push(key);
     }
     Ok(Part { work: by_instance.into_iter().collect(), next: paged.next })
@@ -288,14 +285,13 @@ async fn carry_out(api: &Api, ask: Answered<Ask>, view: Option<View>) -> Outcome
 mod tests {
     use std::sync::{Arc, Mutex};
 
-    use actors::request::{Answer, AnswerBody, Failure};
-    use tokio::sync::watch;
+    use actors::request::{AnswerBody, Failure};
 
     use super::*;
-    use engine::Partition;
 
     use crate::fixtures;
-    use reads::request::{Paged, ReadAnswer};
+    use reads::queries::{Found, Read};
+    use reads::request::Paged;
 
     fn key(number: u64) -> Key {
         Key(fixtures::INSTANCE.0 * number)
@@ -320,33 +316,25 @@ mod tests {
                 asked.lock().expect("not poisoned").push(ask);
             }
             let failure = failing.lock().expect("not poisoned").clone();
-            async move {
-                if let Some(body) = answered {
-                    return Ok((Partition(0), Answer { position: 7, body }));
-                }
-                match failure {
-                    Some(failure) => Err(failure),
-                    None => {
-                        let body = AnswerBody::Reply(Box::new(fixtures::reply()));
-                        Ok((Partition(0), Answer { position: 7, body }))
-                    }
-                }
+            match (answered, failure) {
+                (Some(body), _) => fixtures::at(body),
+                (None, Some(failure)) => Err(failure),
+                (None, None) => fixtures::at(AnswerBody::Reply(Box::new(fixtures::reply()))),
             }
         };
-        let read = async |read: reads::request::Read| {
-            let Query::Inbox(query) = read.query else { panic!("the inbox is read") };
+        let read = |read: Read| {
+            let query = read.query.get::<ListInbox>().expect("the inbox is read");
             let all = [(1, 3), (1, 4), (2, 3), (3, 3)].map(|(of, local)| Key(key(of).0 + local));
             let after = query.page.after.first().copied();
-            let is_wanted = query.narrow.definition.as_deref().is_none_or(|it| it == "leave");
+            let is_wanted = query.inbox.narrow.definition.as_deref().is_none_or(|it| it == "leave");
             let is_left = |key: &Key| is_wanted && Some(*key) > after;
             let left: Vec<Key> = all.into_iter().filter(is_left).collect();
             let page: Vec<Key> = left.iter().copied().take(query.page.items_max as usize).collect();
             let next = page.last().filter(|_| page.len() < left.len()).map(|key| vec![*key]);
-            let items = page.into_iter().map(fixtures::task_of).collect();
-            let found = Found::Inbox(Paged { items, next });
-            Ok(ReadAnswer { positions: vec![(Partition(0), 7)], found })
+            let items = page.into_iter().map(fixtures::listed).collect();
+            Ok(Found::of::<ListInbox>(Paged { items, next }))
         };
-        Api::new(ask, read, watch::channel(true).1)
+        fixtures::api_of(ask, read, true)
     }
 
     fn handover_of(after: Vec<Key>, items_max: u32) -> Handover {

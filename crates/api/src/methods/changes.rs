@@ -19,9 +19,9 @@ use crate::access::{Listener, Pass};
 use crate::error::{Answered, ApiError};
 use crate::local::Seat;
 use crate::{Api, cursor};
-use reads::convert;
-use reads::reads::Changed;
 use cluster::router::Looks;
+use reads::convert;
+use reads::queries::Changed;
 
 /// A stream sends a message without instances after this silence.
 const HEARTBEAT: Duration = Duration::from_secs(15);

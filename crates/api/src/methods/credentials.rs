@@ -3,12 +3,12 @@
 use access::{Right, Rights, secret};
 use proto::v1;
 
-use super::{Methods, found};
+use super::Methods;
 use crate::access::rows::{self, Origin, Password, Role, Row, Token};
 use crate::access::{Call, Proof, lacks};
 use crate::error::{Answered, ApiError};
-use crate::{Api, check, reply};
-use reads::request::{AccessQuery, Found, Query};
+use crate::{Api, check};
+use reads::queries::ReadAudit;
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 const PASSWORD_CHARS_MIN: usize = 12;
@@ -188,6 +188,6 @@ async fn list_users(api: Api, it: v1::ListUsersRequest) -> Answered<v1::ListUser
 
 async fn read_audit(api: Api, it: v1::ReadAuditRequest) -> Answered<v1::ReadAuditReply> {
     let query =
-        Query::Access(AccessQuery::Audit(it.after, check::page_size(it.page_size)? as usize));
-    Ok(v1::ReadAuditReply { entries: found!(api.read(query, None).await?.1, Audit) })
+        ReadAudit { after: it.after, entries_max: check::page_size(it.page_size)? as usize };
+    Ok(v1::ReadAuditReply { entries: api.find(query).await? })
 }

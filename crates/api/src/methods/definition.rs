@@ -8,7 +8,11 @@ use super::{Answered, Methods, version};
 use crate::error::ApiError;
 use crate::{Api, check, cursor, reply};
 use reads::convert;
-use reads::request::{DefinitionName, Found, LinesOf, Query};
+use reads::queries::{
+    DefinitionPage, DefinitionView, GetDefinition, GetStarters, ListDefinitions, ListStartable,
+    StartablePage,
+};
+use reads::request::{DefinitionName, LinesOf};
 
 pub(super) fn methods(to: &mut Methods) {
     to.method(deploy)
@@ -61,13 +65,13 @@ async fn list_definitions(
     request: v1::ListDefinitionsRequest,
 ) -> Answered<v1::ListDefinitionsReply> {
     let page = request.page.unwrap_or_default();
-    let query = Query::Definitions {
+    let query = ListDefinitions {
         key: check::optional_id("definition_key", request.definition_key)?,
         after: cursor::definition(page.cursor.as_deref())?,
         definitions_max: check::page_size(page.page_size)?,
     };
-    let (position, found) = api.read(query, request.freshness).await?;
-    let Found::Definitions(page, truncated) = found else { return Err(reply::mismatch()) };
+    let (position, DefinitionPage { definitions: page, more: truncated }) =
+        api.read(query, request.freshness).await?;
     Ok(v1::ListDefinitionsReply {
         next_cursor: reply::next_definition(truncated, &page),
         definitions: page,
@@ -94,12 +98,12 @@ async fn get_definition(
         }
         (None, _) => return Err(ApiError::invalid("send definition_key or instance_key")),
     };
-    let query = Query::Definition { which, with_file: true };
+    let query = GetDefinition { which, with_file: true };
     let (position, found) = api.read(query, request.freshness).await?;
-    let Found::Definition(definition, xml, form) = found else { return Err(reply::mismatch()) };
+    let DefinitionView { definition, file, form } = found;
     Ok(v1::GetDefinitionReply {
         definition: Some(definition),
-        xml: xml.unwrap_or_default(),
+        xml: file.unwrap_or_default(),
         form,
         position,
     })
@@ -121,13 +125,13 @@ async fn list_startable(
     let (user, groups) =
         (check::id("user", request.user)?, check::groups("groups", request.groups)?);
     let page = request.page.unwrap_or_default();
-    let query = Query::Startable(
-        engine::Operator { user, groups },
-        cursor::definition(page.cursor.as_deref())?,
-        check::page_size(page.page_size)?,
-    );
+    let query = ListStartable {
+        person: engine::Operator { user, groups },
+        after: cursor::definition(page.cursor.as_deref())?,
+        definitions_max: check::page_size(page.page_size)?,
+    };
     let (position, found) = api.read(query, request.freshness).await?;
-    let Found::Startable(definitions, last) = found else { return Err(reply::mismatch()) };
+    let StartablePage { definitions, last } = found;
     Ok(v1::ListStartableReply {
         definitions,
         truncated: last.is_some(),
@@ -142,6 +146,6 @@ async fn get_starters(api: Api, request: v1::GetStartersRequest) -> Answered<v1:
         version: version(request.version)?,
     };
     let (position, found) =
-        api.read(Query::Starters(which, request.expand), request.freshness).await?;
-    Ok(v1::GetStartersReply { position, ..super::found!(found, Starters) })
+        api.read(GetStarters { which, expand: request.expand }, request.freshness).await?;
+    Ok(v1::GetStartersReply { position, ..found })
 }

@@ -4,12 +4,12 @@ use actors::request::{AnswerBody, Ask, DirectoryAsk, Finding};
 use engine::{ADMIN_GROUP, DirectoryEdit, problems_of_absences};
 use proto::v1;
 
-use super::{Answered, Methods, found};
+use super::{Answered, Methods};
 use crate::access::rows;
 use crate::directory::{self, finding};
 use crate::error::ApiError;
 use crate::{Api, check, cursor, reply};
-use reads::request::{DirectoryQuery, Found, Query};
+use reads::queries::{GetDepartment, GetPerson, ListDirectory};
 
 pub(super) fn methods(to: &mut Methods) {
     to.method(async |api, request| change(api, import(request)?).await)
@@ -103,9 +103,8 @@ async fn list_directory(
     let page = request.page.unwrap_or_default();
     let after = cursor::entry(page.cursor.as_deref())?;
     let entries_max = check::page_size(page.page_size)?;
-    let query = Query::Directory(DirectoryQuery::List { after, entries_max });
-    let (position, found) = api.read(query, request.freshness).await?;
-    let view = found!(found, Directory);
+    let query = ListDirectory { after, entries_max };
+    let (position, view) = api.read(query, request.freshness).await?;
     Ok(v1::ListDirectoryReply {
         revision: view.revision,
         truncated: view.more,
@@ -118,9 +117,8 @@ async fn list_directory(
 }
 
 async fn get_person(api: Api, request: v1::GetPersonRequest) -> Answered<v1::GetPersonReply> {
-    let query = DirectoryQuery::Person(check::id("person_id", request.person_id)?);
-    let (position, found) = api.read(Query::Directory(query), request.freshness).await?;
-    let view = found!(found, Directory);
+    let query = GetPerson { id: check::id("person_id", request.person_id)? };
+    let (position, view) = api.read(query, request.freshness).await?;
     let person = view.people.into_iter().next().map(directory::person);
     Ok(v1::GetPersonReply { person, revision: view.revision, position })
 }
@@ -129,9 +127,8 @@ async fn get_department(
     api: Api,
     request: v1::GetDepartmentRequest,
 ) -> Answered<v1::GetDepartmentReply> {
-    let query = DirectoryQuery::Department(check::id("department_id", request.department_id)?);
-    let (position, found) = api.read(Query::Directory(query), request.freshness).await?;
-    let view = found!(found, Directory);
+    let query = GetDepartment { id: check::id("department_id", request.department_id)? };
+    let (position, view) = api.read(query, request.freshness).await?;
     let department = view.departments.into_iter().next().map(directory::department);
     Ok(v1::GetDepartmentReply { department, revision: view.revision, position })
 }

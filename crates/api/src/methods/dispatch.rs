@@ -5,10 +5,10 @@ use bpmn::{EventName, HANDLERS_MAX, Handler, HandlerFault, HandlerOptions, Recei
 use engine::{Command, DirectoryEdit, DispatchAction, Key, Operator};
 use proto::v1;
 
-use super::{Answered, Methods, command_of, found, inner, operator};
+use super::{Answered, Methods, command_of, inner, operator};
 use crate::error::ApiError;
-use crate::{Api, check, reply};
-use reads::request::{Found, Query};
+use crate::{Api, check};
+use reads::queries::{GetDispatch, GetHandlers};
 
 pub(super) fn methods(to: &mut Methods) {
     to.method(get)
@@ -28,8 +28,8 @@ pub(super) fn methods(to: &mut Methods) {
 
 async fn get(api: Api, request: v1::GetDispatchRequest) -> Answered<v1::GetDispatchReply> {
     let key = check::inner_key("dispatch_key", request.dispatch_key)?;
-    let (position, found) = api.read(Query::Dispatch(key), request.freshness).await?;
-    Ok(v1::GetDispatchReply { position, ..*found!(found, Dispatch) })
+    let (position, found) = api.read(GetDispatch { dispatch: key }, request.freshness).await?;
+    Ok(v1::GetDispatchReply { position, ..found })
 }
 
 async fn mend(
@@ -77,11 +77,8 @@ async fn set_handlers(api: Api, request: v1::SetHandlersRequest) -> Answered<v1:
 
 async fn get_handlers(api: Api, request: v1::GetHandlersRequest) -> Answered<v1::HandlersReply> {
     let key = check::optional_id("definition_key", request.definition_key)?.unwrap_or_default();
-    let (position, found) = api.read(Query::Handlers(key), request.freshness).await?;
-    Ok(v1::HandlersReply {
-        handlers: found!(found, Handlers).into_iter().map(view).collect(),
-        position,
-    })
+    let (position, found) = api.read(GetHandlers { key }, request.freshness).await?;
+    Ok(v1::HandlersReply { handlers: found.into_iter().map(view).collect(), position })
 }
 
 fn handler(it: v1::Handler) -> Result<Handler, HandlerFault> {

@@ -6,15 +6,16 @@ use axum::body::Body;
 use engine::Partition;
 use futures::StreamExt;
 use futures::stream::{self, BoxStream};
+use prost::Message;
 use proto::v1;
 use tonic::{Response, Status};
 use tower::service_fn;
 
-use super::{Answered, Handler, Methods, found, grpc};
+use super::{Answered, Handler, Methods, grpc, unary};
 use crate::access::{Pass, Rule, guarded};
 use crate::error::ApiError;
-use crate::{Api, check, reply};
-use reads::request::{FeedQuery, Found, Query};
+use crate::{Api, check};
+use reads::queries::ReadFeed;
 
 /// A subscriber gets an empty page after this time without changes, in milliseconds.
 const HEARTBEAT_MS: u64 = 15_000;
@@ -54,7 +55,11 @@ async fn subscribe(api: Api, pass: Option<Pass>, request: v1::SubscribeRequest) 
     // The first page is read here, so that a wrong request is refused instead of getting a stream.
     // Each page is a call of its own, so the stream ends with its credentials.
     let read = move |request| {
-        Box::pin(guarded(api.clone(), pass.clone(), Rule::of(proto::SUBSCRIBE), request, page))
+        let asked = unary::asked(request, page);
+        let answer = guarded(api.clone(), pass.clone(), Rule::of(proto::SUBSCRIBE), asked);
+        Box::pin(async move {
+            v1::FeedPage::decode(&*answer.await?).map_err(|it| ApiError::internal(it.to_string()))
+        })
     };
     let first = read(request.clone()).await?;
     let after = first.next_after;
@@ -76,22 +81,22 @@ async fn subscribe(api: Api, pass: Option<Pass>, request: v1::SubscribeRequest) 
 async fn page(api: Api, request: v1::ReadFeedRequest) -> Answered<v1::FeedPage> {
     let partition = request.partition.ok_or_else(|| ApiError::invalid("partition is missing"))?;
     let (position, found) = api.read(feed(&request, partition)?, request.freshness).await?;
-    Ok(v1::FeedPage { position, ..found!(found, Feed) })
+    Ok(v1::FeedPage { position, ..found })
 }
 
-fn feed(request: &v1::ReadFeedRequest, partition: u32) -> Answered<Query> {
+fn feed(request: &v1::ReadFeedRequest, partition: u32) -> Answered<ReadFeed> {
     let partition = u16::try_from(partition).ok().filter(|number| *number < Partition::COUNT_MAX);
     let partition = partition.map(Partition).ok_or_else(|| {
         ApiError::invalid("partition is not one of this cluster; see the status of the cluster")
     })?;
     let steps_max = check::number("limit", request.limit, FEED_STEPS, FEED_STEPS_MAX)?;
-    Ok(Query::Feed(FeedQuery {
+    Ok(ReadFeed {
         partition,
         after: request.after,
         steps_max: u32::try_from(steps_max).expect("the number is at most FEED_STEPS_MAX"),
         definition: check::optional_id("definition_key", request.definition_key.clone())?,
         wait_ms: check::number("wait_ms", request.wait_ms, 0, FEED_WAIT_MS_MAX)?,
-    }))
+    })
 }
 
 #[cfg(test)]

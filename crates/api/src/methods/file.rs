@@ -12,10 +12,11 @@ use engine::{KeptChange, PIECE_BYTES, UPLOAD_BYTES_MAX, Upload, UploadRoom};
 use proto::v1;
 use uuid::Uuid;
 
-use super::{Methods, found};
+use super::Methods;
 use crate::error::{Answered, ApiError};
-use crate::{Api, check, reply};
-use reads::request::{Found, KeptQuery, Query, REFERENCE, is_digest};
+use crate::{Api, check};
+use reads::queries::{GetOwnUpload, GetPiece, GetWholeUpload, ListUploads};
+use reads::request::{REFERENCE, is_digest};
 
 /// Most uploads that one caller has under way on one node.
 const UPLOADS_MAX: usize = 8;
@@ -46,8 +47,9 @@ async fn put(api: Api, it: v1::PutFileRequest) -> Answered<v1::StoredFile> {
             own.ask(Ask::Kept(KeptChange::Piece { of, number, content })).await?;
         }
     }
-    let query = KeptQuery::UploadOf(caller.unwrap_or_default().to_owned(), upload.digest);
-    find(&own, query).await?.1.filter(|it| it.missing == 0).map(shown).ok_or_else(removed)
+    let query =
+        GetOwnUpload { owner: caller.unwrap_or_default().to_owned(), digest: upload.digest };
+    own.find(query).await?.filter(|it| it.missing == 0).map(shown).ok_or_else(removed)
 }
 
 /// The caller's upload of this content. One that broke off goes on.
@@ -68,9 +70,9 @@ async fn begin(api: &Api, caller: Option<&str>, content: &Bytes) -> Answered<Upl
         missing: 0,
     };
     upload.missing = (1 << piece_count(&upload)) - 1;
-    let query = KeptQuery::UploadOf(owner.clone(), upload.digest.clone());
+    let query = GetOwnUpload { owner: owner.clone(), digest: upload.digest.clone() };
     api.ask(Ask::Kept(KeptChange::Begin(owner, upload, room))).await?;
-    find(api, query).await?.1.ok_or_else(removed)
+    api.find(query).await?.ok_or_else(removed)
 }
 
 async fn get(api: Api, it: v1::GetFileRequest) -> Answered<v1::GetFileReply> {
@@ -85,15 +87,17 @@ async fn get(api: Api, it: v1::GetFileRequest) -> Answered<v1::GetFileReply> {
         let message = "there is no such file, or you have not stored it; name an instance in which you see it with instance_key";
         ApiError::new("FILE_NOT_FOUND", message)
     };
-    let query = match (&api.call, instance) {
-        (None, _) => KeptQuery::WholeUpload(digest),
-        (Some(call), None) => KeptQuery::UploadOf(call.pass.caller.user.clone(), digest),
+    let owner = match (&api.call, instance) {
+        (None, _) => None,
         (Some(call), Some(instance)) if call.uploads_seen(instance).await?.contains(&digest) => {
-            KeptQuery::WholeUpload(digest)
+            None
         }
-        (Some(call), Some(_)) => KeptQuery::UploadOf(call.pass.caller.user.clone(), digest),
+        (Some(call), _) => Some(call.pass.caller.user.clone()),
     };
-    let (position, upload) = find(&own, query).await?;
+    let (position, upload) = match owner {
+        Some(owner) => own.read(GetOwnUpload { owner, digest }, None).await?,
+        None => own.read(GetWholeUpload { digest }, None).await?,
+    };
     let upload = upload.filter(|it| it.missing == 0).ok_or_else(missing)?;
     let content = if upload.in_bucket {
         let name = object(&api, &upload)?;
@@ -119,8 +123,8 @@ async fn pieces(
     };
     let mut content = Vec::with_capacity(upload.bytes as usize);
     for number in 0..piece_count(upload) {
-        let query = Query::Kept(KeptQuery::Piece(upload.id, number));
-        let Some(piece) = found!(api.read(query, Some(freshness.clone())).await?.1, Piece) else {
+        let query = GetPiece { upload: upload.id, number };
+        let Some(piece) = api.read(query, Some(freshness.clone())).await?.1 else {
             return Ok(None);
         };
         content.extend_from_slice(&piece);
@@ -134,8 +138,8 @@ pub(super) async fn of(api: &Api, owner: &str) -> Answered<Vec<Upload>> {
     let (api, mut all) = (api.unchecked(), Vec::<Upload>::new());
     loop {
         let after = all.last().map(|it| it.digest.clone()).unwrap_or_default();
-        let query = Query::Kept(KeptQuery::UploadsOf(owner.to_owned(), after));
-        let page = found!(api.read(query, None).await?.1, Uploads);
+        let query = ListUploads { owner: owner.to_owned(), after };
+        let page = api.find(query).await?;
         if page.is_empty() {
             return Ok(all);
         }
@@ -154,11 +158,6 @@ pub(super) async fn remove(api: &Api, owner: &str, upload: Upload) -> Answered<(
 
 pub(super) fn shown(Upload { digest, bytes, .. }: Upload) -> v1::StoredFile {
     v1::StoredFile { reference: format!("{REFERENCE}{digest}"), digest, size: bytes }
-}
-
-async fn find(api: &Api, query: KeptQuery) -> Answered<(Option<v1::Position>, Option<Upload>)> {
-    let (position, found) = api.read(Query::Kept(query), None).await?;
-    Ok((position, found!(found, Upload)))
 }
 
 fn piece_count(upload: &Upload) -> u8 {

@@ -3,11 +3,12 @@
 use actors::request::{Ask, Start};
 use proto::v1;
 
-use super::{Answered, Methods, found, version};
+use super::{Answered, Methods, version};
 use crate::error::since;
-use crate::{Api, check, reply};
+use crate::{Api, check};
 use reads::convert;
-use reads::request::{Found, LinesOf, Query};
+use reads::queries::{GetInstance, GetNodeLines, GetTrace};
+use reads::request::LinesOf;
 
 pub(super) fn methods(to: &mut Methods) {
     to.command(start_instance)
@@ -35,9 +36,8 @@ pub(super) fn start_instance(request: v1::StartInstanceRequest) -> Answered<Ask>
 
 async fn get_instance(api: Api, request: v1::GetInstanceRequest) -> Answered<v1::GetInstanceReply> {
     let instance = check::instance_key("instance_key", request.instance_key)?;
-    let query = Query::Instance { instance, with_variables: true };
-    let (position, found) = api.read(query, request.freshness).await?;
-    let mut view = found!(found, Instance);
+    let query = GetInstance { instance, with_variables: true };
+    let (position, mut view) = api.read(query, request.freshness).await?;
     since(&mut view.standing, request.known_version);
     Ok(v1::GetInstanceReply {
         standing: Some(convert::standing(view.standing)),
@@ -52,9 +52,9 @@ async fn get_current_nodes(
     request: v1::GetCurrentNodesRequest,
 ) -> Answered<v1::GetCurrentNodesReply> {
     let instance = check::instance_key("instance_key", request.instance_key)?;
-    let query = Query::Instance { instance, with_variables: false };
+    let query = GetInstance { instance, with_variables: false };
     let (position, found) = api.read(query, request.freshness).await?;
-    let standing = found!(found, Instance).standing;
+    let standing = found.standing;
     Ok(v1::GetCurrentNodesReply {
         nodes: standing.nodes().into_iter().map(str::to_owned).collect(),
         current_count: standing.current_count,
@@ -84,18 +84,18 @@ pub(super) async fn lines(
     freshness: Option<v1::Freshness>,
 ) -> Answered<v1::NodeLinesReply> {
     let variables = variables_json.map(|json| check::variables("variables", &json)).transpose()?;
-    let query = Query::NodeLines { of, node: check::id("node", node)?, variables };
+    let query = GetNodeLines { of, node: check::id("node", node)?, variables };
     let (position, found) = api.read(query, freshness).await?;
-    Ok(v1::NodeLinesReply { position, ..found!(found, NodeLines) })
+    Ok(v1::NodeLinesReply { position, ..found })
 }
 
 async fn get_trace(api: Api, request: v1::GetTraceRequest) -> Answered<v1::GetTraceReply> {
-    let query = Query::Trace {
+    let query = GetTrace {
         instance: check::instance_key("instance_key", request.instance_key)?,
         after: request.after_sequence,
         entries_max: check::page_size(request.page_size)?,
     };
     let (position, found) = api.read(query, request.freshness).await?;
-    let Found::Trace(entries, truncated) = found else { return Err(reply::mismatch()) };
-    Ok(v1::GetTraceReply { entries, truncated, position })
+
+    Ok(v1::GetTraceReply { entries: found.entries, truncated: found.more, position })
 }

@@ -7,7 +7,8 @@ use std::time::Duration;
 use axum::body::Body;
 use futures::stream::{self, FuturesUnordered};
 use futures::{Stream, StreamExt};
-use proto::v1;
+use prost::Message;
+use proto::{ApiRequest, v1};
 use raft_store::CardKind;
 use tokio::sync::mpsc;
 use tonic::{Response, Status, Streaming};
@@ -15,11 +16,11 @@ use tower::service_fn;
 use uuid::Uuid;
 
 use super::search::search;
-use super::{Handler, Methods, found, grpc, job};
+use super::{Handler, Methods, grpc, job};
+use crate::Api;
 use crate::access::{Pass, Rule};
 use crate::error::{Answered, ApiError};
-use crate::{Api, reply};
-use reads::request::{Found, Hit, Query};
+use reads::request::Hit;
 
 /// Most messages with results that are worked on at a time.
 const REPORTS_MAX: usize = 256;
@@ -135,10 +136,10 @@ impl Session {
         &mut self,
         message: v1::StreamJobsRequest,
     ) -> Answered<impl Future<Output = Reported> + use<>> {
-        let v1::StreamJobsRequest { open: None, report: Some(report) } = message else {
+        let v1::StreamJobsRequest { open: None, report: Some(mut report) } = message else {
             return Err(ApiError::invalid("a later message has only report"));
         };
-        let mut report = super::open(tonic::Request::new(report))?;
+        super::check_size(v1::ReportJobsRequest::PATH, report.encoded_len())?;
         let mut attempts = HashMap::new();
         for result in &mut report.results {
             if let Some(&attempt) = self.held.get(&result.job_key)
@@ -213,9 +214,7 @@ async fn is_leased(api: &Api, job: i64, attempt: u32) -> Answered<bool> {
     // The job of a handler is a dispatch.
     for kind in [CardKind::Job, CardKind::Dispatch] {
         let filter = v1::Filter { key: Some(job), ..Default::default() };
-        let (_, found) =
-            api.read_all(Query::Search(search(kind, Some(filter), None, None)?), None).await?;
-        match found!(found, Hits).items.pop() {
+        match api.find(search(kind, Some(filter), None, None)?).await?.items.pop() {
             Some((_, Hit::Job(it))) => return Ok(it.worker.is_some() && it.attempt == attempt),
             Some((_, Hit::Dispatch(it))) => {
                 return Ok(it.state == "leased" && it.attempts == attempt);

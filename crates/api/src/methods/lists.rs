@@ -2,9 +2,10 @@
 
 use proto::v1;
 
-use super::{Answered, Methods, found, page};
+use super::{Answered, Methods, page};
 use crate::{Api, check, cursor, reply};
-use reads::request::{CountsQuery, Found, PersonQuery, Query};
+use reads::queries::{CountInbox, ListCopies, ListDone, ListUnacknowledged};
+use reads::request::PersonQuery;
 
 pub(super) fn methods(to: &mut Methods) {
     to.method(count_inbox).method(list_done).method(list_copies).method(list_unacknowledged);
@@ -21,12 +22,11 @@ fn of_person(user: String, page: Option<v1::Page>) -> Answered<PersonQuery> {
 }
 
 async fn count_inbox(api: Api, request: v1::CountInboxRequest) -> Answered<v1::CountInboxReply> {
-    let query = Query::Counts(CountsQuery {
+    let query = CountInbox {
         user: check::id("user", request.user)?,
         groups: check::groups("groups", request.groups)?,
-    });
-    let (positions, found) = api.read_all(query, request.freshness).await?;
-    let counts = found!(found, Counts);
+    };
+    let (positions, counts) = api.read_all(query, request.freshness).await?;
     Ok(v1::CountInboxReply {
         assigned: counts.assigned,
         offered: counts.offered,
@@ -37,16 +37,17 @@ async fn count_inbox(api: Api, request: v1::CountInboxRequest) -> Answered<v1::C
 }
 
 async fn list_done(api: Api, request: v1::ListDoneRequest) -> Answered<v1::ListDoneReply> {
-    let query = Query::Done(of_person(request.user, request.page)?);
+    let query = ListDone { of: of_person(request.user, request.page)? };
     let (positions, found) = api.read_all(query, request.freshness).await?;
-    let (items, next_cursor) = reply::ranked(found!(found, Done));
+    let (items, next_cursor) = reply::ranked(found);
     Ok(v1::ListDoneReply { truncated: next_cursor.is_some(), next_cursor, items, positions })
 }
 
 async fn list_copies(api: Api, request: v1::ListCopiesRequest) -> Answered<v1::ListCopiesReply> {
-    let query = Query::Copies(of_person(request.user, request.page)?, request.unread);
+    let query =
+        ListCopies { of: of_person(request.user, request.page)?, only_unread: request.unread };
     let (positions, found) = api.read_all(query, request.freshness).await?;
-    let (copies, next_cursor) = reply::ranked(found!(found, Copies));
+    let (copies, next_cursor) = reply::ranked(found);
     Ok(v1::ListCopiesReply { truncated: next_cursor.is_some(), next_cursor, copies, positions })
 }
 
@@ -54,9 +55,9 @@ async fn list_unacknowledged(
     api: Api,
     request: v1::ListUnacknowledgedRequest,
 ) -> Answered<v1::ListUnacknowledgedReply> {
-    let query = Query::Unacknowledged(page(request.page)?);
+    let query = ListUnacknowledged { page: page(request.page)? };
     let (positions, found) = api.read_all(query, request.freshness).await?;
-    let (instances, next_cursor) = reply::paged(found!(found, Instances));
+    let (instances, next_cursor) = reply::paged(found);
     Ok(v1::ListUnacknowledgedReply {
         truncated: next_cursor.is_some(),
         next_cursor,

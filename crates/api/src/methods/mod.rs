@@ -32,8 +32,9 @@ mod route;
 mod search;
 mod task;
 mod trial;
+mod unary;
 
-pub(crate) use bulk::Part as HandoverPart;
+pub use bulk::Part as HandoverPart;
 pub(super) use message::publish_message;
 
 use std::collections::{BTreeMap, HashMap};
@@ -43,7 +44,7 @@ use std::time::Instant;
 
 use actors::SpanCause;
 use actors::request::Ask;
-use axum::body::Body;
+
 use axum::extract::Request;
 use axum::http::Method;
 use axum::response::Response;
@@ -60,15 +61,13 @@ use tonic::{Code, Status};
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
 use tonic_prost::{ProstDecoder, ProstEncoder};
-use tower::service_fn;
 
-use crate::access::{self, Pass, Rule};
 use crate::error::{Answered, ApiError, INTERNAL};
 use crate::overload::{self, Treatment};
 use crate::rest::file_bytes_max;
 use crate::{Api, CountFn, check, cursor, with_ack_token};
+use ::cluster::spans::Span;
 use reads::request::Page;
-use cluster::spans::Span;
 
 /// Largest message that is decoded, in bytes. It is more than any request may have, so that a
 /// request that is a little too large gets a refusal with a code.
@@ -107,35 +106,25 @@ impl Methods {
         F: Fn(Api, R) -> A + Clone + Send + Sync + 'static,
         A: Future<Output = Answered<R::Reply>> + Send + 'static,
     {
-        let (api, rule) = (self.api.clone(), Rule::of(R::PATH));
-        let handler: Handler = Arc::new(move |mut request| {
-            let (api, answer, pass) =
-                (api.clone(), answer.clone(), request.extensions_mut().remove::<Pass>());
-            let answered = service_fn(move |request: tonic::Request<R>| {
-                let answer = open(request).map(|request| {
-                    Box::pin(access::guarded(
-                        api.clone(),
-                        pass.clone(),
-                        rule,
-                        request,
-                        answer.clone(),
-                    ))
-                });
-                async move { Ok::<_, Status>(tonic::Response::new(Box::new(answer?.await?))) }
-            });
-            Box::pin(async move { grpc().unary(answered, request).await.map(Body::new) })
-        });
-        self.handlers.insert(R::PATH.to_owned(), handler);
+        self.add(R::PATH, unary::decoder(answer))
+    }
+
+    fn add(&mut self, path: &str, decode: unary::Decode) -> &mut Self {
+        self.handlers.insert(path.to_owned(), unary::handler(self.api.clone(), path, decode));
         self
     }
 }
 
-/// The gRPC protocol for one method.
+/// The gRPC protocol for a stream.
 fn grpc<Reply, Asked>() -> Grpc<SmallCodec<Reply, Asked>>
 where
     SmallCodec<Reply, Asked>: Codec,
 {
-    let grpc = Grpc::new(SmallCodec(PhantomData)).accept_compressed(CompressionEncoding::Gzip);
+    grpc_with(SmallCodec(PhantomData))
+}
+
+fn grpc_with<C: Codec>(codec: C) -> Grpc<C> {
+    let grpc = Grpc::new(codec).accept_compressed(CompressionEncoding::Gzip);
     grpc.max_decoding_message_size(FRAME_BYTES_MAX)
 }
 
@@ -321,27 +310,13 @@ async fn follow_readiness(reporter: HealthReporter, mut ready: watch::Receiver<b
     }
 }
 
-/// The message of a request, if it is not larger than a command may be. Methods that take files
-/// check their own limits.
-fn open<R: ApiRequest>(request: tonic::Request<R>) -> Answered<R> {
-    let message = request.into_inner();
-    let bytes = message.encoded_len();
-    if bytes > check::COMMAND_BYTES_MAX && file_bytes_max(R::PATH).is_none() {
+/// Refuses a request that is larger than a command may be. Methods that take files check their own limits.
+fn check_size(path: &str, bytes: usize) -> Answered<()> {
+    if bytes > check::COMMAND_BYTES_MAX && file_bytes_max(path).is_none() {
         return Err(ApiError::too_large("the request", bytes, check::COMMAND_BYTES_MAX));
     }
-    Ok(message)
+    Ok(())
 }
-
-/// The content of what was found, if it is of the requested kind.
-macro_rules! found {
-    ($found:expr, $kind:ident) => {
-        match $found {
-            Found::$kind(found) => found,
-            _ => return Err(reply::mismatch()),
-        }
-    };
-}
-pub(super) use found;
 
 /// The person who acts, and the conditions of the request.
 struct Acting {

@@ -14,12 +14,13 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::search::search;
-use super::{Methods, found, operator, version};
+use super::{Methods, operator, version};
 use crate::error::{Answered, ApiError, TOO_LARGE};
-use crate::{Api, check, cursor, order_item, reply};
-use reads::request::{DefinitionName, Found, OrderQuery, Query, Search};
+use crate::{Api, check, cursor, order_item};
 use cluster::codec;
 use reads::convert;
+use reads::queries::{GetDefinition, GetOrder, ListOrders, OrderPage};
+use reads::request::{DefinitionName, Search};
 
 /// Most items of an order.
 const ITEMS_MAX: usize = 100_000;
@@ -83,11 +84,7 @@ async fn migrate(api: Api, it: v1::MigrateInstancesRequest) -> Answered<v1::Orde
     let key =
         check::id("definition_key", search.filter.definition_key.clone().unwrap_or_default())?;
     let which = DefinitionName::Key { key, version: version(it.to_version)? };
-    let (_, Found::Definition(target, ..)) =
-        api.read(Query::Definition { which, with_file: false }, None).await?
-    else {
-        return Err(reply::mismatch());
-    };
+    let target = api.find(GetDefinition { which, with_file: false }).await?.definition;
     let mut mapping = BTreeMap::new();
     for entry in &it.mapping {
         let pair = entry.split_once('=').filter(|(old, _)| !mapping.contains_key(*old));
@@ -135,7 +132,7 @@ async fn govern(api: Api, it: v1::GovernInstancesRequest) -> Answered<v1::OrderR
 
 async fn place(
     api: Api,
-    search: Box<Search>,
+    search: Search,
     action: OrderAction,
     it: Placing,
 ) -> Answered<v1::OrderReply> {
@@ -191,11 +188,11 @@ async fn place(
 }
 
 /// The keys of all that a search finds.
-pub(super) async fn items(api: &Api, mut search: Box<Search>) -> Answered<Vec<Key>> {
+pub(super) async fn items(api: &Api, mut search: Search) -> Answered<Vec<Key>> {
     let mut keys = Vec::new();
     search.items_max = check::PAGE_ITEMS_MAX;
     while keys.len() <= ITEMS_MAX {
-        let page = found!(api.read(Query::Search(search.clone()), None).await?.1, Hits);
+        let page = api.find(search.clone()).await?;
         keys.extend(page.items.into_iter().map(|(rank, _)| rank.key));
         search.behind = page.next;
         if page.next.is_none() && keys.len() <= ITEMS_MAX {
@@ -213,7 +210,7 @@ async fn try_out(
     api: &Api,
     order: &Order,
     keys: &[Key],
-    query: &OrderQuery,
+    query: &GetOrder,
 ) -> Answered<v1::OrderReply> {
     let page: Vec<Key> = keys.iter().skip(query.from).take(query.items_max).copied().collect();
     let results = stream::iter(page).map(|key| async move {
@@ -235,9 +232,9 @@ async fn try_out(
     })
 }
 
-fn query(id: Uuid, page: Option<v1::Page>) -> Answered<OrderQuery> {
+fn query(id: Uuid, page: Option<v1::Page>) -> Answered<GetOrder> {
     let page = page.unwrap_or_default();
-    Ok(OrderQuery {
+    Ok(GetOrder {
         id,
         only_refused: false,
         from: cursor::number(page.cursor.as_deref())?,
@@ -257,22 +254,19 @@ fn order_id(text: &str) -> Answered<Uuid> {
 /// Reads an order once it has ended, or the time has come.
 async fn read(
     api: &Api,
-    query: &OrderQuery,
+    query: &GetOrder,
     until: Instant,
     freshness: Option<v1::Freshness>,
 ) -> Answered<(v1::OrderReply, Digest)> {
     loop {
-        let (_, Found::Order(reply, digest, next)) =
-            api.read(Query::Order(query.clone()), freshness.clone()).await?
-        else {
-            return Err(reply::mismatch());
-        };
+        let (_, OrderPage { reply, digest, next }) =
+            api.read(query.clone(), freshness.clone()).await?;
         if Instant::now() >= until || reply.order.as_ref().is_some_and(|it| it.state != "running") {
             return Ok((
                 v1::OrderReply {
                     truncated: next.is_some(),
                     next_cursor: next.map(cursor::of_number),
-                    ..*reply
+                    ..reply
                 },
                 digest,
             ));
@@ -282,13 +276,13 @@ async fn read(
 }
 
 async fn get(api: Api, it: v1::GetOrderRequest) -> Answered<v1::OrderReply> {
-    let query = OrderQuery { only_refused: it.refused, ..query(order_id(&it.order_id)?, it.page)? };
+    let query = GetOrder { only_refused: it.refused, ..query(order_id(&it.order_id)?, it.page)? };
     Ok(read(&api, &query, until(it.wait_ms)?, it.freshness).await?.0)
 }
 
 async fn list(api: Api, it: v1::ListOrdersRequest) -> Answered<v1::ListOrdersReply> {
-    let (position, found) = api.read(Query::Orders, it.freshness).await?;
-    Ok(v1::ListOrdersReply { orders: found!(found, Orders), position })
+    let (position, found) = api.read(ListOrders {}, it.freshness).await?;
+    Ok(v1::ListOrdersReply { orders: found, position })
 }
 
 async fn cancel(api: Api, it: v1::CancelOrderRequest) -> Answered<v1::OrderReply> {

@@ -9,12 +9,16 @@ use proto::v1;
 use raft_store::CardKind;
 
 use super::search::search;
-use super::{Methods, file, found, order, page, preference};
+use super::{Methods, file, order, page, preference};
 use crate::access::rows::{self, Hold};
 use crate::error::{Answered, ApiError};
-use crate::{Api, check, cursor, directory, reply};
+use crate::{Api, check, cursor, directory};
 use reads::convert;
-use reads::request::{DirectoryQuery, Found, PersonQuery, Query};
+use reads::queries::{
+    GetInstance, GetPerson, GetRemoval, GetSight, GetTrace, ListCopies, ListDone, ListNamedUploads,
+    ListRemarks, Query, TracePage,
+};
+use reads::request::{PersonQuery, Ranked};
 
 /// A page of an export ends with the instance that brings this many bytes.
 const PAGE_BYTES_MAX: usize = 2 * 1024 * 1024;
@@ -49,26 +53,28 @@ enum Part {
     Started,
 }
 
-async fn parts(api: &Api, user: &str) -> Answered<BTreeMap<Key, Part>> {
-    let mut all = BTreeMap::new();
-    for list in [Query::Done, Query::Remarks, |it| Query::Copies(it, false)] {
-        let mut behind = Some(None);
-        while let Some(from) = behind {
-            let query = list(PersonQuery {
-                user: user.to_owned(),
-                items_max: check::PAGE_ITEMS_MAX,
-                behind: from,
-            });
-            let (ranks, next): (Vec<_>, _) = match api.read(query, None).await?.1 {
-                Found::Done(page) => (page.items.iter().map(|it| it.0).collect(), page.next),
-                Found::Copies(page) => (page.items.iter().map(|it| it.0).collect(), page.next),
-                Found::Remarks(page) => (page.items.iter().map(|it| it.0).collect(), page.next),
-                _ => return Err(reply::mismatch()),
-            };
-            all.extend(ranks.into_iter().map(|it| (it.key.instance(), Part::Named)));
-            behind = next.map(Some);
+/// The instances in all pages of a list of a person.
+async fn listed<Q, T>(api: &Api, user: &str, list: fn(PersonQuery) -> Q) -> Answered<Vec<Key>>
+where
+    Q: Query<Answer = Ranked<T>>,
+{
+    let (mut all, mut behind) = (Vec::new(), None);
+    loop {
+        let of = PersonQuery { user: user.to_owned(), items_max: check::PAGE_ITEMS_MAX, behind };
+        let page = api.find(list(of)).await?;
+        all.extend(page.items.iter().map(|it| it.0.key.instance()));
+        behind = page.next;
+        if behind.is_none() {
+            return Ok(all);
         }
     }
+}
+
+async fn parts(api: &Api, user: &str) -> Answered<BTreeMap<Key, Part>> {
+    let mut named = listed(api, user, |of| ListDone { of }).await?;
+    named.extend(listed(api, user, |of| ListRemarks { of }).await?);
+    named.extend(listed(api, user, |of| ListCopies { of, only_unread: false }).await?);
+    let mut all = BTreeMap::from_iter(named.into_iter().map(|key| (key, Part::Named)));
     for (part, kind, filter) in [
         (
             Part::HasWork,
@@ -99,10 +105,8 @@ async fn export(api: Api, it: v1::ExportPersonRequest) -> Answered<v1::ExportPer
     let (user, page) = (check::id("person_id", it.person_id)?, page(it.page)?);
     let (mut reply, mut last) =
         (v1::ExportPersonReply::default(), page.after.first().copied().unwrap_or_default());
-    if let Some((_, found)) =
-        if_there(api.read(Query::Directory(DirectoryQuery::Person(user.clone())), None).await)?
-    {
-        reply.person = found!(found, Directory).people.pop().map(directory::person);
+    if let Some(mut found) = if_there(api.find(GetPerson { id: user.clone() }).await)? {
+        reply.person = found.people.pop().map(directory::person);
     }
     if page.after.is_empty() {
         reply.preferences = preference::of(&api, user.clone(), None).await?;
@@ -126,22 +130,13 @@ async fn exported(
     instance: Key,
     part: Part,
 ) -> Answered<v1::PersonalInstance> {
-    let view = found!(
-        api.read(Query::Instance { instance, with_variables: part == Part::Started }, None)
-            .await?
-            .1,
-        Instance
-    );
+    let view = api.find(GetInstance { instance, with_variables: part == Part::Started }).await?;
     let v1::Standing { instance_key, definition_key, business_key, .. } =
         convert::standing(view.standing);
     let (mut entries, mut next) = (Vec::new(), Some(0));
     while let Some(after) = next {
-        let (_, Found::Trace(page, more)) = api
-            .read(Query::Trace { instance, after, entries_max: check::PAGE_ITEMS_MAX }, None)
-            .await?
-        else {
-            return Err(reply::mismatch());
-        };
+        let TracePage { entries: page, more } =
+            api.find(GetTrace { instance, after, entries_max: check::PAGE_ITEMS_MAX }).await?;
         next = page.last().filter(|_| more).map(|it| it.sequence);
         entries.extend(
             page.into_iter().filter(|it| {
@@ -179,12 +174,9 @@ async fn plan(api: &Api, user: &str, shared: bool) -> Answered<(Vec<Finished>, V
         }
         if (shared || *part == Part::Started)
             && let Some((_, found)) =
-                if_there(api.read(Query::Removal(*key, holds.clone()), None).await)?
+                if_there(api.read(GetRemoval { instance: *key, held: holds.clone() }, None).await)?
         {
-            removed.push(
-                found!(found, Removal)
-                    .map_err(|why| held(format!("instance {key} has to stay: {why}")))?,
-            );
+            removed.push(found.map_err(|why| held(format!("instance {key} has to stay: {why}")))?);
         }
     }
     // A caller that stays needs the instances that it called.
@@ -192,7 +184,7 @@ async fn plan(api: &Api, user: &str, shared: bool) -> Answered<(Vec<Finished>, V
         (removed.iter().map(|it| it.instance).collect(), BTreeSet::new());
     for root in BTreeSet::from_iter(removed.iter().filter_map(|it| it.root)).difference(&keys) {
         needed.extend(
-            found!(api.read(Query::Sight(*root, None), None).await?.1, Sight).map(|_| Some(*root)),
+            api.find(GetSight { instance: *root, person: None }).await?.map(|_| Some(*root)),
         );
     }
     removed.retain(|it| !needed.contains(&it.root));
@@ -205,8 +197,8 @@ async fn unneeded_uploads(api: &Api, user: &str, kept: &[Key]) -> Answered<Vec<U
     let mut uploads = file::of(api, user).await?;
     for instance in kept.iter().copied() {
         if !uploads.is_empty() {
-            let query = Query::NamedUploads { instance, user: user.to_owned(), limit: None };
-            let named = found!(api.read(query, None).await?.1, Digests);
+            let query = ListNamedUploads { instance, user: user.to_owned(), limit: None };
+            let named = api.find(query).await?;
             uploads.retain(|it| !named.contains(&it.digest));
         }
     }

@@ -4,10 +4,10 @@ use actors::request::Ask;
 use engine::KeptChange;
 use proto::v1;
 
-use super::{Methods, found};
+use super::Methods;
 use crate::error::{Answered, ApiError};
-use crate::{Api, check, reply};
-use reads::request::{Found, KeptQuery, Query};
+use crate::{Api, check};
+use reads::queries::ListPreferences;
 
 /// Most preferences of a person.
 const PREFERENCES_MAX: u64 = 100;
@@ -32,8 +32,8 @@ pub(super) async fn of(
     user: String,
     freshness: Option<v1::Freshness>,
 ) -> Answered<Vec<v1::Preference>> {
-    let query = Query::Kept(KeptQuery::Preferences(user));
-    let all = found!(api.unchecked().read(query, freshness).await?.1, Preferences);
+    let query = ListPreferences { user };
+    let all = api.unchecked().read(query, freshness).await?.1;
     Ok(all.into_iter().map(|(name, value_json)| v1::Preference { name, value_json }).collect())
 }
 

@@ -4,10 +4,10 @@ use proto::v1;
 
 use super::route::way;
 use super::trial::start_of;
-use super::{Answered, Methods, found, version};
-use crate::{Api, check, reply};
+use super::{Answered, Methods, version};
+use crate::{Api, check};
 use reads::convert;
-use reads::request::{Found, Preview, Query};
+use reads::queries::Preview;
 
 pub(super) fn methods(to: &mut Methods) {
     to.method(preview_start);
@@ -24,8 +24,7 @@ async fn preview_start(
         tried: start_of(request.initiator, &request.variables_json)?,
         respects_forms: false,
     };
-    let (_, found) = api.read(Query::Preview(Box::new(preview)), None).await?;
-    let mut found = *found!(found, Way);
+    let mut found = api.find(preview).await?;
     Ok(v1::PreviewStartReply {
         variables_json: convert::json::text(std::mem::take(&mut found.variables)),
         problems: convert::form::problems(std::mem::take(&mut found.problems)),

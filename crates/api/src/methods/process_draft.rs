@@ -8,12 +8,14 @@ use prost::Message;
 use proto::v1;
 use uuid::Uuid;
 
-use super::{Methods, found, publication, trial};
+use super::{Methods, publication, trial};
 use crate::access::{Part, lacks};
 use crate::error::{Answered, ApiError};
-use crate::{Api, agreement, check, reply};
+use crate::{Api, agreement, check};
 use reads::convert;
-use reads::request::{DraftQuery, DraftState, Found, Query};
+use reads::queries::{
+    DraftState, GetDraft, GetDraftContent, ListDraftVersions, ListDrafts, Query, VisitDraft,
+};
 
 /// Most users, and most groups, in each part of the rights.
 const NAMED_MAX: usize = 100;
@@ -30,18 +32,18 @@ pub(super) fn methods(to: &mut Methods) {
 
 impl Api {
     /// Reads drafts, whoever the caller is.
-    pub(super) async fn read_drafts(&self, query: DraftQuery) -> Answered<Found> {
-        Ok(self.unchecked().read(Query::ProcessDrafts(query), None).await?.1)
+    pub(super) async fn read_drafts<Q: Query>(&self, query: Q) -> Answered<Q::Answer> {
+        self.unchecked().find(query).await
     }
 
     /// The state of all drafts.
     pub(crate) async fn process_drafts(&self) -> Answered<Vec<DraftState>> {
-        Ok(found!(self.read_drafts(DraftQuery::All).await?, ProcessDrafts))
+        self.read_drafts(ListDrafts {}).await
     }
 
     /// The state of one draft.
     pub(crate) async fn process_draft(&self, key: &str) -> Answered<DraftState> {
-        Ok(*found!(self.read_drafts(DraftQuery::One(key.to_owned())).await?, ProcessDraft))
+        self.read_drafts(GetDraft { key: key.to_owned() }).await
     }
 
     /// The files and cases of a version of a draft.
@@ -50,8 +52,8 @@ impl Api {
         key: &str,
         version: u32,
     ) -> Answered<v1::GetProcessDraftReply> {
-        let query = DraftQuery::Content(key.to_owned(), version);
-        let bytes = found!(self.read_drafts(query).await?, DraftContent).ok_or_else(|| {
+        let query = GetDraftContent { key: key.to_owned(), version };
+        let bytes = self.read_drafts(query).await?.ok_or_else(|| {
             let message = format!(
                 "{key} has no draft, or this version of it is not kept; see `quorate draft versions`"
             );
@@ -61,11 +63,7 @@ impl Api {
     }
 
     /// Sends a change. Only a later read shows whether it has fitted.
-    pub(crate) async fn change_draft(
-        &self,
-        key: &str,
-        change: DraftChange,
-    ) -> Answered<()> {
+    pub(crate) async fn change_draft(&self, key: &str, change: DraftChange) -> Answered<()> {
         let change = engine::KeptChange::Draft(key.to_owned(), Box::new(change));
         self.unchecked().ask(actors::request::Ask::Kept(change)).await.map(drop)
     }
@@ -137,7 +135,7 @@ async fn save(api: Api, it: v1::SaveProcessDraftRequest) -> Answered<v1::SavePro
         )
         .await?;
     }
-    let versions = found!(api.read_drafts(DraftQuery::Versions(key)).await?, DraftVersions);
+    let versions = api.read_drafts(ListDraftVersions { key }).await?;
     let Some(own) = versions.iter().find(|it| it.request == request) else {
         return Err(match versions.last() {
             None if expected == 0 => no_room(),
@@ -181,7 +179,7 @@ async fn list_versions(
     it: v1::ListProcessDraftVersionsRequest,
 ) -> Answered<v1::ListProcessDraftVersionsReply> {
     let key = opened(&api, it.definition_key, Part::Approver).await?.draft.key;
-    let all = found!(api.read_drafts(DraftQuery::Versions(key)).await?, DraftVersions);
+    let all = api.read_drafts(ListDraftVersions { key }).await?;
     let shown = |it: DraftVersion| v1::ProcessDraftVersion {
         version: it.number,
         saved_by: it.by,
@@ -193,12 +191,12 @@ async fn list_versions(
 async fn visit(api: Api, it: v1::VisitProcessDraftRequest) -> Answered<v1::VisitProcessDraftReply> {
     let state = opened(&api, it.definition_key, Part::Approver).await?;
     let element = check::optional_id("element", Some(it.element))?.unwrap_or_default();
-    let query = DraftQuery::Visit {
+    let query = VisitDraft {
         key: state.draft.key.clone(),
         user: check::optional_id("user", Some(it.user))?.unwrap_or_default(),
         element: (!it.leaves).then_some(element),
     };
-    let visitors = found!(api.read_drafts(query).await?, DraftVisitors);
+    let visitors = api.read_drafts(query).await?;
     let draft = Some(publication::shown_now(&api, state).await);
     Ok(v1::VisitProcessDraftReply { draft, visitors })
 }

@@ -14,12 +14,12 @@ use proto::v1;
 use uuid::Uuid;
 
 use super::process_draft::{self, conflict, opened};
-use super::{Methods, definition, found, trial};
+use super::{Methods, definition, trial};
 use crate::access::{Part, lacks};
 use crate::error::{Answered, ApiError};
 use crate::{Api, agreement, check, reply};
 use reads::convert;
-use reads::request::{DraftQuery, DraftState, Found};
+use reads::queries::{DraftState, ListPublications};
 
 /// Most bytes of a note.
 const NOTE_BYTES_MAX: usize = 4 * 1024;
@@ -240,8 +240,8 @@ async fn list(api: Api, it: v1::ListPublicationsRequest) -> Answered<v1::ListPub
     if !api.has_any(&[Right::See, Right::Start], &key) {
         api.need_part(&api.process_draft(&key).await?.draft, Part::Approver)?;
     }
-    let query = DraftQuery::Publications(key, it.version.unwrap_or(u32::MAX));
-    let all = found!(api.read_drafts(query).await?, Publications).into_iter().map(shown);
+    let query = ListPublications { key, from: it.version.unwrap_or(u32::MAX) };
+    let all = api.read_drafts(query).await?.into_iter().map(shown);
     let publications =
         all.filter(|one| it.version.is_none() || one.version == it.version).collect();
     Ok(v1::ListPublicationsReply { publications })

@@ -7,9 +7,10 @@ use proto::v1;
 use raft_store::CardKind;
 
 use super::search::search;
-use super::{Answered, Methods, found};
-use crate::{Api, check, reply};
-use reads::request::{Figures, Found, Hit, Query, Report};
+use super::{Answered, Methods};
+use crate::{Api, check};
+use reads::queries::{CountVersions, GetReport};
+use reads::request::{Figures, Hit, Report};
 
 /// Most instances of a report.
 const INSTANCES_MAX: u32 = 5_000;
@@ -31,14 +32,13 @@ async fn get_report(api: Api, request: v1::GetReportRequest) -> Answered<v1::Get
     (search.backwards, search.items_max) = (true, PORTION_INSTANCES);
     let mut report = Report::default();
     for _ in 0..INSTANCES_MAX / PORTION_INSTANCES {
-        let (_, found) = api.read_all(Query::Search(search.clone()), freshness.clone()).await?;
-        let page = found!(found, Hits);
+        let (_, page) = api.read_all(search.clone(), freshness.clone()).await?;
         let keys = page.items.into_iter().filter_map(|(_, hit)| match hit {
             Hit::Instance(it) => Some(Key(it.key.cast_unsigned())),
             _ => None,
         });
-        let query = Query::Report(definition.clone(), keys.collect());
-        report = report.and(found!(api.read_all(query, freshness.clone()).await?.1, Report));
+        let query = GetReport { key: definition.clone(), instances: keys.collect() };
+        report = report.and(api.read_all(query, freshness.clone()).await?.1);
         search.behind = page.next;
         if report.capped || page.next.is_none() {
             break;
@@ -76,8 +76,8 @@ async fn count_instances(
         state: Some("running".to_owned()),
         ..Default::default()
     };
-    let query = Query::VersionCounts(search(CardKind::Instance, Some(filter), None, None)?);
-    let counts = found!(api.read_all(query, request.freshness).await?.1, VersionCounts);
+    let query = CountVersions { search: search(CardKind::Instance, Some(filter), None, None)? };
+    let counts = api.read_all(query, request.freshness).await?.1;
     let versions = counts.by_version.into_iter().rev();
     Ok(v1::CountInstancesReply {
         versions: versions

@@ -8,10 +8,10 @@ use actors::request::{AnswerBody, Ask};
 use engine::{Graph, GraphNode, Key, NodeState, Tried, Way, WayReason, WayStep};
 use proto::v1;
 
-use super::{Answered, Methods, found};
+use super::{Answered, Methods};
 use crate::{Api, check, reply};
 use reads::convert;
-use reads::request::{Found, Query};
+use reads::queries::{CheckRoute, GetGraph, GetReturnable};
 use reads::trace::automatic_word;
 
 pub(super) fn methods(to: &mut Methods) {
@@ -22,18 +22,18 @@ async fn get_returnable(
     api: Api,
     request: v1::GetReturnableRequest,
 ) -> Answered<v1::GetReturnableReply> {
-    let query = Query::Returnable { item: check::inner_key("task_key", request.task_key)? };
+    let query = GetReturnable { item: check::inner_key("task_key", request.task_key)? };
     let (position, found) = api.read(query, request.freshness).await?;
-    Ok(v1::GetReturnableReply { position, ..found!(found, Returnable) })
+    Ok(v1::GetReturnableReply { position, ..found })
 }
 
 async fn check_route(api: Api, request: v1::CheckRouteRequest) -> Answered<v1::CheckRouteReply> {
-    let query = Query::RouteCheck {
+    let query = CheckRoute {
         instance: check::instance_key("instance_key", request.instance_key)?,
         variables: check::variables("variables", &request.variables_json)?,
     };
     let (position, found) = api.read(query, request.freshness).await?;
-    Ok(v1::CheckRouteReply { position, ..found!(found, RouteCheck) })
+    Ok(v1::CheckRouteReply { position, ..found })
 }
 
 async fn preview_route(
@@ -67,8 +67,8 @@ async fn preview_route(
 
 async fn get_graph(api: Api, request: v1::GetGraphRequest) -> Answered<v1::GetGraphReply> {
     let instance = check::instance_key("instance_key", request.instance_key)?;
-    let (position, found) = api.read(Query::Graph { instance }, request.freshness).await?;
-    let Graph { nodes, lines, version } = found!(found, Graph);
+    let (position, found) = api.read(GetGraph { instance }, request.freshness).await?;
+    let Graph { nodes, lines, version } = found;
     let way = match request.ahead {
         true => Some(way(look_ahead(&api, instance, None).await?)),
         false => None,

@@ -4,10 +4,11 @@ use engine::{DispatchState, IncidentCode};
 use proto::v1;
 use raft_store::{CardKind, Scale};
 
-use super::{Methods, found, version};
+use super::{Methods, version};
 use crate::error::{Answered, ApiError};
 use crate::{Api, check, cursor, reply};
-use reads::request::{FieldComparison, Found, Hit, Query, Rank, Search};
+use reads::queries::GroupIncidents;
+use reads::request::{FieldComparison, Hit, Rank, Search};
 
 /// Most conditions of a filter.
 const CONDITIONS_MAX: usize = 32;
@@ -16,9 +17,7 @@ const CONDITIONS_MAX: usize = 32;
 macro_rules! page {
     ($api:expr, $search:expr, $freshness:expr, $kind:ident in $reply:ident.$list:ident) => {{
         let number = order_of(&$search);
-        let (positions, found) =
-            $api.read_all(Query::Search(resumed($search)?), $freshness).await?;
-        let mut page = found!(found, Hits);
+        let (positions, mut page) = $api.read_all(resumed($search)?, $freshness).await?;
         page.next = page.next.map(|it| Rank { number, ..it });
         let (hits, next_cursor) = reply::ranked(page);
         let of_kind = |hit| if let Hit::$kind(it) = hit { Some(*it) } else { None };
@@ -64,9 +63,9 @@ async fn group_incidents(
 ) -> Answered<v1::GroupIncidentsReply> {
     let v1::GroupIncidentsRequest { definition_key, node, code, freshness } = request;
     let filter = v1::Filter { definition_key, node, code, ..Default::default() };
-    let query = Query::IncidentGroups(search(CardKind::Incident, Some(filter), None, None)?);
+    let query = GroupIncidents { search: search(CardKind::Incident, Some(filter), None, None)? };
     let (positions, found) = api.read_all(query, freshness).await?;
-    Ok(v1::GroupIncidentsReply { positions, ..found!(found, IncidentGroups) })
+    Ok(v1::GroupIncidentsReply { positions, ..found })
 }
 
 /// A number for the kind and the order of a list. Its cursors carry it.
@@ -77,7 +76,7 @@ fn order_of(search: &Search) -> u32 {
 }
 
 /// Refuses the cursor of another list, whose place would mean nothing here.
-fn resumed(mut search: Box<Search>) -> Answered<Box<Search>> {
+fn resumed(mut search: Search) -> Answered<Search> {
     let own = order_of(&search);
     if search.behind.as_mut().is_some_and(|it| std::mem::take(&mut it.number) != own) {
         return Err(ApiError::invalid(
@@ -136,7 +135,7 @@ pub(super) fn search(
     filter: Option<v1::Filter>,
     sorting: Option<v1::Sorting>,
     page: Option<v1::Page>,
-) -> Answered<Box<Search>> {
+) -> Answered<Search> {
     let (filter, sorting, page) =
         (filter.unwrap_or_default(), sorting.unwrap_or_default(), page.unwrap_or_default());
     let can = abilities(kind);
@@ -167,7 +166,7 @@ pub(super) fn search(
         .map(|it| check::key("key", it))
         .transpose()?
         .map(engine::Key::instance));
-    Ok(Box::new(Search {
+    Ok(Search {
         kind,
         comparisons: filter.conditions.iter().map(comparison).collect::<Answered<_>>()?,
         filter,
@@ -178,7 +177,7 @@ pub(super) fn search(
         items_max: check::page_size(page.page_size)?,
         behind: cursor::rank(page.cursor.as_deref())?,
         ..Search::default()
-    }))
+    })
 }
 
 fn check_fields(it: &v1::Filter, can: &Abilities) -> Answered<()> {

@@ -4,12 +4,11 @@ use actors::request::Ask;
 use engine::{Command, CompleteTask, Millis, Operator, Signature, SignatureKind};
 use proto::v1;
 
-use super::{Acting, Answered, Methods, acting, command_of, found, operator, page, task_of};
+use super::{Acting, Answered, Methods, acting, command_of, operator, page, task_of};
 use crate::error::ApiError;
 use crate::{Api, check, cursor, reply};
-use reads::request::{
-    Found, InboxFilter, InboxNarrow, InboxQuery, InboxSort, InboxSortBy, Page, Query,
-};
+use reads::queries::{GetForm, GetTask, ListInbox, SortInbox};
+use reads::request::{Inbox, InboxFilter, InboxNarrow, InboxSort, InboxSortBy, Page};
 
 pub(super) fn methods(to: &mut Methods) {
     to.method(list_inbox)
@@ -22,17 +21,29 @@ pub(super) fn methods(to: &mut Methods) {
 
 async fn list_inbox(api: Api, mut request: v1::ListInboxRequest) -> Answered<v1::ListInboxReply> {
     let freshness = request.freshness.take();
-    let (positions, found) = api.read_all(inbox(request)?, freshness).await?;
-    let (sort_cut, (tasks, next_cursor)) = match found {
-        Found::Inbox(page) => (false, reply::paged(page)),
-        Found::Sorted(page) => (page.is_cut, reply::ranked(page)),
-        _ => return Err(reply::mismatch()),
+    let (positions, sort_cut, (rows, next_cursor)) = match inbox(request)? {
+        InboxPage::Created(query) => {
+            let answer = api.read_any(Box::new(query), freshness).await?.take::<ListInbox>();
+            (answer.positions, false, reply::paged(answer.found))
+        }
+        InboxPage::Sorted(query) => {
+            let answer = api.read_any(Box::new(query), freshness).await?.take::<SortInbox>();
+            (answer.positions, answer.found.is_cut, reply::ranked(answer.found))
+        }
     };
+    let tasks = api.backend.tasks(&rows, &positions).await?;
+    let positions = positions.into_iter().map(reads::convert::position).collect();
     let truncated = next_cursor.is_some();
     Ok(v1::ListInboxReply { tasks, truncated, next_cursor, sort_cut, positions })
 }
 
-fn inbox(request: v1::ListInboxRequest) -> Answered<Query> {
+/// The query for a page of an inbox.
+enum InboxPage {
+    Created(ListInbox),
+    Sorted(SortInbox),
+}
+
+fn inbox(request: v1::ListInboxRequest) -> Answered<InboxPage> {
     let filter = match check::word("filter", request.filter)? {
         v1::InboxFilter::All => InboxFilter::All,
         v1::InboxFilter::Assigned => InboxFilter::Assigned,
@@ -56,15 +67,16 @@ fn inbox(request: v1::ListInboxRequest) -> Answered<Query> {
         opened_to: time("opened_to", request.opened_to_ms)?,
         due_before: time("due_before", request.due_before_ms)?,
     };
-    Ok(Query::Inbox(InboxQuery {
+    let inbox = Inbox {
         user: check::id("user", request.user)?,
         groups: check::groups("groups", request.groups)?,
         filter,
         narrow,
-        sort,
-        page,
-        behind,
-    }))
+    };
+    Ok(match sort {
+        None => InboxPage::Created(ListInbox { inbox, page }),
+        Some(sort) => InboxPage::Sorted(SortInbox { inbox, sort, page, behind }),
+    })
 }
 
 fn sort(sort: i32, descending: bool) -> Answered<Option<InboxSort>> {
@@ -97,20 +109,20 @@ async fn get_task(api: Api, request: v1::GetTaskRequest) -> Answered<v1::GetTask
     if user.is_none() && !groups.is_empty() {
         return Err(ApiError::invalid("groups belong to a person; send user too"));
     }
-    let query = Query::Task { task, user: user.map(|user| Operator { user, groups }) };
+    let query = GetTask { task, user: user.map(|user| Operator { user, groups }) };
     let (position, found) = api.read(query, request.freshness).await?;
-    Ok(v1::GetTaskReply { position, ..*found!(found, Task) })
+    Ok(v1::GetTaskReply { position, ..found })
 }
 
 async fn get_form(api: Api, request: v1::GetFormRequest) -> Answered<v1::GetFormReply> {
-    let query = Query::Form {
+    let query = GetForm {
         task: check::inner_key("task_key", request.task_key)?,
         user: check::id("user", request.user)?,
         decision: check::optional_id("decision", request.decision)?,
         variables: check::variables("variables", &request.variables_json)?,
     };
     let (position, found) = api.read(query, request.freshness).await?;
-    Ok(v1::GetFormReply { position, ..found!(found, Form) })
+    Ok(v1::GetFormReply { position, ..found })
 }
 
 fn claim_task(request: v1::ClaimTaskRequest) -> Answered<Ask> {
@@ -181,7 +193,8 @@ mod tests {
     fn a_cursor_belongs_to_its_order() {
         let place = Rank { value: 3, key: Key(1 << 21), number: 0 };
         let sorted = Some(cursor::of_rank(&place));
-        let Ok(Query::Inbox(query)) = inbox(request(v1::InboxSort::Due, sorted.clone())) else {
+        let Ok(InboxPage::Sorted(query)) = inbox(request(v1::InboxSort::Due, sorted.clone()))
+        else {
             panic!("it is a query");
         };
         assert_eq!(query.behind, Some(place));

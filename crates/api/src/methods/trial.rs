@@ -8,11 +8,11 @@ use proto::v1;
 
 use super::definition::deployment;
 use super::route::{line, node, way};
-use super::{Answered, Methods, found};
+use super::{Answered, Methods};
 use crate::error::ApiError;
 use crate::{Api, check, reply};
 use reads::convert::{self, trial as of_engine};
-use reads::request::{Found, Query, Question, TrialQuery};
+use reads::queries::{CheckFiles, RunCases, RunTrial, TrialEnd, TriedFiles};
 
 /// Most moves of a trial or a case.
 const MOVES_MAX: usize = 200;
@@ -28,8 +28,7 @@ pub(super) fn methods(to: &mut Methods) {
 /// Files that a deployment would take, and the process that is meant.
 #[derive(Clone)]
 struct Sound {
-    key: String,
-    files: Vec<(String, Vec<u8>)>,
+    of: TriedFiles,
     notices: Vec<v1::Finding>,
 }
 
@@ -51,27 +50,17 @@ impl Sound {
         let key =
             key.ok_or_else(|| ApiError::invalid("send definition_key, or a file with a process"))?;
         let notices = all.into_iter().flat_map(|it| it.notices).map(convert::finding).collect();
-        Ok(Self { key, files, notices })
+        Ok(Self { of: TriedFiles { key, files }, notices })
     }
 
-    async fn ask(self, api: &Api, question: Question) -> Answered<Found> {
-        let query = TrialQuery { key: self.key, files: self.files, question };
-        Ok(api.read(Query::Trial(Box::new(query)), None).await?.1)
-    }
-
-    async fn people(
-        mut self,
-        api: &Api,
-        initiator: Option<String>,
-    ) -> Answered<v1::CheckFilesReply> {
-        let findings = std::mem::take(&mut self.notices);
-        let answer = self.ask(api, Question::People(initiator)).await?;
-        Ok(v1::CheckFilesReply { findings, ..*found!(answer, Checked) })
+    async fn people(self, api: &Api, initiator: Option<String>) -> Answered<v1::CheckFilesReply> {
+        let answer = api.find(CheckFiles { of: self.of, initiator }).await?;
+        Ok(v1::CheckFilesReply { findings: self.notices, ..answer })
     }
 
     async fn results(self, api: &Api, cases: &[v1::Case]) -> Answered<Vec<v1::CaseResult>> {
-        let answer = self.ask(api, Question::Cases(cases_of(cases)?)).await?;
-        let named = cases.iter().zip(found!(answer, Cases));
+        let answer = api.find(RunCases { of: self.of, cases: cases_of(cases)? }).await?;
+        let named = cases.iter().zip(answer);
         Ok(named.map(|(case, result)| of_engine::case_result(case.name.clone(), result)).collect())
     }
 }
@@ -89,12 +78,9 @@ async fn check_files(api: Api, request: v1::CheckFilesRequest) -> Answered<v1::C
 
 async fn run_trial(api: Api, request: v1::RunTrialRequest) -> Answered<v1::RunTrialReply> {
     let start = start_of(request.initiator, &request.variables_json)?;
-    let question = Question::Trial(start, moves_of(request.moves)?);
+    let moves = moves_of(request.moves)?;
     let sound = Sound::of(&api, request.definition_key, request.resources).await?;
-    let Found::Trial(trial, refused) = sound.ask(&api, question).await? else {
-        return Err(reply::mismatch());
-    };
-    let mut trial = *trial;
+    let TrialEnd { mut trial, refused } = api.find(RunTrial { of: sound.of, start, moves }).await?;
     let refused =
         refused.map(|it| v1::RefusedMove { number: it.0, error: Some(*ApiError::from(it.1).0) });
     Ok(v1::RunTrialReply {

@@ -6,7 +6,7 @@
 
 mod queues;
 
-pub(crate) use queues::Class;
+pub use queues::Class;
 
 use std::hash::{BuildHasher, Hash, RandomState};
 use std::net::SocketAddr;
@@ -43,7 +43,7 @@ const STARTS: [&str; 6] =
 
 impl Class {
     /// Its name in the metrics.
-    pub(crate) fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             Self::Completion => "completion",
             Self::Start => "start",

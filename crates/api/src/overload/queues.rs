@@ -23,7 +23,7 @@ const SHORT_QUEUE_REQUESTS_MAX: usize = 4;
 
 /// How urgent a request is. The most urgent class comes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Class {
+pub enum Class {
     /// Moves existing work on, or operates the cluster.
     Completion,
     /// Brings new work.

@@ -11,7 +11,7 @@ use super::{Addresses, Config, PeerConfig, RaftConfig, log_filter, telemetry};
 use crate::exit_error::Coded;
 
 /// Most nodes of a cluster.
-pub(crate) const NODES_MAX: usize = 9;
+pub const NODES_MAX: usize = 9;
 /// Allowed times for which repeats of requests are noticed: up to a year.
 const REQUESTS_KEPT_HOURS: RangeInclusive<u64> = 1..=366 * 24;
 /// Longest cluster id.
@@ -202,7 +202,7 @@ fn address(key: &str, text: &str) -> Result<SocketAddr, Coded> {
 }
 
 /// Refuses what is no address of a peer port.
-pub(crate) fn host_and_port(text: &str) -> Result<(), Coded> {
+pub fn host_and_port(text: &str) -> Result<(), Coded> {
     let parts = text.rsplit_once(':').filter(|_| !text.contains(['/', ' ']));
     let is_fine = parts.is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok());
     let message = format!("the peer address `{text}` must be host:port, as in node-1:7401");

@@ -44,7 +44,7 @@ impl Default for FilesConfig {
 
 impl Config {
     /// The bucket of `[files]`, if there is one.
-    pub(crate) fn bucket(&self) -> Result<Option<Bucket>, Coded> {
+    pub fn bucket(&self) -> Result<Option<Bucket>, Coded> {
         let FilesConfig { s3_url, s3_region, s3_key_id, s3_secret_file, .. } = &self.files;
         if s3_url.is_empty() {
             let is_unused = s3_key_id.is_empty() && s3_secret_file.as_os_str().is_empty();

@@ -11,7 +11,7 @@ mod tenants;
 mod files;
 mod telemetry;
 
-pub(crate) use check::{NODES_MAX, host_and_port};
+pub use check::{NODES_MAX, host_and_port};
 pub use files::FilesConfig;
 pub use load::{Source, load};
 pub use log_filter::log_filter;

@@ -49,11 +49,11 @@ impl Config {
     }
 
     /// True if callers must sign in.
-    pub(crate) fn has_sign_in(&self) -> bool {
+    pub fn has_sign_in(&self) -> bool {
         !self.access.root_token_file.as_os_str().is_empty()
     }
 
-    pub(crate) fn root_token(&self) -> Result<Option<Fingerprint>, Coded> {
+    pub fn root_token(&self) -> Result<Option<Fingerprint>, Coded> {
         let token =
             secret::read("access.root_token_file", &self.access.root_token_file).map_err(wrong)?;
         let is_fine = |it: &String| {
@@ -66,23 +66,23 @@ impl Config {
             .map(|()| token.map(secret::fingerprint))
     }
 
-    pub(crate) fn provider(&self) -> Result<Option<Provider>, Coded> {
+    pub fn provider(&self) -> Result<Option<Provider>, Coded> {
         Provider::new(&self.oidc).map_err(wrong)
     }
 
-    pub(crate) fn tls(&self) -> Result<Option<Tls>, Coded> {
+    pub fn tls(&self) -> Result<Option<Tls>, Coded> {
         Tls::open(&self.tls, &self.cluster.id, self.node.id)
             .map_err(|why| Coded::config("CONFIG_TLS", why))
     }
 
     /// The tenant of the server itself, then the others.
-    pub(crate) fn all_tenants(&self) -> impl Iterator<Item = &Self> {
+    pub fn all_tenants(&self) -> impl Iterator<Item = &Self> {
         std::iter::once(self).chain(&self.tenants)
     }
 
     /// Fails if the data folder has a tenant that is not configured. A backup would lack it, and it
     /// would not follow a change of the members.
-    pub(crate) fn check_no_tenant_is_left_out(&self) -> Result<(), String> {
+    pub fn check_no_tenant_is_left_out(&self) -> Result<(), String> {
         let folders =
             std::fs::read_dir(self.node.data.join("tenants")).into_iter().flatten().flatten();
         let is_configured = |name: &str| self.tenants.iter().any(|it| it.source.tenant == name);

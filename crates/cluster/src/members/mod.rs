@@ -7,7 +7,7 @@
 
 mod roster;
 
-pub(crate) use roster::{Change, Roster, refused, revision_of};
+pub use roster::{Change, Roster, refused, revision_of};
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -26,14 +26,14 @@ use crate::exit_error::Coded;
 const FILE: &str = "members";
 
 /// The refusal of a node whose cluster has the same name, but another founding.
-pub(crate) const OF_ANOTHER_FOUNDING: &str = "PEER_OF_ANOTHER_CLUSTER: the two nodes are of two \
+pub const OF_ANOTHER_FOUNDING: &str = "PEER_OF_ANOTHER_CLUSTER: the two nodes are of two \
      clusters with one name, and a restored cluster is a new one; start the node that has the wrong \
      data folder with an empty one";
 
 /// The newest roster that this node knows.
-pub(crate) struct Members {
+pub struct Members {
     /// This node.
-    pub(crate) node: NodeId,
+    pub node: NodeId,
     /// The addresses in `cluster.peers`.
     configured: BTreeMap<NodeId, String>,
     path: PathBuf,
@@ -48,7 +48,7 @@ impl Members {
     ///
     /// # Errors
     /// `MEMBERS_DAMAGED`.
-    pub(crate) fn open(config: &Config, fatal: FatalHook) -> Result<Self, Coded> {
+    pub fn open(config: &Config, fatal: FatalHook) -> Result<Self, Coded> {
         let (path, peers) = (config.node.data.join(FILE), &config.cluster.peers);
         let roster = match path.exists() {
             true => std::fs::read(&path).and_then(|it| Ok(serde_json::from_slice(&it)?)),
@@ -66,14 +66,14 @@ impl Members {
     }
 
     /// Refuses a folder that has a log, but does not say of which cluster.
-    pub(crate) fn check_folder(&self, has_log: bool) -> Result<(), Coded> {
+    pub fn check_folder(&self, has_log: bool) -> Result<(), Coded> {
         match self.roster().founding {
             None if has_log => Err(damaged(&self.path, "is missing")),
             _ => Ok(()),
         }
     }
 
-    pub(crate) fn roster(&self) -> Arc<Roster> {
+    pub fn roster(&self) -> Arc<Roster> {
         self.roster.borrow().clone()
     }
 
@@ -83,7 +83,7 @@ impl Members {
 
     /// The members and the configured nodes, with the addresses at which this node reaches them.
     /// The configuration comes first, so an operator can move a node.
-    pub(crate) fn addresses(&self) -> BTreeMap<NodeId, String> {
+    pub fn addresses(&self) -> BTreeMap<NodeId, String> {
         let roster = self.roster();
         let stored = roster.members.iter().map(|(node, it)| (node, &it.address));
         let all = stored.chain(&self.configured).filter(|(node, _)| !roster.removed.contains(node));
@@ -98,7 +98,7 @@ impl Members {
     }
 
     /// Gives a new cluster its founding id, unless an earlier attempt has done that.
-    pub(crate) fn found(&self, id: Uuid) {
+    pub fn found(&self, id: Uuid) {
         self.change(|now| {
             now.founding.is_none().then(|| Roster { founding: Some(id), ..now.clone() })
         });
@@ -138,7 +138,7 @@ impl Members {
     }
 
     /// Waits until this node knows that `node` was removed.
-    pub(crate) async fn removal_of(&self, node: NodeId) {
+    pub async fn removal_of(&self, node: NodeId) {
         // The sender exists as long as this value.
         let _ = self.changes().wait_for(|it| it.removed.contains(&node)).await;
     }
@@ -147,7 +147,7 @@ impl Members {
     ///
     /// # Errors
     /// `NODE_REMOVED`.
-    pub(crate) fn check_not_removed(&self) -> Result<(), Coded> {
+    pub fn check_not_removed(&self) -> Result<(), Coded> {
         if !self.roster().removed.contains(&self.node) {
             return Ok(());
         }

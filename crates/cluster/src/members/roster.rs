@@ -15,20 +15,20 @@ use reads::request::rejected;
 
 /// The members of a cluster at one time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Roster {
+pub struct Roster {
     /// The founder chooses it at random, so it differs between clusters of one name. None as long
     /// as this node knows only its configuration.
     pub(crate) founding: Option<Uuid>,
     /// It is 0 at the founding, and rises with each change.
     pub(crate) revision: u64,
-    pub(crate) members: BTreeMap<NodeId, Member>,
+    pub members: BTreeMap<NodeId, Member>,
     /// Numbers that are never given again.
     pub(crate) removed: BTreeSet<NodeId>,
 }
 
 /// One node of a roster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Member {
+pub struct Member {
     /// `host:port` of its peer port.
     pub(crate) address: String,
     pub(crate) part: Part,
@@ -36,14 +36,14 @@ pub(crate) struct Member {
 
 /// What an operator asks for. With both fields, one node replaces the other.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Change {
+pub struct Change {
     /// The number and the address of a new node.
-    pub(crate) joins: Option<(NodeId, String)>,
-    pub(crate) leaves: Option<NodeId>,
+    pub joins: Option<(NodeId, String)>,
+    pub leaves: Option<NodeId>,
 }
 
 /// A refusal of a change.
-pub(crate) fn refused(code: &str, message: String) -> Failure {
+pub fn refused(code: &str, message: String) -> Failure {
     rejected(code, message, false)
 }
 
@@ -67,7 +67,7 @@ impl Roster {
     }
 
     /// The members in the form that a group keeps.
-    pub(crate) fn peers(&self) -> BTreeMap<NodeId, Peer> {
+    pub fn peers(&self) -> BTreeMap<NodeId, Peer> {
         let peer = |it: &Member| Peer {
             addr: it.address.clone(),
             part: it.part,
@@ -78,12 +78,12 @@ impl Roster {
     }
 
     /// All members, also those that join or leave.
-    pub(crate) fn ids(&self) -> Vec<NodeId> {
+    pub fn ids(&self) -> Vec<NodeId> {
         self.members.keys().copied().collect()
     }
 
     /// The members that neither join nor leave.
-    pub(crate) fn voters(&self) -> Vec<NodeId> {
+    pub fn voters(&self) -> Vec<NodeId> {
         self.with(Part::Stays).collect()
     }
 
@@ -93,12 +93,12 @@ impl Roster {
     }
 
     /// None for a node that is no member.
-    pub(crate) fn part_of(&self, node: NodeId) -> Option<Part> {
+    pub fn part_of(&self, node: NodeId) -> Option<Part> {
         self.members.get(&node).map(|it| it.part)
     }
 
     /// The refusal of an order that names another node than a member.
-    pub(crate) fn no_member(&self, node: NodeId) -> Failure {
+    pub fn no_member(&self, node: NodeId) -> Failure {
         let message = format!("node {node} is no member; name one of {:?}", self.ids());
         refused("MEMBER_NOT_FOUND", message)
     }
@@ -203,7 +203,7 @@ impl Roster {
 }
 
 /// The revision of the roster that the members of a group were copied from.
-pub(crate) fn revision_of(group: &Membership) -> u64 {
+pub fn revision_of(group: &Membership) -> u64 {
     group.nodes().map(|(_, it)| it.revision).max().unwrap_or_default()
 }
 

@@ -27,21 +27,21 @@ use crate::members::Members;
 /// First and longest wait before a lost connection is tried again.
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(200));
 /// After this time, the running nodes that know a starting node have called it.
-pub(crate) const CALLERS_WAIT: Duration = BACKOFF.1.saturating_add(Duration::from_millis(100));
+pub const CALLERS_WAIT: Duration = BACKOFF.1.saturating_add(Duration::from_millis(100));
 /// Longest time to connect and greet.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The greetings of this node, and what happens with the greetings of others.
 #[derive(Clone)]
-pub(crate) struct Greeter {
+pub struct Greeter {
     /// The certificates of this node, if it has any.
-    pub(crate) tls: Option<Arc<Tls>>,
+    pub tls: Option<Arc<Tls>>,
     /// They learn from each greeting.
-    pub(crate) members: Arc<Members>,
+    pub members: Arc<Members>,
     /// The greeting for the node with this id.
-    pub(crate) greet: Arc<dyn Fn(u64) -> Hello + Send + Sync>,
+    pub greet: Arc<dyn Fn(u64) -> Hello + Send + Sync>,
     /// Called with a greeting before the new connection carries any call.
-    pub(crate) greeted: Arc<dyn Fn(Hello) + Send + Sync>,
+    pub greeted: Arc<dyn Fn(Hello) + Send + Sync>,
 }
 
 /// Closes a stream when it is dropped.
@@ -83,8 +83,9 @@ impl Link {
                 return self.lost(false, reason);
             }
         };
+        let protocol = greeting.protocol;
         (greeter.greeted)(greeting);
-        self.connected(closing.0.clone());
+        self.connected(closing.0.clone(), protocol);
         tracing::info!(event = "peer_connected", peer = self.node(), address = self.address());
         loop {
             match answers.next().await {

@@ -14,7 +14,7 @@ use crate::members::{Members, Roster};
 const REFUSAL_LOG_PAUSE: Duration = Duration::from_secs(30);
 
 /// The nodes connected to this one.
-pub(crate) struct Guests {
+pub struct Guests {
     pub(super) cluster: String,
     partitions: u16,
     boot: Uuid,
@@ -39,7 +39,7 @@ pub(super) struct Seat<'a> {
 
 impl Guests {
     /// Creates the list. Only members may connect.
-    pub(crate) fn new(cluster: String, partitions: u16, boot: Uuid, members: Arc<Members>) -> Self {
+    pub fn new(cluster: String, partitions: u16, boot: Uuid, members: Arc<Members>) -> Self {
         Self {
             cluster,
             partitions,

@@ -5,10 +5,10 @@ use bytes::Bytes;
 use uuid::Uuid;
 
 /// Version of this protocol.
-pub(crate) const PROTOCOL: u32 = 10;
+pub const PROTOCOL: u32 = 11;
 /// Oldest version that this program still speaks: that of release 0.1.0. Every newer one is accepted,
 /// because only the newer node can know whether the two understand each other.
-pub(super) const PROTOCOL_MIN: u32 = 10;
+pub(super) const PROTOCOL_MIN: u32 = super::protocol_10::PROTOCOL;
 
 /// Largest payload of one frame. Everything that is sent can also be read.
 pub(crate) const FRAME_BYTES_MAX: usize = raft_store::VALUE_BYTES_MAX;
@@ -21,7 +21,7 @@ pub(super) const HELLO_TEXT_BYTES_MAX: usize = 512;
 
 /// The greeting of a node: the first message in both directions.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
-pub(crate) struct Hello {
+pub struct Hello {
     /// Id of the cluster.
     #[prost(string, tag = "1")]
     pub cluster: String,
@@ -119,7 +119,7 @@ pub(crate) struct Frames {
 /// What a frame is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
-pub(crate) enum Kind {
+pub enum Kind {
     /// Entries or a heartbeat of a leader.
     Append = 1,
     /// A candidate asks for a vote.

@@ -3,7 +3,7 @@
 //! A call never waits longer than its deadline, whatever happens to the connection.
 
 use std::collections::HashMap;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -13,13 +13,14 @@ use tokio::sync::{oneshot, watch};
 
 use super::frame::{FRAME_BYTES_MAX, Frame, Kind, cause_bytes};
 use super::outbox::{Outbox, PushError};
+use super::protocol_10;
 
 /// Most calls on one stream that wait for an answer.
 const CALLS_MAX: usize = 65_536;
 
 /// Why a call has no answer.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum CallError {
+pub enum CallError {
     /// The call was not sent.
     #[error("node {node} can't be reached: {reason}")]
     Unreachable {
@@ -48,7 +49,7 @@ pub(crate) enum CallError {
 
 /// The state of a link.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum LinkState {
+pub enum LinkState {
     /// Not tried yet.
     New,
     /// Connected.
@@ -61,10 +62,12 @@ pub(crate) enum LinkState {
 }
 
 /// This node's stream to one peer.
-pub(crate) struct Link {
+pub struct Link {
     node: u64,
     address: String,
     next_id: AtomicU64,
+    /// The protocol of its last greeting.
+    protocol: AtomicU32,
     wire: Mutex<Wire>,
     state: watch::Sender<LinkState>,
 }
@@ -96,13 +99,14 @@ impl Link {
             node,
             address,
             next_id: AtomicU64::new(1),
+            protocol: AtomicU32::new(0),
             wire: Mutex::default(),
             state: watch::Sender::new(LinkState::New),
         }
     }
 
     /// The peer's id.
-    pub(crate) fn node(&self) -> u64 {
+    pub fn node(&self) -> u64 {
         self.node
     }
 
@@ -112,18 +116,36 @@ impl Link {
     }
 
     /// The state of the link and its changes.
-    pub(crate) fn state(&self) -> watch::Receiver<LinkState> {
+    pub fn state(&self) -> watch::Receiver<LinkState> {
         self.state.subscribe()
     }
 
     /// True if it is connected.
-    pub(crate) fn is_up(&self) -> bool {
+    pub fn is_up(&self) -> bool {
         *self.state.borrow() == LinkState::Up
     }
 
     /// True if the connection is not only lost: a new one has failed too.
     pub(crate) fn fails_to_connect(&self) -> bool {
         self.lock().has_failed
+    }
+
+    /// Like [`Self::call`], in the encoding that the peer speaks. If the peer has just been replaced by an
+    /// older program, it refuses the call.
+    ///
+    /// # Errors
+    /// The same.
+    pub(crate) async fn request(
+        &self,
+        kind: Kind,
+        partition: u16,
+        payload: Bytes,
+        timeout: Duration,
+    ) -> Result<Bytes, CallError> {
+        if self.protocol.load(Ordering::Relaxed) == protocol_10::PROTOCOL {
+            return Box::pin(protocol_10::call(self, kind, partition, payload, timeout)).await;
+        }
+        self.call(kind, partition, payload, timeout).await
     }
 
     /// Sends a call and waits for its answer, but not longer than `timeout`.
@@ -193,7 +215,8 @@ impl Link {
     }
 
     /// The stream is open. Calls go to `outbox` from now on.
-    pub(super) fn connected(&self, outbox: Outbox) {
+    pub(super) fn connected(&self, outbox: Outbox, protocol: u32) {
+        self.protocol.store(protocol, Ordering::Relaxed);
         *self.lock() = Wire { outbox: Some(outbox), ..Wire::default() };
         self.state.send_replace(LinkState::Up);
     }

@@ -11,14 +11,14 @@ use super::{Greeter, Link};
 use crate::members::Members;
 
 /// A link to every other member, and to the nodes that the configuration names to ask.
-pub(crate) struct Links {
-    pub(crate) members: Arc<Members>,
+pub struct Links {
+    pub members: Arc<Members>,
     links: RwLock<BTreeMap<NodeId, Arc<Link>>>,
 }
 
 impl Links {
     /// Links that are not connected yet.
-    pub(crate) fn new(members: Arc<Members>) -> Self {
+    pub fn new(members: Arc<Members>) -> Self {
         let links = Self { members, links: RwLock::default() };
         links.renew();
         links
@@ -30,17 +30,17 @@ impl Links {
     }
 
     /// The links to the other members, also to those that join or leave.
-    pub(crate) fn all(&self) -> Vec<Arc<Link>> {
+    pub fn all(&self) -> Vec<Arc<Link>> {
         self.members.roster().members.keys().filter_map(|node| self.get(*node)).collect()
     }
 
     /// Those links, and the ones to nodes that only the configuration names.
-    pub(crate) fn called(&self) -> Vec<Arc<Link>> {
+    pub fn called(&self) -> Vec<Arc<Link>> {
         self.read().values().cloned().collect()
     }
 
     /// Keeps the links connected until `stop`, and makes and ends links as the members change.
-    pub(crate) async fn run(self: Arc<Self>, greeter: Greeter, stop: CancellationToken) {
+    pub async fn run(self: Arc<Self>, greeter: Greeter, stop: CancellationToken) {
         let (mut changes, mut tasks) = (self.members.changes(), JoinSet::new());
         let mut running: Vec<(Arc<Link>, CancellationToken)> = Vec::new();
         loop {

@@ -23,6 +23,7 @@ use super::connect::Greeter;
 use super::connected_nodes::{Guests, Seat};
 use super::frame::{FRAME_BYTES_MAX, Frame, Frames, Hello, Kind, Lane, cause_of};
 use super::outbox::{Outbox, Outgoing};
+use super::protocol_10;
 
 /// Path of the only method.
 pub(super) const PATH: &str = "/quorate.peer.v1.Peer/Connect";
@@ -34,7 +35,7 @@ const REMOVED_GRACE: Duration = Duration::from_secs(5);
 const CALLS_MAX: usize = 16_384;
 
 /// One call of a peer.
-pub(crate) struct Call {
+pub struct Call {
     /// What kind of call it is.
     pub kind: Kind,
     /// The partition concerned, if there is one.
@@ -46,12 +47,11 @@ pub(crate) struct Call {
 }
 
 /// Serves calls. The error is a text for the caller.
-pub(crate) type Serve =
-    Arc<dyn Fn(Call) -> BoxFuture<'static, Result<Bytes, String>> + Send + Sync>;
+pub type Serve = Arc<dyn Fn(Call) -> BoxFuture<'static, Result<Bytes, String>> + Send + Sync>;
 
 /// Answers a node that connects. Its greeting says which of the `tenants` it means. With TLS, `names` are those
 /// in its certificate.
-pub(crate) async fn answer(
+pub async fn answer(
     tenants: Arc<[PeerService]>,
     names: Vec<String>,
     request: axum::extract::Request,
@@ -110,11 +110,11 @@ async fn greet(
 }
 
 #[derive(Clone)]
-pub(crate) struct PeerService {
-    pub(crate) greeter: Greeter,
-    pub(crate) guests: Arc<Guests>,
-    pub(crate) serve: Serve,
-    pub(crate) stop: CancellationToken,
+pub struct PeerService {
+    pub greeter: Greeter,
+    pub guests: Arc<Guests>,
+    pub serve: Serve,
+    pub stop: CancellationToken,
 }
 
 /// The answers to a node.
@@ -182,7 +182,7 @@ impl PeerService {
         });
         let served = call.map(|call| {
             let is_long = call.kind == Kind::Read;
-            let served = (self.serve)(call);
+            let served = protocol_10::serve(&self.serve, call);
             if is_long { in_own_task(served) } else { served }
         });
         async move {

@@ -12,19 +12,20 @@ mod link;
 mod links;
 mod listen;
 mod outbox;
+mod protocol_10;
 
-pub(crate) use connect::{CALLERS_WAIT, Greeter};
-pub(crate) use connected_nodes::Guests;
-pub(crate) use frame::{Hello, Kind, PROTOCOL};
-pub(crate) use link::{CallError, Link, LinkState};
-pub(crate) use links::Links;
-pub(crate) use listen::{Call, PeerService, Serve, answer};
+pub use connect::{CALLERS_WAIT, Greeter};
+pub use connected_nodes::Guests;
+pub use frame::{Hello, Kind, PROTOCOL};
+pub use link::{CallError, Link, LinkState};
+pub use links::Links;
+pub use listen::{Call, PeerService, Serve, answer};
 
 use std::time::Duration;
 
 /// How often an idle connection is checked.
-pub(crate) const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(2);
+pub const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(2);
 /// A connection ends if there is no answer to a check for this long.
-pub(crate) const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(3);
+pub const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Bytes that a stream may send before the other side has read them.
-pub(crate) const WINDOW_BYTES: u32 = 16 * 1024 * 1024;
+pub const WINDOW_BYTES: u32 = 16 * 1024 * 1024;

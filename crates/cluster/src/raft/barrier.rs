@@ -5,18 +5,24 @@
 //! old state.
 
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
 
 use actors::ports::ProposeError;
 use openraft::ReadPolicy;
+use openraft::async_runtime::WatchReceiver;
 use openraft::errors::LinearizableReadError;
 use raft_store::{LogId, Raft};
 use tokio::sync::oneshot;
+
+/// Longest time of one round. One task runs all rounds of a group, so a round without an end would
+/// hold up every later read.
+pub(super) const ROUND_TIMEOUT: Duration = Duration::from_secs(5);
 
 type Reached = Result<LogId, ProposeError>;
 
 /// The barrier of one group.
 #[derive(Clone)]
-pub(crate) struct Barrier {
+pub struct Barrier {
     raft: Raft,
     queue: Arc<Mutex<Queue>>,
 }
@@ -34,7 +40,11 @@ impl Barrier {
 
     /// Waits until everything that was acknowledged before the call is applied here. Returns the
     /// position, and the leader that proved it.
-    pub(crate) async fn pass(&self) -> Reached {
+    ///
+    /// # Errors
+    /// If this node can't prove in time that it leads and has applied everything. A call waits for
+    /// two rounds at most: the one that is under way, and its own.
+    pub async fn pass(&self) -> Reached {
         let (sender, receiver) = oneshot::channel();
         let is_first = {
             let mut queue = self.lock();
@@ -61,7 +71,10 @@ impl Barrier {
                 }
                 std::mem::take(&mut queue.waiting)
             };
-            let reached = self.round().await;
+            // Callers treat it like a majority that does not answer: they ask again while they have time.
+            let reached = tokio::time::timeout(ROUND_TIMEOUT, self.round())
+                .await
+                .unwrap_or(Err(ProposeError::NotLeader { leader: None }));
             for sender in waiting {
                 // The caller may be gone.
                 let _ = sender.send(reached.clone());
@@ -80,9 +93,29 @@ impl Barrier {
                 return Err(ProposeError::NotLeader { leader });
             }
         };
-        let state = linearizer.await_ready(&self.raft).await;
-        let state = state.map_err(|error| ProposeError::Unknown(error.to_string()))?;
-        Ok(*state.read_log_id().log_id())
+        let wanted = *linearizer.read_log_id().log_id();
+        if linearizer.applied() < Some(&wanted) {
+            self.wait_applied(wanted).await?;
+        }
+        Ok(wanted)
+    }
+
+    /// Waits until the state has come to `wanted`. openraft's `await_ready` compares only indexes,
+    /// so it would wait on after a later leader has replaced that entry with a shorter log.
+    async fn wait_applied(&self, wanted: LogId) -> Result<(), ProposeError> {
+        let mut metrics = self.raft.data_metrics();
+        loop {
+            let applied = metrics.borrow_and_update().last_applied;
+            match applied.filter(|applied| *applied >= wanted) {
+                Some(applied) if applied.index >= wanted.index => return Ok(()),
+                Some(later) => {
+                    return Err(ProposeError::NotLeader { leader: Some(later.leader_id.node_id) });
+                }
+                None => {}
+            }
+            let changed = metrics.changed().await;
+            changed.map_err(|_| ProposeError::Unknown("the group has stopped".into()))?;
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, Queue> {

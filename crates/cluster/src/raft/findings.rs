@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 /// What a replica shows to the others.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Checksums {
+pub struct Checksums {
     pub(crate) marks: Vec<Mark>,
     /// True if its rows came from another replica, and not all have agreed with them since.
     pub(crate) is_copy: bool,
@@ -18,7 +18,7 @@ pub(crate) struct Checksums {
 
 /// What this node has found out about the other replicas of one partition.
 #[derive(Default)]
-pub(crate) struct Findings {
+pub struct Findings {
     found: Mutex<Comparison>,
     /// True while this node asks witnesses whether it may stop.
     pub(crate) is_stopping: AtomicBool,
@@ -26,11 +26,11 @@ pub(crate) struct Findings {
 
 /// The result of the comparisons so far.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Comparison {
+pub struct Comparison {
     /// For each other member, the newest index at which it was compared, and whether it was the same.
-    pub(crate) compared: BTreeMap<NodeId, (u64, bool)>,
+    pub compared: BTreeMap<NodeId, (u64, bool)>,
     /// True if replicas differ, and this one is not part of a majority.
-    pub(crate) is_disputed: bool,
+    pub is_disputed: bool,
     /// What the log has said last: who differs, and whether that is disputed.
     pub(crate) logged: (Vec<NodeId>, bool),
 }
@@ -49,7 +49,7 @@ impl Checksums {
 
 impl Comparison {
     /// The members whose rows differ from those of this node.
-    pub(crate) fn differing(&self) -> impl Iterator<Item = NodeId> {
+    pub fn differing(&self) -> impl Iterator<Item = NodeId> {
         self.compared.iter().filter(|(_, (_, is_same))| !is_same).map(|(node, _)| *node)
     }
 
@@ -67,7 +67,7 @@ impl Comparison {
 }
 
 impl Findings {
-    pub(crate) fn found(&self) -> MutexGuard<'_, Comparison> {
+    pub fn found(&self) -> MutexGuard<'_, Comparison> {
         self.found.lock().expect("no code panics while it holds the findings")
     }
 }

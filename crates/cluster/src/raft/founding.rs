@@ -32,18 +32,18 @@ const PAUSE: Duration = Duration::from_millis(50);
 const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What a node needs to get the right to vote.
-pub(crate) struct Founding {
-    pub(crate) config: Arc<Config>,
-    pub(crate) groups: Arc<Groups>,
-    pub(crate) links: Arc<Links>,
-    pub(crate) voter: Arc<Voter>,
-    pub(crate) memory: Arc<Memory>,
+pub struct Founding {
+    pub config: Arc<Config>,
+    pub groups: Arc<Groups>,
+    pub links: Arc<Links>,
+    pub voter: Arc<Voter>,
+    pub memory: Arc<Memory>,
 }
 
 impl Founding {
     /// Makes the node a voter of existing groups. Does so again if the node turns out to have
     /// forgotten something.
-    pub(crate) async fn run(self: Arc<Self>, stop: CancellationToken) {
+    pub async fn run(self: Arc<Self>, stop: CancellationToken) {
         let voting = async {
             let callers = tokio::time::sleep(CALLERS_WAIT);
             self.memory.greetings(self.links.called().len()).await;

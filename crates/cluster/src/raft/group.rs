@@ -8,7 +8,7 @@ use std::time::Duration;
 use actors::PartitionHandle;
 use engine::Partition;
 use openraft::async_runtime::WatchReceiver;
-use openraft::{Instant as _, ServerState};
+use openraft::{ConfigError, Instant as _, ServerState};
 use raft_store::{
     NodeId, Peer, Raft, RaftOptions, StateReader, Store, StoredMembership, raft_config,
 };
@@ -25,21 +25,26 @@ use crate::peer::Links;
 
 /// After this silence between a leader and its followers, the group counts as having no leader.
 const SILENCE_MAX: Duration = Duration::from_secs(3);
+/// Room in the channel to openraft's core, which must never be full. The core sends into it itself,
+/// and also waits for the state machine, which sends into it too, so it would wait for ever. While
+/// the core waits for the disk, five ticks arrive for each heartbeat, and they fill openraft's
+/// 65,536 places in 22 minutes. These last for two months. A place takes memory only while in use.
+const NOTIFICATIONS_MAX: u64 = 1 << 28;
 
 /// All groups of this node, by partition.
-pub(crate) type Groups = Vec<Arc<Group>>;
+pub type Groups = Vec<Arc<Group>>;
 
 /// One group of this node.
-pub(crate) struct Group {
-    pub(crate) partition: Partition,
-    pub(crate) raft: Raft,
-    pub(crate) reader: StateReader,
-    pub(crate) barrier: Barrier,
-    pub(crate) incoming: Incoming,
+pub struct Group {
+    pub partition: Partition,
+    pub raft: Raft,
+    pub reader: StateReader,
+    pub barrier: Barrier,
+    pub incoming: Incoming,
     pub(super) outgoing: Outgoing,
     pub(crate) store: Arc<Store>,
-    pub(crate) findings: Findings,
-    pub(crate) removal: Removal,
+    pub findings: Findings,
+    pub removal: Removal,
     /// Counts changes of the leader, so that waiting requests look for it again.
     changes: watch::Sender<u64>,
     /// 0 if none is known.
@@ -54,18 +59,18 @@ pub(crate) struct Group {
 
 /// Figures of the removal in one partition.
 #[derive(Default)]
-pub(crate) struct Removal {
+pub struct Removal {
     /// Instances whose time is over, as far as the walk has come.
-    pub(crate) backlog: AtomicU64,
+    pub backlog: AtomicU64,
     /// Instances that this node has removed since its start.
-    pub(crate) removed: AtomicU64,
+    pub removed: AtomicU64,
 }
 
 /// Opens every group of the node. No group starts an election before it is allowed to.
 ///
 /// # Errors
 /// If openraft refuses the configuration or the content of the store.
-pub(crate) async fn open_groups(
+pub async fn open_groups(
     config: &Config,
     store: &Arc<Store>,
     links: &Arc<Links>,
@@ -77,11 +82,8 @@ pub(crate) async fn open_groups(
         election_min_ms: raft.election_min_ms,
         election_max_ms: raft.election_max_ms,
     };
-    let timing = raft_config(&options)
+    let timing = settings(&options)
         .map_err(|error| Coded::config("CONFIG_RAFT", format!("[raft] is not valid: {error}")))?;
-    let mut timing = openraft::Config::clone(&timing);
-    timing.enable_elect = false;
-    timing.backoff = "50ms, 100ms, 200ms, ...1s".into();
     let timing = Arc::new(timing);
     let mut groups = Vec::new();
     for number in 0..config.cluster.partitions {
@@ -101,6 +103,15 @@ pub(crate) async fn open_groups(
         groups.push(Arc::new(Group::new(partition, raft, store, outgoing)));
     }
     Ok(groups)
+}
+
+/// The settings of openraft in a server.
+pub(super) fn settings(options: &RaftOptions) -> Result<openraft::Config, ConfigError> {
+    let mut settings = openraft::Config::clone(&*raft_config(options)?);
+    settings.enable_elect = false;
+    settings.backoff = "50ms, 100ms, 200ms, ...1s".into();
+    settings.notification_channel_size = Some(NOTIFICATIONS_MAX);
+    Ok(settings)
 }
 
 impl Group {
@@ -125,7 +136,7 @@ impl Group {
     }
 
     /// The leader, as far as this node knows.
-    pub(crate) fn leader(&self) -> Option<NodeId> {
+    pub fn leader(&self) -> Option<NodeId> {
         match self.leader.load(Ordering::Acquire) {
             0 => None,
             node => Some(node),
@@ -134,7 +145,7 @@ impl Group {
 
     /// The leader, if it is working: it hears a majority, or this node hears it. If a group can't
     /// elect a new leader, [`Self::leader`] names the last one for ever.
-    pub(crate) fn leader_at_work(&self) -> Option<NodeId> {
+    pub fn leader_at_work(&self) -> Option<NodeId> {
         let metrics = self.raft.metrics();
         let now = metrics.borrow_watched();
         let silence = match now.state {
@@ -165,7 +176,7 @@ impl Group {
     }
 
     /// The partition's actors, if this node leads it.
-    pub(crate) fn actors(&self) -> Option<PartitionHandle> {
+    pub fn actors(&self) -> Option<PartitionHandle> {
         self.actors.read().expect("no code panics while it holds the handle").clone()
     }
 
@@ -211,7 +222,7 @@ impl Group {
 
     /// Ends the node if openraft stops this group after a panic or an error. It never starts it
     /// again, so the node would stay up and be of no use.
-    pub(crate) async fn end_node_if_stopped(self: Arc<Self>, fatal: raft_store::FatalHook) {
+    pub async fn end_node_if_stopped(self: Arc<Self>, fatal: raft_store::FatalHook) {
         let mut metrics = self.raft.server_metrics();
         while metrics.changed().await.is_ok() {}
         // A store that has failed ends the node itself, and knows the better reason.
@@ -224,7 +235,7 @@ impl Group {
     }
 
     /// Index of the newest applied entry.
-    pub(crate) fn applied_index(&self) -> u64 {
+    pub fn applied_index(&self) -> u64 {
         self.reader.applied().map_or(0, |id| id.index)
     }
 
@@ -234,7 +245,7 @@ impl Group {
     }
 
     /// Bytes of the entries in its log.
-    pub(crate) fn log_bytes(&self) -> u64 {
+    pub fn log_bytes(&self) -> u64 {
         self.store.log_bytes(self.partition, 0..u64::MAX)
     }
 
@@ -246,7 +257,7 @@ impl Group {
     }
 
     /// Waits until an entry is applied. False if the time is over first.
-    pub(crate) async fn wait_applied(&self, index: u64, until: Instant) -> bool {
+    pub async fn wait_applied(&self, index: u64, until: Instant) -> bool {
         if self.applied_index() >= index {
             return true;
         }

@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use super::group::Group;
 
 /// A node may lack this many entries and still get the leadership.
-pub(crate) const BEHIND_MAX: u64 = 100;
+pub const BEHIND_MAX: u64 = 100;
 /// Longest wait at shutdown for other nodes to become leaders.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -25,12 +25,7 @@ pub(crate) type SpawnActors =
     Arc<dyn Fn(&Arc<Group>) -> Result<PartitionHandle, actors::SpawnError> + Send + Sync>;
 
 /// Follows the leadership of one group until `stop`.
-pub(crate) async fn follow(
-    node: NodeId,
-    group: Arc<Group>,
-    spawn: SpawnActors,
-    stop: CancellationToken,
-) {
+pub async fn follow(node: NodeId, group: Arc<Group>, spawn: SpawnActors, stop: CancellationToken) {
     let mut metrics = group.raft.server_metrics();
     // The term in which this node leads and its actors run.
     let mut serving: Option<u64> = None;
@@ -93,7 +88,7 @@ fn start(group: &Arc<Group>, spawn: &SpawnActors) -> Option<PartitionHandle> {
 }
 
 /// Begins to hand a leadership over. False if this node does not have it, or the other one is not in step.
-pub(crate) async fn give(node: NodeId, group: &Group, to: NodeId) -> bool {
+pub async fn give(node: NodeId, group: &Group, to: NodeId) -> bool {
     let is_possible = group.leader() == Some(node) && may_lead(group, to);
     if is_possible {
         tracing::info!(event = "leadership_moves", partition = group.partition.0, to);
@@ -111,7 +106,7 @@ fn may_lead(group: &Group, follower: NodeId) -> bool {
 }
 
 /// True if the leader has recently heard from a follower that lacks only few entries.
-pub(crate) fn is_close_behind(group: &Group, follower: NodeId) -> bool {
+pub fn is_close_behind(group: &Group, follower: NodeId) -> bool {
     let metrics = group.raft.data_metrics();
     let now = metrics.borrow_watched();
     let last = now.last_log.map_or(0, |id| id.index);
@@ -122,7 +117,7 @@ pub(crate) fn is_close_behind(group: &Group, follower: NodeId) -> bool {
 }
 
 /// Gives every leadership of this node to another node, because this one stops or is drained.
-pub(crate) async fn hand_over(node: NodeId, groups: &[Arc<Group>], others: &[NodeId]) {
+pub async fn hand_over(node: NodeId, groups: &[Arc<Group>], others: &[NodeId]) {
     let mut left = Vec::new();
     for (at, group) in groups.iter().enumerate() {
         if group.leader() != Some(node) {

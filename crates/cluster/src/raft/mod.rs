@@ -3,6 +3,7 @@
 //! This module knows openraft and the store. It does not know what records mean, or how requests
 //! are routed.
 
+mod append;
 mod barrier;
 mod findings;
 mod founding;
@@ -16,15 +17,17 @@ mod serve;
 mod snapshot;
 mod vacancy;
 mod voter;
+#[cfg(test)]
+mod guard_tests;
 
-pub(crate) use findings::{Checksums, Comparison};
-pub(crate) use founding::Founding;
-pub(crate) use group::{Group, Groups, open_groups};
-pub(crate) use leadership::{BEHIND_MAX, follow, give, hand_over, is_close_behind};
-pub(crate) use placement::Placement;
-pub(crate) use remembered_disks::Memory;
-pub(crate) use room::make_room;
-pub(crate) use serve::serve;
-pub(crate) use snapshot::Part as SnapshotPart;
-pub(crate) use vacancy::fill_vacancies;
-pub(crate) use voter::Voter;
+pub use findings::{Checksums, Comparison};
+pub use founding::Founding;
+pub use group::{Group, Groups, open_groups};
+pub use leadership::{BEHIND_MAX, follow, give, hand_over, is_close_behind};
+pub use placement::Placement;
+pub use remembered_disks::Memory;
+pub use room::make_room;
+pub use serve::serve;
+pub use snapshot::Part as SnapshotPart;
+pub use vacancy::fill_vacancies;
+pub use voter::Voter;

@@ -12,7 +12,7 @@ const PINNED: Duration = Duration::from_secs(10 * 60);
 
 /// The wishes for one tenant on this node.
 #[derive(Default)]
-pub(crate) struct Placement {
+pub struct Placement {
     is_drained: AtomicBool,
     /// That of the server itself, whose drain holds for every tenant.
     server: OnceLock<Arc<Self>>,
@@ -21,7 +21,7 @@ pub(crate) struct Placement {
 }
 
 impl Placement {
-    pub(crate) fn obey(&self, server: &Arc<Self>) {
+    pub fn obey(&self, server: &Arc<Self>) {
         self.server.get_or_init(|| server.clone());
     }
 

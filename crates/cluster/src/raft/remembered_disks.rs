@@ -27,7 +27,7 @@ use crate::peer::Hello;
 const GREETINGS_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// What this node remembers of others, and what they remember of this one.
-pub(crate) struct Memory {
+pub struct Memory {
     node: NodeId,
     store: Arc<Store>,
     voter: Arc<Voter>,
@@ -41,7 +41,7 @@ pub(crate) struct Memory {
 }
 
 impl Memory {
-    pub(crate) fn new(config: &Config, store: Arc<Store>, voter: Arc<Voter>) -> Self {
+    pub fn new(config: &Config, store: Arc<Store>, voter: Arc<Voter>) -> Self {
         Self {
             node: config.node.id,
             store,
@@ -54,7 +54,7 @@ impl Memory {
     }
 
     /// What this node remembers of another one. A leader knows exactly what its followers had.
-    pub(crate) fn of(&self, node: NodeId) -> Bytes {
+    pub fn of(&self, node: NodeId) -> Bytes {
         let mut all = self.store.remembered(node).unwrap_or_else(|error| {
             tracing::error!(event = "memory_unreadable", node, error = %error);
             Vec::new()
@@ -71,7 +71,7 @@ impl Memory {
     }
 
     /// Handles the greeting of another node. It returns before the two exchange any call.
-    pub(crate) fn greeted(&self, hello: &Hello) {
+    pub fn greeted(&self, hello: &Hello) {
         match codec::decode::<Vec<Held>>(&hello.remembered) {
             Ok(had) => self.reminded(hello.node, &had),
             Err(error) => tracing::error!(event = "greeting_unreadable", node = hello.node, error),
@@ -105,7 +105,7 @@ impl Memory {
 
     /// Restores the votes that the peers remember, because this node must not vote twice in a term.
     /// Call this only before the groups are open.
-    pub(crate) async fn restore_votes(&self) -> std::io::Result<()> {
+    pub async fn restore_votes(&self) -> std::io::Result<()> {
         let had = self.had.lock().expect("no code panics while it holds this").clone();
         for (number, (had, held)) in (0..).zip(had.iter().zip(self.store.held())) {
             if let Some(vote) = had.vote.filter(|_| held.vote < had.vote) {
@@ -117,7 +117,7 @@ impl Memory {
     }
 
     /// Tells the memory that the groups are open.
-    pub(crate) fn groups_opened(&self, groups: Arc<Groups>) {
+    pub fn groups_opened(&self, groups: Arc<Groups>) {
         // The start of the node calls this only once.
         let _ = self.groups.set(groups);
     }

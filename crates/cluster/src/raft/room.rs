@@ -22,7 +22,7 @@ const LOOKS_PER_RENEWAL: u32 = 10;
 const KEPT_FOR_SNAPSHOT_BYTES_MAX: u64 = 1 << 30;
 
 /// Works until `stop`.
-pub(crate) async fn make_room(
+pub async fn make_room(
     groups: Arc<Groups>,
     store: Arc<Store>,
     config: RaftConfig,

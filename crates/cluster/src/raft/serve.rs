@@ -7,14 +7,14 @@ use openraft::raft::{
 use raft_store::{LeaderId, TypeConfig};
 
 use super::group::Group;
-use super::vacancy;
 use super::voter::Voter;
+use super::{append, vacancy};
 use crate::codec;
 use crate::peer::{Call, Kind};
 
 /// Serves one call to a group. The error is a text for the other node. `is_newest` says whether the
 /// other nodes show that no newer leader can exist.
-pub(crate) async fn serve(
+pub async fn serve(
     group: &Group,
     voter: &Voter,
     is_newest: impl FnOnce(LeaderId) -> bool,
@@ -23,13 +23,14 @@ pub(crate) async fn serve(
     let raft = &group.raft;
     match call.kind {
         Kind::Append => {
-            let request: AppendEntriesRequest<TypeConfig> = codec::decode(&call.payload)?;
+            let mut request: AppendEntriesRequest<TypeConfig> = codec::decode(&call.payload)?;
             // With this node, a deposed leader would have a majority again.
             if !voter.has_right() && !is_newest(request.vote.leader_id) {
                 return Err(
                     "NODE_REJOINING: the node follows nobody until it has heard the others".into(),
                 );
             }
+            append::admit(&mut request)?;
             let answer: AppendEntriesResponse<TypeConfig> =
                 raft.append_entries(request).await.map_err(text)?;
             if !matches!(answer, AppendEntriesResponse::HigherVote(_)) {

@@ -28,7 +28,7 @@ const INSTALL_FACTOR: u32 = 12;
 
 /// One chunk, as it is sent.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Part {
+pub struct Part {
     transfer: Uuid,
     vote: Vote,
     meta: SnapshotMeta,
@@ -111,7 +111,7 @@ impl Drop for Sending<'_> {
 }
 
 /// The transfer that one group is receiving.
-pub(crate) struct Incoming {
+pub struct Incoming {
     store: Arc<Store>,
     partition: Partition,
     current: Mutex<Option<(Uuid, SnapshotReceiver)>>,
@@ -157,7 +157,7 @@ impl Incoming {
     }
 
     /// Drops an unfinished transfer, which also releases the store.
-    pub(crate) fn clear(&self) {
+    pub fn clear(&self) {
         drop(self.lock().take());
     }
 

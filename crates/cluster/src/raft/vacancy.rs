@@ -27,7 +27,7 @@ const MISSED_HEARTBEATS_MIN: u32 = 2;
 const LOOKS_PER_HEARTBEAT: u32 = 4;
 
 /// Watches the leaders of all groups. It never ends.
-pub(crate) async fn fill_vacancies(node: Arc<Founding>, guests: Arc<Guests>) {
+pub async fn fill_vacancies(node: Arc<Founding>, guests: Arc<Guests>) {
     let heartbeat = Duration::from_millis(node.config.raft.heartbeat_ms);
     let patience = heartbeat * MISSED_HEARTBEATS_MIN;
     let is_gone = |leader: NodeId| {

@@ -20,7 +20,7 @@ use tokio::sync::watch;
 const FILE: &str = "voter";
 
 /// Whether this node may vote.
-pub(crate) struct Voter {
+pub struct Voter {
     path: PathBuf,
     /// True while the file exists. The lock is held while the file is created or removed.
     has_right: Mutex<bool>,
@@ -29,14 +29,14 @@ pub(crate) struct Voter {
 
 impl Voter {
     /// Reads the right to vote from the data folder. The node does not vote yet.
-    pub(crate) fn open(data: &Path) -> Self {
+    pub fn open(data: &Path) -> Self {
         let path = data.join(FILE);
         let has_right = Mutex::new(path.exists() || planted::is(planted::Bug::VoteAfterWipe));
         Self { path, has_right, votes: watch::Sender::new(false) }
     }
 
     /// True while the node votes.
-    pub(crate) fn votes(&self) -> bool {
+    pub fn votes(&self) -> bool {
         *self.votes.borrow()
     }
 
@@ -53,7 +53,7 @@ impl Voter {
     }
 
     /// Gives the node the right to vote and starts voting. The right is on disk when this returns.
-    pub(crate) fn allow(&self) -> io::Result<()> {
+    pub fn allow(&self) -> io::Result<()> {
         let mut has_right = self.lock();
         if !*has_right {
             File::create(&self.path)?.sync_all()?;

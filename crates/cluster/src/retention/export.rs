@@ -14,9 +14,9 @@ use engine::{Finished, Key, Standing};
 use proto::json;
 use raft_store::StateReader;
 
-use reads::convert;
-use reads::reads::unreadable;
 use crate::router::Router;
+use reads::convert;
+use reads::queries::unreadable;
 use reads::trace::trace;
 
 /// Bytes that are read at a time in the search for the last line end.

@@ -17,9 +17,9 @@ use futures::future::join_all;
 use tokio_util::sync::CancellationToken;
 
 use crate::raft::Group;
-use reads::reads::unreadable;
-use reads::request::{AccessQuery, Found, HOLDS, Query, Read};
 use crate::router::Router;
+use reads::queries::{GetRemoval, ListAccessRows, unreadable};
+use reads::request::HOLDS;
 use reads::store::GroupStore;
 
 /// Instances that are removed at once while the removal keeps up.
@@ -54,7 +54,7 @@ struct Sweep {
 }
 
 /// Works until `stop`.
-pub(crate) async fn run(router: Arc<Router>, group: Arc<Group>, stop: CancellationToken) {
+pub async fn run(router: Arc<Router>, group: Arc<Group>, stop: CancellationToken) {
     let partition = group.partition.0;
     let mut sweep = Sweep {
         router,
@@ -171,22 +171,19 @@ impl Sweep {
         }
         let (since, query) = (
             Instant::now(),
-            Query::Access(AccessQuery::Rows(HOLDS.into(), String::new(), usize::MAX)),
+            ListAccessRows { prefix: HOLDS.into(), from: String::new(), rows_max: usize::MAX },
         );
-        let Found::Rows(holds) =
-            self.router.read(Read { query, freshness: Default::default() }).await?.found
-        else {
-            return Ok(Vec::new());
-        };
+        let holds = self.router.query(query, Default::default()).await?.found;
         let held: Vec<String> = holds.into_iter().map(|it| it.0).collect();
         // An instance that is not found was removed in part.
         due.retain(|it| {
             held.is_empty()
                 || matches!(
-                    self.router
-                        .reads
-                        .find(&self.group.reader, &Query::Removal(it.instance, held.clone())),
-                    Ok(Found::Removal(Ok(_))) | Err(Failure::NotFound { .. })
+                    self.router.reads.find(
+                        &self.group.reader,
+                        &GetRemoval { instance: it.instance, held: held.clone() }
+                    ),
+                    Ok(Ok(_)) | Err(Failure::NotFound { .. })
                 )
         });
         if due.is_empty() {

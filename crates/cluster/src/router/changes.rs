@@ -12,7 +12,7 @@ use tokio::sync::{Semaphore, broadcast};
 use tokio::time::{Instant, timeout_at};
 
 use super::Router;
-use reads::reads::Changed;
+use reads::queries::Changed;
 
 /// Shortest pause between two looks.
 const PAUSE: Duration = Duration::from_millis(200);
@@ -30,7 +30,7 @@ const LOOKS_KEPT_MAX: usize = 32;
 const LEADERLESS_MAX: Duration = Duration::from_secs(10);
 
 /// The looks that follow.
-pub(crate) type Looks = broadcast::Receiver<Arc<Changed>>;
+pub type Looks = broadcast::Receiver<Arc<Changed>>;
 
 /// What the streams of a node share.
 pub(super) struct Lookout {
@@ -52,10 +52,7 @@ impl Lookout {
 
 impl Router {
     /// What has changed behind `from`, and the looks that follow. No change falls between the two.
-    pub(crate) async fn watch_changes(
-        self: &Arc<Self>,
-        from: Option<Vec<u64>>,
-    ) -> (Changed, Looks) {
+    pub async fn watch_changes(self: &Arc<Self>, from: Option<Vec<u64>>) -> (Changed, Looks) {
         let looks = self
             .lookout
             .sender()

@@ -31,23 +31,23 @@ const CUT_TIMEOUT: Duration = Duration::from_secs(8);
 const AGREEMENT_PAUSE: Duration = Duration::from_millis(100);
 
 /// What a backup needs of one tenant on this node.
-pub(crate) struct Source {
-    pub(crate) router: Arc<Router>,
-    pub(crate) store: Arc<Store>,
-    pub(crate) outside: Arc<NodeOutside>,
+pub struct Source {
+    pub router: Arc<Router>,
+    pub store: Arc<Store>,
+    pub outside: Arc<NodeOutside>,
 }
 
 /// The frozen rows of one tenant. A thread holds them until this is dropped.
-pub(crate) struct View {
+pub struct View {
     /// The applied index of each partition.
-    pub(crate) indexes: Vec<u64>,
+    pub indexes: Vec<u64>,
     /// The highest level of the partitions.
-    pub(crate) level: Level,
+    pub level: Level,
     reader: oneshot::Sender<mpsc::Sender<io::Result<Content>>>,
 }
 
 /// What a view consists of.
-pub(crate) enum Content {
+pub enum Content {
     /// A piece of the rows of a partition.
     Rows(Partition, Vec<u8>),
     /// The uploads that S3 keeps. This comes last.
@@ -55,7 +55,7 @@ pub(crate) enum Content {
 }
 
 /// The rows of all tenants at one moment.
-pub(crate) async fn cut(tenants: &[Source]) -> Result<Vec<View>, Failure> {
+pub async fn cut(tenants: &[Source]) -> Result<Vec<View>, Failure> {
     let (mut length, until) = (PAUSE_FIRST, Instant::now() + CUT_TIMEOUT);
     while Instant::now() < until {
         // Nobody pauses for a partition without a leader, or for a node that is far behind.
@@ -142,7 +142,7 @@ impl View {
     }
 
     /// Begins to read. The thread stays one piece ahead of the receiver.
-    pub(crate) fn read(self) -> mpsc::Receiver<io::Result<Content>> {
+    pub fn read(self) -> mpsc::Receiver<io::Result<Content>> {
         let (sender, receiver) = mpsc::channel(1);
         // If the thread is gone, the receiver misses the last content.
         let _ = self.reader.send(sender);
@@ -169,6 +169,6 @@ fn read(
     }
 }
 
-pub(crate) fn unavailable(why: impl ToString) -> Failure {
+pub fn unavailable(why: impl ToString) -> Failure {
     Failure::Unavailable { message: why.to_string() }
 }

@@ -10,9 +10,10 @@ use actors::request::Failure;
 use tokio::time::Instant;
 
 use super::Router;
-use super::read::mismatch;
+
 use crate::raft::Group;
-use reads::request::{Consistency, FeedQuery, Found, Freshness, Query, Read, ReadAnswer, rejected};
+use reads::queries::{Found, Read, ReadAnswer, ReadFeed};
+use reads::request::{Consistency, Freshness, rejected};
 
 /// Pause between two looks, so that several new entries come together.
 const LOOK_PAUSE: Duration = Duration::from_millis(5);
@@ -22,8 +23,8 @@ impl Router {
     /// first.
     pub(super) async fn read_feed(
         &self,
-        read: Read,
-        mut query: FeedQuery,
+        mut query: ReadFeed,
+        mut freshness: Freshness,
     ) -> Result<ReadAnswer, Failure> {
         let partition = query.partition;
         let Some(group) = self.groups.get(usize::from(partition.0)) else {
@@ -33,15 +34,16 @@ impl Router {
         };
         let wait_ms = query.wait_ms.min(self.config.limits.poll_wait_ms_max);
         let end = Instant::now() + Duration::from_millis(wait_ms);
-        let mut freshness = read.freshness;
+
         self.check_end(&query, &freshness).await?;
         loop {
             let until = Instant::now() + self.config.request_timeout();
-            let look = Read { query: Query::Feed(query.clone()), freshness: freshness.clone() };
+            let look = Read::new(query.clone(), freshness.clone());
             let (position, found) = self.read_partition(partition, &look, until).await?;
-            let Found::Feed(page) = &found else { return Err(mismatch()) };
+            let page = found.take::<ReadFeed>();
             let has_news = !page.entries.is_empty() || page.removed_until > query.after;
             if has_news || page.truncated || Instant::now() >= end {
+                let found = Found::of::<ReadFeed>(page);
                 return Ok(ReadAnswer { positions: vec![(partition, position)], found });
             }
             if self.draining.is_cancelled() {
@@ -63,16 +65,16 @@ impl Router {
     /// Refuses to wait after the end of a partition's log: entries before that index would be
     /// missed, and later ones would look new. If this node is behind, it asks the leader where the
     /// end is. While nobody knows the end, nothing is refused.
-    async fn check_end(&self, query: &FeedQuery, freshness: &Freshness) -> Result<(), Failure> {
+    async fn check_end(&self, query: &ReadFeed, freshness: &Freshness) -> Result<(), Failure> {
         let (partition, after) = (query.partition, query.after);
         let is_here = |group: &Arc<Group>| group.applied_index() >= after;
         if self.groups.get(usize::from(partition.0)).is_none_or(is_here) {
             return Ok(());
         }
-        let query = Query::Feed(FeedQuery { steps_max: 1, ..query.clone() });
+        let query = ReadFeed { steps_max: 1, ..query.clone() };
         let freshness = Freshness { consistency: Consistency::Linearizable, ..freshness.clone() };
         let until = Instant::now() + self.config.request_timeout();
-        let look = Read { query, freshness };
+        let look = Read::new(query, freshness);
         match self.read_partition(partition, &look, until).await {
             Ok((end, _)) if after > end => {
                 let message = format!(

@@ -22,7 +22,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 const STEP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Follows the roster for ever. The tenant of the server itself comes first.
-pub(crate) async fn follow_roster(tenants: Vec<Arc<Router>>) {
+pub async fn follow_roster(tenants: Vec<Arc<Router>>) {
     let (members, first) = (&tenants[0].links.members, &tenants[0].groups[0]);
     let groups = || tenants.iter().flat_map(|it| it.groups.iter().map(move |group| (it, group)));
     loop {

@@ -20,8 +20,8 @@ use super::Router;
 use crate::codec;
 use crate::peer::Kind;
 use crate::raft::Group;
-use reads::reads::{DRAWERS_MAX, PAGE_BYTES_MAX, unreadable};
-use reads::request::{Found, Hit, Query, Read, Search};
+use reads::queries::{DRAWERS_MAX, PAGE_BYTES_MAX, Read, unreadable};
+use reads::request::{Hit, Search};
 
 /// Longest wait of one call to another node for a job to be offered.
 const WAIT_SLICE: Duration = Duration::from_secs(5);
@@ -168,14 +168,9 @@ impl Router {
         };
         let until = Instant::now() + LOST_WAIT;
         loop {
-            let read = Read {
-                query: Query::Search(Box::new(search.clone())),
-                freshness: Default::default(),
-            };
-            let Ok((_, Found::Hits(page))) = self.read_partition(partition, &read, until).await
-            else {
-                return;
-            };
+            let read = Read::new(search.clone(), Default::default());
+            let Ok((_, found)) = self.read_partition(partition, &read, until).await else { return };
+            let page = found.take::<Search>();
             for (rank, hit) in page.items {
                 if let Hit::Job(job) = hit {
                     self.give_back(rank.key, job.attempt);

@@ -26,7 +26,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 /// What one node is asked to do.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-pub(crate) enum LeadAsk {
+pub enum LeadAsk {
     /// Give all leaderships away, and keep them away.
     Drain,
     /// End that.
@@ -51,7 +51,7 @@ async fn wait_for(is_true: impl Fn() -> bool) {
 
 impl Router {
     /// Carries out the request of an operator at its node. After that, this node knows the new leaders.
-    pub(crate) async fn lead(&self, node: NodeId, ask: LeadAsk) -> Result<(), Failure> {
+    pub async fn lead(&self, node: NodeId, ask: LeadAsk) -> Result<(), Failure> {
         self.lead_at(node, ask).await?;
         let is_known = |group: &Arc<Group>| match ask {
             LeadAsk::Drain => group.leader_at_work().is_some_and(|it| it != node),
@@ -167,7 +167,7 @@ impl Router {
     }
 
     /// Gives away whatever this node comes to lead while it is drained. It never ends.
-    pub(crate) async fn stay_drained(self: Arc<Self>) {
+    pub async fn stay_drained(self: Arc<Self>) {
         loop {
             sleep(PAUSE).await;
             if self.accounts.placement.is_drained() && self.leads_any() {
@@ -179,7 +179,7 @@ impl Router {
     }
 
     /// Hands leaderships to the preferred nodes, one at a time. It never ends.
-    pub(crate) async fn balance(self: Arc<Self>) {
+    pub async fn balance(self: Arc<Self>) {
         let node = self.config.node.id;
         let wanted = |group: &Group| {
             self.links.members.roster().preferred_leader(group.partition).filter(|to| {

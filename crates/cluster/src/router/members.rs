@@ -24,11 +24,7 @@ const NEW_NODE_TIMEOUT: Duration = Duration::from_secs(3);
 
 impl Router {
     /// Begins a change, unless it has begun already. Then waits until it is over, or `wait` is.
-    pub(crate) async fn change_members(
-        &self,
-        change: &Change,
-        wait: Duration,
-    ) -> Result<(), Failure> {
+    pub async fn change_members(&self, change: &Change, wait: Duration) -> Result<(), Failure> {
         if !self.config.source.tenant.is_empty() {
             let message = "all tenants have the same nodes; ask the operator of the server";
             return Err(refused("OPERATION_NOT_POSSIBLE", message.into()));

@@ -6,7 +6,7 @@
 //! request that may have been carried out is repeated only if it has an idempotency key.
 
 mod changes;
-mod cut;
+pub mod cut;
 mod feed;
 mod jobs;
 mod lead;
@@ -14,16 +14,16 @@ mod members;
 mod follow_roster;
 mod pause;
 mod read;
-pub(crate) mod sameness;
+pub mod sameness;
 mod serve;
 mod status;
 mod storage;
 
-pub(crate) use changes::Looks;
-pub(crate) use cut::{Content, Source, View, cut, unavailable};
-pub(crate) use follow_roster::follow_roster;
-pub(crate) use lead::LeadAsk;
-pub(crate) use pause::{BackupAsk, Pause};
+pub use changes::Looks;
+pub use cut::{Content, Source, View, cut, unavailable};
+pub use follow_roster::follow_roster;
+pub use lead::LeadAsk;
+pub use pause::{BackupAsk, Pause};
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -41,15 +41,15 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
-use crate::codec;
 use crate::config::Config;
 use crate::disk::Disk;
 use crate::node_reports::Accounts;
 use crate::peer::{CallError, Greeter, Kind, Links};
 use crate::raft::{Group, Groups, Memory};
-use reads::reads::Reads;
-use reads::request::rejected;
 use crate::spans::Span;
+use reads::queries::Reads;
+use reads::request::rejected;
+use reads::tagged;
 
 /// Pause before a request looks for a leader again, if no change wakes it earlier.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
@@ -60,18 +60,18 @@ const LAST_ANSWER: Duration = Duration::from_millis(100);
 const BUSINESS_KEYS: Uuid = Uuid::from_u128(0x6f0d_95d6_58c4_4a0e_9d3c_27f1_7a0b_5e42);
 
 /// Sends requests to the nodes that serve them.
-pub(crate) struct Router {
-    pub(crate) config: Arc<Config>,
-    pub(crate) groups: Arc<Groups>,
-    pub(crate) links: Arc<Links>,
-    pub(crate) accounts: Arc<Accounts>,
-    pub(crate) disk: Arc<Disk>,
-    pub(crate) reads: Arc<Reads>,
+pub struct Router {
+    pub config: Arc<Config>,
+    pub groups: Arc<Groups>,
+    pub links: Arc<Links>,
+    pub accounts: Arc<Accounts>,
+    pub disk: Arc<Disk>,
+    pub reads: Arc<Reads>,
     /// Ends parked requests for jobs with an empty answer.
-    pub(crate) draining: CancellationToken,
+    pub draining: CancellationToken,
     /// Those of all tenants, to try out a new node. Only the router of the server itself has them.
-    pub(crate) greeters: OnceLock<Vec<Greeter>>,
-    pub(crate) pause: Arc<Pause>,
+    pub greeters: OnceLock<Vec<Greeter>>,
+    pub pause: Arc<Pause>,
     turn: AtomicUsize,
     lookout: changes::Lookout,
 }
@@ -118,7 +118,7 @@ fn is_idempotent(ask: &Ask) -> bool {
 }
 
 impl Router {
-    pub(crate) fn new(
+    pub fn new(
         config: Arc<Config>,
         groups: Arc<Groups>,
         links: Arc<Links>,
@@ -148,15 +148,12 @@ impl Router {
     }
 
     /// Number of partitions.
-    pub(crate) fn partitions(&self) -> u16 {
+    pub fn partitions(&self) -> u16 {
         self.config.cluster.partitions
     }
 
     /// Carries out a request of a client.
-    pub(crate) async fn ask(
-        self: &Arc<Self>,
-        mut ask: Ask,
-    ) -> Result<(Partition, Answer), Failure> {
+    pub async fn ask(self: &Arc<Self>, mut ask: Ask) -> Result<(Partition, Answer), Failure> {
         if let Ask::Start(start) = &mut ask
             && !self.config.engine.enforce_starters
         {
@@ -236,11 +233,7 @@ impl Router {
     }
 
     /// Carries out a request at the leader of a partition.
-    pub(crate) async fn ask_partition(
-        &self,
-        partition: Partition,
-        ask: Ask,
-    ) -> Result<Answer, Failure> {
+    pub async fn ask_partition(&self, partition: Partition, ask: Ask) -> Result<Answer, Failure> {
         self.ask_until(partition, &ask, Instant::now() + self.config.request_timeout()).await
     }
 
@@ -322,19 +315,12 @@ impl Router {
         here: impl AsyncFnOnce() -> Result<T, Failure>,
     ) -> Attempt<T> {
         if leader == self.config.node.id {
-            return match tokio::time::timeout(left, Box::pin(here())).await {
-                Ok(outcome) => outcome_of(outcome),
-                Err(_) => Attempt::Unknown("no answer in time".into()),
-            };
+            return attempt_here(left, Box::pin(here())).await;
         }
-        let (kind, payload) = (call.0, codec::encode(call.1));
-        match self.forward(leader, kind, group.partition, payload, left).await {
-            Ok(bytes) => match codec::decode::<Result<T, Failure>>(&bytes) {
-                Ok(outcome) => outcome_of(outcome),
-                Err(text) => Attempt::Unknown(text),
-            },
-            Err(attempt) => attempt,
-        }
+        let payload = tagged::encode(call.1).into();
+        answered(self.forward(leader, call.0, group.partition, payload, left).await, |it| {
+            tagged::decode(it)
+        })
     }
 
     /// Carries out a request if this node leads the partition.
@@ -366,7 +352,7 @@ impl Router {
     ) -> Result<bytes::Bytes, Attempt<T>> {
         let link = self.links.get(to).ok_or(Attempt::ElseWhere(None))?;
         let span = Span::child("forward", SpanKind::Client);
-        let call = link.call(kind, partition.0, payload, left);
+        let call = link.request(kind, partition.0, payload, left);
         let answer = SpanCause::within(span.as_ref().and_then(Span::cause), call).await;
         if let Some(mut span) = span {
             span.set("quorate.partition", i64::from(partition.0));
@@ -379,6 +365,29 @@ impl Router {
             CallError::Unreachable { .. } | CallError::Refused { .. } => Attempt::ElseWhere(None),
             CallError::Lost { .. } => Attempt::Unknown(error.to_string()),
         })
+    }
+}
+
+/// An attempt at this node.
+async fn attempt_here<T>(
+    left: Duration,
+    work: impl Future<Output = Result<T, Failure>>,
+) -> Attempt<T> {
+    match tokio::time::timeout(left, work).await {
+        Ok(outcome) => outcome_of(outcome),
+        Err(_) => Attempt::Unknown("no answer in time".into()),
+    }
+}
+
+/// What has come of an attempt at another node.
+fn answered<T>(
+    forwarded: Result<bytes::Bytes, Attempt<T>>,
+    decode: impl FnOnce(&[u8]) -> Result<Result<T, Failure>, String>,
+) -> Attempt<T> {
+    match forwarded.map(|bytes| decode(&bytes)) {
+        Ok(Ok(outcome)) => outcome_of(outcome),
+        Ok(Err(why)) => Attempt::Unknown(format!("PEER_PROTOCOL: {why}")),
+        Err(attempt) => attempt,
     }
 }
 

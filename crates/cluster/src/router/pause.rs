@@ -19,7 +19,7 @@ use crate::raft::Group;
 
 /// What a node that takes a backup asks of a node.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-pub(crate) enum BackupAsk {
+pub enum BackupAsk {
     /// Propose nothing for so many milliseconds.
     Pause(u32),
     /// Propose again.
@@ -30,11 +30,11 @@ pub(crate) enum BackupAsk {
 
 /// Until when the leaders on this node propose nothing.
 #[derive(Default)]
-pub(crate) struct Pause(watch::Sender<Option<Instant>>);
+pub struct Pause(watch::Sender<Option<Instant>>);
 
 impl Pause {
     /// Waits until there is no pause.
-    pub(crate) async fn passed(&self) {
+    pub async fn passed(&self) {
         let until = self.0.borrow().filter(|until| *until > Instant::now());
         if let Some(until) = until {
             // The pause is over in both cases.

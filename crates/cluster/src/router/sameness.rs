@@ -24,7 +24,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Compares for ever.
-pub(crate) async fn run(router: Arc<Router>) {
+pub async fn run(router: Arc<Router>) {
     loop {
         tokio::time::sleep(PAUSE).await;
         let mut heard = router.accounts.checksums();

@@ -1,29 +1,28 @@
 //! Serves the calls of other nodes.
 
-use actors::request::{Answer, Ask, Failure};
+use actors::request::Failure;
 use bytes::Bytes;
+use reads::queries::Read;
+use reads::tagged;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 use super::Router;
-use super::read::PartFound;
-use crate::codec;
+
 use crate::peer::{Call, Kind};
 use crate::raft::{self, Founding};
-use reads::request::Read;
 
 impl Router {
     /// Serves one call. The error is a text for the other node.
-    pub(crate) async fn serve(&self, founding: &Founding, call: Call) -> Result<Bytes, String> {
+    pub async fn serve(&self, founding: &Founding, call: Call) -> Result<Bytes, String> {
         match call.kind {
             Kind::State => return Ok(founding.state().await),
             Kind::Found => return founding.agree(&call.payload).await,
             Kind::Account => return self.accounts.answer(&call.payload),
-            Kind::Lead => {
-                let answer = self.lead_here(codec::decode(&call.payload)?).await;
-                return Ok(codec::encode_answer(&answer));
-            }
+            Kind::Lead => return Ok(answer(&call, |ask| self.lead_here(ask)).await),
             Kind::Members => {
-                let answer = self.change_members_here(&codec::decode(&call.payload)?).await;
-                return Ok(codec::encode_answer(&answer));
+                let change = |change| async move { self.change_members_here(&change).await };
+                return Ok(answer(&call, change).await);
             }
             _ => {}
         }
@@ -31,20 +30,12 @@ impl Router {
         let missing = || format!("PEER_PROTOCOL: there is no partition {}", call.partition);
         let group = group.ok_or_else(missing)?;
         match call.kind {
-            Kind::Ask => {
-                let ask: Ask = codec::decode(&call.payload)?;
-                let answer: Result<Answer, Failure> = self.ask_here(group, ask).await;
-                Ok(codec::encode_answer(&answer))
-            }
-            Kind::Read => {
-                let read: Read = codec::decode(&call.payload)?;
-                let answer: Result<PartFound, Failure> = self.read_here(group, &read).await;
-                Ok(codec::encode_answer(&answer))
-            }
-            Kind::Backup => {
-                let answer = self.backup_here(group, codec::decode(&call.payload)?).await;
-                Ok(codec::encode_answer(&answer))
-            }
+            Kind::Ask => Ok(answer(&call, |ask| self.ask_here(group, ask)).await),
+            Kind::Read => Ok(Bytes::from(match Read::decode(&call.payload) {
+                Ok(read) => read.query.encode_answer(self.read_here(group, &read).await),
+                Err(refusal) => tagged::encode_failure(&refusal),
+            })),
+            Kind::Backup => Ok(answer(&call, |ask| self.backup_here(group, ask)).await),
             Kind::AwaitJob => self.serve_await_job(group, &call.payload, call.timeout).await,
             Kind::Differs => super::sameness::witness(self, group, &call.payload),
             _ => {
@@ -53,4 +44,19 @@ impl Router {
             }
         }
     }
+}
+
+/// Reads a request, lets `work` carry it out, and encodes the answer.
+async fn answer<R: Serialize + DeserializeOwned, A: Serialize, F>(
+    call: &Call,
+    work: impl FnOnce(R) -> F,
+) -> Bytes
+where
+    F: Future<Output = Result<A, Failure>>,
+{
+    let working = tagged::decode_request(&call.payload).map(work);
+    Bytes::from(match working {
+        Ok(working) => tagged::encode_answer(&working.await),
+        Err(refusal) => tagged::encode_failure(&refusal),
+    })
 }

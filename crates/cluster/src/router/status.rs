@@ -6,13 +6,13 @@ use proto::v1;
 use raft_store::{NodeId, Part};
 
 use super::Router;
-use reads::convert;
 use crate::node_reports::{Heard, Reached};
 use crate::raft::Group;
-use reads::request::{Found, ReadAnswer};
+use reads::convert;
 
 impl Router {
-    pub(super) async fn status(&self) -> ReadAnswer {
+    /// The nodes and partitions, as this node sees them.
+    pub async fn status(&self) -> v1::GetStatusReply {
         self.accounts.exchange().await;
         let (mut roster, mut addresses) =
             (self.links.members.roster(), self.links.members.addresses());
@@ -23,13 +23,12 @@ impl Router {
         let nodes = roster.members.iter().map(|(node, it)| {
             self.node_status(*node, addresses.remove(node).unwrap_or_default(), it.part)
         });
-        let status = v1::GetStatusReply {
+        v1::GetStatusReply {
             node_id: self.config.node.id,
             version: env!("CARGO_PKG_VERSION").into(),
             nodes: nodes.collect(),
             partitions: self.groups.iter().map(|group| self.partition_status(group)).collect(),
-        };
-        ReadAnswer { positions: Vec::new(), found: Found::Status(status) }
+        }
     }
 
     fn node_status(&self, node: NodeId, peer_addr: String, part: Part) -> v1::NodeStatus {

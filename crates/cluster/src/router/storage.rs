@@ -9,13 +9,13 @@ use raft_store::Usage;
 
 use super::Router;
 use crate::raft::Group;
-use reads::reads::unreadable;
+use reads::queries::unreadable;
 
 /// Most definitions of an answer, and of each partition in it.
 const DEFINITIONS_MAX: usize = 100;
 
 impl Router {
-    pub(crate) async fn storage(self: Arc<Self>) -> Result<v1::GetStorageReply, Failure> {
+    pub async fn storage(self: Arc<Self>) -> Result<v1::GetStorageReply, Failure> {
         tokio::task::spawn_blocking(move || self.measure()).await.map_err(unreadable)?
     }
 

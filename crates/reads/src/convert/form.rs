@@ -43,7 +43,7 @@ pub(crate) fn field(of: &FormField) -> v1::FormField {
 }
 
 /// What is wrong with values.
-pub(crate) fn problems(all: Vec<FieldProblem>) -> Vec<v1::FieldProblem> {
+pub fn problems(all: Vec<FieldProblem>) -> Vec<v1::FieldProblem> {
     let problem = |FieldProblem { field, rule, message }| v1::FieldProblem { field, rule, message };
     all.into_iter().map(problem).collect()
 }

@@ -45,7 +45,7 @@ impl Serialize for Object {
 }
 
 /// The JSON text of variables.
-pub(crate) fn text(variables: Variables) -> String {
+pub fn text(variables: Variables) -> String {
     if variables.is_empty() {
         return "{}".to_owned();
     }

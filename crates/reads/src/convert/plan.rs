@@ -6,12 +6,12 @@ use proto::v1;
 use super::key;
 
 /// Something that the caller should know.
-pub(crate) fn warning(warning: Warning) -> v1::Warning {
+pub fn warning(warning: Warning) -> v1::Warning {
     v1::Warning { code: warning.code, message: warning.message, node: warning.node }
 }
 
 /// The effects of a move.
-pub(crate) fn plan(plan: Plan) -> v1::Plan {
+pub fn plan(plan: Plan) -> v1::Plan {
     v1::Plan {
         dry_run: plan.dry_run,
         closed: plan.closed.into_iter().map(closed).collect(),
@@ -56,6 +56,6 @@ fn undone(visit: PlanVisit) -> v1::UndoneVisit {
 }
 
 /// A node that is refused as a target, and why.
-pub(crate) fn refused(RefusedNode { node, reason, cause }: RefusedNode) -> v1::RefusedNode {
+pub fn refused(RefusedNode { node, reason, cause }: RefusedNode) -> v1::RefusedNode {
     v1::RefusedNode { node, reason, cause }
 }

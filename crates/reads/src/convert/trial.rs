@@ -36,7 +36,7 @@ fn people(people: People) -> v1::People {
     }
 }
 
-pub(crate) fn reason(reason: Reason) -> v1::Reason {
+pub fn reason(reason: Reason) -> v1::Reason {
     let kind = match reason.kind {
         ReasonKind::StandsIn => v1::ReasonKind::StandsIn,
         ReasonKind::OnEmpty => v1::ReasonKind::OnEmpty,
@@ -66,7 +66,7 @@ pub(crate) fn reason(reason: Reason) -> v1::Reason {
     }
 }
 
-pub(crate) fn played((number, (kind, node, user)): (u32, Made)) -> v1::PlayedMove {
+pub fn played((number, (kind, node, user)): (u32, Made)) -> v1::PlayedMove {
     let kind = match kind {
         MoveKind::Approve | MoveKind::AllApprove => v1::MoveKind::Approve,
         MoveKind::Reject => v1::MoveKind::Reject,
@@ -76,7 +76,7 @@ pub(crate) fn played((number, (kind, node, user)): (u32, Made)) -> v1::PlayedMov
     v1::PlayedMove { number, kind: kind.into(), node, user }
 }
 
-pub(crate) fn work(work: TrialWork) -> v1::TrialWork {
+pub fn work(work: TrialWork) -> v1::TrialWork {
     let field = |(name, right)| v1::Field { name, access: access(right).into() };
     v1::TrialWork {
         node: work.node,
@@ -101,7 +101,7 @@ pub(crate) fn return_target(target: ReturnTarget) -> v1::ReturnTarget {
     v1::ReturnTarget { node, name, visit, handlers }
 }
 
-pub(crate) fn way_kind(kind: WayKind) -> v1::WayKind {
+pub fn way_kind(kind: WayKind) -> v1::WayKind {
     match kind {
         WayKind::Task => v1::WayKind::Task,
         WayKind::Passed => v1::WayKind::Passed,
@@ -112,22 +112,22 @@ pub(crate) fn way_kind(kind: WayKind) -> v1::WayKind {
     }
 }
 
-pub(crate) fn wait(wait: TrialWait) -> v1::TrialWait {
+pub fn wait(wait: TrialWait) -> v1::TrialWait {
     let TrialWait { node, kind, name, outcomes, is_optional } = wait;
     v1::TrialWait { node, kind: way_kind(kind).into(), name, outcomes, is_optional }
 }
 
-pub(crate) fn table(table: TableResult) -> v1::TableResult {
+pub fn table(table: TableResult) -> v1::TableResult {
     let TableResult { node, decision, result, is_ahead } = table;
     v1::TableResult { node, decision, result_json: json::value_text(&result), is_ahead }
 }
 
-pub(crate) fn expectation(of: Expectation) -> v1::Expectation {
+pub fn expectation(of: Expectation) -> v1::Expectation {
     let reached = of.reached.into_iter().map(|(node, people)| v1::ReachedStep { node, people });
     v1::Expectation { outcome: of.outcome, reached: reached.collect(), not_reached: of.not_reached }
 }
 
-pub(crate) fn case_result(name: String, result: CaseResult) -> v1::CaseResult {
+pub fn case_result(name: String, result: CaseResult) -> v1::CaseResult {
     let failure = |CaseFailure { kind, node, detail, message }| v1::CaseFailure {
         kind,
         node,

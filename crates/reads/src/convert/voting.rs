@@ -3,7 +3,7 @@
 use engine::{Voice, Voting};
 use proto::v1;
 
-pub(crate) fn voting(it: Voting) -> v1::Voting {
+pub fn voting(it: Voting) -> v1::Voting {
     let Voting { mode, sequential, needed, approved, rejected, voices } = it;
     let voices = voices.into_iter().map(voice).collect();
     v1::Voting { mode, sequential, needed, approved, rejected, voices }

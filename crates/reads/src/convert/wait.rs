@@ -7,7 +7,7 @@ use proto::v1::current_node::WaitsFor as Wire;
 use super::{key, millis};
 
 /// Something that waits.
-pub(crate) fn current(current: Current) -> v1::CurrentNode {
+pub fn current(current: Current) -> v1::CurrentNode {
     v1::CurrentNode {
         key: key(current.key),
         node: current.node,

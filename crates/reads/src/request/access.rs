@@ -1,4 +1,4 @@
-//! Queries about access, and what a person sees of an instance.
+//! What a person sees of an instance.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,30 +9,10 @@ use expr::Value;
 use serde::{Deserialize, Serialize};
 
 /// The names of the rows of holds begin with this.
-pub(crate) const HOLDS: &str = "hold/";
+pub const HOLDS: &str = "hold/";
 
 /// It stands in the place of a text that may quote a hidden variable.
-pub(crate) const HIDDEN: &str = "(only administrators see this text)";
-
-/// A query about access.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub enum AccessQuery {
-    /// A number that grows whenever credentials, roles or people change.
-    Revision,
-    /// Rows with a prefix: from a name on, and at most so many.
-    Rows(String, String, usize),
-    /// Entries of the audit: behind a number, and at most so many.
-    Audit(u64, usize),
-    /// The groups and roles that the directory gives a person.
-    Groups(String),
-    /// What an edit of the directory would change.
-    Effect {
-        /// Its people, with their groups and roles.
-        groups: BTreeMap<String, BTreeSet<String>>,
-        /// True if all others leave.
-        replace: bool,
-    },
-}
+pub const HIDDEN: &str = "(only administrators see this text)";
 
 /// A set of variables and columns of tables: all but some, or only some.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -43,7 +23,7 @@ pub struct Shown {
 }
 
 impl Shown {
-    pub(crate) const ALL: Self = Self { others: true, named: BTreeSet::new() };
+    pub const ALL: Self = Self { others: true, named: BTreeSet::new() };
 
     /// What a form shows.
     pub(crate) fn by(form: &Fields) -> Self {
@@ -74,23 +54,23 @@ impl Shown {
     }
 
     /// True for a variable of the set, or an entry of one such as `supplier.name` or `items.price`.
-    pub(crate) fn has(&self, path: &str) -> bool {
+    pub fn has(&self, path: &str) -> bool {
         let inherited = path.split_once('.').map_or(self.others, |(name, _)| self.has(name));
         inherited != self.named.contains(path)
     }
 
     /// The columns of a variable of the set that are not in the set.
-    pub(crate) fn left_out<'s>(&'s self, name: &'s str) -> impl Iterator<Item = &'s str> {
+    pub fn left_out<'s>(&'s self, name: &'s str) -> impl Iterator<Item = &'s str> {
         self.named.iter().filter_map(move |it| it.strip_prefix(name)?.strip_prefix('.'))
     }
 
     /// True for a variable that is in the set with all its columns.
-    pub(crate) fn has_whole(&self, name: &str) -> bool {
+    pub fn has_whole(&self, name: &str) -> bool {
         self.has(name) && self.left_out(name).next().is_none()
     }
 
     /// The part of a variable that is in the set. None if no part is.
-    pub(crate) fn part_of(&self, name: &str, value: &Value) -> Option<Value> {
+    pub fn part_of(&self, name: &str, value: &Value) -> Option<Value> {
         let mut part = self.has(name).then(|| value.clone())?;
         for column in self.left_out(name) {
             let Value::List(rows) = &mut part else { break };
@@ -108,7 +88,7 @@ impl Shown {
         Self::of(rule(self.others, other.others), self.named.union(&other.named), has)
     }
 
-    pub(crate) fn or(&self, other: &Self) -> Self {
+    pub fn or(&self, other: &Self) -> Self {
         self.combined(other, |one, other| one || other)
     }
 

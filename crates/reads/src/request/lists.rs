@@ -1,13 +1,11 @@
-//! Queries for lists of people and for the feed, and their results.
+//! Filters, orders and pages of the lists of people.
 
-use engine::{Key, Millis, Partition};
+use engine::{Key, Millis};
 use serde::{Deserialize, Serialize};
-
-use super::Page;
 
 /// Which open tasks of a person to return.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InboxQuery {
+pub struct Inbox {
     /// The person.
     pub user: String,
     /// The person's groups.
@@ -16,12 +14,6 @@ pub struct InboxQuery {
     pub filter: InboxFilter,
     /// Further conditions.
     pub narrow: InboxNarrow,
-    /// The order. None means by creation.
-    pub sort: Option<InboxSort>,
-    /// The page, for a list in the order of creation.
-    pub page: Page,
-    /// The position to continue after, for a sorted list.
-    pub behind: Option<Rank>,
 }
 
 /// Which of a person's tasks to return.
@@ -109,15 +101,6 @@ pub struct PersonQuery {
     pub behind: Option<Rank>,
 }
 
-/// Whose counts to return.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CountsQuery {
-    /// The person.
-    pub user: String,
-    /// The person's groups.
-    pub groups: Vec<String>,
-}
-
 /// Counts of a person's open work. Each number is exact below [`COUNT_MAX`], which means this many
 /// or more.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -132,18 +115,3 @@ pub struct CountsView {
 
 /// Most that is counted.
 pub const COUNT_MAX: u32 = 1_000;
-
-/// Which part of a feed to return.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FeedQuery {
-    /// The partition.
-    pub partition: Partition,
-    /// Only steps after this index of its log.
-    pub after: u64,
-    /// Most steps to return, at least 1. Each step comes with all its facts.
-    pub steps_max: u32,
-    /// Only instances of this definition.
-    pub definition: Option<String>,
-    /// How long to wait for the first step, in milliseconds.
-    pub wait_ms: u64,
-}

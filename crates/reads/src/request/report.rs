@@ -82,7 +82,7 @@ impl Report {
     }
 
     /// The report on the instances of both.
-    pub(crate) fn and(mut self, more: Self) -> Self {
+    pub fn and(mut self, more: Self) -> Self {
         self.instances += more.instances;
         self.capped |= more.capped;
         for (node, step) in more.steps {

@@ -1,4 +1,4 @@
-//! Searches and orders, and their results.
+//! Searches, and their results.
 
 use std::cmp::Ordering;
 
@@ -7,7 +7,6 @@ use expr::{Decimal, Value};
 use proto::v1;
 use raft_store::{CardKind, Scale, Term};
 use serde::{Deserialize, Serialize};
-use uuid::Uuid;
 
 use super::Rank;
 
@@ -59,19 +58,6 @@ pub enum Hit {
     Dispatch(Box<v1::Dispatch>),
 }
 
-/// An order with a page of its items.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct OrderQuery {
-    /// Its id.
-    pub id: Uuid,
-    /// Leaves out items that were not refused.
-    pub only_refused: bool,
-    /// Number of the first item.
-    pub from: usize,
-    /// Most items.
-    pub items_max: usize,
-}
-
 /// A condition on a searchable variable.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FieldComparison {
@@ -82,7 +68,7 @@ pub struct FieldComparison {
 
 impl FieldComparison {
     /// Reads a text such as `amount>=100`.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let signs = ['<', '=', '>', '!'];
         let (name, rest) = text.split_at(text.find(signs)?);
         let value = rest.trim_start_matches(signs);

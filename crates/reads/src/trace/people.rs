@@ -339,7 +339,7 @@ fn closed_words(how: ClosedHow) -> (&'static str, &'static str) {
     }
 }
 
-pub(crate) fn automatic_word(automatic: &Automatic) -> &'static str {
+pub fn automatic_word(automatic: &Automatic) -> &'static str {
     match automatic {
         Automatic::Repeated { .. } => "repeated",
         Automatic::Initiator => "initiator",
@@ -374,7 +374,7 @@ fn back_cause(kind: BackKind) -> &'static str {
 }
 
 /// The word for the reason why a task opened.
-pub(crate) fn origin_word(origin: &TaskOrigin) -> &'static str {
+pub fn origin_word(origin: &TaskOrigin) -> &'static str {
     match origin {
         TaskOrigin::Flow => "flow",
         TaskOrigin::Back(kind) => back_cause(*kind),

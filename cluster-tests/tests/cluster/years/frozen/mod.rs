@@ -1,8 +1,8 @@
-//! The formats of the last release are frozen: its bytes are on disks, and its programs talk to ours.
+//! The formats of all releases are frozen: their bytes are on disks, and their programs talk to ours.
 //!
-//! The files here were written by that release. Whatever they say must still be true; more may be added. If a
+//! Each folder here was written by one release, and never changes. Whatever it says must still be true. If a
 //! test fails, take the change back, and add a new variant at the end of an enum instead, with a new level.
-//! `cargo xtask freeze` writes the files anew. That is for a release, and never a way to mend a test.
+//! `cargo xtask freeze` adds the folder of a new release.
 
 mod shapes;
 mod rows;
@@ -21,24 +21,18 @@ fn path(from_root: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(from_root)
 }
 
-/// The lines of a frozen file. `now` is what a freeze writes into it.
-fn frozen(file: &str, now: &[String]) -> Vec<String> {
-    let path = path("cluster-tests/tests/years/frozen").join(file);
-    if std::env::var_os("QUORATE_FREEZE").is_some() {
-        std::fs::write(&path, now.join("\n") + "\n").unwrap();
-    }
-    std::fs::read_to_string(path).unwrap().lines().map(str::to_owned).collect()
+/// Release 0.1.0 sent these calls in bincode. `peer/protocol_10` translates them, and tests their samples.
+const TRANSLATED: [&str; 4] = ["ask", "read", "lead", "backup"];
+
+fn lines(file: &Path) -> Vec<String> {
+    std::fs::read_to_string(file).unwrap().lines().map(str::to_owned).collect()
 }
 
 /// Checks that every line of a frozen file is still true.
-fn still_true(file: &str, now: &[String]) -> Vec<String> {
-    let (before, known) = (frozen(file, now), BTreeSet::from_iter(now));
-    let gone = Vec::from_iter(before.iter().filter(|it| !known.contains(it)).take(10));
-    assert!(
-        gone.is_empty(),
-        "the last release has this in {file}, and this program has not: {gone:#?}"
-    );
-    before
+fn still_true(file: &Path, now: &[String]) {
+    let known = BTreeSet::from_iter(now);
+    let gone = Vec::from_iter(lines(file).into_iter().filter(|it| !known.contains(it)).take(10));
+    assert!(gone.is_empty(), "{} has this, and this program has not: {gone:#?}", file.display());
 }
 
 fn hex(bytes: &[u8]) -> String {
@@ -68,21 +62,43 @@ impl Formats for Samples {
 
 /// The numbers of fields and kinds in the frames between nodes, as their source says them.
 fn frames() -> Vec<String> {
-    let source = std::fs::read_to_string(path("node/src/peer/frame.rs")).unwrap();
+    let source = std::fs::read_to_string(path("crates/cluster/src/peer/frame.rs")).unwrap();
     let lines = Vec::from_iter(source.lines().map(str::trim));
     let fields = lines.windows(2).filter(|it| it[0].starts_with("#[prost(")).map(|it| it.join(" "));
     let is_kind = |it: &&&str| it.starts_with(char::is_uppercase) && it.contains(" = ");
     fields.chain(lines.iter().filter(is_kind).map(|it| (*it).to_owned())).collect()
 }
 
-#[tokio::test]
-async fn records_facts_rows_and_messages_are_those_of_the_last_release() {
-    let mut now = Shapes::default();
-    node::formats::formats(&mut now);
-    still_true("frames.txt", &frames());
-    let shapes = still_true("shapes.txt", &Vec::from_iter(now.lines));
-    let Release { level, level_of } = Release::this();
-    let released: u32 = frozen("level.txt", &[level.to_string()])[0].parse().unwrap();
+fn records_in(samples: &[(String, Vec<u8>)]) -> Vec<Record> {
+    samples.iter().filter(|it| it.0 == "record").map(|it| decode(&it.1).unwrap()).collect()
+}
+
+/// Writes the folder of this version.
+async fn freeze(folder: &Path, now: &Shapes) {
+    let samples = Vec::from_iter(now.samples.iter().map(|it| (it.of.clone(), it.bytes.clone())));
+    let files = [
+        ("frames.txt", frames()),
+        ("shapes.txt", Vec::from_iter(now.lines.clone())),
+        ("level.txt", vec![Release::this().level.to_string()]),
+        ("samples.txt", samples.iter().map(|it| format!("{} {}", it.0, hex(&it.1))).collect()),
+        ("rows.txt", rows::written(records_in(&samples)).await),
+    ];
+    std::fs::create_dir(folder).expect("a version is frozen once; set a new one in Cargo.toml");
+    for (file, lines) in files {
+        std::fs::write(folder.join(file), lines.join("\n") + "\n").unwrap();
+    }
+}
+
+async fn check(release: &Path, now: &Shapes) {
+    still_true(&release.join("frames.txt"), &frames());
+    // These shapes came up only in the calls that are translated.
+    let exempt = Some(release.join("only-in-calls.txt")).filter(|it| it.exists());
+    let known = now.lines.iter().cloned().chain(exempt.iter().flat_map(|it| lines(it)));
+    still_true(&release.join("shapes.txt"), &Vec::from_iter(known));
+
+    let shapes = lines(&release.join("shapes.txt"));
+    let level_of = Release::this().level_of;
+    let released: u32 = lines(&release.join("level.txt"))[0].parse().unwrap();
     for sample in now.samples.iter().filter(|it| it.of == "record") {
         let level = level_of(&decode(&sample.bytes).unwrap());
         if let Some(new) = sample.variants.iter().find(|it| !shapes.contains(it)) {
@@ -94,17 +110,27 @@ async fn records_facts_rows_and_messages_are_those_of_the_last_release() {
         assert!(level <= Release::this().level, "the program does not know the level of a record");
     }
 
-    let lines =
-        Vec::from_iter(now.samples.iter().map(|it| format!("{} {}", it.of, hex(&it.bytes))));
     let split =
         |line: &String| line.split_once(' ').map(|(of, it)| (of.to_owned(), unhex(it))).unwrap();
-    let mut samples = Samples(frozen("samples.txt", &lines).iter().map(split).collect());
-    let records =
-        samples.0.iter().filter(|it| it.0 == "record").map(|it| it.1.clone()).collect::<Vec<_>>();
+    let mut samples = Samples(lines(&release.join("samples.txt")).iter().map(split).collect());
+    let records = records_in(&samples.0);
     node::formats::formats(&mut samples);
-    assert_eq!(samples.0.first().map(|it| &it.0), None, "a type is not named any more");
+    let unnamed = samples.0.iter().find(|it| !TRANSLATED.contains(&&*it.0));
+    assert_eq!(unnamed.map(|it| &it.0), None, "a type is not named any more");
 
-    let records: Vec<Record> = records.iter().map(|it| decode(it).unwrap()).collect();
     assert!(records.iter().all(|it| level_of(it) <= released), "an old record got a new level");
-    still_true("rows.txt", &rows::written(records).await);
+    still_true(&release.join("rows.txt"), &rows::written(records).await);
+}
+
+#[tokio::test]
+async fn records_facts_rows_and_messages_are_those_of_every_release() {
+    let mut now = Shapes::default();
+    node::formats::formats(&mut now);
+    let all = path("cluster-tests/tests/cluster/years/frozen");
+    if std::env::var_os("QUORATE_FREEZE").is_some() {
+        freeze(&all.join(env!("CARGO_PKG_VERSION")), &now).await;
+    }
+    for release in lines(&path("tools/xtask/released.txt")) {
+        check(&all.join(release.split(' ').next().unwrap()), &now).await;
+    }
 }

@@ -11,8 +11,6 @@ use serde::Serialize;
 use serde::de::value::{Error, U32Deserializer};
 use serde::de::{self, DeserializeOwned, DeserializeSeed, Visitor};
 
-/// Variants that no node ever sends.
-const NEVER_SENT: [(&str, &str); 1] = [("Found", "Status")];
 /// Types that are stored as a text, each with one that it accepts.
 const TEXTS: [(&str, &str); 6] = [
     ("Decimal", "1.5"),
@@ -250,9 +248,13 @@ impl<'de> de::Deserializer<'de> for &mut Shapes {
         visitor: V,
     ) -> Result<V::Value, Error> {
         let of = type_name::<V::Value>();
-        let skipped = variants.iter().map(|it| NEVER_SENT.contains(&(name, it)));
-        let next =
-            self.done.entry(of).or_insert_with(|| skipped.collect()).iter().position(|it| !it);
+
+        let next = self
+            .done
+            .entry(of)
+            .or_insert_with(|| vec![false; variants.len()])
+            .iter()
+            .position(|it| !it);
         let next = next.filter(|_| !self.is_brief && !self.around.contains(&of));
         // A range of values needs ends that can be compared.
         let brief = variants.iter().position(|it| (name, *it) == ("Value", "Number")).unwrap_or(0);

@@ -1,0 +1,132 @@
+//! Reads dispatches and explains their states.
+
+use actors::request::Failure;
+use bpmn::Receiver;
+use engine::{Dispatch, DispatchKind, DispatchState, Key};
+use proto::v1;
+use raft_store::StateReader;
+use serde::{Deserialize, Serialize};
+
+use super::query::{Query, Subject, queries};
+use super::{Answered, Reading, unreadable};
+use crate::convert;
+
+queries!(GetDispatch, GetHandlers);
+
+/// A dispatch with its request, or `DISPATCH_NOT_FOUND`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct GetDispatch {
+    pub dispatch: Key,
+}
+
+impl Query for GetDispatch {
+    type Answer = v1::GetDispatchReply;
+
+    fn subject(&self) -> Subject<'_> {
+        Subject::Instance(self.dispatch)
+    }
+
+    fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
+        one(on.reader, self.dispatch)
+    }
+}
+
+/// The handlers that the API has set for a definition.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct GetHandlers {
+    /// Definition key. The handlers for all have the empty one.
+    pub key: String,
+}
+
+impl Query for GetHandlers {
+    type Answer = Vec<bpmn::Handler>;
+
+    fn subject(&self) -> Subject<'_> {
+        Subject::definition(Some(&self.key))
+    }
+
+    fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
+        let directory = on.reader.directory().map_err(unreadable)?;
+        Ok(directory.handlers.get(&self.key).cloned().unwrap_or_default())
+    }
+}
+
+fn one(reader: &StateReader, key: Key) -> Answered<v1::GetDispatchReply> {
+    let found = reader
+        .dispatch(key)
+        .map_err(unreadable)?
+        .zip(reader.dispatch_request(key).map_err(unreadable)?);
+    let (dispatch, request_json) = found.ok_or_else(|| Failure::NotFound {
+        code: "DISPATCH_NOT_FOUND".into(),
+        message: format!("there is no dispatch {key}; take a key from the list of dispatches"),
+    })?;
+    Ok(v1::GetDispatchReply { dispatch: Some(view(key, dispatch)), request_json, position: None })
+}
+
+pub(super) fn view(key: Key, it: Dispatch) -> v1::Dispatch {
+    v1::Dispatch {
+        key: convert::key(key),
+        instance_key: convert::key(key.instance()),
+        idempotency_key: it.key.to_string(),
+        phase: it.phase().to_owned(),
+        receiver: it.receiver.name().to_owned(),
+        state: it.progress.state.as_str().to_owned(),
+        explanation: explanation(&it).to_owned(),
+        retries: it.retries(),
+        event: it.event,
+        node: it.node,
+        handler: it.handler,
+        attempts: it.progress.attempts,
+        owner: it.progress.owner,
+        fence: it.progress.fence,
+        answer: it.progress.answer,
+        message: it.progress.message,
+        took_ms: it.progress.took_ms,
+        opened_at_ms: convert::millis(it.opened_at),
+        changed_at_ms: convert::millis(it.progress.at),
+        due_at_ms: it.progress.until.map(convert::millis),
+    }
+}
+
+fn explanation(it: &Dispatch) -> &'static str {
+    let is_job = matches!(it.kind, DispatchKind::Call(_));
+    match it.progress.state {
+        DispatchState::Queued => {
+            "It waits for an earlier dispatch of its instance. Mend or skip that one."
+        }
+        DispatchState::Calling if matches!(it.receiver, Receiver::Worker(_)) => {
+            "It waits for a worker. Run one for its job type."
+        }
+        DispatchState::Calling if is_job => "It is being called, unless its instance is suspended.",
+        DispatchState::Calling => "It is being called, or waits for room at its endpoint.",
+        DispatchState::Leased => "A worker has it.",
+        DispatchState::Paused => {
+            "An attempt failed. The next one comes when it is due; retry makes it now."
+        }
+        DispatchState::Dead if is_job => {
+            "No attempts are left, and its job has an incident. Retry it, or skip it to go on without an answer."
+        }
+        DispatchState::Dead => {
+            "No attempts are left, and its queue has gone on. Retry it once the receiver works, or cancel it."
+        }
+        DispatchState::Reserved => {
+            "The handler agreed, but the operation is not committed. The next attempt uses this answer."
+        }
+        DispatchState::WeakBlocked => {
+            "The handler warned. The person can go on with the token, or give up."
+        }
+        DispatchState::StrongBlocked => {
+            "The handler forbade the operation. The next attempt asks again; skip lets it pass."
+        }
+        DispatchState::Failed => {
+            "The handler gave no usable answer. The next attempt asks again; skip lets it pass."
+        }
+        DispatchState::Waived => {
+            "An administrator lets the next attempt at the same operation pass."
+        }
+        DispatchState::Delivered => "The receiver has it.",
+        DispatchState::Confirmed => "Its operation was committed.",
+        DispatchState::Cancelled => "It is not wanted any more.",
+        DispatchState::Skipped => "An administrator counted it as delivered.",
+    }
+}

@@ -1,0 +1,208 @@
+//! Tries out a start, and files that are not deployed. Nothing is kept.
+
+use std::sync::Arc;
+
+use actors::ports::Clock;
+use actors::request::Failure;
+use actors::{Deployed, UNSTORED_VERSION};
+use bpmn::ElementIndex;
+use engine::{Case, DefinitionRef, Library, Limits, Model, TrialMove, TriedStart, fields_of};
+use proto::v1;
+use serde::{Deserialize, Serialize};
+
+use super::query::{Query, Subject, queries};
+use super::{Answered, Reading, definitions, unreadable};
+use crate::convert;
+use crate::request::{HIDDEN, Shown};
+use crate::store::GroupStore;
+
+queries!(Preview, CheckFiles, RunTrial, RunCases);
+
+/// The way that a new instance would take, or `DEFINITION_NOT_FOUND`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Preview {
+    /// Definition key.
+    pub key: String,
+    /// Version of a deployed definition. None means the newest.
+    pub version: Option<u32>,
+    /// Groups of the initiator.
+    pub groups: Vec<String>,
+    /// The start.
+    pub tried: TriedStart,
+    /// True if the caller may not read texts that quote a hidden variable.
+    pub respects_forms: bool,
+}
+
+impl Query for Preview {
+    type Answer = engine::Way;
+
+    fn subject(&self) -> Subject<'_> {
+        Subject::Definition(&self.key)
+    }
+
+    fn is_long(&self) -> bool {
+        true
+    }
+
+    fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
+        on.preview(self)
+    }
+}
+
+/// A process in files that are not deployed.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct TriedFiles {
+    /// Definition key. If no file has it, the newest deployed version is meant.
+    pub key: String,
+    /// Names and contents of files that have passed the deployment check.
+    pub files: Vec<(String, Vec<u8>)>,
+}
+
+/// The form of such a process, and whom its rules mean for an initiator.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct CheckFiles {
+    pub of: TriedFiles,
+    pub initiator: Option<String>,
+}
+
+impl Query for CheckFiles {
+    type Answer = v1::CheckFilesReply;
+
+    fn subject(&self) -> Subject<'_> {
+        Subject::Definition(&self.of.key)
+    }
+
+    fn is_long(&self) -> bool {
+        true
+    }
+
+    fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
+        let (now, limits) = (on.reads.clock.now(), Limits::default());
+        on.with_files(&self.of, |model, _, library| {
+            let people =
+                engine::people_today(model, library, self.initiator.as_deref(), now, &limits);
+            v1::CheckFilesReply {
+                findings: Vec::new(),
+                form: model.definition().form.iter().map(convert::form::field).collect(),
+                people: people.into_iter().map(convert::trial::step_people).collect(),
+                deciding_fields: engine::deciding_fields(model, library, &limits),
+            }
+        })
+    }
+}
+
+/// Where a trial has led.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct TrialEnd {
+    pub trial: engine::Trial,
+    /// The number and the refusal of a move that was refused.
+    pub refused: Option<(u32, Failure)>,
+}
+
+/// Where a start and some moves lead in such a process.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct RunTrial {
+    pub of: TriedFiles,
+    pub start: TriedStart,
+    pub moves: Vec<TrialMove>,
+}
+
+impl Query for RunTrial {
+    type Answer = TrialEnd;
+
+    fn subject(&self) -> Subject<'_> {
+        Subject::Definition(&self.of.key)
+    }
+
+    fn is_long(&self) -> bool {
+        true
+    }
+
+    fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
+        let (now, limits) = (on.reads.clock.now(), Limits::default());
+        let found = on.with_files(&self.of, |model, definition, library| {
+            engine::trial((model, definition), library, (&self.start, &self.moves), now, &limits)
+        })?;
+        let (trial, refused) = found.map_err(|refusal| actors::rejected(&refusal, None))?;
+        let refused = refused.map(|(number, why)| (number, actors::rejected(&why, None)));
+        Ok(TrialEnd { trial, refused })
+    }
+}
+
+/// Whether some cases hold in such a process.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct RunCases {
+    pub of: TriedFiles,
+    pub cases: Vec<Case>,
+}
+
+impl Query for RunCases {
+    type Answer = Vec<engine::CaseResult>;
+
+    fn subject(&self) -> Subject<'_> {
+        Subject::Definition(&self.of.key)
+    }
+
+    fn is_long(&self) -> bool {
+        true
+    }
+
+    fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
+        let (now, limits) = (on.reads.clock.now(), Limits::default());
+        on.with_files(&self.of, |model, definition, library| {
+            let run =
+                |case| engine::run_case((model, definition.clone()), library, case, now, &limits);
+            self.cases.iter().map(run).collect()
+        })
+    }
+}
+
+impl Reading<'_> {
+    fn preview(&self, asked: &Preview) -> Answered<engine::Way> {
+        let Preview { key, version, groups, tried, respects_forms } = asked;
+        let directory = self.reader.directory().map_err(unreadable)?;
+        let user = tried.initiator.as_deref();
+        let definition = definitions::resolve(self.reader, key, *version)?;
+        definitions::row(self.reader, &definition)?;
+        // As at a start, the starters of the newest version hold too.
+        let newest = self.model(&definitions::resolve(self.reader, key, None)?)?;
+        actors::check_starter(&newest, &directory, user, groups)?;
+        let model = self.model(&definition)?;
+        actors::check_starter(&model, &directory, user, groups)?;
+        let store = GroupStore(self.reader.clone());
+        let library = Deployed::new(&store, &self.reads.models);
+        let (now, limits) = (self.reads.clock.now(), Limits::default());
+        let way = engine::preview((&model, definition), &library, tried, now, &limits);
+        library.outcome()?;
+        let mut way = way.map_err(|refusal| actors::rejected(&refusal, None))?;
+        let mut nodes = (0..model.definition().elements.len() as u32).map(ElementIndex);
+        if *respects_forms && nodes.any(|it| Shown::by(fields_of(&model, it)) != Shown::ALL) {
+            way.stops.iter_mut().for_each(|stop| stop.reason = HIDDEN.to_owned());
+        }
+        Ok(way)
+    }
+
+    /// Runs `question` with the process that is meant, and a library that has the files too.
+    fn with_files<T>(
+        &self,
+        of: &TriedFiles,
+        question: impl FnOnce(&Arc<Model>, DefinitionRef, &dyn Library) -> T,
+    ) -> Answered<T> {
+        let TriedFiles { key, files } = of;
+        let files = self.reads.models.unstored(files.clone())?;
+        let (model, definition) = match files.process(key) {
+            Some(own) => {
+                (own.clone(), DefinitionRef { key: key.as_str().into(), version: UNSTORED_VERSION })
+            }
+            None => {
+                let definition = definitions::resolve(self.reader, key, None)?;
+                (self.model(&definition)?, definition)
+            }
+        };
+        let store = GroupStore(self.reader.clone());
+        let library = Deployed::new(&store, &self.reads.models).with(&files);
+        let found = question(&model, definition, &library);
+        library.outcome()?;
+        Ok(found)
+    }
+}
