@@ -18,10 +18,14 @@ mod clients;
 mod ledger;
 mod check;
 
-// These two files of the server need nothing else of it, so the simulation runs them as they are.
+// These files of the server need nothing else of it, so the simulation runs them as they are.
+#[path = "../../../crates/cluster/src/raft/append.rs"]
+mod append;
 #[path = "../../../crates/cluster/src/raft/barrier.rs"]
+#[expect(unreachable_pub, reason = "it is public in its own crate")]
 mod barrier;
 #[path = "../../../crates/reads/src/store.rs"]
+#[expect(unreachable_pub, reason = "it is public in its own crate")]
 mod store;
 
 use std::process::ExitCode;

@@ -16,6 +16,7 @@ use raft_store::{
     NodeId, Peer, Snapshot, SnapshotChunk, SnapshotData, SnapshotMeta, TypeConfig, Vote,
 };
 
+use crate::append;
 use crate::network::{self, Serve, Unanswered, serve};
 use crate::node::Node;
 use crate::report::Violation;
@@ -68,8 +69,9 @@ impl RaftNetworkV2<TypeConfig> for Links {
     ) -> Called<AppendEntriesResponse<TypeConfig>> {
         let after = request.prev_log_id.map(|id| id.index);
         let what = format!("{} appends {} after {after:?}", request.vote, request.entries.len());
-        let work = serve((self.partition, request), |node, (partition, request)| async move {
-            node.raft(partition).append_entries(request).await
+        let work = serve((self.partition, request), |node, (partition, mut request)| async move {
+            append::admit(&mut request)?;
+            node.raft(partition).append_entries(request).await.map_err(|error| error.to_string())
         });
         self.call(&what, work).await
     }
