@@ -8,7 +8,7 @@ use std::time::Duration;
 use cluster_tests::checker::check;
 use cluster_tests::history::Kind;
 use cluster_tests::workload::{Shop, Worker};
-use cluster_tests::{Cluster, Load, Settings, models, replicas, server_binary, take_turn, within};
+use cluster_tests::{Cluster, Settings, models, replicas, server_binary, take_turn, within};
 use proto::v1;
 use quorate_client::{Error, Options};
 use rustix::process::Signal;
@@ -129,7 +129,7 @@ async fn begin(cluster: &Cluster, asked: u64, old: Option<u64>, new: u64) -> Res
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_node_grows_to_three_under_load_and_the_founder_founds_nothing_again() {
-    take_turn(Load::Heavy);
+    take_turn(cluster_tests::Load::Heavy);
     // The new nodes need snapshots.
     let settings =
         Settings::quick(1).with("raft", "snapshot_bytes", 5_000).with("raft", "keep_bytes", 1_000);
@@ -153,7 +153,7 @@ async fn one_node_grows_to_three_under_load_and_the_founder_founds_nothing_again
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_nodes_become_four_and_three_others_under_load() {
-    take_turn(Load::Heavy);
+    take_turn(cluster_tests::Load::Heavy);
     let cluster = Cluster::start_with(Settings::quick(3).partitions(4).spare(1));
     let load = Load::begin(&cluster, 4).await;
     // Node 3 misses both changes.
@@ -184,7 +184,7 @@ async fn three_nodes_become_four_and_three_others_under_load() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replacement_goes_on_by_itself_while_leaders_are_killed() {
-    take_turn(Load::Heavy);
+    take_turn(cluster_tests::Load::Heavy);
     let cluster = Cluster::start_with(Settings::quick(3).partitions(4).spare(2));
     let load = Load::begin(&cluster, 5).await;
     for (old, voters) in [(1, [2, 3, 4]), (3, [2, 4, 5])] {
