@@ -86,12 +86,12 @@ fn unsorted_inbox() -> Vec<u8> {
 fn every_query_and_every_answer_is_that_of_the_old_release() {
     let all = calls(Kind::Read);
     let (mut requests, mut answers) = (BTreeSet::from([unsorted_inbox()]), BTreeSet::new());
+    // No node ever sent the query for the status, so it has no call. Its sample has an answer too.
+    let status = Shape::Behind(vec![30], Box::new(Shape::Type("Freshness".into())));
     for sample in samples("read") {
-        // No node ever sent the query for the status, so it has no call.
-        if let Some((request, answer)) = all.iter().find_map(|it| split(&it.request, &sample)) {
-            requests.insert(request);
-            answers.insert(answer);
-        }
+        let served = all.iter().find_map(|it| split(&it.request, &sample));
+        requests.extend(served.as_ref().map(|it| it.0.clone()));
+        answers.insert(served.or_else(|| split(&status, &sample)).unwrap().1);
     }
     let mut reads = Vec::new();
     for old in &requests {
