@@ -32,6 +32,10 @@ pub(crate) fn run(root: &Path) -> Result<(), String> {
     test(root, &Vec::from_iter(["--tests", "--"].into_iter().chain(others)), &search)?;
     let models = [&["--test", "engine", "--"][..], &MODELS].concat();
     test(root, &models, &[("QUORATE_RANDOM_CASES", SEQUENCES)])?;
+    // These fail if an import or a decision has become much slower.
+    for example in ["import_speed", "decision_speed"] {
+        cargo(root, &["run", "--locked", "--release", "--example", example], &[])?;
+    }
     fuzz(root)
 }
 
