@@ -147,10 +147,13 @@ fn preferences_are_ones_own_and_bounded() {
                 assert_eq!(set(&ann, &format!("p{number:02}"), json!({"n": number})), "OK");
             }
         });
-        let role =
-            |number| json!({"name": "some", "rights": ["see"], "groups": [format!("g{number}")]});
-        let meanwhile = (0..100).take_while(|_| !preferences.is_finished());
-        meanwhile.map(|number| boss.good("SetRole", role(number))).count()
+        let (root, mut changes) = (site.root(), 0);
+        while !preferences.is_finished() {
+            let groups = [format!("g{changes}")];
+            root.good("SetRole", json!({"name": "some", "rights": ["see"], "groups": groups}));
+            changes += 1;
+        }
+        changes
     });
     assert!(changes < 50, "{changes} changes of rights took as long as 100 preferences");
     assert_eq!(set(&ann, "more", json!(1)), "LIMIT_REACHED");
