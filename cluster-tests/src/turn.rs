@@ -75,7 +75,7 @@ impl Budget {
         let shares = match load {
             Load::Light => 1,
             Load::Nodes => 2,
-            Load::Heavy => self.shares.min(SHARES_PER_CORE + 1),
+            Load::Heavy => SHARES_PER_CORE,
             Load::Alone => self.shares,
         };
         let mut state = self.state();
@@ -111,7 +111,7 @@ mod tests {
 
     /// Lets tests ask one after the other while a heavy one runs. Returns the order in which they ran.
     fn order_behind_a_heavy_one(loads: [Load; 2]) -> Vec<Load> {
-        let (budget, order) = (&Budget::new(6), &Mutex::new(Vec::new()));
+        let (budget, order) = (&Budget::new(SHARES_PER_CORE + 1), &Mutex::new(Vec::new()));
         let heavy = budget.take(Load::Heavy);
         std::thread::scope(|scope| {
             for (load, number) in loads.into_iter().zip(2..) {
