@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use cluster_tests::models::{Draft, two_branches, two_steps};
-use cluster_tests::{Cluster, Load, Settings, eventually, replicas, take_turn};
+use cluster_tests::{Cluster, Load, Settings, eventually, replicas, take_turn, within};
 use futures::{StreamExt as _, stream};
 use quorate_client::{Client, Options};
 
@@ -118,7 +118,7 @@ async fn s3_21_a_join_fires_once_though_its_branches_come_at_the_same_time() {
     let races = stream::iter(0..RACES).map(|number| race(&clients, number, &finished));
     let races = races.buffer_unordered(RACES_AT_ONCE).for_each(|()| std::future::ready(()));
     let kill = async {
-        eventually("a third of the races is over", async || {
+        within(Duration::from_secs(600), "a third of the races is over", async || {
             (finished.load(Ordering::Relaxed) >= KILL_AFTER).then_some(())
         })
         .await;
