@@ -7,7 +7,7 @@ use actors::decisions;
 use actors::request::{AnswerBody, Ask, DirectoryAsk, MailAsk, Start};
 use engine::{
     ActOnItem, Command, CompleteTask, DirectoryEdit, InstanceAction, Key, Operator, OrderChange,
-    Partition, RequestMade, ReturnTask, TaskRef, Variables, WorkAction,
+    RequestMade, ReturnTask, TaskRef, Variables, WorkAction,
 };
 use proto::v1;
 
@@ -483,7 +483,7 @@ impl Call {
             (definitions, last)
         };
         let wanted = (query.after.clone(), query.definitions_max);
-        let (positions, definitions, more) =
+        let ReadAnswer { positions, found: (definitions, more) } =
             self.own_page(page, split, |it| Some(it), wanted, freshness).await?;
         let found = Found::of::<ListDefinitions>(DefinitionPage { definitions, more });
         Ok(ReadAnswer { positions, found })
@@ -498,7 +498,7 @@ impl Call {
             |after, definitions_max| ListStartable { after, definitions_max, ..query.clone() };
         let split = |it: StartablePage| (it.definitions, it.last);
         let wanted = (query.after.clone(), query.definitions_max);
-        let (positions, definitions, more) =
+        let ReadAnswer { positions, found: (definitions, more) } =
             self.own_page(page, split, |it| it.definition.as_ref(), wanted, freshness).await?;
         let last = definitions.last().filter(|_| more).and_then(|it| it.definition.clone());
         let found = Found::of::<ListStartable>(StartablePage { definitions, last });
@@ -514,7 +514,7 @@ impl Call {
         definition: fn(&T) -> Option<&v1::Definition>,
         (mut after, wanted): (After, u32),
         freshness: &Freshness,
-    ) -> Answered<(Vec<(Partition, u64)>, Vec<T>, bool)> {
+    ) -> Answered<ReadAnswer<(Vec<T>, bool)>> {
         let mut own = Vec::new();
         loop {
             let query = page(after, check::PAGE_ITEMS_MAX / 2);
@@ -525,7 +525,7 @@ impl Call {
             let more = own.len() > wanted as usize;
             if more || last.is_none() {
                 own.truncate(wanted as usize);
-                return Ok((positions, own, more));
+                return Ok(ReadAnswer { positions, found: (own, more) });
             }
             after = last.map(|it| (it.key, it.version));
         }

@@ -90,15 +90,14 @@ const APPROVERS: &str = r#"
 </definitions>"#;
 
 fn folder() -> Option<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/models");
-    if !folder.is_dir() {
+    let folder = std::env::var_os("QUORATE_MODELS").map(PathBuf::from);
+    if folder.is_none() {
         // The harness hides what `eprintln!` prints in a test that passes.
         let line =
-            "skipped: the models of other tools are missing; put them in ../shared/data/models\n";
+            "skipped: the models of other tools are missing; name their folder in QUORATE_MODELS\n";
         let _gone = std::io::stderr().write_all(line.as_bytes());
-        return None;
     }
-    Some(folder)
+    folder
 }
 
 /// A number that looks like chance and is the same in every run.
