@@ -1,7 +1,7 @@
 // The designer edits a file in place. These tests need no browser. QUORATE_EDITS and QUORATE_SEED make other random edits.
 
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { after, test } from 'node:test';
 import { EDITS, flat, flawsOf, hasEveryNodeOnce, outline, treeOf, without } from './designer-oracle.js';
@@ -14,7 +14,7 @@ const EDIT_COUNT = process.env.QUORATE_EDITS ?? 6;
 const file = await fileFunctions();
 const { read, change, insert, remove, move, copyOf, paste } = file;
 
-const models = ['..', '../..'].map(it => join(ROOT, it, 'shared/data/models')).find(existsSync);
+const models = process.env.QUORATE_MODELS;
 const paths = [join(ROOT, 'tools/demo'), join(ROOT, 'node/demo'), TEMPLATES, ...(models ? [models] : [])].flatMap(it =>
   readdirSync(it, { recursive: true })
     .filter(it => /\.bpmn(20\.xml)?$/.test(it))
@@ -45,7 +45,7 @@ function difference(before, after) {
   ];
 }
 
-if (!models) console.error('skipped: the models of other tools are missing; put them in ../shared/data/models');
+if (!models) console.error('skipped: the models of other tools are missing; name their folder in QUORATE_MODELS');
 test('the files of other tools are there', { skip: !models }, () =>
   assert(paths.filter(it => it.startsWith(models)).length > 20),
 );
