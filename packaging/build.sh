@@ -14,7 +14,7 @@ trap 'rm -rf "$work"' EXIT
 # Both have the documents, and what these link to for operators.
 add_documents() {
     mkdir -p "$1/docs" "$1/packaging"
-    cp LICENSE README.md "$1/"
+    cp LICENSE README.md CHANGELOG.md "$1/"
     cp docs/*.md "$1/docs/"
     # The documents name the folder in packaging/. Configurations of operators may name this one.
     cp -r packaging/monitoring "$1/"

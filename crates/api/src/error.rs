@@ -1,6 +1,6 @@
 //! Refusals as callers see them. Each has one stable code, one gRPC status and one HTTP status.
 //!
-//! [`class_of`] is the only table from codes to statuses. Both APIs use it.
+//! `class_of` is the only table from codes to statuses. Both APIs use it.
 
 use actors::request::{Failure, Finding};
 use engine::{ADMIN_GROUP, Standing};

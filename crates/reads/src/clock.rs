@@ -4,7 +4,7 @@
 //! wrong must not change this time. There are two rules:
 //!
 //! 1. Each node follows its own clock as long as it moves like the time that passes. After a jump,
-//!    the node believes the new time only once the clock has kept it for [`JUMP_LASTS_MS`].
+//!    the node believes the new time only once the clock has kept it for `JUMP_LASTS_MS`.
 //! 2. Nodes tell each other this time once a second. The time in the middle counts if a majority is
 //!    close to it. Otherwise the time so far goes on.
 

@@ -506,11 +506,11 @@ impl Call {
     }
 
     /// A page of the definitions that the caller has a right for, and whether there are more. Not even
-    /// its cursor names another one. `split` gives the items of an answer, and where the next one begins.
+    /// its cursor names another one.
     async fn own_page<Q: Query, T>(
         &self,
         page: impl Fn(After, u32) -> Q,
-        split: fn(Q::Answer) -> (Vec<T>, Option<v1::Definition>),
+        split: fn(Q::Answer) -> Items<T>,
         definition: fn(&T) -> Option<&v1::Definition>,
         (mut after, wanted): (After, u32),
         freshness: &Freshness,
@@ -531,6 +531,9 @@ impl Call {
         }
     }
 }
+
+/// The items of a page, and the definition after which the next one begins.
+type Items<T> = (Vec<T>, Option<v1::Definition>);
 
 /// The key and version of the last definition of a page.
 type After = Option<(String, u32)>;

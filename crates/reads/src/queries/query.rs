@@ -1,6 +1,7 @@
 //! What a query is: one type that names its answer, its partitions and whom it concerns.
 //!
 //! To add one, implement [`Query`] in a file of this folder and name the type in `queries!` there.
+//! A new file also gets its place in `ALL`; until then, its `SERVED` is dead code.
 //! The router, the rights and the calls between nodes see it as an [`AnyQuery`] and need no change.
 
 use std::any::Any;

@@ -164,7 +164,7 @@ fn a_payload_that_is_cut_short_or_too_long_is_refused() {
 #[test]
 fn the_deepest_variable_is_translated() {
     let nested = |depth| "{\"a\":".repeat(depth) + "1" + &"}".repeat(depth);
-    let deepest = (1..).map_while(|it| expr::Value::parse_json(&nested(it)).ok()).last().unwrap();
+    let deepest = (1..).map_while(|it| expr::Value::parse_json(nested(it)).ok()).last().unwrap();
     let query =
         reads::queries::CheckRoute { instance: Key(7), variables: [("a".into(), deepest)].into() };
     let new = Read::new(query, Freshness::default()).query.encode(&Freshness::default());
