@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { after, test } from 'node:test';
 import { EDITS, flat, flawsOf, hasEveryNodeOnce, outline, treeOf, without } from './designer-oracle.js';
 import { fileFunctions, TEMPLATES } from './designer.js';
@@ -14,7 +14,7 @@ const EDIT_COUNT = process.env.QUORATE_EDITS ?? 6;
 const file = await fileFunctions();
 const { read, change, insert, remove, move, copyOf, paste } = file;
 
-const models = process.env.QUORATE_MODELS;
+const models = process.env.QUORATE_MODELS && resolve(process.env.QUORATE_MODELS);
 const paths = [join(ROOT, 'tools/demo'), join(ROOT, 'node/demo'), TEMPLATES, ...(models ? [models] : [])].flatMap(it =>
   readdirSync(it, { recursive: true })
     .filter(it => /\.bpmn(20\.xml)?$/.test(it))
