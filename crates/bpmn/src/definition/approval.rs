@@ -37,6 +37,8 @@ pub struct Policies {
     pub title: Option<Text>,
     /// Variables that lists show and can search.
     pub searchable: Vec<String>,
+    /// Further words with which every task of the process may be decided. `*` means any word.
+    pub words: Vec<String>,
 }
 
 /// When an initiator may withdraw a running instance.
@@ -87,6 +89,8 @@ pub struct Approval {
     pub dedupe: Dedupe,
     /// The task is skipped if this is true.
     pub auto_skip: Option<Expression>,
+    /// Further words with which the task may be decided. `*` means any word.
+    pub words: Vec<String>,
     /// Decisions that need an opinion. `*` means all.
     pub opinion_for: Vec<String>,
     /// Decisions that need a signature. `*` means all.
@@ -101,7 +105,7 @@ pub struct Approval {
     /// correction.
     pub requires: Vec<String>,
     /// If one of these variables changes, earlier approvals no longer count, and the task does not
-    /// go straight back to the person who returned it.
+    /// go straight back to the person who returned it. `*` means all fields of the start.
     pub guarded: Vec<String>,
     /// True if an administrator may give the task to another person.
     pub reassignable: bool,
@@ -142,6 +146,7 @@ impl Approval {
         on_self: OnSelf::Approve,
         dedupe: Dedupe::None,
         auto_skip: None,
+        words: Vec::new(),
         opinion_for: Vec::new(),
         signature_for: Vec::new(),
         fields: Fields { named: BTreeMap::new(), others: FieldAccess::Write },

@@ -66,6 +66,7 @@ fn read_policies<'a>(context: &mut Context<'a>, (node, spot): At<'a>, policies: 
             "merge",
             "title",
             "searchable",
+            "words",
         ],
     );
     let withdraws = [
@@ -85,6 +86,7 @@ fn read_policies<'a>(context: &mut Context<'a>, (node, spot): At<'a>, policies: 
     policies.admins = names(context, node, "admins");
     policies.title = context.plain(node, "title").map(text);
     policies.searchable = searchable(context, (node, spot));
+    policies.words = names(context, node, "words");
     policies.acknowledge_within = whole_duration(context, (node, spot), "acknowledgeWithin");
     policies.cancel_unacknowledged = flag(context, (node, spot), "cancelUnacknowledged", false);
     let merges = [

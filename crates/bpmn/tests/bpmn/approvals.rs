@@ -91,6 +91,14 @@ fn a_vote_has_thresholds_and_participants_with_parts() {
 }
 
 #[test]
+fn words_and_guards_are_lists_or_a_star() {
+    assert_eq!(rules("<q:approval words='noted, later'/>").words, ["noted", "later"]);
+    let stars = rules("<q:approval words='*' guarded='*'/>");
+    assert_eq!(stars.words, ["*"]);
+    assert_eq!(stars.guarded, ["*"]);
+}
+
+#[test]
 fn f_54_participants_are_named_in_many_ways() {
     let texts = |found: Who| match found {
         Who::Groups(texts)

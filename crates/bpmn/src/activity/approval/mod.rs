@@ -147,6 +147,7 @@ fn read_approval<'a>(
             "onSelf",
             "dedupe",
             "autoSkip",
+            "words",
             "opinionFor",
             "signatureFor",
             "requires",
@@ -180,6 +181,7 @@ fn read_approval<'a>(
     rules.auto_skip = context
         .plain(node, "autoSkip")
         .map(|found| condition::read_found(context, found, spot, false));
+    rules.words = names(context, node, "words");
     rules.opinion_for = names(context, node, "opinionFor");
     rules.signature_for = names(context, node, "signatureFor");
     rules.requires = names(context, node, "requires");
