@@ -92,6 +92,7 @@ pub use view::ahead::{
     preview, run_case, trial,
 };
 pub use view::check::check;
+pub use view::advice::{Advice, VoteCount, advice, votes_today};
 pub use view::deciding::deciding_fields;
 pub use view::graph::{Graph, GraphLine, GraphNode, NodeState, graph};
 pub use view::lines::{Line, lines};

@@ -36,6 +36,7 @@ mod infer;
 mod known_names;
 mod limits;
 mod meter;
+mod outline;
 mod parse;
 mod program;
 mod range;
@@ -56,6 +57,7 @@ pub use function::{Foreign, Function};
 pub use known_names::KnownNames;
 pub use limits::Limits;
 pub use meter::Fuel;
+pub use outline::Outline;
 pub use program::{
     Language, Program, parse, parse_unary_tests, parse_unary_tests_with, parse_with,
 };

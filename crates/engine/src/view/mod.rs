@@ -6,4 +6,5 @@ pub(crate) mod graph;
 pub(crate) mod ahead;
 pub(crate) mod deciding;
 pub(crate) mod actions;
+pub(crate) mod advice;
 pub(crate) mod check;

@@ -6,6 +6,7 @@ mod support;
 mod golden;
 mod frozen;
 mod actions;
+mod advice;
 mod ahead;
 mod contract;
 mod data_objects;
