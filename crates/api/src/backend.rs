@@ -26,6 +26,7 @@ pub trait Backend: Send + Sync {
         &'a self,
         rows: &'a [ListedItem],
         at: &'a [(Partition, u64)],
+        with_versions: bool,
     ) -> Later<'a, Vec<v1::Task>>;
 
     /// The nodes and partitions, as this node sees them.
@@ -45,8 +46,12 @@ impl Backend for Arc<Router> {
         &'a self,
         rows: &'a [ListedItem],
         at: &'a [(Partition, u64)],
+        with_versions: bool,
     ) -> Later<'a, Vec<v1::Task>> {
-        Box::pin(Router::tasks(self, rows, at))
+        match with_versions {
+            true => Box::pin(Router::tasks_with_versions(self, rows, at)),
+            false => Box::pin(Router::tasks(self, rows, at)),
+        }
     }
 
     fn status(&self) -> Later<'_, v1::GetStatusReply> {

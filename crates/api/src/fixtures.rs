@@ -283,7 +283,12 @@ fn read(Read { query, .. }: Read) -> Result<Found, Failure> {
     Ok(if query.get::<GetInstance>().is_some() {
         let json = r#"{"amount":12345678901234567890.10}"#;
         let variables = Some(check::variables("variables", json).expect("it is an object"));
-        Found::of::<GetInstance>(InstanceView { standing: standing(), title: None, variables })
+        Found::of::<GetInstance>(InstanceView {
+            standing: standing(),
+            title: None,
+            variables,
+            substituted: Default::default(),
+        })
     } else if query.get::<SortInbox>().is_some() {
         Found::of::<SortInbox>(ranked(listed(task)))
     } else if query.get::<ListInbox>().is_some() {
@@ -344,6 +349,7 @@ impl<A: Fn(Ask) -> Result<(Partition, Answer), Failure> + Send + Sync> Backend f
         &'a self,
         rows: &'a [ListedItem],
         _: &'a [(Partition, u64)],
+        _: bool,
     ) -> Later<'a, Vec<v1::Task>> {
         Box::pin(async { Ok(rows.iter().map(|it| task_of(it.key)).collect()) })
     }

@@ -17,9 +17,11 @@ use actors::request::{Deployed, Finding, LeasedJob};
 use bpmn::FieldAccess;
 use engine::{
     Cause, Draft, Ending, Key, LastTransition, Millis, Order, OrderAction, OrderItem, OutcomeClass,
-    Partition, Signature, SignatureKind, Standing, Suspension, Trouble,
+    Partition, Signature, SignatureKind, Standing, Suspension, Trouble, Undoer,
 };
 use proto::v1;
+
+use crate::request::InstanceView;
 
 /// A key. The highest bit of a key is always zero.
 pub fn key(key: Key) -> i64 {
@@ -64,6 +66,7 @@ pub fn standing(standing: Standing) -> v1::Standing {
         suspension: standing.suspension.map(suspension),
         unacknowledged: standing.unacknowledged,
         decisions_truncated: standing.decisions_gap > 0,
+        ..v1::Standing::default()
     }
 }
 
@@ -141,13 +144,30 @@ pub fn last_transition(transition: LastTransition) -> v1::LastTransition {
         decision: transition.decision,
         at_ms: millis(transition.at),
         version: transition.version,
-        undone: transition.undone.map(|undone| v1::DecisionUndone {
-            operation: undone.operation.as_str().to_owned(),
-            operator: undone.operator,
-            at_ms: millis(undone.at),
-            version: undone.revision,
-        }),
+        undone: transition.undone.map(undone),
+        substituted_from: None,
     }
+}
+
+/// How a decision was undone.
+pub(crate) fn undone(undone: Undoer) -> v1::DecisionUndone {
+    v1::DecisionUndone {
+        operation: undone.operation.as_str().to_owned(),
+        operator: undone.operator,
+        at_ms: millis(undone.at),
+        version: undone.revision,
+    }
+}
+
+/// The state of an instance with what only a read of it finds.
+pub fn read_standing(view: &InstanceView) -> v1::Standing {
+    let mut standing = standing(view.standing.clone());
+    let outcomes = standing.outcome.iter_mut().chain(&mut standing.past_outcomes);
+    let decisions = standing.decisions.iter_mut().chain(&mut standing.last_transition);
+    for decision in decisions.chain(outcomes.filter_map(|it| it.last.as_mut())) {
+        decision.substituted_from = view.substituted.get(&decision.version).cloned();
+    }
+    standing
 }
 
 /// A finding of a deployment check.
@@ -161,6 +181,7 @@ pub fn finding(finding: Finding) -> v1::Finding {
         message: finding.message,
         hint: finding.hint,
         severity: if finding.is_notice { "notice" } else { "error" }.to_owned(),
+        ..v1::Finding::default()
     }
 }
 
@@ -261,5 +282,6 @@ pub fn order_result(item: OrderItem, state: &str) -> v1::OrderResult {
         state: if item.refusal.is_some() { "refused" } else { state }.to_owned(),
         refusal: item.refusal,
         message: item.message,
+        warnings: Vec::new(),
     }
 }

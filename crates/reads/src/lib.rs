@@ -8,5 +8,6 @@ pub mod queries;
 pub mod tagged;
 pub mod convert;
 pub mod trace;
+mod substitutes;
 pub mod store;
 pub mod clock;

@@ -11,6 +11,8 @@ mod lists;
 mod report;
 mod search;
 
+use std::collections::BTreeMap;
+
 use actors::request::Failure;
 use engine::{Calendar, Department, Key, Partition, Person, Standing, Variables};
 
@@ -150,4 +152,7 @@ pub struct InstanceView {
     pub title: Option<String>,
     /// Process variables, if requested.
     pub variables: Option<Variables>,
+    /// For whom substitutes decided, by the version that each decision made. It comes with the variables.
+    #[serde(default)]
+    pub substituted: BTreeMap<u64, String>,
 }

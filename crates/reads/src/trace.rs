@@ -15,12 +15,13 @@ use std::sync::Arc;
 use bpmn::{Definition, ElementIndex, FlowIndex};
 use engine::{
     ActivityEvent, CallEvent, Dispatch, DispatchEvent, Event, IncidentEvent, InstanceEvent,
-    JobEvent, Key, LocalId, Millis, Renumbering, TaskEvent, TaskNamed, ThrowEvent, TokenEvent,
-    WaitEvent, stored_bytes,
+    ItemChange, JobEvent, Key, LocalId, Millis, Renumbering, TaskEvent, TaskNamed, ThrowEvent,
+    TokenEvent, WaitEvent, stored_bytes,
 };
 use proto::v1::TraceEntry;
 
 use crate::convert::{key, millis};
+use crate::substitutes::Substitutes;
 
 /// The entries after `after`, and whether there are more. There are at most `entries_max`, and the
 /// page ends with the entry that exceeds `bytes_max`. `facts` are all facts of the instance from
@@ -91,6 +92,9 @@ struct Tracer<'a> {
     visits: BTreeMap<ElementIndex, u32>,
     flows_taken: u64,
     dispatches: BTreeMap<LocalId, Arc<Dispatch>>,
+    substitutes: Substitutes,
+    /// The work item of the newest vote. If that vote decides its task, the task's entry names its person.
+    last_vote: Option<LocalId>,
 }
 
 impl<'a> Tracer<'a> {
@@ -104,6 +108,8 @@ impl<'a> Tracer<'a> {
             visits: BTreeMap::new(),
             flows_taken: 0,
             dispatches: BTreeMap::new(),
+            substitutes: Substitutes::default(),
+            last_vote: None,
         }
     }
 
@@ -122,6 +128,7 @@ impl<'a> Tracer<'a> {
     /// Remembers what later facts refer to. This is cheap, because it also sees the facts that are
     /// not shown.
     fn note(&mut self, event: &Event) {
+        self.substitutes.note(event);
         match event {
             Event::Token(TokenEvent::FlowTaken(_)) => self.flows_taken += 1,
             Event::Token(TokenEvent::Entered(it)) => {
@@ -140,6 +147,11 @@ impl<'a> Tracer<'a> {
                 if let Some(place) = self.places.get(&it.task).copied() {
                     self.places.extend(it.items.iter().map(|item| (item.id, place)));
                 }
+            }
+            Event::Task(TaskEvent::ItemChanged(it))
+                if matches!(it.change, ItemChange::Decided { .. }) =>
+            {
+                self.last_vote = Some(it.item);
             }
             Event::Task(TaskEvent::Named(it)) => {
                 if let Some(place) = self.places.get(&it.task) {

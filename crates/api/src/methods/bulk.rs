@@ -130,7 +130,7 @@ fn completion(operator: &Operator, batch: Option<Uuid>, item: v1::BatchItem) -> 
         decision: check::optional_id("decision", item.decision)?,
         opinion: check::optional_text("opinion", item.opinion)?,
         variables: check::variables("variables", &item.variables_json)?,
-        expected_version: None,
+        expected_version: item.expected_version,
         signature: None,
         batch: true,
         dry_run: false,

@@ -40,7 +40,7 @@ async fn get_instance(api: Api, request: v1::GetInstanceRequest) -> Answered<v1:
     let (position, mut view) = api.read(query, request.freshness).await?;
     since(&mut view.standing, request.known_version);
     Ok(v1::GetInstanceReply {
-        standing: Some(convert::standing(view.standing)),
+        standing: Some(convert::read_standing(&view)),
         title: view.title,
         variables_json: convert::json::text(view.variables.unwrap_or_default()),
         position,

@@ -20,7 +20,7 @@ pub(super) fn methods(to: &mut Methods) {
 }
 
 async fn list_inbox(api: Api, mut request: v1::ListInboxRequest) -> Answered<v1::ListInboxReply> {
-    let freshness = request.freshness.take();
+    let (freshness, with_versions) = (request.freshness.take(), request.with_versions);
     let (positions, sort_cut, (rows, next_cursor)) = match inbox(request)? {
         InboxPage::Created(query) => {
             let answer = api.read_any(Box::new(query), freshness).await?.take::<ListInbox>();
@@ -31,7 +31,7 @@ async fn list_inbox(api: Api, mut request: v1::ListInboxRequest) -> Answered<v1:
             (answer.positions, answer.found.is_cut, reply::ranked(answer.found))
         }
     };
-    let tasks = api.backend.tasks(&rows, &positions).await?;
+    let tasks = api.backend.tasks(&rows, &positions, with_versions).await?;
     let positions = positions.into_iter().map(reads::convert::position).collect();
     let truncated = next_cursor.is_some();
     Ok(v1::ListInboxReply { tasks, truncated, next_cursor, sort_cut, positions })

@@ -30,6 +30,8 @@ pub(super) fn methods(to: &mut Methods) {
 struct Sound {
     of: TriedFiles,
     notices: Vec<v1::Finding>,
+    /// Name of the file that has the process; empty for a deployed one.
+    resource: String,
 }
 
 impl Sound {
@@ -49,12 +51,15 @@ impl Sound {
         let key = check::optional_id("definition_key", key)?.or(first.cloned());
         let key =
             key.ok_or_else(|| ApiError::invalid("send definition_key, or a file with a process"))?;
+        let own = all.iter().find(|it| it.key == key);
+        let resource = own.map(|it| it.resource.clone()).unwrap_or_default();
         let notices = all.into_iter().flat_map(|it| it.notices).map(convert::finding).collect();
-        Ok(Self { of: TriedFiles { key, files }, notices })
+        Ok(Self { of: TriedFiles { key, files }, notices, resource })
     }
 
     async fn people(self, api: &Api, initiator: Option<String>) -> Answered<v1::CheckFilesReply> {
-        let answer = api.find(CheckFiles { of: self.of, initiator }).await?;
+        let mut answer = api.find(CheckFiles { of: self.of, initiator }).await?;
+        answer.advice.iter_mut().for_each(|it| it.resource.clone_from(&self.resource));
         Ok(v1::CheckFilesReply { findings: self.notices, ..answer })
     }
 

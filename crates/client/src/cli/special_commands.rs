@@ -218,10 +218,13 @@ async fn trace(command: Trace, client: &Client, flags: &Flags) -> Result<(), Fai
 fn detail(entry: &Value) -> String {
     let names = [
         "through",
+        "substituted_from",
         "decision",
         "opinion",
         "to",
         "people",
+        "nodes",
+        "names",
         "code",
         "message",
         "attachments",

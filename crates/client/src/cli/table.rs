@@ -82,7 +82,7 @@ const INBOX: &str = "key, node, name, business_key, title, fields, instance_key 
     candidate_groups as groups, opened_at as opened, due_at as due";
 
 const DONE: &str = "key, node, name, business_key, title, fields, instance_key as instance, decision, returned, at, \
-    outcome_code as outcome";
+    substituted_from as for, undone.operation as undone by, outcome_code as outcome";
 
 const COPIES: &str = "instance_key as instance, business_key, title, fields, node, sent_by as from, text, sent_at as sent, \
     read_at as read, outcome_code as outcome";

@@ -36,6 +36,7 @@ pub(super) fn reply(reply: &Value) -> String {
     }
     said += &plan(&reply["plan"]);
     said += &waiting_below(&reply["standing"]);
+    said += &owed_below(&reply["standing"]);
     for standing in rows(reply, "family") {
         said += &format!("\n{}{}", state(standing), waiting_below(standing));
     }
@@ -104,6 +105,13 @@ fn waiting_below(standing: &Value) -> String {
     }
 }
 
+/// Tables of what an instance owes, and of what has changed after an approval.
+fn owed_below(of: &Value) -> String {
+    let changes = "name as changed, by, approver as after approval of, node as at";
+    table_below(of, "owed", "kind as owed, node as at, people, names")
+        + &table_below(of, "changed_after_approval", changes)
+}
+
 /// A table of everything that waits.
 pub(super) fn waiting(document: &Value) -> String {
     if let Some(code) = document["outcome"]["code"].as_str() {
@@ -125,12 +133,14 @@ pub(super) fn instance(reply: &Value) -> String {
     let fields = "instance_key as key, definition_key as definition, definition_version, business_key, \
         initiator, started_at as started, version, outcome.code as outcome, \
         outcome.class as outcome class, outcome.finished_at as finished, \
-        last_transition.operator as last operator, last_transition.decision as last decision, \
+        last_transition.operator as last operator, last_transition.substituted_from as for, \
+        last_transition.decision as last decision, \
         suspension.operator as suspended by";
     let standing = &reply["standing"];
     let mut said = list(standing, fields);
     said += &format!("\nvariables\n{}", pretty(&reply["variables"]));
     said += &waiting_below(standing);
+    said += &owed_below(standing);
     let incidents = "key as incident, code, node, raised_at as raised, message";
     said + &table_below(standing, "incidents", incidents)
 }
@@ -158,6 +168,7 @@ pub(super) fn task(reply: &Value) -> String {
         task.opened_at as opened, task.due_at as due, task.priority, task.auto_skip_failed, \
                   task.instance_version, voting.mode, voting.needed, actions, opinion_for, signature_for";
     format!("{}\nvariables\n{}", list(reply, fields), pretty(&reply["variables"]))
+        + &owed_below(reply)
 }
 
 /// The figures for each step, and for each person.

@@ -178,6 +178,23 @@ impl Router {
         tasks()
     }
 
+    /// The same, each with the version of its instance. Rows have none, so the instances are read here.
+    pub async fn tasks_with_versions(
+        &self,
+        items: &[ListedItem],
+        positions: &[(Partition, u64)],
+    ) -> Result<Vec<v1::Task>, Failure> {
+        let until = Instant::now() + self.config.request_timeout();
+        for (partition, position) in positions {
+            if !self.group(*partition)?.wait_applied(*position, until).await {
+                let message = format!("this node is behind in partition {partition}; try again");
+                return Err(Failure::Unavailable { message });
+            }
+        }
+        let reader = |key: Key| &self.groups[usize::from(key.partition().0)].reader;
+        self.reads.tasks_with_versions(items.iter().map(|item| (reader(item.key), item)))
+    }
+
     pub(super) async fn read_partition<'s>(
         &'s self,
         partition: Partition,

@@ -1,15 +1,52 @@
 //! Converts the results of trials and cases, and the people that rules mean.
 
+use std::collections::BTreeMap;
+
 use engine::{
-    CaseFailure, CaseResult, Expectation, Made, MoveKind, People, Reason, ReasonKind, ReturnTarget,
-    StepPeople, TableResult, TrialWait, TrialWork, Unknown, WayKind,
+    Advice, CaseFailure, CaseResult, Expectation, Made, MoveKind, People, Reason, ReasonKind,
+    ReturnTarget, StepPeople, TableResult, TrialWait, TrialWork, Unknown, VoteCount, WayKind,
 };
 use proto::v1;
 
 use super::{access, json, outcome, voting};
 
-pub(crate) fn step_people(step: StepPeople) -> v1::StepPeople {
+/// The reply to a check, with the people of the steps and the advice. The advice names no file yet.
+pub(crate) fn checked(
+    people: Vec<StepPeople>,
+    votes: &BTreeMap<String, VoteCount>,
+    advice: Vec<Advice>,
+) -> v1::CheckFilesReply {
+    v1::CheckFilesReply {
+        people: people.into_iter().map(|it| step_people(it, votes)).collect(),
+        advice: advice.into_iter().map(finding).collect(),
+        ..v1::CheckFilesReply::default()
+    }
+}
+
+fn finding(advice: Advice) -> v1::Finding {
+    v1::Finding {
+        rule: advice.rule.to_owned(),
+        element: Some(advice.element),
+        line: advice.position.line,
+        column: advice.position.column,
+        message: advice.message,
+        hint: advice.hint.to_owned(),
+        severity: "notice".to_owned(),
+        people: advice.people,
+        elements: advice.elements,
+        count: advice.count,
+        needed: advice.needed,
+        detail: advice.detail.map(str::to_owned),
+        ..v1::Finding::default()
+    }
+}
+
+fn step_people(step: StepPeople, votes: &BTreeMap<String, VoteCount>) -> v1::StepPeople {
+    let vote = votes.get(&step.node);
     v1::StepPeople {
+        votes: vote.map(|it| it.votes),
+        needed: vote.map(|it| it.needed),
+        is_by_weight: vote.is_some_and(|it| it.is_by_weight),
         node: step.node,
         deciders: step.deciders.map(people),
         participants: step.participants.into_iter().map(people).collect(),

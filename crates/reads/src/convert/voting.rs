@@ -11,5 +11,6 @@ pub fn voting(it: Voting) -> v1::Voting {
 
 fn voice(it: Voice) -> v1::Voice {
     let Voice { key, person, candidates, state, weight, is_read, has_veto, unit } = it;
-    v1::Voice { key: super::key(key), person, candidates, state, weight, is_read, has_veto, unit }
+    let (key, substituted_from) = (super::key(key), None);
+    v1::Voice { key, person, candidates, state, weight, is_read, has_veto, unit, substituted_from }
 }

@@ -2,7 +2,7 @@
 
 use actors::Deployed;
 use actors::ports::Clock;
-use engine::{Instance, Key, Limits, Model, Operator, Variables};
+use engine::{Instance, Key, Limits, LocalId, Model, Operator, Variables};
 use proto::v1;
 use serde::{Deserialize, Serialize};
 
@@ -10,6 +10,7 @@ use super::query::{Query, Subject, queries};
 use super::{Answered, Reading, no_task, task_view, unreadable};
 use crate::convert;
 use crate::store::GroupStore;
+use crate::substitutes::absent_of;
 
 queries!(GetTask, GetForm);
 
@@ -67,6 +68,16 @@ fn leave_out(variables_json: &mut String, tables: &[&str]) {
     }
 }
 
+/// The votes of an open task, with the people for whom substitutes have them.
+fn voting(model: &Model, instance: &Instance, task: LocalId) -> Option<v1::Voting> {
+    let mut voting = convert::voting(engine::voting(model, instance, task)?);
+    for voice in &mut voting.voices {
+        let item = instance.item(Key(voice.key.cast_unsigned()).local());
+        voice.substituted_from = item.and_then(|(_, item)| absent_of(item));
+    }
+    Some(voting)
+}
+
 impl Reading<'_> {
     /// An open task with the variables that its holder sees. If `user` is the holder, the draft is
     /// included.
@@ -99,11 +110,11 @@ impl Reading<'_> {
             other_fields: convert::access(fields.others).into(),
             absent: absent.ok_or_else(missing)?,
             draft,
-            voting: engine::voting(&model, &instance, of).map(convert::voting),
+            voting: voting(&model, &instance, of),
             actions: actions.transpose()?.unwrap_or_default(),
             opinion_for: opinion_for.to_vec(),
             signature_for: signature_for.to_vec(),
-            position: None,
+            ..v1::GetTaskReply::default()
         })
     }
 

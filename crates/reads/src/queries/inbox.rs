@@ -10,7 +10,7 @@ use raft_store::{ItemRow, ListedItem, PAGE_ROWS_MAX, StateReader, TasksOf};
 use serde::{Deserialize, Serialize};
 
 use super::query::{Partitions, Query, Subject, answers, queries};
-use super::{Answered, Reading, Reads, merge, merge_ranked, unreadable};
+use super::{Answered, Reading, Reads, merge, merge_ranked, task_view, unreadable};
 use crate::convert;
 use crate::request::{
     Inbox, InboxFilter, InboxNarrow, InboxSort, InboxSortBy, Page, Paged, Rank, Ranked,
@@ -239,6 +239,24 @@ impl Reads {
                 }
             };
             tasks.push(task_of(model, item.key, row));
+        }
+        Ok(tasks)
+    }
+
+    /// The same from their instances, each with the version at which it looks like this. A task that
+    /// has closed since the page was read is left out.
+    ///
+    /// # Errors
+    /// If the state can't be read.
+    pub fn tasks_with_versions<'a>(
+        &self,
+        items: impl Iterator<Item = (&'a StateReader, &'a ListedItem)>,
+    ) -> Answered<Vec<v1::Task>> {
+        let mut tasks = Vec::new();
+        for (reader, item) in items {
+            let Some(instance) = reader.instance(item.key).map_err(unreadable)? else { continue };
+            let model = self.reading(reader).model(instance.definition())?;
+            tasks.extend(task_view(&model, &instance, item.key));
         }
         Ok(tasks)
     }

@@ -1,9 +1,10 @@
 //! Reads an instance, its history, and the lines that leave a node.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use actors::request::Failure;
-use engine::{Key, Model, Standing, Variables};
+use engine::{Instance, Key, Model, Standing, Variables};
 use proto::v1;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -21,7 +22,7 @@ queries!(GetInstance, GetTrace, GetNodeLines, IsAnswered);
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct GetInstance {
     pub instance: Key,
-    /// Whether to return its process variables.
+    /// Whether to return more than the standing and the title.
     pub with_variables: bool,
 }
 
@@ -120,7 +121,22 @@ impl Reading<'_> {
         let variables = with_variables.then(|| instance.variables());
         let standing = Standing::of(&model, &instance);
         let title = instance.description().and_then(|it| it.title.clone());
-        Ok(InstanceView { standing, title, variables })
+        let substituted =
+            if with_variables { self.substituted(&instance, &standing)? } else { BTreeMap::new() };
+        Ok(InstanceView { standing, title, variables, substituted })
+    }
+
+    /// For whom substitutes made the decisions of a standing, by version.
+    fn substituted(&self, instance: &Instance, of: &Standing) -> Answered<BTreeMap<u64, String>> {
+        if of.decisions.is_empty() {
+            return Ok(BTreeMap::new());
+        }
+        let decided = self.decided(instance)?;
+        let past = of.past_outcomes.iter().filter_map(|it| it.last.as_ref());
+        let all = of.decisions.iter().chain(&of.last_transition).chain(past);
+        Ok(all
+            .filter_map(|it| Some((it.version, decided.absent(it.task.local(), &it.operator)?)))
+            .collect())
     }
 
     fn trace(&self, key: Key, after: u64, entries_max: u32) -> Answered<TracePage> {

@@ -3,6 +3,7 @@
 
 mod query;
 mod instance;
+mod decided;
 mod access;
 mod sight;
 mod kept;

@@ -7,6 +7,7 @@ use proto::v1;
 use raft_store::{Card, CardKind, DoneRow, ListPlace, TasksOf, Thing};
 use serde::{Deserialize, Serialize};
 
+use super::decided::Decided;
 use super::inbox::offered_to;
 use super::query::{Partitions, Query, Subject, answers, queries};
 use super::search::described;
@@ -177,19 +178,21 @@ impl Reading<'_> {
         let rows =
             self.reader.done(&query.user, after, query.items_max as usize).map_err(unreadable)?;
         // A person often decides several times in one instance, and then it is read once.
-        let mut last: Option<Arc<Instance>> = None;
+        let mut last: Option<(Arc<Instance>, Decided)> = None;
         let item = |(place, row): (ListPlace, DoneRow)| {
-            if last.as_ref().is_none_or(|last| last.key() != place.key.instance()) {
-                last = self.reader.instance(place.key).map_err(unreadable)?;
+            if last.as_ref().is_none_or(|last| last.0.key() != place.key.instance()) {
+                let instance = self.reader.instance(place.key).map_err(unreadable)?;
+                last = instance.map(|it| self.decided(&it).map(|all| (it, all))).transpose()?;
             }
-            last.as_ref().map(|instance| self.done_view(instance, place, row)).transpose()
+            last.as_ref().map(|of| self.done_view(of, &query.user, place, row)).transpose()
         };
         part(query, rows, |(place, _)| rank(place), item)
     }
 
     fn done_view(
         &self,
-        instance: &Instance,
+        (instance, decided): &(Arc<Instance>, Decided),
+        user: &str,
         place: ListPlace,
         row: DoneRow,
     ) -> Answered<v1::DoneItem> {
@@ -198,6 +201,7 @@ impl Reading<'_> {
         let (outcome_class, outcome_code) = outcome(instance);
         let shown = Shown::by(engine::fields_of(&model, row.element));
         let (title, fields_json) = title_and_fields(instance, &shown);
+        let undone = decided.undone(place.key.local(), place.at);
         Ok(v1::DoneItem {
             title,
             fields_json,
@@ -215,6 +219,8 @@ impl Reading<'_> {
             at_ms: convert::millis(place.at),
             outcome_class,
             outcome_code,
+            substituted_from: decided.absent(place.key.local(), user),
+            undone: undone.filter(|_| !row.returned).cloned().map(convert::undone),
         })
     }
 

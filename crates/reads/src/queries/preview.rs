@@ -81,11 +81,13 @@ impl Query for CheckFiles {
         on.with_files(&self.of, |model, _, library| {
             let people =
                 engine::people_today(model, library, self.initiator.as_deref(), now, &limits);
+            let today = (self.initiator.as_deref(), people.as_slice());
+            let votes = engine::votes_today(model, library, today, now, &limits);
+            let advice = engine::advice(model, &library.directory(), &people, &votes);
             v1::CheckFilesReply {
-                findings: Vec::new(),
                 form: model.definition().form.iter().map(convert::form::field).collect(),
-                people: people.into_iter().map(convert::trial::step_people).collect(),
                 deciding_fields: engine::deciding_fields(model, library, &limits),
+                ..convert::trial::checked(people, &votes, advice)
             }
         })
     }

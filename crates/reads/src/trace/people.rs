@@ -10,6 +10,7 @@ use proto::v1;
 
 use super::{TraceEntry, Tracer, by, of, on};
 use crate::convert::{self, json, key, millis};
+use crate::substitutes::absent_of;
 
 impl Tracer<'_> {
     pub(super) fn instance_entry(&self, event: &InstanceEvent) -> TraceEntry {
@@ -82,16 +83,24 @@ impl Tracer<'_> {
                 ..self.at_place(it.task, "task.approver_added")
             },
             TaskEvent::ItemChanged(it) => {
-                TraceEntry { operator: it.by.clone(), ..self.change_entry(it.item, &it.change) }
+                let entry = self.change_entry(it.item, &it.change);
+                let entry = TraceEntry { operator: it.by.clone(), ..entry };
+                match it.change {
+                    ItemChange::Assigned(_) => entry,
+                    _ => self.as_substitute(Some(it.item), entry),
+                }
             }
             TaskEvent::Decided(it) => {
                 let kind = decided_word(it.automatic.as_ref(), it.decision.as_deref());
-                TraceEntry {
+                let entry = TraceEntry {
                     operator: it.by.clone(),
                     decision: it.decision.clone(),
                     opinion: it.opinion.clone(),
                     ..self.automatic_entry(self.at_place(it.task, kind), it.automatic.as_ref())
-                }
+                };
+                let of_task = |item: &LocalId| self.places.get(item) == self.places.get(&it.task);
+                let item = if it.is_vote { Some(it.task) } else { self.last_vote.filter(of_task) };
+                self.as_substitute(item, entry)
             }
             TaskEvent::NodePassed(it) => {
                 let kind = decided_word(Some(&it.automatic), it.decision.as_deref());
@@ -123,7 +132,19 @@ impl Tracer<'_> {
             [plain] if plain.id == it.task => plain.item.data.due,
             _ => None,
         };
-        TraceEntry { people: people(&it.items), due_at_ms: due.map(millis), ..opened }
+        let substituted_from = match it.items.as_slice() {
+            [only] => absent_of(&only.item),
+            _ => None,
+        };
+        let (people, due_at_ms) = (people(&it.items), due.map(millis));
+        TraceEntry { people, due_at_ms, substituted_from, ..opened }
+    }
+
+    /// Adds for whom the operator of an entry has a work item.
+    fn as_substitute(&self, item: Option<LocalId>, entry: TraceEntry) -> TraceEntry {
+        let acting = item.zip(entry.operator.as_deref());
+        let substituted_from = acting.and_then(|(item, by)| self.substitutes.absent(item, by));
+        TraceEntry { substituted_from, ..entry }
     }
 
     fn change_entry(&self, item: LocalId, change: &ItemChange) -> TraceEntry {
@@ -136,6 +157,7 @@ impl Tracer<'_> {
                     None => assigned.candidate_users.clone(),
                 },
                 message: assigned.note.clone(),
+                substituted_from: assigned.substituted_from.clone(),
                 ..self.at_place(item, assigned_word(assigned.how))
             },
             ItemChange::Decided { decision, opinion } => TraceEntry {
@@ -184,7 +206,7 @@ impl Tracer<'_> {
 
     pub(super) fn back_entry(&self, event: &BackEvent) -> TraceEntry {
         match event {
-            BackEvent::WentBack(went) => self.went_back(went),
+            BackEvent::WentBack(went) => self.as_substitute(went.item, self.went_back(went)),
             BackEvent::PathCut(it) => on(it.branch, of("path.cut")),
             BackEvent::Readmitted(it) => TraceEntry {
                 branch: Some(it.branch.0),
