@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use actors::ports::Clock;
 use engine::Millis;
+use futures::future::join_all;
 use raft_store::{Level, Payload, Store};
 
 use crate::config::Config;
@@ -16,6 +17,8 @@ use crate::router::Router;
 
 /// Pause between two looks.
 const PAUSE: Duration = Duration::from_secs(1);
+/// The same before the node takes its first request.
+const SETTLE_PAUSE: Duration = Duration::from_millis(10);
 /// Longest wait until a new level is committed.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -36,21 +39,62 @@ pub fn check_hold(config: &Config, store: &Store) -> Result<(), Coded> {
 pub async fn run(router: Arc<Router>) {
     loop {
         tokio::time::sleep(PAUSE).await;
-        for group in router.groups.iter().filter(|it| it.actors().is_some()) {
-            if next_level(&router, group, Millis(0)).is_none() {
-                continue;
-            }
-            // A node may have been set back since it last answered.
-            let since = router.accounts.clock.now();
-            router.accounts.exchange().await;
-            let Some(level) = next_level(&router, group, since) else { continue };
-            let written = group.raft.client_write(Payload::raising(level));
-            // After a failure, the next look or the next leader tries again.
-            if let Ok(Ok(_)) = tokio::time::timeout(TIMEOUT, written).await {
-                tracing::info!(event = "level_raised", partition = group.partition.0, to = level);
-            }
-        }
+        raise(&router).await;
     }
+}
+
+/// Waits until the partitions have the level that the members allow, so that the first request is not
+/// decided by the rules of an older release. A node that has started with data does not wait for a
+/// member that is down, and no node waits longer than [`TIMEOUT`].
+pub async fn settle(router: &Router, began_empty: bool) {
+    let settled = async {
+        while may_rise(router, true) {
+            router.accounts.exchange().await;
+            if !may_rise(router, began_empty) {
+                return;
+            }
+            raise(router).await;
+            tokio::time::sleep(SETTLE_PAUSE).await;
+        }
+    };
+    // The level can still rise later.
+    let _late = tokio::time::timeout(TIMEOUT, settled).await;
+}
+
+/// True if a partition is below the level that its members allow. `silent_allows` says what counts for
+/// a member that can't be reached.
+fn may_rise(router: &Router, silent_allows: bool) -> bool {
+    router.groups.iter().any(|group| {
+        let Ok(level) = group.reader.level() else { return false };
+        let allows = |node| match router.accounts.heard_from(node) {
+            Some(heard) if router.accounts.reaches(node) => heard.account.level_allowed > level,
+            _ => silent_allows,
+        };
+        let mut others = group.nodes().0.into_iter().filter(|it| *it != router.config.node.id);
+        router.config.upgrade.allowed() > level && others.all(allows)
+    })
+}
+
+/// Raises the partitions that this node leads, as far as their members allow it.
+async fn raise(router: &Router) {
+    let is_low = |group: &&Arc<Group>| next_level(router, group, Millis(0)).is_some();
+    let low =
+        Vec::from_iter(router.groups.iter().filter(|it| it.actors().is_some()).filter(is_low));
+    if low.is_empty() {
+        return;
+    }
+    // A node may have been set back since it last answered.
+    let since = router.accounts.clock.now();
+    router.accounts.exchange().await;
+    let raising = low.into_iter().map(|group| async move {
+        let Some(level) = next_level(router, group, since) else { return };
+        let written = group.raft.client_write(Payload::raising(level));
+        // After a failure, the next look or the next leader tries again.
+        if let Ok(Ok(_)) = tokio::time::timeout(TIMEOUT, written).await {
+            tracing::info!(event = "level_raised", partition = group.partition.0, to = level);
+        }
+    });
+    join_all(raising).await;
 }
 
 /// The highest level that all members allow in answers `since` a time, if it is above the present one.

@@ -54,8 +54,12 @@ impl Readiness {
         Self { groups, links, recovered, disk, voter, stopping: AtomicBool::new(false), serves }
     }
 
-    /// Follows the groups until all have applied their logs again.
-    pub(super) async fn follow(self: Arc<Self>, stop: CancellationToken) {
+    /// Follows the groups until all have applied their logs again, and then waits for `level`.
+    pub(super) async fn follow(
+        self: Arc<Self>,
+        level: impl Future<Output = ()>,
+        stop: CancellationToken,
+    ) {
         let all = futures::future::join_all(self.groups.iter().zip(&self.recovered).map(
             |(group, recovered)| async {
                 if recover(group).await {
@@ -68,6 +72,7 @@ impl Readiness {
             while !self.groups_missing().is_empty() {
                 tokio::time::sleep(PAUSE).await;
             }
+            level.await;
         };
         if stop.run_until_cancelled(first_time).await.is_some() {
             tracing::info!(event = "node_ready");

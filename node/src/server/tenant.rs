@@ -244,7 +244,10 @@ fn greeter(
 impl Running {
     fn serve(&self, tasks: &mut JoinSet<()>, stop: &CancellationToken) {
         let router = &self.router;
-        tasks.spawn(self.readiness.clone().follow(stop.clone()));
+        let (own, began_empty) =
+            (router.clone(), router.groups.iter().all(|it| it.applied_index() == 0));
+        let level = async move { level::settle(&own, began_empty).await };
+        tasks.spawn(self.readiness.clone().follow(level, stop.clone()));
         tasks.spawn(router.disk.clone().watch(stop.clone()));
         tasks.spawn(router.accounts.clone().watch(stop.clone()));
         tasks.spawn(raft::make_room(
