@@ -3,34 +3,27 @@
 //! The request that asks for a publication does the first steps, and the leader of partition 0 does whatever is
 //! left. Both may do a step at the same time, and a new leader may do it again: the store lets it count once.
 
-use std::collections::BTreeSet;
-use std::fmt::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
 use actors::request::{AnswerBody, Ask, Publishing, Start};
 use engine::{
-    ADMIN_GROUP, APPROVE, ActOnInstance, Command, DefinitionRef, DraftChange, InstanceAction, Key,
-    NamedPeople, Operator, OutcomeClass, ProcessDraft, ProcessRights, Publication, PublicationEnd,
-    PublicationResult, REJECT, Standing, View,
+    ADMIN_GROUP, ActOnInstance, Agreement, BUILT_IN_AGREEMENT, Command, DefinitionRef, DraftChange,
+    InstanceAction, Key, Objections, Operator, ProcessDraft, ProcessRights, Publication,
+    PublicationEnd, PublicationResult, Standing, View, built_in_agreement,
 };
 use proto::v1;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::access::audit;
-use super::error::{Answered, ApiError};
+use super::error::Answered;
 use super::{Api, check, reply};
 use cluster::router::Router;
-use reads::convert;
 use reads::queries::{GetDefinition, GetInstance, GetTrace, TracePage};
 use reads::request::DefinitionName;
 
-/// The key of the process in `agreement.bpmn`.
-pub(super) const BUILT_IN_KEY: &str = "quorate-publication";
 /// Pause between two looks at the publications that wait.
 const PAUSE: Duration = Duration::from_millis(500);
-/// The variables that tell people what they agree to.
-const FIXED_VARIABLES: [&str; 3] = ["definition_key", "draft_version", "changes"];
 
 /// Works for ever.
 pub async fn run(api: Api, router: Arc<Router>) {
@@ -71,58 +64,48 @@ async fn next_steps(api: &Api, draft: &ProcessDraft, asked: &Publication) -> Ans
         return end(api, key, asked, Vec::new(), PublicationResult::Withdrawn).await;
     }
     let standing = standing(api, instance).await?;
-    let Some(outcome) = &standing.outcome else { return Ok(()) };
-    let agreed_by = agreed_by(api, &standing).await?;
-    let result = match outcome.class {
-        OutcomeClass::Completed if !has_rejected_step(api, instance).await? => {
-            check_words(&standing)?;
-            check_unchanged(api, instance, &variables(key, asked)).await?;
-            return deploy(api, key, asked, agreed_by).await;
+    if standing.outcome.is_none() {
+        return Ok(());
+    }
+    let (agreed_by, objections) =
+        (agreed_by(api, &standing).await?, objections(api, instance).await?);
+    let query = GetInstance { instance, with_variables: true };
+    let variables = api.find(query).await?.variables.unwrap_or_default();
+    let agreement =
+        Agreement { standing: &standing, variables: &variables, objections: &objections };
+    match asked.check_agreed(key, &agreement) {
+        Ok(()) => deploy(api, key, asked, agreed_by).await,
+        Err(failed @ PublicationResult::Failed(_)) => {
+            end(api, key, asked, Vec::new(), failed).await
         }
-        OutcomeClass::Withdrawn => PublicationResult::Withdrawn,
-        OutcomeClass::Completed
-        | OutcomeClass::Rejected
-        | OutcomeClass::Terminated
-        | OutcomeClass::Revoked
-        | OutcomeClass::Voided
-        | OutcomeClass::TimedOut
-        | OutcomeClass::Abandoned => PublicationResult::Rejected,
-    };
-    end(api, key, asked, agreed_by, result).await
+        Err(result) => end(api, key, asked, agreed_by, result).await,
+    }
 }
 
-/// True if a step has ended with a rejection that nobody has retracted, also in a called instance. A line may lead
-/// from there to an ordinary end, or to another round; but the draft is the same in each round. The result of the
-/// step counts, not a single vote.
-async fn has_rejected_step(api: &Api, agreement: Key) -> Answered<bool> {
-    let mut instances = vec![agreement];
+/// Reads the objections of an agreement and of all that it has called from their traces.
+async fn objections(api: &Api, agreement: Key) -> Answered<Vec<Objections>> {
+    let (mut instances, mut all) = (vec![agreement], Vec::new());
     while let Some(instance) = instances.pop() {
-        // Each run of a repeated step is a visit with a number of its own.
-        let mut rejected: BTreeSet<(String, u32)> = BTreeSet::new();
+        let mut found = Objections::default();
         for entry in whole_trace(api, instance).await? {
             match entry.kind.as_str() {
                 "call.child_started" => {
                     instances.extend(entry.related_key.map(|it| Key(it.cast_unsigned())));
                 }
                 "task.retracted" => {
-                    for undone in entry.path {
-                        rejected.remove(&(undone.node, undone.visit));
-                    }
+                    entry.path.into_iter().for_each(|it| found.retracted(it.node, it.visit));
                 }
-                "task.completed" | "task.auto_rejected"
-                    if entry.decision.as_deref() == Some(REJECT) =>
-                {
-                    rejected
-                        .insert((entry.node.unwrap_or_default(), entry.visit.unwrap_or_default()));
-                }
+                "task.completed" | "task.auto_rejected" => found.decided(
+                    entry.node.unwrap_or_default(),
+                    entry.visit.unwrap_or_default(),
+                    entry.decision.as_deref(),
+                ),
                 _ => {}
             }
         }
-        if !rejected.is_empty() {
-            return Ok(true);
-        }
+        all.push(found);
     }
-    Ok(false)
+    Ok(all)
 }
 
 async fn whole_trace(api: &Api, instance: Key) -> Answered<Vec<v1::TraceEntry>> {
@@ -134,43 +117,6 @@ async fn whole_trace(api: &Api, instance: Key) -> Answered<Vec<v1::TraceEntry>> 
         entries.extend(page);
     }
     Ok(entries)
-}
-
-/// The engine counts every word but `reject` as an approval. The built-in agreement has no use for other words,
-/// so one of them may have been meant as a refusal.
-fn check_words(standing: &Standing) -> Answered<()> {
-    if *standing.definition.key != *BUILT_IN_KEY {
-        return Ok(());
-    }
-    for it in standing.decisions.iter().filter(|it| it.undone.is_none()) {
-        if let Some(word) = it.decision.as_deref().filter(|word| *word != APPROVE) {
-            return Err(ApiError::invalid(format!(
-                "{} has decided `{word}`, and only `approve` agrees; publish again",
-                it.operator
-            )));
-        }
-    }
-    Ok(())
-}
-
-/// Refuses an agreement in which people have read something else than what would be published.
-async fn check_unchanged(api: &Api, instance: Key, given: &Value) -> Answered<()> {
-    let query = GetInstance { instance, with_variables: true };
-    let held = api.find(query).await?.variables.unwrap_or_default();
-    let held: Value = serde_json::from_str(&convert::json::text(held))
-        .map_err(|error| ApiError::internal(error.to_string()))?;
-    // A form may send an empty text back as null.
-    let words = |value: &Value| match value {
-        Value::Null => String::new(),
-        Value::String(text) => text.trim().to_owned(),
-        other => other.to_string(),
-    };
-    match FIXED_VARIABLES.into_iter().find(|name| words(&held[*name]) != words(&given[*name])) {
-        None => Ok(()),
-        Some(name) => Err(ApiError::invalid(format!(
-            "the variable {name} was changed during the agreement; publish again"
-        ))),
-    }
 }
 
 async fn end(
@@ -206,19 +152,6 @@ async fn deploy(api: &Api, key: &str, asked: &Publication, agreed_by: Vec<String
     api.ask(Ask::PublishDraft(Box::new(publishing), files)).await.map(drop)
 }
 
-/// The variables of the instance. They come only from what can't change while the publication waits.
-fn variables(key: &str, asked: &Publication) -> Value {
-    json!({
-        "definition_key": key,
-        "draft_version": asked.draft_version,
-        "name": asked.name,
-        "note": asked.note,
-        "changes": asked.changes.join("\n"),
-        "approvers": asked.approvers.users,
-        "approver_groups": asked.approvers.groups,
-    })
-}
-
 /// Starts the instance, or finds it again.
 async fn start(
     api: &Api,
@@ -232,8 +165,8 @@ async fn start(
         business_key: None,
         initiator: Some(asked.by.clone()).filter(|it| !it.is_empty()),
         // The starters of another process hold. Those of the built-in one only keep people out.
-        groups: (*definition.key != *BUILT_IN_KEY).then(Vec::new),
-        variables: check::variables("variables", &variables(&draft.key, asked).to_string())?,
+        groups: (*definition.key != *BUILT_IN_AGREEMENT).then(Vec::new),
+        variables: asked.variables(&draft.key),
         request_id: Some(asked.id),
         at: None,
         view: View::Brief,
@@ -275,23 +208,16 @@ pub(super) async fn standing(api: &Api, instance: Key) -> Answered<Standing> {
     Ok(api.unchecked().find(query).await?.standing)
 }
 
-/// The people whose approvals count, in their order. To submit again at the start event is no approval.
+/// The people whose approvals count, in their order.
 pub(super) async fn agreed_by(api: &Api, standing: &Standing) -> Answered<Vec<String>> {
-    let mut people = Vec::new();
     if standing.decisions.is_empty() {
-        return Ok(people);
+        return Ok(Vec::new());
     }
     let query =
         GetTrace { instance: standing.instance, after: 0, entries_max: check::PAGE_ITEMS_MAX };
     let first = api.unchecked().find(query).await?.entries;
     let start = first.into_iter().find_map(|it| it.node);
-    for it in &standing.decisions {
-        let counts = it.undone.is_none() && start.as_ref() != Some(&it.node);
-        if counts && it.decision.as_deref() != Some(REJECT) && !people.contains(&it.operator) {
-            people.push(it.operator.clone());
-        }
-    }
-    Ok(people)
+    Ok(engine::agreed_by(standing, start.as_deref()))
 }
 
 /// The newest version of a process.
@@ -313,27 +239,13 @@ pub(super) async fn definition(
     if let Some(key) = &rights.agreement_key {
         return newest(api, key).await.map(Some);
     }
-    let resources = vec![(format!("{BUILT_IN_KEY}.bpmn"), built_in(&rights.approvers).into())];
+    let resources =
+        vec![(format!("{BUILT_IN_AGREEMENT}.bpmn"), built_in_agreement(&rights.approvers).into())];
     let AnswerBody::Deployed(all) =
         api.unchecked().ask(Ask::Deploy { resources, dry_run: false }).await?.1
     else {
         return Err(reply::mismatch());
     };
     let version = all.first().ok_or_else(reply::mismatch)?.version;
-    Ok(Some(DefinitionRef { key: BUILT_IN_KEY.into(), version }))
-}
-
-/// The names stand in the file and not in variables, which an initiator or a system could change.
-pub(super) fn built_in(approvers: &NamedPeople) -> String {
-    let users = approvers.users.iter().map(|it| ("users", it, false));
-    let groups = approvers.groups.iter().map(|it| ("groups", it, true));
-    let mut participants = String::new();
-    for (kind, name, as_one) in users.chain(groups) {
-        // A text of JSON is a text of FEEL too. So no name is read as an expression.
-        let text = json!(name).to_string().replace('&', "&amp;");
-        let text = text.replace('<', "&lt;").replace('\'', "&apos;");
-        write!(participants, "<quorate:participant {kind}='= {text}' asOne='{as_one}'/>")
-            .expect("a string takes any text");
-    }
-    include_str!("agreement.bpmn").replace("<!-- participants -->", &participants)
+    Ok(Some(DefinitionRef { key: BUILT_IN_AGREEMENT.into(), version }))
 }

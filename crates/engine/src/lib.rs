@@ -26,6 +26,7 @@ mod flow;
 mod data;
 mod time;
 mod people;
+mod rights;
 mod view;
 
 /// The decision that counts as a negative vote. Every other decision counts as approval, and so
@@ -73,6 +74,10 @@ pub use operation::dispatch::{ACK_ALL, instance_of_token, verdict};
 pub use operation::migrate::Migration;
 pub use people::starters::may_start;
 pub use people::today::{People, StepPeople, Unknown, people_today};
+pub use record::agreement::{
+    Agreement, BUILT_IN_AGREEMENT, Objections, agreed_by, built_in_agreement,
+};
+pub use record::draft_book::{Around, DraftBook, DraftEffect};
 pub use record::kept::{KeptChange, PIECE_BYTES, UPLOAD_BYTES_MAX, Upload, UploadRoom};
 pub use record::process_draft::{
     DraftChange, DraftVersion, NamedPeople, PROCESS_DRAFTS_MAX, ProcessDraft, ProcessRights,
@@ -83,16 +88,17 @@ pub use record::{
     INSTANCE_BYTES_MAX, RECORD_BYTES_MAX, Record, Replied, Request, stored_bytes,
 };
 pub use rejection::Rejection;
+pub use rights::{Denied, Shown, Sight, Work, check_own_start};
 pub use step::{Effect, Step, Terms, step, step_with};
 pub use time::retention::Retention;
 pub use view::actions::{actions, demands};
+pub use view::advice::{Advice, VoteCount, advice, votes_today};
 pub use view::ahead::{
     Case, CaseFailure, CaseResult, Expectation, Made, MoveKind, TableResult, Trial, TrialMove,
     TrialWait, TrialWork, Tried, TriedStart, Way, WayKind, WayReason, WayStep, WayStop, ahead,
     preview, run_case, trial,
 };
 pub use view::check::check;
-pub use view::advice::{Advice, VoteCount, advice, votes_today};
 pub use view::deciding::deciding_fields;
 pub use view::graph::{Graph, GraphLine, GraphNode, NodeState, graph};
 pub use view::lines::{Line, lines};

@@ -2,6 +2,8 @@
 
 pub(crate) mod kept;
 pub(crate) mod process_draft;
+pub(crate) mod draft_book;
+pub(crate) mod agreement;
 
 use std::collections::BTreeMap;
 

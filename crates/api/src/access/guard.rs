@@ -6,8 +6,8 @@ use access::Right;
 use actors::decisions;
 use actors::request::{AnswerBody, Ask, DirectoryAsk, MailAsk, Start};
 use engine::{
-    ActOnItem, Command, CompleteTask, DirectoryEdit, InstanceAction, Key, Operator, OrderChange,
-    RequestMade, ReturnTask, TaskRef, Variables, WorkAction,
+    ActOnItem, Command, CompleteTask, Denied, DirectoryEdit, InstanceAction, Key, Operator,
+    OrderChange, RequestMade, ReturnTask, TaskRef, Variables, WorkAction,
 };
 use proto::v1;
 
@@ -20,8 +20,6 @@ use reads::queries::{
     Query, Read, ReadAnswer, SortInbox, StartablePage, Subject,
 };
 use reads::request::{Freshness, Inbox, Search, Shown, Sight};
-
-const INITIATOR: &str = "initiator";
 
 /// One answer for an instance that is not there, and for one that the caller may not see.
 pub(super) fn unseen() -> ApiError {
@@ -128,17 +126,8 @@ impl Call {
     /// The same for a call that tries other values. Guesses at a hidden one would show it.
     async fn trial(&self, key: Key, variables: Option<&Variables>) -> Answered<()> {
         let Some(sight) = self.instance(key).await? else { return Ok(()) };
-        let is_own = |name: &str| sight.own.iter().any(|it| it.0 == name);
-        let is_hidden = |name: &str, value| match sight.shown.part_of(name, value) {
-            Some(part) => {
-                let held = sight.unchanged.get(name);
-                part != *value
-                    && !held.is_some_and(|it| it == value || sight.writes.has_whole(name))
-            }
-            None => !is_own(name),
-        };
-        match variables.into_iter().flatten().find(|&(name, value)| is_hidden(name, value)) {
-            Some((name, _)) => Err(lacks(
+        match variables.and_then(|it| sight.first_guess(it)) {
+            Some(name) => Err(lacks(
                 &self.pass.caller.user,
                 &format!("administer, and no form of their work shows {name}"),
             )),
@@ -162,7 +151,7 @@ impl Call {
                 *made = self.made();
                 self.need(Some(definition))?;
                 if !self.sees_all(Some(definition)) {
-                    self.check_initiator(variables, INITIATOR, Some(&self.pass.caller.user))?;
+                    self.check_own_start(variables)?;
                 }
                 let may_choose = at.is_none()
                     || self.sees_all(Some(definition))
@@ -266,24 +255,10 @@ impl Call {
         Ok(Some(sight).filter(|it| !it.administers && !self.sees_all(Some(&it.definition))))
     }
 
-    /// Expressions read a variable with that name in the place of the real initiator.
-    fn check_initiator(
-        &self,
-        variables: &Variables,
-        name: &str,
-        real: Option<&str>,
-    ) -> Answered<()> {
-        let is_true =
-            variables.get(name).is_none_or(|it| Some(it) == real.map(Into::into).as_ref());
-        is_true.then_some(()).ok_or_else(|| {
-            lacks(
-                &self.pass.caller.user,
-                &format!("act-for, so the variable {name} must name the initiator"),
-            )
-        })
+    fn check_own_start(&self, variables: &Variables) -> Answered<()> {
+        engine::check_own_start(variables, &self.pass.caller.user).map_err(|it| self.denied(it))
     }
 
-    /// A participant can give anybody a temporary step, or return to the initiator. That must not unlock a field.
     async fn check_writes(
         &self,
         key: Key,
@@ -291,29 +266,21 @@ impl Call {
         variables: &mut Variables,
     ) -> Answered<()> {
         let Some(sight) = self.as_person(key).await? else { return Ok(()) };
-        for name in sight.initiator_variable.as_deref().into_iter().chain([INITIATOR]) {
-            if variables.get(name) != sight.unchanged.get(name) {
-                self.check_initiator(variables, name, sight.initiator.as_deref())?;
-            }
-        }
-        if matches!(task, TaskRef::Task(id) if sight.with_form.contains(id)) {
-            return Ok(());
-        }
-        // A table that comes back as it was shown lacks its hidden cells, so it must not be written.
-        variables.retain(|name, value| {
-            sight.shown.has_whole(name)
-                || sight.writes.has_whole(name)
-                || sight.unchanged.get(name) != Some(&*value)
-        });
-        let mut locked = variables.iter().filter(|(name, _)| !sight.writes.has_whole(name));
-        match locked.find(|(name, value)| sight.unchanged.get(*name) != Some(value)) {
-            Some((name, _)) => Err(ApiError::new(
+        sight.check_writes(task, variables).map_err(|it| self.denied(it))
+    }
+
+    fn denied(&self, denied: Denied) -> ApiError {
+        match denied {
+            Denied::OtherInitiator(name) => lacks(
+                &self.pass.caller.user,
+                &format!("act-for, so the variable {name} must name the initiator"),
+            ),
+            Denied::Locked(name) => ApiError::new(
                 "FIELD_NOT_ALLOWED",
                 format!(
                     "no form of your work lets you write {name}; leave it out, or see whether the task is still yours"
                 ),
-            )),
-            None => Ok(()),
+            ),
         }
     }
 
@@ -419,13 +386,13 @@ impl Call {
     }
 
     fn check_preview(&self, preview: &mut Preview) -> Answered<()> {
-        let (key, user) = (Some(preview.key.as_str()), &self.pass.caller.user);
+        let key = Some(preview.key.as_str());
         self.need(key)?;
         preview.respects_forms = !self.sees_all(key);
         if !preview.respects_forms {
             return Ok(());
         }
-        self.check_initiator(&preview.tried.variables, INITIATOR, Some(user))
+        self.check_own_start(&preview.tried.variables)
     }
 
     fn check_own_list(&self, query: &mut dyn AnyQuery) -> Answered<()> {

@@ -72,7 +72,7 @@ impl Api {
 /// The state of a draft, if the caller has this part in it.
 pub(super) async fn opened(api: &Api, key: String, part: Part) -> Answered<DraftState> {
     let key = check::id("definition_key", key)?;
-    if key.contains(':') || key == agreement::BUILT_IN_KEY {
+    if key.contains(':') || key == engine::BUILT_IN_AGREEMENT {
         return Err(ApiError::invalid(format!("{key} can't have a draft; take another key")));
     }
     let state = api.process_draft(&key).await?;
@@ -224,7 +224,7 @@ async fn set_rights(
     }
     let is_new = rights.agreement_key != before.rights.agreement_key;
     if let Some(other) = rights.agreement_key.as_deref().filter(|_| is_new) {
-        if other == agreement::BUILT_IN_KEY {
+        if other == engine::BUILT_IN_AGREEMENT {
             return Err(ApiError::invalid("leave agreement_key out for the built-in agreement"));
         }
         // The server starts it for the owner. That must not open a process that is closed to them.

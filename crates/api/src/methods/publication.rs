@@ -138,8 +138,8 @@ async fn check_approvers(api: &Api, rights: &ProcessRights) -> Answered<()> {
     if rights.agreement_key.is_some() || !has_others {
         return Ok(());
     }
-    let name = format!("{}.bpmn", agreement::BUILT_IN_KEY);
-    let file = v1::Resource { name, content: agreement::built_in(approvers).into() };
+    let name = format!("{}.bpmn", engine::BUILT_IN_AGREEMENT);
+    let file = v1::Resource { name, content: engine::built_in_agreement(approvers).into() };
     let found = trial::participants(&api.unchecked(), file).await?;
     let users =
         approvers.users.iter().map(|it| format!("the approver {it} is disabled or removed"));

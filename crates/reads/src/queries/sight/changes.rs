@@ -4,10 +4,9 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use engine::{Event, Instance, InstanceEvent, Key, TaskData};
+use engine::{Event, Instance, InstanceEvent, Key, TaskData, Work};
 use raft_store::StateReader;
 
-use super::Work;
 use crate::queries::{Answered, Facts, Reading, Reads, unreadable};
 
 /// Entries of the feed that are read at a time.
@@ -107,7 +106,7 @@ impl Reading<'_> {
             if revision < first {
                 before.apply(&fact);
             } else if revision == first {
-                old_offers = work.offers.len();
+                old_offers = work.offers().len();
             }
             work.note(&models[version], fact);
         }
@@ -117,11 +116,11 @@ impl Reading<'_> {
             models[version].definition().policies.admins.iter().cloned().map(Audience::Group),
         );
         let open = || open_work(&before).chain(open_work(&now));
-        for offer in open().chain(&work.offers).filter(|it| it.assignee.is_none()) {
+        for offer in open().chain(work.offers()).filter(|it| it.assignee.is_none()) {
             all.extend(offer.candidate_users.iter().cloned().map(Audience::Person));
             all.extend(offer.candidate_groups.iter().cloned().map(Audience::Group));
         }
-        if open().chain(&work.offers[old_offers..]).any(TaskData::is_open_to_all) {
+        if open().chain(&work.offers()[old_offers..]).any(TaskData::is_open_to_all) {
             all.insert(Audience::Everybody);
         }
         Ok(all)
