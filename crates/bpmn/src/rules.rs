@@ -126,6 +126,8 @@ xml::rules! {
     PARTICIPANT_KIND_INVALID Error "participant-kind-invalid" "A participant or receiver of a copy is not named in exactly one way."
     PARTICIPANTS_MISSING Error "participants-missing" "A task counts the votes of participants, and names none who votes."
     FIELD_INVALID Error "field-invalid" "A field of a form has no name, no access, an access that it cannot have, or two of them."
+    LIST_UNCLEAR Notice "list-unclear" "A list has a Chinese separator or a semicolon, and would be wrong or ambiguous if it were split there."
+    PAUSE_WITHOUT_RETRIES Notice "pause-without-retries" "A handler has a pause between its attempts, and makes only one."
     REWORK_NOT_BACK Error "rework-not-back" "A flow is marked as rework, but leads to a node that no token can have passed."
     THRESHOLD_INVALID Error "threshold-invalid" "A threshold of a vote is missing, unreadable or out of its range."
     DEADLINE_INVALID Error "deadline-invalid" "A deadline, or a time to acknowledge, does not say when it passes or what happens."

@@ -2,10 +2,11 @@
 //!
 //! It finds where an expression begins and ends. The expression parser checks what is inside.
 
-use xml::RuleId;
+use xml::{RuleId, SourcePosition};
 
 use crate::definition::{Expression, ExpressionLanguage, Text};
 use crate::dialect::{Context, Found, Spot, shown};
+use crate::separators::split_keeping_commas;
 use crate::uel::{closing, has_uel};
 
 /// Reads `found` as an expression if it has a mark: `=`, `${…}` or `#{…}`.
@@ -51,7 +52,16 @@ pub(crate) fn valid_text(
     Some(text)
 }
 
-/// Reads a list separated by commas. Commas inside an expression do not separate.
+/// A text that names a person. Flowable's modeler writes `$INITIATOR` for the initiator.
+pub(crate) fn person(text: Text, position: SourcePosition) -> Text {
+    if !matches!(&text, Text::Literal(name) if name == "$INITIATOR") {
+        return text;
+    }
+    let (language, source) = (ExpressionLanguage::Feel, "initiator".to_owned());
+    Text::Expression(Expression { language, source, position })
+}
+
+/// Reads a list. Nothing separates inside an expression.
 pub(crate) fn list(found: Found<'_>) -> Vec<Text> {
     if found.feel && found.value.starts_with('=') {
         return vec![text(found)];
@@ -59,8 +69,14 @@ pub(crate) fn list(found: Found<'_>) -> Vec<Text> {
     split(found.value).map(|value| text(Found { value, ..found })).collect()
 }
 
-/// Splits at the commas outside `${…}`, `#{…}` and round brackets. Empty entries are left out.
+/// Splits at commas and the other separators, outside `${…}`, `#{…}` and round brackets. Empty
+/// entries are left out.
 pub(crate) fn split(value: &str) -> impl Iterator<Item = &str> {
+    split_at_commas(value).flat_map(split_keeping_commas)
+}
+
+/// Does the same as [`split`] for a list whose entries may contain the other separators.
+pub(crate) fn split_at_commas(value: &str) -> impl Iterator<Item = &str> {
     let mut pieces = Vec::new();
     let (mut start, mut at, mut brackets) = (0, 0, 0_usize);
     let bytes = value.as_bytes();
@@ -85,8 +101,6 @@ pub(crate) fn split(value: &str) -> impl Iterator<Item = &str> {
 
 #[cfg(test)]
 mod tests {
-    use xml::SourcePosition;
-
     use super::*;
 
     fn found(value: &str, feel: bool) -> Found<'_> {

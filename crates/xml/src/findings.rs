@@ -6,7 +6,7 @@ use roxmltree::Node;
 
 use crate::limits::{Limits, PROBLEMS_MAX};
 use crate::position::{Lines, SourcePosition};
-use crate::problem::{Problem, shown};
+use crate::problem::{About, Problem, shown};
 use crate::rules::{RuleId, Severity, XmlRules};
 use crate::tree::attribute;
 
@@ -69,6 +69,19 @@ impl<'a> Findings<'a> {
         let problem = Problem::new(rule, spot.position, message.into(), hint.into());
         self.errors += usize::from(problem.severity == Severity::Error);
         self.problems.push(Problem { element: id.map(str::to_owned), ..problem });
+    }
+
+    /// Does the same as [`Findings::report`], and keeps what the message names.
+    pub fn report_about(
+        &mut self,
+        rule: RuleId,
+        spot: Spot<'_>,
+        message: impl Into<String>,
+        hint: impl Into<String>,
+        about: About,
+    ) {
+        self.report(rule, spot, message, hint);
+        *self.problems.last_mut().expect("it was just reported").about = about;
     }
 
     /// Reports that the first element of the file does not belong to the format.

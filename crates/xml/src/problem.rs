@@ -1,6 +1,8 @@
 //! The [`Problem`]: one thing that is wrong with a file, or that its author should know.
 
 use crate::limits::SHOWN_CHARS_MAX;
+use serde::{Deserialize, Serialize};
+
 use crate::position::SourcePosition;
 use crate::rules::{RuleId, Severity};
 
@@ -20,6 +22,34 @@ pub struct Problem {
     pub message: String,
     /// How to mend it.
     pub hint: String,
+    /// What the message names, for programs.
+    pub about: Box<About>,
+}
+
+/// What a finding names, so that a program need not read its message. Each rule says which parts
+/// it fills.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct About {
+    /// Names as the file writes them. The wrong or unknown one comes first.
+    pub names: Vec<String>,
+    /// Ids of people.
+    pub people: Vec<String>,
+    /// Ids of further elements.
+    pub elements: Vec<String>,
+    /// How many there are.
+    pub count: Option<u64>,
+    /// How many are needed.
+    pub needed: Option<u64>,
+    /// A word that tells the cases of one rule apart.
+    pub detail: Option<String>,
+}
+
+impl About {
+    /// A finding about one name.
+    #[must_use]
+    pub fn name(name: &str) -> Self {
+        Self { names: vec![name.to_owned()], ..Self::default() }
+    }
 }
 
 impl Problem {
@@ -29,7 +59,8 @@ impl Problem {
         message: String,
         hint: String,
     ) -> Self {
-        Self { rule, severity: rule.severity(), element: None, position, message, hint }
+        let (severity, about) = (rule.severity(), Box::default());
+        Self { rule, severity, element: None, position, message, hint, about }
     }
 
     fn line(&self) -> String {

@@ -208,7 +208,7 @@ impl Entries<'_> {
         };
         let list = |name: &str| -> Vec<String> {
             let text = get(name).unwrap_or_default();
-            text.split(';').map(str::trim).filter(|it| !it.is_empty()).map(str::to_owned).collect()
+            text.split(';').flat_map(bpmn::split_keeping_commas).map(str::to_owned).collect()
         };
         let (line, id) = (record.line, get("id").unwrap_or_default());
         match get("kind").as_deref() {
@@ -371,6 +371,13 @@ mod tests {
         assert_eq!(json.edit, csv.edit);
         assert_eq!(ids(&json), ["ann", "bob"]);
         assert!(json.edit.keep_absences.contains("ann"));
+    }
+
+    #[test]
+    fn chinese_separators_split_the_lists_of_a_csv_file() {
+        let csv = "id,roles\nann,会计；出纳、审计\n";
+        let asked = read("people", csv.as_bytes(), Format::Csv).expect("it is right");
+        assert_eq!(asked.edit.people[0].1.roles, ["会计", "出纳", "审计"]);
     }
 
     #[test]

@@ -12,7 +12,7 @@ use crate::dialect::{
 };
 use crate::extension::Understood;
 use crate::rules;
-use crate::text::{expression, list, split, text, valid_text};
+use crate::text::{expression, list, person, split, text, valid_text};
 use crate::timer::{is_date_time, is_duration};
 
 /// What user tasks understand of the dialects.
@@ -63,6 +63,9 @@ pub(crate) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> UserT
         form: None,
     };
     read_performers(context, (node, spot), &mut task);
+    let named = |it| person(it, spot.position);
+    task.assignee = task.assignee.map(named);
+    task.candidate_users = task.candidate_users.into_iter().map(named).collect();
     let mut date = |name| {
         let found = context.dialect(node, name);
         let found = found.or_else(|| context.plain(zeebe(node, "taskSchedule")?, name));

@@ -5,6 +5,8 @@
 
 use super::{Ids, index, sub_process};
 
+use xml::About;
+
 use crate::activity::approval::{Named, NamingRule};
 use crate::definition::{
     Approval, CopyRule, ElementIndex, ElementKind, Flow, OnReject, Policies, ReturnTo,
@@ -45,7 +47,13 @@ pub(super) fn resolve(
                     shown(name.id)
                 );
                 let hint = "Name a user task that comes before this one.";
-                context.report(rules::APPROVAL_NODE_NOT_UPSTREAM, spot, message, hint);
+                context.report_about(
+                    rules::APPROVAL_NODE_NOT_UPSTREAM,
+                    spot,
+                    message,
+                    hint,
+                    About::name(name.id),
+                );
                 continue;
             }
             match &mut elements[at].element.kind {
@@ -127,14 +135,26 @@ fn user_task(
                 "Write initiator, previous, or ids of user tasks; or none alone."
             }
         };
-        context.report(rules::APPROVAL_NODE_UNKNOWN, spot, message, hint);
+        context.report_about(
+            rules::APPROVAL_NODE_UNKNOWN,
+            spot,
+            message,
+            hint,
+            About::name(name.id),
+        );
         return None;
     };
     let draft = &elements[found.0 as usize];
     if !matches!(draft.element.kind, ElementKind::UserTask(_)) {
         let message = format!("The rules name {}, which is a {}.", shown(name.id), draft.tag);
         let hint = "Name a user task: people act only there.";
-        context.report(rules::APPROVAL_NODE_NOT_MANUAL, spot, message, hint);
+        context.report_about(
+            rules::APPROVAL_NODE_NOT_MANUAL,
+            spot,
+            message,
+            hint,
+            About::name(name.id),
+        );
         return None;
     }
     Some(found)

@@ -72,6 +72,7 @@ pub(crate) fn compile<'a>(
         lanes,
         data_objects: process.data_objects,
         form: process.form.fields,
+        is_form_closed: process.form.is_closed,
         policies,
         handlers: process.handlers,
     };

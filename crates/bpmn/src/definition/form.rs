@@ -39,6 +39,8 @@ pub struct FormField {
     pub default: Option<String>,
     /// The columns of a table.
     pub columns: Vec<FormField>,
+    /// True if it comes from the form of another engine.
+    pub is_foreign: bool,
     /// Place in the file.
     pub position: SourcePosition,
 }

@@ -52,6 +52,8 @@ pub struct Definition {
     pub data_objects: Vec<DataObject>,
     /// The fields of its form, in order. Most processes have none.
     pub form: Vec<FormField>,
+    /// True if a person's start and new submit bring no variable that the form lacks.
+    pub is_form_closed: bool,
     /// Rules for the whole process.
     pub policies: Policies,
     /// Handlers of the process, its elements and its flows, in document order.

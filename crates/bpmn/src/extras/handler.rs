@@ -129,7 +129,21 @@ fn own<'a>(
             headers: Vec::new(),
         },
     };
-    handler.check().map(|()| handler)
+    handler.check()?;
+    if handler.options.pause_ms.is_some() && !is_ever_repeated(&handler) {
+        let message = "pause has no effect, because the handler has no retries.";
+        let hint = "Add retries, or remove pause.";
+        context.report(rules::PAUSE_WITHOUT_RETRIES, at.1, message, hint);
+    }
+    Ok(handler)
+}
+
+/// True if a failed attempt can be followed by another one. A pre-event has no retries unless it
+/// says so; its confirm and its cancel always have some.
+fn is_ever_repeated(handler: &Handler) -> bool {
+    let options = &handler.options;
+    let by_default = handler.events.iter().any(|it| !it.is_pre_event());
+    options.confirm || options.cancel || options.retries.map_or(by_default, |it| it > 0)
 }
 
 /// The event with this name, if it can happen at a `tag`.

@@ -16,6 +16,8 @@ use crate::uel::has_uel;
 #[derive(Default)]
 pub(crate) struct FormDraft {
     pub(crate) fields: Vec<FormField>,
+    /// True for `form:fields` with `closed="true"`.
+    pub(crate) is_closed: bool,
     /// So many of the first fields are from `form:fields`. No other form changes them.
     own: usize,
     /// Names that have different types at different nodes.
@@ -39,7 +41,13 @@ impl Asked {
     pub(super) fn new(name: &str, label: Option<&str>, spot: Spot<'_>) -> Self {
         let (label, position) = (label.unwrap_or(name).to_owned(), spot.position);
         Self {
-            field: FormField { name: name.to_owned(), label, position, ..FormField::default() },
+            field: FormField {
+                name: name.to_owned(),
+                label,
+                position,
+                is_foreign: true,
+                ..FormField::default()
+            },
             access: FieldAccess::Write,
             is_typed: true,
             default: None,
@@ -192,8 +200,8 @@ fn form_property((node, spot): At<'_>) -> Asked {
 
 impl FormDraft {
     /// Begins with the fields of `form:fields`.
-    pub(crate) fn of(fields: Vec<FormField>) -> Self {
-        Self { own: fields.len(), fields, untyped: Vec::new() }
+    pub(super) fn of(fields: Vec<FormField>, is_closed: bool) -> Self {
+        Self { own: fields.len(), fields, is_closed, untyped: Vec::new() }
     }
 
     /// Reads the form of a start event of the process, or of a user task.

@@ -9,11 +9,14 @@ use std::collections::BTreeSet;
 
 use roxmltree::Node;
 use serde_json::Value as Json;
+use xml::About;
 
+use self::foreign::FormDraft;
 use crate::definition::{Expression, ExpressionLanguage, FieldOption, FieldType, FormField};
 use crate::dialect::{At, Context, Spot, all_extensions, attribute, elements, shown};
 use crate::rules;
-use crate::text::{expression, split};
+use crate::separators::{has_separator, split_keeping_commas};
+use crate::text::{expression, split, split_at_commas};
 
 /// Namespace of forms.
 const FORM: &str = "https://quorate.dev/form";
@@ -63,7 +66,7 @@ const ATTRIBUTES: [&str; 16] = [
 ];
 
 /// Reads the form of a process. It is empty if there is none.
-pub(crate) fn read<'a>(context: &mut Context<'a>, (process, spot): At<'a>) -> Vec<FormField> {
+pub(crate) fn read<'a>(context: &mut Context<'a>, (process, spot): At<'a>) -> FormDraft {
     let mut form = None;
     for node in all_extensions(process).filter(|it| it.tag_name().namespace() == Some(FORM)) {
         let here = spot.at(context.position(node));
@@ -73,11 +76,11 @@ pub(crate) fn read<'a>(context: &mut Context<'a>, (process, spot): At<'a>) -> Ve
             let (message, hint) = ("The element fields is here twice.", "Put all fields into one.");
             context.report(rules::ELEMENT_REPEATED, here, message, hint);
         } else {
-            check_attributes(context, (node, here), &[]);
+            check_attributes(context, (node, here), &["closed"]);
             let fields = fields(context, (node, here), false);
             let count = fields.iter().map(|it| 1 + it.columns.len()).sum();
             check_count(context, here, "fields and columns", count, FIELDS_MAX);
-            form = Some(fields);
+            form = Some(FormDraft::of(fields, flag(context, (node, here), "closed")));
         }
     }
     form.unwrap_or_default()
@@ -170,7 +173,6 @@ fn field<'a>(context: &mut Context<'a>, at: At<'a>, in_table: bool) -> FormField
     };
     // Without a type, nobody knows what else belongs to it.
     let Some(kind) = kind else { return field };
-    field.default = attribute(node, "default").map(|text| default_json(&field, text));
     match kind {
         FieldType::Table => {
             field.columns = fields(context, at, true);
@@ -179,6 +181,7 @@ fn field<'a>(context: &mut Context<'a>, at: At<'a>, in_table: bool) -> FormField
         FieldType::Choice => field.options = options(context, at),
         _ => elements(node).for_each(|child| misplaced(context, (child, spot))),
     }
+    field.default = attribute(node, "default").map(|text| default_json(&field, text));
     check_fit(context, at, &field, in_table);
     field
 }
@@ -213,8 +216,12 @@ fn feel<'a>(context: &mut Context<'a>, (node, spot): At<'a>, name: &str) -> Opti
 
 /// A default as JSON. What is no JSON stays a text, which the engine then refuses for the type.
 fn default_json(field: &FormField, text: &str) -> String {
+    let pieces = |entry| match field.options.iter().any(|it| it.value == entry) {
+        true => vec![entry],
+        false => split_keeping_commas(entry).collect(),
+    };
     let json = match field.kind {
-        _ if field.multiple => split(text).collect(),
+        _ if field.multiple => split_at_commas(text).flat_map(pieces).collect(),
         FieldType::Number
         | FieldType::Money
         | FieldType::YesNo
@@ -231,7 +238,7 @@ fn default_json(field: &FormField, text: &str) -> String {
 }
 
 fn options<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Vec<FieldOption> {
-    let listed = attribute(node, "options").into_iter().flat_map(split);
+    let listed = listed_options(context, (node, spot)).into_iter();
     let mut options: Vec<FieldOption> = listed.map(|value| option(value, None)).collect();
     for child in elements(node) {
         if is(child, "option") {
@@ -254,6 +261,28 @@ fn options<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Vec<FieldOpti
     options
 }
 
+/// The values in `options`. An option is words for people, so a Chinese separator may be part of
+/// it. It separates only in a list without plain commas, and only if the choice is then valid.
+fn listed_options<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Vec<&'a str> {
+    let Some(listed) = attribute(node, "options") else { return Vec::new() };
+    let entries: Vec<&str> = split_at_commas(listed).collect();
+    let Some(joined) = entries.iter().copied().find(|it| has_separator(it)) else { return entries };
+    let pieces: Vec<&str> = split_keeping_commas(joined).collect();
+    let mut all = pieces.clone();
+    all.extend(elements(node).filter_map(|child| attribute(child, "value")));
+    let is_multiple = matches!(attribute(node, "multiple"), Some("true" | "1"));
+    let is_valid = (1..=OPTIONS_MAX).contains(&all.len())
+        && BTreeSet::from_iter(&all).len() == all.len()
+        && (is_multiple || attribute(node, "default") != Some(joined));
+    if entries.len() == 1 && is_valid {
+        return pieces;
+    }
+    let message = format!("{} is read as one option.", shown(joined));
+    let hint = "Separate all options with plain commas, or write an option element for each.";
+    context.report_about(rules::LIST_UNCLEAR, spot, message, hint, About::name(joined));
+    entries
+}
+
 fn option(value: &str, label: Option<&str>) -> FieldOption {
     FieldOption { value: value.to_owned(), label: label.unwrap_or(value).to_owned() }
 }
@@ -261,7 +290,9 @@ fn option(value: &str, label: Option<&str>) -> FieldOption {
 fn check_count(context: &mut Context<'_>, spot: Spot<'_>, what: &str, count: usize, max: usize) {
     if !(1..=max).contains(&count) {
         let (message, hint) = (format!("There are {count} {what}."), format!("Use 1 to {max}."));
-        context.report(rules::FORM_COUNT_INVALID, spot, message, hint);
+        let detail = what.split(' ').next().map(str::to_owned);
+        let about = About { count: u64::try_from(count).ok(), detail, ..About::default() };
+        context.report_about(rules::FORM_COUNT_INVALID, spot, message, hint, about);
     }
 }
 
@@ -270,10 +301,7 @@ fn check_attributes<'a>(context: &mut Context<'a>, (node, spot): At<'a>, known: 
         let name = found.name();
         if found.namespace().is_some() || !(known.contains(&name) || name == "id") {
             let message = format!("{} is no attribute of {}.", shown(name), node.tag_name().name());
-            let hint = match known {
-                [] => "Remove it.".to_owned(),
-                _ => format!("It can have these, without a prefix: {}.", known.join(", ")),
-            };
+            let hint = format!("It can have these, without a prefix: {}.", known.join(", "));
             let here = spot.at(context.lines.position(found.range().start));
             context.report(rules::FORM_ATTRIBUTE_NOT_ALLOWED, here, message, hint);
         }

@@ -43,7 +43,7 @@ pub(super) fn read<'a>(context: &mut Context<'a>, node: Node<'a, 'a>) -> Process
         associations: Vec::new(),
         lanes: Vec::new(),
         data_objects: Vec::new(),
-        form: form::foreign::FormDraft::of(form::read(context, (node, spot))),
+        form: form::read(context, (node, spot)),
         policies: policies::read(context, (node, spot)),
         data_names: data::DataNames::new(),
         initiator_variable: None,

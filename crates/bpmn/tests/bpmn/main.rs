@@ -5,6 +5,7 @@ mod large_files;
 
 mod scopes;
 mod approvals;
+mod lists;
 mod dialects;
 mod camunda;
 mod flowable;

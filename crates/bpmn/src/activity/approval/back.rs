@@ -1,12 +1,15 @@
 //! `quorate:return`: going back from a task and to it.
 
+use roxmltree::Node;
+
 use super::words::{flag, known, not_allowed, word};
 use super::{Named, NamingRule, return_to};
 use crate::definition::{
     Approval, Resubmit, ReturnParticipant, ReturnRules, ReturnStrategy, Siblings,
 };
 use crate::dialect::{At, Context};
-use crate::text::split;
+use crate::separators::{has_separator, split_keeping_commas};
+use crate::text::split_at_commas;
 
 /// The word for the person who decided before in the same task.
 const SIGNER: &str = "signer";
@@ -37,9 +40,10 @@ pub(super) fn read<'a>(
         ],
     );
     let to = context.plain(node, "to");
+    let entries = to.map(|found| targets(node, found.value)).unwrap_or_default();
     let returnable_to = to.map(|found| {
         let is_none = found.value.trim() == NONE;
-        let entries = split(found.value).filter(|entry| !is_none && *entry != SIGNER).enumerate();
+        let entries = entries.iter().filter(|entry| !is_none && **entry != SIGNER).enumerate();
         entries
             .map(|(at, entry)| return_to(entry, found, NamingRule::Returnable(at), named))
             .collect()
@@ -53,7 +57,7 @@ pub(super) fn read<'a>(
     let plain = &Approval::PLAIN.back;
     let back = ReturnRules {
         returnable_to,
-        to_signer: to.is_none_or(|found| split(found.value).any(|entry| entry == SIGNER)),
+        to_signer: to.is_none() || entries.contains(&SIGNER),
         strategy: word(context, (node, spot), "strategy", &strategies).unwrap_or_default(),
         participant: word(context, (node, spot), "participant", &participants).unwrap_or_default(),
         resubmit: word(context, (node, spot), "resubmit", &resubmits).unwrap_or_default(),
@@ -75,4 +79,14 @@ pub(super) fn read<'a>(
         not_allowed(context, (node, spot), "siblings", why);
     }
     back
+}
+
+/// The entries of `to`. The id of a node may itself contain a Chinese separator.
+fn targets<'a>(node: Node<'_, '_>, listed: &'a str) -> Vec<&'a str> {
+    let is_id = |id: &str| node.document().descendants().any(|it| it.attribute("id") == Some(id));
+    let pieces = |entry| match has_separator(entry) && is_id(entry) {
+        true => vec![entry],
+        false => split_keeping_commas(entry).collect(),
+    };
+    split_at_commas(listed).flat_map(pieces).collect()
 }

@@ -1,10 +1,13 @@
 //! `quorate:field`: which fields of a form the holder of a task may see and change.
 
+use xml::About;
+
 use super::words::{known, word};
 use crate::definition::{FieldAccess, Fields};
 use crate::dialect::{At, Context, Spot, shown};
 use crate::rules;
-use crate::text::split;
+use crate::separators::{has_separator, split_keeping_commas};
+use crate::text::split_at_commas;
 
 /// The name that means all fields without an element of their own.
 const OTHERS: &str = "*";
@@ -35,7 +38,7 @@ pub(super) fn read<'a>(
         return invalid(context, spot, "A field has no name.", hint);
     };
     let spot = spot.at(found.position);
-    for name in split(found.value) {
+    for name in split_at_commas(found.value) {
         let is_new = match name {
             OTHERS if access == FieldAccess::Required => {
                 let hint = "Name each field that must have a value.";
@@ -56,6 +59,38 @@ pub(super) fn read<'a>(
     if fields.named.len() > FIELDS_MAX {
         let message = format!("The task names more than {FIELDS_MAX} fields.");
         invalid(context, spot, &message, "Name those that differ, and use * for all others.");
+    }
+}
+
+/// Splits the names with Chinese separators, once all elements are read. What contradicts another
+/// element is no error here, because stored files have to be read again.
+pub(super) fn split_joined(
+    context: &mut Context<'_>,
+    spot: Spot<'_>,
+    fields: &mut Fields,
+    mut others_said: bool,
+) {
+    let joined: Vec<_> = fields.named.extract_if(.., |name, _| has_separator(name)).collect();
+    for (list, access) in joined {
+        for name in split_keeping_commas(&list) {
+            let kept = if name != OTHERS {
+                *fields.named.entry(name.to_owned()).or_insert(access)
+            } else {
+                if access != FieldAccess::Required && !std::mem::replace(&mut others_said, true) {
+                    fields.others = access;
+                }
+                fields.others
+            };
+            if kept != access {
+                let message = format!(
+                    "The field {} does not get the access of {}.",
+                    shown(name),
+                    shown(&list)
+                );
+                let hint = "Name each field once, and separate the names with commas.";
+                context.report_about(rules::LIST_UNCLEAR, spot, message, hint, About::name(name));
+            }
+        }
     }
 }
 

@@ -94,6 +94,9 @@ pub(crate) fn read<'a>(
             other => repeated(context, here, other),
         }
     }
+    if let Some(rules) = &mut rules {
+        field::split_joined(context, spot, &mut rules.fields, others_said);
+    }
     task.approval = rules.map(Box::new);
     named
 }

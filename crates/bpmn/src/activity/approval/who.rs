@@ -5,7 +5,7 @@ use super::words::{flag, known, not_allowed, number, word};
 use crate::definition::{Participant, ParticipantPart, Who};
 use crate::dialect::{At, Context, Found, Spot, shown};
 use crate::rules;
-use crate::text::{list, text};
+use crate::text::{list, person, text};
 
 /// Attributes that name people. An element must have exactly one of them.
 const KINDS: [&str; 11] = [
@@ -99,9 +99,10 @@ fn read<'a>(
     (kind, found): (&str, Found<'a>),
     name: impl FnOnce(&'a str, Found<'a>),
 ) -> Option<Who> {
-    let of = context.plain(node, "of").map(text);
+    let named = |it| person(it, found.position);
+    let of = context.plain(node, "of").map(text).map(named);
     Some(match kind {
-        "users" => Who::Users(list(found)),
+        "users" => Who::Users(list(found).into_iter().map(named).collect()),
         "groups" => Who::Groups(list(found)),
         "roles" => Who::Roles(list(found)),
         "posts" => Who::Posts(list(found)),
