@@ -4,6 +4,7 @@
 
 mod calendar;
 mod change;
+mod circle;
 pub(crate) mod contact;
 
 use std::collections::BTreeMap;
@@ -123,6 +124,18 @@ impl Directory {
             Some(person) => !person.disabled,
             None => !self.removed.contains_key(user),
         }
+    }
+
+    /// True for a name that the directory never had, although it has people.
+    pub(crate) fn is_stranger(&self, user: &str) -> bool {
+        !self.people.is_empty() && !self.people.contains_key(user) && self.is_active(user)
+    }
+
+    /// False for a person who has left, and for a name that a directory with people does not have.
+    /// The work of such a person counts as held by nobody.
+    #[must_use]
+    pub fn is_reachable(&self, user: &str) -> bool {
+        self.is_active(user) && !self.is_stranger(user)
     }
 
     /// The members of a group, role, post or department, in order of their ids.
