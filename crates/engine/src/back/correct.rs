@@ -358,14 +358,19 @@ pub(super) fn holder(state: &Instance, branch: LocalId) -> Option<LocalId> {
 }
 
 /// How much of its path the branch of a place keeps: everything before the visit that is entered
-/// again. If there is none, everything except the visit that has not ended.
+/// again. If there is none, everything except the visit that has not ended. The start of the process
+/// always stays, because returns to the initiator lead there.
 pub(super) fn kept(ctx: &Ctx<'_>, site: &Site) -> usize {
     let Part::Branch(id) = site.part else { return 0 };
     let branch = ctx.state().branch(id);
     let first = enter_node::first(ctx, branch.region, &site.inward);
     let again = branch.path.iter().rposition(|visit| visit.element == first);
-    let is_open = matches!(branch.at, Place::Activity(_));
-    again.unwrap_or(branch.path.len() - usize::from(is_open))
+    let is_start = |visit: &Visit| {
+        let element = ctx.element(visit.element);
+        matches!(element.kind, ElementKind::StartEvent(_)) && element.parent.is_none()
+    };
+    let ends = matches!(branch.at, Place::Activity(_)) && !branch.path.last().is_some_and(is_start);
+    again.unwrap_or(branch.path.len() - usize::from(ends))
 }
 
 /// Visits that end if a branch keeps this part of its path, newest first. If it keeps a fork, these

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use bpmn::ElementIndex;
 
 use super::target::Spot;
-use super::{leave, undo};
+use super::{leave, set_aside, undo};
 use crate::ctx::Ctx;
 use crate::instance::{Instance, Place};
 use crate::key::LocalId;
@@ -16,7 +16,7 @@ use crate::key::LocalId;
 const HOST_UNDONE: &str = "the activity whose event led here was undone";
 
 /// Branches that events of these visits started. A branch that was joined with others belongs to
-/// their way instead.
+/// their way instead, unless that is the way of the visit itself.
 pub(super) fn of(state: &Instance, visits: &[Spot]) -> Vec<LocalId> {
     if state.branches().values().all(|branch| branch.beside.is_none()) {
         return Vec::new();
@@ -26,9 +26,14 @@ pub(super) fn of(state: &Instance, visits: &[Spot]) -> Vec<LocalId> {
         (visit.element, visit.number)
     };
     let visits: BTreeSet<(ElementIndex, u32)> = visits.iter().map(place).collect();
-    let began = state.branches().iter().filter(|(_, branch)| {
-        let is_of = branch.beside.is_some_and(|host| visits.contains(&host));
-        is_of && !branch.path.is_empty() && !matches!(branch.at, Place::Merged(_))
+    let began = state.branches().iter().filter(|(id, branch)| {
+        let Some(host) = branch.beside.filter(|host| visits.contains(host)) else { return false };
+        let has_joined_its_host = || {
+            let host = state.visit_beside(branch.region, host);
+            let holder = set_aside::holder(state, **id);
+            host.is_some_and(|(host, _)| set_aside::holder(state, host) == holder)
+        };
+        !branch.path.is_empty() && (!matches!(branch.at, Place::Merged(_)) || has_joined_its_host())
     });
     began.map(|(id, _)| *id).collect()
 }

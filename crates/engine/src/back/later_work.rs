@@ -2,8 +2,8 @@
 
 use bpmn::{Element, ElementKind, ServiceTask, Throw};
 
-use super::target::{self, Spot};
-use super::{event_branches, leave, reopen_around, set_aside, straight_back};
+use super::target::Spot;
+use super::{event_branches, leave, passed_joins, reopen_around, set_aside, straight_back};
 use crate::NodeSide;
 use crate::ctx::Ctx;
 use crate::element::handler::{self, Phase};
@@ -199,7 +199,8 @@ fn joined(ctx: &Ctx<'_>, spot: Spot, next: usize) -> Option<String> {
     let state = ctx.state();
     let later = next..state.branch(spot.branch).path.len();
     let mut later = later.map(|index| Spot { index, ..spot });
-    let join = later.find(|later| target::joins_others(ctx.model, state, *later))?;
+    let join =
+        later.find(|later| passed_joins::others_began(ctx.model, state, *later).is_some())?;
     Some(format!("the join {} has fired", ctx.element(join.visit(state).element).id))
 }
 

@@ -4,6 +4,8 @@
 //! facts as ordinary steps. So a plan and its execution are the same code.
 
 mod reopen_around;
+mod ended_sub_process;
+mod passed_joins;
 mod set_aside;
 mod event_branches;
 mod end_instance;

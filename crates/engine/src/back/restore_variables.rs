@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use expr::Value;
 
+use super::ended_sub_process::WayIn;
 use super::return_task::{GoBack, rules_of};
 use super::{leave, set_aside};
 use crate::command::Variables;
@@ -33,14 +34,22 @@ impl GivenBack {
             return Self::default();
         }
         let keeps = back.siblings == Some(SiblingPolicy::Keep);
-        let way = set_aside::way_out(state, back.moved, to.branch, keeps);
+        let way_in = WayIn::to(state, to);
+        let outside = way_in.outside;
+        let way = set_aside::way_out(state, back.moved, outside.branch, keeps);
         // Branches that events started on the way are undone with it.
-        let visited = way.undone(state, to).into_iter().map(|spot| spot.branch);
-        let began = visited.filter(|branch| state.branch(*branch).beside.is_some());
+        let visited = way.undone(state, outside).into_iter().chain(way_in.undone(state));
+        let visited: BTreeSet<LocalId> = visited.map(|spot| spot.branch).collect();
+        let began = visited.iter().copied().filter(|branch| state.branch(*branch).beside.is_some());
         let left: BTreeSet<LocalId> =
-            began.chain(way.leaves.iter().copied()).chain([to.branch]).collect();
+            began.chain(way.leaves.iter().copied()).chain([outside.branch]).collect();
+        // In a sub-process that opens again, what ran beside its flow stays.
+        let scopes = way_in.scopes(state).into_iter();
+        let beside = scopes.flat_map(|scope| state.region(scope).branches.iter().skip(1).copied());
+        let beside: Vec<LocalId> = beside.filter(|it| !visited.contains(it)).collect();
         let is_left = |by: LocalId| {
             left.iter().any(|branch| leave::is_left_under(state, by, *branch, &way.stays))
+                && !beside.iter().any(|branch| leave::is_under(state, by, *branch))
         };
         let entered = to.visit(state).written;
         let since = state.writes().iter().filter(|write| write.number > entered);
@@ -79,14 +88,16 @@ impl GivenBack {
         given.map_or_else(|| state.variable(branch, name), Option::as_ref)
     }
 
-    /// Restores the values, if their holders still exist.
-    pub(super) fn give(self, ctx: &mut Ctx<'_>) {
+    /// Restores the values, if their holders still exist or are among the scopes that open `again`.
+    pub(super) fn give(self, ctx: &mut Ctx<'_>, again: &[LocalId]) {
         if self.writes.is_empty() {
             return;
         }
         for (holder, given) in self.values {
             let is_held = match holder {
-                Holder::Region(region) => ctx.state().region(region).open,
+                Holder::Region(region) => {
+                    ctx.state().region(region).open || again.contains(&region)
+                }
                 // The variables of a branch itself end with the activity that it was at.
                 Holder::Branch(branch) => !ctx.state().branch(branch).locals.is_empty(),
             };

@@ -26,11 +26,13 @@ use crate::key::LocalId;
 use crate::operation::{check_text, check_variables};
 use crate::rejection::Rejection;
 
+use super::ended_sub_process::WayIn;
 use super::restore_variables::GivenBack;
 use super::set_aside::WayOut;
 use super::target::{Candidate, Kind, Spot, open_task, targets};
 use super::{
-    earlier_people, leave, previous_signer, return_to_caller, set_aside, straight_back, undo,
+    earlier_people, leave, passed_joins, previous_signer, return_to_caller, set_aside,
+    straight_back, undo,
 };
 
 /// Code of the warning that a return only counts as a vote so far.
@@ -87,24 +89,16 @@ pub(crate) fn return_task(
     if *to == BackTo::Signer {
         return previous_signer::step_back(ctx, item, operator, reason, variables);
     }
-    let found = targets(ctx.model, ctx.state(), branch, rules);
-    let of_caller = match rules.back.is_forbidden() {
-        true => None,
-        false => return_to_caller::node_of_caller(ctx, &found, to)?,
-    };
-    if let Some(node) = of_caller {
-        if is_only_a_vote(ctx, item, operator, reason) {
+    let siblings = siblings_of(rules).or(*siblings);
+    let (candidate, starts_anew) = match destination(ctx, branch, rules, to)? {
+        Destination::Own { candidate, starts_anew } => (candidate, starts_anew),
+        Destination::OfCaller(node) => {
+            if !is_only_a_vote(ctx, item, operator, reason) {
+                leave_to_caller(ctx, (branch, Some(item)), &node, siblings, &operator.user, reason);
+            }
             return Ok(());
         }
-        if siblings_of(rules).or(*siblings) == Some(SiblingPolicy::Keep) {
-            warn_of_siblings(ctx, branch, Instance::ROOT_BRANCH);
-        }
-        return_to_caller::tell_to_caller(ctx, branch, Some(item), &operator.user, reason);
-        close_items(ctx, item, &operator.user);
-        return_to_caller::end_returned(ctx, &node, &operator.user, reason);
-        return Ok(());
-    }
-    let candidate = found.find(ctx.model, ctx.state(), to)?;
+    };
     let straight_back = match resubmit {
         Some(resubmit) => *resubmit == Resubmission::StraightBack,
         None => rules.back.resubmit == Resubmit::StraightBack,
@@ -116,8 +110,8 @@ pub(crate) fn return_task(
         item: Some(item),
         moved: branch,
         to: &candidate,
-        starts_anew: found.is_initiators(&candidate),
-        siblings: siblings_of(rules).or(*siblings),
+        starts_anew,
+        siblings,
         straight_back,
         variables,
     };
@@ -126,6 +120,50 @@ pub(crate) fn return_task(
         go_back(ctx, &back);
     }
     Ok(())
+}
+
+/// Where the flow goes back to, in the whole family.
+enum Destination {
+    /// A visit of this instance.
+    Own { candidate: Candidate, starts_anew: bool },
+    /// A node of a caller.
+    OfCaller(String),
+}
+
+/// Finds it for a return and for a reject alike.
+fn destination(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    rules: &Approval,
+    to: &BackTo,
+) -> Result<Destination, Rejection> {
+    let found = targets(ctx.model, ctx.state(), branch, rules);
+    if !rules.back.is_forbidden()
+        && let Some(node) = return_to_caller::node_of_caller(ctx, &found, to)?
+    {
+        return Ok(Destination::OfCaller(node));
+    }
+    let candidate = found.find(ctx.model, ctx.state(), to)?;
+    Ok(Destination::Own { starts_anew: found.is_initiators(&candidate), candidate })
+}
+
+/// Goes back from a branch, and its work item if it has one, to a node of a caller.
+fn leave_to_caller(
+    ctx: &mut Ctx<'_>,
+    (branch, item): (LocalId, Option<LocalId>),
+    node: &str,
+    siblings: Option<SiblingPolicy>,
+    operator: &str,
+    reason: Option<&str>,
+) {
+    if siblings == Some(SiblingPolicy::Keep) {
+        warn_of_siblings(ctx, branch, Instance::ROOT_BRANCH);
+    }
+    return_to_caller::tell_to_caller(ctx, branch, item, operator, reason);
+    if let Some(item) = item {
+        close_items(ctx, item, operator);
+    }
+    return_to_caller::end_returned(ctx, node, operator, reason);
 }
 
 /// True if the return only counts as a vote, because others still have to decide.
@@ -165,9 +203,13 @@ pub(crate) fn reject(
         rules.to_mut().back.returnable_to = None;
     }
     let rules = &*rules;
-    let found = targets(ctx.model, ctx.state(), branch, rules);
-    let candidate = match found.find(ctx.model, ctx.state(), &wanted) {
-        Ok(candidate) => candidate,
+    let operator = by.unwrap_or_default();
+    let siblings = siblings_of(rules).or(Some(SiblingPolicy::Cancel));
+    let (candidate, starts_anew) = match destination(ctx, branch, rules, &wanted) {
+        Ok(Destination::Own { candidate, starts_anew }) => (candidate, starts_anew),
+        Ok(Destination::OfCaller(node)) => {
+            return leave_to_caller(ctx, (branch, None), &node, siblings, operator, reason);
+        }
         Err(refused) => {
             let message = format!(
                 "{} was rejected and is to go back, but {refused}; reroute the instance, or resolve \
@@ -180,13 +222,13 @@ pub(crate) fn reject(
     };
     let back = GoBack {
         kind: BackKind::Rejected,
-        operator: by.unwrap_or_default(),
+        operator,
         reason,
         item: None,
         moved: branch,
         to: &candidate,
-        starts_anew: found.is_initiators(&candidate),
-        siblings: siblings_of(rules).or(Some(SiblingPolicy::Cancel)),
+        starts_anew,
+        siblings,
         straight_back: rules.back.resubmit == Resubmit::StraightBack,
         variables: &Variables::new(),
     };
@@ -204,17 +246,19 @@ fn siblings_of(rules: &Approval) -> Option<SiblingPolicy> {
 /// would lack variables.
 pub(crate) fn check(ctx: &mut Ctx<'_>, back: &GoBack<'_>) -> Result<(), Rejection> {
     let spot = back.to.spot;
-    let leaves = leave::parting(ctx.state(), back.moved, spot.branch);
+    let way_in = WayIn::to(ctx.state(), spot);
+    let leaves = leave::parting(ctx.state(), back.moved, way_in.outside.branch);
     if leaves.is_some() && back.siblings.is_none() {
         return Err(Rejection::SiblingPolicyRequired);
     }
-    check_variables(ctx, Place::Seen(spot.branch), back.variables)?;
+    check_variables(ctx, Place::Seen(way_in.outside.branch), back.variables)?;
     let rules = rules_of(ctx, back.to.element);
     let given = GivenBack::by(ctx, back);
+    let inputs = way_in.inputs(ctx);
     let has = |name: &&String| {
         let before = given.seen(ctx.state(), spot.branch, name);
         let after = back.variables.get(name.as_str()).or(before);
-        after.is_some_and(|value| *value != expr::Value::Null)
+        inputs.contains(name) || after.is_some_and(|value| *value != expr::Value::Null)
     };
     let missing: Vec<String> = rules.requires.iter().filter(|name| !has(name)).cloned().collect();
     if missing.is_empty() {
@@ -229,12 +273,13 @@ pub(crate) fn check(ctx: &mut Ctx<'_>, back: &GoBack<'_>) -> Result<(), Rejectio
 
 /// Goes back. This never refuses; see [`check`].
 pub(crate) fn go_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) {
-    let Spot { branch, index } = back.to.spot;
+    let way_in = WayIn::to(ctx.state(), back.to.spot);
+    let Spot { branch, index } = way_in.outside;
     let vote = earlier_people::of(ctx, back.to.spot, rules_of(ctx, back.to.element));
     let given = GivenBack::by(ctx, back);
     let keeps = back.siblings == Some(SiblingPolicy::Keep);
     let way = set_aside::way_out(ctx.state(), back.moved, branch, keeps);
-    tell(ctx, back, &way);
+    tell(ctx, back, &way, &way_in);
     if keeps {
         warn_of_siblings(ctx, back.moved, way.leaves.first().copied().unwrap_or(branch));
     }
@@ -262,13 +307,18 @@ pub(crate) fn go_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) {
     }
     let scope = ctx.state().scope_of(branch);
     undo::hand_over(ctx, scope, ended);
+    let again = way_in.scopes(ctx.state());
     if !is_there {
-        given.give(ctx);
+        given.give(ctx, &again);
     }
+    // The input mappings of sub-processes that open again read what the return brings.
     ctx.set_variables(branch, back.variables);
-    undo::start(ctx, scope);
+    way_in.open(ctx);
+    for scope in [scope].into_iter().chain(again) {
+        undo::start(ctx, scope);
+    }
     if !is_there && !planted::is(planted::Bug::TokenLostOnReturn) {
-        open(ctx, branch, back, vote);
+        open(ctx, back.to.spot.branch, back, vote);
     }
     if let Some(plan) = plan {
         ctx.emit(StraightBackPlanned { branch, plan: Box::new(plan) });
@@ -286,10 +336,11 @@ fn warn_of_siblings(ctx: &mut Ctx<'_>, moved: LocalId, outermost: LocalId) {
 }
 
 /// The record of the move.
-fn tell(ctx: &mut Ctx<'_>, back: &GoBack<'_>, way: &WayOut) {
+fn tell(ctx: &mut Ctx<'_>, back: &GoBack<'_>, way: &WayOut, way_in: &WayIn) {
     let state = ctx.state();
     let spot = back.to.spot;
-    let visits = way.undone(state, spot);
+    let mut visits = way.undone(state, way_in.outside);
+    visits.extend(way_in.undone(state));
     let mut path = leave::undone(ctx.model, state, &visits, Some(spot));
     let last = state.branch(back.moved).path.last();
     let last = last.map(|visit| (back.moved, visit.element, visit.number));
@@ -351,12 +402,16 @@ fn plan_straight_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) -> Option<StraightBa
     let path = &ctx.state().branch(spot.branch).path;
     let from = path.last().map_or(back.to.element, |visit| visit.element);
     let repeats = ctx.element(back.to.element).extras().repeat.is_some();
-    let why = if back.moved != spot.branch {
+    let why = if !ctx.state().region(ctx.state().scope_of(spot.branch)).open {
+        Some("the return leads into a sub-process that has ended")
+    } else if back.moved != spot.branch {
         Some("the return leaves the region that the returner stands in")
     } else if repeats || back.to.kind == Kind::Inner {
         Some("the node that is returned to runs several tasks")
     } else if undo::undoes(ctx, spot) {
         Some("what was done between the two nodes is undone")
+    } else if passed_joins::has_joined_since(ctx.model, ctx.state(), spot) {
+        Some("a branch that an event began was joined between the two nodes")
     } else {
         None
     };

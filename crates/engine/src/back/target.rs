@@ -2,20 +2,20 @@
 //!
 //! The active path of a branch is its own path and, going outward, the paths of the branches that
 //! wait for its region visits. Nothing is computed from the history: visits that a return removed
-//! are gone, and the branches of a closed fork are not on the path after their join.
+//! are gone, and the branches of a closed fork are not on the path after their join. The flow of an
+//! ended sub-process is part of the path that has passed it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::{Approval, ElementIndex, ElementKind, ReturnTo};
 
-use crate::event::{Automatic, BackTo, Done};
-use crate::flow::join;
+use crate::event::{Automatic, BackTo, Done, ItemUnit, VotePart};
 use crate::instance::{ActivityState, Instance, Place, Task, Visit};
 use crate::key::LocalId;
 use crate::model::Model;
 use crate::rejection::Rejection;
 
-use super::{RefusedNode, leave};
+use super::{RefusedNode, ended_sub_process, leave, passed_joins};
 
 /// A visit on the path of a branch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -157,7 +157,8 @@ pub(crate) struct Targets {
     pub(crate) allowed: Vec<Candidate>,
     /// Visited nodes on the way that are refused, by element.
     refused: BTreeMap<ElementIndex, Refusal>,
-    /// The nearest task that a person decided, allowed or not.
+    /// The nearest task that a person decided, allowed or not. If it is in an ended sub-process that
+    /// can't open there, that sub-process.
     previous: Option<ElementIndex>,
     /// The first task that the initiator did, allowed or not. The start event if there is none.
     initiator: Option<ElementIndex>,
@@ -259,94 +260,124 @@ pub(crate) fn targets(
     branch: LocalId,
     rules: &Approval,
 ) -> Targets {
-    let mut found = Targets::default();
-    walk(model, state, branch, rules.back.out_of_parallel, &mut found);
+    let from = state.branch(branch).path.last().map(|visit| visit.element);
+    let mut walk = Walk { model, state, from, seen: BTreeSet::new(), found: Targets::default() };
+    walk.outward(branch, rules.back.out_of_parallel);
+    let mut found = walk.found;
     if let Some(list) = &rules.back.returnable_to {
         keep_listed(&mut found, list);
     }
     found
 }
 
-/// Walks along the active path, from the newest visit outward.
-fn walk(
-    model: &Model,
-    state: &Instance,
-    branch: LocalId,
-    out_of_parallel: bool,
-    found: &mut Targets,
-) {
-    let from = state.branch(branch).path.last().map(|visit| visit.element);
-    let mut seen: BTreeSet<ElementIndex> = BTreeSet::new();
-    // What separates the token from everything further out.
-    let mut outward: Option<Refusal> = None;
-    let (mut at, mut end) = (branch, state.branch(branch).path.len());
-    loop {
-        let path = &state.branch(at).path[..end];
-        let mut behind: Option<Refusal> = None;
-        for index in (0..path.len()).rev() {
-            let spot = Spot { branch: at, index };
-            let visit = &path[index];
-            // If a node has several visits, only the newest counts. Around an inner branch, the
-            // last visit belongs to the element that contains it.
-            let is_around = at != branch && index + 1 == path.len();
-            if seen.insert(visit.element) {
-                let is_here = Some(visit.element) == from;
-                let why = if is_here {
-                    Some(Refusal::Here)
-                } else {
-                    outward.clone().or_else(|| behind.clone())
-                };
-                note(model, state, spot, is_around, why, found);
+/// A walk along the active path, from the newest visit on.
+struct Walk<'a> {
+    model: &'a Model,
+    state: &'a Instance,
+    /// The node where the token is.
+    from: Option<ElementIndex>,
+    /// If a node has several visits, only the newest counts.
+    seen: BTreeSet<ElementIndex>,
+    found: Targets,
+}
+
+impl Walk<'_> {
+    /// Walks along the path of a branch, and those of the branches around it.
+    fn outward(&mut self, branch: LocalId, out_of_parallel: bool) {
+        let state = self.state;
+        // What separates the token from everything further out.
+        let mut outward: Option<Refusal> = None;
+        let (mut at, mut end) = (branch, state.branch(branch).path.len());
+        loop {
+            self.along(at, end, at != branch, outward.as_ref());
+            let inside = state.branch(at).region;
+            let Some(parent) = state.region(inside).parent else { return };
+            if outward.is_none() {
+                outward = barrier(state, at, self.from, out_of_parallel);
             }
-            if behind.is_none() && joins_others(model, state, spot) {
-                behind = Some(Refusal::BeforeJoin);
+            // What the outer branch has done after the fork is not on the way to this branch.
+            let opened_at = state.passed_before(inside);
+            (at, end) = (parent, (opened_at + 1).min(state.branch(parent).path.len()));
+        }
+    }
+
+    /// Walks along the first visits of a branch. If it `holds` the token further inside, the last of
+    /// them belongs to the element around that. The import limits how deeply sub-processes nest.
+    fn along(&mut self, branch: LocalId, end: usize, holds: bool, barred: Option<&Refusal>) {
+        let (model, state) = (self.model, self.state);
+        // A return that keeps so many visits or more would undo a join, but not all that it joined.
+        let mut parts_from = usize::MAX;
+        for index in (0..end).rev() {
+            let spot = Spot { branch, index };
+            let element = spot.visit(state).element;
+            let why = |kept: usize| {
+                barred.cloned().or_else(|| (kept >= parts_from).then_some(Refusal::BeforeJoin))
+            };
+            if self.seen.insert(element) {
+                let is_around = holds && index + 1 == end;
+                if !is_around && let Some(flow) = ended_sub_process::flow(model, state, spot) {
+                    let end = state.branch(flow).path.len();
+                    self.along(flow, end, false, why(index + 1).as_ref());
+                }
+                let why = if Some(element) == self.from { Some(Refusal::Here) } else { why(index) };
+                self.note(spot, is_around, why);
+            }
+            if let Some(from) = passed_joins::others_began(model, state, spot) {
+                parts_from = parts_from.min(from);
             }
         }
-        let inside = state.branch(at).region;
-        let Some(parent) = state.region(inside).parent else { return };
-        if outward.is_none() {
-            outward = barrier(state, at, from, out_of_parallel);
+    }
+
+    /// Adds a visit to the allowed or the refused targets.
+    fn note(&mut self, spot: Spot, is_around: bool, why: Option<Refusal>) {
+        let (model, state, found) = (self.model, self.state, &mut self.found);
+        let Some(candidate) = candidate(model, state, spot, is_around) else {
+            found.refused.entry(spot.visit(state).element).or_insert(Refusal::NotManual);
+            return;
+        };
+        let element = candidate.element;
+        let why = why.or_else(|| own_refusal(model, state, &candidate));
+        // What an ended sub-process does not offer hides nothing that comes before it.
+        let counts = match &why {
+            Some(why) => *why != Refusal::Here && state.region(state.scope_of(spot.branch)).open,
+            None => true,
+        };
+        // The walk begins with the newest visit. So the first task comes last, and only the start
+        // comes after it.
+        if match candidate.kind {
+            Kind::Task => counts && is_initiators_own(state, &candidate),
+            Kind::Inner => false,
+            Kind::Initiator => found.initiator.is_none(),
+        } {
+            found.initiator = Some(element);
         }
-        // What the outer branch has done after the fork is not on the way to this branch.
-        let opened_at = state.passed_before(inside);
-        (at, end) = (parent, (opened_at + 1).min(state.branch(parent).path.len()));
+        if counts && candidate.by_person && found.previous.is_none() {
+            found.previous = Some(element);
+        }
+        match why {
+            Some(why) => {
+                found.refused.entry(element).or_insert(why);
+            }
+            None => found.allowed.push(candidate),
+        }
     }
 }
 
-/// Adds a visit to the allowed or the refused targets.
-fn note(
-    model: &Model,
-    state: &Instance,
-    spot: Spot,
-    is_around: bool,
-    why: Option<Refusal>,
-    found: &mut Targets,
-) {
-    let Some(candidate) = candidate(model, state, spot, is_around) else {
-        found.refused.entry(spot.visit(state).element).or_insert(Refusal::NotManual);
-        return;
+/// True for a task that the initiator did, and that was meant for nobody beside them. A vote among
+/// others is not their request, nor is a node that was passed in their name.
+fn is_initiators_own(state: &Instance, task: &Candidate) -> bool {
+    let Some(initiator) = state.initiator() else { return false };
+    let took_part = |handlers: &[String]| handlers.iter().any(|it| it == initiator);
+    let is_for_one = |vote: &Task| {
+        let named = |unit: &&ItemUnit| unit.items.iter().any(|it| vote.items[it].added.is_none());
+        vote.units.iter().filter(|it| it.part != VotePart::Assist).filter(named).count() <= 1
     };
-    let element = candidate.element;
-    // The walk begins with the newest visit. So the first task comes last, and only the start comes
-    // after it.
-    let did = || state.initiator().is_some_and(|it| candidate.handlers.iter().any(|by| by == it));
-    if match candidate.kind {
-        Kind::Task => why != Some(Refusal::Here) && did(),
-        Kind::Inner => false,
-        Kind::Initiator => found.initiator.is_none(),
-    } {
-        found.initiator = Some(element);
-    }
-    if why != Some(Refusal::Here) && candidate.by_person && found.previous.is_none() {
-        found.previous = Some(element);
-    }
-    let why = why.or_else(|| own_refusal(model, state, &candidate));
-    match why {
-        Some(why) => {
-            found.refused.entry(element).or_insert(why);
-        }
-        None => found.allowed.push(candidate),
-    }
+    let is_own =
+        |done: &&Done| took_part(&done.handlers) && done.vote.as_deref().is_none_or(is_for_one);
+    task.by_person
+        && took_part(&task.handlers)
+        && dones(state, task.spot.visit(state)).iter().all(is_own)
+        && open_task(state, task.spot).is_none_or(is_for_one)
 }
 
 /// Why nobody can go back to a node. A repeated sub-process begins again as a whole, but the
@@ -401,6 +432,8 @@ fn candidate(model: &Model, state: &Instance, spot: Spot, is_around: bool) -> Op
             if source.is_event_sub_process() {
                 return None;
             }
+            by_person = matches!(source.kind, ElementKind::SubProcess { .. })
+                && ended_sub_process::has_decision(state, spot);
             Kind::Inner
         }
         ElementKind::StartEvent(_) if source.parent.is_none() => {
@@ -470,26 +503,6 @@ fn barrier(
         ActivityState::Compensation { .. } => Some(Refusal::OutsideHandler),
         _ => None,
     }
-}
-
-/// True for a visit of a join where this branch took over the tokens of others. The path before it
-/// is only one of the ways that led there.
-pub(super) fn joins_others(model: &Model, state: &Instance, spot: Spot) -> bool {
-    let visit = spot.visit(state);
-    let gateway = model.definition().element(visit.element);
-    if !join::is_join(gateway) {
-        return false;
-    }
-    // Branches that this branch itself had forked into are part of its own way.
-    state.branches().iter().any(|(id, other)| {
-        let leads_here = |last: &Visit| {
-            let outgoing = &model.definition().element(last.element).outgoing;
-            outgoing.iter().any(|flow| gateway.incoming.contains(flow))
-        };
-        other.at == Place::Merged(spot.branch)
-            && other.path.last().is_some_and(leads_here)
-            && !leave::is_under(state, *id, spot.branch)
-    })
 }
 
 /// Removes targets that the node's list does not have.

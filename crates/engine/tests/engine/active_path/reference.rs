@@ -1,7 +1,7 @@
 //! The active path as the requirements tell it, in as few words as possible and with nothing of the
 //! engine: tokens, each with the stack of nodes it came by.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::net::{Kind, Net, WAYS};
 
@@ -26,8 +26,21 @@ struct Token {
     fork: Option<usize>,
     /// Nodes it came by, the newest last.
     path: Vec<usize>,
+    /// What the sub-processes on its path came by that have ended, by their places there.
+    ended: BTreeMap<usize, Ended>,
     at: At,
 }
+
+/// The stack of the first token of a sub-process that has ended.
+#[derive(Debug, Clone)]
+struct Ended {
+    path: Vec<usize>,
+    ended: BTreeMap<usize, Ended>,
+}
+
+/// A node to return to, the token that came by it, and its place on the stack of that. Further places
+/// lead through sub-processes that have ended.
+type Target = (usize, usize, Vec<usize>);
 
 /// One passing of a fork.
 #[derive(Debug)]
@@ -89,7 +102,8 @@ impl<'n> Reference<'n> {
     /// the fork is passed again.
     pub(crate) fn go_back(&mut self, task: usize, to: usize, keeps: bool) {
         let target = self.targets(task).into_iter().find(|(node, _, _)| *node == to);
-        let (_, token, index) = target.expect("the caller has asked");
+        let (_, mut token, places) = target.expect("the caller has asked");
+        let mut index = places[0];
         let mut way: Vec<usize> = Vec::new();
         let mut left = self.token_at(task);
         while left != token {
@@ -114,6 +128,14 @@ impl<'n> Reference<'n> {
             return;
         }
         self.end_below(token);
+        for place in &places[1..] {
+            let Ended { path, ended } = self.tokens[token].ended[&index].clone();
+            self.cut(token, index + 1);
+            self.tokens[token].ended.remove(&index);
+            self.tokens[token].at = At::Inside;
+            (token, index) = (self.open(Some(token), None), *place);
+            (self.tokens[token].path, self.tokens[token].ended) = (path, ended);
+        }
         self.cut(token, index);
         if to == 0 {
             // The initiator submits again.
@@ -137,31 +159,49 @@ impl<'n> Reference<'n> {
         forked.skip_while(|token| !keeps || !has_others(token)).collect()
     }
 
-    /// Nodes a task may return to, each with the token and the place on its stack.
-    fn targets(&self, task: usize) -> Vec<(usize, usize, usize)> {
+    /// Nodes a task may return to.
+    fn targets(&self, task: usize) -> Vec<Target> {
         let leaves_forks = matches!(self.net.nodes[task].kind, Kind::Task { leaves_forks: true });
         let (mut seen, mut found) = (BTreeSet::from([task]), Vec::new());
         let mut token = self.token_at(task);
         let mut is_inner = false;
         loop {
-            for (index, node) in self.tokens[token].path.iter().enumerate().rev() {
-                let is_around = is_inner && index + 1 == self.tokens[token].path.len();
-                let may = match self.net.nodes[*node].kind {
-                    Kind::Task { .. } => true,
-                    Kind::Sub(_) => !is_around,
-                    Kind::Start => *node == 0,
-                    _ => false,
-                };
-                if seen.insert(*node) && may {
-                    found.push((*node, token, index));
-                }
-            }
+            let Token { path, ended, .. } = &self.tokens[token];
+            let own = self.on_stack((path, ended), is_inner, &mut seen).into_iter();
+            found.extend(own.map(|(node, places)| (node, token, places)));
             let Some(parent) = self.tokens[token].parent else { return found };
             if self.tokens[token].fork.is_some() && !leaves_forks {
                 return found;
             }
             (token, is_inner) = (parent, true);
         }
+    }
+
+    /// Those on one stack, nearest first. If the task is inside its last node, that `holds` it.
+    fn on_stack(
+        &self,
+        (path, ended): (&[usize], &BTreeMap<usize, Ended>),
+        holds: bool,
+        seen: &mut BTreeSet<usize>,
+    ) -> Vec<(usize, Vec<usize>)> {
+        let mut found = Vec::new();
+        for (index, node) in path.iter().enumerate().rev() {
+            let may = match self.net.nodes[*node].kind {
+                Kind::Task { .. } => true,
+                Kind::Sub(_) => !holds || index + 1 < path.len(),
+                Kind::Start => *node == 0,
+                _ => false,
+            };
+            if seen.insert(*node) && may {
+                if let Some(it) = ended.get(&index) {
+                    let inner = self.on_stack((&it.path, &it.ended), false, seen).into_iter();
+                    found
+                        .extend(inner.map(|(node, places)| (node, [vec![index], places].concat())));
+                }
+                found.push((*node, vec![index]));
+            }
+        }
+        found
     }
 
     fn token_at(&self, task: usize) -> usize {
@@ -174,12 +214,19 @@ impl<'n> Reference<'n> {
     }
 
     fn open(&mut self, parent: Option<usize>, fork: Option<usize>) -> usize {
-        self.tokens.push(Token { parent, fork, path: Vec::new(), at: At::Inside });
+        self.tokens.push(Token {
+            parent,
+            fork,
+            path: Vec::new(),
+            ended: BTreeMap::new(),
+            at: At::Inside,
+        });
         self.tokens.len() - 1
     }
 
     fn cut(&mut self, token: usize, kept: usize) {
         self.tokens[token].path.truncate(kept);
+        self.tokens[token].ended.retain(|index, _| *index < kept);
         for fork in self.forks.iter_mut().filter(|fork| fork.parent == token) {
             fork.aside = fork.aside.map(|aside| aside.min(kept));
         }
@@ -293,6 +340,10 @@ impl<'n> Reference<'n> {
         let around = *self.tokens[parent].path.last().expect("it came to something");
         match self.net.nodes[around].kind {
             Kind::Sub(_) => {
+                let Token { path, ended, .. } = &self.tokens[token];
+                let ended = Ended { path: path.clone(), ended: ended.clone() };
+                let index = self.tokens[parent].path.len() - 1;
+                self.tokens[parent].ended.insert(index, ended);
                 // Entered again, it begins anew: nobody has passed anything in there.
                 self.end_below(parent);
                 self.go(parent, self.net.nodes[around].next[0]);

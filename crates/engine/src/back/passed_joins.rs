@@ -1,0 +1,57 @@
+//! Joins on the path of a branch, at which it took over the tokens of others. The path before such a
+//! join is only one of the ways that led there, so going back must undo all of them or none.
+
+use super::leave;
+use super::target::Spot;
+use crate::flow::join;
+use crate::instance::{Instance, Place, Visit};
+use crate::key::LocalId;
+use crate::model::Model;
+
+/// For a visit of such a join: how many visits of the path were there when the first of the others
+/// began. Who goes back to one of these undoes the others too. None for any other visit.
+pub(super) fn others_began(model: &Model, state: &Instance, spot: Spot) -> Option<usize> {
+    let visit = spot.visit(state);
+    let gateway = model.definition().element(visit.element);
+    if !join::is_join(gateway) {
+        return None;
+    }
+    let leads_here = |last: &&Visit| {
+        let outgoing = &model.definition().element(last.element).outgoing;
+        outgoing.iter().any(|flow| gateway.incoming.contains(flow))
+    };
+    let merged = state.branches().iter().filter(|(_, it)| it.at == Place::Merged(spot.branch));
+    let began = merged.filter_map(|(id, other)| {
+        let last = other.path.last().filter(leads_here)?;
+        // Branches that this branch itself had forked into are part of its own way.
+        if leave::is_under(state, *id, spot.branch) {
+            return None;
+        }
+        let Some(host) = host_on(state, *id, spot.branch) else { return Some(0) };
+        // In a cycle, it was joined by the first visit of the join after it had arrived.
+        let path = &state.branch(spot.branch).path;
+        let joins = |it: &Visit| it.element == visit.element && it.gave >= last.left;
+        (path.iter().position(joins) == Some(spot.index)).then_some(host + 1)
+    });
+    began.min()
+}
+
+/// True if a branch has passed such a join since one of its visits.
+pub(super) fn has_joined_since(model: &Model, state: &Instance, from: Spot) -> bool {
+    let mut later = from.index..state.branch(from.branch).path.len();
+    later.any(|index| others_began(model, state, Spot { index, ..from }).is_some())
+}
+
+/// The visit on the path of `own` whose event began another branch, or the branch that it comes from.
+fn host_on(state: &Instance, other: LocalId, own: LocalId) -> Option<usize> {
+    // Each of these branches is older than the one before, so this ends.
+    let mut at = other;
+    loop {
+        let branch = state.branch(at);
+        at = match branch.beside.and_then(|host| state.visit_beside(branch.region, host)) {
+            Some((host, index)) if host == own => return Some(index),
+            Some((host, _)) => host,
+            None => state.region(branch.region).parent?,
+        };
+    }
+}
