@@ -6,6 +6,7 @@
 
 mod next;
 mod note;
+mod people_doubt;
 mod rounds;
 mod start;
 mod record;
@@ -177,6 +178,7 @@ struct Walk<'a> {
     state: Instance,
     /// What nobody knows yet, for each branch that depends on it.
     doubts: BTreeMap<LocalId, String>,
+    deciders: people_doubt::Deciders,
     /// Activities where the way stops.
     stopped: BTreeSet<LocalId>,
     /// How often it has tried to go past an open place.
@@ -206,6 +208,7 @@ impl<'a> Walk<'a> {
             limits,
             now,
             doubts: BTreeMap::new(),
+            deciders: people_doubt::Deciders::default(),
             stopped: BTreeSet::new(),
             commands: 0,
             reasons: rounds::Reasons::default(),
@@ -317,6 +320,7 @@ impl<'a> Walk<'a> {
             self.limits,
             &terms,
         )?;
+        self.note_deciders(command, &decided.after);
         self.note(&decided, doubt);
         Ok(decided)
     }

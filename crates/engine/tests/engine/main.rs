@@ -8,6 +8,7 @@ mod frozen;
 mod actions;
 mod advice;
 mod ahead;
+mod certain;
 mod contract;
 mod data_objects;
 mod endings;

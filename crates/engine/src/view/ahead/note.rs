@@ -21,6 +21,7 @@ impl Walk<'_> {
         let mut doubt = doubt;
         for event in &step.events {
             self.record_before(event);
+            let own = self.people_doubt(event);
             self.state.apply(event);
             self.record_after(event);
             match event {
@@ -39,7 +40,7 @@ impl Walk<'_> {
                 }
                 _ => {}
             }
-            self.note_place(event, &doubt);
+            self.note_place(event, doubt.as_ref().or(own.as_ref()));
         }
     }
 
@@ -73,7 +74,7 @@ impl Walk<'_> {
     }
 
     /// Adds the node that a fact opens or passes, if it does.
-    fn note_place(&mut self, event: &Event, doubt: &Option<String>) {
+    fn note_place(&mut self, event: &Event, doubt: Option<&String>) {
         let Some((kind, branch, element, activity)) = place(event) else { return };
         let found = self.model.definition().element(element);
         let mut step = WayStep {
@@ -83,7 +84,7 @@ impl Walk<'_> {
             kind,
             people: Vec::new(),
             groups: Vec::new(),
-            doubt: doubt.clone(),
+            doubt: doubt.cloned(),
             because: self.take_reasons(branch),
             stand_ins: Vec::new(),
             needed: None,
