@@ -7,6 +7,7 @@
 mod inputs;
 mod mapping;
 mod waits;
+mod waived;
 
 use bpmn::{ElementKind, OnReject};
 
@@ -57,6 +58,7 @@ pub(crate) fn step(
     let (by, reason) = (act.operator.user.clone(), act.reason.clone());
     ctx.emit(InstanceMigrated { version, indexes: indexes.clone(), by, reason });
     check_decisions(before, ctx.state()).map_err(refusal)?;
+    let waived = versions.waived(before);
 
     let kept_timers = versions.kept_timers(before, ctx.state());
     let second = stepper.run(&model, ctx.state(), &|ctx| {
@@ -73,6 +75,7 @@ pub(crate) fn step(
     let mut both = ctx.into_step(before, Vec::new());
     both.events.extend(second.events);
     both.warnings.extend(second.warnings);
+    both.warnings.extend(waived);
     both.effects = effects(&both.events, &second.after, now);
     Ok(Step { bytes: both.bytes + second.bytes, after: second.after, ..both })
 }

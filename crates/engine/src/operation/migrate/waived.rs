@@ -1,0 +1,179 @@
+//! Names what a migration takes away from an instance: decisions that are forgotten, and people who
+//! are not asked.
+//!
+//! It follows the lines of both versions and evaluates nothing. So it names a task that only some
+//! values lead to, but none behind a line that the instance has decided against.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bpmn::{Definition, ElementIndex, ElementKind, FlowIndex};
+
+use super::waits::Versions;
+use crate::ctx::Warning;
+use crate::flow::reach;
+use crate::{Instance, Visit};
+
+const WAIVED: &str = "WAIVED";
+
+type Nodes = BTreeSet<ElementIndex>;
+
+impl Versions<'_> {
+    /// A warning for each of these things. `state` is the instance before the migration.
+    pub(super) fn waived(&self, state: &Instance) -> Vec<Warning> {
+        let (old, new) = (self.old.definition(), self.new.definition());
+        let mapped = |all: &Nodes| all.iter().filter_map(|it| self.indexes.element(*it)).collect();
+        let before = Position::of(old, state, Some, |visit| not_taken(old, visit));
+        let after = Position::of(
+            new,
+            state,
+            |it| self.indexes.element(it),
+            |visit| not_taken(old, visit).into_iter().flat_map(|it| self.lines_for(it)).collect(),
+        );
+        let is_dropped = |it: &ElementIndex| {
+            before.ahead.contains(it)
+                && self.indexes.element(*it).is_none_or(|new| !after.ahead.contains(&new))
+        };
+        let mut found = self.forgotten(state);
+        for node in before.ahead.iter().filter(|it| is_task(old, **it) && is_dropped(it)) {
+            let id = &old.element(*node).id;
+            found.push(warning(id, format!("{id} was still to come, and is not asked any more")));
+        }
+        for step in state.inserted().values().filter(|it| is_dropped(&it.element)) {
+            let (id, users) = (&old.element(step.element).id, step.users.join(", "));
+            found.push(warning(
+                id,
+                format!("the temporary step of {users} at {id} is not reached any more"),
+            ));
+        }
+        let (passed, ahead): (Nodes, Nodes) = (mapped(&before.passed), mapped(&before.ahead));
+        let is_new = |it: &&ElementIndex| !passed.contains(it) && !ahead.contains(it);
+        for node in after.passed.iter().filter(|it| is_task(new, **it)).filter(is_new) {
+            let id = &new.element(*node).id;
+            found.push(warning(
+                id,
+                format!("the instance has passed the place of {id}, which is not asked"),
+            ));
+        }
+        found
+    }
+
+    /// Decisions that stand at nodes which the new version lacks.
+    fn forgotten(&self, state: &Instance) -> Vec<Warning> {
+        let mut people: BTreeMap<ElementIndex, BTreeSet<&str>> = BTreeMap::new();
+        for decision in state.visits_that_stand().into_iter().flat_map(|(_, it)| &it.decided) {
+            if self.indexes.element(decision.element).is_none() {
+                people.entry(decision.element).or_default().insert(&decision.operator);
+            }
+        }
+        let tell = |(node, people): (ElementIndex, BTreeSet<&str>)| {
+            let (id, people) = (&self.old.definition().element(node).id, Vec::from_iter(people));
+            warning(id, format!("what {} decided at {id} is forgotten", people.join(", ")))
+        };
+        people.into_iter().map(tell).collect()
+    }
+
+    /// The new lines that stand for an old one: its own, and those with its condition at its source.
+    fn lines_for(&self, flow: FlowIndex) -> Vec<FlowIndex> {
+        let (old, new) = (self.old.definition(), self.new.definition());
+        let Some(source) = self.indexes.element(old.flow(flow).source) else { return Vec::new() };
+        let asks = |file: &Definition, flow: FlowIndex| {
+            let line = file.flow(flow);
+            let is_default = file.element(line.source).default_flow == Some(flow);
+            (is_default, line.condition.as_ref().map(|it| it.source.clone()))
+        };
+        let is_same = |it: &FlowIndex| {
+            asks(new, *it) == asks(old, flow)
+                && (asks(old, flow) != (false, None) || self.indexes.flow(flow) == Some(*it))
+        };
+        new.element(source).outgoing.iter().copied().filter(is_same).collect()
+    }
+}
+
+/// Where an instance is in one version.
+struct Position {
+    /// Nodes that it holds a token at, or can still come to.
+    ahead: Nodes,
+    /// Nodes on the way that it came by, which it has not visited and does not come to.
+    passed: Nodes,
+}
+
+impl Position {
+    /// `index` gives the index of a visited node in this version, `closed` the lines there that a visit
+    /// has decided against.
+    fn of(
+        file: &Definition,
+        state: &Instance,
+        index: impl Fn(ElementIndex) -> Option<ElementIndex>,
+        closed: impl Fn(&Visit) -> Vec<FlowIndex>,
+    ) -> Self {
+        let tokens: Nodes = state.occupied().into_iter().filter_map(&index).collect();
+        let mut ahead = tokens.clone();
+        for token in &tokens {
+            ahead.extend(ahead_of(file, *token));
+        }
+        let visits = state.visits_that_stand();
+        let visited: Nodes = visits.iter().filter_map(|(_, it)| index(it.element)).collect();
+        let has_gone_on = |visit: &Visit| {
+            visit.left > 0 || visit.region.is_some_and(|it| state.region(it).activity.is_none())
+        };
+        let mut first = Vec::new();
+        for (_, visit) in visits.iter().filter(|(_, it)| has_gone_on(it)) {
+            let Some(node) = index(visit.element) else { continue };
+            let closed = closed(visit);
+            let open = file.element(node).outgoing.iter().filter(|it| !closed.contains(it));
+            first.extend(open.map(|it| file.flow(*it).target));
+        }
+        // Nobody owes what follows an event that has not happened.
+        let is_event = |it| matches!(file.element(it).kind, ElementKind::BoundaryEvent { .. });
+        let stops = |it| visited.contains(&it) || tokens.contains(&it) || is_event(it);
+        let passed = reached(file, first, stops).difference(&ahead).copied().collect();
+        Self { ahead, passed }
+    }
+}
+
+/// The nodes after a token in its scope. A line back leads to none, unless the token has to take one.
+fn ahead_of(file: &Definition, token: ElementIndex) -> Nodes {
+    let next = || reach::successors(file, token).collect::<Vec<_>>();
+    let scope = file.element(token).parent;
+    let in_scope = |it: ElementIndex| file.element(it).parent == scope;
+    let forward = reached(file, next(), |it| in_scope(it) && reach::leads_through(file, it, token));
+    let is_last =
+        |it: &ElementIndex| in_scope(*it) && reach::successors(file, *it).next().is_none();
+    if forward.iter().any(is_last) { forward } else { reached(file, next(), |_| false) }
+}
+
+/// These nodes and all that follow them, also inside sub-processes, up to those where the way stops.
+fn reached(
+    file: &Definition,
+    mut todo: Vec<ElementIndex>,
+    stops: impl Fn(ElementIndex) -> bool,
+) -> Nodes {
+    let mut found = Nodes::new();
+    while let Some(node) = todo.pop() {
+        if found.contains(&node) || stops(node) {
+            continue;
+        }
+        found.insert(node);
+        todo.extend(reach::successors(file, node));
+        if let ElementKind::SubProcess { start, .. } = file.element(node).kind {
+            todo.extend(start);
+        }
+    }
+    found
+}
+
+/// The lines of a visited node that it could have taken and did not.
+fn not_taken(file: &Definition, visit: &Visit) -> Vec<FlowIndex> {
+    let all = file.element(visit.element).outgoing.iter().copied();
+    let Some(decision) = &visit.decision else { return Vec::new() };
+    all.filter(|it| !decision.flows.contains(it)).collect()
+}
+
+/// True for a node where people decide, here or in a called process.
+fn is_task(file: &Definition, node: ElementIndex) -> bool {
+    matches!(file.element(node).kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
+}
+
+fn warning(node: &str, message: String) -> Warning {
+    Warning { code: WAIVED.to_owned(), message, node: Some(node.to_owned()) }
+}
