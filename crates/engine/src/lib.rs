@@ -88,7 +88,7 @@ pub use record::{
     INSTANCE_BYTES_MAX, RECORD_BYTES_MAX, Record, Replied, Request, stored_bytes,
 };
 pub use rejection::Rejection;
-pub use rights::{Denied, Shown, Sight, Work, check_own_start};
+pub use rights::{Denied, Shown, Sight, Work, check_own_start, problems_of_own_start};
 pub use step::{Effect, Step, Terms, step, step_with};
 pub use time::retention::Retention;
 pub use view::actions::{actions, demands};

@@ -1,5 +1,7 @@
 //! Permissions other than deciding a task, and the people who may get work.
 
+use bpmn::Who;
+
 use super::decide::task_and_rules;
 use super::vote::counting_part;
 use crate::command::Operator;
@@ -8,6 +10,7 @@ use crate::instance::{Instance, Task};
 use crate::key::LocalId;
 use crate::operation::{check_bytes, is_admin, may_act};
 use crate::rejection::Rejection;
+use crate::rights::writes::is_user_task;
 
 /// Refuses everybody except administrators.
 pub(super) fn check_admin(ctx: &Ctx<'_>, operator: &Operator) -> Result<(), Rejection> {
@@ -18,19 +21,41 @@ pub(super) fn check_admin(ctx: &Ctx<'_>, operator: &Operator) -> Result<(), Reje
 }
 
 /// Refuses everybody except administrators and people who can decide an open work item of the
-/// instance. Assistants and helpers decide nothing about the flow.
+/// instance. Assistants and helpers decide nothing about the flow. Neither does the initiator,
+/// whatever task they have, nor somebody who has got a task of the initiator.
 pub(crate) fn check_holder(ctx: &Ctx<'_>, operator: &Operator) -> Result<(), Rejection> {
-    let mut tasks = ctx.state().activities().keys();
+    if is_admin(ctx, operator) {
+        return Ok(());
+    }
+    let mut tasks = ctx.state().activities().keys().filter(|it| !is_of_initiator(ctx, **it));
     let decides = |task: &LocalId| {
         let mut open = ctx.state().task(*task).into_iter().flat_map(Task::open_items);
         open.any(|(id, item)| {
             may_act(&item.data, operator).is_ok() && check_decides(ctx, *task, id).is_ok()
         })
     };
-    if is_admin(ctx, operator) || tasks.any(decides) {
-        return Ok(());
+    if !tasks.any(decides) {
+        return Err(refused(operator, "is neither an administrator nor decides an open task"));
     }
-    Err(refused(operator, "is neither an administrator nor decides an open task"))
+    if is_initiator(ctx.state(), operator) {
+        return Err(refused(
+            operator,
+            "is the initiator; an approver or an administrator can do it",
+        ));
+    }
+    Ok(())
+}
+
+/// True for the task at the start event, and for one that its node gives only to the initiator.
+fn is_of_initiator(ctx: &Ctx<'_>, task: LocalId) -> bool {
+    let (Some(activity), Some((_, rules))) =
+        (ctx.state().activity(task), task_and_rules(ctx, task))
+    else {
+        return false;
+    };
+    let named = &rules.participants;
+    !is_user_task(ctx.model, activity.element)
+        || (!named.is_empty() && named.iter().all(|it| it.who == Who::Initiator))
 }
 
 /// Refuses a person who only helps with a work item or assists, because others decide it.

@@ -27,7 +27,7 @@ pub(crate) fn declare(ctx: &mut Ctx<'_>, region: LocalId, scope: Option<ElementI
 }
 
 /// The first value. The import has checked it against the type.
-fn default_of(object: &DataObject) -> Value {
+pub(crate) fn default_of(object: &DataObject) -> Value {
     let Some(text) = &object.default else { return Value::Null };
     let is_text = matches!(object.data_type, DataType::String | DataType::DateTime);
     if is_text && !object.is_list {

@@ -104,6 +104,9 @@ impl Sight {
         sight.shown = forms.fold(shown, |all, it| all.or(it));
         if instance.initiator() == Some(&person.user) {
             sight.own.clone_from(&work.submitted);
+            let (mut still_own, _) = seen_and_hidden(instance, Instance::ROOT_BRANCH, &sight);
+            still_own.retain(|name, _| !sight.shown.has(name));
+            sight.unchanged = still_own;
         }
         sight.writes = writes;
         work.allow_writes(instance, model, &own, &mut sight);
@@ -140,7 +143,10 @@ impl Sight {
     /// The first of these tried values that would be a guess at something hidden.
     #[must_use]
     pub fn first_guess<'v>(&self, tried: &'v Variables) -> Option<&'v str> {
-        let is_own = |name: &str| self.own.iter().any(|it| it.0 == name);
+        // What the initiator has written is no secret to them, until somebody else changes it.
+        let is_own = |name: &str| {
+            self.own.iter().any(|it| it.0 == name) && self.unchanged.contains_key(name)
+        };
         let is_hidden = |name: &str, value| match self.shown.part_of(name, value) {
             Some(part) => {
                 let held = self.unchanged.get(name);

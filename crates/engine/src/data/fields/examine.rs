@@ -19,6 +19,9 @@ use crate::key::Millis;
 use crate::library::Library;
 use crate::limits::Limits;
 use crate::model::Model;
+use crate::rights::reserved::{
+    RESERVED, Reserved, first_closed_cell, first_value, has_own_form, is_same, reserved,
+};
 
 /// The list of problems ends with the one that brings so many bytes. It travels in a header of gRPC.
 const PROBLEMS_BYTES_MAX: usize = 4 * 1024;
@@ -82,6 +85,9 @@ impl Examiner<'_> {
         let (model, fields) = (self.model, &self.model.definition().form[..]);
         let found = Examined { problems: Vec::new(), sound: sent.clone() };
         let mut findings = Findings { by: self, fields, told: BTreeSet::new(), found };
+        if self.occasion == Occasion::Start && self.initiator.is_some() && has_own_form(model) {
+            findings.reserved(sent);
+        }
         findings.types(held, sent);
         let only_types = self.occasion == Occasion::Types;
         if fields.is_empty() || (only_types && findings.told.is_empty()) {
@@ -131,13 +137,11 @@ impl Findings<'_> {
     /// Notes the first problem of a field or cell, and takes its value out.
     fn tell(&mut self, (at, cell): Cell, rule: &str, message: String) {
         let field = &self.fields[at];
-        let bytes =
-            self.found.problems.iter().map(|it| it.field.len() + it.rule.len() + it.message.len());
         // A hidden field can be emptied through those that it is calculated from.
         let is_secret_cell =
             cell.is_some_and(|it| self.is_secret(&path(field, &field.columns[it.1])));
         let may_be_told = rule == REQUIRED || !(self.is_secret(&field.name) || is_secret_cell);
-        let is_told = bytes.sum::<usize>() < PROBLEMS_BYTES_MAX && may_be_told;
+        let is_told = self.has_room() && may_be_told;
         let (name, sound) = (field.name.as_str(), &mut self.found.sound);
         if !self.told.insert((at, cell)) {
             return;
@@ -157,6 +161,50 @@ impl Findings<'_> {
                 None => name.to_owned(),
             };
             self.found.problems.push(FieldProblem { field, rule: rule.to_owned(), message });
+        }
+    }
+
+    fn has_room(&self) -> bool {
+        let bytes = |it: &FieldProblem| it.field.len() + it.rule.len() + it.message.len();
+        self.found.problems.iter().map(bytes).sum::<usize>() < PROBLEMS_BYTES_MAX
+    }
+
+    /// Finds what an initiator brings to a start that does not ask for it.
+    fn reserved(&mut self, sent: &Variables) {
+        let model = self.by.model;
+        let message = |why: Reserved| why.problem(String::new()).message;
+        for (name, value) in sent {
+            let at = self.fields.iter().position(|it| *it.name == **name);
+            let first = || first_value(model, name);
+            match (reserved(model, name).filter(|_| !is_same(&first(), value)), at) {
+                (Some(why), Some(at)) => self.tell((at, None), RESERVED, message(why)),
+                (Some(why), None) => {
+                    self.found.sound.remove(name);
+                    if self.has_room() {
+                        let shown = name.chars().take(self.by.limits.id_bytes_max).collect();
+                        self.found.problems.push(why.problem(shown));
+                    }
+                }
+                (None, Some(at)) if self.fields[at].columns.iter().any(|it| it.later) => {
+                    let table = &self.fields[at];
+                    let cell = first_closed_cell(table, |it| it.later, &first(), value);
+                    if cell.is_some() && types::fits(table, value) {
+                        self.tell((at, cell), RESERVED, message(Reserved::Later));
+                        // Other rows may have such cells too.
+                        self.empty_later_cells(table);
+                    }
+                }
+                (None, _) => {}
+            }
+        }
+    }
+
+    fn empty_later_cells(&mut self, table: &FormField) {
+        let Some(Value::List(rows)) = self.found.sound.get_mut(table.name.as_str()) else { return };
+        for row in Arc::make_mut(rows).iter_mut() {
+            for column in table.columns.iter().filter(|it| it.later) {
+                *row = with(row, &column.name, Value::Null);
+            }
         }
     }
 

@@ -20,16 +20,14 @@ use crate::instance::{Holder, Instance};
 use crate::key::LocalId;
 use crate::operation::check_bytes;
 use crate::rejection::Rejection;
-
-/// The variables of a start are set by one of its first so many facts. What people and workers set comes later.
-const START_FACTS_MAX: u64 = 5;
+use crate::rights::writes::{START_FACTS_MAX, check_writes};
 
 /// What is wrong with the value of a field.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FieldProblem {
     /// Name of the field. In a table it is written as `items.0.price`.
     pub field: String,
-    /// `required`, `type`, `option`, `check` or `calculated`.
+    /// `required`, `type`, `option`, `check`, `calculated` or `reserved`.
     pub rule: String,
     /// What to do. It never quotes a value.
     pub message: String,
@@ -41,21 +39,25 @@ pub(crate) fn check_start(
     initiator: Option<&str>,
     variables: &Variables,
 ) -> Result<(), Rejection> {
-    if is_unchecked(ctx) {
+    if ctx.is_preview || (is_unchecked(ctx) && !ctx.model.definition().is_form_closed) {
         return Ok(());
     }
     let examiner = Examiner { initiator, ..examiner(ctx, Occasion::Start) };
     check(&examiner, &Variables::new(), variables)
 }
 
-/// Refuses what the holder of an open task has entered, if it breaks a rule.
+/// Refuses what the holder of an open task has entered, if it breaks a rule or is not theirs to write.
 pub(crate) fn check_work(
     ctx: &Ctx<'_>,
     task: LocalId,
     occasion: Occasion,
     variables: &Variables,
 ) -> Result<(), Rejection> {
-    if is_unchecked(ctx) || variables.is_empty() {
+    if variables.is_empty() {
+        return Ok(());
+    }
+    check_writes(ctx, task, variables)?;
+    if is_unchecked(ctx) {
         return Ok(());
     }
     let activity = ctx.state().activity(task).ok_or(Rejection::TaskNotOpen(task))?;

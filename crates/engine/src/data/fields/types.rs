@@ -20,7 +20,7 @@ pub(crate) fn is_empty(value: &Value) -> bool {
 }
 
 /// The items of a list, or the value itself. Null has none.
-pub(super) fn items(value: &Value) -> &[Value] {
+pub(crate) fn items(value: &Value) -> &[Value] {
     match value {
         Value::Null => &[],
         Value::List(items) => items,
@@ -29,7 +29,7 @@ pub(super) fn items(value: &Value) -> &[Value] {
 }
 
 /// The member of a row or of an attachment. It is null if it is missing.
-pub(super) fn member<'v>(row: &'v Value, name: &str) -> &'v Value {
+pub(crate) fn member<'v>(row: &'v Value, name: &str) -> &'v Value {
     match row {
         Value::Context(members) => members.get(name).unwrap_or(&Value::Null),
         _ => &Value::Null,
