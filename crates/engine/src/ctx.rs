@@ -49,7 +49,7 @@ pub(crate) enum Move {
 }
 
 impl Move {
-    fn branch(self) -> LocalId {
+    pub(crate) fn branch(self) -> LocalId {
         match self {
             Self::Take { branch, .. }
             | Self::Enter { branch, .. }
@@ -127,6 +127,8 @@ pub(crate) struct Ctx<'a> {
     pub(crate) loop_runs: usize,
     /// In a migration: timers that are set anew, but must keep their times.
     pub(crate) kept_timers: Vec<KeptTimer>,
+    /// True if a person has sent the variables of the command, and can send others.
+    pub(crate) is_by_person: bool,
     /// True if only a plan is wanted.
     pub(crate) dry_run: bool,
     /// True if the step belongs to a way ahead.
@@ -191,6 +193,10 @@ impl<'a> Ctx<'a> {
             first_id: before.next_id(),
             loop_runs: 0,
             kept_timers: Vec::new(),
+            is_by_person: matches!(
+                command,
+                Command::CompleteTask(_) | Command::Work(_) | Command::SetVariables(_)
+            ),
             dry_run: command.is_dry_run(),
             is_preview: false,
             warnings: Vec::new(),

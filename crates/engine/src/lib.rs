@@ -19,6 +19,7 @@ mod step;
 mod ctx;
 mod walk;
 mod operation;
+mod account;
 mod approval;
 mod back;
 mod element;
@@ -29,8 +30,7 @@ mod people;
 mod rights;
 mod view;
 
-/// The decision that counts as a negative vote. Every other decision counts as approval, and so
-/// does none.
+/// The decision that refuses.
 pub const REJECT: &str = "reject";
 /// The group whose members may administer every instance.
 pub const ADMIN_GROUP: &str = "admin";
@@ -41,8 +41,13 @@ pub const APPROVE: &str = "approve";
 /// The decision under which a return is kept, as long as others still have to decide.
 pub const RETURN: &str = "return";
 
+/// The level of the newest facts; see [`Event::level`].
+pub const LEVEL: u32 = 2;
+
+pub use account::words::is_refusal;
+pub use account::{Debt, LateChange, changes_after_approval, owed};
 pub use approval::vote::{EqualVoters, Voice, Voting, voting};
-pub use back::{RefusedNode, ReturnTarget, Returnable, returnable};
+pub use back::{RefusedNode, ReturnTarget, Returnable, changed_names, returnable};
 pub use command::*;
 pub use ctx::Warning;
 pub use data::divergence::divergences;

@@ -22,9 +22,19 @@ pub trait Library {
         None
     }
 
+    /// An instance that this one has called.
+    fn instance(&self, _key: crate::Key) -> Option<crate::Instance> {
+        None
+    }
+
     /// The endpoints that bring notices to people, each with the name of its channel.
     fn channels(&self) -> Vec<(String, &'static str)> {
         Vec::new()
+    }
+
+    /// The highest level of facts that may be written.
+    fn level(&self) -> u32 {
+        crate::LEVEL
     }
 
     /// The name of the tenant. That of the server itself has none.

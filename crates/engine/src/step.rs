@@ -34,7 +34,7 @@ use crate::operation::{
 };
 use crate::rejection::Rejection;
 use crate::walk;
-use crate::{ActOnInstance, InstanceAction, approval};
+use crate::{ActOnInstance, InstanceAction, account, approval};
 
 /// The result of a command: facts to store, hints for work outside, and the state after it.
 #[derive(Debug, Clone, PartialEq)]
@@ -224,6 +224,9 @@ fn go_on(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) -> Result<(), 
         || (!ctx.events().is_empty() && ctx.events().iter().all(is_dispatch))
     {
         return Ok(());
+    }
+    if let Command::Govern(_) = command {
+        account::waivers::of_move(ctx, before);
     }
     walk::run(ctx)?;
     approval::ask_all_again(ctx);

@@ -10,7 +10,7 @@ use crate::rejection::Rejection;
 
 /// Does all moves on the list, then checks the joins, and repeats this until nothing moves.
 pub(crate) fn run(ctx: &mut Ctx<'_>) -> Result<(), Rejection> {
-    let mut moves = 0;
+    let (mut moves, mut held) = (0, Vec::new());
     loop {
         while let Some(next) = ctx.next_move() {
             // Every way around a cycle enters an element, so only these moves are counted.
@@ -24,8 +24,15 @@ pub(crate) fn run(ctx: &mut Ctx<'_>) -> Result<(), Rejection> {
             });
             match stopped.or_else(|| ctx.exhausted(moves)) {
                 Some((code, message)) => park(ctx, next, code, message),
+                None if back::holds_up(ctx, next) => held.push(next),
                 None => carry_out(ctx, next)?,
             }
+        }
+        let went_back = back::go_back_if_due(ctx)?;
+        if went_back.is_some() || !held.is_empty() {
+            let goes_on = held.drain(..).rev().filter(|it| Some(it.branch()) != went_back);
+            goes_on.for_each(|next| ctx.push(next));
+            continue;
         }
         if !check_joins::settle(ctx) {
             return Ok(());

@@ -153,6 +153,33 @@ impl Program {
         found.into_iter().map(AsRef::as_ref).collect()
     }
 
+    /// The texts that are written in the expression.
+    pub fn texts(&self) -> impl Iterator<Item = &str> {
+        self.nodes.iter().filter_map(|node| match node {
+            Node::Literal(Value::String(text)) => Some(&**text),
+            _ => None,
+        })
+    }
+
+    /// The entries of a variable that the expression may read. None if it uses the variable in
+    /// another way than `order.total` or `order["total"]`.
+    pub fn entries_of(&self, variable: &str) -> Option<BTreeSet<String>> {
+        let is_it = |node: &Node| matches!(node, Node::Name(name) if &**name == variable);
+        let entries = self.nodes.iter().filter_map(|node| match node {
+            Node::Path { base, name } if is_it(self.node(*base)) => Some(name.to_string()),
+            Node::Index { base, index } if is_it(self.node(*base)) => match self.node(*index) {
+                Node::Literal(Value::String(name)) => Some(name.to_string()),
+                _ => None,
+            },
+            _ => None,
+        });
+        let entries: Vec<String> = entries.collect();
+        let signed = self.signed_names.iter().filter(|_| !entries.is_empty());
+        let signed: Vec<String> = signed.map(ToString::to_string).collect();
+        (entries.len() == self.nodes.iter().filter(|node| is_it(node)).count())
+            .then(|| entries.into_iter().chain(signed).collect())
+    }
+
     /// The variable that a node reads or reads an entry of, if it does nothing else.
     fn variable_of(&self, mut base: NodeId) -> Option<&Arc<str>> {
         while let Node::Path { base: inner, .. } = self.node(base) {

@@ -82,3 +82,42 @@ pub fn plant_from_environment() {
     };
     PLANTED.get_or_init(|| *bug);
 }
+
+/// A fault in the moves that keep the account of an approval. The engine's last check must hold
+/// without them. A test plants one for its own thread.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Lapse {
+    /// A refusal that no line reads does not end the instance.
+    RefusalLost,
+    /// A task takes every word.
+    AnyWord,
+    /// Nobody is asked again after a change.
+    ChangeUnnoticed,
+    /// Where all must approve, the first approval decides.
+    OneVoteForAll,
+}
+
+#[cfg(feature = "bugs")]
+thread_local! {
+    static LAPSE: std::cell::Cell<Option<Lapse>> = const { std::cell::Cell::new(None) };
+}
+
+/// True if this thread has the lapse.
+#[inline]
+#[must_use]
+pub fn has(lapse: Lapse) -> bool {
+    #[cfg(feature = "bugs")]
+    let planted = LAPSE.get();
+    #[cfg(not(feature = "bugs"))]
+    let planted = None;
+    planted == Some(lapse)
+}
+
+/// Does some work with a lapse.
+#[cfg(feature = "bugs")]
+pub fn with<T>(lapse: Lapse, work: impl FnOnce() -> T) -> T {
+    let before = LAPSE.replace(Some(lapse));
+    let result = work();
+    LAPSE.set(before);
+    result
+}

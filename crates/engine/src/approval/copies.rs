@@ -172,7 +172,7 @@ pub(crate) fn copies_decided(
     decision: Option<&str>,
 ) {
     copies_at(ctx, branch, element, CopyMoment::Decided);
-    if decision == Some(crate::REJECT) {
+    if decision.is_some_and(crate::is_refusal) {
         copies_at(ctx, branch, element, CopyMoment::Rejected);
     }
 }

@@ -4,9 +4,10 @@
 use bpmn::{Approval, ElementIndex, ElementKind, OnReject};
 
 use super::copies::copies_decided;
-use super::outdated_votes::{ask_again, note_what_is_seen};
+use super::outdated_votes::{ask_again, end_writes, note_what_is_seen};
 use super::vote;
 use super::{absent_holder, steps};
+use crate::account::{refusals, words};
 use crate::back;
 use crate::command::{Operator, Variables};
 use crate::ctx::{Ctx, Move};
@@ -15,9 +16,9 @@ use crate::event::{Automatic, ClosedHow, ItemChange, ItemChanged, TaskDecided, T
 use crate::flow::region;
 use crate::instance::{Activity, ActivityState, ItemState, Task};
 use crate::key::LocalId;
-use crate::model::Model;
+use crate::model::{Model, readers};
 use crate::rejection::Rejection;
-use crate::{APPROVE, REJECT, RETURN};
+use crate::{APPROVE, REJECT, RETURN, is_refusal};
 
 /// The effect of a return.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -81,13 +82,8 @@ pub(crate) fn check_decision(
             reason: "`return` is no decision of this node; use return_task".to_owned(),
         });
     }
-    if let Some(word) = decision.filter(|word| is_meant_as_reject(word) && !ctx.model.names(word)) {
-        return Err(Rejection::OperationNotPossible {
-            operation: "complete_task",
-            reason: format!(
-                "`{word}` would count as an approval, as every word but `reject` does; write `reject`"
-            ),
-        });
+    if let Some(word) = decision.filter(|_| !planted::has(planted::Lapse::AnyWord)) {
+        check_word(ctx, task, activity.element, word)?;
     }
     let is_wanted = is_wanted(&rules.opinion_for, decision);
     let is_given = opinion.is_some_and(|opinion| !opinion.trim().is_empty());
@@ -98,20 +94,26 @@ pub(crate) fn check_decision(
     Ok(())
 }
 
-/// True for a word that people write when they mean `reject`.
-fn is_meant_as_reject(word: &str) -> bool {
-    const MEANT: &str = "reject rejected refuse refused decline declined deny denied disapprove no \
-                         false veto 拒绝 不同意 驳回 否决 不通过";
-    let plain = word.trim().to_lowercase();
-    word != REJECT && MEANT.split(' ').any(|it| it == plain)
+/// Refuses a word that the node does not take. The words of lines are only taken if the word of
+/// this person would be the one that the lines read.
+fn check_word(ctx: &Ctx<'_>, id: LocalId, node: ElementIndex, word: &str) -> Result<(), Rejection> {
+    let (task, rules) = task_and_rules(ctx, id).ok_or(Rejection::TaskNotOpen(id))?;
+    let is_step = steps::step_of(ctx.state(), id).is_some();
+    let reaches_lines = !is_step && (is_refusal(word) || vote::one_is_enough(rules, task));
+    let is_lost = is_step && word != REJECT && is_refusal(word);
+    if !is_lost && words::is_taken(ctx.model, node, word, reaches_lines) {
+        return Ok(());
+    }
+    let reason = words::why_not(ctx.model, node, word, reaches_lines);
+    Err(Rejection::OperationNotPossible { operation: "complete_task", reason })
 }
 
 /// True if something that is required for some decisions is required for this one. Every word that
 /// counts as approval needs what `approve` needs.
 pub(super) fn is_wanted(wanted_for: &[String], decision: Option<&str>) -> bool {
     let word = decision.unwrap_or(APPROVE);
-    let approves = vote::is_approval(decision);
-    wanted_for.iter().any(|it| it == "*" || it == word || (approves && it == APPROVE))
+    let plain = if words::is_approval(decision) { APPROVE } else { REJECT };
+    wanted_for.iter().any(|it| it == "*" || it == word || it == plain)
 }
 
 /// A person decides an open work item. The task then goes on or ends.
@@ -138,6 +140,7 @@ pub(crate) fn decide(
     note_what_is_seen(ctx, branch, item);
     ask_again(ctx, task);
     go_on(ctx, task, Some(&operator.user), None);
+    end_writes(ctx, item);
 }
 
 /// A participant wants to return. If only the return of the last person who submits counts, an
@@ -159,6 +162,7 @@ pub(crate) fn return_vote(
     };
     change_item(ctx, item, change, Some(&operator.user));
     go_on(ctx, id, Some(&operator.user), None);
+    end_writes(ctx, item);
     ReturnVote::Pending
 }
 
@@ -174,10 +178,28 @@ pub(super) fn go_on(
     if let Some(verdict) = vote::verdict(rules, task) {
         return conclude(ctx, id, verdict.decision, by, automatic);
     }
+    for item in vote::unheard(rules, task) {
+        change_item(ctx, item, ItemChange::Waits, None);
+    }
+    let (task, rules) = task_and_rules(ctx, id).expect("the task is open");
     for item in vote::moot(rules, task) {
         change_item(ctx, item, ItemChange::Closed(ClosedHow::Superseded), None);
     }
     take_turns(ctx, id);
+}
+
+/// A deadline approves for those whose turn it is, if others would come after them. True if it did.
+pub(crate) fn pass_open_items(ctx: &mut Ctx<'_>, id: LocalId) -> bool {
+    let (task, rules) = task_and_rules(ctx, id).expect("the task is open");
+    if !vote::is_needed_after_open_items(rules, task) {
+        return false;
+    }
+    let open = task.open_items().map(|(item, it)| (item, it.data.assignee.clone()));
+    for (item, holder) in open.collect::<Vec<_>>() {
+        change_item(ctx, item, ItemChange::Passed(Automatic::Deadline), holder.as_deref());
+    }
+    go_on(ctx, id, None, Some(Automatic::Deadline));
+    true
 }
 
 /// Opens the work items whose turn it is, and lets the others wait.
@@ -246,7 +268,9 @@ pub(crate) fn conclude(
 /// The opinion of the person who rejected last.
 fn last_reject(task: &Task) -> Option<String> {
     let rejects = task.items.values().filter_map(|item| match &item.state {
-        ItemState::Decided { decision, opinion, at, .. } if decision.as_deref() == Some(REJECT) => {
+        ItemState::Decided { decision, opinion, at, .. }
+            if decision.as_deref().is_some_and(is_refusal) =>
+        {
             Some((*at, opinion))
         }
         _ => None,
@@ -263,7 +287,8 @@ pub(crate) fn leave(
     by: Option<&str>,
     opinion: Option<&str>,
 ) {
-    if decision != Some(REJECT) || !refuse(ctx, branch, element, by, opinion) {
+    let refusal = decision.filter(|word| is_refusal(word));
+    if !refusal.is_some_and(|word| refuse(ctx, branch, element, word, by, opinion)) {
         ctx.push(Move::Leave { branch, element });
     }
 }
@@ -280,17 +305,22 @@ pub(super) fn refuse(
     ctx: &mut Ctx<'_>,
     branch: LocalId,
     element: ElementIndex,
+    word: &str,
     by: Option<&str>,
     opinion: Option<&str>,
 ) -> bool {
-    let on_reject = match ctx.model.on_reject(element) {
+    let is_for_a_line =
+        || word != REJECT && readers::words_behind(ctx.model, element).contains(word);
+    let on_reject = match back::rules_of(ctx, element).on_reject {
         // A compensation handler does not decide whether the instance ends.
         _ if compensation::is_handler(ctx.state(), branch) => OnReject::Line,
+        OnReject::Unsaid if refusals::is_lost_at_once(ctx, branch, element) => OnReject::Finish,
+        _ if is_for_a_line() => OnReject::Line,
         rule => rule,
     };
     match on_reject {
         OnReject::Line | OnReject::Unsaid => return false,
-        OnReject::Finish => super::end_rejected(ctx, element, by, opinion),
+        OnReject::Finish => refusals::end_rejected(ctx, element, by, opinion),
         OnReject::Return(to) => back::reject(ctx, branch, element, to, by, opinion),
     }
     true

@@ -17,7 +17,7 @@ mod permissions;
 mod runs;
 mod absent_holder;
 mod signature;
-mod lost_reject;
+
 mod steps;
 pub(crate) mod vote;
 
@@ -31,12 +31,10 @@ pub(crate) use comments::{comment, drop_draft, mark_read, save_draft};
 pub(crate) use copies::{copies_at, copies_at_end, copies_decided, read_copy, send_copy};
 pub(crate) use decide::{
     ReturnVote, check_decision, conclude, decide, if_silence_approves, is_plain, leave,
-    return_vote, rules_at, rules_of, take_turns,
+    pass_open_items, return_vote, rules_at, rules_of, take_turns,
 };
 pub(crate) use delegation::{check_owner, delegate, resolve, transfer};
-pub(crate) use lost_reject::{
-    end_rejected, end_without_way_back, overtakes_reject, refused_on_other_ways,
-};
+
 pub(crate) use open::{drafted, open};
 pub(crate) use outdated_votes::ask_all_again;
 pub(crate) use permissions::{check_decides, check_holder};
@@ -46,4 +44,6 @@ pub(crate) use reopened_task::{anew, before, interrupted, of_people};
 pub(crate) use runs::add_run;
 pub(crate) use signature::{check_signature, sign};
 pub(crate) use steps::{insert_step, open_step, remove_step, step_of};
-pub(crate) use vote::{is_approval, turns, verdict};
+pub(crate) use vote::{turns, verdict};
+
+pub(crate) use crate::account::words::is_approval;

@@ -9,10 +9,11 @@ use super::absent_holder::tell_if_nobody_can;
 use super::decide::{change_item, go_on, leave};
 use super::outdated_votes::{note_what_is_seen, what_changed};
 use super::vote;
+use crate::account::rests;
 use crate::ctx::Ctx;
 use crate::event::{
-    Automatic, ClosedHow, IncidentCode, ItemChange, ItemUnit, NewItem, NodePassed, TaskData,
-    TaskOpened, TaskOrigin,
+    Automatic, BranchReadmitted, ClosedHow, IncidentCode, ItemChange, ItemUnit, NewItem,
+    NodePassed, TaskData, TaskOpened, TaskOrigin,
 };
 use crate::instance::{ItemState, Task, WorkItem};
 use crate::key::LocalId;
@@ -27,7 +28,14 @@ pub(crate) fn open(
     rules: &Approval,
     data: &TaskData,
 ) -> Option<LocalId> {
-    let readmission = ctx.state().branch(branch).readmission.clone();
+    let mut readmission = ctx.state().branch(branch).readmission.clone();
+    // The people from before were chosen by values that have changed.
+    if let Some(again) = readmission.as_mut().filter(|it| it.vote.is_some())
+        && !rests::of_people(ctx, branch, element).is_empty()
+    {
+        again.vote = None;
+        ctx.emit(BranchReadmitted { branch, readmission: again.clone() });
+    }
     let vote = readmission.as_ref().and_then(|it| it.vote.as_deref());
     let again = vote.and_then(|vote| asked_again(ctx, branch, element, rules, data, vote));
     let mut specs = Vec::new();
@@ -147,7 +155,7 @@ fn asked_again(
     let mut draft = vote.clone();
     for item in draft.items.values_mut() {
         let item = Arc::make_mut(item);
-        if what_changed(ctx, branch, rules, item).is_some() {
+        if what_changed(ctx, branch, element, item).is_some() {
             item.state = ItemState::Open;
         }
         let TaskData { assignee, candidate_users, candidate_groups, .. } = item.data.clone();

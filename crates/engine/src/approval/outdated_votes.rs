@@ -1,17 +1,18 @@
 //! Asks people again if a guarded variable has changed since they voted. Nobody shall be bound to a
 //! decision about other data.
 
-use bpmn::Approval;
+use std::sync::Arc;
 
-use super::decide::{change_item, take_turns, task_and_rules};
+use bpmn::ElementIndex;
+
+use super::decide::{change_item, take_turns};
+use crate::account::rests;
+use crate::back::ASKED_AGAIN;
 use crate::ctx::Ctx;
 use crate::event::{Automatic, ItemChange};
 use crate::instance::{Carried, ItemState, Measure, WorkItem};
 use crate::key::LocalId;
 use crate::people;
-
-/// Code of the warning that somebody is asked again.
-const ASKED_AGAIN: &str = "VOTES_ASKED_AGAIN";
 
 /// Stores the guarded variables as they were when a work item was decided.
 pub(super) fn note_what_is_seen(ctx: &mut Ctx<'_>, branch: LocalId, item: LocalId) {
@@ -22,9 +23,16 @@ pub(super) fn note_what_is_seen(ctx: &mut Ctx<'_>, branch: LocalId, item: LocalI
     change_item(ctx, item, ItemChange::Saw(saw), None);
 }
 
+/// Ends the writes of a vote whose task stays open, so that a later write does not count as its own.
+pub(super) fn end_writes(ctx: &mut Ctx<'_>, item: LocalId) {
+    if ctx.state().account().is_writing() && ctx.state().item(item).is_some() {
+        change_item(ctx, item, ItemChange::Saw(Default::default()), None);
+    }
+}
+
 /// Checks all open tasks once no token moves any more.
 pub(crate) fn ask_all_again(ctx: &mut Ctx<'_>) {
-    if ctx.model.guarded().is_empty() {
+    if !rests::may_be_outdated(ctx) {
         return;
     }
     let tasks: Vec<LocalId> =
@@ -39,12 +47,12 @@ pub(crate) fn ask_all_again(ctx: &mut Ctx<'_>) {
 /// Asks people of a task again if they voted while a guarded variable had another value. True if
 /// there are any.
 pub(super) fn ask_again(ctx: &mut Ctx<'_>, id: LocalId) -> bool {
-    let Some((task, rules)) = task_and_rules(ctx, id) else { return false };
+    let Some(task) = ctx.state().task(id) else { return false };
     let Some(activity) = ctx.state().activity(id) else { return false };
     let (branch, element) = (activity.branch, activity.element);
-    let changed = |item: &WorkItem| what_changed(ctx, branch, rules, item);
+    let changed = |item: &WorkItem| what_changed(ctx, branch, element, item);
     let old = task.items.iter().filter_map(|(id, item)| Some((*id, changed(item)?)));
-    let old: Vec<(LocalId, &String)> = old.collect();
+    let old: Vec<(LocalId, Arc<str>)> = old.collect();
     let Some((_, changed)) = old.first() else { return false };
     let message = format!("{changed} has changed: who voted before is asked again");
     for (item, _) in old {
@@ -54,20 +62,17 @@ pub(super) fn ask_again(ctx: &mut Ctx<'_>, id: LocalId) -> bool {
     true
 }
 
-/// The guarded variable that has changed since a work item was decided. None if nobody decided it.
+/// A variable that has outdated the decision since a work item was decided. None if nobody decided it.
 /// The automatic approval of the initiator is not a decision.
-pub(super) fn what_changed<'r>(
+pub(super) fn what_changed(
     ctx: &Ctx<'_>,
     branch: LocalId,
-    rules: &'r Approval,
+    node: ElementIndex,
     item: &WorkItem,
-) -> Option<&'r String> {
-    let ItemState::Decided { carried, .. } = &item.state else { return None };
+) -> Option<Arc<str>> {
+    let ItemState::Decided { carried, revision, .. } = &item.state else { return None };
     if carried.as_ref().and_then(Carried::automatic) == Some(&Automatic::Initiator) {
         return None;
     }
-    rules.guarded.iter().find(|name| {
-        let then = item.saw.as_deref().and_then(|saw| saw.get(name.as_str()));
-        then != ctx.state().variable(branch, name)
-    })
+    rests::of_vote(ctx, branch, node, *revision).into_iter().next()
 }

@@ -61,7 +61,7 @@ fn holders(ctx: &Ctx<'_>, task: Option<&TaskRef>) -> Result<Vec<LocalId>, Reject
 /// How long until the holder of a work item may be reminded again.
 fn wait_ms(ctx: &Ctx<'_>, item: LocalId) -> u64 {
     let reminded_at = ctx.state().item(item).and_then(|(_, found)| found.reminded_at);
-    reminded_at.map_or(0, |Millis(at)| {
+    reminded_at.filter(|_| !ctx.state().account().has_new_holder(item)).map_or(0, |Millis(at)| {
         at.saturating_add(ctx.limits.remind_interval_ms).saturating_sub(ctx.now.0)
     })
 }

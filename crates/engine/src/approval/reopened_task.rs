@@ -7,7 +7,8 @@ use std::sync::Arc;
 
 use bpmn::Approval;
 
-use super::vote::{counting_part, is_approval, one_is_enough};
+use super::is_approval;
+use super::vote::{counting_part, one_is_enough};
 use crate::event::{ClosedHow, Done, ItemUnit, TaskOrigin};
 use crate::instance::{Carried, ItemState, Task, WorkItem};
 use crate::key::LocalId;

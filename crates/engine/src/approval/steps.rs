@@ -12,8 +12,9 @@
 use bpmn::{ElementIndex, ElementKind};
 
 use super::decide;
-use super::permissions::{check_holder, check_person};
+use super::permissions::{check_holder, check_person, refused};
 use crate::REJECT;
+use crate::account::{self, Point};
 use crate::command::{InsertStep, Operator};
 use crate::ctx::{Ctx, Move};
 use crate::element::{repetition, user_task};
@@ -23,6 +24,7 @@ use crate::event::{
 };
 use crate::instance::{ActivityState, Instance, Stage, WorkItem};
 use crate::key::LocalId;
+use crate::operation::is_admin;
 use crate::people::{Opening, Seat};
 use crate::rejection::Rejection;
 
@@ -51,6 +53,11 @@ pub(crate) fn insert_step(
     };
     let step = ctx.next_id();
     ctx.emit(StepInserted { step, inserted });
+    if ctx.state().account().visits_before(step) > 0 {
+        let message =
+            format!("{node} has been passed; the step is only taken if the flow comes there again");
+        ctx.warn("STEP_COMES_LATE", Some(element), message);
+    }
     Ok(())
 }
 
@@ -69,6 +76,16 @@ fn future_node(ctx: &Ctx<'_>, node: &str) -> Result<ElementIndex, Rejection> {
     let mut open = ctx.state().activities().values();
     if open.any(|activity| activity.element == element) {
         return refuse(format!("{node} has been reached; add an approver to its task instead"));
+    }
+    let is_passed =
+        ctx.state().visits_that_stand().iter().any(|(_, visit)| visit.element == element);
+    let tokens = account::tokens(ctx.state()).into_iter().map(|(_, at)| at);
+    if is_passed
+        && !account::can_reach(ctx.model.definition(), tokens, None).contains(&Point::In(element))
+    {
+        return refuse(format!(
+            "{node} has been passed; insert the step at a node that is still to come"
+        ));
     }
     Ok(element)
 }
@@ -90,19 +107,19 @@ fn check_users(ctx: &Ctx<'_>, users: &[String]) -> Result<(), Rejection> {
     Ok(())
 }
 
-/// Removes a temporary step that no branch has reached yet. Administrators, holders of an open work
-/// item, and the person who inserted the step may do this.
+/// Removes a temporary step that no branch has reached yet. Only the person who inserted it, or an
+/// administrator, may do this.
 pub(crate) fn remove_step(
     ctx: &mut Ctx<'_>,
     operator: &Operator,
     step: LocalId,
 ) -> Result<(), Rejection> {
     let inserted = ctx.state().inserted().get(&step);
-    if inserted.is_none_or(|inserted| inserted.by != operator.user) {
-        check_holder(ctx, operator)?;
-    }
-    if inserted.is_none() {
-        return Err(Rejection::StepNotOpen(step));
+    let Some(inserted) = inserted else {
+        return check_holder(ctx, operator).and(Err(Rejection::StepNotOpen(step)));
+    };
+    if inserted.by != operator.user && !is_admin(ctx, operator) {
+        return Err(refused(operator, "has not inserted the step, and is not an administrator"));
     }
     if is_taken(ctx.state(), step) {
         return Err(Rejection::OperationNotPossible {
@@ -157,6 +174,10 @@ fn next_step(
     element: ElementIndex,
     before: bool,
 ) -> Option<(LocalId, Vec<String>)> {
+    let done = state.branch(branch).path.last().and_then(|visit| visit.done.as_ref());
+    if done.is_some_and(|done| done.is_of_step()) {
+        return None;
+    }
     let here = |it: &InsertedStep| it.element == element && it.before == before;
     let mut steps = state.inserted().iter();
     let (step, inserted) = steps.find(|(step, it)| here(it) && !is_taken(state, **step))?;
@@ -209,9 +230,12 @@ pub(super) fn taken(
     opinion: Option<&str>,
 ) {
     let before = ctx.state().inserted().get(&step).is_some_and(|inserted| inserted.before);
-    ctx.emit(StepTaken { step, branch });
     let is_refused = decision == Some(REJECT);
-    if is_refused && decide::refuse(ctx, branch, element, by, opinion) {
+    // A step that has refused is still owed, so it comes again with its node.
+    if !is_refused {
+        ctx.emit(StepTaken { step, branch });
+    }
+    if is_refused && decide::refuse(ctx, branch, element, REJECT, by, opinion) {
         return;
     }
     ctx.push(if before && !is_refused {

@@ -6,9 +6,11 @@
 //! units count: a vote that was cast stays, but an approver who was removed before voting does not
 //! count.
 //!
+//! An approver who was added has to decide before the task passes, and never makes up for a named
+//! participant.
+//!
 //! With `last_submitter`, a return is kept as a separate kind of vote. It neither approves nor
-//! rejects. The thresholds still count its unit as long as somebody else can decide, and leave it
-//! out after that.
+//! rejects. In a vote, those who returned are asked again if the others have not decided it.
 //!
 //! Decisions that were made before a task opened again count too, but they never decide the task
 //! alone: somebody was asked again, and decides first.
@@ -22,7 +24,7 @@ use bpmn::{Approval, Mode, ReturnStrategy, Threshold, Veto};
 use crate::event::{ClosedHow, ItemUnit, VotePart};
 use crate::instance::{Carried, ItemState, Task, WorkItem};
 use crate::key::{LocalId, Millis};
-use crate::{APPROVE, REJECT, RETURN};
+use crate::{APPROVE, REJECT, RETURN, is_refusal};
 
 pub(crate) use voting::VOICES_MAX;
 pub use voting::{EqualVoters, Voice, Voting, voting};
@@ -64,8 +66,8 @@ pub(crate) fn stand<'t>(rules: &Approval, task: &'t Task, unit: &ItemUnit) -> St
     for item in unit.items.iter().filter_map(|id| task.items.get(id)) {
         match &item.state {
             ItemState::Decided { decision, .. } => match decision.as_deref() {
-                Some(REJECT) => return Stand::Rejected,
                 Some(RETURN) if keeps_returns(rules) => return Stand::Returned,
+                Some(word) if is_refusal(word) => return Stand::Rejected,
                 word if found != Stand::Pending => found = Stand::Approved(word),
                 _ => {}
             },
@@ -76,9 +78,15 @@ pub(crate) fn stand<'t>(rules: &Approval, task: &'t Task, unit: &ItemUnit) -> St
     found
 }
 
-/// Whether a decision counts as an approval.
-pub(crate) fn is_approval(decision: Option<&str>) -> bool {
-    !matches!(decision, Some(REJECT | RETURN))
+/// The word of a work item that refuses.
+fn refusal<'t>(rules: &Approval, item: &'t WorkItem) -> Option<&'t str> {
+    let ItemState::Decided { decision: Some(word), .. } = &item.state else { return None };
+    (is_refusal(word) && !(word == RETURN && keeps_returns(rules))).then_some(word)
+}
+
+/// True for a unit that an approver who was added has to themselves.
+fn is_added(task: &Task, unit: &ItemUnit) -> bool {
+    unit.items.iter().filter_map(|id| task.items.get(id)).all(|item| item.added.is_some())
 }
 
 /// True if a return counts as a vote as long as others still have to decide.
@@ -88,6 +96,35 @@ pub(crate) fn keeps_returns(rules: &Approval) -> bool {
 
 /// The result of the votes so far. None while it is open.
 pub(crate) fn verdict(rules: &Approval, task: &Task) -> Option<Verdict> {
+    let found = count(rules, task)?;
+    if found.decision.as_deref() == Some(REJECT) {
+        // Lines can tell one word for no from another.
+        let mut words = task.items.values().filter_map(|item| refusal(rules, item));
+        let word = words.next().filter(|first| words.all(|it| it == *first));
+        return Verdict::of(word.unwrap_or(REJECT));
+    }
+    let counts = counting_part(rules, task);
+    let deciding = task.units.iter().filter(|unit| unit.part == counts);
+    let open = deciding.filter(|unit| stand(rules, task, unit) != Stand::Rejected);
+    let mut items = open.flat_map(|unit| &unit.items).filter_map(|id| task.items.get(id));
+    let has_spoken = |item: &WorkItem| !item.is_pending() && !wants_return(rules, item);
+    items.all(|item| item.added.is_none() || has_spoken(item)).then_some(found)
+}
+
+fn wants_return(rules: &Approval, item: &WorkItem) -> bool {
+    keeps_returns(rules)
+        && matches!(&item.state, ItemState::Decided { decision: Some(word), .. } if word == RETURN)
+}
+
+/// The work items whose returns did not take effect, once nobody else is left to decide the task.
+pub(crate) fn unheard(rules: &Approval, task: &Task) -> Vec<LocalId> {
+    let is_stuck = keeps_returns(rules) && Tally::of(rules, task).pending.units == 0;
+    let returned = task.items.iter().filter(|(_, item)| is_stuck && wants_return(rules, item));
+    returned.map(|(id, _)| *id).collect()
+}
+
+/// The result by the mode of the node.
+fn count(rules: &Approval, task: &Task) -> Option<Verdict> {
     if is_vetoed(rules, task) {
         return Verdict::of(REJECT);
     }
@@ -102,15 +139,42 @@ pub(crate) fn verdict(rules: &Approval, task: &Task) -> Option<Verdict> {
     let tally = Tally::of(rules, task);
     match tally.mode(rules) {
         Mode::Any => first_decision(rules, task, tally.counts),
+        Mode::All if planted::has(planted::Lapse::OneVoteForAll) => {
+            first_decision(rules, task, counts)
+        }
         Mode::All => tally.all(rules.wait_all),
-        Mode::Vote { pass_at, reject_at } => tally.vote(pass_at, reject_at),
+        Mode::Vote { pass_at, reject_at } => {
+            let named = Tally::among(rules, task, |unit| !is_added(task, unit));
+            let by_named = (named.everybody().units > 0).then(|| named.vote(pass_at, reject_at));
+            let by_all = tally.vote(pass_at, reject_at);
+            match by_named {
+                Some(by_named)
+                    if by_all != Verdict::of(REJECT) && by_named != Verdict::of(APPROVE) =>
+                {
+                    by_named
+                }
+                _ => by_all,
+            }
+        }
     }
 }
 
 /// The result if everybody who has not decided approves.
 pub(crate) fn if_silence_approves(rules: &Approval, task: &Task) -> String {
+    let is_silent = |item: &WorkItem| item.is_pending() || wants_return(rules, item);
+    let verdict = verdict(rules, &approved(task, is_silent)).and_then(|verdict| verdict.decision);
+    verdict.unwrap_or_else(|| APPROVE.to_owned())
+}
+
+/// True if the approvals of those whose turn it is would not decide the task.
+pub(crate) fn is_needed_after_open_items(rules: &Approval, task: &Task) -> bool {
+    verdict(rules, &approved(task, WorkItem::is_open)).is_none()
+}
+
+/// A task in which these work items have approved.
+fn approved(task: &Task, these: impl Fn(&WorkItem) -> bool) -> Task {
     let mut task = task.clone();
-    for item in task.items.values_mut().filter(|item| item.is_pending()) {
+    for item in task.items.values_mut().filter(|item| these(item)) {
         let (by, at) = (String::new(), Millis(0));
         Arc::make_mut(item).state = ItemState::Decided {
             by,
@@ -121,16 +185,12 @@ pub(crate) fn if_silence_approves(rules: &Approval, task: &Task) -> String {
             carried: None,
         };
     }
-    let verdict = verdict(rules, &task).and_then(|verdict| verdict.decision);
-    verdict.unwrap_or_else(|| APPROVE.to_owned())
+    task
 }
 
 /// True if somebody with a veto rejected.
 fn is_vetoed(rules: &Approval, task: &Task) -> bool {
-    let rejected = |item: &WorkItem| match &item.state {
-        ItemState::Decided { decision, .. } => decision.as_deref() == Some(REJECT),
-        _ => false,
-    };
+    let rejected = |item: &WorkItem| refusal(rules, item).is_some();
     task.units.iter().any(|unit| {
         let mut items = unit.items.iter().filter_map(|id| task.items.get(id));
         items.any(|item| is_veto(rules, unit, item) && rejected(item))
@@ -147,13 +207,19 @@ pub(crate) fn has_veto(rules: &Approval, user: &str) -> bool {
     matches!(&rules.veto, Veto::Users(users) if users.iter().any(|it| it == user))
 }
 
-/// The word of the unit that decided, if one is enough.
+/// The word of the unit that decided, if one is enough. An approver who was added can only refuse.
 fn first_decision(rules: &Approval, task: &Task, counts: VotePart) -> Option<Verdict> {
     let counting = task.units.iter().filter(|unit| unit.part == counts);
-    counting.into_iter().find_map(|unit| match stand(rules, task, unit) {
-        Stand::Approved(word) => Some(Verdict { decision: word.map(str::to_owned) }),
-        Stand::Rejected => Verdict::of(REJECT),
-        Stand::Pending | Stand::Returned | Stand::Gone => None,
+    let stands = counting.map(|unit| (stand(rules, task, unit), is_added(task, unit)));
+    if stands.clone().any(|(stand, _)| stand == Stand::Rejected) {
+        return Verdict::of(REJECT);
+    }
+    let has_named = stands.clone().any(|(stand, is_added)| !is_added && stand != Stand::Gone);
+    stands.into_iter().find_map(|(stand, is_added)| match stand {
+        Stand::Approved(word) if !(is_added && has_named) => {
+            Some(Verdict { decision: word.map(str::to_owned) })
+        }
+        _ => None,
     })
 }
 
@@ -208,11 +274,15 @@ struct Tally {
 
 impl Tally {
     fn of(rules: &Approval, task: &Task) -> Self {
+        Self::among(rules, task, |_| true)
+    }
+
+    fn among(rules: &Approval, task: &Task, these: impl Fn(&ItemUnit) -> bool) -> Self {
         let none = Sum::default();
         let counts = counting_part(rules, task);
         let (approved, rejected, returned, pending) = (none, none, none, none);
         let mut tally = Self { counts, approved, rejected, returned, pending };
-        for unit in task.units.iter().filter(|unit| unit.part == counts) {
+        for unit in task.units.iter().filter(|unit| unit.part == counts && these(unit)) {
             match stand(rules, task, unit) {
                 Stand::Pending => tally.pending.add(unit),
                 Stand::Approved(_) => tally.approved.add(unit),
@@ -260,12 +330,7 @@ impl Tally {
             return None;
         }
         let everybody = self.everybody();
-        if self.pending.units == 0 {
-            let spoken = self.approved.and(self.rejected);
-            let pass_at = if self.returned.units > 0 { within(pass_at, spoken) } else { pass_at };
-            let passes = self.approved.reaches(pass_at, spoken);
-            return Verdict::of(if passes { APPROVE } else { REJECT });
-        }
+
         if self.approved.reaches(pass_at, everybody) {
             return Verdict::of(APPROVE);
         }
@@ -273,16 +338,6 @@ impl Tally {
         let may_approve = self.approved.and(self.returned).and(self.pending);
         let cannot_pass = !may_approve.reaches(pass_at, everybody);
         if fails || cannot_pass { Verdict::of(REJECT) } else { None }
-    }
-}
-
-/// A threshold that these units can reach. If others returned, these are the units that decided.
-fn within(threshold: Threshold, these: Sum) -> Threshold {
-    let at_most = |wanted: u32, all: u64| wanted.min(u32::try_from(all).unwrap_or(u32::MAX));
-    match threshold {
-        Threshold::Count(count) => Threshold::Count(at_most(count, these.units)),
-        Threshold::Weight(weight) => Threshold::Weight(at_most(weight, these.weight)),
-        ratio @ Threshold::Ratio(_) => ratio,
     }
 }
 
@@ -319,7 +374,7 @@ pub(crate) fn approvals_needed(rules: &Approval, task: &Task) -> Option<u32> {
     let weight =
         weights.next().filter(|first| everybody.units > 1 && weights.all(|it| it == *first))?;
     let passes = |units: &u64| match tally.mode(rules) {
-        Mode::Any => *units > 0,
+        Mode::Any => *units + tally.approved.units >= tally.needed(rules, task),
         Mode::All => *units == pending,
         Mode::Vote { pass_at, .. } => {
             let more = Sum { units: *units, weight: units * u64::from(weight) };

@@ -3,6 +3,7 @@
 //! A move is planned on region visits, branches and active paths, and carried out with the same
 //! facts as ordinary steps. So a plan and its execution are the same code.
 
+mod ask_again;
 mod reopen_around;
 mod ended_sub_process;
 mod passed_joins;
@@ -28,6 +29,10 @@ mod target;
 mod undo;
 mod later_work;
 
+pub use ask_again::changed_names;
+pub(crate) use ask_again::{
+    ASKED_AGAIN, for_debt as ask_again, go_back_if_due, holds_up, is_asked_again,
+};
 pub(crate) use correct::{correct, reopen};
 pub(crate) use end_instance::{
     conclude, finish_with, revoke, tell_caller, terminate, void_instance, withdraw,

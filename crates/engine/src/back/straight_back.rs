@@ -9,12 +9,15 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
+use crate::account::rests;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::data::computed::Changed;
 use crate::data::evaluate::{self, DECISIONS};
 use crate::element::inclusive_gateway;
-use crate::event::{BackKind, BranchReadmitted, Readmission, StraightBack, WentStraightBack};
+use crate::event::{
+    BackKind, BranchReadmitted, Readmission, StraightBack, TaskOrigin, WentStraightBack,
+};
 use crate::flow::{join, route};
 use crate::instance::{DECISION, Instance, Task, Visit};
 use crate::key::LocalId;
@@ -57,8 +60,13 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
         return false;
     }
     ctx.emit(WentStraightBack { branch });
-    if let ElementKind::UserTask(_) = ctx.element(target).kind {
-        let readmission = Readmission { kind: BackKind::Return, vote: plan.vote };
+    // A task that nobody has returned from opens as if the flow had come to it.
+    if matches!(ctx.element(target).kind, ElementKind::UserTask(_))
+        && (plan.vote.is_some() || last.done.is_some())
+    {
+        // The people of a temporary step are not those of its node.
+        let vote = plan.vote.filter(|it| !matches!(it.origin, TaskOrigin::Inserted { .. }));
+        let readmission = Readmission { kind: BackKind::Return, vote };
         ctx.emit(BranchReadmitted { branch, readmission });
     }
     ctx.push(Move::Enter { branch, element: target });
@@ -90,14 +98,25 @@ fn obstacle(
     if ctx.state().inserted().values().any(|it| it.element == node && !it.before) {
         return Some("a temporary step follows the node".to_owned());
     }
-    let passed = plan.between[1..].iter().flat_map(|visit| in_order(ctx.state(), branch, visit));
-    let nodes = passed.map(|(_, it)| it.element).chain([target]);
-    for name in nodes.flat_map(|it| guarded(ctx, it)) {
-        if ctx.state().variable(branch, name) != plan.guarded.get(name.as_str()) {
-            return Some(format!("the guarded variable {name} has changed"));
+    let state = ctx.state();
+    let skipped = plan.between.get(1..plan.between.len() - 1).unwrap_or_default();
+    for (at, visit) in skipped.iter().flat_map(|visit| in_order(state, branch, visit)) {
+        let id = &ctx.element(visit.element).id;
+        let is_taken = |step: &LocalId| visit.steps.iter().any(|(taken, _)| taken == step);
+        if state.inserted().iter().any(|(step, it)| it.element == visit.element && !is_taken(step))
+        {
+            return Some(format!("a temporary step waits at {id}"));
+        }
+        if let Some(name) = rests::of_visit(ctx, at, visit).first() {
+            return Some(changed(ctx, visit.element, name));
         }
     }
-    let state = ctx.state();
+    let since = rests::changed(state, branch, plan.between.last()?.gave, 0).into_iter();
+    let mut since =
+        since.filter(|it| state.variable(branch, &it.name) != plan.guarded.get(&it.name));
+    if let Some(it) = since.find(|it| rests::guards(ctx, target, &it.name)) {
+        return Some(changed(ctx, target, &it.name));
+    }
     let mut said = Said::at_the_target(ctx, branch, plan);
     let last = plan.between.len() - 1;
     for (index, visit) in plan.between.iter().enumerate() {
@@ -206,7 +225,7 @@ impl Said {
     /// A skipped task keeps its decision.
     fn hear(&mut self, ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) {
         let Some(word) = ctx.state().decision_at(visit) else { return };
-        if ctx.state().variable(branch, DECISION).is_none() {
+        if ctx.state().variable(branch, DECISION).is_none() || crate::is_refusal(word) {
             self.words.insert(DECISION.into(), Value::from(word));
         }
         self.news.remove(DECISION);
@@ -233,10 +252,9 @@ fn diverges(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, said: &Variables) -> 
     }
 }
 
-/// Variables whose change prevents it, by the rules of a node on the way.
-fn guarded<'a>(ctx: &Ctx<'a>, element: ElementIndex) -> &'a [String] {
-    match &ctx.element(element).kind {
-        ElementKind::UserTask(task) => &task.rules().guarded,
-        _ => &[],
+fn changed(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> String {
+    if rests::guards(ctx, node, name) {
+        return format!("the guarded variable {name} has changed");
     }
+    format!("{name} has changed since {} was decided", ctx.element(node).id)
 }

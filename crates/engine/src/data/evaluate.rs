@@ -50,11 +50,7 @@ impl expr::Scope for Seen<'_> {
         if let Some(value) = self.more.get(name) {
             return Some(value.clone());
         }
-        let variable = match self.from {
-            From::Scope(scope) => self.state.variable_in(scope, name),
-            From::Branch(branch) => self.state.variable(branch, name),
-        };
-        variable.filter(|_| name != DECISIONS).cloned().or_else(|| self.of_instance(name))
+        self.variable(name).or_else(|| self.of_instance(name))
     }
 
     fn now_millis(&self) -> Option<i64> {
@@ -72,6 +68,36 @@ fn is_counter(name: &str) -> bool {
 }
 
 impl Seen<'_> {
+    fn variable(&self, name: &str) -> Option<Value> {
+        match (name, self.from) {
+            (DECISIONS, _) => None,
+            (DECISION, From::Branch(branch)) => {
+                self.state.variable_decision(branch).filter(|_| !self.is_undecided(branch))
+            }
+            (_, From::Branch(branch)) => self.state.variable(branch, name),
+            (_, From::Scope(scope)) => self.state.variable_in(scope, name),
+        }
+        .cloned()
+    }
+
+    /// True if the last task of a branch was to be approved, and ended without a decision. A variable
+    /// from before that does not decide in its place.
+    fn is_undecided(&self, branch: LocalId) -> bool {
+        let mut tasks = self.state.branch(branch).path.iter().rev().filter_map(|visit| {
+            let ElementKind::UserTask(task) = &self.model.definition().element(visit.element).kind
+            else {
+                return None;
+            };
+            Some(
+                task.approval.is_some()
+                    && visit.done.is_none()
+                    && visit.region.is_none()
+                    && self.state.changed_at(DECISION) < visit.gave,
+            )
+        });
+        tasks.next() == Some(true)
+    }
+
     /// Data of the instance that can be read like a variable. A missing person is null.
     fn of_instance(&self, name: &str) -> Option<Value> {
         match (name, self.from) {
@@ -181,12 +207,20 @@ pub(crate) fn scope_with<'a>(ctx: &'a Ctx<'_>, branch: LocalId, more: &'a Variab
 
 /// The variable or decision that an expression in a branch reads by this name.
 pub(crate) fn read(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> Option<Value> {
-    let decided = || match name {
-        DECISION | DECISIONS => scope(ctx, branch).of_instance(name),
-        _ => None,
-    };
-    let variable = ctx.state().variable(branch, name).filter(|_| name != DECISIONS);
-    variable.cloned().or_else(decided)
+    let seen = scope(ctx, branch);
+    let decided =
+        || [DECISION, DECISIONS].contains(&name).then(|| seen.of_instance(name)).flatten();
+    seen.variable(name).or_else(decided)
+}
+
+/// Evaluates an expression with the variables of a branch and some more.
+pub(crate) fn value_with(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    source: &Expression,
+    more: &Variables,
+) -> Result<Value, String> {
+    evaluated(ctx, From::Branch(branch), source, more)
 }
 
 /// Evaluates an expression with the variables of a branch. Errors name the expression.
@@ -410,7 +444,7 @@ pub(crate) fn names_in_order(
                         let Value::String(text) = item else {
                             return Err(wrong_names(source, item));
                         };
-                        found.push(text.to_string());
+                        found.push(text.trim().to_owned());
                     }
                 }
                 other => return Err(wrong_names(source, &other)),
@@ -421,8 +455,7 @@ pub(crate) fn names_in_order(
 }
 
 fn add_names(found: &mut Vec<String>, list: &str) {
-    let parts = list.split(',').map(str::trim).filter(|part| !part.is_empty());
-    found.extend(parts.map(str::to_owned));
+    found.extend(bpmn::split_names(list).map(str::to_owned));
 }
 
 fn wrong_names(source: &Expression, value: &Value) -> String {

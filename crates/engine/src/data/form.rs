@@ -17,7 +17,8 @@ use sha2::{Digest, Sha256};
 use super::fields::calculate::{absent, add_calculated};
 use super::fields::columns;
 use super::fields::types::is_empty;
-use crate::REJECT;
+
+use crate::account::rests;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::instance::{DECISION, Instance};
@@ -258,10 +259,36 @@ pub(crate) fn check_required(
     variables: &Variables,
 ) -> Result<(), Rejection> {
     let missing = missing(ctx, branch, element, variables);
-    if decision == Some(REJECT) || missing.is_empty() {
+    if decision.is_some_and(crate::is_refusal) || missing.is_empty() {
         return Ok(());
     }
     Err(Rejection::FieldRequired { node: ctx.element(element).id.clone(), fields: missing })
+}
+
+/// Refuses an approval that comes with another value of a guarded field than the instance has, if its
+/// holder can only read the field. The holder has seen an older form.
+pub(crate) fn check_seen(
+    ctx: &Ctx<'_>,
+    task: LocalId,
+    sent: &Variables,
+    written: &Variables,
+) -> Result<(), Rejection> {
+    let (state, Some(open)) = (ctx.state(), ctx.state().activity(task)) else { return Ok(()) };
+    if sent.len() == written.len() {
+        return Ok(());
+    }
+    let changed = rests::changed(state, open.branch, open.revision, 0);
+    let shown =
+        visible(ctx.model, state, task).unwrap_or_else(|| state.variables_seen(open.branch));
+    let is_stale = changed.iter().any(|it| {
+        !written.contains_key(&it.name)
+            && sent.get(&it.name).is_some_and(|value| shown.get(&it.name) != Some(value))
+            && rests::outdates(ctx, open.element, it)
+    });
+    if is_stale {
+        return Err(Rejection::VersionConflict { expected: open.revision, found: state.version() });
+    }
+    Ok(())
 }
 
 /// True if a required field of the node has no value now. Then a person has to fill it in.

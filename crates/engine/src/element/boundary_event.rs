@@ -4,7 +4,7 @@
 use bpmn::{ElementIndex, ElementKind};
 
 use super::repetition;
-use crate::approval;
+
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::event::{BeganBeside, BranchOpened};
@@ -61,15 +61,6 @@ pub(crate) fn happen(
     let ElementKind::BoundaryEvent { interrupting, .. } = ctx.element(element).kind else { return };
     let branch = ctx.state().activity(host).expect("the host is open").branch;
     if interrupting {
-        let inner = ctx.state().activities()[&host].state.region();
-        let ended: Vec<_> = inner
-            .into_iter()
-            .flat_map(|it| region::living(ctx.state(), it))
-            .chain([branch])
-            .collect();
-        if approval::overtakes_reject(ctx, &ended, ctx.model.reads_decision_from(element)) {
-            return;
-        }
         region::cancel_activity(ctx, host);
         ctx.clear_locals(branch);
         ctx.bring(branch, element, variables);

@@ -6,6 +6,7 @@ use bpmn::{Binding, CallActivity, ElementIndex};
 use expr::Value;
 
 use super::{boundary_event, compensation, io_mapping, repetition};
+use crate::account::rests;
 use crate::back;
 use crate::command::{DefinitionRef, Variables};
 use crate::ctx::{Automatism, Ctx, Move};
@@ -127,7 +128,7 @@ pub(crate) fn news(ctx: &mut Ctx<'_>, id: LocalId, call: &Call, news: &ChildNews
                 ctx.park(branch, element, IncidentCode::ErrorNotCaught, text);
             }
         }
-        ChildNews::Results { variables } => results(ctx, branch, element, variables),
+        ChildNews::Results { variables } => results(ctx, id, variables),
         ChildNews::Worked => ctx.emit(ChildWorked { activity: id }),
         ChildNews::Escalation { code, variables } => {
             throw::escalate(ctx, branch, element, code.clone(), variables.clone());
@@ -218,6 +219,7 @@ fn finished(ctx: &mut Ctx<'_>, id: LocalId, outcome: &Outcome, variables: &Varia
     match outputs.and_then(|outputs| Ok((outputs, own?))) {
         Ok((mapped, own)) => {
             back.extend(mapped);
+            leave_out_unchanged(ctx, id, &mut back);
             keep_own(ctx, branch, rules, variables, own);
         }
         // A failed output mapping must not turn a rejection into an approval.
@@ -227,6 +229,7 @@ fn finished(ctx: &mut Ctx<'_>, id: LocalId, outcome: &Outcome, variables: &Varia
             return ctx.park(branch, element, IncidentCode::ExpressionFailed, message);
         }
         Err(message) => {
+            leave_out_unchanged(ctx, id, &mut back);
             // The called instance has ended and can't send its results again. The variables that
             // came back by name are kept.
             close(ctx, id);
@@ -239,6 +242,17 @@ fn finished(ctx: &mut Ctx<'_>, id: LocalId, outcome: &Outcome, variables: &Varia
     close(ctx, id);
     ctx.bring(branch, element, &back);
     ctx.push(Move::Leave { branch, element });
+}
+
+/// A call hands back only what it has changed. Otherwise its old copy would undo what others have
+/// changed meanwhile.
+fn leave_out_unchanged(ctx: &Ctx<'_>, id: LocalId, back: &mut Variables) {
+    let Some(call) = ctx.state().activity(id) else { return };
+    for it in rests::changed(ctx.state(), call.branch, call.revision, 0) {
+        if back.get(&it.name).is_some_and(|value| it.was(value)) {
+            back.remove(&it.name);
+        }
+    }
 }
 
 /// Sets the variables that a call keeps for its own output parameters.
@@ -258,13 +272,16 @@ fn keep_own(
 
 /// The variables of a called instance that throws an error or escalation. The catching event sees
 /// those that the call maps. Missing ones are null.
-fn results(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, variables: &Variables) {
+fn results(ctx: &mut Ctx<'_>, id: LocalId, variables: &Variables) {
+    let activity = ctx.state().activity(id).expect("the caller has seen that it is open");
+    let (branch, element) = (activity.branch, activity.element);
     let bpmn::ElementKind::CallActivity(rules) = &ctx.element(element).kind else { return };
     let mut back = if rules.all_out { variables.clone() } else { Variables::new() };
     for mapping in &rules.outputs {
         let mapped = evaluate::mappings_over(ctx, variables, std::slice::from_ref(mapping));
         back.extend(mapped.unwrap_or_default());
     }
+    leave_out_unchanged(ctx, id, &mut back);
     ctx.bring(branch, element, &back);
 }
 

@@ -5,7 +5,7 @@ use bpmn::{ElementIndex, EndEvent, Throw};
 
 use super::compensation;
 use super::throw_event::{self, After};
-use crate::approval;
+
 use crate::ctx::{Ctx, Move};
 use crate::event::BranchEnded;
 use crate::flow::region;
@@ -22,14 +22,7 @@ pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, en
 pub(crate) fn end(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, end: &EndEvent) {
     if end.throws.iter().any(|throw| matches!(throw, Throw::Terminate)) {
         let scope = ctx.state().scope_of(branch);
-        let is_heard = ctx
-            .element(element)
-            .parent
-            .map_or(end.rejected, |it| ctx.model.reads_decision_behind(it));
-        if approval::overtakes_reject(ctx, &region::living(ctx.state(), scope), is_heard) {
-            return;
-        }
-        region::cancel(ctx, scope);
+        region::empty(ctx, scope);
         return region::complete_scope(ctx, scope, element);
     }
     if end.throws.iter().any(|throw| matches!(throw, Throw::Cancel)) {

@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, ElementKind};
 
-use crate::approval;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::event::BranchOpened;
@@ -105,11 +104,6 @@ pub(crate) fn happen(
     let ElementKind::StartEvent(event) = &source.kind else { return };
     let Some(element) = source.parent else { return };
     if event.interrupting {
-        let is_heard =
-            ctx.element(element).parent.is_some_and(|it| ctx.model.reads_decision_behind(it));
-        if approval::overtakes_reject(ctx, &region::living(ctx.state(), scope), is_heard) {
-            return;
-        }
         // It replaces the flow of the scope, so nothing else can start in the scope.
         region::empty(ctx, scope);
         region::close_attached(ctx, scope);

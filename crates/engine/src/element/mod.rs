@@ -34,6 +34,7 @@ pub(crate) mod user_task;
 
 use bpmn::{ElementIndex, ElementKind, FlowIndex, Repeat};
 
+use crate::account::{self, Point, last_check, refusals};
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate;
 use crate::event::{IncidentCode, NodeEntered};
@@ -78,7 +79,8 @@ pub(crate) fn prepare(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex)
         return join::wait(ctx, branch, element, flow);
     }
     let is_run = repetition::is_run(ctx.state(), branch, element);
-    if (!is_run && undoing::holds_up(ctx, branch, element))
+    if refusals::end_if_lost(ctx, branch, &[Point::In(element)])
+        || (!is_run && undoing::holds_up(ctx, branch, element))
         || approval::open_step(ctx, branch, element, true)
         || continuation::holds_up(ctx, branch, element, NodeSide::Before)
     {
@@ -131,6 +133,10 @@ pub(crate) fn work(
     branch: LocalId,
     element: ElementIndex,
 ) -> Result<(), Rejection> {
+    if account::goes_out(&ctx.element(element).kind) && last_check::stops_work(ctx, branch, element)
+    {
+        return Ok(());
+    }
     match &ctx.element(element).kind {
         ElementKind::StartEvent(_) => start_event::work(ctx, branch, element),
         ElementKind::EndEvent(end) => end_event::work(ctx, branch, element, end),

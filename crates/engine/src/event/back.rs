@@ -7,7 +7,7 @@ use bpmn::{ElementIndex, FlowIndex};
 use expr::Value;
 use serde::{Deserialize, Serialize};
 
-use super::{Cause, Event};
+use super::{Cause, DebtsWaived, Event};
 use crate::command::Variables;
 use crate::instance::{Task, Transition, Visit};
 use crate::key::{LocalId, Millis};
@@ -25,6 +25,7 @@ facts! {
         StraightBackPlanned(StraightBackPlanned),
         WentStraightBack(WentStraightBack),
         DecisionsUndone(DecisionsUndone),
+        DebtsWaived(DebtsWaived),
     }
 }
 
@@ -168,6 +169,14 @@ pub enum BackKind {
     /// The caller of an instance went back to before the call. The instance ends once its work is
     /// undone.
     ByCaller,
+}
+
+impl BackKind {
+    /// True for the moves that only an administrator makes.
+    #[must_use]
+    pub fn is_of_administrator(self) -> bool {
+        matches!(self, Self::Reroute | Self::Correct | Self::Reopen)
+    }
 }
 
 /// A visit that is undone.

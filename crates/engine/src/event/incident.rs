@@ -110,11 +110,13 @@ pub enum IncidentCode {
     TargetDataMissing,
     /// A pre-event stopped something that the engine does by itself.
     PreEventBlocked,
+    /// The instance can't show the approval that its end, or work that goes out, depends on.
+    NotEarned,
 }
 
 impl IncidentCode {
     /// The stable codes for clients, in the order of the causes.
-    pub const NAMES: [&str; Self::PreEventBlocked as usize + 1] = [
+    pub const NAMES: [&str; Self::NotEarned as usize + 1] = [
         "NO_ROUTE_MATCHED",
         "NO_WAY_BACK",
         "EXPRESSION_FAILED",
@@ -129,6 +131,7 @@ impl IncidentCode {
         "NO_PARTICIPANT",
         "MISSING_TARGET_DATA",
         "PRE_EVENT_BLOCKED",
+        "NOT_EARNED",
     ];
 
     /// The stable code for clients.

@@ -48,12 +48,14 @@ mod call;
 mod throw;
 mod incident;
 mod back;
+mod debt;
 mod note;
 mod dispatch;
 mod seen;
 pub use activity::*;
 pub use back::*;
 pub use call::*;
+pub use debt::*;
 pub use dispatch::*;
 pub use incident::*;
 pub use instance::*;
@@ -116,6 +118,19 @@ impl Event {
             Self::Back(event) => event.touches(),
             Self::Note(event) => event.touches(),
             Self::Dispatch(event) => event.touches(),
+        }
+    }
+
+    /// The level that a partition needs before this fact may be written. That of release 0.1.0 is 1.
+    #[must_use]
+    pub fn level(&self) -> u32 {
+        match self {
+            Self::Back(BackEvent::DebtsWaived(_))
+            | Self::Incident(IncidentEvent::Raised(IncidentRaised {
+                code: IncidentCode::NotEarned,
+                ..
+            })) => DebtsWaived::LEVEL,
+            _ => 1,
         }
     }
 

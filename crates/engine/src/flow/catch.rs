@@ -7,7 +7,6 @@
 
 use bpmn::{ElementIndex, ElementKind, MessageTrigger, Timer, Trigger};
 
-use crate::approval;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate;
@@ -197,9 +196,7 @@ fn pass_gate(ctx: &mut Ctx<'_>, gate: LocalId, element: ElementIndex, variables:
         let mut ways = ctx.element(at).outgoing.iter().copied();
         let way = ways.find(|flow| definition.flow(*flow).target == element);
         if let Some(flow) = way {
-            if ctx.model.reads_decision_from(at)
-                && approval::refused_on_other_ways(ctx, branch, &[flow])
-            {
+            if crate::account::refusals::end_if_lost_by(ctx, branch, &[flow]) {
                 return;
             }
             ctx.emit(FlowTaken { branch, flow });

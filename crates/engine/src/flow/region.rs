@@ -6,13 +6,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::{ElementIndex, ElementKind};
 
+use crate::account::{last_check, refusals};
 use crate::approval;
 use crate::back;
 use crate::ctx::{Ctx, Move};
 use crate::element::{ad_hoc, compensation};
 use crate::event::{
-    ActivityCancelled, BackEvent, BackKind, BranchEnded, Cause, Event, InstanceFinished, Outcome,
-    OutcomeClass, Parcel, RegionClosed, SubProcessCompleted, Wait,
+    ActivityCancelled, BackEvent, BackKind, BranchEnded, Cause, Event, IncidentCode,
+    InstanceFinished, Outcome, OutcomeClass, Parcel, RegionClosed, SubProcessCompleted, Wait,
 };
 use crate::flow::join;
 use crate::instance::{Activity, ActivityState, Instance, Measure, Place};
@@ -64,6 +65,9 @@ pub(crate) fn undoes(state: &Instance, activity: LocalId) -> bool {
 /// Completes a scope without open branches: the process finishes, or the flow leaves the
 /// sub-process.
 pub(crate) fn complete_scope(ctx: &mut Ctx<'_>, region: LocalId, element: ElementIndex) {
+    if region == Instance::ROOT_REGION && !may_finish(ctx, element) {
+        return;
+    }
     close_attached(ctx, region);
     if ctx.state().region(region).open {
         ctx.emit(RegionClosed { region });
@@ -79,22 +83,39 @@ pub(crate) fn complete_scope(ctx: &mut Ctx<'_>, region: LocalId, element: Elemen
     }
 }
 
-/// The process has ended, and its caller is told. If a correction led here, that is the cause of
-/// the end.
-fn finish(ctx: &mut Ctx<'_>, element: ElementIndex) {
-    if ctx.state().ending().is_some() {
-        return back::end_undone(ctx);
-    }
-    let outcome = outcome(ctx, element);
-    let corrected = ctx.events().iter().find_map(|event| match event {
+/// The last token has ended. False if that would be an approval which is not earned: then the instance
+/// has ended as rejected, asks a node again, or has an incident.
+fn may_finish(ctx: &mut Ctx<'_>, element: ElementIndex) -> bool {
+    ctx.resolve_incidents(|it| it.code == IncidentCode::NotEarned && it.activity.is_none());
+    let approves = ctx.state().account().has_decision()
+        && ctx.state().ending().is_none()
+        && corrected(ctx, element).is_none()
+        && outcome(ctx, element).class == OutcomeClass::Completed;
+    !(approves
+        && (refusals::end_if_one_stands(ctx)
+            || back::is_asked_again(ctx)
+            || last_check::stops_end(ctx, element)))
+}
+
+/// The person and the reason, if a correction has led to this end.
+fn corrected(ctx: &Ctx<'_>, element: ElementIndex) -> Option<(String, Option<String>)> {
+    ctx.events().iter().find_map(|event| match event {
         Event::Back(BackEvent::WentBack(went))
             if went.kind == BackKind::Correct && went.to == element =>
         {
             Some((went.operator.clone(), went.reason.clone()))
         }
         _ => None,
-    });
-    let Some((operator, reason)) = corrected else {
+    })
+}
+
+/// The process has ended, and its caller is told. If a correction led here, that is the cause of the end.
+fn finish(ctx: &mut Ctx<'_>, element: ElementIndex) {
+    if ctx.state().ending().is_some() {
+        return back::end_undone(ctx);
+    }
+    let outcome = outcome(ctx, element);
+    let Some((operator, reason)) = corrected(ctx, element) else {
         approval::copies_at_end(ctx, &outcome);
         back::tell_caller(ctx, &outcome);
         return ctx.emit(InstanceFinished { outcome, conclusion: None });
@@ -253,11 +274,4 @@ fn abandon_all(ctx: &mut Ctx<'_>, ids: Option<&Vec<LocalId>>) {
     for id in ids.into_iter().flatten() {
         abandon(ctx, *id);
     }
-}
-
-/// The branches that have not ended, in a region visit and in those inside it.
-pub(crate) fn living(state: &Instance, region: LocalId) -> Vec<LocalId> {
-    let branches =
-        state.regions_below(region).into_iter().flat_map(|it| &state.region(it).branches);
-    branches.copied().filter(|it| !state.branch(*it).at.is_over()).collect()
 }

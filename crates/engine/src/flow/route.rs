@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, FlowIndex};
 
+use crate::account::refusals;
 use crate::back;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
@@ -45,7 +46,7 @@ pub(crate) fn depart(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
         Ok(None) => fork(ctx, branch, element, &source.outgoing),
         Ok(Some(Choice { inputs, flows })) => {
             ctx.emit(RouteDecided { branch, element, inputs, flows: flows.clone() });
-            if approval::refused_on_other_ways(ctx, branch, &flows) {
+            if refusals::end_if_lost_by(ctx, branch, &flows) {
                 return;
             }
             fork(ctx, branch, element, &flows);

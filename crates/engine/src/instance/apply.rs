@@ -77,6 +77,7 @@ impl Instance {
             earlier_versions: Vec::new(),
             migrated_at: 0,
             occupied: Vec::new(),
+            account: Default::default(),
         }
     }
 
@@ -89,6 +90,7 @@ impl Instance {
         if event.is_seen() {
             self.version = self.revision;
         }
+        self.enter_in_account(event);
         match event {
             Event::Instance(event) => self.apply_instance(event),
             Event::Variable(event) => self.apply_variable(event),

@@ -4,57 +4,36 @@
 //! from the active path. So undone decisions do not count, and parallel branches never see each
 //! other's. After a join it is a reject if one of the joined branches was rejected.
 
-use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
 use bpmn::ElementIndex;
 
 use super::{Branch, Holder, Instance, Place, Visit};
-use crate::data::evaluate::DECISIONS;
+
 use crate::event::{Automatic, Done};
 use crate::key::LocalId;
-use crate::{APPROVE, REJECT};
+use crate::{APPROVE, is_refusal};
 
 /// The name under which expressions read the decision.
 pub(crate) const DECISION: &str = "decision";
-
-/// The decision of one task, or of several parallel ones.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Said<'a> {
-    /// The task. If there are several, the one that decided for all.
-    pub(crate) element: ElementIndex,
-    done: &'a Done,
-    /// True if a line on the way since then has read it.
-    is_read: bool,
-}
 
 /// The state of a search through a region visit: its branches, and the visits of one branch, newest
 /// first.
 struct Look<'a> {
     branches: std::vec::IntoIter<&'a Branch>,
     visits: std::iter::Rev<std::slice::Iter<'a, Visit>>,
-    /// True if a line after this place of the branch, or in any branch, has read the decision.
-    is_read: bool,
-    is_read_anywhere: bool,
-    found: Option<Said<'a>>,
+    found: Vec<&'a Done>,
 }
 
 impl<'a> Look<'a> {
     fn into(state: &'a Instance, region: LocalId) -> Self {
         let branches = state.joined(region).collect::<Vec<_>>().into_iter();
-        let visits = [].iter().rev();
-        Self { branches, visits, is_read: false, is_read_anywhere: false, found: None }
+        Self { branches, visits: [].iter().rev(), found: Vec::new() }
     }
 
-    fn note(&mut self, is_read: bool) {
-        self.is_read |= is_read;
-        self.is_read_anywhere |= is_read;
-    }
-
-    /// Takes a decision of the present branch. Earlier visits of the branch no longer count.
-    fn take(&mut self, said: Said<'a>) {
-        let said = Said { is_read: said.is_read || self.is_read, ..said };
-        self.found = Some(self.found.map_or(said, |before| before.and(said)));
+    /// Takes decisions of the present branch. Earlier visits of the branch no longer count.
+    fn take(&mut self, said: impl IntoIterator<Item = &'a Done>) {
+        self.found.extend(said);
         self.visits = [].iter().rev();
     }
 }
@@ -63,68 +42,74 @@ impl Instance {
     /// The decision that a branch goes on with. None if no task was decided on its way. If a task
     /// was completed without a word, that is an approval.
     pub(crate) fn decision_of(&self, branch: LocalId) -> Option<&str> {
-        self.said_on_the_way(branch).map(|said| said.word().unwrap_or(APPROVE))
+        combined(self.said_on_the_way(branch)).map(word)
     }
 
     /// The word that the person gave with that decision, if any.
     pub(crate) fn word_of(&self, branch: LocalId) -> Option<&str> {
-        self.said_on_the_way(branch)?.word()
+        combined(self.said_on_the_way(branch))?.decision.as_deref()
     }
 
-    /// The refusal that a branch goes on with, if no line has read it.
-    pub(crate) fn unread_refusal(&self, branch: LocalId) -> Option<Said<'_>> {
-        self.said_on_the_way(branch).filter(|said| said.is_reject() && !said.is_read)
+    /// True if the result with this revision is one of those that make the decision of a branch,
+    /// after this number of its visits.
+    pub(crate) fn goes_on_with(&self, branch: LocalId, visits: usize, revision: u64) -> bool {
+        self.said_before(branch, visits).iter().any(|done| done.revision == revision)
+    }
+
+    /// The variable that hides the decision of a branch, if there is one. Nothing hides a refusal.
+    pub(crate) fn variable_decision(&self, branch: LocalId) -> Option<&expr::Value> {
+        self.variable(branch, DECISION)
+            .filter(|_| !self.decision_of(branch).is_some_and(is_refusal))
     }
 
     /// The decision that the flow goes on with after a visit, if there was one.
     pub(crate) fn decision_at<'a>(&'a self, visit: &'a Visit) -> Option<&'a str> {
-        self.said_at(visit).0.map(|said| said.word().unwrap_or(APPROVE))
+        combined(self.said_at(visit)).map(word)
     }
 
-    fn said_on_the_way(&self, branch: LocalId) -> Option<Said<'_>> {
-        let (mut at, mut is_read) = (branch, false);
-        let mut end = self.branches.get(&at)?.path.len();
-        loop {
-            let own = self.branches.get(&at)?;
-            for visit in own.path[..end].iter().rev() {
-                let (said, was_read) = self.said_at(visit);
-                if let Some(said) = said {
-                    return Some(Said { is_read: is_read || said.is_read, ..said });
-                }
-                is_read |= was_read;
+    fn said_on_the_way(&self, branch: LocalId) -> Vec<&Done> {
+        self.said_before(branch, usize::MAX)
+    }
+
+    fn said_before(&self, mut branch: LocalId, mut end: usize) -> Vec<&Done> {
+        while let Some(own) = self.branches.get(&branch) {
+            let mut said = own.path.iter().take(end).rev().map(|visit| self.said_at(visit));
+            if let Some(said) = said.find(|it| !it.is_empty()) {
+                return said;
             }
             // The branch around the region visit may have gone on since that opened.
             end = self.passed_before(own.region);
-            at = self.regions.get(&own.region)?.parent?;
+            let Some(parent) = self.region(own.region).parent else { break };
+            branch = parent;
         }
+        Vec::new()
     }
 
-    /// The decision at a visit, from its own task or from those inside it, and whether a line
-    /// inside it read the decision before. Forks in a loop may be nested as deep as the loop is
-    /// long, so there is no recursion.
-    fn said_at<'a>(&'a self, visit: &'a Visit) -> (Option<Said<'a>>, bool) {
+    /// The decisions at a visit, from its own task or from the last tasks inside it.
+    ///
+    /// Forks in a loop may be nested as deep as the loop is long, so there is no recursion.
+    fn said_at<'a>(&'a self, visit: &'a Visit) -> Vec<&'a Done> {
         let own = said(visit);
         let Some(region) = visit.region.filter(|_| own.is_none()) else {
-            return (own, reads_decision(visit));
+            return Vec::from_iter(own);
         };
         let mut todo = vec![Look::into(self, region)];
         loop {
             let look = todo.last_mut().expect("the last one returns");
             if let Some(visit) = look.visits.next() {
                 match (said(visit), visit.region) {
-                    (Some(said), _) => look.take(said),
+                    (Some(said), _) => look.take([said]),
                     (None, Some(region)) => todo.push(Look::into(self, region)),
-                    (None, None) => look.note(reads_decision(visit)),
+                    (None, None) => {}
                 }
             } else if let Some(branch) = look.branches.next() {
                 look.visits = branch.path.iter().rev();
-                look.is_read = false;
             } else {
-                let Look { found, is_read_anywhere, .. } = todo.pop().expect("it was there");
-                match (todo.last_mut(), found) {
-                    (None, _) => return (found, is_read_anywhere),
-                    (Some(around), Some(said)) => around.take(said),
-                    (Some(around), None) => around.note(is_read_anywhere),
+                let found = todo.pop().expect("it was there").found;
+                match todo.last_mut() {
+                    None => return found,
+                    Some(_) if found.is_empty() => {}
+                    Some(around) => around.take(found),
                 }
             }
         }
@@ -151,11 +136,11 @@ impl Instance {
                 continue;
             }
             let runs = visit.region.filter(|inner| self.has_runs_of(*inner, visit.element));
-            let said = runs.map_or_else(|| said(visit), |_| self.said_at(visit).0);
+            let said = runs.map_or_else(|| said(visit), |_| combined(self.said_at(visit)));
             let Some(said) = said else { continue };
             let entry = newest.entry(visit.element).or_insert((0, APPROVE));
             if visit.number >= entry.0 {
-                *entry = (visit.number, said.word().unwrap_or(APPROVE));
+                *entry = (visit.number, word(said));
             }
         }
         newest.into_iter().map(|(element, (_, word))| (element, word)).collect()
@@ -247,44 +232,20 @@ impl Instance {
     }
 }
 
-impl<'a> Said<'a> {
-    fn word(self) -> Option<&'a str> {
-        self.done.decision.as_deref()
-    }
+fn word(done: &Done) -> &str {
+    done.decision.as_deref().unwrap_or(APPROVE)
+}
 
-    fn is_reject(&self) -> bool {
-        self.word() == Some(REJECT)
+/// Combines the decisions of parallel tasks. A refusal wins, and first `reject`. Otherwise the newest wins.
+fn combined(said: Vec<&Done>) -> Option<&Done> {
+    if said.len() < 2 {
+        return said.first().copied();
     }
-
-    /// The person who decided last.
-    pub(crate) fn by(self) -> Option<&'a str> {
-        self.done.handlers.last().map(String::as_str)
-    }
-
-    /// Combines the decisions of parallel tasks. A reject wins, and first one that no line has
-    /// read. Otherwise the newest wins.
-    fn and(self, other: Self) -> Self {
-        let rank = |said: &Self| (said.is_reject(), said.is_reject() && !said.is_read);
-        match rank(&self).cmp(&rank(&other)) {
-            Ordering::Greater => self,
-            Ordering::Less => other,
-            Ordering::Equal if other.done.at >= self.done.at => other,
-            Ordering::Equal => self,
-        }
-    }
+    said.into_iter().max_by_key(|it| (word(it) == crate::REJECT, is_refusal(word(it)), it.at))
 }
 
 /// The result of a visit's task. None if the node was skipped without a decision.
-fn said(visit: &Visit) -> Option<Said<'_>> {
+fn said(visit: &Visit) -> Option<&Done> {
     let done = visit.done.as_deref()?;
-    let is_skipped = done.automatic == Some(Automatic::Skipped);
-    let counts = !is_skipped || done.decision.is_some();
-    counts.then_some(Said { element: visit.element, done, is_read: reads_decision(visit) })
-}
-
-/// True if the lines after an element read a decision.
-fn reads_decision(visit: &Visit) -> bool {
-    let names = [DECISION, DECISIONS];
-    let inputs = visit.decision.as_ref().map(|decision| &decision.inputs);
-    inputs.is_some_and(|inputs| names.iter().any(|name| inputs.contains_key(*name)))
+    (done.automatic != Some(Automatic::Skipped) || done.decision.is_some()).then_some(done)
 }

@@ -4,6 +4,7 @@
 //! structure is made for going back: region visits, their branches, and an active path of visits
 //! for each branch.
 
+mod account;
 mod apply;
 mod decision;
 mod measure;
@@ -12,6 +13,7 @@ mod shared_map;
 mod task;
 mod variables;
 
+pub(crate) use account::kept;
 pub(crate) use decision::DECISION;
 pub use measure::{Measure, Measured};
 pub use read::Status;
@@ -105,6 +107,7 @@ pub struct Instance {
     migrated_at: u64,
     /// The elements whose activities hold tokens, each with the number of these activities.
     occupied: Vec<(ElementIndex, u32)>,
+    account: account::Account,
 }
 
 /// One variable that was set, with its value before.

@@ -31,10 +31,12 @@ impl Instance {
         variables
     }
 
-    /// Adds the last decision on a branch's way, unless a variable has that name.
+    /// Adds the last decision on a branch's way, unless a variable hides it.
     fn add_decision(&self, branch: LocalId, variables: &mut Variables) {
-        if let Some(word) = self.word_of(branch) {
-            variables.entry(DECISION.into()).or_insert_with(|| Value::from(word));
+        if let Some(word) = self.word_of(branch)
+            && (crate::is_refusal(word) || !variables.contains_key(DECISION))
+        {
+            variables.insert(DECISION.into(), Value::from(word));
         }
     }
 

@@ -2,7 +2,7 @@
 
 pub(crate) mod form;
 mod misspelt_names;
-mod refusals;
+pub(crate) mod readers;
 mod sources;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,7 +17,8 @@ use expr::Program;
 use crate::limits::Limits;
 
 use form::ReadyForm;
-use refusals::Refusals;
+use readers::Reader;
+pub(crate) use sources::Role;
 
 /// A compiled definition whose expressions are parsed. It never changes; share it behind an `Arc`.
 #[derive(Debug)]
@@ -29,7 +30,11 @@ pub struct Model {
     event_starts: BTreeMap<Option<ElementIndex>, Vec<ElementIndex>>,
     /// Variables that some node guards.
     guarded: BTreeSet<String>,
-    refusals: Refusals,
+    /// The expressions that can read a decision.
+    readers: Vec<Reader>,
+    /// The elements of the main flow. Elsewhere a reject ends nothing by itself.
+    main: BTreeSet<ElementIndex>,
+    has_free_words: bool,
     /// True if a node restores variables when the flow returns to it.
     gives_back: bool,
     form: ReadyForm,
@@ -76,9 +81,19 @@ impl Model {
         let (feel, uel) = (BTreeMap::new(), BTreeMap::new());
         let guarded = guarded(&definition);
         let gives_back = rules(&definition).any(|rules| rules.back.restore);
-        let (refusals, form) = (Refusals::default(), ReadyForm::default());
-        let mut model =
-            Self { definition, feel, uel, event_starts, guarded, refusals, gives_back, form };
+        let (main, form) = (readers::main_flow(&definition), ReadyForm::default());
+        let mut model = Self {
+            definition,
+            feel,
+            uel,
+            event_starts,
+            guarded,
+            readers: Vec::new(),
+            main,
+            has_free_words: false,
+            gives_back,
+            form,
+        };
         let mut problems = Vec::new();
         for (owner, expression) in sources::expressions(&model.definition) {
             let language = language(expression.language);
@@ -111,8 +126,18 @@ impl Model {
             return Err(problems);
         }
         model.form = ReadyForm::of(&model)?;
-        model.refusals = Refusals::of(&model);
+        model.readers = readers::of(&model, limits);
         Ok(model)
+    }
+
+    /// The same model, as if its file said `words="*"`. This is for definitions that release 0.1.0 stored.
+    #[must_use]
+    pub fn with_free_words(self) -> Self {
+        Self { has_free_words: true, ..self }
+    }
+
+    pub(crate) fn has_free_words(&self) -> bool {
+        self.has_free_words
     }
 
     /// The definition.
@@ -133,10 +158,15 @@ impl Model {
         self.definition.job_of(element, handler)
     }
 
-    /// True if a line of the file compares with this word.
-    pub(crate) fn names(&self, word: &str) -> bool {
-        let mut conditions = self.definition.flows.iter().filter_map(|it| it.condition.as_ref());
-        conditions.any(|it| names_word(&it.source, word))
+    /// The variable that a repeated element runs over, if the file gives its name.
+    pub(crate) fn collection_of(&self, element: ElementIndex) -> Option<&str> {
+        match &self.definition.element(element).extras().repeat {
+            Some(bpmn::Repeat::MultiInstance(rules)) => match &rules.collection {
+                Some(bpmn::Text::Literal(name)) => Some(name),
+                _ => None,
+            },
+            _ => None,
+        }
     }
 
     /// What happens after a task of people is rejected.
@@ -145,7 +175,16 @@ impl Model {
             return OnReject::Line;
         };
         match task.rules().on_reject {
-            OnReject::Unsaid if self.refusals.is_unread(element) => OnReject::Finish,
+            OnReject::Unsaid
+                if self.is_main(element)
+                    && !readers::may_read(
+                        self,
+                        element,
+                        vec![readers::Carrier::behind(element)],
+                    ) =>
+            {
+                OnReject::Finish
+            }
             OnReject::Unsaid => OnReject::Line,
             said => said,
         }
@@ -323,9 +362,4 @@ fn rules(definition: &Definition) -> impl Iterator<Item = &Approval> {
 fn guarded(definition: &Definition) -> BTreeSet<String> {
     let rules = rules(definition);
     rules.flat_map(|rules| rules.guarded.iter().cloned()).collect()
-}
-
-/// True if an expression compares with this word.
-fn names_word(source: &str, word: &str) -> bool {
-    source.contains(&format!("\"{word}\"")) || source.contains(&format!("'{word}'"))
 }

@@ -1,6 +1,7 @@
 //! Finds every expression of a definition.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use crate::time::timer::source_of;
 use bpmn::{
@@ -108,8 +109,20 @@ pub(super) struct Chooser<'a> {
     /// True if it is evaluated when the element is left, false when it is entered.
     pub(super) at_exit: bool,
     pub(super) expression: &'a Expression,
-    /// The variable that it computes. None if it makes a choice itself.
-    pub(super) makes: Option<&'a str>,
+    pub(super) role: Role,
+}
+
+/// What the value of a [`Chooser`] is for.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Role {
+    /// It is the condition of a line.
+    Line,
+    /// It chooses in another way whether the flow goes on, or a called process gets it.
+    Choice,
+    /// It says whether the element is skipped.
+    Skip,
+    /// It becomes this variable.
+    Computes(Option<Arc<str>>),
 }
 
 /// All expressions that can influence where the flow goes. Participants of a task, data for a
@@ -117,26 +130,33 @@ pub(super) struct Chooser<'a> {
 pub(super) fn choosers<'a>(definition: &'a Definition) -> Vec<Chooser<'a>> {
     let mut all = Vec::new();
     for (element, it) in (0u32..).map(ElementIndex).zip(&definition.elements) {
-        let mut add = |at_exit: bool, makes: Option<&'a str>, found: Found<'a>| {
-            let of = |expression| Chooser { element, at_exit, expression, makes };
+        let mut add = |at_exit: bool, role: Role, found: Found<'a>| {
+            let of = |expression| Chooser { element, at_exit, expression, role: role.clone() };
             all.extend(found.expressions.into_iter().map(of));
         };
         let flows = it.outgoing.iter().filter_map(|flow| definition.flow(*flow).condition.as_ref());
-        add(true, None, Found { expressions: flows.collect() });
+        add(true, Role::Line, Found { expressions: flows.collect() });
         if let Some(Repeat::Loop { condition, .. }) = &it.extras().repeat {
-            add(true, None, Found { expressions: condition.iter().collect() });
+            add(true, Role::Choice, Found { expressions: condition.iter().collect() });
         }
-        add(false, None, Found::at_entry(it));
+        let computes = |name: Option<&str>| Role::Computes(name.map(Arc::from));
+        let expressions = Found::at_entry(it).expressions.into_iter();
+        let (skips, choices) = expressions.partition(|expression| {
+            matches!(it.kind, ElementKind::UserTask(_))
+                || it.extras().skip.as_ref() == Some(*expression)
+        });
+        add(false, Role::Skip, Found { expressions: skips });
+        add(false, Role::Choice, Found { expressions: choices });
         match &it.kind {
             ElementKind::ServiceTask(service) => {
                 if let ServiceTask::Expression { expression, result } = service.as_ref() {
-                    add(true, result.as_deref(), Found { expressions: vec![expression] });
+                    add(true, computes(result.as_deref()), Found { expressions: vec![expression] });
                 }
             }
             ElementKind::BusinessRuleTask(rule) => {
                 let mut given = Found::default();
                 given.mappings(&it.extras().inputs);
-                add(false, rule.result.as_deref(), given);
+                add(false, computes(rule.result.as_deref()), given);
             }
             _ => {}
         }
@@ -144,7 +164,7 @@ pub(super) fn choosers<'a>(definition: &'a Definition) -> Vec<Chooser<'a>> {
         for (at_exit, mapping) in inputs.chain(it.extras().outputs.iter().map(|it| (true, it))) {
             let mut own = Found::default();
             own.mappings(std::slice::from_ref(mapping));
-            add(at_exit, mapping.target.first().map(String::as_str), own);
+            add(at_exit, computes(mapping.target.first().map(String::as_str)), own);
         }
     }
     all

@@ -53,6 +53,9 @@ pub(crate) fn complete(ctx: &mut Ctx<'_>, command: &CompleteTask) -> Result<(), 
     };
     let (decision, brought) = word_of(ctx, element, decision.as_deref(), variables);
     let word = decision.as_deref();
+    if approval::is_approval(word) {
+        form::check_seen(ctx, task, &command.variables, variables)?;
+    }
     let checked = fields::check_work(ctx, task, Occasion::Change, variables);
     unless_planned(ctx, element, checked)?;
     check_variables(ctx, place, variables)?;
@@ -84,8 +87,9 @@ pub(crate) fn complete(ctx: &mut Ctx<'_>, command: &CompleteTask) -> Result<(), 
     Ok(())
 }
 
-/// The word of a decision, and the other variables. Where people approve by rules, a variable
-/// `decision` is used if no decision is given. If one is given, that is not stored as a variable.
+/// The word of a decision, and the other variables. A variable `decision` is the word if no decision is
+/// given, where people approve by rules, or if it says no and no expression reads it. It is not stored
+/// beside a word.
 fn word_of(
     ctx: &Ctx<'_>,
     element: ElementIndex,
@@ -94,7 +98,11 @@ fn word_of(
 ) -> (Option<String>, Variables) {
     let has_rules = matches!(&ctx.element(element).kind, ElementKind::UserTask(task) if task.approval.is_some());
     let in_variables = || match variables.get(DECISION) {
-        Some(Value::String(word)) if has_rules => Some(word.to_string()),
+        Some(Value::String(word))
+            if has_rules || (crate::is_refusal(word) && !ctx.model.reads_decision()) =>
+        {
+            Some(word.to_string())
+        }
         _ => None,
     };
     let word = decision.map(str::to_owned).or_else(in_variables);

@@ -3,16 +3,18 @@
 use bpmn::ElementKind;
 
 use super::{check_admin, check_entered, dispatch};
+use crate::account::{Entry, last_check, refusals, waivers};
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move, OnFailure};
 use crate::data::data_object::Place;
 use crate::element::{ad_hoc, boundary_event, continuation, event_sub_process};
 use crate::event::{BranchUnparked, IncidentResolved, JobRetried};
-use crate::instance::ActivityState;
+use crate::flow::region;
+use crate::instance::{ActivityState, Instance};
 use crate::key::LocalId;
 use crate::people::resolver_in;
 use crate::rejection::Rejection;
-use crate::{Incident, IncidentCode, IncidentMended, Mending, Operator, Stage, approval, element};
+use crate::{Incident, IncidentCode, IncidentMended, Mending, Operator, Stage, back, element};
 
 pub(crate) fn resolve(
     ctx: &mut Ctx<'_>,
@@ -24,6 +26,14 @@ pub(crate) fn resolve(
 
     ctx.emit(IncidentResolved { incident: id });
     ctx.set_variables(incident.branch, variables);
+    if incident.code == IncidentCode::NotEarned {
+        let oldest =
+            missing(ctx, &incident).into_iter().min_by_key(|it| it.spot.visit(ctx.state()).gave);
+        if !oldest.is_some_and(|debt| back::ask_again(ctx, &debt)) {
+            go_on(ctx, &incident);
+        }
+        return Ok(());
+    }
     // A stuck join has no activity. It is checked again at the end of the step.
     let Some(activity) = incident.activity else { return Ok(()) };
     let (branch, element) = (incident.branch, incident.element);
@@ -35,7 +45,9 @@ pub(crate) fn resolve(
     let is_own = ctx.state().activity(activity).is_some_and(|it| it.element == element);
     match state {
         ActivityState::Parked { .. } if incident.code == IncidentCode::NoWayBack => {
-            approval::end_without_way_back(ctx, branch, element);
+            let done = ctx.state().branch(branch).path.last().and_then(|it| it.done.as_ref());
+            let by = done.and_then(|done| done.handlers.last().cloned());
+            refusals::end_rejected(ctx, element, by.as_deref(), None);
         }
         ActivityState::Parked { stage } => {
             ctx.emit(BranchUnparked { activity });
@@ -79,7 +91,33 @@ pub(crate) fn mend(
     ctx.on_failure = OnFailure::Incident;
     // A run of a loop ends at once, and needs the variables for its result.
     ctx.set_variables(incident.branch, &mending.variables);
+    if incident.code == IncidentCode::NotEarned {
+        waivers::waive(ctx, &operator.user, &missing(ctx, &incident));
+        go_on(ctx, &incident);
+        return Ok(());
+    }
     skip(ctx, &incident, &mending.variables)
+}
+
+/// What the last check misses now at the place of its incident.
+fn missing(ctx: &Ctx<'_>, incident: &Incident) -> Vec<Entry> {
+    match incident.activity {
+        Some(_) => last_check::missing_at(ctx, incident.branch, incident.element),
+        None => last_check::missing(ctx, None),
+    }
+}
+
+/// Goes on with what the last check has stopped. It checks again.
+fn go_on(ctx: &mut Ctx<'_>, incident: &Incident) {
+    let Incident { branch, element, .. } = *incident;
+    match incident.activity {
+        Some(activity) => {
+            ctx.emit(BranchUnparked { activity });
+            ctx.push(Move::Work { branch, element });
+        }
+        None if ctx.state().is_alive(Instance::ROOT_REGION) => {}
+        None => region::complete_scope(ctx, Instance::ROOT_REGION, element),
+    }
 }
 
 fn skip(ctx: &mut Ctx<'_>, incident: &Incident, variables: &Variables) -> Result<(), Rejection> {
@@ -111,7 +149,7 @@ fn skip(ctx: &mut Ctx<'_>, incident: &Incident, variables: &Variables) -> Result
         }
         // An event or a deadline could not start. The work goes on without it.
         None | Some(ActivityState::Task(_)) => {}
-        _ if variables.is_empty() && ctx.state().unread_refusal(branch).is_some() => {
+        _ if variables.is_empty() && !refusals::standing(ctx, Some(branch)).is_empty() => {
             return refuse("a reject may depend on this work, so a skip needs its variables");
         }
         Some(ActivityState::Job(job)) if job.continues.is_some() => {

@@ -8,7 +8,7 @@ use bpmn::{Approval, Dedupe};
 
 use super::earlier_work::{self, Passed};
 use super::{Desk, UnitSpec};
-use crate::REJECT;
+use crate::account::rests;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::event::{Automatic, GuardedKept};
@@ -54,7 +54,7 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
     let found_voice = voice(found).filter(|voice| voice.approves)?;
     // A vote counts here even if it did not change the result of its task.
     let has_rejected = state.decisions().iter().any(|it| {
-        let is_reject = it.decision.as_deref() == Some(REJECT);
+        let is_reject = it.decision.as_deref().is_some_and(crate::is_refusal);
         it.revision > found_voice.revision && it.operator == person && is_reject
     });
     // If an approval counted because of an earlier one, it is as old as that one.
@@ -67,9 +67,19 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
             first = voice(visits.get(&earlier)?)?;
         }
     }
-    let is_unchanged = rules.guarded.iter().all(|name| {
-        let then = first.saw.and_then(|saw| saw.get(name.as_str()));
-        then == state.variable(desk.branch, name)
+    // A result is a few facts later than its vote.
+    let votes = passed.iter().flat_map(|it| &it.visit.decided).filter(|it| it.operator == person);
+    let vote = votes
+        .map(|it| it.revision)
+        .filter(|it| *it <= first.revision)
+        .max()
+        .unwrap_or(first.revision);
+    let changed = rests::changed(state, desk.branch, vote, vote);
+    let is_unchanged = !changed.iter().any(|it| {
+        rests::guards(desk.ctx, desk.element, &it.name)
+            || (rules.guarded.is_empty()
+                && it.is_by_initiator(state)
+                && rests::saw(desk.ctx, desk.element, it))
     });
     (is_unchanged && !has_rejected).then_some(*found)
 }

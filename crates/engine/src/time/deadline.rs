@@ -12,7 +12,7 @@ use crate::event::{
 use crate::key::{LocalId, Millis};
 use crate::people::{self, Opening, Seat};
 use crate::time::timer;
-use crate::{REJECT, approval};
+use crate::{APPROVE, REJECT, approval, is_refusal};
 
 /// Starts the deadlines of a task that has just opened. If one can't start, there is an incident,
 /// but people can still work on the task.
@@ -33,28 +33,39 @@ pub(crate) fn arm(
         Some((Purpose::Timeout(index), schedule.map(|it| it.due)))
     });
     for (purpose, due) in deadlines.chain(timeouts).collect::<Vec<_>>() {
-        match due {
-            Ok(due) => {
-                let (timer, at) = (ctx.next_id(), ctx.now);
-                timer::arm(
-                    ctx,
-                    TimerArmed {
-                        timer,
-                        branch,
-                        element,
-                        host: Some(task),
-                        due,
-                        repeats_left: Some(0),
-                        every: None,
-                        purpose,
-                        at,
-                    },
-                );
-            }
-            Err((code, message)) => {
-                let message = format!("{message}; the task is open without this deadline");
-                ctx.raise(Some(task), branch, element, code, message);
-            }
+        arm_one(ctx, task, branch, element, purpose, due);
+    }
+}
+
+fn arm_one(
+    ctx: &mut Ctx<'_>,
+    task: LocalId,
+    branch: LocalId,
+    element: ElementIndex,
+    purpose: Purpose,
+    due: Result<Millis, (IncidentCode, String)>,
+) {
+    match due {
+        Ok(due) => {
+            let (timer, at) = (ctx.next_id(), ctx.now);
+            timer::arm(
+                ctx,
+                TimerArmed {
+                    timer,
+                    branch,
+                    element,
+                    host: Some(task),
+                    due,
+                    repeats_left: Some(0),
+                    every: None,
+                    purpose,
+                    at,
+                },
+            );
+        }
+        Err((code, message)) => {
+            let message = format!("{message}; the task is open without this deadline");
+            ctx.raise(Some(task), branch, element, code, message);
         }
     }
 }
@@ -92,10 +103,10 @@ pub(crate) fn passed(ctx: &mut Ctx<'_>, timer: LocalId, index: u32) {
     };
     match &deadline.action {
         DeadlineAction::Remind => remind(ctx, task),
-        DeadlineAction::Pass => approve(ctx, task, None),
+        DeadlineAction::Pass => approve(ctx, task, index, None),
         DeadlineAction::Reject => ended(ctx, REJECT),
         DeadlineAction::Line(word) if approval::is_approval(Some(word)) => {
-            approve(ctx, task, Some(word));
+            approve(ctx, task, index, Some(word));
         }
         DeadlineAction::Line(word) => ended(ctx, word),
         DeadlineAction::Escalate => escalate(ctx, task),
@@ -111,13 +122,34 @@ pub(crate) fn passed(ctx: &mut Ctx<'_>, timer: LocalId, index: u32) {
 
 /// Approves the task for everybody who has not decided, unless a person could not approve it now
 /// either. Rejects that were made still count.
-fn approve(ctx: &mut Ctx<'_>, task: LocalId, word: Option<&str>) {
+fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
     let activity = ctx.state().activity(task).expect("the task is open");
     if form::lacks_fields(ctx, activity.branch, activity.element) {
         let why = "its deadline approves it, and a required field is empty";
         return trouble(ctx, task, IncidentCode::TargetDataMissing, why);
     }
-    let word = word.map_or_else(|| approval::if_silence_approves(ctx, task), str::to_owned);
+    let (branch, element) = (activity.branch, activity.element);
+    let rules = approval::rules_of(ctx.model, activity);
+    if rules.signature_for.iter().any(|it| it == APPROVE || it == "*") {
+        let why = "its deadline approves it, and an approval needs a signature";
+        return trouble(ctx, task, IncidentCode::NoParticipant, why);
+    }
+    if word.is_none() && approval::pass_open_items(ctx, task) {
+        // Those who come next have as much time.
+        if ctx.state().task(task).is_some() {
+            arm_one(
+                ctx,
+                task,
+                branch,
+                element,
+                Purpose::Deadline(index),
+                due(ctx, branch, &rules.deadlines[index as usize]),
+            );
+        }
+        return;
+    }
+    let result = approval::if_silence_approves(ctx, task);
+    let word = word.filter(|_| !is_refusal(&result)).map_or(result, str::to_owned);
     approval::conclude(ctx, task, Some(word), None, Some(Automatic::Deadline));
 }
 

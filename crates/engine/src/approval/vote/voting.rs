@@ -9,7 +9,7 @@ use crate::event::{ItemUnit, TaskOrigin, VotePart};
 use crate::instance::{Instance, ItemState, Task, WorkItem};
 use crate::key::{Key, LocalId};
 use crate::model::Model;
-use crate::{REJECT, RETURN};
+use crate::{RETURN, is_refusal};
 
 /// Most work items that a voting shows.
 pub(crate) const VOICES_MAX: usize = 100;
@@ -76,7 +76,7 @@ pub fn voting(model: &Model, instance: &Instance, task: LocalId) -> Option<Votin
     Some(Voting {
         mode: word.to_owned(),
         sequential: rules.sequential,
-        needed: tally.needed(rules),
+        needed: tally.needed(rules, task),
         approved: measure(tally.approved),
         rejected: measure(tally.rejected),
         voices: voices.take(VOICES_MAX).collect(),
@@ -97,8 +97,8 @@ fn voice(
         ItemState::Waiting => ("waiting", data.assignee.as_ref()),
         ItemState::Decided { by, decision, .. } => match decision.as_deref() {
             _ if weight == 0 => ("assisted", Some(by)),
-            Some(REJECT) => ("rejected", Some(by)),
             Some(RETURN) if keeps_returns(rules) => ("returned", Some(by)),
+            Some(word) if is_refusal(word) => ("rejected", Some(by)),
             _ => ("approved", Some(by)),
         },
         ItemState::Closed(_) => return None,
@@ -154,7 +154,7 @@ impl EqualVoters {
         let counts = VotePart::Voter;
         let tally = Tally { counts, approved: none, rejected: none, returned: none, pending };
         let each = Sum { units: 1, weight }.measured(tally.mode(rules));
-        u32::try_from(tally.needed(rules).div_ceil(each.max(1))).unwrap_or(u32::MAX)
+        u32::try_from(tally.enough(rules).div_ceil(each.max(1))).unwrap_or(u32::MAX)
     }
 }
 
@@ -169,17 +169,21 @@ impl Sum {
 }
 
 impl Tally {
-    /// The approvals that are enough.
-    fn needed(&self, rules: &Approval) -> u64 {
-        // A return is left out once all others have decided.
-        let others = self.approved.and(self.rejected).and(self.pending);
+    /// The approvals that are enough, with those of approvers who were added.
+    pub(super) fn needed(&self, rules: &Approval, task: &Task) -> u64 {
+        let added = Self::among(rules, task, |unit| super::is_added(task, unit)).everybody().units;
+        match self.mode(rules) {
+            Mode::Any => self.everybody().units.min(1 + added).max(1),
+            _ => self.enough(rules),
+        }
+    }
+
+    /// The approvals that the mode asks for.
+    fn enough(&self, rules: &Approval) -> u64 {
         match self.mode(rules) {
             Mode::Any => 1,
-            Mode::All => others.units,
-            Mode::Vote { pass_at, .. } if self.returned.units > 0 => {
-                others.share(super::within(pass_at, others))
-            }
-            Mode::Vote { pass_at, .. } => others.share(pass_at),
+            Mode::All => self.everybody().units - self.returned.units,
+            Mode::Vote { pass_at, .. } => self.everybody().share(pass_at),
         }
     }
 }

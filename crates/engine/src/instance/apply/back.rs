@@ -26,6 +26,8 @@ impl Instance {
             }
             BackEvent::WentStraightBack(went) => self.went_straight_back(went.branch),
             BackEvent::DecisionsUndone(told) => self.undo_decisions(told),
+            // Only the account keeps it.
+            BackEvent::DebtsWaived(_) => {}
         }
     }
 

@@ -17,11 +17,14 @@ impl Instance {
             }
             VariableEvent::Replaced(replaced) => {
                 let variables = &replaced.variables;
-                let held = &mut self.region_mut(replaced.region).variables;
-                let before = std::mem::replace(held, variables.clone());
-                let names = before.keys().chain(variables.keys());
+                let before = &self.region(replaced.region).variables;
+                let names =
+                    before.keys().chain(variables.keys().filter(|it| !before.contains_key(*it)));
                 let differs = |name: &&Arc<str>| before.get(*name) != variables.get(*name);
-                self.note_changed(names.filter(differs).cloned().collect());
+                let changed: Vec<Arc<str>> = names.filter(differs).cloned().collect();
+                self.enter_change(Holder::Region(replaced.region), &changed);
+                self.region_mut(replaced.region).variables.clone_from(variables);
+                self.note_changed(changed);
             }
             VariableEvent::ValuesKept(kept) => self.keep_values(kept),
             VariableEvent::WritesUndone(undone) => {
@@ -36,13 +39,15 @@ impl Instance {
     }
 
     fn set(&mut self, holder: Holder, variables: &Variables) {
+        let held = self.held_by(holder).expect("the holder exists");
+        let differs = |(name, value): &(&Arc<str>, &expr::Value)| held.get(*name) != Some(*value);
+        let changed: Vec<Arc<str>> =
+            variables.iter().filter(differs).map(|(name, _)| name.clone()).collect();
+        self.enter_change(holder, &changed);
         let held = match holder {
             Holder::Region(region) => &mut self.region_mut(region).variables,
             Holder::Branch(branch) => &mut self.branch_mut(branch).locals,
         };
-        let differs = |(name, value): &(&Arc<str>, &expr::Value)| held.get(*name) != Some(*value);
-        let changed: Vec<Arc<str>> =
-            variables.iter().filter(differs).map(|(name, _)| name.clone()).collect();
         held.extend(variables.iter().map(|(name, value)| (name.clone(), value.clone())));
         self.note_changed(changed);
     }

@@ -187,7 +187,7 @@ fn check_votes(versions: &Versions<'_>, state: &Instance) -> Result<(), String> 
 fn check_decisions(before: &Instance, after: &Instance) -> Result<(), String> {
     let is_changed = before.branches().iter().filter(|(_, it)| it.at.is_leaf()).any(|(id, branch)| {
 let decides_anew = matches!(branch.at, Place::Activity(at) if matches!(before.activities()[&at].state, ActivityState::Task(_)));
-before.unread_refusal(*id).is_some() != after.unread_refusal(*id).is_some() || (!decides_anew && before.word_of(*id) != after.word_of(*id))
+before.decision_of(*id).is_some_and(crate::is_refusal) != after.decision_of(*id).is_some_and(crate::is_refusal) || (!decides_anew && before.word_of(*id) != after.word_of(*id))
 });
     let why =
         "the flow goes on with the decision of a task that the new version lacks; map that task";

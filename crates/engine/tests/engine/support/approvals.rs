@@ -275,6 +275,10 @@ fn instance_action(w: &Words<'_>) -> Result<Option<InstanceAction>, String> {
             activity: w.id(1)?,
             item: w.get("item").map(|json| expr::Value::parse_json(json).expect("JSON")),
         },
+        "mend" => {
+            let (skips, variables) = (w.words.contains(&"skip"), w.set());
+            InstanceAction::Mend(w.id(1)?, engine::Mending { skips, variables })
+        }
         "acknowledge" => InstanceAction::AcknowledgeStart,
         _ => return Ok(None),
     }))

@@ -438,6 +438,12 @@ fn back(driver: &Driver, event: &BackEvent) -> String {
             format!("b{branch} has passed what it skips")
         }
         BackEvent::DecisionsUndone(told) => undone(driver, told),
+        BackEvent::DebtsWaived(waived) => {
+            let debts = waived.debts.iter();
+            let debts =
+                debts.map(|it| format!("{} at {}", it.kind.as_str(), node(driver, it.element)));
+            format!("{} waives [{}]", waived.by, debts.collect::<Vec<_>>().join(", "))
+        }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use engine::{Command, Effect, Millis, Reply, Status};
+use engine::{BackEvent, Command, Effect, Event, ItemChange, Millis, Reply, Status, TaskEvent};
 
 use super::{Driver, approvals, facts};
 
@@ -23,7 +23,15 @@ pub fn print(driver: &mut Driver, command: &Command) -> String {
                 let _ = writeln!(out, "= {plan}");
                 return out;
             }
-            for event in &step.events {
+            // These facts only tell the account that nothing more follows.
+            let says_nothing = |event: &&Event| match event {
+                Event::Task(TaskEvent::ItemChanged(it)) => {
+                    it.change == ItemChange::Saw(Default::default())
+                }
+                Event::Back(BackEvent::DebtsWaived(it)) => it.debts.is_empty(),
+                _ => false,
+            };
+            for event in step.events.iter().filter(|it| !says_nothing(it)) {
                 let _ = writeln!(out, "+ {}", facts::text(driver, event));
             }
             for effect in &step.effects {

@@ -1,0 +1,166 @@
+//! Finds what passed visits still owe. It counts by itself, and shares no code with the moves that
+//! it checks.
+
+use bpmn::{Approval, Mode, ReturnStrategy, Threshold};
+
+use super::Entry;
+use super::words::{self, is_approval};
+use crate::back::{Spot, rules_of};
+use crate::ctx::Ctx;
+use crate::event::{Automatic, ClosedHow, DebtKind, Done, ItemUnit, VotePart};
+use crate::instance::{Instance, ItemState, Place, Task, Visit, WorkItem};
+use crate::key::LocalId;
+use crate::{APPROVE, RETURN};
+
+/// Adds the open debts of a visit.
+pub(super) fn at(ctx: &Ctx<'_>, spot: Spot, found: &mut Vec<Entry>) {
+    let (state, visit) = (ctx.state(), spot.visit(ctx.state()));
+    let mut add = |kind, id, people, names| {
+        if state.account().waived_at(kind, id).is_none() {
+            found.push(Entry { people, names, ..Entry::new(kind, state, spot, id) });
+        }
+    };
+    if let Some(region) = visit.region.filter(|it| has_dropped_a_branch(ctx, spot.branch, *it)) {
+        add(DebtKind::Branch, region.0.into(), Vec::new(), Vec::new());
+    }
+    let done = visit.done.as_deref();
+    if !ctx.model.is_main(visit.element)
+        || done.is_some_and(|it| !is_approval(it.decision.as_deref()))
+    {
+        return;
+    }
+    for (id, step) in state.inserted().iter().filter(|(_, it)| it.element == visit.element) {
+        if has_passed_step(state, spot, *id) {
+            add(DebtKind::Step, id.0.into(), step.users.clone(), Vec::new());
+        }
+    }
+    // The rules of a later version say nothing about what was decided before it.
+    let Some(done) = done.filter(|_| !state.is_of_earlier_version(visit)) else { return };
+    let rules = rules_of(ctx, visit.element);
+    for vote in &visit.decided {
+        let word = vote.decision.as_deref().filter(|it| is_approval(Some(it)));
+        if let Some(word) = word.filter(|it| !words::is_taken(ctx.model, vote.element, it, true)) {
+            add(DebtKind::Word, vote.revision, vec![vote.operator.clone()], vec![word.to_owned()]);
+        }
+    }
+    if let Some(people) = done.vote.as_deref().and_then(|task| unapproved(rules, task, done)) {
+        add(DebtKind::Decision, done.revision, people, Vec::new());
+    }
+    if let Some(people) = unsigned(state, rules, visit, done) {
+        add(DebtKind::Signature, done.revision, people, Vec::new());
+    }
+}
+
+/// True if a fork was joined while a task in one of its branches was not decided, and no
+/// administrator has moved a branch away.
+fn has_dropped_a_branch(ctx: &Ctx<'_>, parent: LocalId, region: LocalId) -> bool {
+    let (state, fork) = (ctx.state(), ctx.state().region(region));
+    let mut branches = fork.branches.iter().map(|it| state.branch(*it));
+    let is_joined = branches.clone().any(|it| it.at == Place::Merged(parent));
+    let is_whole = fork.activity.is_none() && fork.excused == 0 && fork.passed.is_empty();
+    is_joined
+        && is_whole
+        && !fork.open
+        && branches.any(|it| {
+            let Some(last) = it.path.last().filter(|_| it.beside.is_none()) else { return false };
+            let is_task = matches!(ctx.element(last.element).kind, bpmn::ElementKind::UserTask(_));
+            is_task
+                && last.done.is_none()
+                && last.region.is_none()
+                && !matches!(it.at, Place::Merged(_))
+        })
+}
+
+/// True if the flow has left a visit without a step that waited for it.
+fn has_passed_step(state: &Instance, spot: Spot, step: LocalId) -> bool {
+    let visit = spot.visit(state);
+    let is_open = |task: &LocalId| crate::approval::step_of(state, *task) == Some(step);
+    visit.left > 0
+        && visit.number > state.account().visits_before(step)
+        && !state.activities().keys().any(is_open)
+}
+
+/// Who has or had a work item, or else its candidates.
+pub(super) fn people_of(item: &WorkItem) -> Vec<String> {
+    match (&item.state, item.owner()) {
+        (ItemState::Decided { by, .. }, _) => vec![by.clone()],
+        (_, Some(owner)) => vec![owner.to_owned()],
+        _ => item.data.candidate_users.iter().chain(&item.data.candidate_groups).cloned().collect(),
+    }
+}
+
+fn items_of<'t>(task: &'t Task, unit: &'t ItemUnit) -> impl Iterator<Item = &'t WorkItem> + Clone {
+    let items = unit.items.iter().filter_map(|id| task.items.get(id)).map(AsRef::as_ref);
+    items.filter(|it| it.state != ItemState::Closed(ClosedHow::Removed))
+}
+
+/// The people whose approvals are missing, if the votes do not carry the approval of a task.
+fn unapproved(rules: &Approval, task: &Task, done: &Done) -> Option<Vec<String>> {
+    let is_silence_enough = done.automatic == Some(Automatic::Deadline);
+    let approves = |item: &WorkItem| match &item.state {
+        ItemState::Decided { decision, .. } => is_approval(decision.as_deref()),
+        _ => is_silence_enough,
+    };
+    let of = |part| {
+        task.units.iter().filter(move |it| it.part == part && items_of(task, it).next().is_some())
+    };
+    let has_lead = of(VotePart::Lead).next().is_some();
+    let units: Vec<&ItemUnit> =
+        of(if has_lead { VotePart::Lead } else { VotePart::Voter }).collect();
+    let yes: Vec<&ItemUnit> =
+        units.iter().copied().filter(|it| items_of(task, it).all(approves)).collect();
+    let count = |units: &[&ItemUnit]| units.len() as u64;
+    let is_enough = match rules.mode {
+        _ if units.is_empty() => true,
+        // The file says that a return does not count if the last one approves.
+        Mode::All if !has_lead && rules.back.strategy == ReturnStrategy::LastSubmitter => {
+            let returns = |it: &WorkItem| matches!(&it.state, ItemState::Decided { decision: Some(word), .. } if word == RETURN);
+            !yes.is_empty()
+                && units.iter().all(|it| yes.contains(it) || items_of(task, it).any(returns))
+        }
+        Mode::All if !has_lead => yes.len() == units.len(),
+        Mode::Vote { pass_at, .. } if !has_lead => match pass_at {
+            Threshold::Count(wanted) => count(&yes) >= u64::from(wanted),
+            Threshold::Ratio(wanted) => count(&yes) * 10_000 >= u64::from(wanted) * count(&units),
+            Threshold::Weight(wanted) => {
+                yes.iter().map(|it| u64::from(it.weight)).sum::<u64>() >= u64::from(wanted)
+            }
+        },
+        _ => !yes.is_empty(),
+    };
+    let has_refused = |unit: &ItemUnit| {
+        items_of(task, unit)
+            .any(|it| matches!(it.state, ItemState::Decided { .. }) && !approves(it))
+    };
+    let mut missing = Vec::new();
+    for unit in units {
+        let is_owed = |it: &WorkItem| !is_enough || (it.added.is_some() && !has_refused(unit));
+        missing.extend(
+            items_of(task, unit).filter(|it| !approves(it) && is_owed(it)).flat_map(people_of),
+        );
+    }
+    (!is_enough || !missing.is_empty()).then_some(missing)
+}
+
+/// The people who count as having approved without the signature that the node asks for.
+fn unsigned(state: &Instance, rules: &Approval, visit: &Visit, done: &Done) -> Option<Vec<String>> {
+    let is_wanted = rules.signature_for.iter().any(|it| it == APPROVE || it == words::EVERY);
+    if !is_wanted || done.automatic == Some(Automatic::Skipped) {
+        return None;
+    }
+    let is_signed = |vote: u64| state.account().is_signed(vote);
+    let Some(task) = &done.vote else {
+        let own =
+            visit.decided.iter().map(|it| it.revision).filter(|it| *it <= done.revision).max();
+        return (done.automatic.is_some() || !own.is_some_and(is_signed))
+            .then(|| done.handlers.clone());
+    };
+    let people = task.items.values().filter_map(|item| match &item.state {
+        ItemState::Decided { by, decision, revision, .. } => {
+            (is_approval(decision.as_deref()) && !is_signed(*revision)).then(|| by.clone())
+        }
+        _ => None,
+    });
+    let people: Vec<String> = people.collect();
+    (!people.is_empty() || done.automatic == Some(Automatic::Deadline)).then_some(people)
+}

@@ -1,0 +1,70 @@
+//! The last check, before an instance ends as approved and before anything goes out behind a decision.
+//!
+//! It moves nothing and mends nothing. If the moves are right it never finds anything, so a fault in
+//! them stops a request instead of paying it.
+
+use bpmn::ElementIndex;
+
+use super::{Entry, Point, can_approve, debts, refusals, rests, tokens, way};
+use crate::ctx::Ctx;
+use crate::event::{DebtKind, IncidentCode};
+use crate::instance::Instance;
+use crate::key::LocalId;
+
+/// All that the account lacks on the way to a branch, or anywhere.
+pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
+    if !ctx.state().account().has_decision() {
+        return Vec::new();
+    }
+    let mut found: Vec<Entry> =
+        refusals::standing(ctx, to).into_iter().map(|it| it.entry).collect();
+    found.extend(rests::outdated(ctx, to));
+    for spot in way::current(ctx.model.definition(), ctx.state(), to) {
+        debts::at(ctx, spot, &mut found);
+    }
+    found
+}
+
+/// What keeps the work of a branch at an element from going out. The ways that the file draws for a
+/// refusal are free: to a line that may read it, to an end that is a refusal, and back to its node.
+pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> Vec<Entry> {
+    let mut found = missing(ctx, Some(branch));
+    if found.is_empty() || !ctx.model.is_main(element) {
+        return Vec::new();
+    }
+    let (definition, here, tokens) =
+        (ctx.model.definition(), Point::In(element), tokens(ctx.state()));
+    let refusals = refusals::standing(ctx, Some(branch));
+    let may_be_read =
+        |id| refusals.iter().any(|it| it.entry.id == id && it.may_be_read(ctx, &tokens));
+    found.retain(|it| match it.kind {
+        DebtKind::Refusal => can_approve(definition, here, None) && !may_be_read(it.id),
+        _ => can_approve(definition, here, Some(it.element)),
+    });
+    found
+}
+
+/// Stops a branch whose work may not go out. True if it did.
+pub(crate) fn stops_work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
+    let Some(message) = message(ctx, &missing_at(ctx, branch, element)) else { return false };
+    ctx.park(branch, element, IncidentCode::NotEarned, message);
+    true
+}
+
+/// Keeps an instance without tokens from ending as approved at an element. True if it did.
+pub(crate) fn stops_end(ctx: &mut Ctx<'_>, element: ElementIndex) -> bool {
+    let Some(message) = message(ctx, &missing(ctx, None)) else { return false };
+    ctx.raise(None, Instance::ROOT_BRANCH, element, IncidentCode::NotEarned, message);
+    true
+}
+
+fn message(ctx: &Ctx<'_>, missing: &[Entry]) -> Option<String> {
+    const TOLD_MAX: usize = 10;
+    let told: Vec<String> = missing.iter().take(TOLD_MAX).map(|it| it.told(ctx)).collect();
+    (!told.is_empty()).then(|| {
+        format!(
+            "the approval is not earned: {}; retry this incident to ask again, or skip it to waive this",
+            told.join("; ")
+        )
+    })
+}

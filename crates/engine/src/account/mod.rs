@@ -1,0 +1,135 @@
+//! An approval is something that an instance must be able to show.
+//!
+//! The account has four parts: [`refusals`] that stand, the [`words`] of decisions, the values that
+//! each decision [`rests`] on, and [`debts`]. The moves keep it clean: they end an instance whose
+//! refusal nothing reads, and ask a node again whose values have changed. The [`last_check`] reads
+//! it once more before anything goes out, and stops the instance if they have not.
+
+mod way;
+pub(crate) mod words;
+pub(crate) mod refusals;
+pub(crate) mod rests;
+mod debts;
+pub(crate) mod last_check;
+pub(crate) mod waivers;
+
+use bpmn::ElementIndex;
+use serde::{Deserialize, Serialize};
+
+use crate::back::Spot;
+use crate::command::Command;
+use crate::ctx::Ctx;
+use crate::event::DebtKind;
+use crate::instance::{Instance, Measure};
+use crate::library::NoLibrary;
+use crate::limits::Limits;
+use crate::model::Model;
+
+pub(crate) use way::{Point, can_approve, can_reach, goes_out, tokens};
+
+/// Something that stands between an instance and its approval.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Debt {
+    /// What it is.
+    pub kind: DebtKind,
+    /// The id of its node.
+    pub node: String,
+    /// Who owes it, or who refused. Groups are among them.
+    pub people: Vec<String>,
+    /// The variables that have changed, or the word that is not known.
+    pub names: Vec<String>,
+}
+
+/// A variable that has another value than an approver saw.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LateChange {
+    /// The variable.
+    pub name: String,
+    /// The id of the node that was approved.
+    pub node: String,
+    /// Who approved it.
+    pub approver: String,
+    /// Who changed it with a decision. None if it was set in another way.
+    pub by: Option<String>,
+}
+
+/// A debt at a visit.
+#[derive(Debug, Clone)]
+pub(crate) struct Entry {
+    pub(crate) kind: DebtKind,
+    pub(crate) spot: Spot,
+    pub(crate) element: ElementIndex,
+    /// See [`crate::Waived::id`].
+    pub(crate) id: u64,
+    pub(crate) people: Vec<String>,
+    pub(crate) names: Vec<String>,
+}
+
+impl Entry {
+    fn new(kind: DebtKind, state: &Instance, spot: Spot, id: u64) -> Self {
+        let element = spot.visit(state).element;
+        Self { kind, spot, element, id, people: Vec::new(), names: Vec::new() }
+    }
+
+    /// What is missing, in words.
+    pub(crate) fn told(&self, ctx: &Ctx<'_>) -> String {
+        let node = &ctx.element(self.element).id;
+        let (people, names) = (self.people.join(", "), self.names.join(", "));
+        let of = if people.is_empty() { people } else { format!(" of {people}") };
+        match self.kind {
+            DebtKind::Refusal => format!("the refusal{of} at {node} stands"),
+            DebtKind::Word => format!("the word `{names}`{of} at {node} is no approval"),
+            DebtKind::Value => format!("{names} has changed since {node} was decided"),
+            DebtKind::Branch => format!("a branch of {node} was not finished"),
+            DebtKind::Decision => format!("{node} lacks the approval{of}"),
+            DebtKind::Step => format!("the temporary step{of} at {node} was not taken"),
+            DebtKind::Signature => format!("{node} lacks the signature{of}"),
+        }
+    }
+}
+
+fn reading<T>(model: &Model, instance: &Instance, read: impl FnOnce(&Ctx<'_>) -> T) -> T {
+    let (limits, now) = (Limits::default(), instance.started_at());
+    read(&Ctx::new(model, &NoLibrary, instance, now, &limits, &Command::Cancel))
+}
+
+/// What a running instance owes so far: what the last check would miss, the decisions of open
+/// tasks, and the temporary steps that are still to come.
+#[must_use]
+pub fn owed(model: &Model, instance: &Instance) -> Vec<Debt> {
+    if !instance.has_started() || instance.outcome().is_some() {
+        return Vec::new();
+    }
+    let debt = |kind, element, people, names| Debt {
+        kind,
+        node: model.definition().element(element).id.clone(),
+        people,
+        names,
+    };
+    let missing = reading(model, instance, |ctx| last_check::missing(ctx, None)).into_iter();
+    let missing = missing.filter(|it| it.kind != DebtKind::Step);
+    let mut all: Vec<Debt> =
+        missing.map(|it| debt(it.kind, it.element, it.people, it.names)).collect();
+    for (id, open) in instance.activities().having(Measure::Tasks).take(crate::CURRENT_MAX) {
+        let Some(task) = instance.task(*id).filter(|_| model.is_main(open.element)) else {
+            continue;
+        };
+        if crate::approval::step_of(instance, *id).is_none() {
+            let pending = task.items.values().filter(|item| item.is_pending());
+            let people = pending.flat_map(|item| debts::people_of(item)).collect();
+            all.push(debt(DebtKind::Decision, open.element, people, Vec::new()));
+        }
+    }
+    let steps = instance.inserted().values();
+    all.extend(steps.map(|it| debt(DebtKind::Step, it.element, it.users.clone(), Vec::new())));
+    all
+}
+
+/// The variables that have changed since approvals that still count.
+#[must_use]
+pub fn changes_after_approval(model: &Model, instance: &Instance) -> Vec<LateChange> {
+    if !instance.account().has_changes() {
+        return Vec::new();
+    }
+    reading(model, instance, rests::late_changes)
+}

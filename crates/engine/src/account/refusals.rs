@@ -1,0 +1,214 @@
+//! Refusals that stand.
+//!
+//! A refusal stands until its node is decided anew, it is undone or waived, the file says
+//! `onReject="line"`, or a line that was taken has read it. It is never lost: once no token can come
+//! to a line that may read it, the instance ends as rejected.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use bpmn::{ElementIndex, FlowIndex, OnReject};
+use expr::Value;
+
+use super::{Entry, Point, can_approve, tokens, way};
+use crate::back::{self, Spot, rules_of};
+use crate::command::Variables;
+use crate::ctx::Ctx;
+use crate::data::evaluate::DECISIONS;
+use crate::event::{Cause, DebtKind, IncidentCode, OutcomeClass};
+use crate::flow::route;
+use crate::instance::{DECISION, Decision};
+use crate::key::LocalId;
+use crate::model::Role;
+use crate::model::readers::{self, Carrier};
+use crate::{APPROVE, REJECT, is_refusal};
+
+/// The decisions of this many other nodes are tried in every combination.
+const COMBINED_MAX: usize = 6;
+
+/// A refusal that stands.
+pub(crate) struct Refusal {
+    pub(crate) entry: Entry,
+    /// True if a variable was computed from it.
+    is_computed: bool,
+}
+
+/// The refusals that stand on the way to a branch, or anywhere. The oldest comes first.
+pub(crate) fn standing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Refusal> {
+    let state = ctx.state();
+    if !state.account().has_refusal() {
+        return Vec::new();
+    }
+    let mut found = Vec::new();
+    for spot in way::current(ctx.model.definition(), state, to) {
+        let visit = spot.visit(state);
+        let Some(done) = visit.done.as_deref() else { continue };
+        if !done.decision.as_deref().is_some_and(is_refusal)
+            || !ctx.model.is_main(visit.element)
+            || rules_of(ctx, visit.element).on_reject == OnReject::Line
+            || state.account().waived_at(DebtKind::Refusal, done.revision).is_some()
+        {
+            continue;
+        }
+        let people = done.handlers.last().cloned().into_iter().collect();
+        let entry = Entry { people, ..Entry::new(DebtKind::Refusal, state, spot, done.revision) };
+        found.extend(unless_read(ctx, entry));
+    }
+    found.sort_by_key(|it| it.entry.id);
+    found
+}
+
+/// None if a choice since the refusal has read it, or has read a variable that was computed from it.
+fn unless_read(ctx: &Ctx<'_>, entry: Entry) -> Option<Refusal> {
+    let (state, node) = (ctx.state(), ctx.element(entry.element));
+    let mut computed: BTreeSet<&Arc<str>> = BTreeSet::new();
+    for (branch, index) in state.way() {
+        let spot = Spot { branch, index };
+        let visit = spot.visit(state);
+        let is_left =
+            visit.left > 0 || visit.decision.is_some() || state.branch(branch).at.is_over();
+        if visit.gave.max(visit.left) < entry.id {
+            continue;
+        }
+        let points = [Some(Point::In(visit.element)), is_left.then_some(Point::Out(visit.element))];
+        for at in points.into_iter().flatten() {
+            let here = ctx.model.readers_at(at);
+            let end = index + usize::from(matches!(at, Point::Out(_)));
+            let is_last = !here.is_empty() && state.goes_on_with(branch, end, entry.id);
+            for it in here {
+                let is_fed = it.computed.iter().any(|name| computed.contains(name));
+                match &it.role {
+                    Role::Computes(name) if is_fed || it.reads(node, is_last) => {
+                        computed.extend(name)
+                    }
+                    Role::Choice if is_fed || it.tells(node, is_last) => return None,
+                    _ => {}
+                }
+            }
+            let Some(choice) = visit.decision.as_ref().filter(|_| end > index) else { continue };
+            // The lines of an earlier version can't be evaluated any more.
+            let is_old = state.is_of_earlier_version(visit)
+                && [DECISION, DECISIONS].iter().any(|name| choice.inputs.contains_key(*name));
+            if is_old
+                || choice.inputs.keys().any(|name| computed.contains(name))
+                || (!here.is_empty() && tells(ctx, spot, choice, &node.id, is_last))
+            {
+                return None;
+            }
+        }
+    }
+    Some(Refusal { entry, is_computed: !computed.is_empty() })
+}
+
+/// True if the lines of a visit tell the refusal of a node from an approval: with the variables
+/// that they saw, and with any decisions of the other nodes, it changes their choice.
+fn tells(ctx: &Ctx<'_>, spot: Spot, choice: &Decision, node: &str, is_last: bool) -> bool {
+    let element = spot.visit(ctx.state()).element;
+    let said = match choice.inputs.get(DECISIONS) {
+        Some(Value::Context(said)) => said.as_ref().clone(),
+        _ => Variables::new(),
+    };
+    let is_no = |word: &Value| matches!(word, Value::String(word) if is_refusal(word));
+    let is_other = |(id, word): &(&Arc<str>, &Value)| &***id != node && **word != Value::Null;
+    let others: Vec<&Arc<str>> = said.iter().filter(is_other).map(|(id, _)| id).collect();
+    let chosen = |refuses: &dyn Fn(usize) -> Option<bool>, approves: bool| {
+        let (mut inputs, mut said) = (choice.inputs.clone(), said.clone());
+        for (at, id) in others.iter().enumerate() {
+            let word = refuses(at).map(|it| Value::from(if it { REJECT } else { APPROVE }));
+            said.extend(word.map(|word| ((*id).clone(), word)));
+        }
+        let own =
+            said.get_mut(node).into_iter().chain(inputs.get_mut(DECISION).filter(|_| is_last));
+        own.filter(|word| approves && is_no(word)).for_each(|word| *word = Value::from(APPROVE));
+        inputs.entry(DECISIONS.into()).and_modify(|it| *it = Value::Context(said.into()));
+        route::choose(ctx, spot.branch, element, &inputs).ok().flatten().map(|it| it.flows)
+    };
+    let matters =
+        |refuses: &dyn Fn(usize) -> Option<bool>| chosen(refuses, false) != chosen(refuses, true);
+    let combinations = 0..1usize << others.len().min(COMBINED_MAX);
+    matters(&|_| None)
+        || (0..=others.len()).any(|count| matters(&|at| Some(at < count)))
+        || combinations
+            .into_iter()
+            .any(|bits| matters(&|at| Some(at < COMBINED_MAX && bits >> at & 1 == 1)))
+}
+
+impl Refusal {
+    /// True if one of these tokens can come to a choice that may read it.
+    pub(crate) fn may_be_read(&self, ctx: &Ctx<'_>, tokens: &[(LocalId, Point)]) -> bool {
+        let state = ctx.state();
+        let carriers = tokens.iter().map(|(branch, at)| Carrier {
+            at: *at,
+            is_last: state.goes_on_with(*branch, state.branch(*branch).path.len(), self.entry.id),
+            is_computed: self.is_computed,
+        });
+        readers::may_read(ctx.model, self.entry.element, carriers.collect())
+    }
+
+    /// True while an incident says that it has no way back.
+    fn waits(&self, ctx: &Ctx<'_>) -> bool {
+        let mut incidents = ctx.state().incidents().values();
+        incidents
+            .any(|it| it.code == IncidentCode::NoWayBack && it.branch == self.entry.spot.branch)
+    }
+}
+
+/// The tokens of the instance, with those of one branch at these places.
+fn tokens_with(ctx: &Ctx<'_>, branch: LocalId, places: &[Point]) -> Vec<(LocalId, Point)> {
+    let mut all = tokens(ctx.state());
+    all.retain(|(it, _)| *it != branch);
+    all.extend(places.iter().map(|at| (branch, *at)));
+    all
+}
+
+/// A node was just refused. True if no choice may read that.
+pub(crate) fn is_lost_at_once(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> bool {
+    let own = standing(ctx, Some(branch)).into_iter().rfind(|it| it.entry.element == node);
+    !planted::has(planted::Lapse::RefusalLost)
+        && own
+            .is_some_and(|it| !it.may_be_read(ctx, &tokens_with(ctx, branch, &[Point::Out(node)])))
+}
+
+/// A branch goes on to these places. Ends the instance if a refusal stands that no choice may read
+/// any more. Ways that can only end in a refusal go on. True if the instance has ended.
+pub(crate) fn end_if_lost(ctx: &mut Ctx<'_>, branch: LocalId, places: &[Point]) -> bool {
+    let refusals = standing(ctx, None);
+    if refusals.is_empty() {
+        return false;
+    }
+    let tokens = tokens_with(ctx, branch, places);
+    let lost = refusals.into_iter().find(|it| !it.waits(ctx) && !it.may_be_read(ctx, &tokens));
+    let approves = |at: &Point| can_approve(ctx.model.definition(), *at, None);
+    let lost = lost.filter(|_| places.iter().any(approves));
+    end_with(ctx, lost)
+}
+
+/// Does the same for a branch that takes these flows.
+pub(crate) fn end_if_lost_by(ctx: &mut Ctx<'_>, branch: LocalId, flows: &[FlowIndex]) -> bool {
+    let places = flows.iter().map(|flow| Point::In(ctx.model.definition().flow(*flow).target));
+    ctx.state().account().has_refusal() && end_if_lost(ctx, branch, &places.collect::<Vec<_>>())
+}
+
+/// The last token has ended. Ends the instance as rejected if a refusal stands. True if it did.
+pub(crate) fn end_if_one_stands(ctx: &mut Ctx<'_>) -> bool {
+    let first = standing(ctx, None).into_iter().next();
+    end_with(ctx, first)
+}
+
+fn end_with(ctx: &mut Ctx<'_>, refusal: Option<Refusal>) -> bool {
+    let refusal = refusal.filter(|_| !planted::has(planted::Lapse::RefusalLost));
+    let Some(Refusal { entry, .. }) = refusal else { return false };
+    end_rejected(ctx, entry.element, entry.people.first().map(String::as_str), None);
+    true
+}
+
+/// Ends the instance because a task was rejected. The code of the outcome names that task.
+pub(crate) fn end_rejected(
+    ctx: &mut Ctx<'_>,
+    task: ElementIndex,
+    by: Option<&str>,
+    opinion: Option<&str>,
+) {
+    let code = &ctx.element(task).id;
+    back::finish_with(ctx, OutcomeClass::Rejected, code, Cause::Reject, by, opinion);
+}

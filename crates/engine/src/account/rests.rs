@@ -1,0 +1,320 @@
+//! The values that votes, skips and choices rest on. [`changed`] is the one comparison.
+//!
+//! A vote is outdated by a change of what its node guards. If the node guards nothing, it is
+//! outdated by what the initiator changes in a new submit. A skip, a choice of people and a choice of
+//! lines are outdated by the same changes, but only if they would come out differently.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use bpmn::{ElementIndex, ElementKind, FieldAccess};
+use expr::Value;
+
+use super::words::{EVERY, is_approval};
+use super::{Entry, LateChange, Point, can_reach, way};
+use crate::back::{Spot, rules_of};
+use crate::command::Variables;
+use crate::ctx::Ctx;
+use crate::data::evaluate::{self, DECISIONS};
+use crate::event::{Automatic, DebtKind};
+use crate::flow::route;
+use crate::instance::{DECISION, Holder, Instance, Measure, Place, Transition, Visit, kept};
+use crate::key::LocalId;
+
+/// A variable that has another value now than at an earlier revision.
+#[derive(Debug)]
+pub(crate) struct Changed {
+    pub(crate) name: Arc<str>,
+    then: Option<Value>,
+    /// Who last changed it with a vote.
+    by: Option<Arc<str>>,
+    is_by_submit: bool,
+}
+
+impl Changed {
+    /// True if this was its value before.
+    pub(crate) fn was(&self, value: &Value) -> bool {
+        self.then == Some(kept(value))
+    }
+
+    /// True if the initiator has changed it with a decision.
+    pub(crate) fn is_by_initiator(&self, state: &Instance) -> bool {
+        self.is_by_submit || (self.by.is_some() && self.by.as_deref() == state.initiator())
+    }
+}
+
+/// The variables that a branch sees with other values than at a revision. What the vote `own`
+/// wrote is not a change.
+pub(crate) fn changed(state: &Instance, branch: LocalId, since: u64, own: u64) -> Vec<Changed> {
+    let mut found: Vec<Changed> = Vec::new();
+    for change in state.account().changes_since(since) {
+        let writer = change.writer.as_ref();
+        if writer.is_some_and(|it| it.vote == own) {
+            continue;
+        }
+        for (name, then) in &change.before {
+            let holder =
+                state.holder_of(branch, name).unwrap_or(Holder::Region(Instance::ROOT_REGION));
+            if holder != change.holder || &**name == DECISION {
+                continue;
+            }
+            let (by, is_by_submit) =
+                (writer.map(|it| it.person.clone()), writer.is_some_and(|it| it.is_submit));
+            match found.iter_mut().find(|it| it.name == *name) {
+                Some(it) => (it.by, it.is_by_submit) = (by, it.is_by_submit || is_by_submit),
+                None => {
+                    found.push(Changed { name: name.clone(), then: then.clone(), by, is_by_submit })
+                }
+            }
+        }
+    }
+    // A form sends null for a field that was left empty.
+    let value = |it: Option<Value>| it.unwrap_or(Value::Null);
+    found.retain(|it| value(it.then.clone()) != value(state.variable(branch, &it.name).map(kept)));
+    found
+}
+
+/// True if a node guards a variable.
+pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+    let is_of_start = || {
+        if !ctx.model.definition().form.is_empty() {
+            return ctx.model.field(name).is_some_and(|field| !field.later);
+        }
+        let mut changes = ctx.state().account().changes_since(0);
+        let first = changes.find_map(|it| Some((it, it.before.iter().find(|it| &*it.0 == name)?)));
+        first.is_none_or(|(it, (_, then))| {
+            then.is_some() || it.writer.as_ref().is_some_and(|it| it.is_submit)
+        })
+    };
+    let guarded = &rules_of(ctx, node).guarded;
+    guarded.iter().any(|it| it == name || (it == EVERY && is_of_start()))
+}
+
+/// True if the people of a node saw a variable, if only as an empty field of the start.
+pub(crate) fn saw(ctx: &Ctx<'_>, node: ElementIndex, it: &Changed) -> bool {
+    rules_of(ctx, node).fields.access(&it.name) != FieldAccess::Hidden
+        && (it.then.is_some() || ctx.model.field(&it.name).is_some_and(|field| !field.later))
+}
+
+/// True if a change outdates the votes of a node.
+pub(crate) fn outdates(ctx: &Ctx<'_>, node: ElementIndex, it: &Changed) -> bool {
+    guards(ctx, node, &it.name)
+        || (it.is_by_submit && rules_of(ctx, node).guarded.is_empty() && saw(ctx, node, it))
+}
+
+/// The variables that outdate a vote at a node.
+pub(crate) fn of_vote(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    node: ElementIndex,
+    vote: u64,
+) -> Vec<Arc<str>> {
+    let changed = changed(ctx.state(), branch, vote, vote).into_iter();
+    changed.filter(|it| outdates(ctx, node, it)).map(|it| it.name).collect()
+}
+
+/// The variables because of which a node would get other people now, or would not be skipped.
+pub(crate) fn of_choice(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    node: ElementIndex,
+    since: u64,
+    was_skipped: bool,
+) -> Vec<Arc<str>> {
+    let mut changed = changed(ctx.state(), branch, since, 0);
+    changed.retain(|it| it.is_by_submit || guards(ctx, node, &it.name));
+    let then = changed.iter().map(|it| (it.name.clone(), it.then.clone().unwrap_or(Value::Null)));
+    let then: Variables = then.collect();
+    let skip = rules_of(ctx, node).auto_skip.as_ref();
+    let mut names = Vec::new();
+    for asked in ctx.model.asks_at(node).filter(|it| (Some(*it) == skip) == was_skipped) {
+        let read: Vec<_> = ctx.model.read_by(asked).filter(|it| then.contains_key(*it)).collect();
+        let with = |more| evaluate::value_with(ctx, branch, asked, more).ok();
+        if !read.is_empty() && with(&then) != with(&Variables::new()) {
+            names.extend(read.into_iter().cloned());
+        }
+    }
+    names.extend(
+        ctx.model.collection_of(node).and_then(|it| then.get_key_value(it)).map(|it| it.0.clone()),
+    );
+    names
+}
+
+/// Does the same for the people that the rules of a node chose last.
+pub(crate) fn of_people(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Vec<Arc<str>> {
+    let opening = ctx.state().account().opening(node);
+    opening.map(|it| of_choice(ctx, branch, node, it.chosen_at, false)).unwrap_or_default()
+}
+
+/// The approvals of people at a visit. What the initiator does with her own request is none, unless
+/// the node guards something.
+fn approvals<'v>(
+    ctx: &Ctx<'_>,
+    visit: &'v Visit,
+    votes: &'v [Arc<Transition>],
+) -> Vec<&'v Transition> {
+    let is_guarded = !rules_of(ctx, visit.element).guarded.is_empty();
+    let counts = |it: &&Transition| {
+        it.element == visit.element
+            && is_approval(it.decision.as_deref())
+            && (is_guarded || ctx.state().initiator() != Some(&it.operator))
+    };
+    votes.iter().map(AsRef::as_ref).filter(counts).collect()
+}
+
+/// The variables that outdate a visit of a branch.
+pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
+    let (state, node) = (ctx.state(), visit.element);
+    let waived = state.account().waived_at(DebtKind::Value, visit.gave).unwrap_or(0);
+    let mut chosen = if waived == 0 { of_lines(ctx, branch, visit) } else { Vec::new() };
+    let opening = state.account().opening(node);
+    let (ElementKind::UserTask(_), Some(opening)) = (&ctx.element(node).kind, opening) else {
+        return chosen;
+    };
+    let done = visit.done.as_deref();
+    if done.is_some_and(|done| !is_approval(done.decision.as_deref())) {
+        return Vec::new();
+    }
+    let automatic = done.and_then(|done| done.automatic.as_ref());
+    if done.is_some() || visit.region.is_some() {
+        let was_skipped = automatic == Some(&Automatic::Skipped);
+        chosen.extend(of_choice(ctx, branch, node, opening.chosen_at.max(waived), was_skipped));
+    }
+    let Some(done) = done else { return chosen };
+    let is_silent = matches!(automatic, Some(Automatic::Repeated { .. } | Automatic::Deadline));
+    let votes = approvals(ctx, visit, &visit.decided).into_iter().map(|it| it.revision);
+    // Input mappings show people the values from when their task opened.
+    let shown_at = if ctx.element(node).extras().inputs.is_empty() { u64::MAX } else { opening.at };
+    let changed = votes
+        .chain(is_silent.then_some(done.revision))
+        .flat_map(|vote| changed(state, branch, vote.min(shown_at).max(waived), vote));
+    changed.filter(|it| outdates(ctx, node, it)).map(|it| it.name).chain(chosen).collect()
+}
+
+/// The variables because of which the lines of a visit would now lead to people whom they left out.
+fn of_lines(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
+    let Some(choice) = &visit.decision else { return Vec::new() };
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let is_by_submit = |name: &Arc<str>| {
+        let changes = state.account().changes_since(visit.gave);
+        let mut submits = changes.filter(|it| it.writer.as_ref().is_some_and(|it| it.is_submit));
+        submits.any(|it| it.before.iter().any(|it| it.0 == *name))
+    };
+    let differs = |name: &Arc<str>| {
+        ![DECISION, DECISIONS].contains(&&**name)
+            && state.changed_at(name) > visit.gave.max(visit.left)
+            && state.variable(branch, name) != choice.inputs.get(name)
+    };
+    let conditions = ctx.element(visit.element).outgoing.iter();
+    let conditions = conditions.filter_map(|flow| definition.flow(*flow).condition.as_ref());
+    let mut names: Vec<Arc<str>> =
+        conditions.flat_map(|it| ctx.model.read_by(it)).filter(|it| differs(it)).cloned().collect();
+    let mut said = choice.inputs.clone();
+    said.retain(|name, _| !names.contains(name));
+    let now = (!names.is_empty()).then(|| route::choose(ctx, branch, visit.element, &said));
+    let Some(Ok(Some(now))) = now else { return Vec::new() };
+    let ahead = |flows: &[bpmn::FlowIndex]| {
+        let from = flows.iter().map(|flow| Point::In(definition.flow(*flow).target));
+        can_reach(definition, from, Some(visit.element))
+    };
+    let (was, would_be) = (ahead(&choice.flows), ahead(&now.flows));
+    let left_out = would_be.difference(&was).map(|it| it.element()).filter(|it| {
+        matches!(ctx.element(*it).kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
+    });
+    let left_out: Vec<ElementIndex> = left_out.collect();
+    names.retain(|name| left_out.iter().any(|node| is_by_submit(name) || guards(ctx, *node, name)));
+    names
+}
+
+/// True if anything can be outdated at all.
+pub(crate) fn may_be_outdated(ctx: &Ctx<'_>) -> bool {
+    let (state, guarded) = (ctx.state(), ctx.model.guarded());
+    let has_changed = |name: &String| {
+        name == EVERY
+            || state.changed_at(name) > 0 && {
+                let mut changes = state.account().changes_since(0);
+                changes.any(|it| it.before.iter().any(|it| *it.0 == **name))
+            }
+    };
+    state.account().has_changes()
+        && (state.account().has_submit() || guarded.iter().any(has_changed))
+}
+
+/// The visits on the way to a branch, or anywhere, that are outdated. The oldest comes first.
+pub(crate) fn outdated(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
+    if !may_be_outdated(ctx) {
+        return Vec::new();
+    }
+    let (state, mut found) = (ctx.state(), Vec::new());
+    for spot in way::current(ctx.model.definition(), state, to) {
+        let visit = spot.visit(state);
+        if !ctx.model.is_main(visit.element) {
+            continue;
+        }
+        let mut names: BTreeSet<Arc<str>> = of_visit(ctx, spot.branch, visit).into_iter().collect();
+        if is_open_task(state, spot) {
+            names.extend(of_people(ctx, spot.branch, visit.element));
+        }
+        names.retain(|name| !is_routed_anew(state, visit, name));
+        if !names.is_empty() {
+            let people = visit.done.iter().flat_map(|it| it.handlers.clone()).collect();
+            let names = names.iter().map(ToString::to_string).collect();
+            found.push(Entry {
+                people,
+                names,
+                ..Entry::new(DebtKind::Value, state, spot, visit.gave)
+            });
+        }
+    }
+    found.sort_by_key(|it| it.id);
+    found
+}
+
+fn is_open_task(state: &Instance, spot: Spot) -> bool {
+    let branch = state.branch(spot.branch);
+    spot.index + 1 == branch.path.len()
+        && matches!(branch.at, Place::Activity(id) if state.task(id).is_some() && crate::approval::step_of(state, id).is_none())
+}
+
+/// True if the flow has come round to before a visit, and lines have chosen by the new value since.
+/// Then the file itself says who decides about that value.
+fn is_routed_anew(state: &Instance, visit: &Visit, name: &str) -> bool {
+    let (mut before, mut has_come_round) = (BTreeSet::new(), false);
+    state.way().into_iter().any(|(branch, index)| {
+        let it = &state.branch(branch).path[index];
+        if it.gave <= visit.gave {
+            before.insert(it.element);
+            return false;
+        }
+        has_come_round |= before.contains(&it.element) && index > 0;
+        let read = it.decision.as_ref().and_then(|it| it.inputs.get(name));
+        has_come_round && read.is_some() && read == state.variable(branch, name)
+    })
+}
+
+/// See [`super::changes_after_approval`].
+pub(super) fn late_changes(ctx: &Ctx<'_>) -> Vec<LateChange> {
+    let (state, mut found) = (ctx.state(), Vec::new());
+    let mut add = |branch: LocalId, visit: &Visit, votes: &[Arc<Transition>]| {
+        for vote in approvals(ctx, visit, votes) {
+            let changed = changed(state, branch, vote.revision, vote.revision).into_iter();
+            found.extend(changed.filter(|it| saw(ctx, visit.element, it)).map(|it| LateChange {
+                name: it.name.to_string(),
+                node: ctx.element(visit.element).id.clone(),
+                approver: vote.operator.clone(),
+                by: it.by.as_deref().map(str::to_owned),
+            }));
+        }
+    };
+    for spot in
+        way::current(ctx.model.definition(), state, None).into_iter().take(crate::CURRENT_MAX)
+    {
+        add(spot.branch, spot.visit(state), &spot.visit(state).decided);
+    }
+    for (id, open) in state.activities().having(Measure::Tasks).take(crate::CURRENT_MAX) {
+        if let Some(visit) = state.branch(open.branch).path.last() {
+            add(open.branch, visit, &state.votes_of(*id));
+        }
+    }
+    found
+}

@@ -1,0 +1,183 @@
+//! The visits that count, and the places that tokens can still reach.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bpmn::{Definition, ElementIndex, ElementKind, ServiceTask, SubProcessKind, Throw};
+
+use crate::back::Spot;
+use crate::flow::reach;
+use crate::instance::{Instance, Place, Visit};
+use crate::key::LocalId;
+
+/// The visits on the way to a branch, or all that stand. Of the decisions of one node only the
+/// newest counts, but each run of a repeated activity has its own.
+pub(super) fn current(definition: &Definition, state: &Instance, to: Option<LocalId>) -> Vec<Spot> {
+    let mut left_out = BTreeSet::new();
+    let first: Vec<LocalId> = match to {
+        Some(branch) => {
+            let around = |it: &LocalId| state.region(state.branch(*it).region).parent;
+            let way: Vec<LocalId> = std::iter::successors(Some(branch), around).collect();
+            left_out.extend(way.iter().map(|it| state.branch(*it).region));
+            way
+        }
+        None => {
+            let aside = state.kept().keys().copied().filter(|region| state.is_aside(*region));
+            let regions = aside.chain([Instance::ROOT_REGION]);
+            regions.flat_map(|region| state.region(region).branches.iter().copied()).collect()
+        }
+    };
+    let has_runs = |branch: LocalId, visit: &Visit| {
+        definition.element(visit.element).extras().repeat.is_some()
+            && visit.region.is_some_and(|region| state.region(region).activity.is_some())
+            && state.region(state.branch(branch).region).element != Some(visit.element)
+    };
+    let inner = |visit: &Visit| {
+        let region = visit.region.filter(|it| !left_out.contains(it) && !state.is_aside(*it));
+        region.into_iter().flat_map(|it| state.region(it).branches.iter().copied())
+    };
+    let (mut found, mut runs) = (Vec::new(), vec![first]);
+    while let Some(mut branches) = runs.pop() {
+        let mut newest: BTreeMap<ElementIndex, Spot> = BTreeMap::new();
+        while let Some(branch) = branches.pop() {
+            for (index, visit) in state.branch(branch).path.iter().enumerate() {
+                let (spot, repeats) = (Spot { branch, index }, has_runs(branch, visit));
+                if !repeats {
+                    branches.extend(inner(visit));
+                }
+                if !repeats && visit.done.is_none() && visit.decision.is_none() {
+                    found.push(spot);
+                } else if newest
+                    .get(&visit.element)
+                    .is_none_or(|it| it.visit(state).number < visit.number)
+                {
+                    newest.insert(visit.element, spot);
+                }
+            }
+        }
+        for spot in newest.into_values() {
+            found.push(spot);
+            if has_runs(spot.branch, spot.visit(state)) {
+                runs.extend(inner(spot.visit(state)).map(|run| vec![run]));
+            }
+        }
+    }
+    found
+}
+
+/// A place on the way of a token.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Point {
+    /// It enters an element, or is in it.
+    In(ElementIndex),
+    /// It is about to leave an element.
+    Out(ElementIndex),
+}
+
+impl Point {
+    pub(crate) fn element(self) -> ElementIndex {
+        let (Self::In(element) | Self::Out(element)) = self;
+        element
+    }
+
+    /// The places that can come next.
+    pub(crate) fn next(self, definition: &Definition) -> Vec<Self> {
+        let it = definition.element(self.element());
+        match self {
+            Self::In(element) => {
+                let mut next: Vec<Self> = it.boundary.iter().copied().map(Self::In).collect();
+                let ElementKind::SubProcess { kind, .. } = &it.kind else {
+                    next.push(Self::Out(element));
+                    return next;
+                };
+                let inside = (0u32..).map(ElementIndex).zip(&definition.elements);
+                let begins = inside.filter(|(_, it)| {
+                    it.parent == Some(element)
+                        && it.incoming.is_empty()
+                        && !matches!(it.kind, ElementKind::BoundaryEvent { .. })
+                });
+                next.extend(begins.map(|(index, _)| Self::In(index)));
+                if matches!(kind, SubProcessKind::AdHoc(_)) || next.len() == it.boundary.len() {
+                    next.push(Self::Out(element));
+                }
+                next
+            }
+            Self::Out(element) => {
+                let after = reach::successors(definition, element);
+                let mut next: Vec<Self> =
+                    after.filter(|next| !it.boundary.contains(next)).map(Self::In).collect();
+                if let Some(parent) = it.parent {
+                    next.extend(next.is_empty().then_some(Self::Out(parent)));
+                    next.extend(definition.element(parent).boundary.iter().copied().map(Self::In));
+                }
+                next
+            }
+        }
+    }
+}
+
+/// The branches that have a token of their own, with its place.
+pub(crate) fn tokens(state: &Instance) -> Vec<(LocalId, Point)> {
+    let place = |id: LocalId| {
+        let (branch, element) = (state.branch(id), reach::standing(state, id)?);
+        let is_done = match branch.at {
+            Place::Arrived(..) => false,
+            Place::Activity(open)
+                if state.activity(open)?.state.region().is_some_and(|it| state.is_alive(it)) =>
+            {
+                return None;
+            }
+            _ => branch.path.last().is_none_or(|it| it.done.is_some() || it.region.is_some()),
+        };
+        Some((id, if is_done { Point::Out(element) } else { Point::In(element) }))
+    };
+    state.branches().keys().copied().filter_map(place).collect()
+}
+
+/// All places that can be reached from these, without entering `wall`.
+pub(crate) fn can_reach(
+    definition: &Definition,
+    from: impl IntoIterator<Item = Point>,
+    wall: Option<ElementIndex>,
+) -> BTreeSet<Point> {
+    let (mut found, mut todo) = (BTreeSet::new(), Vec::from_iter(from));
+    while let Some(point) = todo.pop() {
+        if Some(point) != wall.map(Point::In) && found.insert(point) {
+            todo.extend(point.next(definition));
+        }
+    }
+    found
+}
+
+/// True unless every way from here comes to `wall`, or to an end that is a refusal. A cycle without
+/// any end is no way to a refusal.
+pub(crate) fn can_approve(
+    definition: &Definition,
+    from: Point,
+    wall: Option<ElementIndex>,
+) -> bool {
+    let ahead = can_reach(definition, [from], wall);
+    let ends =
+        ahead.iter().filter(|it| matches!(it, Point::Out(_)) && it.next(definition).is_empty());
+    let refuses = |end: &Point| matches!(&definition.element(end.element()).kind, ElementKind::EndEvent(end) if end.rejected);
+    let ends: Vec<bool> = ends.map(refuses).collect();
+    ends.contains(&false) || (ends.is_empty() && wall.is_none())
+}
+
+/// True for an element whose work reaches outside of the instance.
+pub(crate) fn goes_out(kind: &ElementKind) -> bool {
+    let sends = |throws: &[Throw]| {
+        throws.iter().any(|it| {
+            matches!(
+                it,
+                Throw::Message { .. } | Throw::Job(_) | Throw::Signal { in_instance: false, .. }
+            )
+        })
+    };
+    match kind {
+        ElementKind::ServiceTask(service) => matches!(service.as_ref(), ServiceTask::Job(_)),
+        ElementKind::CallActivity(_) => true,
+        ElementKind::ThrowEvent(throws) => sends(throws),
+        ElementKind::EndEvent(end) => sends(&end.throws),
+        _ => false,
+    }
+}

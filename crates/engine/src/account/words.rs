@@ -1,0 +1,164 @@
+//! What the word of a decision means. A word approves only if it plainly means yes, or if the file
+//! names it.
+
+use bpmn::{DeadlineAction, ElementIndex};
+
+use crate::approval::rules_at;
+use crate::event::TaskOrigin;
+use crate::model::{Model, readers};
+use crate::{APPROVE, REJECT};
+
+/// In `words`: every word that does not mean no. In `guarded`: every field of the start.
+pub(crate) const EVERY: &str = "*";
+
+const YES: [&str; 27] = [
+    "approve",
+    "approved",
+    "agree",
+    "agreed",
+    "accept",
+    "accepted",
+    "confirm",
+    "confirmed",
+    "pass",
+    "passed",
+    "yes",
+    "ok",
+    "fine",
+    "sure",
+    "sign",
+    "signed",
+    "submit",
+    "done",
+    "同意",
+    "批准",
+    "核准",
+    "通过",
+    "通過",
+    "确认",
+    "確認",
+    "提交",
+    "完成",
+];
+const NO: [&str; 15] = [
+    "no", "n", "nope", "false", "0", "veto", "return", "returned", "fail", "failed", "nein", "否",
+    "不", "不行", "不准",
+];
+/// A word that contains one of these means no.
+const STEMS_OF_NO: [&str; 16] = [
+    "reject",
+    "refus",
+    "declin",
+    "deny",
+    "denied",
+    "abgelehnt",
+    "ablehn",
+    "拒",
+    "驳回",
+    "駁回",
+    "退回",
+    "打回",
+    "否决",
+    "否決",
+    "反对",
+    "反對",
+];
+/// So does one of these before a word for yes.
+const NEGATIONS: [&str; 13] =
+    ["not", "no", "dis", "un", "don't", "dont", "can't", "cannot", "不", "未", "没", "沒", "无法"];
+
+fn is_yes(word: &str) -> bool {
+    word == APPROVE || YES.contains(&word.trim().to_lowercase().as_str())
+}
+
+/// True for `reject`, and for every other word that plainly means no.
+#[must_use]
+pub fn is_refusal(word: &str) -> bool {
+    if word == APPROVE {
+        return false;
+    }
+    let word = word.trim().to_lowercase();
+    let is_negated = |before: &str| {
+        let before = before.trim_end_matches([' ', '_', '-']);
+        let last = before.rsplit([' ', '_', '-']).next().unwrap_or(before);
+        // Chinese has no blanks, and may put more between the two: 不予批准.
+        NEGATIONS.iter().any(|no| last == *no || (!no.is_ascii() && before.contains(no)))
+    };
+    NO.contains(&word.as_str())
+        || STEMS_OF_NO.iter().any(|stem| word.contains(stem))
+        || YES.iter().any(|yes| word.find(yes).is_some_and(|at| is_negated(&word[..at])))
+}
+
+/// True for a decision that approves. So does a decision without a word.
+pub(crate) fn is_approval(word: Option<&str>) -> bool {
+    !word.is_some_and(is_refusal)
+}
+
+/// True if a node takes this word. A word that only lines name is taken if it `reaches_lines`.
+pub(crate) fn is_taken(model: &Model, node: ElementIndex, word: &str, reaches_lines: bool) -> bool {
+    if word == REJECT || is_yes(word) {
+        return true;
+    }
+    let listed = listed(model, node);
+    let is_free = model.has_free_words() || listed.contains(&EVERY);
+    (word != EVERY && listed.contains(&word))
+        || (is_free && !is_refusal(word))
+        || (reaches_lines && readers::words_behind(model, node).contains(word))
+}
+
+/// Why a node does not take a word, with the words to send.
+pub(crate) fn why_not(
+    model: &Model,
+    node: ElementIndex,
+    word: &str,
+    reaches_lines: bool,
+) -> String {
+    if is_refusal(word) {
+        return format!("`{word}` is no decision of this node; to refuse, write `reject`");
+    }
+    let mut known = vec![APPROVE, REJECT];
+    let behind = readers::words_behind(model, node).into_iter().filter(|_| reaches_lines);
+    for word in listed(model, node).into_iter().chain(behind) {
+        if !known.contains(&word) {
+            known.push(word);
+        }
+    }
+    format!(
+        "`{word}` is no decision of this node; write `{}`, or name the word in `words` of the file",
+        known.join("`, `")
+    )
+}
+
+/// The words that the rules of a node and of its process name.
+fn listed(model: &Model, node: ElementIndex) -> Vec<&str> {
+    let rules = rules_at(model, node, &TaskOrigin::Flow);
+    let own = rules.words.iter().chain(&model.definition().policies.words);
+    let asked = rules.opinion_for.iter().chain(&rules.signature_for).filter(|it| *it != EVERY);
+    let late = rules.deadlines.iter().filter_map(|it| match &it.action {
+        DeadlineAction::Line(word) => Some(word),
+        _ => None,
+    });
+    own.chain(asked).chain(late).map(String::as_str).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{YES, is_refusal, is_yes};
+
+    #[test]
+    fn words_for_no_are_known_however_they_are_written() {
+        let words = "reject|Rejected| no |0|return|disagree|not approved|NOT_OK|unapproved|do not agree|\
+            abgelehnt|不批准|不同意|未通过|退回|反对|不予批准|駁回|拒絕|暂不通过|无法批准";
+        for word in words.split('|') {
+            assert!(is_refusal(word) && !is_yes(word), "{word}");
+        }
+    }
+
+    #[test]
+    fn other_words_are_no_refusals() {
+        for word in YES.into_iter().chain(["urgent", "note approved", "unknown", "不适用", "runok"])
+        {
+            assert!(!is_refusal(word), "{word}");
+        }
+    }
+}

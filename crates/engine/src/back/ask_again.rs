@@ -1,0 +1,202 @@
+//! Asks a node again whose decision is outdated: the flow goes back to it by itself, and from there
+//! straight on to where it was, if nothing in between would be different.
+
+use std::collections::BTreeSet;
+
+use bpmn::{ElementIndex, ElementKind};
+
+use super::target::Spot;
+use super::{earlier_people, event_branches, leave, rules_of, straight_back, undo};
+use crate::account::{self, Entry, Point, rests};
+use crate::ctx::{Ctx, Move};
+use crate::element::repetition;
+use crate::event::{
+    BackEvent, BackKind, BranchReadmitted, DebtKind, Event, NodeEntered, Readmission,
+    StraightBackPlanned, WentBack,
+};
+use crate::instance::{Instance, Place};
+use crate::key::LocalId;
+use crate::rejection::Rejection;
+
+/// Code of the warning that somebody is asked again.
+pub(crate) const ASKED_AGAIN: &str = "VOTES_ASKED_AGAIN";
+
+/// The reason of the move begins with this code. The variables follow.
+const OUTDATED: &str = "outdated: ";
+
+/// The variables because of which the flow went back by itself, from the reason of that move.
+#[must_use]
+pub fn changed_names(reason: &str) -> Vec<String> {
+    let names = reason.strip_prefix(OUTDATED).into_iter().flat_map(|it| it.split(", "));
+    names.map(str::to_owned).collect()
+}
+
+/// The last token has ended. True if a node is asked again first.
+pub(crate) fn is_asked_again(ctx: &mut Ctx<'_>) -> bool {
+    due(ctx).map(|(entry, to)| go_back(ctx, &entry, to)).is_some()
+}
+
+/// True if a move has to wait until nothing else moves, because a node is to be asked again.
+pub(crate) fn holds_up(ctx: &Ctx<'_>, next: Move) -> bool {
+    let (Move::Prepare { element, .. } | Move::Work { element, .. }) = next else { return false };
+    let kind = &ctx.element(element).kind;
+    (account::goes_out(kind) || matches!(kind, ElementKind::UserTask(_) | ElementKind::EndEvent(_)))
+        && due(ctx).is_some()
+}
+
+/// Goes back to the oldest node that is due. Returns the branch that went back.
+///
+/// # Errors
+/// If a person has changed the value in this step, and going back would drop or repeat work that
+/// has gone out.
+pub(crate) fn go_back_if_due(ctx: &mut Ctx<'_>) -> Result<Option<LocalId>, Rejection> {
+    let Some((entry, to)) = due(ctx) else { return Ok(None) };
+    let state = ctx.state();
+    let began = state.revision() - ctx.events().len() as u64;
+    let is_new = |name: &&String| state.changed_at(name) > began;
+    let is_submit = state
+        .account()
+        .changes_since(began)
+        .any(|it| it.writer.as_ref().is_some_and(|it| it.is_submit));
+    let has_gone_out = |spot: &Spot| {
+        let (branch, visit) = (state.branch(spot.branch), spot.visit(state));
+        let kind = &ctx.element(visit.element).kind;
+        let is_waiting = branch.at == Place::Moving && spot.index + 1 == branch.path.len();
+        account::goes_out(kind) && !is_waiting && !matches!(kind, ElementKind::CallActivity(_))
+    };
+    if ctx.is_by_person
+        && !is_submit
+        && leave::visits_from(state, to.branch, to.index).iter().any(has_gone_out)
+    {
+        let why = "approved here, and work has gone out since; return or reroute to this node to change it";
+        let fields: Vec<_> =
+            entry.names.iter().filter(is_new).map(|name| (name.clone(), why)).collect();
+        if !fields.is_empty() {
+            return Err(Rejection::FieldNotAllowed {
+                node: ctx.element(entry.element).id.clone(),
+                fields,
+            });
+        }
+    }
+    go_back(ctx, &entry, to);
+    Ok(Some(to.branch))
+}
+
+/// Asks the node of a debt again. False if the flow can't go back there.
+pub(crate) fn for_debt(ctx: &mut Ctx<'_>, entry: &Entry) -> bool {
+    target(ctx.state(), entry.spot).map(|to| go_back(ctx, entry, to)).is_some()
+}
+
+/// The oldest outdated visit that the flow does not come to again by itself, and where to go back.
+fn due(ctx: &Ctx<'_>) -> Option<(Entry, Spot)> {
+    let (state, outdated) = (ctx.state(), rests::outdated(ctx, None));
+    // A correction to an end approves nothing.
+    let ends = |event: &Event| matches!(event, Event::Back(BackEvent::WentBack(went)) if matches!(ctx.element(went.to).kind, ElementKind::EndEvent(_)));
+    if outdated.is_empty()
+        || state.outcome().is_some()
+        || state.ending().is_some()
+        || ctx.held.is_some()
+        || ctx.events().iter().any(ends)
+        || planted::has(planted::Lapse::ChangeUnnoticed)
+    {
+        return None;
+    }
+    let tokens = account::tokens(state);
+    outdated.into_iter().find_map(|entry| {
+        let to = target(state, entry.spot)?;
+        let behind = tokens.iter().filter(|(branch, _)| leave::is_under(state, *branch, to.branch));
+        let behind: Vec<Point> =
+            behind.map(|it| it.1).filter(|it| ctx.model.is_main(it.element())).collect();
+        let is_open = entry.spot.index + 1 == state.branch(entry.spot.branch).path.len();
+        (is_open || behind.is_empty() || behind.iter().any(|at| needs(ctx, *at, entry.element)))
+            .then_some((entry, to))
+    })
+}
+
+/// True if a token here needs a valid decision of a node. It does not on its way to a refusal or
+/// back to that node. After a refusal, people may mend the request first.
+fn needs(ctx: &Ctx<'_>, at: Point, node: ElementIndex) -> bool {
+    let definition = ctx.model.definition();
+    let may_mend = || {
+        ctx.state().account().has_refusal()
+            && !account::goes_out(&ctx.element(at.element()).kind)
+            && account::can_reach(definition, [at], None).contains(&Point::In(node))
+    };
+    account::can_approve(definition, at, Some(node)) && !may_mend()
+}
+
+/// The visit that the flow can go back to for a visit: that one, or else the fork, sub-process or
+/// repeated activity around it that is over.
+fn target(state: &Instance, mut spot: Spot) -> Option<Spot> {
+    loop {
+        let branch = state.branch(spot.branch);
+        let region = state.region(branch.region);
+        let is_run = repetition::loop_of(state, spot.branch)
+            .is_some_and(|(_, it)| Some(it) == region.element)
+            && region.activity.is_some();
+        let is_over =
+            !region.open || matches!(branch.at, Place::Merged(_)) || !region.passed.is_empty();
+        let Some(parent) = region.parent.filter(|_| is_over || is_run) else { return Some(spot) };
+        let index =
+            state.branch(parent).path.iter().rposition(|it| it.region == Some(branch.region))?;
+        spot = Spot { branch: parent, index };
+    }
+}
+
+fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
+    let (state, branch) = (ctx.state(), to.branch);
+    let (element, path) = (to.visit(state).element, &state.branch(branch).path);
+    let source = ctx.element(element);
+    let is_task =
+        matches!(source.kind, ElementKind::UserTask(_)) && source.extras().repeat.is_none();
+    let is_open = |it: &crate::Visit| it.done.is_none() && it.left == 0;
+    let waits =
+        matches!(state.branch(branch).at, Place::Moving | Place::Activity(_) | Place::Forked(_));
+    let goes_on = waits && to.index + 1 < path.len() && path.last().is_some_and(is_open);
+    let plan =
+        (is_task && goes_on && !undo::undoes(ctx, to)).then(|| straight_back::plan(ctx, to, None));
+    let vote = earlier_people::of(ctx, to, rules_of(ctx, element))
+        .filter(|_| entry.kind == DebtKind::Value);
+    let visits = event_branches::with(state, leave::visits_from(state, branch, to.index));
+    let told = entry.told(ctx);
+    let is_outdated = entry.kind == DebtKind::Value;
+    let reason =
+        if is_outdated { format!("{OUTDATED}{}", entry.names.join(", ")) } else { told.clone() };
+    let went = WentBack {
+        kind: BackKind::Return,
+        operator: String::new(),
+        reason: Some(reason.clone()),
+        item: None,
+        from: path.last().map(|visit| visit.element),
+        to: element,
+        path: leave::undone(ctx.model, state, &visits, Some(to)),
+        generation: state.generation(),
+        at: ctx.now,
+    };
+    ctx.emit(went);
+    ctx.warn(ASKED_AGAIN, Some(entry.element), format!("{told}: it is asked again"));
+    let stays = &BTreeSet::new();
+    undo::Left { branch, kept: to.index, stays, operator: "", reason: Some(&reason) }.leave(ctx);
+    undo::start_all(ctx);
+    if is_task {
+        ctx.emit(BranchReadmitted {
+            branch,
+            readmission: Readmission { kind: BackKind::Return, vote },
+        });
+    }
+    let Some(plan) = plan else { return enter(ctx, branch, element) };
+    ctx.emit(NodeEntered { branch, element, flow: None, at: ctx.now });
+    ctx.emit(StraightBackPlanned { branch, plan: Box::new(plan) });
+    ctx.push(Move::Prepare { branch, element });
+}
+
+fn enter(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
+    if !matches!(ctx.element(element).kind, ElementKind::StartEvent(_))
+        || ctx.state().visits(element) < 2
+    {
+        return ctx.push(Move::Enter { branch, element });
+    }
+    // The initiator has decided here.
+    ctx.emit(NodeEntered { branch, element, flow: None, at: ctx.now });
+    super::return_task::open_for_initiator(ctx, branch, element, BackKind::Return);
+}

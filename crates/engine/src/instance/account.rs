@@ -1,0 +1,305 @@
+//! What an instance remembers so that it can show that an approval was earned.
+//!
+//! All of it follows from the facts, so an instance of an earlier release gets it from its history.
+//! The module [`crate::account`] says what it means.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use bpmn::ElementIndex;
+use expr::Value;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use super::{Holder, Instance, Place, SharedMap};
+use crate::event::{
+    ActivityEvent, BackEvent, CallEvent, DebtKind, Event, IncidentEvent, ItemChange, NoteEvent,
+    Renumbering, TaskEvent, TaskOrigin, VariableEvent,
+};
+use crate::is_refusal;
+use crate::key::LocalId;
+
+/// Of a larger value only a digest is kept.
+const KEPT_BYTES_MAX: usize = 512;
+
+/// The account of an instance. Its numbers are revisions.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Account {
+    /// The changes of variables since something first rested on them.
+    changes: SharedMap<u64, Arc<Change>>,
+    /// When something last came to rest on the variables.
+    rested_at: u64,
+    /// The vote whose variables are being written.
+    writer: Option<Writer>,
+    /// The last vote that was a new submit of the initiator.
+    submitted_at: u64,
+    /// The newest vote, and whether any vote or result was a refusal.
+    decided_at: u64,
+    has_refusal: bool,
+    /// The last two moves of administrators that did not say what they waive, as in release 0.1.0.
+    unnamed_moves: [u64; 2],
+    nodes: Arc<BTreeMap<ElementIndex, Opening>>,
+    seldom: Option<Arc<Seldom>>,
+}
+
+/// The parts that most instances never need.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+struct Seldom {
+    signed: BTreeSet<u64>,
+    waived: BTreeMap<(DebtKind, u64), u64>,
+    /// Steps at nodes that had been passed already, each with the number of visits until then.
+    late_steps: BTreeMap<LocalId, u32>,
+    /// Work items whose holder has changed since they were reminded.
+    handed_on: BTreeSet<LocalId>,
+}
+
+/// The newest opening of a node.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Opening {
+    pub(crate) at: u64,
+    /// When its rules last chose the people. A task that opens again may keep those from before.
+    pub(crate) chosen_at: u64,
+}
+
+/// A vote that brings variables.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Writer {
+    pub(crate) vote: u64,
+    pub(crate) person: Arc<str>,
+    pub(crate) is_submit: bool,
+}
+
+/// Variables of one holder that got new values.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Change {
+    pub(crate) holder: Holder,
+    pub(crate) writer: Option<Writer>,
+    /// What they were before, in the form of [`kept`].
+    pub(crate) before: Vec<(Arc<str>, Option<Value>)>,
+}
+
+/// The form in which the account keeps a value.
+pub(crate) fn kept(value: &Value) -> Value {
+    if value.size_bytes() <= KEPT_BYTES_MAX {
+        return value.clone();
+    }
+    let digest = Sha256::digest(value.to_json().to_string());
+    Value::from(digest.iter().map(|byte| char::from(*byte)).collect::<String>().as_str())
+}
+
+impl Account {
+    /// The changes after a revision, oldest first.
+    pub(crate) fn changes_since(&self, revision: u64) -> impl Iterator<Item = &Change> {
+        self.changes.iter_from(revision.saturating_add(1)).map(|(_, change)| change.as_ref())
+    }
+
+    pub(crate) fn has_changes(&self) -> bool {
+        !self.changes.is_empty()
+    }
+
+    pub(crate) fn has_submit(&self) -> bool {
+        self.submitted_at > 0
+    }
+
+    pub(crate) fn has_decision(&self) -> bool {
+        self.decided_at > 0
+    }
+
+    pub(crate) fn has_refusal(&self) -> bool {
+        self.has_refusal
+    }
+
+    /// True while a write would count as that of the last vote.
+    pub(crate) fn is_writing(&self) -> bool {
+        self.writer.is_some()
+    }
+
+    pub(crate) fn opening(&self, node: ElementIndex) -> Option<Opening> {
+        self.nodes.get(&node).copied()
+    }
+
+    pub(crate) fn is_signed(&self, vote: u64) -> bool {
+        self.seldom.as_ref().is_some_and(|it| it.signed.contains(&vote))
+    }
+
+    /// When an administrator waived a debt.
+    pub(crate) fn waived_at(&self, kind: DebtKind, id: u64) -> Option<u64> {
+        let unnamed = self.unnamed_moves[1];
+        let named = self.seldom.as_ref().and_then(|it| it.waived.get(&(kind, id)).copied());
+        named.or((kind == DebtKind::Refusal && id < unnamed).then_some(unnamed))
+    }
+
+    /// The number of visits of its node that a step came too late for.
+    pub(crate) fn visits_before(&self, step: LocalId) -> u32 {
+        self.seldom.as_ref().and_then(|it| it.late_steps.get(&step).copied()).unwrap_or(0)
+    }
+
+    /// True if a work item has got another holder since it was last reminded.
+    pub(crate) fn has_new_holder(&self, item: LocalId) -> bool {
+        self.seldom.as_ref().is_some_and(|it| it.handed_on.contains(&item))
+    }
+
+    fn seldom(&mut self) -> &mut Seldom {
+        Arc::make_mut(self.seldom.get_or_insert_default())
+    }
+
+    pub(super) fn renumber(&mut self, new: &Renumbering) {
+        let nodes = self.nodes.iter().filter_map(|(node, it)| Some((new.element(*node)?, *it)));
+        self.nodes = Arc::new(nodes.collect());
+    }
+}
+
+impl Instance {
+    pub(crate) fn account(&self) -> &Account {
+        &self.account
+    }
+
+    /// Enters a fact. This comes before the fact changes anything else.
+    pub(super) fn enter_in_account(&mut self, event: &Event) {
+        let revision = self.revision;
+        if self.account.writer.is_some() && !may_belong_to_a_vote(event) {
+            (self.account.writer, self.account.rested_at) = (None, revision);
+        }
+        match event {
+            Event::Task(event) => self.enter_work(event),
+            Event::Call(CallEvent::Opened(_)) => self.account.rested_at = revision,
+            Event::Back(BackEvent::WentBack(went)) if went.kind.is_of_administrator() => {
+                self.account.unnamed_moves = [self.account.unnamed_moves[1], revision];
+            }
+            Event::Back(BackEvent::DebtsWaived(waived)) => {
+                let account = &mut self.account;
+                if waived.is_of_move {
+                    account.unnamed_moves[1] = account.unnamed_moves[0];
+                }
+                account.rested_at = revision;
+                let debts = waived.debts.iter().map(|debt| ((debt.kind, debt.id), revision));
+                account.seldom().waived.extend(debts);
+            }
+            _ => {}
+        }
+    }
+
+    fn enter_work(&mut self, event: &TaskEvent) {
+        let revision = self.revision;
+        match event {
+            TaskEvent::Opened(it) if !matches!(it.origin, TaskOrigin::Inserted { .. }) => {
+                let readmission = self.branch(it.branch).readmission.as_ref();
+                self.enter_opening(it.element, readmission.is_none_or(|it| it.vote.is_none()));
+            }
+            TaskEvent::NodePassed(it) => {
+                self.enter_opening(it.element, true);
+                self.enter_decision(it.decision.as_deref());
+            }
+            TaskEvent::ItemChanged(it) => match &it.change {
+                ItemChange::Decided { decision, .. } => {
+                    self.enter_decision(decision.as_deref());
+                    self.enter_vote(it.item, it.by.as_deref());
+                }
+                ItemChange::Passed(_) => self.enter_decision(None),
+                ItemChange::Assigned(_) => self.enter_holder(it.item),
+                ItemChange::Reminded if self.account.has_new_holder(it.item) => {
+                    self.account.seldom().handed_on.remove(&it.item);
+                }
+                // The vote is the next fact.
+                ItemChange::Signed { .. } => self.account.seldom().signed.extend([revision + 1]),
+                _ => {}
+            },
+            TaskEvent::Decided(it) => {
+                self.enter_decision(it.decision.as_deref());
+                let last = self.last_transition.as_ref().filter(|_| it.automatic.is_none());
+                if it.is_vote {
+                    self.enter_vote(it.task, it.by.as_deref());
+                } else if let Some(last) =
+                    last.filter(|last| Some(&last.operator) == it.by.as_ref())
+                {
+                    // What the output mappings of the node write belongs to its last vote.
+                    let (vote, person) = (last.revision, last.operator.as_str().into());
+                    let is_submit = vote == self.account.submitted_at;
+                    self.account.writer = Some(Writer { vote, person, is_submit });
+                }
+            }
+            TaskEvent::Unclaimed(it) => self.enter_holder(it.task),
+            TaskEvent::StepInserted(it) => {
+                let node = it.inserted.element;
+                if self.visits_that_stand().iter().any(|(_, visit)| visit.element == node) {
+                    let visits = self.visits(node);
+                    self.account.seldom().late_steps.insert(it.step, visits);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn enter_opening(&mut self, node: ElementIndex, chooses: bool) {
+        let revision = self.revision;
+        self.account.rested_at = revision;
+        let opening = Arc::make_mut(&mut self.account.nodes).entry(node).or_default();
+        opening.at = revision;
+        if chooses || opening.chosen_at == 0 {
+            opening.chosen_at = revision;
+        }
+    }
+
+    fn enter_holder(&mut self, item: LocalId) {
+        if self.item(item).is_some_and(|(_, it)| it.reminded_at.is_some()) {
+            self.account.seldom().handed_on.insert(item);
+        }
+    }
+
+    fn enter_decision(&mut self, word: Option<&str>) {
+        let account = &mut self.account;
+        (account.rested_at, account.decided_at) = (self.revision, self.revision);
+        account.has_refusal |= word.is_some_and(is_refusal);
+    }
+
+    fn enter_vote(&mut self, item: LocalId, by: Option<&str>) {
+        let task = self.item(item).and_then(|(task, _)| self.task(task));
+        let is_back = task.is_some_and(|task| matches!(task.origin, TaskOrigin::Back(_)));
+        let is_submit = is_back && by.is_some() && by == self.initiator();
+        if is_submit {
+            self.account.submitted_at = self.revision;
+        }
+        let person = by.unwrap_or_default().into();
+        self.account.writer = Some(Writer { vote: self.revision, person, is_submit });
+    }
+
+    /// Enters the present values of variables that are about to change.
+    pub(super) fn enter_change(&mut self, holder: Holder, names: &[Arc<str>]) {
+        let is_seen = match holder {
+            Holder::Region(_) => true,
+            Holder::Branch(branch) => matches!(self.branch(branch).at, Place::Activity(_)),
+        };
+        if self.account.rested_at == 0 || !is_seen {
+            return;
+        }
+        // Nothing rests on a value that came after the last rest.
+        let is_entered = |name: &Arc<str>| {
+            let mut changes = self.account.changes_since(self.account.rested_at);
+            changes.any(|it| it.holder == holder && it.before.iter().any(|(it, _)| it == name))
+        };
+        let held = self.held_by(holder);
+        let before = names.iter().filter(|name| !is_entered(name));
+        let before = before.map(|name| (name.clone(), held.and_then(|it| it.get(name)).map(kept)));
+        let before: Vec<_> = before.collect();
+        if !before.is_empty() {
+            let change = Change { holder, writer: self.account.writer.clone(), before };
+            self.account.changes.insert(self.revision, Arc::new(change));
+        }
+    }
+}
+
+/// True for the facts that can stand between a vote and the last variable that it writes.
+fn may_belong_to_a_vote(event: &Event) -> bool {
+    matches!(
+        event,
+        Event::Variable(
+            VariableEvent::Set(_)
+                | VariableEvent::LocalsSet(_)
+                | VariableEvent::ValuesKept(_)
+                | VariableEvent::GuardedKept(_)
+        ) | Event::Note(NoteEvent::CopySent(_))
+            | Event::Activity(ActivityEvent::Cancelled(_))
+            | Event::Incident(IncidentEvent::Resolved(_))
+            | Event::Call(CallEvent::ParcelQueued(_))
+    )
+}
