@@ -310,6 +310,21 @@ impl Call {
         Ok(())
     }
 
+    /// Refuses to act in the name of a person who is disabled or was removed.
+    pub(crate) async fn check_has_not_left(&self) -> Answered<()> {
+        let Some(person) = self.acts_for.as_deref().filter(|it| !it.is_empty()) else {
+            return Ok(());
+        };
+        if Box::pin(self.pass.keeper().is_active(person)).await? {
+            return Ok(());
+        }
+        let message = format!(
+            "{person} is disabled or was removed from the directory, so nobody acts in their name; \
+             an administrator can hand their work over"
+        );
+        Err(ApiError::new("NOT_AUTHORIZED", message))
+    }
+
     /// True if the caller may call this method for anything at all.
     fn has_right(&self) -> bool {
         self.rule.is_for_self

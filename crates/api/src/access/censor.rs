@@ -118,6 +118,9 @@ fn censor(
             .or(around),
     };
     let (limited, mut gone) = (sight.filter(|it| call.limit(it).is_some()), Vec::new());
+    if limited.is_some_and(|it| !hide_names(it, message)) {
+        return false;
+    }
     let quotes = if limited.is_some() { quoting_fields(message) } else { &[] };
     for (field, value) in message.fields_mut() {
         let stays = match (value, limited) {
@@ -142,6 +145,21 @@ fn censor(
     }
     gone.iter().for_each(|it| message.clear_field(it));
     true
+}
+
+/// Takes the names of hidden variables out of a message that tells of changes. False if it is only about one.
+fn hide_names(sight: &Sight, message: &mut DynamicMessage) -> bool {
+    let is_shown = |name: &Value| name.as_str().is_none_or(|it| sight.shown.has(it));
+    match message.descriptor().name() {
+        "LateChange" => message.get_field_by_name("name").is_none_or(|it| is_shown(&it)),
+        "Debt" | "TraceEntry" => {
+            if let Some(Value::List(names)) = message.get_field_by_name_mut("names") {
+                names.retain(is_shown);
+            }
+            true
+        }
+        _ => true,
+    }
 }
 
 /// The fields of a message that may quote a variable. What people have written for each other stays.

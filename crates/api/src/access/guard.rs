@@ -15,11 +15,11 @@ use super::{Call, lacks};
 use crate::error::{Answered, ApiError};
 use crate::{Api, check, reply};
 use reads::queries::{
-    AnyQuery, CountInbox, CountVersions, DefinitionPage, Found, GetForm, GetOrder, GetSight,
-    GroupIncidents, IsAnswered, ListDefinitions, ListInbox, ListOrders, ListStartable, Preview,
-    Query, Read, ReadAnswer, SortInbox, StartablePage, Subject,
+    AnyQuery, CheckOwnStart, CountInbox, CountVersions, DefinitionPage, Found, GetForm, GetOrder,
+    GetSight, GroupIncidents, IsAnswered, ListDefinitions, ListInbox, ListOrders, ListStartable,
+    Preview, Query, Read, ReadAnswer, SortInbox, StartablePage, Subject,
 };
-use reads::request::{Freshness, Inbox, Search, Shown, Sight};
+use reads::request::{Consistency, Freshness, Inbox, Search, Shown, Sight};
 
 /// One answer for an instance that is not there, and for one that the caller may not see.
 pub(super) fn unseen() -> ApiError {
@@ -147,11 +147,13 @@ impl Call {
 
     pub(crate) async fn check_ask(&self, ask: &mut Ask) -> Answered<()> {
         match ask {
-            Ask::Start(Start { definition, at, made, variables, .. }) => {
+            Ask::Start(Start { definition, version, at, made, variables, .. }) => {
                 *made = self.made();
                 self.need(Some(definition))?;
+                self.check_has_not_left().await?;
                 if !self.sees_all(Some(definition)) {
                     self.check_own_start(variables)?;
+                    Box::pin(self.check_unasked(definition, *version, variables)).await?;
                 }
                 let may_choose = at.is_none()
                     || self.sees_all(Some(definition))
@@ -201,6 +203,7 @@ impl Call {
             // Its items come from a search, and a cancel has read the order. Both were checked.
             Ask::Order(_, change) => {
                 if let OrderChange::Placed(order, ..) = change {
+                    self.check_has_not_left().await?;
                     order.made = self.made();
                 }
                 Ok(())
@@ -212,6 +215,7 @@ impl Call {
     }
 
     async fn check_command(&self, instance: Key, command: &mut Command) -> Answered<()> {
+        self.check_has_not_left().await?;
         if let Some(sight) = self.as_person(instance).await? {
             let is_initiator = sight.initiator.as_ref() == Some(&self.pass.caller.user);
             let acknowledges = matches!(command, Command::Govern(it) if it.action == InstanceAction::AcknowledgeStart);
@@ -257,6 +261,27 @@ impl Call {
 
     fn check_own_start(&self, variables: &Variables) -> Answered<()> {
         engine::check_own_start(variables, &self.pass.caller.user).map_err(|it| self.denied(it))
+    }
+
+    /// The node's own rows nearly always have the definition, so a start does not wait for another leader.
+    async fn check_unasked(
+        &self,
+        key: &str,
+        version: Option<u32>,
+        variables: &Variables,
+    ) -> Answered<()> {
+        if variables.is_empty() {
+            return Ok(());
+        }
+        let (user, variables) = (self.pass.caller.user.clone(), variables.clone());
+        let query = CheckOwnStart { key: key.to_owned(), version, user, variables };
+        let stale = Freshness { consistency: Consistency::Stale, ..Freshness::default() };
+        match self.unchecked(query.clone(), stale).await {
+            Err(error) if error.refusal().code == "DEFINITION_NOT_FOUND" => {
+                self.unchecked(query, Freshness::default()).await.map(drop)
+            }
+            answered => answered.map(drop),
+        }
     }
 
     async fn check_writes(

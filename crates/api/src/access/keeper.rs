@@ -3,7 +3,7 @@
 //! It remembers that, but only trusts its memory for a short lease after it has asked the leader. A change is
 //! answered when all such leases have ended. So a node that is cut off can't take a revoked token.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -100,6 +100,8 @@ struct Known {
     asked: Option<Instant>,
     revision: u64,
     callers: HashMap<Arc<Proof>, (Instant, Arc<Caller>)>,
+    /// People in whose name somebody has acted, and who have not left.
+    active: HashSet<String>,
 }
 
 impl Pass {
@@ -192,6 +194,27 @@ impl Keeper {
         Ok(Pass { keeper: self.clone(), proof, caller, address, at })
     }
 
+    /// False for a person who is disabled or was removed.
+    pub(super) async fn is_active(&self, user: &str) -> Answered<bool> {
+        let now = Instant::now();
+        if !self.was_asked(now, LEASE / 2) {
+            self.catch_up(now).await?;
+        }
+        let revision = {
+            let known = self.known();
+            if known.active.contains(user) {
+                return Ok(true);
+            }
+            known.revision
+        };
+        let is_active = self.api.find(GetGroups { user: user.to_owned() }).await?.is_some();
+        let mut known = self.known();
+        if is_active && known.revision == revision {
+            known.active.insert(user.to_owned());
+        }
+        Ok(is_active)
+    }
+
     fn was_asked(&self, now: Instant, within: Duration) -> bool {
         self.known().asked.is_some_and(|at| now < at + within)
     }
@@ -217,6 +240,9 @@ impl Keeper {
             let mut known = self.known();
             if known.revision != revision || known.callers.len() >= CALLERS_MAX {
                 known.callers.clear();
+            }
+            if known.revision != revision || known.active.len() >= CALLERS_MAX {
+                known.active.clear();
             }
             (known.asked, known.revision) = (asked, revision);
         }

@@ -6,7 +6,7 @@ use access::Rights;
 use access::secret::Fingerprint;
 use actors::request::Ask;
 use engine::{AccessChange, DirectoryEdit, KeptChange};
-use futures::TryStreamExt;
+use futures::{StreamExt, TryStreamExt};
 use proto::v1;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -15,12 +15,12 @@ use uuid::Uuid;
 use crate::Api;
 use crate::error::{Answered, ApiError, TOO_LARGE};
 use cluster::codec;
-use reads::queries::{EditEffect, GetEditEffect, ListAccessRows};
+use reads::queries::{EditEffect, GetEditEffect, GetGroups, ListAccessRows};
 use reads::request::HOLDS;
 
 /// Most roles, and most holds. All of them are read at once.
 const FEW_MAX: usize = 500;
-/// Most people whose preferences are removed at a time.
+/// Most people who are asked about or forgotten at a time.
 const FORGOTTEN_MAX: usize = 64;
 /// Most bytes of a row.
 const ROW_BYTES_MAX: usize = 32 * 1024;
@@ -183,16 +183,8 @@ pub(crate) async fn forget(api: &Api, users: &BTreeSet<String>) -> Answered<()> 
             own.ask(Ask::Kept(KeptChange::Forget(user))).await.map(drop)
         })
         .await?;
-    let (mut tokens, mut from) = (Vec::new(), Some(String::new()));
-    while let Some(first) = from {
-        let page = page::<Token>(api, &first, usize::MAX).await?;
-        from = page.last().map(|it| format!("{}\0", it.0));
-        tokens.extend(
-            page.into_iter()
-                .filter(|it| users.contains(&it.1.owner))
-                .map(|it| (it.0, None::<Token>)),
-        );
-    }
+    let tokens = tokens_of(api, |it| users.contains(it)).await?;
+    let tokens = tokens.into_iter().map(|(id, _)| (id, None::<Token>)).collect();
     let mut roles = Vec::new();
     for (name, mut role) in all::<Role>(api).await? {
         if role.people.extract_if(.., |it| users.contains(it)).count() > 0 {
@@ -208,8 +200,42 @@ pub(crate) async fn forget(api: &Api, users: &BTreeSet<String>) -> Answered<()> 
     .map(drop)
 }
 
+/// The tokens and sessions of some people: the id and the owner of each.
+async fn tokens_of(api: &Api, is_meant: impl Fn(&str) -> bool) -> Answered<Vec<(String, String)>> {
+    let (mut tokens, mut from) = (Vec::new(), Some(String::new()));
+    while let Some(first) = from {
+        let page = page::<Token>(api, &first, usize::MAX).await?;
+        from = page.last().map(|it| format!("{}\0", it.0));
+        let meant = page.into_iter().filter(|it| is_meant(&it.1.owner));
+        tokens.extend(meant.map(|(id, it)| (id, it.owner)));
+    }
+    Ok(tokens)
+}
+
+/// Ends the tokens and sessions of the disabled people whom an edit enables. They would count again.
+async fn end_old_tokens(api: &Api, edit: &DirectoryEdit) -> Answered<()> {
+    let enabled = edit.people.iter().filter(|(_, it)| !it.disabled).map(|(id, _)| id.as_str());
+    let (own, enabled) = (api.unchecked(), BTreeSet::from_iter(enabled));
+    let tokens = tokens_of(&own, |it| enabled.contains(it)).await?;
+    let owners = BTreeSet::from_iter(tokens.iter().map(|it| it.1.clone()));
+    let found: Vec<Option<String>> = futures::stream::iter(owners)
+        .map(async |user: String| {
+            let groups = own.find(GetGroups { user: user.clone() }).await?;
+            Ok::<_, ApiError>(groups.is_none().then_some(user))
+        })
+        .buffer_unordered(FORGOTTEN_MAX)
+        .try_collect()
+        .await?;
+    let disabled = BTreeSet::from_iter(found.into_iter().flatten());
+    if disabled.is_empty() {
+        return Ok(());
+    }
+    let old = tokens.into_iter().filter(|it| disabled.contains(&it.1));
+    write::<Token>(api, old.map(|it| (it.0, None)).collect()).await.map(drop)
+}
+
 /// Returns what the audit says about an edit of the directory. If it brings the id of a removed person back,
-/// that may be another person, so the old credentials end first.
+/// that may be another person, so the old credentials end first. So do the tokens of a person who is enabled again.
 pub(crate) async fn before_edit(api: &Api, edit: &DirectoryEdit) -> Answered<String> {
     let groups = edit
         .people
@@ -220,5 +246,6 @@ pub(crate) async fn before_edit(api: &Api, edit: &DirectoryEdit) -> Answered<Str
     if !back.is_empty() {
         forget(api, &back).await?;
     }
+    end_old_tokens(api, edit).await?;
     Ok(effect)
 }

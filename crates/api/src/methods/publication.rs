@@ -40,6 +40,9 @@ async fn publish(
     it: v1::PublishProcessDraftRequest,
 ) -> Answered<v1::PublishProcessDraftReply> {
     let mut state = opened(&api, it.definition_key.clone(), Part::Owner).await?;
+    if let Some(call) = &api.call {
+        call.check_has_not_left().await?;
+    }
     let (key, version) = (state.draft.key.clone(), it.version);
     if !is_asked(&state, version) {
         let asked = Box::new(checked(&api, &state, it).await?);

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use actors::ports::Clock;
 use actors::request::Failure;
 use actors::{Deployed, UNSTORED_VERSION};
-use bpmn::ElementIndex;
-use engine::{Case, DefinitionRef, Library, Limits, Model, TrialMove, TriedStart, fields_of};
+use engine::{
+    Case, DefinitionRef, Library, Limits, Model, Rejection, TrialMove, TriedStart, Variables,
+};
 use proto::v1;
 use serde::{Deserialize, Serialize};
 
@@ -16,7 +17,7 @@ use crate::convert;
 use crate::request::{HIDDEN, Shown};
 use crate::store::GroupStore;
 
-queries!(Preview, CheckFiles, RunTrial, RunCases);
+queries!(Preview, CheckOwnStart, CheckFiles, RunTrial, RunCases);
 
 /// The way that a new instance would take, or `DEFINITION_NOT_FOUND`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -29,7 +30,7 @@ pub struct Preview {
     pub groups: Vec<String>,
     /// The start.
     pub tried: TriedStart,
-    /// True if the caller may not read texts that quote a hidden variable.
+    /// True if the caller may not read hidden fields, nor texts that quote one.
     pub respects_forms: bool,
 }
 
@@ -46,6 +47,38 @@ impl Query for Preview {
 
     fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
         on.preview(self)
+    }
+}
+
+/// Refuses the variables that a person may not bring to a start in their own name, though a system may.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct CheckOwnStart {
+    /// Definition key.
+    pub key: String,
+    /// None means the newest version.
+    pub version: Option<u32>,
+    pub user: String,
+    pub variables: Variables,
+}
+
+impl Query for CheckOwnStart {
+    type Answer = ();
+
+    fn subject(&self) -> Subject<'_> {
+        Subject::Definition(&self.key)
+    }
+
+    fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
+        let definition = definitions::resolve(on.reader, &self.key, self.version)?;
+        definitions::row(on.reader, &definition)?;
+        let (model, directory) =
+            (on.model(&definition)?, on.reader.directory().map_err(unreadable)?);
+        let problems =
+            engine::problems_of_own_start(&model, &directory, &self.user, &self.variables);
+        if problems.is_empty() {
+            return Ok(());
+        }
+        Err(actors::rejected(&Rejection::FieldInvalid { problems }, None))
     }
 }
 
@@ -174,12 +207,23 @@ impl Reading<'_> {
         let store = GroupStore(self.reader.clone());
         let library = Deployed::new(&store, &self.reads.models);
         let (now, limits) = (self.reads.clock.now(), Limits::default());
-        let way = engine::preview((&model, definition), &library, tried, now, &limits);
+        let mut tried = tried.clone();
+        let unasked = user.filter(|_| *respects_forms).map_or_else(Vec::new, |user| {
+            engine::problems_of_own_start(&model, &directory, user, &tried.variables)
+        });
+        tried.variables.retain(|name, _| unasked.iter().all(|it| it.field != **name));
+        let way = engine::preview((&model, definition), &library, &tried, now, &limits);
         library.outcome()?;
         let mut way = way.map_err(|refusal| actors::rejected(&refusal, None))?;
-        let mut nodes = (0..model.definition().elements.len() as u32).map(ElementIndex);
-        if *respects_forms && nodes.any(|it| Shown::by(fields_of(&model, it)) != Shown::ALL) {
+        way.problems.extend(unasked);
+        let shown = Shown::in_all_forms(&model, Shown::by);
+        if *respects_forms && shown != Shown::ALL {
             way.stops.iter_mut().for_each(|stop| stop.reason = HIDDEN.to_owned());
+            // As in an instance, the initiator sees what they have entered.
+            let calculated = model.definition().form.iter().filter(|it| it.calculate.is_some());
+            for field in calculated.filter(|it| !shown.has(&it.name)) {
+                way.variables.remove(field.name.as_str());
+            }
         }
         Ok(way)
     }
