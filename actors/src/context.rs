@@ -25,7 +25,7 @@ use crate::messages::{
 use crate::options::Options;
 use crate::payload;
 use crate::ports::Ports;
-use crate::request::{AnswerBody, Failure};
+use crate::request::{Account, AnswerBody, Failure};
 
 /// The answer of an actor. Without a position it comes from a read. The caller gets it only after a
 /// barrier has proved that this node still leads.
@@ -33,6 +33,13 @@ use crate::request::{AnswerBody, Failure};
 pub(crate) struct Answered {
     pub(crate) position: Option<u64>,
     pub(crate) body: AnswerBody,
+    pub(crate) account: Option<Box<Account>>,
+}
+
+impl Answered {
+    pub(crate) fn new(position: Option<u64>, body: AnswerBody) -> Self {
+        Self { position, body, account: None }
+    }
 }
 
 pub(crate) type Outcome = Result<Answered, Failure>;
@@ -199,7 +206,7 @@ pub(crate) fn repeated(id: Uuid, digest: Digest, first: &FirstReply) -> Outcome 
 
 /// Makes an answer of a reply.
 pub(crate) fn replied(position: Option<u64>, reply: Reply) -> Answered {
-    Answered { position, body: AnswerBody::Reply(Box::new(reply)) }
+    Answered::new(position, AnswerBody::Reply(Box::new(reply)))
 }
 
 /// The address of a child actor. It is empty while the child is restarted.

@@ -21,11 +21,11 @@ use tokio::sync::oneshot;
 use crate::admission::Permit;
 use crate::context::{Answered, Context, Outcome};
 use crate::decisions::bundled;
-use crate::failure;
 use crate::mailbox::MailMsg;
 use crate::messages::{DeployMsg, DistributeMsg, Purpose};
 use crate::ports::{Committed, Shared};
 use crate::request::{AnswerBody, Deployed, DirectoryAsk, Failure, Install, Publishing};
+use crate::{failure, words};
 
 pub(crate) struct Deployer;
 
@@ -170,7 +170,9 @@ async fn store_new(
     let mut contents: Vec<Option<Vec<u8>>> = contents.into_iter().map(Some).collect();
     let mut deployed = Vec::new();
     let mut deploy = Deploy { now, files: BTreeMap::new(), definitions: Vec::new() };
+    let level = store.level().map_err(failure::unreadable)?;
     for candidate in candidates {
+        let digest = words::digest_at(level, candidate.digest);
         let resource = &names[candidate.resource];
         let latest = store.latest(&candidate.key).map_err(failure::unreadable)?;
         let stored = match latest {
@@ -179,7 +181,7 @@ async fn store_new(
             }
             None => None,
         };
-        let same = stored.filter(|row| row.digest == candidate.digest);
+        let same = stored.filter(|row| words::is_same_file(row.digest, digest));
         let version = match &same {
             Some(row) => row.version,
             None => latest.unwrap_or(0) + 1,
@@ -187,14 +189,14 @@ async fn store_new(
         if same.is_none() {
             // The first new definition of a file brings the file with it.
             if let Some(content) = contents[candidate.resource].take() {
-                deploy.files.insert(candidate.digest, content);
+                deploy.files.insert(digest, content);
             }
             deploy.definitions.push(DefinitionRow {
                 key: candidate.key.clone(),
                 version,
                 name: candidate.name.clone(),
                 resource: resource.clone(),
-                digest: candidate.digest,
+                digest,
                 deployed_at: now,
                 version_tag: candidate.version_tag,
                 starts: candidate.starts,
@@ -214,7 +216,7 @@ async fn store_new(
         Purpose::Deployment => propose(context, deploy).await?,
         Purpose::Publication(publishing) => Some(publish(context, *publishing, deploy).await?),
     };
-    Ok(Answered { position, body: AnswerBody::Deployed(deployed) })
+    Ok(Answered::new(position, AnswerBody::Deployed(deployed)))
 }
 
 /// Writes versions and the end of their publication as one record, so that a new leader finds both or neither.
@@ -238,7 +240,7 @@ async fn store_decided(context: &Context, mut install: Deploy) -> Outcome {
     install.files.retain(|digest, _| missing.iter().any(|row| row.digest == *digest));
     install.definitions = missing;
     let position = propose(context, install).await?;
-    Ok(Answered { position, body: AnswerBody::Installed })
+    Ok(Answered::new(position, AnswerBody::Installed))
 }
 
 /// Writes versions, and checks that exactly these are stored: a version that exists already is not

@@ -13,7 +13,7 @@ pub(crate) const INSTANCE_SUSPENDED: &str = "INSTANCE_SUSPENDED";
 /// Code for something that could not be read back from the log.
 const NOT_STORABLE: &str = "NOT_STORABLE";
 /// Code of a refusal because the level of the partition does not allow what would be written.
-const LEVEL_TOO_LOW: &str = "LEVEL_TOO_LOW";
+pub(crate) const LEVEL_TOO_LOW: &str = "LEVEL_TOO_LOW";
 
 /// True for the codes of requests that were refused because of the data they would write.
 pub(crate) fn is_not_written(code: &str) -> bool {

@@ -28,12 +28,10 @@ const FAMILY_INCOMPLETE: &str = "FAMILY_INCOMPLETE";
 /// Adds the state of the instances that were reached by the parcels of a command. If the command
 /// sent none to its family, the answer stays as it is.
 pub(crate) async fn told(context: &Context, answered: Answered, request: Option<Uuid>) -> Outcome {
-    let Answered { position, body: AnswerBody::Reply(mut reply) } = answered else {
-        return Ok(answered);
+    let (position, mut reply) = match answered.body {
+        AnswerBody::Reply(reply) if !reply.posted.is_empty() => (answered.position, reply),
+        _ => return Ok(answered),
     };
-    if reply.posted.is_empty() {
-        return Ok(replied(position, *reply));
-    }
     let reached = reply.family.iter().map(|standing| standing.instance).collect();
     let mut trail = Trail { on_the_way: std::mem::take(&mut reply.posted), reached };
     trail.follow(context).await?;

@@ -29,7 +29,7 @@ use crate::context::{
 use crate::library::Deployed;
 use crate::messages::SupervisorMsg;
 use crate::ports::{Committed, ProposeError, record_of};
-use crate::request::{AnswerBody, Failure};
+use crate::request::{Account, AnswerBody, Failure};
 use crate::size::Size;
 use crate::{encoding, failure, lease, start};
 
@@ -217,7 +217,7 @@ impl State {
             && let Some(position) = Box::pin(self.commit_with_parked(first, &waiting, at)).await
         {
             self.context.hint(waiting.effects);
-            return Ok(Ran::Answered(Answered { position: Some(position), body: waiting.body }));
+            return Ok(Ran::Answered(Answered::new(Some(position), waiting.body)));
         }
         self.commit(&work.work.task, *record, waiting).await.map(|(_, ran)| ran)
     }
@@ -267,7 +267,7 @@ impl State {
                 context.ports.log.propose(record).await.map(|_| context.hint(effects))
             });
             self.keep(after);
-            return Ok((None, Ran::Answered(Answered { position: None, body })));
+            return Ok((None, Ran::Answered(Answered::new(None, body))));
         }
         context.causes.note(&record);
         let Committed { applied, position } = match context.ports.log.propose(record).await {
@@ -292,7 +292,7 @@ impl State {
         self.keep(after);
         context.hint(effects);
         let position = Some(position);
-        Ok((position, awaits.map_or(Ran::Answered(Answered { position, body }), Ran::Awaits)))
+        Ok((position, awaits.map_or(Ran::Answered(Answered::new(position, body)), Ran::Awaits)))
     }
 
     /// Decides what a task does. `held` is the reason why the instance may not move on, if there is
@@ -341,21 +341,16 @@ impl State {
         };
         context.counters.steps.add();
         let dry_run = command.is_dry_run();
-        let reply = Reply::of(
-            &*self.model_after(&loaded, &step)?,
-            &loaded.instance,
-            &step,
-            dry_run,
-            view_of(task),
-        );
+        let after = self.model_after(&loaded, &step)?;
+        let reply = Reply::of(&after, &loaded.instance, &step, dry_run, view_of(task));
         // The reply to a request id is stored even if nothing happened.
         if dry_run
             || (step.events.is_empty() && (request_of(task).is_none() || step.awaits.is_some()))
         {
             self.keep(loaded);
-            return Ok(Decided::Done(
-                step.awaits.map_or(Ran::Answered(replied(None, reply)), Ran::Awaits),
-            ));
+            let account = dry_run.then(|| Box::new(Account::of(&after, &step.after)));
+            let answered = Answered { account, ..replied(None, reply) };
+            return Ok(Decided::Done(step.awaits.map_or(Ran::Answered(answered), Ran::Awaits)));
         }
         self.proposal(loaded, task, step, reply, now)
     }
@@ -376,7 +371,7 @@ impl State {
             let proposed = self.context.ports.log.propose(Record::Remove(finished.clone())).await;
             let Committed { applied, position } = proposed.map_err(failure::not_proposed)?;
             if !matches!(applied, Applied::Done { revision } if revision < finished.revision) {
-                return Ok(Answered { position: Some(position), body: AnswerBody::RemovalEnded });
+                return Ok(Answered::new(Some(position), AnswerBody::RemovalEnded));
             }
         }
     }
@@ -390,7 +385,7 @@ impl State {
         let way = engine::ahead(model, &library, instance, tried, now, limits);
         library.outcome()?;
         let outcome = match way {
-            Ok(way) => Ok(Answered { position: None, body: AnswerBody::Ahead(Box::new(way)) }),
+            Ok(way) => Ok(Answered::new(None, AnswerBody::Ahead(Box::new(way)))),
             Err(rejection) => {
                 Err(failure::rejected(&rejection, Some((model, instance, View::Full))))
             }

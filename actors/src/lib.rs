@@ -20,6 +20,7 @@ mod lease;
 mod models;
 pub mod decisions;
 mod unstored;
+mod words;
 mod library;
 mod context;
 mod messages;

@@ -5,7 +5,9 @@
 use std::cell::RefCell;
 use std::sync::Arc;
 
-use engine::{DefinitionRef, DefinitionRow, DeployedDecision, Directory, Library, Pick};
+use engine::{
+    DefinitionRef, DefinitionRow, DeployedDecision, Directory, Instance, Key, Library, Pick,
+};
 
 use crate::failure;
 use crate::models::Models;
@@ -53,13 +55,12 @@ impl<'a> Deployed<'a> {
 
     /// The version of the definition `key` that `pick` selects.
     fn pick(&self, key: &str, pick: &Pick) -> Option<u32> {
-        match self.find(key, pick) {
-            Ok(found) => found,
-            Err(error) => {
-                self.failed.replace(Some(failure::unreadable(error)));
-                None
-            }
-        }
+        self.read(self.find(key, pick))?
+    }
+
+    /// The result of a read. A failure is kept for [`Deployed::outcome`].
+    fn read<T>(&self, found: Result<T, StoreError>) -> Option<T> {
+        found.map_err(|error| self.failed.replace(Some(failure::unreadable(error)))).ok()
     }
 
     fn find(&self, key: &str, pick: &Pick) -> Result<Option<u32>, StoreError> {
@@ -119,6 +120,14 @@ impl Library for Deployed<'_> {
             .get(self.store, definition)
             .map_err(|failure| self.failed.replace(Some(failure)))
             .ok()
+    }
+
+    fn instance(&self, key: Key) -> Option<Instance> {
+        self.read(self.store.instance(key))?
+    }
+
+    fn level(&self) -> u32 {
+        self.read(self.store.level()).unwrap_or_default()
     }
 
     fn channels(&self) -> Vec<(String, &'static str)> {

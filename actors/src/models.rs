@@ -14,6 +14,7 @@ use crate::options::Options;
 use crate::ports::Store;
 use crate::request::Failure;
 use crate::unstored::Unstored;
+use crate::words;
 
 /// Compiled definitions and decisions.
 pub struct Models {
@@ -53,7 +54,9 @@ impl Models {
         store: &dyn Store,
         definition: &DefinitionRef,
     ) -> Result<Arc<Model>, Failure> {
-        let file = self.processes.get(store, definition, |file| self.compile(file))?;
+        let file = self
+            .processes
+            .get(store, definition, |digest, file| self.compile(file, words::are_free(digest)))?;
         match file.get(definition.key.as_ref()) {
             Some(Ok(model)) => Ok(model.clone()),
             Some(Err(why)) => Err(refused(definition, why)),
@@ -74,7 +77,7 @@ impl Models {
                 all.decisions.push(Arc::new(import.model));
                 continue;
             }
-            for (key, model) in self.compile(&file).map_err(invalid)?.0 {
+            for (key, model) in self.compile(&file, false).map_err(invalid)?.0 {
                 all.processes.insert(key, model.map_err(invalid)?);
             }
         }
@@ -90,19 +93,21 @@ impl Models {
         store: &dyn Store,
         definition: &DefinitionRef,
     ) -> Result<Arc<dmn::DecisionModel>, Failure> {
-        self.tables.get(store, definition, |file| {
+        self.tables.get(store, definition, |_, file| {
             let import = dmn::import(file, &self.decisions).map_err(|found| first(&found))?;
             Ok((import.model, 1))
         })
     }
 
-    fn compile(&self, file: &[u8]) -> Result<(Processes, usize), String> {
+    fn compile(&self, file: &[u8], has_free_words: bool) -> Result<(Processes, usize), String> {
         let import = bpmn::import(file, &self.import).map_err(|found| first(&found))?;
         let compiled = import.definitions.into_iter().map(|definition| {
             let key = definition.key.clone();
-            let model = Model::new(definition, &self.limits).map(Arc::new).map_err(|problems| {
-                problems.first().map(|problem| problem.message.clone()).unwrap_or_default()
-            });
+            let freed = |model: Model| if has_free_words { model.with_free_words() } else { model };
+            let model =
+                Model::new(definition, &self.limits).map(freed).map(Arc::new).map_err(|problems| {
+                    problems.first().map(|problem| problem.message.clone()).unwrap_or_default()
+                });
             (key, model)
         });
         let compiled: Processes = compiled.collect();
@@ -159,7 +164,7 @@ impl<T> Files<T> {
         &self,
         store: &dyn Store,
         definition: &DefinitionRef,
-        compile: impl FnOnce(&[u8]) -> Result<(T, usize), String>,
+        compile: impl FnOnce(Digest, &[u8]) -> Result<(T, usize), String>,
     ) -> Result<Arc<T>, Failure> {
         let (digest, file) = self.entry(store, definition)?;
         let mut file = lock(&file);
@@ -168,7 +173,8 @@ impl<T> Files<T> {
         }
         let stored = store.file(digest).map_err(failure::unreadable)?;
         let stored = stored.ok_or_else(|| fault(definition, "has lost its file"))?;
-        let (compiled, models) = compile(&stored).map_err(|why| refused(definition, &why))?;
+        let (compiled, models) =
+            compile(digest, &stored).map_err(|why| refused(definition, &why))?;
         let compiled = Arc::new(compiled);
         *file = Some(compiled.clone());
         drop(file);

@@ -208,9 +208,11 @@ impl PartitionHandle {
     /// one that the barrier reached: a later read at this position sees the same.
     async fn proven(&self, outcome: Outcome) -> Result<Answer, Failure> {
         match outcome {
-            Ok(Answered { position: Some(position), body }) => Ok(Answer { position, body }),
-            Ok(Answered { position: None, body }) => {
-                Ok(Answer { position: self.barrier().await?, body })
+            Ok(Answered { position: Some(position), body, account }) => {
+                Ok(Answer { position, body, account })
+            }
+            Ok(Answered { position: None, body, account }) => {
+                Ok(Answer { position: self.barrier().await?, body, account })
             }
             Err(failure) => {
                 if failure::rests_on_state(&failure) {
@@ -282,7 +284,7 @@ async fn keep(context: &Context, change: KeptChange) -> Outcome {
     let committed =
         context.ports.log.propose(Record::Kept(change)).await.map_err(failure::not_proposed)?;
     let Applied::Stale { revision: limit } = committed.applied else {
-        return Ok(Answered { position: Some(committed.position), body: AnswerBody::Noted });
+        return Ok(Answered::new(Some(committed.position), AnswerBody::Noted));
     };
     let message = match room {
         Some(room) if room.day_bytes_max == limit => format!(
@@ -299,7 +301,7 @@ async fn keep(context: &Context, change: KeptChange) -> Outcome {
 /// Commits a record that needs no decision.
 async fn note(context: &Context, record: Record) -> Outcome {
     let committed = context.ports.log.propose(record).await.map_err(failure::not_proposed)?;
-    Ok(Answered { position: Some(committed.position), body: AnswerBody::Noted })
+    Ok(Answered::new(Some(committed.position), AnswerBody::Noted))
 }
 
 fn class(ask: &Ask) -> Class {

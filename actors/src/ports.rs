@@ -78,6 +78,8 @@ pub enum ProposeError {
 /// The committed state of one partition. Reads are synchronous and short, because they come from
 /// memory or the page cache.
 pub trait Store: Send + Sync + 'static {
+    /// The level, which says what may be written.
+    fn level(&self) -> Result<u32, StoreError>;
     /// An instance.
     fn instance(&self, key: Key) -> Result<Option<Instance>, StoreError>;
     /// A version of a definition.

@@ -270,6 +270,41 @@ pub struct Answer {
     pub position: u64,
     /// The answer.
     pub body: AnswerBody,
+    /// For a dry run: the account that would follow. A reply is a stored type, and has no place for it.
+    #[serde(default)]
+    pub account: Option<Box<Account>>,
+}
+
+impl Answer {
+    /// An answer without an account.
+    #[must_use]
+    pub fn new(position: u64, body: AnswerBody) -> Self {
+        Self { position, body, account: None }
+    }
+}
+
+/// What readers are told about the account of an instance.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub struct Account {
+    /// What it lacks before it may end as approved.
+    pub owed: Vec<engine::Debt>,
+    /// What has changed since approvals that still count.
+    pub changes: Vec<engine::LateChange>,
+}
+
+impl Account {
+    /// Most debts, and most changes, that are told.
+    const ENTRIES_MAX: usize = 1_000;
+
+    /// The account of an instance.
+    #[must_use]
+    pub fn of(model: &engine::Model, instance: &engine::Instance) -> Self {
+        let mut owed = engine::owed(model, instance);
+        let mut changes = engine::changes_after_approval(model, instance);
+        owed.truncate(Self::ENTRIES_MAX);
+        changes.truncate(Self::ENTRIES_MAX);
+        Self { owed, changes }
+    }
 }
 
 /// The kinds of answers.
@@ -391,6 +426,9 @@ pub struct Finding {
     pub message: String,
     /// What to do.
     pub hint: String,
+    /// What it is about.
+    #[serde(default)]
+    pub about: bpmn::About,
 }
 
 /// Data that helps the caller to send a request that is accepted.

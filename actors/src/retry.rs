@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::failure::LEVEL_TOO_LOW;
 use crate::request::Failure;
 
 /// Pause after this failure, if there were `failures` before it. It doubles each time, up to the
@@ -14,7 +15,8 @@ pub(crate) fn pause(first_ms: u64, longest_ms: u64, failures: u32) -> Duration {
 /// True for failures that a repeat of the same request would always meet again.
 pub(crate) fn is_final(failure: &Failure) -> bool {
     match failure {
-        Failure::Rejected { retryable, .. } => !retryable,
+        // A level rises when the upgrade is finished.
+        Failure::Rejected { retryable, code, .. } => !retryable && code != LEVEL_TOO_LOW,
         Failure::NotFound { .. }
         | Failure::IdempotencyConflict { .. }
         | Failure::DefinitionInvalid { .. }

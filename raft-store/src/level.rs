@@ -5,7 +5,7 @@
 
 use std::sync::OnceLock;
 
-use engine::Record;
+use engine::{Event, Record};
 
 use crate::error::OpenError;
 
@@ -17,8 +17,11 @@ pub const FIRST_LEVEL: Level = 1;
 
 /// The level of a record, with all its facts. This is the one place that says it: whatever is added after
 /// 0.1.0 gets an arm here. The test of the frozen formats fails until it has one.
-fn level_of(_: &Record) -> Level {
-    FIRST_LEVEL
+fn level_of(record: &Record) -> Level {
+    match record {
+        Record::Batch(step) => step.events.iter().map(Event::level).fold(FIRST_LEVEL, Level::max),
+        _ => FIRST_LEVEL,
+    }
 }
 
 /// What a program can read and write.
@@ -33,10 +36,13 @@ pub struct Release {
 static RELEASE: OnceLock<Release> = OnceLock::new();
 
 impl Release {
+    /// The release that these sources are.
+    pub const BUILT: Self = Self { level: engine::LEVEL, level_of };
+
     /// The release of this program.
     #[must_use]
     pub fn this() -> Self {
-        *RELEASE.get_or_init(|| Self { level: FIRST_LEVEL, level_of })
+        *RELEASE.get_or_init(|| Self::BUILT)
     }
 
     /// Lets a test program stand for another release.

@@ -220,6 +220,7 @@ impl File<'_> {
             column: problem.position.column,
             message,
             hint: problem.hint.clone(),
+            about: (*problem.about).clone(),
         }
     }
 
@@ -233,6 +234,7 @@ impl File<'_> {
             column: problem.position.column,
             message: problem.message,
             hint: problem.hint,
+            about: *problem.about,
         }
     }
 }
@@ -251,5 +253,6 @@ fn duplicate(resource: &str, key: &str, first: &str) -> Finding {
         column: 1,
         message: format!("{what} {id} is in file {first} of the same deployment, too"),
         hint: "Give them different ids, or deploy one file after the other.".to_owned(),
+        about: bpmn::About::name(id),
     }
 }

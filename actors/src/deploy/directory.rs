@@ -18,6 +18,8 @@ const FOR_EVER: Millis = Millis(253_402_300_799_999);
 /// Decides a change and stores it. Nothing is written if the directory would stay the same.
 pub(super) async fn change(context: &Context, asked: DirectoryAsk) -> Outcome {
     let directory = context.ports.store.directory().map_err(failure::unreadable)?;
+    // An import only gets a notice, because it says what another system holds.
+    let refuses_circle = !matches!(asked, DirectoryAsk::Edit(_));
     let edit = match asked {
         DirectoryAsk::Edit(edit) => edit,
         DirectoryAsk::Mute(person, muted) => {
@@ -38,17 +40,21 @@ pub(super) async fn change(context: &Context, asked: DirectoryAsk) -> Outcome {
     check_handlers(context, &edit)?;
     let decided = directory.change(&edit, context.now()).map_err(too_much)?;
     let Some(change) = decided else {
-        return Ok(answered(None, &directory, 0, 0));
+        return Ok(answered(None, &directory, (0, 0), None));
     };
     if let Some(many) = directory.removes_too_many(&edit, &change) {
         return Err(removes_many(&many));
     }
+    let circle = match directory.new_circle(&change) {
+        Some(message) if refuses_circle => return Err(Failure::Invalid { message }),
+        circle => circle,
+    };
     let written =
         change.people.len() + change.departments.len() + usize::from(change.calendar.is_some());
     let removed = change.rows() - written;
     let position = propose(context, change).await?;
     let directory = context.ports.store.directory().map_err(failure::unreadable)?;
-    Ok(answered(Some(position), &directory, written, removed))
+    Ok(answered(Some(position), &directory, (written, removed), circle))
 }
 
 fn check_handlers(context: &Context, edit: &DirectoryEdit) -> Result<(), Failure> {
@@ -106,10 +112,10 @@ fn replaced(
 pub(super) async fn store_decided(context: &Context, change: DirectoryChange) -> Outcome {
     let found = context.ports.store.directory().map_err(failure::unreadable)?.revision;
     if change.revision <= found {
-        return Ok(Answered { position: None, body: AnswerBody::Installed });
+        return Ok(Answered::new(None, AnswerBody::Installed));
     }
     let position = propose(context, change).await?;
-    Ok(Answered { position: Some(position), body: AnswerBody::Installed })
+    Ok(Answered::new(Some(position), AnswerBody::Installed))
 }
 
 async fn propose(context: &Context, change: DirectoryChange) -> Result<u64, Failure> {
@@ -131,8 +137,8 @@ async fn propose(context: &Context, change: DirectoryChange) -> Result<u64, Fail
 fn answered(
     position: Option<u64>,
     directory: &Directory,
-    written: usize,
-    removed: usize,
+    (written, removed): (usize, usize),
+    circle: Option<String>,
 ) -> Answered {
     let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
     let changed = DirectoryChanged {
@@ -141,9 +147,9 @@ fn answered(
         removed: count(removed),
         people: count(directory.people.len()),
         departments: count(directory.departments.len()),
-        notices: directory.dangling(),
+        notices: circle.into_iter().chain(directory.dangling()).collect(),
     };
-    Answered { position, body: AnswerBody::Directory(changed) }
+    Answered::new(position, AnswerBody::Directory(changed))
 }
 
 fn too_much(message: String) -> Failure {
@@ -167,6 +173,7 @@ fn refused(rule: &str, message: String, hint: String) -> Failure {
         column: 0,
         message,
         hint,
+        about: bpmn::About::default(),
     };
     Failure::DirectoryInvalid { findings: vec![finding] }
 }

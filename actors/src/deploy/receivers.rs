@@ -63,8 +63,14 @@ pub(super) fn of_definition(
             of_endpoint(known, job_type.strip_prefix(ENDPOINT_JOB)?, false)?,
         ))
     });
-    let problems = handlers.chain(tasks).map(|(id, position, (rule, message, hint))| {
-        ModelProblem { rule, element: Some(id.clone()), position, message, hint }
-    });
+    let problems =
+        handlers.chain(tasks).map(|(id, position, (rule, message, hint))| ModelProblem {
+            rule,
+            element: Some(id.clone()),
+            position,
+            message,
+            hint,
+            about: Box::default(),
+        });
     problems.collect()
 }

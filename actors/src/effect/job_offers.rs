@@ -144,8 +144,7 @@ impl Poll {
             let _gone = self.reply.send(Err(failure::lost()));
             return;
         }
-        let answered =
-            Answered { position: Some(self.position), body: AnswerBody::Jobs(self.jobs) };
+        let answered = Answered::new(Some(self.position), AnswerBody::Jobs(self.jobs));
         if let Err(Ok(Answered { body: AnswerBody::Jobs(jobs), .. })) =
             self.reply.send(Ok(answered))
         {
@@ -372,7 +371,7 @@ fn lease(
     async move {
         let answered = answer.await.map_err(|_| failure::lost())??;
         match answered {
-            Answered { position: Some(position), body: AnswerBody::Jobs(jobs) } => {
+            Answered { position: Some(position), body: AnswerBody::Jobs(jobs), .. } => {
                 jobs.into_iter().next().map(|job| (position, job)).ok_or_else(failure::lost)
             }
             _ => Err(failure::lost()),

@@ -333,7 +333,7 @@ impl State {
             if let Some(caller) = callers.remove(&index) {
                 caller.answer(reply.map(|(first, body)| {
                     let position = first.or(position);
-                    Answered { position, body }
+                    Answered::new(position, body)
                 }));
             }
         }
@@ -345,7 +345,7 @@ impl State {
         for Told { asker, outcome } in told {
             for caller in self.askers.remove(&asker.request).unwrap_or_default() {
                 let body = outcome.clone().map(AnswerBody::Correlated);
-                caller.answer(body.map(|body| Answered { position, body }));
+                caller.answer(body.map(|body| Answered::new(position, body)));
             }
         }
         self.act_on(batch.facts);

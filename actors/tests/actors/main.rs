@@ -12,6 +12,7 @@ mod events;
 mod families;
 mod jobs;
 mod leadership;
+mod levels;
 mod memory;
 mod sizes;
 mod timers;

@@ -40,6 +40,12 @@ pub(crate) struct Data {
     pub(crate) term: u64,
     pub(crate) position: u64,
     pub(crate) instances: BTreeMap<Key, Instance>,
+    /// The partition is at level 1.
+    pub(crate) is_held: bool,
+    /// Every step of this instance needs level 2.
+    pub(crate) too_new: Option<Key>,
+    /// Proposals that were refused for their level.
+    pub(crate) held_back: usize,
     pub(crate) definitions: BTreeMap<(String, u32), DefinitionRow>,
     /// Files by their digests.
     pub(crate) files: BTreeMap<Digest, Vec<u8>>,
@@ -346,6 +352,12 @@ impl Log for TermLog {
             if let Some(bytes_max) = data.record_bytes_max.filter(|most| bytes > *most) {
                 return Err(ProposeError::TooLarge { bytes, bytes_max });
             }
+            if data.is_held
+                && matches!(&record, Record::Batch(it) if Some(it.instance) == data.too_new)
+            {
+                data.held_back += 1;
+                return Err(ProposeError::LevelTooLow { needed: 2, level: 1 });
+            }
             data.proposed.push(bytes);
             match data.fate.take().unwrap_or(Fate::Commit) {
                 Fate::Commit => {
@@ -378,6 +390,10 @@ impl Log for TermLog {
 }
 
 impl Store for World {
+    fn level(&self) -> Result<u32, StoreError> {
+        Ok(if self.data().is_held { 1 } else { engine::LEVEL })
+    }
+
     fn instance(&self, key: Key) -> Result<Option<Instance>, StoreError> {
         let mut data = self.data();
         data.loads += 1;
@@ -603,7 +619,7 @@ impl Peers for World {
                 data.asked.push((partition, ask.clone()));
             }
             if partition != self.partition {
-                return Ok(Answer { position: 1, body: AnswerBody::Noted });
+                return Ok(Answer::new(1, AnswerBody::Noted));
             }
             let handle = self.handle.lock().unwrap().clone();
             handle.expect("it is led").ask(ask).await

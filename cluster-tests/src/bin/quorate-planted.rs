@@ -17,5 +17,8 @@ fn main() -> std::process::ExitCode {
 
 /// The later release has one new kind of record: preferences.
 fn level_of(record: &Record) -> Level {
-    if matches!(record, Record::Kept(KeptChange::Prefer { .. })) { LATER } else { 1 }
+    match record {
+        Record::Kept(KeptChange::Prefer { .. }) => LATER,
+        _ => (Release::BUILT.level_of)(record),
+    }
 }

@@ -104,5 +104,6 @@ pub(crate) fn finding(resource: &str, id: Option<&str>, line: u32, message: Stri
         column: u32::from(line > 0),
         message,
         hint: "see docs/directory.md for the fields and their limits".to_owned(),
+        about: Default::default(),
     }
 }

@@ -237,7 +237,7 @@ fn unvisited() -> engine::RefusedNode {
 
 /// An answer at the position that all answers here have.
 pub(crate) fn at(body: AnswerBody) -> Result<(Partition, Answer), Failure> {
-    Ok((Partition(0), Answer { position: 7, body }))
+    Ok((Partition(0), Answer::new(7, body)))
 }
 
 /// An API in which the instance exists and all its tasks are claimed.
@@ -288,6 +288,7 @@ fn read(Read { query, .. }: Read) -> Result<Found, Failure> {
             title: None,
             variables,
             substituted: Default::default(),
+            account: Default::default(),
         })
     } else if query.get::<SortInbox>().is_some() {
         Found::of::<SortInbox>(ranked(listed(task)))

@@ -139,7 +139,8 @@ impl Api {
 
     /// Sends a request.
     async fn ask(&self, ask: Ask) -> Answered<Replied> {
-        self.ask_since(ask, None).await
+        let (partition, answer) = self.answer(ask, None).await?;
+        Ok((Some(convert::position((partition, answer.position))), answer.body))
     }
 
     /// Sends a command. Its reply has the view that the caller asks for, or else the one in `ask`.
@@ -154,12 +155,22 @@ impl Api {
         };
         *view = asked.unwrap_or(*view);
         let view = *view;
-        reply::command_reply(self.ask_since(ask, known).await?, view)
+        let (partition, Answer { position, body, account }) = self.answer(ask, known).await?;
+        let position = Some(convert::position((partition, position)));
+        let mut reply = reply::command_reply((position, body), view)?;
+        if let Some((standing, account)) = reply.standing.as_mut().zip(account) {
+            (standing.owed, standing.changed_after_approval) = convert::account(*account);
+        }
+        Ok(reply)
     }
 
     /// Sends a request. Leaves out decisions of the standing that a caller who knows this version
     /// has seen.
-    async fn ask_since(&self, mut ask: Ask, known: Option<u64>) -> Answered<Replied> {
+    async fn answer(
+        &self,
+        mut ask: Ask,
+        known: Option<u64>,
+    ) -> Answered<(engine::Partition, Answer)> {
         self.serving()?;
         if let Some(call) = &self.call {
             Box::pin(call.check_ask(&mut ask)).await?;
@@ -178,8 +189,7 @@ impl Api {
         if let Some(standing) = standing {
             error::since(standing, known);
         }
-        let (partition, answer) = answered?;
-        Ok((Some(convert::position((partition, answer.position))), answer.body))
+        Ok(answered?)
     }
 
     /// Reads one partition. Returns its log position too.

@@ -13,11 +13,12 @@ pub use plan::{plan, refused, warning};
 pub use voting::voting;
 pub use wait::current;
 
-use actors::request::{Deployed, Finding, LeasedJob};
+use actors::request::{Account, Deployed, Finding, LeasedJob};
 use bpmn::FieldAccess;
 use engine::{
-    Cause, Draft, Ending, Key, LastTransition, Millis, Order, OrderAction, OrderItem, OutcomeClass,
-    Partition, Signature, SignatureKind, Standing, Suspension, Trouble, Undoer,
+    Cause, Debt, Draft, Ending, Key, LastTransition, LateChange, Millis, Order, OrderAction,
+    OrderItem, OutcomeClass, Partition, Signature, SignatureKind, Standing, Suspension, Trouble,
+    Undoer,
 };
 use proto::v1;
 
@@ -159,9 +160,26 @@ pub(crate) fn undone(undone: Undoer) -> v1::DecisionUndone {
     }
 }
 
+/// What an instance owes, and what has changed after an approval.
+pub fn account(account: Account) -> (Vec<v1::Debt>, Vec<v1::LateChange>) {
+    let debt = |Debt { kind, node, people, names }| v1::Debt {
+        kind: kind.as_str().to_owned(),
+        node,
+        people,
+        names,
+    };
+    let change =
+        |LateChange { name, node, approver, by }| v1::LateChange { name, node, approver, by };
+    (
+        account.owed.into_iter().map(debt).collect(),
+        account.changes.into_iter().map(change).collect(),
+    )
+}
+
 /// The state of an instance with what only a read of it finds.
 pub fn read_standing(view: &InstanceView) -> v1::Standing {
     let mut standing = standing(view.standing.clone());
+    (standing.owed, standing.changed_after_approval) = account(view.account.clone());
     let outcomes = standing.outcome.iter_mut().chain(&mut standing.past_outcomes);
     let decisions = standing.decisions.iter_mut().chain(&mut standing.last_transition);
     for decision in decisions.chain(outcomes.filter_map(|it| it.last.as_mut())) {
@@ -181,7 +199,12 @@ pub fn finding(finding: Finding) -> v1::Finding {
         message: finding.message,
         hint: finding.hint,
         severity: if finding.is_notice { "notice" } else { "error" }.to_owned(),
-        ..v1::Finding::default()
+        names: finding.about.names,
+        people: finding.about.people,
+        elements: finding.about.elements,
+        count: finding.about.count,
+        needed: finding.about.needed,
+        detail: finding.about.detail,
     }
 }
 

@@ -13,7 +13,7 @@ mod search;
 
 use std::collections::BTreeMap;
 
-use actors::request::Failure;
+use actors::request::{Account, Failure};
 use engine::{Calendar, Department, Key, Partition, Person, Standing, Variables};
 
 use serde::{Deserialize, Serialize};
@@ -155,4 +155,7 @@ pub struct InstanceView {
     /// For whom substitutes decided, by the version that each decision made. It comes with the variables.
     #[serde(default)]
     pub substituted: BTreeMap<u64, String>,
+    /// What it owes. It comes with the variables.
+    #[serde(default)]
+    pub account: Account,
 }

@@ -21,6 +21,10 @@ fn store_error(error: ReadError) -> StoreError {
 }
 
 impl Store for GroupStore {
+    fn level(&self) -> Answered<u32> {
+        self.0.level().map_err(store_error)
+    }
+
     fn instance(&self, key: Key) -> Answered<Option<Instance>> {
         let found = self.0.instance(key).map_err(store_error)?;
         Ok(found.map(Arc::unwrap_or_clone))

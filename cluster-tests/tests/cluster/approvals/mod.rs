@@ -20,6 +20,7 @@ mod people_outside;
 mod people_rules;
 mod resolver;
 mod returning;
+mod shown;
 mod told;
 mod trials;
 mod views;

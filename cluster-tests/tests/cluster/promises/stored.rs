@@ -48,9 +48,7 @@ struct Answers {
 
 /// What the program under test makes differently of the data in a record.
 pub(super) fn check(record: &Path, way: Way) -> Vec<String> {
-    let unpacked = tempfile::tempdir().unwrap();
-    output(Command::new("tar").arg("-xzf").arg(record.join(ARCHIVE)).current_dir(&unpacked));
-    let answers: Answers = serde_json::from_str(&read(&unpacked.path().join(ANSWERS))).unwrap();
+    let (unpacked, answers) = unpack(record);
     let node = open(unpacked.path(), way, &answers);
     let mut problems = ask_again(&node, &answers);
     if problems.is_empty() {
@@ -88,6 +86,13 @@ pub(super) fn write(node: &Node, played: Played, record: &Path) {
     // These are the diagnostics of RocksDB. They name folders of this machine.
     tar.args(["--exclude=LOG", "--exclude=LOG.old.*"]);
     output(tar.args(["data", "backup", ANSWERS]).current_dir(&unpacked));
+}
+
+fn unpack(record: &Path) -> (tempfile::TempDir, Answers) {
+    let unpacked = tempfile::tempdir().unwrap();
+    output(Command::new("tar").arg("-xzf").arg(record.join(ARCHIVE)).current_dir(&unpacked));
+    let answers = serde_json::from_str(&read(&unpacked.path().join(ANSWERS))).unwrap();
+    (unpacked, answers)
 }
 
 fn open(unpacked: &Path, way: Way, answers: &Answers) -> Node {
@@ -286,4 +291,36 @@ fn an_answer_may_grow_but_the_data_of_users_may_not() {
     assert_eq!(with(json!({ "key": "7", "variables": { "position": 2 } })).len(), 1);
     assert_eq!(with(json!({ "key": "7", "variables": { "position": 1, "new": 1 } })).len(), 1);
     assert_eq!(problems(json!({ "position": 1, "rows": [] })), ["in rows had 1 items, has 0"]);
+}
+
+#[test]
+fn a_definition_of_0_1_0_takes_free_words_and_a_later_one_does_not() {
+    let (unpacked, answers) = unpack(&super::folder_of("0.1.0"));
+    for way in [Way::Folder, Way::Backup] {
+        let node = open(unpacked.path(), way, &answers);
+        let deploy = |file: &str| {
+            let body = json!({ "resources": [{ "name": "leave.bpmn", "content": file }] });
+            node.post("/v1/definitions", &body).unwrap()["definitions"][0]["version"].take()
+        };
+        assert_eq!(deploy(include_str!("scenario/leave-2.bpmn")), 2);
+        let takes = |version: u32, word: &str, business_key: String| {
+            let start = json!({ "definition_key": "leave", "version": version, "initiator": "ann", "business_key": business_key });
+            let task =
+                node.post("/v1/instances", &start).unwrap()["standing"]["current_nodes"][0].take();
+            let body =
+                json!({ "operator": { "user": task["waits_for"]["assignee"] }, "decision": word });
+            node.post(&format!("/v1/tasks/{}/complete", text(&task["key"])), &body).is_ok()
+        };
+        // Several business keys, so that both partitions are asked, also after a restart.
+        for number in 0..6 {
+            if number == 3 {
+                node.stop();
+                node.start_at(answers.stored_at_s + 2 * OPENED_AFTER_S);
+            }
+            assert!(takes(1, "noted", format!("old-{number}")));
+            assert!(!takes(1, "不批准", format!("no-{number}")));
+            assert!(!takes(2, "noted", format!("new-{number}")));
+            assert!(takes(2, "approve", format!("yes-{number}")));
+        }
+    }
 }

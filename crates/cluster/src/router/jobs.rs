@@ -342,9 +342,6 @@ impl Leased {
                 is_first || bytes <= PAGE_BYTES_MAX
             })
             .count();
-        (
-            partition,
-            Answer { position, body: AnswerBody::Jobs(self.jobs.drain(..fitting).collect()) },
-        )
+        (partition, Answer::new(position, AnswerBody::Jobs(self.jobs.drain(..fitting).collect())))
     }
 }

@@ -92,5 +92,6 @@ pub(super) fn problem(element: &Element, message: String) -> ModelProblem {
         position: element.position,
         message,
         hint: "There is no instance yet, so this must not use variables.".to_owned(),
+        about: Box::default(),
     }
 }

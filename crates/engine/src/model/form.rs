@@ -107,9 +107,11 @@ impl Checker<'_> {
         position: SourcePosition,
         message: String,
         hint: &str,
-    ) {
+    ) -> &mut bpmn::About {
         let (element, hint) = (Some(self.model.definition.key.clone()), hint.to_owned());
-        self.problems.push(ModelProblem { rule, element, position, message, hint });
+        let about = Box::default();
+        self.problems.push(ModelProblem { rule, element, position, message, hint, about });
+        &mut self.problems.last_mut().expect("one was just added").about
     }
 
     /// What a name means in an expression of a slot. A column of its row comes first.
@@ -156,7 +158,8 @@ impl Checker<'_> {
                     format!("an expression of {} reads {name}, which is no field", field.name);
                 let hint = "Name a field, or a column of the same row. A value that comes from the \
                             process needs a field with later=\"true\".";
-                self.report(NAME_UNKNOWN, expression.position, message, hint);
+                *self.report(NAME_UNKNOWN, expression.position, message, hint) =
+                    bpmn::About::name(name);
             }
         }
     }
@@ -239,7 +242,8 @@ impl Checker<'_> {
                  because the holder can change {written}"
             );
             let hint = format!("At {node}, show {hidden} or give {written} the access read.");
-            self.report(CHECK_HIDDEN, check.position, message, &hint);
+            *self.report(CHECK_HIDDEN, check.position, message, &hint) =
+                bpmn::About { elements: vec![node.clone()], ..bpmn::About::name(hidden) };
         }
         columns
     }

@@ -38,6 +38,7 @@ impl Model {
                     expression.source
                 ),
                 hint: format!("Write {meant}, if that is what you mean."),
+                about: Box::new(bpmn::About::name(&name)),
             });
         }
         doubts.extend(self.refusals());

@@ -54,6 +54,8 @@ pub struct ModelProblem {
     pub message: String,
     /// What to do.
     pub hint: String,
+    /// What it is about.
+    pub about: Box<bpmn::About>,
 }
 
 impl ModelProblem {
@@ -119,6 +121,7 @@ impl Model {
                         expression.source
                     ),
                     hint: error.hint.unwrap_or_else(|| "see the expression reference".to_owned()),
+                    about: Box::default(),
                 }),
             }
         }

@@ -235,6 +235,10 @@ impl Model {
                  a reject ends the instance as rejected: {}",
                 nodes.join(", ")
             ),
+            about: Box::new(bpmn::About {
+                elements: nodes.iter().map(|it| (*it).to_owned()).collect(),
+                ..bpmn::About::default()
+            }),
             hint: "Say onReject=\"line\" where the flow is to go on, or let a condition read `decision`."
                 .to_owned(),
         })

@@ -2,6 +2,7 @@
 
 use actors::Deployed;
 use actors::ports::Clock;
+use actors::request::Account;
 use engine::{Instance, Key, Limits, LocalId, Model, Operator, Variables};
 use proto::v1;
 use serde::{Deserialize, Serialize};
@@ -9,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::query::{Query, Subject, queries};
 use super::{Answered, Reading, no_task, task_view, unreadable};
 use crate::convert;
+use crate::request::Shown;
 use crate::store::GroupStore;
 use crate::substitutes::absent_of;
 
@@ -68,6 +70,18 @@ fn leave_out(variables_json: &mut String, tables: &[&str]) {
     }
 }
 
+/// The account of an instance without the names that a form hides.
+fn account(
+    model: &Model,
+    instance: &Instance,
+    shown: &Shown,
+) -> (Vec<v1::Debt>, Vec<v1::LateChange>) {
+    let mut account = Account::of(model, instance);
+    account.owed.iter_mut().for_each(|debt| debt.names.retain(|name| shown.has(name)));
+    account.changes.retain(|change| shown.has(&change.name));
+    convert::account(account)
+}
+
 /// The votes of an open task, with the people for whom substitutes have them.
 fn voting(model: &Model, instance: &Instance, task: LocalId) -> Option<v1::Voting> {
     let mut voting = convert::voting(engine::voting(model, instance, task)?);
@@ -103,6 +117,7 @@ impl Reading<'_> {
             engine::demands(&model, &instance, of).ok_or_else(missing)?;
         let absent = engine::absent_with(&model, &instance, task.local(), &Variables::new());
         let actions = user.map(|it| self.actions(&model, &instance, task, it.clone()));
+        let (owed, changed_after_approval) = account(&model, &instance, &Shown::by(fields));
         Ok(v1::GetTaskReply {
             task: Some(view),
             variables_json: convert::json::text(variables),
@@ -114,7 +129,9 @@ impl Reading<'_> {
             actions: actions.transpose()?.unwrap_or_default(),
             opinion_for: opinion_for.to_vec(),
             signature_for: signature_for.to_vec(),
-            ..v1::GetTaskReply::default()
+            owed,
+            changed_after_approval,
+            position: None,
         })
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use actors::request::Failure;
+use actors::request::{Account, Failure};
 use engine::{Instance, Key, Model, Standing, Variables};
 use proto::v1;
 use serde::{Deserialize, Serialize};
@@ -121,9 +121,11 @@ impl Reading<'_> {
         let variables = with_variables.then(|| instance.variables());
         let standing = Standing::of(&model, &instance);
         let title = instance.description().and_then(|it| it.title.clone());
-        let substituted =
-            if with_variables { self.substituted(&instance, &standing)? } else { BTreeMap::new() };
-        Ok(InstanceView { standing, title, variables, substituted })
+        let (substituted, account) = match with_variables {
+            true => (self.substituted(&instance, &standing)?, Account::of(&model, &instance)),
+            false => Default::default(),
+        };
+        Ok(InstanceView { standing, title, variables, substituted, account })
     }
 
     /// For whom substitutes made the decisions of a standing, by version.

@@ -2,8 +2,8 @@
 
 use engine::{
     APPROVE, AssignedHow, Attachment, Automatic, BackEvent, BackKind, Cause, ClosedHow,
-    InstanceEvent, InstanceFinished, ItemChange, LocalId, NewItem, NoteEvent, REJECT, StepInserted,
-    Task, TaskEvent, TaskOpened, TaskOrigin, Undone, WentBack, WorkItem,
+    DebtsWaived, InstanceEvent, InstanceFinished, ItemChange, LocalId, NewItem, NoteEvent, REJECT,
+    StepInserted, Task, TaskEvent, TaskOpened, TaskOrigin, Undone, WentBack, WorkItem,
 };
 
 use proto::v1;
@@ -228,6 +228,7 @@ impl Tracer<'_> {
                 ..of("task.straight_back_planned")
             },
             BackEvent::WentStraightBack(it) => on(it.branch, of("task.went_straight_back")),
+            BackEvent::DebtsWaived(it) => self.waived(it),
             BackEvent::DecisionsUndone(told) if told.undone.is_empty() => of("decisions.restored"),
             BackEvent::DecisionsUndone(told) => TraceEntry {
                 operator: told.operator.clone(),
@@ -235,6 +236,18 @@ impl Tracer<'_> {
                 ..of("decisions.undone")
             },
         }
+    }
+
+    /// A move that passes over nothing says so too. Its entry is no waiver, but the sequence has no gaps.
+    fn waived(&self, waived: &DebtsWaived) -> TraceEntry {
+        let mut nodes: Vec<String> = Vec::new();
+        for node in waived.debts.iter().map(|it| self.id_of(it.element)) {
+            if !nodes.contains(&node) {
+                nodes.push(node);
+            }
+        }
+        let kind = if nodes.is_empty() { "debt.checked" } else { "debt.waived" };
+        TraceEntry { nodes, ..by(&waived.by, of(kind)) }
     }
 
     /// A move is one entry, however much it closes.
@@ -246,16 +259,23 @@ impl Tracer<'_> {
             (None, Some(from)) => self.at_element(from, kind),
             (None, None) => of(kind),
         };
+        // If the engine asks again by itself, its reason says which variables have changed.
+        let is_own = went.kind == BackKind::Return && went.operator.is_empty();
+        let reason = went.reason.as_deref().filter(|_| is_own);
+        let names = reason.map(engine::changed_names).unwrap_or_default();
         TraceEntry {
-            operator: Some(went.operator.clone()),
+            operator: Some(went.operator.clone()).filter(|_| !is_own),
             message: went.reason.clone(),
             code: match went.kind {
+                _ if is_own && names.is_empty() => Some("not_earned".to_owned()),
+                _ if is_own => Some("outdated".to_owned()),
                 BackKind::Rejected => Some(REJECT.to_owned()),
                 BackKind::ToCaller => Some("caller".to_owned()),
                 _ => None,
             },
             to: opens.then(|| self.id_of(went.to)),
             path: went.path.iter().map(|undone| self.undone(undone)).collect(),
+            names,
             ..entry
         }
     }

@@ -89,6 +89,8 @@ impl Searching<'_> {
             "finished" => !runs,
             "incident" => !drawer.detail.is_empty(),
             "unserved" => self.reading.job_state(&drawer.state, &drawer.detail) == state,
+            // Only the card of an assigned task says whether its holder can be reached.
+            "unassigned" => drawer.state == state || !self.directory.people.is_empty(),
             _ => state == drawer.state,
         });
         let fits = has_state
@@ -168,7 +170,10 @@ impl Searching<'_> {
         let is_wanted = match &card.thing {
             Thing::Instance(_, it) => !self.search.only_roots || it.parent.is_none(),
             Thing::Task(row) => {
+                let is_held = |holder: &String| self.directory.is_reachable(holder);
+                let wants_unheld = filter.state.as_deref() == Some("unassigned");
                 is(&filter.holder, row.data.assignee.as_deref())
+                    && !(wants_unheld && row.data.assignee.as_ref().is_some_and(is_held))
                     && filter.offered_to.as_ref().is_none_or(|it| {
                         row.data.assignee.is_none() && row.data.candidate_groups.contains(it)
                     })

@@ -9,7 +9,7 @@ pub(super) mod groups;
 mod hit;
 pub(super) mod versions;
 
-use engine::Key;
+use engine::{Directory, Key};
 use raft_store::{
     Card, CardIndex, CardKind, CardPlace, Catalogue, Drawer, PAGE_ROWS_MAX, Scale, TasksOf, Term,
 };
@@ -61,6 +61,7 @@ struct Searching<'a> {
     reading: &'a Reading<'a>,
     search: &'a Search,
     catalogue: &'a Catalogue<'a>,
+    directory: &'a Directory,
 }
 
 impl Reading<'_> {
@@ -81,9 +82,10 @@ impl Reading<'_> {
         work: impl FnOnce(&Searching<'_>) -> Answered<T>,
     ) -> Answered<T> {
         self.check_names(search)?;
+        let directory = &*self.reader.directory().map_err(unreadable)?;
         self.reader
             .catalogue(search.kind, |catalogue| {
-                work(&Searching { reading: self, search, catalogue })
+                work(&Searching { reading: self, search, catalogue, directory })
             })
             .map_err(unreadable)?
     }
