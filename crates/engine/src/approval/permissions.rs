@@ -27,6 +27,12 @@ pub(crate) fn check_holder(ctx: &Ctx<'_>, operator: &Operator) -> Result<(), Rej
     if is_admin(ctx, operator) {
         return Ok(());
     }
+    if is_initiator(ctx.state(), operator) && holds_work(ctx.state(), operator) {
+        return Err(refused(
+            operator,
+            "is the initiator; an approver or an administrator can do it",
+        ));
+    }
     let mut tasks = ctx.state().activities().keys().filter(|it| !is_of_initiator(ctx, **it));
     let decides = |task: &LocalId| {
         let mut open = ctx.state().task(*task).into_iter().flat_map(Task::open_items);
@@ -36,12 +42,6 @@ pub(crate) fn check_holder(ctx: &Ctx<'_>, operator: &Operator) -> Result<(), Rej
     };
     if !tasks.any(decides) {
         return Err(refused(operator, "is neither an administrator nor decides an open task"));
-    }
-    if is_initiator(ctx.state(), operator) {
-        return Err(refused(
-            operator,
-            "is the initiator; an approver or an administrator can do it",
-        ));
     }
     Ok(())
 }

@@ -59,6 +59,7 @@ pub(crate) fn complete(ctx: &mut Ctx<'_>, command: &CompleteTask) -> Result<(), 
     let checked = fields::check_work(ctx, task, Occasion::Change, variables);
     unless_planned(ctx, element, checked)?;
     check_variables(ctx, place, variables)?;
+    fields::put_off::check_put_off(ctx, element, word, variables)?;
     let checked = approval::check_decision(ctx, task, word, opinion.as_deref());
     unless_planned(ctx, element, checked)?;
     if approval::step_of(ctx.state(), task).is_none() {

@@ -294,7 +294,7 @@ impl Findings<'_> {
         let is_column =
             |name: &str| row.is_some_and(|it| it.0.columns.iter().any(|it| it.name == name));
         let names = self.by.model.program(check).names().iter().map(|it| &**it);
-        let (columns, fields): (Vec<&str>, Vec<&str>) = names.partition(|it| is_column(it));
+        let fields: Vec<&str> = names.filter(|it| !is_column(it)).collect();
         let fields = || fields.iter().filter(|it| change.old.contains_key(**it));
         let is_touched = is_new || fields().any(|it| change.old[*it] != change.new[*it]);
         let is_secret = |name: &str| self.is_secret(name);
@@ -306,23 +306,37 @@ impl Findings<'_> {
         {
             return;
         }
-        let cells = columns.iter().filter_map(|name| Some(member(row?.1, name)));
-        let mut read = fields().map(|it| &change.new[*it]).chain(cells).chain([value]);
-        let holds = match change.checks.value(check, change.new, row) {
-            Some(Value::Bool(holds)) => holds,
-            // It can't be judged before everything that it reads is filled in.
-            Some(_) => read.any(is_empty),
-            None => false,
-        };
-        if !holds {
-            let message = field.message.clone();
-            self.tell(
-                cell,
-                "check",
-                message.unwrap_or_else(|| format!("This must hold: {}", check.source)),
-            );
+        let failure = failure_of(self.by.model, &change.checks, change.new, (field, value), row);
+        if let Some(message) = failure {
+            self.tell(cell, "check", message);
         }
     }
+}
+
+/// What people read if the check of a field or cell fails with these values of all fields.
+pub(super) fn failure_of(
+    model: &Model,
+    checks: &Evaluator<'_>,
+    values: &Variables,
+    (field, value): (&FormField, &Value),
+    row: Option<(&FormField, &Value)>,
+) -> Option<String> {
+    let check = field.check.as_ref()?;
+    let read = model.program(check).names().iter().filter_map(|name| {
+        match row.filter(|(table, _)| table.columns.iter().any(|it| *it.name == **name)) {
+            Some((_, row)) => Some(member(row, name)),
+            None => model.field(name).and_then(|_| values.get(name)),
+        }
+    });
+    let holds = match checks.value(check, values, row) {
+        Some(Value::Bool(holds)) => holds,
+        // It can't be judged before everything that it reads is filled in.
+        Some(_) => read.chain([value]).any(is_empty),
+        None => false,
+    };
+    let message =
+        || field.message.clone().unwrap_or_else(|| format!("This must hold: {}", check.source));
+    (!holds).then(message)
 }
 
 /// Why a value is nothing that can be chosen. Without a directory, every id can.

@@ -7,6 +7,7 @@ pub(crate) mod types;
 pub(crate) mod calculate;
 pub(crate) mod examine;
 pub(crate) mod columns;
+pub(crate) mod put_off;
 
 use bpmn::{ElementKind, FieldAccess};
 use serde::{Deserialize, Serialize};
