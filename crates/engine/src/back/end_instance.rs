@@ -1,17 +1,15 @@
 //! Withdraw, terminate, void and revoke: an instance ends without reaching an end event, or a
 //! finished instance gets another outcome.
 
-use std::collections::BTreeSet;
-
 use bpmn::Withdraw;
 
+use super::first_decision;
 use crate::approval;
 use crate::command::Operator;
 use crate::ctx::Ctx;
 use crate::event::{Cause, ChildNews, Conclusion, InstanceFinished, Outcome, OutcomeClass, Parcel};
 use crate::flow::region;
-use crate::instance::{ActivityState, Instance, ItemState, Status, Visit};
-use crate::key::LocalId;
+use crate::instance::{Instance, Status};
 use crate::operation::is_admin;
 use crate::rejection::Rejection;
 
@@ -81,7 +79,7 @@ pub(crate) fn withdraw(
     };
     match ctx.model.definition().policies.withdraw {
         Withdraw::Never => return refuse("the process does not allow it"),
-        Withdraw::BeforeFirstDecision if is_decided(ctx.state()) => {
+        Withdraw::BeforeFirstDecision if first_decision::is_made(ctx) => {
             return refuse("somebody has decided a task; the process allows it only before that");
         }
         Withdraw::BeforeFirstDecision | Withdraw::AnyTime => {}
@@ -208,39 +206,4 @@ fn check_initiator(
         return Ok(());
     }
     Err(Rejection::NotAuthorized { user: operator.user.clone(), reason })
-}
-
-/// True if another person than the initiator has decided something since the initiator's last
-/// submit. Decisions that were undone do not count.
-fn is_decided(state: &Instance) -> bool {
-    let is_initiator = |user: &String| state.initiator() == Some(user);
-    let by_others = |visit: &Visit| {
-        let done = visit.done.as_ref().filter(|done| done.automatic.is_none());
-        done.is_some_and(|done| !done.handlers.iter().all(is_initiator))
-    };
-    let in_open_task = state.activities().values().any(|activity| match &activity.state {
-        ActivityState::Task(task) => task
-            .items
-            .values()
-            .any(|item| matches!(&item.state, ItemState::Decided { by, .. } if !is_initiator(by))),
-        _ => false,
-    });
-    in_open_task || visits_that_count(state).any(by_others)
-}
-
-/// Visits on the active paths of the root's branches, of the regions that opened on these paths,
-/// and of regions that are set aside until their fork is passed again.
-fn visits_that_count(state: &Instance) -> impl Iterator<Item = &Visit> {
-    let aside = state.kept().keys().copied().filter(|region| state.is_aside(*region));
-    let mut regions: BTreeSet<LocalId> = aside.chain([Instance::ROOT_REGION]).collect();
-    let mut found = Vec::new();
-    // A region opens later than the region around it, so the smallest id comes next.
-    while let Some(region) = regions.pop_first() {
-        for branch in &state.region(region).branches {
-            let path = &state.branch(*branch).path;
-            regions.extend(path.iter().filter_map(|visit| visit.region));
-            found.extend(path);
-        }
-    }
-    found.into_iter()
 }

@@ -9,6 +9,7 @@ mod actions;
 mod advice;
 mod ahead;
 mod certain;
+mod withdrawal;
 mod migration_waivers;
 mod contract;
 mod data_objects;
