@@ -1,6 +1,6 @@
 //! A migration names each decision that it forgets, and each task that it keeps from being asked.
 
-use engine::{ActOnInstance, Command, InstanceAction, Migration, Operator};
+use engine::{ActOnInstance, BackEvent, Command, Event, InstanceAction, Migration, Operator, Step};
 
 use crate::support::{Driver, model, script};
 
@@ -8,7 +8,8 @@ const ROW: &str =
     "start s -> a\nuser a who=ann -> b\nuser b who=bob -> c\nuser c who=carl -> e\nend e";
 const AT_B: &str = "start by=ines $amount=5\ncomplete a user=ann";
 
-/// The warnings `WAIVED` of a migration, as `node: message`. Its plan must give the same.
+/// The warnings `WAIVED` of a migration, as `node: message`. Its plan must give the same, and its
+/// facts must name as many debts.
 fn waived(old: &str, commands: &str, new: &str) -> Vec<String> {
     let mut driver = script::run(&format!("{old}\n---\n{commands}\n"), |_, _| {}).expect("it runs");
     driver.library.next = Some(model(new));
@@ -21,9 +22,14 @@ fn waived(old: &str, commands: &str, new: &str) -> Vec<String> {
     });
     let Driver { model: file, library, instance, now, limits, .. } = &driver;
     let plan = engine::step(file, library, instance, &planned, *now, limits).expect("a plan");
-    let warnings = driver.migrate(model(new)).expect("it is migrated").warnings;
+    let Step { warnings, events, .. } = driver.migrate(model(new)).expect("it is migrated");
     assert_eq!(plan.warnings, warnings);
     let waived = warnings.into_iter().filter(|it| it.code == "WAIVED");
+    let debts = events.iter().map(|event| match event {
+        Event::Back(BackEvent::DebtsWaived(it)) => it.debts.len(),
+        _ => 0,
+    });
+    assert_eq!(debts.sum::<usize>(), waived.clone().count());
     waived.map(|it| format!("{}: {}", it.node.expect("it names a node"), it.message)).collect()
 }
 
@@ -43,7 +49,7 @@ fn a_task_that_was_still_to_come_is_named() {
 fn a_forgotten_decision_and_a_new_task_in_its_place_are_named() {
     let new = ROW.replace("-> a\nuser a who=ann", "-> law\nuser law who=lea");
     let told = [
-        "a: what ann decided at a is forgotten",
+        "a: the decision of ann at a is forgotten",
         "law: the instance has passed the place of law, which is not asked",
     ];
     assert_eq!(waived(ROW, AT_B, &new), told);

@@ -13,6 +13,7 @@ use bpmn::{ElementKind, OnReject};
 
 pub use self::mapping::Migration;
 use self::waits::Versions;
+use self::waived::Waivers;
 use super::dispatch;
 use crate::approval::vote;
 use crate::ctx::{Ctx, OnFailure};
@@ -22,7 +23,7 @@ use crate::flow::join;
 use crate::step::{Stepper, effects};
 use crate::{
     ActOnInstance, ActivityState, DefinitionRef, Instance, InstanceMigrated, Measure, Model, Place,
-    REJECT, Rejection, Step, WayStop,
+    Rejection, Step, WayStop, is_refusal,
 };
 
 fn refusal(reason: String) -> Rejection {
@@ -56,9 +57,11 @@ pub(crate) fn step(
     check_nodes(&versions, ctx.state(), version).map_err(refusal)?;
     check_calls(&versions, ctx.state()).map_err(refusal)?;
     let (by, reason) = (act.operator.user.clone(), act.reason.clone());
-    ctx.emit(InstanceMigrated { version, indexes: indexes.clone(), by, reason });
+    let Waivers { dropped, passed } = versions.waivers(before);
+    waived::tell(&mut ctx, &by, dropped);
+    ctx.emit(InstanceMigrated { version, indexes: indexes.clone(), by: by.clone(), reason });
+    waived::tell(&mut ctx, &by, passed);
     check_decisions(before, ctx.state()).map_err(refusal)?;
-    let waived = versions.waived(before);
 
     let kept_timers = versions.kept_timers(before, ctx.state());
     let second = stepper.run(&model, ctx.state(), &|ctx| {
@@ -75,7 +78,6 @@ pub(crate) fn step(
     let mut both = ctx.into_step(before, Vec::new());
     both.events.extend(second.events);
     both.warnings.extend(second.warnings);
-    both.warnings.extend(waived);
     both.effects = effects(&both.events, &second.after, now);
     Ok(Step { bytes: both.bytes + second.bytes, after: second.after, ..both })
 }
@@ -151,7 +153,7 @@ fn check_calls(versions: &Versions<'_>, state: &Instance) -> Result<(), String> 
 fn check_votes(versions: &Versions<'_>, state: &Instance) -> Result<(), String> {
     for (old, word) in state.decisions_by_node() {
         let is_read = |model: &Model, it| model.on_reject(it) == OnReject::Line;
-        if word == REJECT
+        if is_refusal(word)
             && is_read(versions.old, old)
             && versions.indexes.element(old).is_some_and(|new| !is_read(versions.new, new))
         {

@@ -4,22 +4,57 @@
 //! It follows the lines of both versions and evaluates nothing. So it names a task that only some
 //! values lead to, but none behind a line that the instance has decided against.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use bpmn::{Definition, ElementIndex, ElementKind, FlowIndex};
 
 use super::waits::Versions;
-use crate::ctx::Warning;
+use crate::ctx::{Ctx, Warning};
+use crate::event::{DebtKind, DebtsWaived, Waived};
 use crate::flow::reach;
-use crate::{Instance, Visit};
+use crate::{Instance, Transition, Visit, is_refusal};
 
 const WAIVED: &str = "WAIVED";
 
 type Nodes = BTreeSet<ElementIndex>;
 
+/// What a migration waives.
+pub(super) struct Waivers {
+    /// At nodes of the old version.
+    pub(super) dropped: Vec<Waiver>,
+    /// At nodes of the new version.
+    pub(super) passed: Vec<Waiver>,
+}
+
+/// One debt, as the trace and the plan name it.
+pub(super) struct Waiver(Waived, Warning);
+
+impl Waiver {
+    /// `told` gives the message for the id of the node.
+    fn of(
+        file: &Definition,
+        (kind, element, id): (DebtKind, ElementIndex, u64),
+        told: impl Fn(&str) -> String,
+    ) -> Self {
+        let node = file.element(element).id.clone();
+        let warning = Warning { code: WAIVED.to_owned(), message: told(&node), node: Some(node) };
+        Self(Waived { kind, element, id }, warning)
+    }
+}
+
+/// Names waivers at nodes of the version that the instance has now.
+pub(super) fn tell(ctx: &mut Ctx<'_>, by: &str, waivers: Vec<Waiver>) {
+    let (debts, warnings): (Vec<_>, Vec<_>) = waivers.into_iter().map(|it| (it.0, it.1)).unzip();
+    ctx.warnings.extend(warnings);
+    if !debts.is_empty() && ctx.library.level() >= DebtsWaived::LEVEL {
+        ctx.emit(DebtsWaived { by: by.to_owned(), debts, is_of_move: false, at: ctx.now });
+    }
+}
+
 impl Versions<'_> {
-    /// A warning for each of these things. `state` is the instance before the migration.
-    pub(super) fn waived(&self, state: &Instance) -> Vec<Warning> {
+    /// Finds them. `state` is the instance before the migration.
+    pub(super) fn waivers(&self, state: &Instance) -> Waivers {
         let (old, new) = (self.old.definition(), self.new.definition());
         let mapped = |all: &Nodes| all.iter().filter_map(|it| self.indexes.element(*it)).collect();
         let before = Position::of(old, state, Some, |visit| not_taken(old, visit));
@@ -33,43 +68,39 @@ impl Versions<'_> {
             before.ahead.contains(it)
                 && self.indexes.element(*it).is_none_or(|new| !after.ahead.contains(&new))
         };
-        let mut found = self.forgotten(state);
+        let mut dropped = self.forgotten(state);
         for node in before.ahead.iter().filter(|it| is_task(old, **it) && is_dropped(it)) {
-            let id = &old.element(*node).id;
-            found.push(warning(id, format!("{id} was still to come, and is not asked any more")));
+            let told = |id: &str| format!("{id} was still to come, and is not asked any more");
+            dropped.push(Waiver::of(old, (DebtKind::Decision, *node, 0), told));
         }
-        for step in state.inserted().values().filter(|it| is_dropped(&it.element)) {
-            let (id, users) = (&old.element(step.element).id, step.users.join(", "));
-            found.push(warning(
-                id,
-                format!("the temporary step of {users} at {id} is not reached any more"),
-            ));
+        for (key, step) in state.inserted().iter().filter(|(_, it)| is_dropped(&it.element)) {
+            let users = step.users.join(", ");
+            let told =
+                |id: &str| format!("the temporary step of {users} at {id} is not reached any more");
+            dropped.push(Waiver::of(old, (DebtKind::Step, step.element, key.0.into()), told));
         }
         let (passed, ahead): (Nodes, Nodes) = (mapped(&before.passed), mapped(&before.ahead));
         let is_new = |it: &&ElementIndex| !passed.contains(it) && !ahead.contains(it);
-        for node in after.passed.iter().filter(|it| is_task(new, **it)).filter(is_new) {
-            let id = &new.element(*node).id;
-            found.push(warning(
-                id,
-                format!("the instance has passed the place of {id}, which is not asked"),
-            ));
-        }
-        found
+        let told =
+            |id: &str| format!("the instance has passed the place of {id}, which is not asked");
+        let passed = after.passed.iter().filter(|it| is_task(new, **it)).filter(is_new);
+        let passed = passed.map(|it| Waiver::of(new, (DebtKind::Decision, *it, 0), told));
+        Waivers { dropped, passed: passed.collect() }
     }
 
     /// Decisions that stand at nodes which the new version lacks.
-    fn forgotten(&self, state: &Instance) -> Vec<Warning> {
-        let mut people: BTreeMap<ElementIndex, BTreeSet<&str>> = BTreeMap::new();
-        for decision in state.visits_that_stand().into_iter().flat_map(|(_, it)| &it.decided) {
-            if self.indexes.element(decision.element).is_none() {
-                people.entry(decision.element).or_default().insert(&decision.operator);
-            }
-        }
-        let tell = |(node, people): (ElementIndex, BTreeSet<&str>)| {
-            let (id, people) = (&self.old.definition().element(node).id, Vec::from_iter(people));
-            warning(id, format!("what {} decided at {id} is forgotten", people.join(", ")))
+    fn forgotten(&self, state: &Instance) -> Vec<Waiver> {
+        let decided = state.visits_that_stand().into_iter().flat_map(|(_, it)| &it.decided);
+        let lost = decided.filter(|it| self.indexes.element(it.element).is_none());
+        let waiver = |it: &Arc<Transition>| {
+            let (kind, what) = match it.decision.as_deref() {
+                Some(word) if is_refusal(word) => (DebtKind::Refusal, "refusal"),
+                _ => (DebtKind::Decision, "decision"),
+            };
+            let told = |id: &str| format!("the {what} of {} at {id} is forgotten", it.operator);
+            Waiver::of(self.old.definition(), (kind, it.element, it.revision), told)
         };
-        people.into_iter().map(tell).collect()
+        lost.map(waiver).collect()
     }
 
     /// The new lines that stand for an old one: its own, and those with its condition at its source.
@@ -172,8 +203,4 @@ fn not_taken(file: &Definition, visit: &Visit) -> Vec<FlowIndex> {
 /// True for a node where people decide, here or in a called process.
 fn is_task(file: &Definition, node: ElementIndex) -> bool {
     matches!(file.element(node).kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
-}
-
-fn warning(node: &str, message: String) -> Warning {
-    Warning { code: WAIVED.to_owned(), message, node: Some(node.to_owned()) }
 }
