@@ -99,6 +99,7 @@ mod tests {
     #[test]
     fn prints_place_rule_element_message_and_hint() {
         let mut problem = Problem {
+            about: Box::default(),
             rule: RuleId::new("no-outgoing-flow", Severity::Error),
             severity: Severity::Error,
             element: Some("gw1".into()),

@@ -97,6 +97,9 @@ pub struct Approval {
     pub signature_for: Vec<String>,
     /// What the holder of the task may do with the fields of its form.
     pub fields: Fields,
+    /// True if a list of its fields was split at something other than a comma. Release 0.1.0 read
+    /// such a list as one name, so what is wrong with these rights must not refuse a stored file.
+    pub has_split_fields: bool,
     /// Rules for going back from this task and to it.
     pub back: ReturnRules,
     /// What happens when the task stays open too long.
@@ -150,6 +153,7 @@ impl Approval {
         opinion_for: Vec::new(),
         signature_for: Vec::new(),
         fields: Fields { named: BTreeMap::new(), others: FieldAccess::Write },
+        has_split_fields: false,
         back: ReturnRules {
             returnable_to: None,
             to_signer: true,

@@ -12,16 +12,17 @@ use bpmn::{
 };
 use expr::{Program, Value};
 
-use super::sources;
-use super::{Model, ModelProblem};
+use super::{Model, ModelProblem, plain_ends, sources, unknown_names};
 use crate::limits::Limits;
 
 impl Model {
-    /// Notices about a file: names that are probably misspelt, at most one for each expression, and
-    /// the tasks whose reject ends the instance.
+    /// Notices about a file: names that are probably misspelt, at most one for each expression;
+    /// names in rules that mean nothing; and what a reject ends.
     #[must_use]
     pub fn doubts(&self, limits: &Limits) -> Vec<ModelProblem> {
-        let written = written(&self.definition);
+        let mut written = written(&self.definition);
+        let rights = super::rules(&self.definition).flat_map(|rules| rules.fields.named.keys());
+        written.extend(rights.map(String::as_str));
         let mut doubts = Vec::new();
         for (owner, expression) in sources::expressions(&self.definition) {
             if expression.language != ExpressionLanguage::Feel {
@@ -41,6 +42,8 @@ impl Model {
                 about: Box::new(bpmn::About::name(&name)),
             });
         }
+        doubts.extend(unknown_names::notices(self));
+        doubts.extend(plain_ends::notices(self, limits));
         doubts.extend(self.refusals());
         doubts
     }
@@ -61,12 +64,12 @@ fn misspelt<'w>(
 }
 
 /// The similar name that is set.
-fn like<'w>(name: &str, written: &BTreeSet<&'w str>) -> Option<&'w str> {
+pub(super) fn like<'w>(name: &str, written: &BTreeSet<&'w str>) -> Option<&'w str> {
     written.iter().copied().find(|other| bpmn::is_one_slip(name, other))
 }
 
 /// The variables that something in the file sets.
-fn written(definition: &Definition) -> BTreeSet<&str> {
+pub(super) fn written(definition: &Definition) -> BTreeSet<&str> {
     let mut names: BTreeSet<&str> = BTreeSet::new();
     names.extend(definition.initiator_variable.as_deref());
     names.extend(definition.data_objects.iter().map(|object| object.name.as_str()));
@@ -89,7 +92,8 @@ fn of_kind<'d>(element: &'d Element, names: &mut BTreeSet<&'d str>) {
     let result = |job: &'d JobTask| job.result.as_deref();
     match &element.kind {
         ElementKind::UserTask(task) => {
-            names.extend(task.fields().named.keys().map(String::as_str));
+            let open = task.fields().named.iter().filter(|(_, access)| access.may_write());
+            names.extend(open.map(|(name, _)| name.as_str()));
         }
         ElementKind::ServiceTask(service) => names.extend(match service.as_ref() {
             ServiceTask::Job(job) => result(job),

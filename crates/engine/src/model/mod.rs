@@ -3,6 +3,8 @@
 pub(crate) mod form;
 mod misspelt_names;
 pub(crate) mod readers;
+mod unknown_names;
+mod plain_ends;
 mod sources;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -17,6 +17,7 @@ mod endings;
 mod graph;
 mod lines;
 mod models;
+mod notices;
 mod probes;
 mod start_timer;
 mod votes;

@@ -63,16 +63,16 @@ pub(super) fn read<'a>(
 }
 
 /// Splits the names with Chinese separators, once all elements are read. What contradicts another
-/// element is no error here, because stored files have to be read again.
+/// element is no error here, because stored files have to be read again. True if there was one.
 pub(super) fn split_joined(
     context: &mut Context<'_>,
     spot: Spot<'_>,
     fields: &mut Fields,
     mut others_said: bool,
-) {
+) -> bool {
     let joined: Vec<_> = fields.named.extract_if(.., |name, _| has_separator(name)).collect();
-    for (list, access) in joined {
-        for name in split_keeping_commas(&list) {
+    for &(ref list, access) in &joined {
+        for name in split_keeping_commas(list) {
             let kept = if name != OTHERS {
                 *fields.named.entry(name.to_owned()).or_insert(access)
             } else {
@@ -85,13 +85,14 @@ pub(super) fn split_joined(
                 let message = format!(
                     "The field {} does not get the access of {}.",
                     shown(name),
-                    shown(&list)
+                    shown(list)
                 );
                 let hint = "Name each field once, and separate the names with commas.";
                 context.report_about(rules::LIST_UNCLEAR, spot, message, hint, About::name(name));
             }
         }
     }
+    !joined.is_empty()
 }
 
 fn invalid(context: &mut Context<'_>, spot: Spot<'_>, message: &str, hint: &str) {

@@ -95,7 +95,7 @@ pub(crate) fn read<'a>(
         }
     }
     if let Some(rules) = &mut rules {
-        field::split_joined(context, spot, &mut rules.fields, others_said);
+        rules.has_split_fields = field::split_joined(context, spot, &mut rules.fields, others_said);
     }
     task.approval = rules.map(Box::new);
     named
