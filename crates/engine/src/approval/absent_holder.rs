@@ -1,12 +1,20 @@
 //! When it is a person's turn, the person may have left or be away. Then another person takes over.
+//!
+//! If the task would pass more easily without a person who has left, the work item stays, and is
+//! vacant. The others go first. Then an incident asks an administrator to give it to somebody.
+
+use std::sync::Arc;
+
+use bpmn::{Approval, ElementIndex};
 
 use super::decide::{change_item, task_and_rules};
 use super::vote;
 use crate::ctx::Ctx;
-use crate::event::{Assigned, AssignedHow, ClosedHow, IncidentCode, ItemChange};
-use crate::instance::ItemState;
+use crate::event::{Assigned, AssignedHow, ClosedHow, IncidentCode, ItemChange, VotePart};
+use crate::instance::{ItemState, Task, WorkItem};
 use crate::key::LocalId;
-use crate::people::{Opening, Seat};
+use crate::people::gaps::{PARTICIPANT_MISSING, counts_everybody};
+use crate::people::{self, Opening, Seat};
 use crate::rejection::Rejection;
 
 /// A new holder for a work item: the person who may have it now.
@@ -35,10 +43,10 @@ pub(super) fn needed_again(ctx: &Ctx<'_>, id: LocalId, item: LocalId) -> ItemCha
     }
 }
 
-/// It is the turn of a work item. If its holder is away, the substitute gets it. If the holder has
-/// left, the item is removed, as long as the others can decide. True if somebody was removed.
+/// It is the turn of a work item. If its holder is away, the substitute gets it. True if the holder
+/// has left and the turn goes on to others.
 pub(crate) fn turn_comes(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId) -> bool {
-    let (task, rules) = task_and_rules(ctx, id).expect("the task is open");
+    let (task, _) = task_and_rules(ctx, id).expect("the task is open");
     let element = ctx.state().activity(id).expect("the task is open").element;
     let found = &task.items[&item];
     let Some(holder) = found.data.assignee.clone() else { return false };
@@ -56,22 +64,103 @@ pub(crate) fn turn_comes(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId) -> bool 
             change_item(ctx, item, change, None);
             false
         }
-        Err(Rejection::AssigneeNotAllowed { .. }) => {
-            let after = task.with_state(item, ItemState::Closed(ClosedHow::Removed));
-            if vote::has_voice(rules, &after) && vote::can_still_pass(rules, &after) {
-                change_item(ctx, item, ItemChange::Closed(ClosedHow::Removed), None);
-                return true;
-            }
-            let branch = ctx.state().activity(id).expect("the task is open").branch;
+        Err(Rejection::AssigneeNotAllowed { .. }) => go_without(ctx, id, item, &user),
+        _ => false,
+    }
+}
+
+/// It is the turn of a person who may not act any more. The next leader takes the place of a leader.
+/// Otherwise the work item becomes vacant, or is removed if the others can decide without it. True
+/// if the turn goes on to others.
+fn go_without(ctx: &mut Ctx<'_>, id: LocalId, item: LocalId, user: &str) -> bool {
+    let (task, rules) = task_and_rules(ctx, id).expect("the task is open");
+    let activity = ctx.state().activity(id).expect("the task is open");
+    let (branch, element) = (activity.branch, activity.element);
+    let is_named = task.items[&item].added.is_none();
+    let next = people::next_leader(ctx, branch, element, rules, user).filter(|_| is_named);
+    let next = next.map(|next| (Opening::of(element, task, item).seat(ctx, &next), next));
+    let after = task.with_state(item, ItemState::Closed(ClosedHow::Removed));
+    let others_can = vote::has_voice(rules, &after) && vote::can_still_pass(rules, &after);
+    let removed = ItemChange::Closed(ClosedHow::Removed);
+    let message = match next {
+        Some((Ok(seat), next)) => {
+            let message = people::next_decides(user, &next);
+            let assigned = assigned(AssignedHow::Reassigned, seat, Some(&message));
+            change_item(ctx, item, ItemChange::Assigned(assigned), None);
+            ctx.warn(PARTICIPANT_MISSING, Some(element), message);
+            return false;
+        }
+        _ if !others_can => {
             let message = format!(
                 "it is the turn of {user}, who may not act any more, and the others can't decide \
                  without; reassign the work item"
             );
             ctx.raise(Some(id), branch, element, IncidentCode::NoParticipant, message);
-            false
+            return false;
         }
-        _ => false,
+        Some((Err(Rejection::DuplicateApprover { .. }), next)) => {
+            change_item(ctx, item, removed, None);
+            people::next_decides(user, &next)
+        }
+        _ if is_owed(rules, task, item) => {
+            let message = format!("{user} has left; somebody has to decide in that place");
+            let assigned = assigned(AssignedHow::Reassigned, vacancy(user), Some(&message));
+            change_item(ctx, item, ItemChange::Assigned(assigned), None);
+            change_item(ctx, item, ItemChange::Waits, None);
+            message
+        }
+        _ => {
+            change_item(ctx, item, removed, None);
+            format!("{user} has left, and the others decide")
+        }
+    };
+    ctx.warn(PARTICIPANT_MISSING, Some(element), message);
+    true
+}
+
+/// Makes a work item of a task that is about to open vacant, if its holder has left and the others
+/// do not decide without it. True if it did.
+pub(super) fn keep_place(
+    ctx: &Ctx<'_>,
+    element: ElementIndex,
+    draft: &mut Task,
+    item: LocalId,
+) -> bool {
+    let (directory, rules) = (ctx.library.directory(), crate::back::rules_of(ctx, element));
+    let has_left = |it: &WorkItem| it.owner().is_some_and(|owner| !directory.is_active(owner));
+    let deciding = draft.units.iter().filter(|unit| unit.part != VotePart::Assist);
+    let mut deciding = deciding.flat_map(|unit| &unit.items).map(|id| &draft.items[id]);
+    let is_somebody_asked = deciding.any(|it| it.is_pending() && !has_left(it) && !is_vacant(it));
+    if !is_somebody_asked || !has_left(&draft.items[&item]) || !is_owed(rules, draft, item) {
+        return false;
     }
+    let found = Arc::make_mut(draft.items.get_mut(&item).expect("it is in the draft"));
+    let seat = vacancy(found.owner().expect("its owner has left"));
+    found.assign(&assigned(AssignedHow::Reassigned, seat, None));
+    found.state = ItemState::Waiting;
+    true
+}
+
+/// True for a work item that nobody has because its person has left.
+pub(super) fn is_vacant(item: &WorkItem) -> bool {
+    let data = &item.data;
+    data.assignee.is_none()
+        && item.substituted_from.is_some()
+        && data.candidate_users == item.substituted_from.as_slice()
+}
+
+/// The seat of a vacant work item. Only its person could claim it, on coming back.
+fn vacancy(user: &str) -> Seat {
+    let user = user.to_owned();
+    Seat { assignee: None, candidate_users: vec![user.clone()], substituted_from: Some(user) }
+}
+
+/// True if the task would pass more easily without this work item.
+fn is_owed(rules: &Approval, task: &Task, item: LocalId) -> bool {
+    let Some(unit) = task.unit_of(item) else { return false };
+    let is_counted = unit.part == VotePart::Voter && counts_everybody(rules);
+    unit.part == vote::counting_part(rules, task)
+        && (is_counted || unit.items.len() > 1 || task.items[&item].added.is_some())
 }
 
 /// Raises an incident if a work item is offered only to people who may not have it: they have left,
@@ -86,13 +175,19 @@ pub(super) fn tell_if_nobody_can(ctx: &mut Ctx<'_>, id: LocalId) {
     }
     let task = ctx.state().task(id).expect("the task is open");
     let has_candidate = |item: LocalId| Opening::of(element, task, item).has_candidate(ctx);
-    let is_stuck = task.open_items().any(|(item, _)| !has_candidate(item));
-    if is_stuck {
-        let node = &ctx.element(element).id;
-        let message = format!(
+    let Some((_, stuck)) = task.open_items().find(|(item, _)| !has_candidate(*item)) else {
+        return;
+    };
+    let node = &ctx.element(element).id;
+    let message = match stuck.substituted_from.as_ref().filter(|_| is_vacant(stuck)) {
+        Some(user) => format!(
+            "{node} needs the decision of {user}, who has left; reassign the work item, or remove this \
+             approver"
+        ),
+        None => format!(
             "a work item of {node} is offered to people of whom nobody may have it: they have left, take part \
              already, or started the instance; reassign it"
-        );
-        ctx.raise(Some(id), branch, element, IncidentCode::NoParticipant, message);
-    }
+        ),
+    };
+    ctx.raise(Some(id), branch, element, IncidentCode::NoParticipant, message);
 }

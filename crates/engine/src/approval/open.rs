@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bpmn::{Approval, ElementIndex};
 
-use super::absent_holder::tell_if_nobody_can;
+use super::absent_holder::{keep_place, tell_if_nobody_can};
 use super::decide::{change_item, go_on, leave};
 use super::outdated_votes::{note_what_is_seen, what_changed};
 use super::vote;
@@ -188,7 +188,7 @@ fn seated(ctx: &Ctx<'_>, element: ElementIndex, mut draft: Task, items: Vec<Loca
         Some(Opening::of(element, draft, id).seat(ctx, user))
     };
     for &id in &items {
-        if let Some(Err(_)) = seat(&draft, id) {
+        if matches!(seat(&draft, id), Some(Err(_))) && !keep_place(ctx, element, &mut draft, id) {
             draft.items.remove(&id);
             draft.units.iter_mut().for_each(|unit| unit.items.retain(|it| *it != id));
             draft.units.retain(|unit| !unit.items.is_empty());

@@ -1,6 +1,7 @@
 //! Reassign and handover: an administrator gives the work of one person to another.
 
-use super::absent_holder::assigned;
+use super::absent_holder::{assigned, is_vacant};
+use super::decide::take_turns;
 use super::delegation::{assign, opening};
 use super::permissions::{check_admin, check_person};
 use super::steps::is_taken;
@@ -100,7 +101,8 @@ fn hand_over(
         let message = format!("{from} keeps the task: its node's rules forbid to give it away");
         return ctx.warn("NOT_REASSIGNABLE", element, message);
     }
-    let is_offered = found.owner() != Some(from);
+    let was_vacant = is_vacant(found);
+    let is_offered = found.owner() != Some(from) && !was_vacant;
     match opening(ctx, id, item).and_then(|opening| opening.seat(ctx, to)) {
         Err(refusal) => {
             let message = format!("{from} keeps the task: {refusal}");
@@ -114,6 +116,12 @@ fn hand_over(
         Ok(_) => {}
     }
     assign(ctx, item, assigned, &operator.user);
+    if was_vacant {
+        ctx.resolve_incidents(|it| {
+            it.activity == Some(id) && it.code == IncidentCode::NoParticipant
+        });
+        take_turns(ctx, id);
+    }
 }
 
 /// Replaces one person by another in temporary steps that are still to come.

@@ -156,9 +156,12 @@ impl Directory {
         self.people.iter().filter(move |(_, person)| belongs(person)).map(|(id, _)| id.as_str())
     }
 
-    /// The leader of a department. If it has none, the leader of the nearest department above it.
-    pub(crate) fn leader_of_department(&self, department: &str) -> Option<&str> {
-        self.upward(department).find_map(|it| it.leader.as_deref())
+    /// The leader of a department, or of the nearest one above it that has a leader. The leaders
+    /// above that person follow, and then those of the departments above.
+    pub(crate) fn leaders_of_department(&self, department: &str) -> Vec<&str> {
+        let mut of_departments = self.upward(department).filter_map(|it| it.leader.as_deref());
+        let Some(first) = of_departments.next() else { return Vec::new() };
+        [first].into_iter().chain(self.leaders_above(first)).chain(of_departments).collect()
     }
 
     /// The direct leader of a person: the person's own leader, or else the leader of the nearest
@@ -173,7 +176,8 @@ impl Directory {
         own.or_else(of_department)
     }
 
-    /// All leaders above a person, nearest first. A cycle of leaders ends where it closes.
+    /// All leaders above a person, nearest first. A cycle of leaders ends where it closes. If the
+    /// directory no longer says who led a leader who has left, the departments lead on.
     pub(crate) fn leaders_above(&self, user: &str) -> Vec<&str> {
         let mut found: Vec<&str> = Vec::new();
         let mut next = self.leader_of(user);
@@ -182,7 +186,17 @@ impl Directory {
                 break;
             }
             found.push(leader);
+            let of_departments = || {
+                let mut below = found.iter().rev().chain([&user]);
+                let department =
+                    below.find_map(|it| self.people.get(*it)?.department.as_deref())?;
+                let mut leaders = self.upward(department).filter_map(|it| it.leader.as_deref());
+                leaders.find(|it| *it != user && !found.contains(it))
+            };
             next = self.leader_of(leader);
+            if next.is_none() && !self.is_active(leader) {
+                next = of_departments();
+            }
         }
         found
     }
@@ -305,11 +319,22 @@ mod tests {
                 ("group", department(Some("carl"), Some("house"))),
             ],
         );
-        assert_eq!(found.leader_of_department("team"), Some("bob"));
+        assert_eq!(found.leaders_of_department("team")[..2], ["bob", "carl"]);
         assert_eq!(found.leaders_above("ann"), ["bob", "carl"]);
         // The leader of a department is led by the leader of the department above.
         assert_eq!(found.leader_of("bob"), Some("carl"));
-        assert_eq!(found.leader_of_department("nowhere"), None);
+        assert!(found.leaders_of_department("nowhere").is_empty());
+    }
+
+    #[test]
+    fn f_54_the_departments_lead_on_above_a_leader_who_was_removed() {
+        let ann = Person { department: Some("team".to_owned()), ..led_by("bob") };
+        let team = Department { leader: Some("carl".to_owned()), ..Department::default() };
+        let mut found = directory(&[("ann", ann), ("carl", Person::default())], &[("team", team)]);
+        assert_eq!(found.leaders_above("ann"), ["bob"]);
+        assert!(!found.is_reachable("bob") && found.is_reachable("carl"));
+        found.removed.insert("bob".to_owned(), 1);
+        assert_eq!(found.leaders_above("ann"), ["bob", "carl"]);
     }
 
     #[test]

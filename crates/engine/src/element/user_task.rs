@@ -11,7 +11,7 @@ use crate::event::{
 };
 use crate::instance::Place;
 use crate::key::{LocalId, Millis};
-use crate::people::{self, Opening};
+use crate::people::{self, Opening, gaps};
 use crate::time::{deadline, timer};
 
 /// Priority of a task if the file does not set it.
@@ -34,7 +34,7 @@ pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, ta
                 ctx.emit(TaskOpened::plain(task, branch, element, task_data, ctx.now));
                 Some(task)
             } else {
-                approval::open(ctx, branch, element, task.rules(), &task_data)
+                open_by_rules(ctx, branch, element, task, &task_data)
             };
             let Some(opened) = opened else {
                 // The node was passed without a task, or the branch was stopped. Then the resolvers
@@ -45,6 +45,7 @@ pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, ta
                 }
                 return;
             };
+            gaps::warn_of_unknown(ctx, opened, element);
             if let Some(follow_up) = follow_up {
                 ctx.emit(TaskFollowUp { task: opened, follow_up });
             }
@@ -63,6 +64,24 @@ pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, ta
             }
         }
     }
+}
+
+/// Opens a task by its rules, with a warning if it goes on without somebody whom they mean.
+fn open_by_rules(
+    ctx: &mut Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    task: &UserTask,
+    data: &TaskData,
+) -> Option<LocalId> {
+    let missing = gaps::missing(ctx, branch, element, task.rules());
+    let opened = approval::open(ctx, branch, element, task.rules(), data);
+    let is_stopped =
+        opened.is_none() && matches!(ctx.state().branch(branch).at, Place::Activity(_));
+    if let Some(message) = missing.filter(|_| !is_stopped) {
+        ctx.warn(gaps::PARTICIPANT_MISSING, Some(element), message);
+    }
+    opened
 }
 
 /// True if the people in the file may have the work, and no substitute is needed.

@@ -25,7 +25,7 @@ use crate::data::fields;
 use crate::event::{ClosedHow, TaskData};
 use crate::instance::{ItemState, Measure, Task, WorkItem};
 use crate::key::LocalId;
-use crate::people::Opening;
+use crate::people::{Opening, check_active};
 use crate::rejection::Rejection;
 
 /// Finds the open work item that a caller names: by its own id, by the id of its task, or by a node
@@ -211,6 +211,7 @@ fn is_named(task: &TaskData, operator: &Operator) -> bool {
         || operator.groups.iter().any(|group| task.candidate_groups.contains(group))
 }
 
+/// Refuses a request without a user. A person who has left does nothing, by whatever command.
 pub(crate) fn check_operator(ctx: &Ctx<'_>, operator: &Operator) -> Result<(), Rejection> {
     if operator.user.is_empty() {
         return Err(Rejection::NotAuthorized {
@@ -220,7 +221,8 @@ pub(crate) fn check_operator(ctx: &Ctx<'_>, operator: &Operator) -> Result<(), R
     }
     let longest = operator.groups.iter().map(String::len).max().unwrap_or(0);
     let bytes = operator.user.len().max(longest);
-    check_bytes("the name of a user or group", bytes, ctx.limits.id_bytes_max)
+    check_bytes("the name of a user or group", bytes, ctx.limits.id_bytes_max)?;
+    check_active(ctx, &operator.user)
 }
 
 pub(crate) fn check_text(ctx: &Ctx<'_>, what: &str, text: &str) -> Result<(), Rejection> {

@@ -6,8 +6,7 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, ElementKind, Who};
 
 use crate::approval::is_approval;
-use crate::back::visits_left;
-use crate::command::Variables;
+use crate::back::{rules_of, visits_left};
 use crate::ctx::Ctx;
 use crate::event::{Automatic, Done, VotePart};
 use crate::instance::{Carried, Instance, ItemState, Visit};
@@ -22,7 +21,7 @@ pub(super) struct Passed<'s> {
 
 /// The decision of a person as an approver at a node.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Voice<'s> {
+pub(super) struct Voice {
     /// True if the person approved and the node was not rejected.
     pub(super) approves: bool,
     /// Revision of the instance after it.
@@ -30,8 +29,6 @@ pub(super) struct Voice<'s> {
     /// Set if the person was not asked because an earlier approval counted: the node and visit of
     /// that.
     pub(super) repeats: Option<(ElementIndex, u32)>,
-    /// The guarded variables at that time.
-    pub(super) saw: Option<&'s Variables>,
 }
 
 impl<'s> Passed<'s> {
@@ -44,19 +41,24 @@ impl<'s> Passed<'s> {
         matches!(self.done.automatic, Some(Automatic::Repeated { .. }))
     }
 
-    /// The decision of a person there as an approver. None if the person did not approve or reject:
-    /// assistants only give opinions, and the submission of a request is not an approval.
-    pub(super) fn voice_of(self, ctx: &Ctx<'_>, user: &str) -> Option<Voice<'s>> {
+    /// The decision of a person there as an approver, at the node or in one of its temporary steps.
+    /// None if the person did not approve or reject: assistants only give opinions, and the
+    /// submission of a request is not an approval.
+    pub(super) fn voice_of(self, ctx: &Ctx<'_>, user: &str) -> Option<Voice> {
+        if ctx.state().initiator() == Some(user) && self.is_own_request(ctx, user) {
+            return None;
+        }
+        if self.done.handlers.iter().all(|it| it != user) {
+            return self.voice_in_step(user);
+        }
         if is_submission(ctx, self.element()) {
             return None;
         }
         let (done, passes) = (self.done, is_approval(self.done.decision.as_deref()));
         let Some(vote) = done.vote.as_deref().filter(|_| !done.is_of_step()) else {
-            let spoke = done.handlers.iter().any(|it| it == user);
             let approves = passes && done.dissenters.iter().all(|it| it != user);
-            let saw = self.visit.guarded.as_deref();
             let repeats = repeated(done.automatic.as_ref())?;
-            return spoke.then_some(Voice { approves, revision: done.revision, repeats, saw });
+            return Some(Voice { approves, revision: done.revision, repeats });
         };
         let deciding = vote.units.iter().filter(|unit| unit.part != VotePart::Assist);
         let mut items = deciding.flat_map(|unit| &unit.items).filter_map(|id| vote.items.get(id));
@@ -64,10 +66,31 @@ impl<'s> Passed<'s> {
             ItemState::Decided { by, decision, revision, carried, .. } if by == user => {
                 let approves = passes && is_approval(decision.as_deref());
                 let repeats = repeated(carried.as_ref().and_then(Carried::automatic))?;
-                Some(Voice { approves, revision: *revision, repeats, saw: item.saw.as_deref() })
+                Some(Voice { approves, revision: *revision, repeats })
             }
             _ => None,
         })
+    }
+
+    /// True if what the initiator did there is the request, however the file names its person: the
+    /// word was `submit`, the node has no participants, or it is the first task and nobody else's.
+    fn is_own_request(self, ctx: &Ctx<'_>, initiator: &str) -> bool {
+        let mut own = self.visit.decided.iter().filter(|it| it.operator == initiator);
+        let units = self.done.vote.iter().flat_map(|vote| &vote.units);
+        let is_alone = units.filter(|unit| unit.part != VotePart::Assist).count() < 2;
+        let first = ctx.state().decisions().front().map(|it| it.element);
+        own.any(|it| it.decision.as_deref() == Some("submit"))
+            || rules_of(ctx, self.element()).participants.is_empty()
+            || (is_alone && first == Some(self.element()))
+    }
+
+    /// The decision of a person in a temporary step.
+    fn voice_in_step(self, user: &str) -> Option<Voice> {
+        let mut decided = self.visit.decided.iter().filter(|_| !self.visit.steps.is_empty());
+        let own = decided.rfind(|it| it.operator == user && it.undone.is_none())?;
+        let words = [&self.done.decision, &own.decision];
+        let approves = words.iter().all(|word| is_approval(word.as_deref()));
+        Some(Voice { approves, revision: own.revision, repeats: None })
     }
 }
 

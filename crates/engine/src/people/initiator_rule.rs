@@ -1,62 +1,83 @@
 //! The rule for a participant who is the initiator.
 
-use bpmn::OnSelf;
+use bpmn::{Approval, Mode, OnSelf, ParticipantPart, Threshold};
 
-use super::{CantFind, Desk, UnitSpec};
+use super::gaps::Gap;
+use super::named_people::Named;
+use super::{CantFind, Desk, UnitSpec, leaders, reasons};
 use crate::event::{Automatic, IncidentCode};
+
+/// A ratio of 1, in hundredths of a percent.
+const WHOLE: usize = 10_000;
 
 /// Applies the rule. If a superior should decide but the initiator has none, the initiator is left
 /// out. If nobody else takes part, the rules for an empty task follow.
 pub(super) fn apply(
     desk: &Desk<'_, '_>,
-    on_self: OnSelf,
-    units: &mut Vec<UnitSpec>,
+    rules: &Approval,
+    named: &mut Named,
 ) -> Result<(), CantFind> {
     let Some(initiator) = desk.ctx.state().initiator() else { return Ok(()) };
-    if on_self == OnSelf::Approve {
+    if rules.on_self == OnSelf::Approve {
         return Ok(());
     }
-    // The initiator may not vote in person, and the vote must not get lost.
-    let is_skipped =
-        on_self == OnSelf::Skip && units.iter().any(|it| it.person() == Some(initiator));
-    if let Some(why) = desk.ctx.why_not_passed(desk.element).filter(|_| is_skipped) {
+    let is_own = |unit: &UnitSpec| unit.person() == Some(initiator);
+    for unit in &mut named.units {
+        if rules.on_self == OnSelf::Superior && is_only_member(desk, unit, initiator) {
+            (unit.users, unit.groups) = (vec![initiator.to_owned()], Vec::new());
+        } else if unit.users.len() > 1 || !unit.groups.is_empty() {
+            // If several people could act, the initiator is left out.
+            unit.users.retain(|user| user != initiator);
+        }
+    }
+    let Some(own) = named.units.iter().find(|unit| is_own(unit)) else { return Ok(()) };
+    let is_skipped = rules.on_self == OnSelf::Skip;
+    let instead = if is_skipped && would_decide_for_others(rules, named, own) {
+        Vec::new()
+    } else if !is_skipped || desk.needs_signature() {
+        let superior = leaders::superior(desk);
+        named.add_gaps(superior.gaps);
+        superior.users
+    } else if let Some(why) = desk.ctx.why_not_passed(desk.element) {
+        // The initiator may not vote in person, and the vote must not get lost.
         let message = format!(
             "onSelf may not approve for {initiator}: {why}; resolve this incident to ask again"
         );
         return Err((IncidentCode::PreEventBlocked, message));
-    }
-    let lacks = desk.needs_person();
-    units.retain_mut(|unit| {
-        // This comes before anybody is removed, because a unit that becomes empty is not open to
-        // everybody.
-        if unit.is_everybody() {
-            return true;
-        }
-        if unit.person() != Some(initiator) {
-            leave_to_others(unit, initiator);
-        } else {
-            match on_self {
-                OnSelf::Approve => {}
-                // Somebody has to fill in the missing fields.
-                OnSelf::Skip if lacks => unit.users.clear(),
-                OnSelf::Skip => unit.approved = Some(Automatic::Initiator),
-                OnSelf::Superior => unit.users = superior(desk, initiator).into_iter().collect(),
-            }
-        }
-        !unit.is_everybody()
-    });
+    } else if desk.needs_person() {
+        // Somebody has to fill in the missing fields.
+        Vec::new()
+    } else {
+        let own = named.units.iter_mut().filter(|unit| is_own(unit));
+        own.for_each(|unit| unit.approved = Some(Automatic::Initiator));
+        return Ok(());
+    };
+    named.units.retain(|unit| !is_own(unit) || !instead.is_empty());
+    let own = named.units.iter_mut().filter(|unit| is_own(unit));
+    own.for_each(|unit| unit.users.clone_from(&instead));
     Ok(())
 }
 
-/// If several people could act, the initiator is left out.
-fn leave_to_others(unit: &mut UnitSpec, initiator: &str) {
-    if unit.users.len() > 1 || !unit.groups.is_empty() {
-        unit.users.retain(|user| user != initiator);
-    }
+/// True for a unit of groups in which the directory has nobody but this person.
+fn is_only_member(desk: &Desk<'_, '_>, unit: &UnitSpec, person: &str) -> bool {
+    let mut members = reasons::members(&desk.directory, &unit.groups).peekable();
+    members.peek().is_some()
+        && members.all(|it| it == person)
+        && unit.users.iter().all(|it| it == person)
 }
 
-/// The nearest leader of a person who may act.
-pub(super) fn superior(desk: &Desk<'_, '_>, user: &str) -> Option<String> {
-    let above = desk.directory.leaders_above(user);
-    above.into_iter().find(|leader| desk.directory.is_active(leader)).map(str::to_owned)
+/// True if the vote of the initiator alone would approve, although the rules mean others too.
+fn would_decide_for_others(rules: &Approval, named: &Named, own: &UnitSpec) -> bool {
+    let deciding = named.units.iter().filter(|unit| unit.part != ParticipantPart::Assist);
+    let others = deciding.filter(|unit| unit.person() != own.person()).count();
+    let is_enough = match (own.part, rules.mode) {
+        (ParticipantPart::Assist, _) | (ParticipantPart::Voter, Mode::All) => false,
+        (ParticipantPart::Lead, _) | (ParticipantPart::Voter, Mode::Any) => true,
+        (ParticipantPart::Voter, Mode::Vote { pass_at, .. }) => match pass_at {
+            Threshold::Count(count) => count <= 1,
+            Threshold::Weight(weight) => weight <= own.weight,
+            Threshold::Ratio(ratio) => (ratio as usize).saturating_mul(others + 1) <= WHOLE,
+        },
+    };
+    is_enough && (others > 0 || named.gaps.iter().any(Gap::forbids_pass))
 }

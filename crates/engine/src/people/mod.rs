@@ -1,7 +1,7 @@
 //! Finds the people for a task. This happens once, when the task opens, and the facts keep the
 //! result.
 //!
-//! The rules are applied in this order: the named people, without those who may not act; the rule
+//! The rules are applied in this order: the named people, and who is missing among them; the rule
 //! for the initiator; the fallbacks if nobody is left; and earlier approvals that count here too.
 //! After that, [`seat`] decides who gets each work item.
 
@@ -14,6 +14,8 @@ mod eligibility;
 mod skip_rule;
 pub(crate) mod starters;
 mod named_people;
+mod leaders;
+pub(crate) mod gaps;
 pub(crate) mod reasons;
 pub(crate) mod today;
 
@@ -30,6 +32,7 @@ use crate::key::LocalId;
 use crate::rejection::Rejection;
 
 pub(crate) use eligibility::{Opening, Seat, check_active, has_part};
+pub(crate) use leaders::{next_decides, next_leader};
 pub(crate) use named_people::{leaders_above, people_of};
 pub(crate) use repeated::{guarded_now, keep_guarded};
 pub(crate) use resolver::{answered, ask, forget, resolver_in, resolver_of};
@@ -84,6 +87,11 @@ impl UnitSpec {
         self.users.is_empty() && self.groups.is_empty()
     }
 
+    /// True if its only person has left.
+    fn is_vacant(&self, directory: &Directory) -> bool {
+        self.person().is_some_and(|person| !directory.is_active(person))
+    }
+
     /// The only person of the unit.
     fn person(&self) -> Option<&str> {
         match (&self.users[..], &self.groups[..]) {
@@ -104,6 +112,18 @@ struct Desk<'c, 'a> {
 impl Desk<'_, '_> {
     /// True if no rule may approve in the place of a person.
     fn needs_person(&self) -> bool {
+        self.needs_signature() || self.must_open()
+    }
+
+    /// True if an approval of the node needs a signature.
+    fn needs_signature(&self) -> bool {
+        let signed = &crate::back::rules_of(self.ctx, self.element).signature_for;
+        signed.iter().any(|word| word == "*" || word == APPROVE)
+    }
+
+    /// True if the node may not be passed without a task: a handler forbids it, or a required field
+    /// is empty.
+    fn must_open(&self) -> bool {
         self.ctx.why_not_passed(self.element).is_some()
             || lacks_fields(self.ctx, self.branch, self.element)
     }
@@ -121,7 +141,7 @@ pub(crate) fn why_not_skipped(
     }
     rules.auto_skip.as_ref()?;
     let desk = Desk { ctx, branch, element, directory: ctx.library.directory() };
-    let why = if desk.needs_person() {
+    let why = if desk.must_open() {
         "a required field is empty"
     } else {
         "the next task has no participants"
@@ -144,12 +164,13 @@ pub(crate) fn participants(
         let skipped = Outright { why: Automatic::Skipped, decision: None, by: None };
         return Ok(Found { automatic: Some(skipped), ..Found::default() });
     }
-    let mut units = named_people::units(&desk, rules)?;
+    let mut named = named_people::units(&desk, rules)?;
     let is_initiator = |user: &String| Some(user.as_str()) == ctx.state().initiator();
-    let has_spared_initiator =
-        rules.on_self != OnSelf::Approve && units.iter().flat_map(|it| &it.users).any(is_initiator);
-    initiator_rule::apply(&desk, rules.on_self, &mut units)?;
-    let mut found = nobody_left::fill(&desk, rules, one_unit_each(units))?;
+    let has_spared_initiator = rules.on_self != OnSelf::Approve
+        && named.units.iter().flat_map(|it| &it.users).any(is_initiator);
+    initiator_rule::apply(&desk, rules, &mut named)?;
+    named.units = one_unit_each(named.units);
+    let mut found = nobody_left::fill(&desk, rules, named)?;
     if found.automatic.is_none() {
         repeated::apply(&desk, rules, &mut found.units);
         found.automatic = outcome(rules, &found.units);

@@ -4,7 +4,8 @@ use bpmn::{Approval, ElementKind, OnEmpty, Participant, ParticipantPart, Text, U
 
 use expr::Value;
 
-use super::{CantFind, Desk, UnitSpec, earlier_work, resolver};
+use super::gaps::{self, Gap, GapKind};
+use super::{CantFind, Desk, UnitSpec, earlier_work, leaders, nobody_left, resolver};
 use crate::ctx::Ctx;
 use crate::data::evaluate::{name, names, names_in_order, optional, value};
 use crate::directory::Belonging;
@@ -16,58 +17,124 @@ use crate::key::LocalId;
 pub(super) struct Names {
     pub(super) users: Vec<String>,
     pub(super) groups: Vec<String>,
+    /// Whom it means and does not find.
+    pub(super) gaps: Vec<Gap>,
 }
 
 impl Names {
     pub(super) fn is_nobody(&self) -> bool {
         self.users.is_empty() && self.groups.is_empty()
     }
+
+    fn has(&self, kind: GapKind) -> bool {
+        self.gaps.iter().any(|gap| gap.kind == kind)
+    }
 }
 
-/// The units of a task by its rules, without people who may not act. Empty units are left out.
-pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Vec<UnitSpec>, CantFind> {
+/// The result of all rules of a task that name people.
+#[derive(Debug, Default)]
+pub(super) struct Named {
+    /// The units, in order. Where everybody counts, a person who has left keeps a unit.
+    pub(super) units: Vec<UnitSpec>,
+    /// Who is missing.
+    pub(super) gaps: Vec<Gap>,
+    /// The entry of `onEmpty` that has filled the place of a participant, if one did.
+    pub(super) fallback: Option<&'static str>,
+}
+
+impl Named {
+    /// Adds the gaps that are not known yet.
+    pub(super) fn add_gaps(&mut self, mut gaps: Vec<Gap>) {
+        gaps.retain(|gap| !self.gaps.contains(gap));
+        self.gaps.append(&mut gaps);
+    }
+}
+
+/// A participant who is not found, and without whom the others do not simply decide.
+struct Lack<'r> {
+    participant: &'r Participant,
+    /// Index that its units would have.
+    at: usize,
+    /// True if the task would pass more easily without it.
+    is_owed: bool,
+}
+
+/// The units of a task by its rules. Empty units are left out.
+pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Named, CantFind> {
     if rules.participants.is_empty() {
         let ElementKind::UserTask(task) = &desk.ctx.element(desk.element).kind else {
-            return Ok(Vec::new());
+            return Ok(Named::default());
         };
         return candidates(desk, task);
     }
-    let (mut units, mut lacking) = (Vec::new(), 0);
+    let has_lead = rules.participants.iter().any(|it| it.part == ParticipantPart::Lead);
+    let all_count = !has_lead && gaps::counts_everybody(rules);
+    let (mut named, mut lacks, mut lost_lead) = (Named::default(), Vec::new(), None);
     for participant in &rules.participants {
-        let found = find(desk, &participant.who, participant.as_one)?;
-        lacking += usize::from(found.is_nobody() && names_somebody(desk, &participant.who)?);
-        add(&mut units, participant, found);
+        let counts = all_count && participant.part == ParticipantPart::Voter;
+        let mut found = meant(desk, &participant.who, participant.as_one)?;
+        if !counts || participant.as_one {
+            found.users.retain(|user| desk.directory.is_active(user));
+        }
+        let at = named.units.len();
+        let is_short = found.has(GapKind::Lost) || found.has(GapKind::Empty);
+        let is_gone = found.is_nobody() && (is_short || found.has(GapKind::Left));
+        if counts && (is_gone || (is_short && !participant.as_one)) {
+            lacks.push(Lack { participant, at, is_owed: true });
+        } else if is_gone && is_short && names_groups_or_users(&participant.who) {
+            lacks.push(Lack { participant, at, is_owed: false });
+        }
+        if is_gone && participant.part == ParticipantPart::Lead {
+            lost_lead.get_or_insert(Lack { participant, at, is_owed: true });
+        }
+        named.gaps.append(&mut found.gaps);
+        add(&mut named.units, participant, found);
     }
-    let is_said = matches!(rules.on_empty.first(), Some(it) if *it != OnEmpty::Incident);
-    if lacking == 0 || units.is_empty() || is_said {
-        return Ok(units);
+    if named.units.iter().all(|unit| unit.part != ParticipantPart::Lead) {
+        lacks.extend(lost_lead);
     }
-    let node = &desk.ctx.element(desk.element).id;
-    let message = format!(
-        "{lacking} of the participants of {node} are nobody: a variable that is not set, or a group without \
-         members; set or mend it and resolve this incident, or say in onEmpty that the others are enough"
-    );
-    Err((IncidentCode::NoParticipant, message))
+    if lacks.is_empty() || named.units.iter().all(|unit| unit.is_vacant(&desk.directory)) {
+        return Ok(named);
+    }
+    make_up(desk, rules, named, &lacks)
 }
 
-/// True for a rule that names somebody, even if nobody is found. An empty list names nobody.
-fn names_somebody(desk: &Desk<'_, '_>, who: &Who) -> Result<bool, CantFind> {
-    match who {
-        Who::Users(texts) => {
-            let is_unset = |text: &Text| match text {
-                Text::Literal(_) => Ok(false),
-                Text::Expression(source) => {
-                    value(desk.ctx, desk.branch, source).map(|it| it == Value::Null)
-                }
-            };
-            let unset: Result<Vec<bool>, String> = texts.iter().map(is_unset).collect();
-            Ok(unset.map_err(failed)?.contains(&true))
+fn names_groups_or_users(who: &Who) -> bool {
+    matches!(
+        who,
+        Who::Users(_) | Who::Groups(_) | Who::Roles(_) | Who::Posts(_) | Who::Departments(_)
+    )
+}
+
+/// Lets `onEmpty` help where some participants are found and others are not. A fallback takes the
+/// place of one who is owed. `pass` says that the others are enough.
+fn make_up(
+    desk: &Desk<'_, '_>,
+    rules: &Approval,
+    mut named: Named,
+    lacks: &[Lack<'_>],
+) -> Result<Named, CantFind> {
+    let owed = lacks.iter().find(|lack| lack.is_owed);
+    for fallback in rules.on_empty.iter().take_while(|it| **it != OnEmpty::Incident) {
+        let Some(Lack { participant, at, .. }) = owed else { return Ok(named) };
+        if *fallback == OnEmpty::Pass && !named.gaps.iter().any(Gap::forbids_pass) {
+            return Ok(named);
         }
-        Who::Groups(texts) | Who::Roles(texts) | Who::Posts(texts) | Who::Departments(texts) => {
-            Ok(!evaluated(desk, texts)?.is_empty())
+        if let Some((word, found)) = nobody_left::stand_ins(desk, rules, fallback, &mut named) {
+            let (weight, part) = (participant.weight, participant.part);
+            named
+                .units
+                .splice(*at..*at, found.into_iter().map(|it| UnitSpec { weight, part, ..it }));
+            return Ok(Named { fallback: Some(word), ..named });
         }
-        _ => Ok(false),
     }
+    let (count, node) = (lacks.len(), &desk.ctx.element(desk.element).id);
+    let message = format!(
+        "{count} of the participants of {node} are nobody: {}; mend that and resolve this incident, \
+         or say in onEmpty who takes their place",
+        gaps::listed(named.gaps.iter().filter(|gap| gap.kind != GapKind::Settled))
+    );
+    Err((IncidentCode::NoParticipant, message))
 }
 
 fn add(units: &mut Vec<UnitSpec>, participant: &Participant, found: Names) {
@@ -78,7 +145,7 @@ fn add(units: &mut Vec<UnitSpec>, participant: &Participant, found: Names) {
         part: participant.part,
         approved: None,
     };
-    let Names { users, groups } = found;
+    let Names { users, groups, .. } = found;
     if participant.as_one {
         if !users.is_empty() || !groups.is_empty() {
             units.push(unit(users, groups));
@@ -91,10 +158,16 @@ fn add(units: &mut Vec<UnitSpec>, participant: &Participant, found: Names) {
 
 /// The assignee, otherwise the candidates, as one unit. If the file names nobody, the task is open
 /// to everybody, and its unit is empty.
-fn candidates(desk: &Desk<'_, '_>, task: &UserTask) -> Result<Vec<UnitSpec>, CantFind> {
+fn candidates(desk: &Desk<'_, '_>, task: &UserTask) -> Result<Named, CantFind> {
     let Desk { ctx, branch, .. } = *desk;
+    let mut gaps = Vec::new();
+    let mut is_there = |user: &String| {
+        let is_active = desk.directory.is_active(user);
+        gaps.extend((!is_active).then(|| Gap::left(user)));
+        is_active
+    };
     let assignee = optional(task.assignee.as_ref(), |it| name(ctx, branch, it));
-    let assignee = assignee.map_err(failed)?.flatten().filter(|it| desk.directory.is_active(it));
+    let assignee = assignee.map_err(failed)?.flatten().filter(&mut is_there);
     let mut unit = UnitSpec {
         users: assignee.into_iter().collect(),
         groups: Vec::new(),
@@ -104,14 +177,15 @@ fn candidates(desk: &Desk<'_, '_>, task: &UserTask) -> Result<Vec<UnitSpec>, Can
     };
     if unit.users.is_empty() {
         unit.users = names(ctx, branch, &task.candidate_users).map_err(failed)?;
-        unit.users.retain(|user| desk.directory.is_active(user));
+        unit.users.retain(is_there);
         unit.groups = names(ctx, branch, &task.candidate_groups).map_err(failed)?;
     }
     let has_somebody = !unit.is_everybody();
-    Ok(if has_somebody || !task.names_people() { vec![unit] } else { Vec::new() })
+    let units = if has_somebody || !task.names_people() { vec![unit] } else { Vec::new() };
+    Ok(Named { units, gaps, fallback: None })
 }
 
-fn failed(message: String) -> CantFind {
+pub(super) fn failed(message: String) -> CantFind {
     (IncidentCode::ExpressionFailed, message)
 }
 
@@ -135,34 +209,34 @@ pub(crate) fn leaders_above(ctx: &Ctx<'_>, person: &str) -> Vec<String> {
     directory.leaders_above(person).into_iter().map(str::to_owned).collect()
 }
 
-/// Finds the people that a rule names, each once. A group stays a group if it is one unit, or if
-/// the directory has no people.
+/// Finds the people that a rule names and who may act, each once. A group stays a group if it is one
+/// unit, or if the directory has no people.
 pub(super) fn find(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names, CantFind> {
+    let mut found = meant(desk, who, as_one)?;
+    found.users.retain(|user| desk.directory.is_active(user));
+    Ok(found)
+}
+
+/// Does the same as [`find`], and keeps the people who are named and have left.
+fn meant(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names, CantFind> {
     let mut found = match who {
-        Who::Users(texts) => users(evaluated(desk, texts)?),
+        Who::Users(texts) => Names { gaps: unset(desk, texts)?, ..users(evaluated(desk, texts)?) },
         Who::Groups(texts) if as_one => {
-            let mut groups = evaluated(desk, texts)?;
-            groups.retain(|group| has_members(desk, group));
-            Names { groups, users: Vec::new() }
+            let (mut groups, mut gaps) = (evaluated(desk, texts)?, Vec::new());
+            groups.retain(|group| {
+                let gap = lacks_members(desk, Belonging::Group, group);
+                gap.map(|gap| gaps.push(gap)).is_none()
+            });
+            Names { users: Vec::new(), groups, gaps }
         }
         Who::Groups(texts) => members(desk, Belonging::Group, texts)?,
         Who::Roles(texts) => members(desk, Belonging::Role, texts)?,
         Who::Posts(texts) => members(desk, Belonging::Post, texts)?,
         Who::Departments(texts) => members(desk, Belonging::Department, texts)?,
-        Who::LeadersOfDepartments(texts) => {
-            let departments = evaluated(desk, texts)?;
-            let leaders =
-                departments.iter().filter_map(|it| desk.directory.leader_of_department(it));
-            users(leaders.map(str::to_owned).collect())
-        }
-        Who::Leader { of, level } => {
-            let above = above(desk, of.as_ref())?;
-            let at = usize::try_from(*level).unwrap_or(usize::MAX).saturating_sub(1);
-            users(above.into_iter().nth(at).into_iter().collect())
-        }
+        Who::LeadersOfDepartments(texts) => leaders::of_departments(desk, texts)?,
+        Who::Leader { of, level } => leaders::at_level(desk, of.as_ref(), *level)?,
         Who::LeadersUpTo { of, level, title } => {
-            let above = above(desk, of.as_ref())?;
-            users(up_to(desk, above, *level, title.as_deref()))
+            leaders::up_to(desk, of.as_ref(), *level, title.as_deref())?
         }
         Who::Initiator => {
             users(desk.ctx.state().initiator().map(str::to_owned).into_iter().collect())
@@ -170,7 +244,6 @@ pub(super) fn find(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names
         Who::Handler(node) => users(earlier_work::handlers(desk.ctx.state(), desk.branch, *node)),
         Who::Resolver(name) => users(resolver::answer(desk, name)),
     };
-    found.users.retain(|user| desk.directory.is_active(user));
     let mut seen = Vec::new();
     found.users.retain(|user| {
         let is_new = !seen.contains(user);
@@ -179,61 +252,52 @@ pub(super) fn find(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names
         }
         is_new
     });
+    let leavers = found.users.iter().filter(|user| !desk.directory.is_active(user));
+    found.gaps.extend(leavers.map(|user| Gap::left(user)));
     Ok(found)
 }
 
 fn users(users: Vec<String>) -> Names {
-    Names { users, groups: Vec::new() }
+    Names { users, ..Names::default() }
 }
 
-fn evaluated(desk: &Desk<'_, '_>, texts: &[Text]) -> Result<Vec<String>, CantFind> {
+pub(super) fn evaluated(desk: &Desk<'_, '_>, texts: &[Text]) -> Result<Vec<String>, CantFind> {
     names_in_order(desk.ctx, desk.branch, texts).map_err(failed)
 }
 
-/// The members of the named groups, roles, posts or departments. If the directory has no people,
-/// the names are used as groups.
+/// The expressions that give null. They name somebody who is not found; an empty list names nobody.
+fn unset(desk: &Desk<'_, '_>, texts: &[Text]) -> Result<Vec<Gap>, CantFind> {
+    let mut gaps = Vec::new();
+    for text in texts {
+        if let Text::Expression(source) = text
+            && value(desk.ctx, desk.branch, source).map_err(failed)? == Value::Null
+        {
+            gaps.push(Gap::new(GapKind::Empty, format!("`{}` is not set", source.source)));
+        }
+    }
+    Ok(gaps)
+}
+
+/// The members of the named groups, roles, posts or departments who may act. If the directory has no
+/// people, the names are used as groups.
 fn members(desk: &Desk<'_, '_>, belonging: Belonging, texts: &[Text]) -> Result<Names, CantFind> {
     let of = evaluated(desk, texts)?;
     if desk.directory.is_unknown() {
-        return Ok(Names { users: Vec::new(), groups: of });
+        return Ok(Names { groups: of, ..Names::default() });
     }
     let members = of.iter().flat_map(|it| desk.directory.members(belonging, it));
-    Ok(users(members.map(str::to_owned).collect()))
+    let members = members.filter(|user| desk.directory.is_active(user));
+    let gaps = of.iter().filter_map(|it| lacks_members(desk, belonging, it)).collect();
+    Ok(Names { gaps, ..users(members.map(str::to_owned).collect()) })
 }
 
-/// True if a member of a group may act, or if the directory has no people.
-fn has_members(desk: &Desk<'_, '_>, group: &str) -> bool {
-    let mut members = desk.directory.members(Belonging::Group, group);
-    desk.directory.is_unknown() || members.any(|user| desk.directory.is_active(user))
-}
-
-/// All leaders above a person, or above the initiator.
-fn above(desk: &Desk<'_, '_>, of: Option<&Text>) -> Result<Vec<String>, CantFind> {
-    let named = optional(of, |it| name(desk.ctx, desk.branch, it)).map_err(failed)?;
-    let initiator = || desk.ctx.state().initiator().map(str::to_owned);
-    let person = if of.is_some() { named.flatten() } else { initiator() };
-    let leaders = person.as_deref().map(|it| desk.directory.leaders_above(it)).unwrap_or_default();
-    Ok(leaders.into_iter().map(str::to_owned).collect())
-}
-
-/// The nearest leaders up to a level. The first leader with a given title is the last one.
-fn up_to(
-    desk: &Desk<'_, '_>,
-    above: Vec<String>,
-    level: Option<u32>,
-    title: Option<&str>,
-) -> Vec<String> {
-    let levels = level.and_then(|level| usize::try_from(level).ok()).unwrap_or(usize::MAX);
-    let mut found = Vec::new();
-    for leader in above.into_iter().take(levels) {
-        let has_title = title.is_some() && {
-            let person = desk.directory.people.get(&leader);
-            person.and_then(|person| person.title.as_deref()) == title
-        };
-        found.push(leader);
-        if has_title {
-            break;
-        }
+/// The gap of a group in which nobody may act. None if the directory has no people.
+fn lacks_members(desk: &Desk<'_, '_>, belonging: Belonging, group: &str) -> Option<Gap> {
+    let mut members = desk.directory.members(belonging, group).peekable();
+    if members.peek().is_none() {
+        let words = || Gap::new(GapKind::Empty, format!("{group} has no members"));
+        return (!desk.directory.is_unknown()).then(words);
     }
-    found
+    let words = || Gap::new(GapKind::Lost, format!("all members of {group} have left"));
+    (!members.any(|user| desk.directory.is_active(user))).then(words)
 }

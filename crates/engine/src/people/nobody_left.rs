@@ -2,37 +2,44 @@
 
 use bpmn::{Approval, OnEmpty, OnSelf, ParticipantPart};
 
-use super::{CantFind, Desk, Found, Outright, UnitSpec, initiator_rule};
+use super::gaps::{self, Gap};
+use super::named_people::Named;
+use super::{CantFind, Desk, Found, Outright, UnitSpec, leaders};
 use crate::data::form;
 use crate::event::{Automatic, IncidentCode};
 use crate::{ADMIN_GROUP, APPROVE, REJECT};
 
-/// Tries the fallbacks in order if nobody can decide. The last one is an incident.
+/// Tries the fallbacks in order if nobody can decide. The last one is an incident. `pass` is left
+/// out if somebody who should decide is unknown or has left, and where approving needs a signature.
 pub(super) fn fill(
     desk: &Desk<'_, '_>,
     rules: &Approval,
-    mut units: Vec<UnitSpec>,
+    mut named: Named,
 ) -> Result<Found, CantFind> {
     let is_open_to_all = |unit: &UnitSpec| unit.is_everybody() && !rules.on_empty.is_empty();
-    units.retain(|unit| !is_open_to_all(unit));
-    if units.iter().any(|unit| unit.part != ParticipantPart::Assist) {
-        return Ok(Found { units, ..Found::default() });
+    named.units.retain(|unit| !is_open_to_all(unit));
+    let assists = |unit: &UnitSpec| unit.part == ParticipantPart::Assist;
+    if named.units.iter().any(|unit| !assists(unit) && !unit.is_vacant(&desk.directory)) {
+        return Ok(Found { units: named.units, fallback: named.fallback, ..Found::default() });
     }
+    named.units.retain(assists);
+    let node = &desk.ctx.element(desk.element).id;
+    let mut why = "its participants are nobody, or may not act".to_owned();
     for fallback in &rules.on_empty {
-        let (word, found): (_, Vec<UnitSpec>) = match fallback {
-            OnEmpty::Users(users) => {
-                let may = users.iter().filter(|user| may_decide(desk, rules, &units, user));
-                ("users", may.map(|user| stand_in(vec![user.clone()], Vec::new())).collect())
+        if let Some((word, found)) = stand_ins(desk, rules, fallback, &mut named) {
+            named.units.splice(0..0, found);
+            return Ok(Found { units: named.units, fallback: Some(word), ..Found::default() });
+        }
+        match fallback {
+            OnEmpty::Users(_) | OnEmpty::Admins | OnEmpty::Superior => {}
+            OnEmpty::Pass if named.gaps.iter().any(Gap::forbids_pass) => {
+                let gaps = gaps::listed(named.gaps.iter().filter(|gap| gap.forbids_pass()));
+                why = format!("{gaps}, and onEmpty does not approve for that reason");
             }
-            OnEmpty::Admins => ("admins", vec![stand_in(Vec::new(), admins(desk))]),
-            OnEmpty::Superior => {
-                let initiator = desk.ctx.state().initiator();
-                let superior = initiator.and_then(|it| initiator_rule::superior(desk, it));
-                let superior = superior.filter(|it| may_decide(desk, rules, &units, it));
-                ("superior", Vec::from_iter(superior.map(|user| stand_in(vec![user], Vec::new()))))
+            OnEmpty::Pass if desk.needs_signature() => {
+                "onEmpty does not approve where a signature is needed".clone_into(&mut why);
             }
             OnEmpty::Pass if form::lacks_fields(desk.ctx, desk.branch, desk.element) => {
-                let node = &desk.ctx.element(desk.element).id;
                 let message = format!(
                     "nobody takes part in {node}, whose onEmpty approves it, and a required field is empty; \
                      set it and resolve this incident"
@@ -42,21 +49,43 @@ pub(super) fn fill(
             OnEmpty::Pass => return outright(desk, "pass", APPROVE),
             OnEmpty::Reject => return outright(desk, "reject", REJECT),
             OnEmpty::Incident => break,
-        };
-        if !found.is_empty() {
-            units.splice(0..0, found);
-            return Ok(Found { units, fallback: Some(word), ..Found::default() });
         }
     }
-    let node = &desk.ctx.element(desk.element).id;
     let message = format!(
-        "nobody takes part in {node}: its participants are nobody, or may not act; mend the \
-         directory or the variables and resolve this incident, or give the node an onEmpty rule"
+        "nobody takes part in {node}: {why}; mend the directory or the variables and resolve this \
+         incident, or give the node an onEmpty rule"
     );
     Err((IncidentCode::NoParticipant, message))
 }
 
-/// True for a person who may decide and is not an assistant already.
+/// The units that a fallback brings, with its word. None if it brings nobody. Whom it means and does
+/// not find is added to the gaps.
+pub(super) fn stand_ins(
+    desk: &Desk<'_, '_>,
+    rules: &Approval,
+    fallback: &OnEmpty,
+    named: &mut Named,
+) -> Option<(&'static str, Vec<UnitSpec>)> {
+    let (word, users) = match fallback {
+        OnEmpty::Users(users) => {
+            let leavers = users.iter().filter(|user| !desk.directory.is_active(user));
+            named.gaps.extend(leavers.map(|user| Gap::left(user)));
+            ("users", users.clone())
+        }
+        OnEmpty::Admins => return Some(("admins", vec![stand_in(Vec::new(), admins(desk))])),
+        OnEmpty::Superior => {
+            let superior = leaders::superior(desk);
+            named.add_gaps(superior.gaps);
+            ("superior", superior.users)
+        }
+        OnEmpty::Pass | OnEmpty::Reject | OnEmpty::Incident => return None,
+    };
+    let may = users.into_iter().filter(|user| may_decide(desk, rules, &named.units, user));
+    let found: Vec<UnitSpec> = may.map(|user| stand_in(vec![user], Vec::new())).collect();
+    (!found.is_empty()).then_some((word, found))
+}
+
+/// True for a person who may decide and does not take part already.
 fn may_decide(desk: &Desk<'_, '_>, rules: &Approval, units: &[UnitSpec], user: &str) -> bool {
     let is_own_request = desk.ctx.state().initiator() == Some(user);
     desk.directory.is_active(user)

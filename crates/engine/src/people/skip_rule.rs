@@ -11,7 +11,7 @@ use crate::event::IncidentCode;
 /// Whether the node is skipped. It is not if somebody came back to it, if a person has to fill in a
 /// required field, or if a person has to choose who acts at the next node.
 pub(super) fn skips(desk: &Desk<'_, '_>, rules: &Approval) -> Result<bool, CantFind> {
-    Ok(is_wanted(desk, rules)? && !desk.needs_person() && !needs_choice(desk))
+    Ok(is_wanted(desk, rules)? && !desk.must_open() && !needs_choice(desk))
 }
 
 /// Whether the file wants the node to be skipped now.
@@ -54,5 +54,6 @@ fn lacks_people(desk: &Desk<'_, '_>, element: ElementIndex, task: &UserTask) -> 
         return false;
     }
     let next = Desk { element, directory: desk.directory.clone(), ..*desk };
-    named_people::units(&next, rules).map_or(true, |units| units.is_empty())
+    let units = named_people::units(&next, rules).map(|named| named.units);
+    units.unwrap_or_default().iter().all(|unit| unit.is_vacant(&desk.directory))
 }

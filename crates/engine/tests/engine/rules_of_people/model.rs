@@ -125,6 +125,13 @@ impl Vote {
         }
     }
 
+    /// True if somebody who has left is still to speak, and the vote would pass more easily without.
+    pub(crate) fn is_owed_by(&self, gone: &BTreeSet<String>) -> bool {
+        let all_count = matches!(self.how, How::All | How::Percent(_));
+        let units = self.units.iter().filter(|unit| all_count || unit.seats.len() > 1);
+        units.flat_map(|unit| &unit.seats).any(|it| it.vote.is_none() && gone.contains(&it.who))
+    }
+
     /// Who has left is not asked; what the person said before stays said. The threshold stays too.
     /// True if somebody is left out.
     pub(crate) fn leave_out(&mut self, gone: &BTreeSet<String>) -> bool {

@@ -309,16 +309,23 @@ impl Race {
         Ok(())
     }
 
-    /// The vote opens where some have left. What it comes to if nobody is left to ask, and what a part
-    /// of all is then, is not said; but a vote that cannot pass is an incident.
+    /// The vote opens where some have left. What it comes to if nobody is left to ask is not said; but
+    /// a vote that cannot pass is an incident, and a place that is owed keeps the vote open.
     fn reopen(&mut self) -> Result<(), String> {
+        if self.vote.is_owed_by(&self.gone) {
+            self.is_over = true;
+            if matches!(self.vote.how, How::All) && self.driver.nodes() != ["a"] {
+                return Err(format!("it went on without somebody who has left\n\n{}", self.told));
+            }
+            return Ok(());
+        }
         if !self.vote.leave_out(&self.gone) {
             return Ok(());
         }
         let is_open = !self.vote.turns().is_empty() && self.vote.outcome().is_none();
         let counts = matches!(self.vote.how, How::Count(_) | How::Weight(_));
         let is_stuck = !self.vote.turns().is_empty() && !self.vote.can_pass();
-        self.is_over = !is_open || is_stuck || matches!(self.vote.how, How::Percent(_));
+        self.is_over = !is_open || is_stuck;
         // In a sequence it is known as the turn comes to who has left.
         if counts && is_stuck && !self.plan.in_turn && self.driver.instance.incidents().is_empty() {
             return Err(format!("it cannot pass, and no incident says so\n\n{}", self.told));

@@ -267,13 +267,17 @@ impl Walk {
         if needs_cost && c % 2 == 1 {
             line += " $cost=5";
         }
-        let may = own.is_claimed && !own.helps && (!needs_cost || rejects);
+        let has_left = self.people.get(user.as_str()).is_some_and(|person| person.is_off);
+        let may = !has_left && own.is_claimed && !own.helps && (!needs_cost || rejects);
         let stands = self.driver.instance.suspension().is_some();
         let user = user.to_owned();
         let done = self.say(&line, &user, false)?;
         if may && !stands && !done {
             let how = format!("{user} has {} and may not decide it: {line}", own.node);
             self.fail(vec![("holder", how)])?;
+        }
+        if has_left && done {
+            self.fail(vec![("left", format!("{user} has left, and decides: {line}"))])?;
         }
         Ok(())
     }

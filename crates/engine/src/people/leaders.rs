@@ -1,0 +1,154 @@
+//! Finds leaders. A leader who has left means the next leader.
+
+use bpmn::{Approval, ElementIndex, Text, Who};
+
+use super::gaps::{Gap, GapKind};
+use super::named_people::{Names, evaluated, failed};
+use super::{CantFind, Desk};
+use crate::ctx::Ctx;
+use crate::data::evaluate::{name, optional};
+use crate::directory::Directory;
+use crate::key::LocalId;
+
+/// The leader of a person at a level, from 1.
+pub(super) fn at_level(
+    desk: &Desk<'_, '_>,
+    of: Option<&Text>,
+    level: u32,
+) -> Result<Names, CantFind> {
+    let mut found = Names::default();
+    let Some(person) = subject(desk, of, &mut found)? else { return Ok(found) };
+    let chain = desk.directory.leaders_above(&person);
+    match chain.get(levels(level).saturating_sub(1)..).filter(|rest| !rest.is_empty()) {
+        Some(rest) => take_first(&desk.directory, rest, &mut found),
+        None => found.gaps.extend(end_of(&desk.directory, &person, &chain)),
+    }
+    Ok(found)
+}
+
+/// The nearest leaders of a person up to a level. The first leader with the title is the last one.
+pub(super) fn up_to(
+    desk: &Desk<'_, '_>,
+    of: Option<&Text>,
+    level: Option<u32>,
+    title: Option<&str>,
+) -> Result<Names, CantFind> {
+    let (directory, mut found) = (&desk.directory, Names::default());
+    let Some(person) = subject(desk, of, &mut found)? else { return Ok(found) };
+    let chain = directory.leaders_above(&person);
+    let has_title = |leader: &&str| {
+        let own = directory.people.get(*leader).and_then(|it| it.title.as_deref());
+        title.is_some() && own == title
+    };
+    let to_title = chain.iter().position(has_title).map_or(chain.len(), |at| at + 1);
+    for at in 0..level.map_or(usize::MAX, levels).min(to_title) {
+        take_first(directory, &chain[at..], &mut found);
+    }
+    if chain.is_empty() {
+        found.gaps.extend(end_of(directory, &person, &chain));
+    }
+    Ok(found)
+}
+
+/// The leader of each of these departments.
+pub(super) fn of_departments(desk: &Desk<'_, '_>, texts: &[Text]) -> Result<Names, CantFind> {
+    let (directory, mut found) = (&desk.directory, Names::default());
+    for department in evaluated(desk, texts)?.iter().filter(|_| !directory.is_unknown()) {
+        let chain = directory.leaders_of_department(department);
+        if !directory.departments.contains_key(department) {
+            let words = format!("the directory does not know the department {department}");
+            found.gaps.push(Gap::new(GapKind::Lost, words));
+        } else if chain.is_empty() {
+            found.gaps.push(Gap::new(GapKind::Empty, format!("{department} has no leader")));
+        }
+        take_first(directory, &chain, &mut found);
+    }
+    Ok(found)
+}
+
+/// The nearest leader of the initiator who may act.
+pub(super) fn superior(desk: &Desk<'_, '_>) -> Names {
+    at_level(desk, None, 1).expect("no expression is evaluated")
+}
+
+/// The next leader who may act, for a person who has left and whom the rules have found as a leader.
+pub(crate) fn next_leader(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    rules: &Approval,
+    leaver: &str,
+) -> Option<String> {
+    let desk = Desk { ctx, branch, element, directory: ctx.library.directory() };
+    let directory = &desk.directory;
+    let above = |chain: Vec<&str>| {
+        let mut rest = chain.into_iter().skip_while(|it| *it != leaver);
+        rest.find(|it| directory.is_active(it)).map(str::to_owned)
+    };
+    rules.participants.iter().find_map(|participant| match &participant.who {
+        Who::Leader { of, .. } | Who::LeadersUpTo { of, .. } => {
+            let person = subject(&desk, of.as_ref(), &mut Names::default()).ok()??;
+            above(directory.leaders_above(&person))
+        }
+        Who::LeadersOfDepartments(texts) => {
+            let departments = evaluated(&desk, texts).ok()?;
+            departments.iter().find_map(|it| above(directory.leaders_of_department(it)))
+        }
+        _ => None,
+    })
+}
+
+/// The person whose leaders are meant. If there is none, `found` gets the gap.
+fn subject(
+    desk: &Desk<'_, '_>,
+    of: Option<&Text>,
+    found: &mut Names,
+) -> Result<Option<String>, CantFind> {
+    let named = optional(of, |it| name(desk.ctx, desk.branch, it)).map_err(failed)?;
+    let (person, kind, words) = match named {
+        Some(named) => (named, GapKind::Empty, "the person whose leader is meant is not set"),
+        None => {
+            let initiator = desk.ctx.state().initiator().map(str::to_owned);
+            (initiator, GapKind::Lost, "the instance has no initiator whose leader could decide")
+        }
+    };
+    if person.is_none() && !desk.directory.is_unknown() {
+        found.gaps.push(Gap::new(kind, words.to_owned()));
+    }
+    Ok(person)
+}
+
+/// Takes the first leader of a chain who may act.
+fn take_first(directory: &Directory, chain: &[&str], found: &mut Names) {
+    let Some(meant) = chain.first() else { return };
+    let next = chain.iter().find(|leader| directory.is_active(leader));
+    found.users.extend(next.map(|it| (*it).to_owned()));
+    found.gaps.extend(match next {
+        Some(next) if next == meant => None,
+        Some(next) => Some(Gap::new(GapKind::Settled, next_decides(meant, next))),
+        None => Some(Gap::new(GapKind::Lost, format!("{meant} has left, and no leader is above"))),
+    });
+}
+
+/// The words for a leader who decides in the place of one who has left.
+pub(crate) fn next_decides(leaver: &str, next: &str) -> String {
+    format!("{leaver} has left, so the next leader decides: {next}")
+}
+
+/// Why a chain of leaders is too short. It is complete only if it ends at a person who is there.
+fn end_of(directory: &Directory, person: &str, chain: &[&str]) -> Option<Gap> {
+    let last = chain.last().copied().unwrap_or(person);
+    let (kind, words) = match directory.people.get(last) {
+        _ if !directory.is_active(last) => {
+            (GapKind::Lost, format!("{last} has left, and no leader is above"))
+        }
+        Some(_) => (GapKind::Settled, format!("{last} has no leader")),
+        None if directory.is_unknown() => return None,
+        None => (GapKind::Lost, format!("the directory does not know {last}, nor a leader above")),
+    };
+    Some(Gap::new(kind, words))
+}
+
+fn levels(level: u32) -> usize {
+    usize::try_from(level).unwrap_or(usize::MAX)
+}
