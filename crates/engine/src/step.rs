@@ -228,8 +228,10 @@ fn go_on(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) -> Result<(), 
     if let Command::Govern(_) = command {
         account::waivers::of_move(ctx, before);
     }
+    account::calls::check_writes(ctx, before)?;
     walk::run(ctx)?;
     approval::ask_all_again(ctx);
+    approval::end_writes(ctx);
     approval::acknowledge_by_deciding(ctx, command);
     call::tell_work(ctx);
     valid_decisions::tell(ctx, before);

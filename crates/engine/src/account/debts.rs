@@ -46,7 +46,10 @@ pub(super) fn at(ctx: &Ctx<'_>, spot: Spot, found: &mut Vec<Entry>) {
     if let Some(people) = done.vote.as_deref().and_then(|task| unapproved(rules, task, done)) {
         add(DebtKind::Decision, done.revision, people, Vec::new());
     }
-    if let Some(people) = unsigned(state, rules, visit, done) {
+    // A plan and a preview take the signatures as given.
+    if let Some(people) =
+        unsigned(state, rules, visit, done).filter(|_| !ctx.dry_run && !ctx.is_preview)
+    {
         add(DebtKind::Signature, done.revision, people, Vec::new());
     }
 }

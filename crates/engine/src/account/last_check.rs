@@ -5,7 +5,8 @@
 
 use bpmn::ElementIndex;
 
-use super::{Entry, Point, can_approve, debts, refusals, rests, tokens, way};
+use super::{Entry, Point, calls, can_approve, debts, refusals, rests, tokens, way};
+use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::event::{DebtKind, IncidentCode};
 use crate::instance::Instance;
@@ -29,6 +30,16 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
 /// refusal are free: to a line that may read it, to an end that is a refusal, and back to its node.
 pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> Vec<Entry> {
     let mut found = missing(ctx, Some(branch));
+    let names = calls::changed_against_callers(ctx, branch);
+    if let Some(index) =
+        ctx.state().branch(branch).path.len().checked_sub(1).filter(|_| !names.is_empty())
+    {
+        let spot = Spot { branch, index };
+        found.push(Entry {
+            names,
+            ..Entry::new(DebtKind::Value, ctx.state(), spot, calls::OF_CALLERS)
+        });
+    }
     if found.is_empty() || !ctx.model.is_main(element) {
         return Vec::new();
     }
@@ -39,6 +50,7 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
         |id| refusals.iter().any(|it| it.entry.id == id && it.may_be_read(ctx, &tokens));
     found.retain(|it| match it.kind {
         DebtKind::Refusal => can_approve(definition, here, None) && !may_be_read(it.id),
+        DebtKind::Value if it.id == calls::OF_CALLERS => can_approve(definition, here, None),
         _ => can_approve(definition, here, Some(it.element)),
     });
     found

@@ -9,6 +9,7 @@ mod way;
 pub(crate) mod words;
 pub(crate) mod refusals;
 pub(crate) mod rests;
+pub(crate) mod calls;
 mod debts;
 pub(crate) mod last_check;
 pub(crate) mod waivers;
@@ -25,7 +26,7 @@ use crate::library::NoLibrary;
 use crate::limits::Limits;
 use crate::model::Model;
 
-pub(crate) use way::{Point, can_approve, can_reach, goes_out, tokens};
+pub(crate) use way::{Point, can_approve, can_reach, goes_out, still_to_come, tokens};
 
 /// Something that stands between an instance and its approval.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -79,6 +80,9 @@ impl Entry {
         match self.kind {
             DebtKind::Refusal => format!("the refusal{of} at {node} stands"),
             DebtKind::Word => format!("the word `{names}`{of} at {node} is no approval"),
+            DebtKind::Value if self.id == calls::OF_CALLERS => {
+                format!("{names} has changed since a calling process approved it")
+            }
             DebtKind::Value => format!("{names} has changed since {node} was decided"),
             DebtKind::Branch => format!("a branch of {node} was not finished"),
             DebtKind::Decision => format!("{node} lacks the approval{of}"),

@@ -35,6 +35,11 @@ pub(crate) struct Refusal {
 
 /// The refusals that stand on the way to a branch, or anywhere. The oldest comes first.
 pub(crate) fn standing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Refusal> {
+    standing_since(ctx, to, ctx.state().account().unnamed_moves()[1])
+}
+
+/// Those of them that are newer than a revision.
+pub(super) fn standing_since(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64) -> Vec<Refusal> {
     let state = ctx.state();
     if !state.account().has_refusal() {
         return Vec::new();
@@ -44,6 +49,7 @@ pub(crate) fn standing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Refusal> {
         let visit = spot.visit(state);
         let Some(done) = visit.done.as_deref() else { continue };
         if !done.decision.as_deref().is_some_and(is_refusal)
+            || done.revision < since
             || !ctx.model.is_main(visit.element)
             || rules_of(ctx, visit.element).on_reject == OnReject::Line
             || state.account().waived_at(DebtKind::Refusal, done.revision).is_some()

@@ -11,14 +11,16 @@ use bpmn::{ElementIndex, ElementKind, FieldAccess};
 use expr::Value;
 
 use super::words::{EVERY, is_approval};
-use super::{Entry, LateChange, Point, can_reach, way};
+use super::{Entry, LateChange, Point, calls, can_reach, way};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::{self, DECISIONS};
 use crate::event::{Automatic, DebtKind};
 use crate::flow::route;
-use crate::instance::{DECISION, Holder, Instance, Measure, Place, Transition, Visit, kept};
+use crate::instance::{
+    ActivityState, DECISION, Holder, Instance, Measure, Place, Transition, Visit, kept,
+};
 use crate::key::LocalId;
 
 /// A variable that has another value now than at an earlier revision.
@@ -29,6 +31,8 @@ pub(crate) struct Changed {
     /// Who last changed it with a vote.
     by: Option<Arc<str>>,
     is_by_submit: bool,
+    /// True if the initiator has changed it in a new submit, or after a line back.
+    pub(crate) is_by_initiator: bool,
 }
 
 impl Changed {
@@ -37,9 +41,8 @@ impl Changed {
         self.then == Some(kept(value))
     }
 
-    /// True if the initiator has changed it with a decision.
-    pub(crate) fn is_by_initiator(&self, state: &Instance) -> bool {
-        self.is_by_submit || (self.by.is_some() && self.by.as_deref() == state.initiator())
+    pub(crate) fn was_set(&self) -> bool {
+        self.then.is_some()
     }
 }
 
@@ -58,14 +61,21 @@ pub(crate) fn changed(state: &Instance, branch: LocalId, since: u64, own: u64) -
             if holder != change.holder || &**name == DECISION {
                 continue;
             }
-            let (by, is_by_submit) =
-                (writer.map(|it| it.person.clone()), writer.is_some_and(|it| it.is_submit));
-            match found.iter_mut().find(|it| it.name == *name) {
-                Some(it) => (it.by, it.is_by_submit) = (by, it.is_by_submit || is_by_submit),
-                None => {
-                    found.push(Changed { name: name.clone(), then: then.clone(), by, is_by_submit })
-                }
+            let at = found.iter().position(|it| it.name == *name).unwrap_or(found.len());
+            if at == found.len() {
+                let (name, then) = (name.clone(), then.clone());
+                found.push(Changed {
+                    name,
+                    then,
+                    by: None,
+                    is_by_submit: false,
+                    is_by_initiator: false,
+                });
             }
+            let it = &mut found[at];
+            it.by = writer.map(|it| it.person.clone()).filter(|it| !it.is_empty());
+            it.is_by_submit |= writer.is_some_and(|it| it.is_submit);
+            it.is_by_initiator |= writer.is_some_and(|it| it.is_submit || it.is_again);
         }
     }
     // A form sends null for a field that was left empty.
@@ -168,6 +178,16 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
     let waived = state.account().waived_at(DebtKind::Value, visit.gave).unwrap_or(0);
     let mut chosen = if waived == 0 { of_lines(ctx, branch, visit) } else { Vec::new() };
     let opening = state.account().opening(node);
+    if let (ElementKind::CallActivity(_), Some(opening)) = (&ctx.element(node).kind, opening)
+        && (!visit.called.is_empty() || is_at(state, branch, node))
+        && visit.region.is_none()
+    {
+        let since = if visit.called.is_empty() { opening.at } else { opening.at.min(visit.gave) };
+        let changed = changed(state, branch, since.max(waived), visit.gave).into_iter();
+        let changed = changed
+            .filter(|it| it.was_set() && calls::rests_on(ctx, node, &it.name, it.is_by_submit));
+        chosen.extend(changed.map(|it| it.name));
+    }
     let (ElementKind::UserTask(_), Some(opening)) = (&ctx.element(node).kind, opening) else {
         return chosen;
     };
@@ -189,6 +209,14 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
         .chain(is_silent.then_some(done.revision))
         .flat_map(|vote| changed(state, branch, vote.min(shown_at).max(waived), vote));
     changed.filter(|it| outdates(ctx, node, it)).map(|it| it.name).chain(chosen).collect()
+}
+
+/// True while a branch waits for the instance that it has called at a node.
+fn is_at(state: &Instance, branch: LocalId, call: ElementIndex) -> bool {
+    let Place::Activity(id) = state.branch(branch).at else { return false };
+    state
+        .activity(id)
+        .is_some_and(|it| it.element == call && matches!(it.state, ActivityState::Call(_)))
 }
 
 /// The variables because of which the lines of a visit would now lead to people whom they left out.
@@ -218,11 +246,17 @@ fn of_lines(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
         can_reach(definition, from, Some(visit.element))
     };
     let (was, would_be) = (ahead(&choice.flows), ahead(&now.flows));
-    let left_out = would_be.difference(&was).map(|it| it.element()).filter(|it| {
-        matches!(ctx.element(*it).kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
+    let left_out: Vec<ElementIndex> = would_be.difference(&was).map(|it| it.element()).collect();
+    names.retain(|name| {
+        let is_by_submit = is_by_submit(name);
+        left_out.iter().any(|node| match &ctx.element(*node).kind {
+            ElementKind::UserTask(task) => {
+                guards(ctx, *node, name) || (is_by_submit && task.names_people())
+            }
+            ElementKind::CallActivity(_) => calls::rests_on(ctx, *node, name, is_by_submit),
+            _ => false,
+        })
     });
-    let left_out: Vec<ElementIndex> = left_out.collect();
-    names.retain(|name| left_out.iter().any(|node| is_by_submit(name) || guards(ctx, *node, name)));
     names
 }
 
@@ -237,7 +271,9 @@ pub(crate) fn may_be_outdated(ctx: &Ctx<'_>) -> bool {
             }
     };
     state.account().has_changes()
-        && (state.account().has_submit() || guarded.iter().any(has_changed))
+        && (state.account().has_submit()
+            || ctx.model.has_calls()
+            || guarded.iter().any(has_changed))
 }
 
 /// The visits on the way to a branch, or anywhere, that are outdated. The oldest comes first.

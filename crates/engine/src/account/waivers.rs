@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, ElementKind};
 
-use super::{Entry, Point, can_reach, refusals, tokens};
+use super::{Entry, Point, refusals, still_to_come, tokens};
 use crate::ctx::Ctx;
 use crate::event::{
     BackEvent, DebtKind, DebtsWaived, Event, IncidentCode, TokenEvent, Waived, WentBack,
@@ -40,31 +40,41 @@ pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance) {
             *at = Point::In(went.to);
         }
     }
-    let mut lost = refusals::standing(ctx, None);
+    let mut lost = refusals::standing_since(ctx, None, ctx.state().account().unnamed_moves()[0]);
     lost.retain(|it| !it.may_be_read(ctx, &after));
     let mut debts: Vec<Waived> = lost.iter().map(|it| named(ctx, &it.entry)).collect();
-    // A correction to an end approves nothing.
-    if !matches!(ctx.element(went.to).kind, ElementKind::EndEvent(_)) {
-        let ahead = can_reach(ctx.model.definition(), after.iter().map(|it| it.1), None);
-        for element in passed_over(ctx, before, &went, &ahead) {
-            let node = &ctx.element(element).id;
+    let (was, after) =
+        (places_before(ctx, before, &went), Vec::from_iter(after.iter().map(|it| it.1)));
+    let definition = ctx.model.definition();
+    let (was_ahead, ahead) = (still_to_come(definition, &was), still_to_come(definition, &after));
+    let is_passed_over = |node: ElementIndex| was_ahead.contains(&node) && !ahead.contains(&node);
+    let open: Vec<Point> = tokens(before).into_iter().map(|it| it.1).collect();
+    let visits = ctx.state().visits_that_stand().into_iter().map(|(_, visit)| visit);
+    let passed: BTreeSet<ElementIndex> =
+        visits.filter(|it| it.done.is_some() || it.left > 0).map(|it| it.element).collect();
+    for (element, it) in (0u32..).map(ElementIndex).zip(&definition.elements) {
+        if matches!(it.kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
+            && ctx.model.is_main(element)
+            && (!passed.contains(&element) || open.contains(&Point::In(element)))
+            && is_passed_over(element)
+        {
             ctx.warn(
                 WAIVED,
                 Some(element),
-                format!("this is waived: nobody will be asked at {node}"),
+                format!("this is waived: nobody will be asked at {}", it.id),
             );
             debts.push(Waived { kind: DebtKind::Decision, element, id: 0 });
         }
-        let was_ahead =
-            can_reach(ctx.model.definition(), tokens(before).into_iter().map(|it| it.1), None);
-        for (id, step) in ctx.state().inserted().clone() {
-            let (element, at) = (step.element, Point::In(step.element));
-            if was_ahead.contains(&at) && !ahead.contains(&at) {
-                let (people, node) = (step.users.join(", "), &ctx.element(element).id);
-                let message = format!("this is waived: the temporary step of {people} at {node}");
-                ctx.warn(WAIVED, Some(element), message);
-                debts.push(Waived { kind: DebtKind::Step, element, id: id.0.into() });
-            }
+    }
+    for (id, step) in ctx.state().inserted().clone() {
+        if is_passed_over(step.element) {
+            let (people, node) = (step.users.join(", "), &ctx.element(step.element).id);
+            ctx.warn(
+                WAIVED,
+                Some(step.element),
+                format!("this is waived: the temporary step of {people} at {node}"),
+            );
+            debts.push(Waived { kind: DebtKind::Step, element: step.element, id: id.0.into() });
         }
     }
     // Below its level, a move waives every refusal, as it did in release 0.1.0.
@@ -74,13 +84,8 @@ pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance) {
     }
 }
 
-/// The tasks and calls that were open, undone or ahead, and that no token comes to any more.
-fn passed_over(
-    ctx: &Ctx<'_>,
-    before: &Instance,
-    went: &WentBack,
-    ahead: &BTreeSet<Point>,
-) -> BTreeSet<ElementIndex> {
+/// Where the flow was before a move, with what the move has undone and the forks that it has opened.
+fn places_before(ctx: &Ctx<'_>, before: &Instance, went: &WentBack) -> Vec<Point> {
     let mut from: Vec<Point> = tokens(before).into_iter().map(|it| it.1).collect();
     if before.outcome().is_some() {
         let ended = before.branches_that_stand().into_iter().map(|it| before.branch(it));
@@ -95,15 +100,5 @@ fn passed_over(
         }
         _ => None,
     }));
-    let visits = ctx.state().visits_that_stand().into_iter().map(|(_, visit)| visit);
-    let passed: BTreeSet<ElementIndex> =
-        visits.filter(|it| it.done.is_some() || it.left > 0).map(|it| it.element).collect();
-    let is_owed = |it: &ElementIndex| {
-        matches!(ctx.element(*it).kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
-            && ctx.model.is_main(*it)
-            && !passed.contains(it)
-            && !ahead.contains(&Point::Out(*it))
-    };
-    let was_ahead = can_reach(ctx.model.definition(), from, None);
-    was_ahead.into_iter().map(Point::element).filter(is_owed).collect()
+    from
 }

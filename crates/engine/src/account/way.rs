@@ -163,6 +163,40 @@ pub(crate) fn can_approve(
     ends.contains(&false) || (ends.is_empty() && wall.is_none())
 }
 
+/// The elements that are still to come for tokens at these places, or where they are. A line back
+/// counts only if no way to an approval avoids its target.
+pub(crate) fn still_to_come(definition: &Definition, from: &[Point]) -> BTreeSet<ElementIndex> {
+    let mut row = vec![0; definition.elements.len()];
+    for (start, it) in (0u32..).map(ElementIndex).zip(&definition.elements) {
+        if matches!(it.kind, ElementKind::StartEvent(_)) && row[start.0 as usize] == 0 {
+            let found = reach::in_a_row(definition, start).into_iter();
+            row.iter_mut()
+                .zip(found)
+                .filter(|(it, _)| **it == 0)
+                .for_each(|(it, found)| *it = found);
+        }
+    }
+    let leads_back = |from: Point, to: Point| {
+        let (a, b) = (from.element(), to.element());
+        matches!((from, to), (Point::Out(_), Point::In(_)))
+            && definition.element(a).parent == definition.element(b).parent
+            && (1..=row[a.0 as usize]).contains(&row[b.0 as usize])
+    };
+    let is_needed = |at: &Point, it: &Point| matches!(it, Point::In(node) if !can_approve(definition, *at, Some(*node)) && can_approve(definition, *at, None));
+    let (mut found, mut todo) = (BTreeSet::new(), from.to_vec());
+    while let Some(point) = todo.pop() {
+        if found.insert(point) {
+            let next = point.next(definition).into_iter();
+            todo.extend(
+                next.filter(|it| {
+                    !leads_back(point, *it) || from.iter().any(|at| is_needed(at, it))
+                }),
+            );
+        }
+    }
+    found.into_iter().map(Point::element).collect()
+}
+
 /// True for an element whose work reaches outside of the instance.
 pub(crate) fn goes_out(kind: &ElementKind) -> bool {
     let sends = |throws: &[Throw]| {

@@ -38,11 +38,7 @@ pub(crate) fn add_approver(
     let (id, holder) = ctx.state().item(item).ok_or(Rejection::TaskNotOpen(item))?;
     let (task, rules) = task_and_rules(ctx, id).ok_or(Rejection::TaskNotOpen(id))?;
     check_owner(holder)?;
-    let node = ctx.state().activity(id).map(|it| &ctx.element(it.element).kind);
-    if matches!(node, Some(bpmn::ElementKind::StartEvent(_))) {
-        let reason = "a request that was returned is submitted by its initiator alone".to_owned();
-        return Err(Rejection::OperationNotPossible { operation: "add_approver", reason });
-    }
+
     let depth = holder.added.as_ref().map_or(0, |added| added.depth) + 1;
     check_additions(ctx, task, rules, depth, users.len())?;
     let element = ctx.state().activity(id).ok_or(Rejection::TaskNotOpen(id))?.element;

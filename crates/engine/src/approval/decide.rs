@@ -4,7 +4,7 @@
 use bpmn::{Approval, ElementIndex, ElementKind, OnReject};
 
 use super::copies::copies_decided;
-use super::outdated_votes::{ask_again, end_writes, note_what_is_seen};
+use super::outdated_votes::{ask_again, note_what_is_seen};
 use super::vote;
 use super::{absent_holder, steps};
 use crate::account::{refusals, words};
@@ -140,7 +140,6 @@ pub(crate) fn decide(
     note_what_is_seen(ctx, branch, item);
     ask_again(ctx, task);
     go_on(ctx, task, Some(&operator.user), None);
-    end_writes(ctx, item);
 }
 
 /// A participant wants to return. If only the return of the last person who submits counts, an
@@ -162,7 +161,7 @@ pub(crate) fn return_vote(
     };
     change_item(ctx, item, change, Some(&operator.user));
     go_on(ctx, id, Some(&operator.user), None);
-    end_writes(ctx, item);
+
     ReturnVote::Pending
 }
 

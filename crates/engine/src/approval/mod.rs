@@ -36,7 +36,7 @@ pub(crate) use decide::{
 pub(crate) use delegation::{check_owner, delegate, resolve, transfer};
 
 pub(crate) use open::{drafted, open};
-pub(crate) use outdated_votes::ask_all_again;
+pub(crate) use outdated_votes::{ask_all_again, end_writes};
 pub(crate) use permissions::{check_decides, check_holder};
 pub(crate) use reassign::{handover, reassign};
 pub(crate) use remind::remind;

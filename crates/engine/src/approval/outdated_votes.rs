@@ -9,7 +9,7 @@ use super::decide::{change_item, take_turns};
 use crate::account::rests;
 use crate::back::ASKED_AGAIN;
 use crate::ctx::Ctx;
-use crate::event::{Automatic, ItemChange};
+use crate::event::{Automatic, Event, ItemChange, TaskEvent};
 use crate::instance::{Carried, ItemState, Measure, WorkItem};
 use crate::key::LocalId;
 use crate::people;
@@ -24,8 +24,15 @@ pub(super) fn note_what_is_seen(ctx: &mut Ctx<'_>, branch: LocalId, item: LocalI
 }
 
 /// Ends the writes of a vote whose task stays open, so that a later write does not count as its own.
-pub(super) fn end_writes(ctx: &mut Ctx<'_>, item: LocalId) {
-    if ctx.state().account().is_writing() && ctx.state().item(item).is_some() {
+pub(crate) fn end_writes(ctx: &mut Ctx<'_>) {
+    if !ctx.state().account().is_writing() {
+        return;
+    }
+    let item = ctx.events().iter().rev().find_map(|event| match event {
+        Event::Task(TaskEvent::ItemChanged(it)) => Some(it.item),
+        _ => None,
+    });
+    if let Some(item) = item.filter(|it| ctx.state().item(*it).is_some()) {
         change_item(ctx, item, ItemChange::Saw(Default::default()), None);
     }
 }

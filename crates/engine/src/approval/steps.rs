@@ -77,17 +77,22 @@ fn future_node(ctx: &Ctx<'_>, node: &str) -> Result<ElementIndex, Rejection> {
     if open.any(|activity| activity.element == element) {
         return refuse(format!("{node} has been reached; add an approver to its task instead"));
     }
-    let is_passed =
-        ctx.state().visits_that_stand().iter().any(|(_, visit)| visit.element == element);
-    let tokens = account::tokens(ctx.state()).into_iter().map(|(_, at)| at);
-    if is_passed
-        && !account::can_reach(ctx.model.definition(), tokens, None).contains(&Point::In(element))
-    {
+    if !is_still_to_come(ctx, element) {
         return refuse(format!(
             "{node} has been passed; insert the step at a node that is still to come"
         ));
     }
     Ok(element)
+}
+
+/// False for a node that the flow has left behind, even if a line could lead back to it.
+fn is_still_to_come(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let definition = ctx.model.definition();
+    let tokens: Vec<Point> = account::tokens(ctx.state()).into_iter().map(|(_, at)| at).collect();
+    // Events can lead to other nodes at any time.
+    let of_flow = account::can_reach(definition, definition.start.map(Point::In), None);
+    !of_flow.contains(&Point::In(node))
+        || account::still_to_come(definition, &tokens).contains(&node)
 }
 
 fn check_users(ctx: &Ctx<'_>, users: &[String]) -> Result<(), Rejection> {

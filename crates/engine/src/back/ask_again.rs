@@ -14,6 +14,7 @@ use crate::event::{
     BackEvent, BackKind, BranchReadmitted, DebtKind, Event, NodeEntered, Readmission,
     StraightBackPlanned, WentBack,
 };
+use crate::flow::join;
 use crate::instance::{Instance, Place};
 use crate::key::LocalId;
 use crate::rejection::Rejection;
@@ -38,10 +39,20 @@ pub(crate) fn is_asked_again(ctx: &mut Ctx<'_>) -> bool {
 
 /// True if a move has to wait until nothing else moves, because a node is to be asked again.
 pub(crate) fn holds_up(ctx: &Ctx<'_>, next: Move) -> bool {
-    let (Move::Prepare { element, .. } | Move::Work { element, .. }) = next else { return false };
-    let kind = &ctx.element(element).kind;
-    (account::goes_out(kind) || matches!(kind, ElementKind::UserTask(_) | ElementKind::EndEvent(_)))
-        && due(ctx).is_some()
+    let is_too_far = match next {
+        Move::Prepare { element, .. } | Move::Work { element, .. } => {
+            let kind = &ctx.element(element).kind;
+            account::goes_out(kind)
+                || matches!(kind, ElementKind::UserTask(_) | ElementKind::EndEvent(_))
+        }
+        // Once a fork is over, all its branches would be asked again.
+        Move::Take { flow, .. } => {
+            join::is_join(ctx.element(ctx.model.definition().flow(flow).target))
+        }
+        Move::Route { element, .. } => ctx.element(element).outgoing.is_empty(),
+        _ => false,
+    };
+    is_too_far && due(ctx).is_some()
 }
 
 /// Goes back to the oldest node that is due. Returns the branch that went back.
@@ -84,7 +95,8 @@ pub(crate) fn go_back_if_due(ctx: &mut Ctx<'_>) -> Result<Option<LocalId>, Rejec
 
 /// Asks the node of a debt again. False if the flow can't go back there.
 pub(crate) fn for_debt(ctx: &mut Ctx<'_>, entry: &Entry) -> bool {
-    target(ctx.state(), entry.spot).map(|to| go_back(ctx, entry, to)).is_some()
+    let own = Some(entry.spot).filter(|_| entry.id != account::calls::OF_CALLERS);
+    own.and_then(|spot| target(ctx.state(), spot)).map(|to| go_back(ctx, entry, to)).is_some()
 }
 
 /// The oldest outdated visit that the flow does not come to again by itself, and where to go back.

@@ -96,7 +96,7 @@ fn behind(definition: &Definition, fork: ElementIndex, from: ElementIndex) -> Ve
 
 /// The position of each reachable element in an order where it comes before the elements after it.
 /// This is the reverse depth-first order of the flows. Only flows that lead back go against it.
-fn in_a_row(definition: &Definition, from: ElementIndex) -> Vec<usize> {
+pub(crate) fn in_a_row(definition: &Definition, from: ElementIndex) -> Vec<usize> {
     let mut row = vec![0; definition.elements.len()];
     let mut seen = vec![false; definition.elements.len()];
     let mut last = definition.elements.len();

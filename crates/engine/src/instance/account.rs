@@ -12,9 +12,10 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::{Holder, Instance, Place, SharedMap};
+use crate::command::DefinitionRef;
 use crate::event::{
-    ActivityEvent, BackEvent, CallEvent, DebtKind, Event, IncidentEvent, ItemChange, NoteEvent,
-    Renumbering, TaskEvent, TaskOrigin, VariableEvent,
+    ActivityEvent, AssignedHow, BackEvent, CallEvent, DebtKind, Event, IncidentEvent, ItemChange,
+    NoteEvent, Renumbering, TaskEvent, TaskOrigin, VariableEvent,
 };
 use crate::is_refusal;
 use crate::key::LocalId;
@@ -33,7 +34,7 @@ pub(crate) struct Account {
     writer: Option<Writer>,
     /// The last vote that was a new submit of the initiator.
     submitted_at: u64,
-    /// The newest vote, and whether any vote or result was a refusal.
+    /// The newest vote or call, and whether any vote or result was a refusal.
     decided_at: u64,
     has_refusal: bool,
     /// The last two moves of administrators that did not say what they waive, as in release 0.1.0.
@@ -51,6 +52,10 @@ struct Seldom {
     late_steps: BTreeMap<LocalId, u32>,
     /// Work items whose holder has changed since they were reminded.
     handed_on: BTreeSet<LocalId>,
+    /// The newest task that was returned to the initiator, whoever has it now.
+    resubmit: Option<LocalId>,
+    /// What each call activity called last.
+    called: BTreeMap<ElementIndex, DefinitionRef>,
 }
 
 /// The newest opening of a node.
@@ -62,11 +67,14 @@ pub(crate) struct Opening {
 }
 
 /// A vote that brings variables.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Writer {
     pub(crate) vote: u64,
     pub(crate) person: Arc<str>,
+    /// True if the request was returned to the initiator, and is submitted with this.
     pub(crate) is_submit: bool,
+    /// True if the initiator decides at a node that the flow has come to again.
+    pub(crate) is_again: bool,
 }
 
 /// Variables of one holder that got new values.
@@ -124,9 +132,13 @@ impl Account {
 
     /// When an administrator waived a debt.
     pub(crate) fn waived_at(&self, kind: DebtKind, id: u64) -> Option<u64> {
-        let unnamed = self.unnamed_moves[1];
-        let named = self.seldom.as_ref().and_then(|it| it.waived.get(&(kind, id)).copied());
-        named.or((kind == DebtKind::Refusal && id < unnamed).then_some(unnamed))
+        self.seldom.as_ref()?.waived.get(&(kind, id)).copied()
+    }
+
+    /// The last two moves of administrators that did not say what they waive, the newer one last.
+    /// Such a move waives every refusal before it.
+    pub(crate) fn unnamed_moves(&self) -> [u64; 2] {
+        self.unnamed_moves
     }
 
     /// The number of visits of its node that a step came too late for.
@@ -139,6 +151,10 @@ impl Account {
         self.seldom.as_ref().is_some_and(|it| it.handed_on.contains(&item))
     }
 
+    pub(crate) fn called(&self, call: ElementIndex) -> Option<&DefinitionRef> {
+        self.seldom.as_ref()?.called.get(&call)
+    }
+
     fn seldom(&mut self) -> &mut Seldom {
         Arc::make_mut(self.seldom.get_or_insert_default())
     }
@@ -146,6 +162,11 @@ impl Account {
     pub(super) fn renumber(&mut self, new: &Renumbering) {
         let nodes = self.nodes.iter().filter_map(|(node, it)| Some((new.element(*node)?, *it)));
         self.nodes = Arc::new(nodes.collect());
+        if let Some(seldom) = self.seldom.as_mut().map(Arc::make_mut) {
+            let called = std::mem::take(&mut seldom.called).into_iter();
+            seldom.called =
+                called.filter_map(|(call, it)| Some((new.element(call)?, it))).collect();
+        }
     }
 }
 
@@ -162,7 +183,20 @@ impl Instance {
         }
         match event {
             Event::Task(event) => self.enter_work(event),
-            Event::Call(CallEvent::Opened(_)) => self.account.rested_at = revision,
+            Event::Call(CallEvent::Opened(it)) => {
+                self.enter_opening(it.element, true);
+                self.account.decided_at = revision;
+                self.account.seldom().called.insert(it.element, it.definition.clone());
+            }
+            // What a call hands back is its own, like the variables of a vote.
+            Event::Call(CallEvent::Completed(_)) => {
+                self.account.rested_at = revision;
+                self.account.writer = Some(Writer { vote: revision, ..Writer::default() });
+            }
+            // The approvals of a caller rest on the variables that an instance is called with.
+            Event::Token(_) if self.account.rested_at == 0 && self.parent.is_some() => {
+                self.account.rested_at = revision;
+            }
             Event::Back(BackEvent::WentBack(went)) if went.kind.is_of_administrator() => {
                 self.account.unnamed_moves = [self.account.unnamed_moves[1], revision];
             }
@@ -185,6 +219,13 @@ impl Instance {
             TaskEvent::Opened(it) if !matches!(it.origin, TaskOrigin::Inserted { .. }) => {
                 let readmission = self.branch(it.branch).readmission.as_ref();
                 self.enter_opening(it.element, readmission.is_none_or(|it| it.vote.is_none()));
+                if let (TaskOrigin::Back(_), [only]) = (&it.origin, it.items.as_slice())
+                    && self.initiator.is_some()
+                    && self.initiator.as_ref()
+                        == only.item.substituted_from.as_ref().or(only.item.data.assignee.as_ref())
+                {
+                    self.account.seldom().resubmit = Some(it.task);
+                }
             }
             TaskEvent::NodePassed(it) => {
                 self.enter_opening(it.element, true);
@@ -196,7 +237,14 @@ impl Instance {
                     self.enter_vote(it.item, it.by.as_deref());
                 }
                 ItemChange::Passed(_) => self.enter_decision(None),
-                ItemChange::Assigned(_) => self.enter_holder(it.item),
+                ItemChange::Assigned(to) => {
+                    self.enter_holder(it.item);
+                    // A helper gives a work item back with variables.
+                    if to.how == AssignedHow::Resolved {
+                        self.account.rested_at = revision;
+                        self.enter_vote(it.item, it.by.as_deref());
+                    }
+                }
                 ItemChange::Reminded if self.account.has_new_holder(it.item) => {
                     self.account.seldom().handed_on.remove(&it.item);
                 }
@@ -215,7 +263,7 @@ impl Instance {
                     // What the output mappings of the node write belongs to its last vote.
                     let (vote, person) = (last.revision, last.operator.as_str().into());
                     let is_submit = vote == self.account.submitted_at;
-                    self.account.writer = Some(Writer { vote, person, is_submit });
+                    self.account.writer = Some(Writer { vote, person, is_submit, is_again: false });
                 }
             }
             TaskEvent::Unclaimed(it) => self.enter_holder(it.task),
@@ -253,14 +301,17 @@ impl Instance {
     }
 
     fn enter_vote(&mut self, item: LocalId, by: Option<&str>) {
-        let task = self.item(item).and_then(|(task, _)| self.task(task));
-        let is_back = task.is_some_and(|task| matches!(task.origin, TaskOrigin::Back(_)));
-        let is_submit = is_back && by.is_some() && by == self.initiator();
+        let Some((id, _)) = self.item(item) else { return };
+        let is_back = self.task(id).is_some_and(|task| matches!(task.origin, TaskOrigin::Back(_)));
+        let is_own = by.is_some() && by == self.initiator();
+        let is_hers = self.account.seldom.as_ref().is_some_and(|it| it.resubmit == Some(id));
+        let is_submit = is_hers || (is_back && is_own);
+        let is_again = is_own && self.activity(id).is_some_and(|it| it.visit > 1);
         if is_submit {
             self.account.submitted_at = self.revision;
         }
         let person = by.unwrap_or_default().into();
-        self.account.writer = Some(Writer { vote: self.revision, person, is_submit });
+        self.account.writer = Some(Writer { vote: self.revision, person, is_submit, is_again });
     }
 
     /// Enters the present values of variables that are about to change.

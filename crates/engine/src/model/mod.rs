@@ -37,6 +37,7 @@ pub struct Model {
     /// The elements of the main flow. Elsewhere a reject ends nothing by itself.
     main: BTreeSet<ElementIndex>,
     has_free_words: bool,
+    has_calls: bool,
     /// True if a node restores variables when the flow returns to it.
     gives_back: bool,
     form: ReadyForm,
@@ -85,6 +86,8 @@ impl Model {
         let (feel, uel) = (BTreeMap::new(), BTreeMap::new());
         let guarded = guarded(&definition);
         let gives_back = rules(&definition).any(|rules| rules.back.restore);
+        let has_calls =
+            definition.elements.iter().any(|it| matches!(it.kind, ElementKind::CallActivity(_)));
         let (main, form) = (readers::main_flow(&definition), ReadyForm::default());
         let mut model = Self {
             definition,
@@ -95,6 +98,7 @@ impl Model {
             readers: Vec::new(),
             main,
             has_free_words: false,
+            has_calls,
             gives_back,
             form,
         };
@@ -139,6 +143,10 @@ impl Model {
     #[must_use]
     pub fn with_free_words(self) -> Self {
         Self { has_free_words: true, ..self }
+    }
+
+    pub(crate) fn has_calls(&self) -> bool {
+        self.has_calls
     }
 
     pub(crate) fn has_free_words(&self) -> bool {

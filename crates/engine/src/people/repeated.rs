@@ -78,7 +78,7 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
     let is_unchanged = !changed.iter().any(|it| {
         rests::guards(desk.ctx, desk.element, &it.name)
             || (rules.guarded.is_empty()
-                && it.is_by_initiator(state)
+                && it.is_by_initiator
                 && rests::saw(desk.ctx, desk.element, it))
     });
     (is_unchanged && !has_rejected).then_some(*found)

@@ -114,7 +114,9 @@ fn compare(driver: &Driver, state: &Instance, task: LocalId, depth: u32) -> BTre
 fn compare_votes(driver: &Driver, state: &Instance, task: LocalId, approval: &Step) {
     let shown = voting(&driver.model, state, task).expect("it is open");
     let (open, activity) = (state.task(task).unwrap(), state.activity(task).unwrap());
-    if let Some(voters) = EqualVoters::of(open) {
+    let is_added = |id: LocalId| open.items[&id].added.is_some();
+    let has_added = shown.voices.iter().any(|it| is_added(it.key.local()));
+    if let Some(voters) = EqualVoters::of(open).filter(|_| !has_added) {
         let needed = voters.needed(&driver.model, activity.element, &open.origin);
         assert_eq!(u64::from(needed), shown.needed.div_ceil(shown.voices[0].weight), "{shown:#?}");
     }
@@ -122,7 +124,15 @@ fn compare_votes(driver: &Driver, state: &Instance, task: LocalId, approval: &St
     let own = shown.voices.iter().find(|it| it.key.local() == item).expect("it is shown");
     let is_last =
         shown.voices.iter().all(|it| it.unit != own.unit || it == own || it.state == "approved");
-    let is_enough = is_last && shown.approved + own.weight >= shown.needed;
+    // An approver who was added has to decide as well.
+    let is_owed = |it: &engine::Voice| {
+        it != own
+            && it.weight > 0
+            && is_added(it.key.local())
+            && ["open", "waiting"].contains(&it.state.as_str())
+    };
+    let is_enough =
+        is_last && shown.approved + own.weight >= shown.needed && !shown.voices.iter().any(is_owed);
     let passes = approval.events.iter().any(|event| {
         matches!(event, Event::Task(TaskEvent::Decided(it)) if it.decision.as_deref() == Some("approve"))
     });

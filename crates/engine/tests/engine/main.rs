@@ -8,6 +8,7 @@ mod frozen;
 mod actions;
 mod advice;
 mod ahead;
+mod last_check;
 mod certain;
 mod withdrawal;
 mod migration_waivers;

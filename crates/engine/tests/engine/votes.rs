@@ -42,6 +42,8 @@ mod oracle {
         /// Who has the right; it goes with the work item.
         pub(crate) veto: String,
         pub(crate) units: Vec<Unit>,
+        /// Who has a work item that was added.
+        pub(crate) added: Vec<String>,
     }
 
     impl Unit {
@@ -90,7 +92,26 @@ mod oracle {
             !self.units.is_empty() && self.passes(&vec![true; self.units.len()])
         }
 
+        /// Who was added has to decide, and never makes up for those whom the file names.
         pub(crate) fn outcome(&self) -> Option<bool> {
+            let is_added = |it: &(String, Option<bool>)| self.added.contains(&it.0);
+            let mut named = self.clone();
+            named.units.retain(|unit| !unit.people.iter().all(is_added));
+            let by_named = match self.how {
+                How::Any | How::Vote(..) if !named.units.is_empty() => named.counted(),
+                _ => self.counted(),
+            };
+            let open = self.units.iter().filter(|unit| unit.vote().is_none());
+            let is_owed =
+                open.flat_map(|unit| &unit.people).any(|it| is_added(it) && it.1.is_none());
+            match (self.counted(), by_named) {
+                (Some(false), _) | (_, Some(false)) => Some(false),
+                (Some(true), Some(true)) if !is_owed => Some(true),
+                _ => None,
+            }
+        }
+
+        fn counted(&self) -> Option<bool> {
             let vetoes =
                 |(name, vote): &(String, Option<bool>)| *name == self.veto && *vote == Some(false);
             if self.units.iter().flat_map(|unit| &unit.people).any(vetoes) {
@@ -99,7 +120,7 @@ mod oracle {
             let given: Vec<bool> = self.units.iter().filter_map(Unit::vote).collect();
             match self.how {
                 _ if given.is_empty() => return None,
-                How::Any => return Some(given[0]),
+                How::Any => return Some(!given.contains(&false)),
                 How::All { wait: true } if given.len() < self.units.len() => return None,
                 _ => {}
             }
@@ -347,6 +368,9 @@ impl Walk {
                 }
                 let mut instead = oracle.clone();
                 instead.units[at].people[place].0.clone_from(&new);
+                if instead.added.contains(name) {
+                    instead.added.push(new.clone());
+                }
                 if instead.veto == *name {
                     instead.veto.clone_from(&new);
                 }
@@ -357,6 +381,7 @@ impl Walk {
                 }
                 for position in [Position::Before, Position::After, Position::Parallel] {
                     let mut with = oracle.clone();
+                    with.added.push(new.clone());
                     let added = (new.clone(), None);
                     let people = &mut with.units[at].people;
                     match position {
@@ -416,7 +441,13 @@ fn walk(voters: usize, changes: usize, every: usize) -> usize {
         let in_turn = in_turn && attributes.contains("sequential");
         let units = (0..voters)
             .map(|n| Unit { weight: n as u64 + 1, people: vec![(NAMES[n].to_owned(), None)] });
-        let oracle = Oracle { how, in_turn, veto: veto.to_owned(), units: units.collect() };
+        let oracle = Oracle {
+            how,
+            in_turn,
+            veto: veto.to_owned(),
+            units: units.collect(),
+            added: Vec::new(),
+        };
         if !oracle.can_pass() {
             continue;
         }

@@ -106,7 +106,8 @@ impl<'a> Race<'a> {
         if choice > 0 {
             variables.insert(format!("x{choice}").as_str().into(), (value as i64).into());
         }
-        let rejects = self.pick(4) == 0;
+        // A reject of the initiator ends the instance; a script shows that.
+        let rejects = self.pick(4) == 0 && task != START;
         let decision = if rejects { "reject" } else { "approve" }.to_owned();
         let command = Command::CompleteTask(CompleteTask {
             task: TaskRef::Task(self.item(task, user)),

@@ -13,6 +13,8 @@ pub(crate) struct Seat {
     pub(crate) vote: Option<(bool, i64)>,
     /// The vote was given in an earlier round.
     is_old: bool,
+    /// Another participant has added the seat.
+    is_added: bool,
 }
 
 /// People who act one after the other and have one vote together.
@@ -35,7 +37,11 @@ pub(crate) struct Vote {
 
 impl Seat {
     pub(crate) fn new(who: &str) -> Self {
-        Self { who: who.to_owned(), vote: None, is_old: false }
+        Self { who: who.to_owned(), vote: None, is_old: false, is_added: false }
+    }
+
+    pub(crate) fn added(who: &str) -> Self {
+        Self { is_added: true, ..Self::new(who) }
     }
 
     fn ask(&mut self) {
@@ -72,10 +78,27 @@ impl Vote {
         if seats().any(|seat| seat.is_old) && !seats().any(|it| it.vote.is_some() && !it.is_old) {
             return None;
         }
-        if self.is_enough(&[Some(true)]) {
-            return Some(true);
+        // Who was added has to decide, and never makes up for those whom the file names.
+        let mut named = self.clone();
+        named.units.retain(|unit| !unit.seats.iter().all(|seat| seat.is_added));
+        let named = if named.units.is_empty() { self } else { &named };
+        let is_refused =
+            self.how == How::Any && self.units.iter().any(|unit| unit.vote() == Some(false));
+        if is_refused || !self.can_pass() || !named.can_pass() {
+            return Some(false);
         }
-        (!self.can_pass()).then_some(false)
+        let mut open =
+            self.units.iter().filter(|unit| unit.vote().is_none()).flat_map(|unit| &unit.seats);
+        let is_owed = open.any(|seat| seat.is_added && seat.vote.is_none());
+        (!is_owed && self.is_enough(&[Some(true)]) && named.is_enough(&[Some(true)]))
+            .then_some(true)
+    }
+
+    /// A deadline approves for those whose turn it is.
+    pub(crate) fn pass_in_silence(&mut self) {
+        for who in self.turns() {
+            self.decide(&who, true, self.amount);
+        }
     }
 
     /// True if it passes once everybody who is still to speak approves.

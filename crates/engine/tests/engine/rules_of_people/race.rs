@@ -360,10 +360,10 @@ impl Race {
             .find_map(|(at, unit)| Some((at, unit.seats.iter().position(|seat| seat.who == who)?)));
         let (unit, seat) = place.expect("takes part");
         match a % 3 {
-            0 => self.vote.units[unit].seats.insert(seat, Seat::new(&new)),
-            1 => self.vote.units[unit].seats.push(Seat::new(&new)),
+            0 => self.vote.units[unit].seats.insert(seat, Seat::added(&new)),
+            1 => self.vote.units[unit].seats.push(Seat::added(&new)),
             _ => {
-                let beside = Unit { weight: 1, seats: vec![Seat::new(&new)] };
+                let beside = Unit { weight: 1, seats: vec![Seat::added(&new)] };
                 self.vote.units.insert(unit + 1, beside);
             }
         }
@@ -387,6 +387,12 @@ impl Race {
         // Whether a task may be returned to in which nobody spoke in time, is not said.
         let mut seats = self.vote.units.iter().flat_map(|unit| &unit.seats);
         if !self.plan.passes_in_time || seats.all(|seat| seat.vote.is_none()) {
+            return Ok(());
+        }
+        // It does not speak for those who come later. Scripts show how they go on.
+        let mut silent = self.vote.clone();
+        silent.pass_in_silence();
+        if silent.outcome().is_none() {
             return Ok(());
         }
         let _ = writeln!(self.told, "wait {HOUR}");

@@ -111,6 +111,7 @@ pub fn of_loop(activity: LocalId, state: &Loop, found: &mut Vec<Choice>) {
 pub fn of_steps(driver: &Driver, found: &mut Vec<Choice>) {
     let definition = driver.model.definition();
     let is_open = |node: &str| driver.open(node).is_some();
+
     let future: Vec<&str> = definition
         .elements
         .iter()
@@ -122,7 +123,13 @@ pub fn of_steps(driver: &Driver, found: &mut Vec<Choice>) {
     if waiting.len() < ADDED_MAX && !future.is_empty() {
         let node = future[revision % future.len()].to_owned();
         let (before, users) = (revision % 3 != 0, vec!["zoe".to_owned()]);
-        found.push(govern(InstanceAction::InsertStep(InsertStep { node, before, users })));
+
+        let insert = govern(InstanceAction::InsertStep(InsertStep { node, before, users }));
+        // A node that the flow has left behind takes no step.
+        let Driver { model, library, instance, now, limits, .. } = driver;
+        if engine::step(model, library, instance, &insert.command, *now, limits).is_ok() {
+            found.push(insert);
+        }
     }
     let is_future = |it: &engine::InsertedStep| !is_open(&definition.element(it.element).id);
     if let Some((step, _)) = waiting.iter().find(|(_, it)| is_future(it)) {

@@ -16,8 +16,8 @@ use std::sync::Arc;
 pub use library::Shelf;
 
 use engine::{
-    ActOnInstance, ActivityState, Command, CompleteTask, DefinitionRef, Event, Instance,
-    InstanceAction, Key, Limits, LocalId, Millis, Model, Operator, Partition, Rejection,
+    ActOnInstance, ActivityState, Command, CompleteTask, DefinitionRef, Event, IncidentCode,
+    Instance, InstanceAction, Key, Limits, LocalId, Millis, Model, Operator, Partition, Rejection,
     StartInstance, Step, TaskRef, Variables, check, step,
 };
 
@@ -47,6 +47,12 @@ pub fn variables(pairs: &[&str]) -> Variables {
         variables.insert(name.into(), expr::Value::from_json(&json).expect("a value"));
     }
     variables
+}
+
+/// True if a fault of the account is planted. Only then may the last check find anything.
+fn has_lapse() -> bool {
+    use planted::Lapse::{AnyWord, ChangeUnnoticed, OneVoteForAll, RefusalLost};
+    [RefusalLost, AnyWord, ChangeUnnoticed, OneVoteForAll].into_iter().any(planted::has)
 }
 
 /// One instance and its clock.
@@ -107,6 +113,13 @@ impl Driver {
         }
         assert_eq!(replayed, step.after, "replay of the events equals the live state");
         assert_eq!(step.after.revision(), before.revision() + step.events.len() as u64);
+        let is_stopped =
+            step.after.incidents().values().any(|it| it.code == IncidentCode::NotEarned);
+        assert!(
+            !is_stopped || has_lapse(),
+            "the last check has fired: {:#?}",
+            step.after.incidents()
+        );
         let wrong = check(&self.model, &step.after);
         assert!(wrong.is_empty(), "{wrong:#?}\n{:#?}", step.after);
         round_trip(&step);

@@ -1,0 +1,175 @@
+//! Callers and called instances have one account: what one of them guards holds in the others too.
+//!
+//! Each has its own copy of the variables, so the names are followed through the mappings of the call.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use bpmn::{ElementIndex, ElementKind, Text};
+
+use super::words::{EVERY, is_approval};
+use super::{rests, way};
+use crate::command::DefinitionRef;
+use crate::ctx::Ctx;
+use crate::event::DebtKind;
+use crate::instance::Instance;
+use crate::key::LocalId;
+use crate::library::Pick;
+use crate::model::Model;
+use crate::rejection::Rejection;
+
+/// The id of the debt for values that were approved in a caller.
+pub(crate) const OF_CALLERS: u64 = 0;
+/// Calls of calls are followed this deep.
+const DEPTH_MAX: usize = 8;
+
+/// The names under which a called instance gets a variable, or something made of it.
+fn handed(model: &Model, element: ElementIndex, name: &str) -> Vec<String> {
+    let source = model.definition().element(element);
+    let ElementKind::CallActivity(call) = &source.kind else { return Vec::new() };
+    let mut names = vec![name.to_owned()];
+    let mut found = Vec::from_iter(call.all_in.then(|| name.to_owned()));
+    for mapping in source.extras().inputs.iter().chain(&call.own.inputs).chain(&call.inputs) {
+        let mut read = model.read_by_mappings(std::slice::from_ref(mapping));
+        if read.any(|it| names.iter().any(|name| **it == **name)) {
+            names.extend(mapping.target.first().cloned());
+            found.extend(mapping.target.first().cloned());
+        }
+    }
+    found
+}
+
+/// True if a task of a called process, or of those that it calls, guards what it gets of a variable.
+/// After a new submit it is enough that people decide there.
+fn is_guarded_below(
+    ctx: &Ctx<'_>,
+    (caller, call): (&Model, ElementIndex),
+    called: &DefinitionRef,
+    (name, is_by_submit): (&str, bool),
+    seen: &mut BTreeSet<(Arc<str>, String)>,
+) -> bool {
+    let mut names = handed(caller, call, name);
+    names.retain(|it| seen.insert((called.key.clone(), it.clone())));
+    let Some(model) = (!names.is_empty()).then(|| ctx.library.model(called)).flatten() else {
+        return false;
+    };
+    let all = (0u32..).map(ElementIndex).zip(&model.definition().elements);
+    all.into_iter().any(|(element, it)| match &it.kind {
+        ElementKind::UserTask(task) if task.rules().guarded.is_empty() => {
+            is_by_submit && task.names_people()
+        }
+        ElementKind::UserTask(task) => {
+            let is_of_start = |name: &String| {
+                model.definition().form.is_empty() || model.field(name).is_some_and(|it| !it.later)
+            };
+            let guarded = &task.rules().guarded;
+            names.iter().any(|name| {
+                guarded.iter().any(|it| it == name || (it == EVERY && is_of_start(name)))
+            })
+        }
+        ElementKind::CallActivity(_) => newest_called(ctx, &model, element).is_some_and(|next| {
+            names.iter().any(|name| {
+                is_guarded_below(ctx, (&model, element), &next, (name, is_by_submit), seen)
+            })
+        }),
+        _ => false,
+    })
+}
+
+/// The newest version of the process that a call names.
+fn newest_called(ctx: &Ctx<'_>, model: &Model, call: ElementIndex) -> Option<DefinitionRef> {
+    let ElementKind::CallActivity(call) = &model.definition().element(call).kind else {
+        return None;
+    };
+    let Text::Literal(key) = &call.called else { return None };
+    let version = ctx.library.definition(key, &Pick::Latest)?;
+    Some(DefinitionRef { key: key.as_str().into(), version })
+}
+
+/// True if a change of a variable concerns the people of the process that a call starts.
+pub(super) fn rests_on(ctx: &Ctx<'_>, call: ElementIndex, name: &str, is_by_submit: bool) -> bool {
+    let called = ctx.state().account().called(call).cloned();
+    called.or_else(|| newest_called(ctx, ctx.model, call)).is_some_and(|called| {
+        is_guarded_below(
+            ctx,
+            (ctx.model, call),
+            &called,
+            (name, is_by_submit),
+            &mut BTreeSet::new(),
+        )
+    })
+}
+
+/// The variables that this instance has changed although they were approved in a caller. The caller
+/// asks again when it gets them back. Until then nothing may go out with them.
+pub(crate) fn changed_against_callers(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
+    let state = ctx.state();
+    if state.parent().is_none() || !state.account().has_changes() {
+        return Vec::new();
+    }
+    let since = state.account().waived_at(DebtKind::Value, OF_CALLERS).unwrap_or(0);
+    let mut changed = rests::changed(state, branch, since, 0);
+    changed.retain(rests::Changed::was_set);
+    if changed.is_empty() {
+        return Vec::new();
+    }
+    let guarded = guarded_by_callers(ctx, state, DEPTH_MAX);
+    changed.iter().map(|it| it.name.to_string()).filter(|name| guarded.contains(name)).collect()
+}
+
+/// Refuses what a person has just changed against a caller, if work can still go out here.
+pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejection> {
+    let state = ctx.state();
+    if !ctx.is_by_person
+        || state.parent().is_none()
+        || state.changed_since(before.revision()).next().is_none()
+    {
+        return Ok(());
+    }
+    let ahead = super::can_reach(
+        ctx.model.definition(),
+        super::tokens(state).into_iter().map(|it| it.1),
+        None,
+    );
+    let mut out = ahead.iter().map(|it| ctx.element(it.element()));
+    let Some(out) = out
+        .find(|it| super::goes_out(&it.kind) && !matches!(it.kind, ElementKind::CallActivity(_)))
+    else {
+        return Ok(());
+    };
+    let why = "approved in a calling process, and this node would go out with it; return to the approver to change it";
+    let changed = changed_against_callers(ctx, Instance::ROOT_BRANCH).into_iter();
+    let fields: Vec<_> =
+        changed.filter(|it| state.changed_at(it) > before.revision()).map(|it| (it, why)).collect();
+    if fields.is_empty() {
+        Ok(())
+    } else {
+        Err(Rejection::FieldNotAllowed { node: out.id.clone(), fields })
+    }
+}
+
+/// The variables of a called instance that approvals on the way to its call rest on.
+fn guarded_by_callers(ctx: &Ctx<'_>, called: &Instance, depth: usize) -> BTreeSet<String> {
+    let found = called.parent().filter(|_| depth > 0).and_then(|parent| {
+        let caller = ctx.library.instance(parent.instance)?;
+        let call = caller.activity(parent.call).map(|it| (it.branch, it.element))?;
+        Some((ctx.library.model(caller.definition())?, caller, call))
+    });
+    let Some((model, caller, (branch, call))) = found else { return BTreeSet::new() };
+    let mut names = guarded_by_callers(ctx, &caller, depth - 1);
+    super::reading(&model, &caller, |ctx| {
+        for spot in way::current(model.definition(), &caller, Some(branch)) {
+            let visit = spot.visit(&caller);
+            if !visit.decided.is_empty()
+                && visit.done.as_ref().is_some_and(|it| is_approval(it.decision.as_deref()))
+            {
+                let seen = caller.variables_seen(branch).into_keys();
+                names.extend(
+                    seen.filter(|it| rests::guards(ctx, visit.element, it))
+                        .map(|it| it.to_string()),
+                );
+            }
+        }
+    });
+    names.iter().flat_map(|name| handed(&model, call, name)).collect()
+}
