@@ -273,6 +273,7 @@ impl<'a> Walk<'a> {
             let Some(open) = self.next() else {
                 if self.way.stops.is_empty() {
                     self.stop_at_joins();
+                    self.stop_at_last_check();
                 }
                 return;
             };

@@ -59,3 +59,13 @@ fn a_step_that_reads_a_variable_without_a_value_is_not_certain() {
     assert_eq!(doubts("user a who=ann -> b\nuser b who=bob +autoSkip==x~=~null -> e"), told);
     assert_eq!(doubts("user a who=ann -> b\nuser b who==x +onEmpty=pass -> e"), told);
 }
+
+#[test]
+fn the_way_stops_at_an_end_that_is_not_earned() {
+    let vote = "start s -> a\nuser a who=ann,bob +mode=all -> e\nend e";
+    let Driver { model, library, instance, now, limits, .. } = Driver::started(vote, &[]);
+    let look = || ahead(&model, &library, &instance, None, now, &limits).expect("a way");
+    let way = planted::with(planted::Lapse::OneVoteForAll, look);
+    let stops: Vec<&str> = way.stops.iter().map(|it| it.node.as_str()).collect();
+    assert_eq!((way.outcome.is_none(), stops), (true, vec!["e"]));
+}

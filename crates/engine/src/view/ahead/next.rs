@@ -8,7 +8,7 @@ use crate::command::{
     ActOnItem, Command, CompleteTask, HearChild, Operator, TaskRef, Variables, WorkAction,
 };
 use crate::element::undoing;
-use crate::event::{ChildNews, Outcome, OutcomeClass, Wait};
+use crate::event::{ChildNews, IncidentCode, Outcome, OutcomeClass, Wait};
 use crate::instance::{ActivityState, Job, Place, Task};
 use crate::key::LocalId;
 use crate::people::resolver_in;
@@ -192,6 +192,14 @@ impl Walk<'_> {
             let node = self.model.definition().element(join).id.clone();
             let reason = "it waits for branches that nothing brings".to_owned();
             self.way.stops.push(WayStop { node, reason });
+        }
+    }
+
+    /// Stops the way at an end that the instance has not earned. No token waits there.
+    pub(super) fn stop_at_last_check(&mut self) {
+        for it in self.state.incidents().values().filter(|it| it.code == IncidentCode::NotEarned) {
+            let node = self.model.definition().element(it.element).id.clone();
+            self.way.stops.push(WayStop { node, reason: it.message.clone() });
         }
     }
 }
