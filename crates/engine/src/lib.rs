@@ -29,6 +29,7 @@ mod time;
 mod people;
 mod rights;
 mod view;
+pub mod search;
 
 /// The decision that refuses.
 pub const REJECT: &str = "reject";

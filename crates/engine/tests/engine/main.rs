@@ -27,3 +27,4 @@ mod active_path;
 mod many_hands;
 mod rules_of_people;
 mod what_is_drawn;
+mod search;

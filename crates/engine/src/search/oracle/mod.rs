@@ -1,0 +1,457 @@
+//! The oracle reads the facts of each instance as an auditor reads a trace, and remembers who said
+//! what about which values. `laws.rs` judges by that.
+//!
+//! It must never look at an [`crate::Instance`], at its account, or at a function of the engine.
+//! Otherwise one fault could be in both.
+
+mod laws;
+mod history;
+mod votes;
+mod file;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use bpmn::{ElementIndex, ElementKind};
+use expr::Value;
+use serde::Serialize;
+
+pub(super) use self::file::File;
+use self::history::{History, Passing};
+use self::laws::Occasion;
+use self::votes::{Ballot, Vote};
+use super::world::place_of;
+use super::{Cast, Law};
+use crate::APPROVE;
+use crate::command::Variables;
+use crate::event::{
+    ActivityEvent, Automatic, BackEvent, BackKind, CallEvent, DebtKind, Event, IncidentCode,
+    IncidentEvent, InstanceEvent, JobEvent, NodePassed, OutcomeClass, RouteDecided, TaskEvent,
+    TokenEvent, VariableEvent, Waived, WentBack,
+};
+use crate::key::LocalId;
+
+/// A law that is broken.
+pub(super) struct Breach {
+    pub(super) law: Law,
+    pub(super) node: String,
+    pub(super) message: String,
+}
+
+/// What the oracle remembers of one instance.
+#[derive(Clone, Default, Serialize)]
+pub(super) struct Memory {
+    /// Index of its file.
+    file: usize,
+    /// The place of its caller, and the call there.
+    caller: Option<(usize, LocalId)>,
+    initiator: String,
+    values: Values,
+    /// The values that it started with.
+    given: Arc<Variables>,
+    nodes: BTreeMap<ElementIndex, Node>,
+    /// The temporary steps that were inserted and not removed.
+    steps: BTreeMap<LocalId, Step>,
+    /// The open tasks.
+    tasks: BTreeMap<LocalId, Ballot>,
+    jobs: BTreeMap<LocalId, ElementIndex>,
+    /// The open calls, each with the place of its instance once that runs.
+    calls: BTreeMap<LocalId, (ElementIndex, Option<usize>)>,
+    /// For each visit that the flow may go straight back from, the visits that it then passes over.
+    passed_over: BTreeMap<Visit, Vec<Visit>>,
+    /// For each branch, the visit that it would go straight back from.
+    plans: BTreeMap<LocalId, Visit>,
+    /// True once an administrator has moved it.
+    was_moved: bool,
+    /// True if it has ended as approved.
+    is_approved: bool,
+}
+
+/// A node, and which of its visits.
+type Visit = (ElementIndex, u32);
+
+/// The data of a request.
+#[derive(Clone, Default, Serialize)]
+struct Values {
+    now: Arc<Variables>,
+    /// Names whose present value comes from a new submit of the initiator.
+    resubmitted: BTreeSet<Arc<str>>,
+}
+
+#[derive(Clone, Default, Serialize)]
+struct Node {
+    history: History,
+    /// The newest vote of each person here. A task that opens again may go on with it.
+    votes: BTreeMap<String, Vote>,
+    /// Who was handed whose work here.
+    stands_for: BTreeSet<(String, String)>,
+    /// Participants whom an administrator has taken out.
+    removed: BTreeSet<String>,
+}
+
+#[derive(Clone, Serialize)]
+struct Step {
+    node: ElementIndex,
+    author: String,
+    history: History,
+}
+
+/// Who brings the variables that the next fact may set.
+enum Writer {
+    /// The person who has just decided this work item.
+    Person { visit: Visit, step: Option<LocalId>, item: LocalId, by_initiator: bool },
+    /// The instance at this place, whose call at this node has just ended.
+    Called(ElementIndex, usize),
+}
+
+/// What matters only within the facts of one command.
+#[derive(Default)]
+struct Moment {
+    writer: Option<Writer>,
+    /// The visits that the last move has undone.
+    undone: Vec<Visit>,
+    /// True if an administrator leaves failed work out. Its job completes, but nobody does it.
+    skips_work: bool,
+    /// The work item whose decision was signed.
+    signed: Option<LocalId>,
+}
+
+pub(super) struct Oracle<'a> {
+    pub(super) files: &'a [File<'a>],
+    pub(super) cast: &'a Cast,
+}
+
+impl Oracle<'_> {
+    /// Takes in the facts of one command on the instance at `place`, and judges after each.
+    pub(super) fn hear(
+        &self,
+        family: &mut [Arc<Memory>],
+        place: usize,
+        facts: &[Event],
+    ) -> Result<(), Breach> {
+        let file = &self.files[family[place].file];
+        let mut moment = Moment::default();
+        for fact in facts {
+            self.judge(family, place, fact, &moment)?;
+            Arc::make_mut(&mut family[place]).note(self, file, fact, &mut moment);
+        }
+        Ok(())
+    }
+
+    fn judge(
+        &self,
+        family: &[Arc<Memory>],
+        place: usize,
+        fact: &Event,
+        moment: &Moment,
+    ) -> Result<(), Breach> {
+        let memory = &family[place];
+        let file = &self.files[memory.file];
+        let breach = |law, node, message| Err(Breach { law, node: file.id(node).into(), message });
+        match (fact, &moment.writer) {
+            (Event::Job(JobEvent::Created(job)), _) if job.continues.is_none() => {
+                laws::judge(self, family, place, Occasion::JobGoesOut(job.element))
+            }
+            (Event::Job(JobEvent::Completed(done)), _) if !moment.skips_work => {
+                match memory.jobs.get(&done.job) {
+                    Some(node) => laws::judge(self, family, place, Occasion::JobIsDone(*node)),
+                    None => Ok(()),
+                }
+            }
+            (Event::Instance(InstanceEvent::Finished(it)), _)
+                if it.outcome.class == OutcomeClass::Completed =>
+            {
+                laws::judge(self, family, place, Occasion::Approved)
+            }
+            (Event::Incident(IncidentEvent::Raised(it)), _)
+                if it.code == IncidentCode::NotEarned =>
+            {
+                breach(Law::LastCheckIsSilent, it.element, format!("NOT_EARNED: {}", it.message))
+            }
+            (Event::Variable(VariableEvent::Set(set)), Some(Writer::Called(node, child))) => {
+                let child = &family[*child];
+                let mut names = set.variables.iter().filter(|(name, value)| {
+                    ***name != *"decision"
+                        && child.given.get(*name) == Some(value)
+                        && memory.values.now.get(*name) != Some(value)
+                });
+                names.next().map_or(Ok(()), |(name, _)| {
+                    let message = format!("{} hands back its old copy of {name}", file.id(*node));
+                    breach(Law::CallKeepsValues, *node, message)
+                })
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+impl Memory {
+    pub(super) fn new(file: usize) -> Self {
+        Self { file, ..Self::default() }
+    }
+
+    fn note(&mut self, oracle: &Oracle<'_>, file: &File<'_>, fact: &Event, moment: &mut Moment) {
+        match fact {
+            Event::Instance(InstanceEvent::Started(it)) => {
+                self.caller = it.parent.map(|parent| (place_of(parent.instance), parent.call));
+                self.initiator = it.initiator.clone().unwrap_or_default();
+            }
+            Event::Instance(InstanceEvent::Finished(it)) => {
+                self.is_approved = it.outcome.class == OutcomeClass::Completed;
+            }
+            Event::Instance(InstanceEvent::Reopened(_)) => self.is_approved = false,
+            Event::Variable(VariableEvent::Set(it)) => {
+                self.write(file, &it.variables, moment.writer.take());
+            }
+            Event::Variable(VariableEvent::Replaced(it)) => {
+                self.values.now = Arc::default();
+                self.write(file, &it.variables, None);
+            }
+            Event::Token(fact) => {
+                moment.writer = None;
+                self.note_token(oracle, file, fact);
+            }
+            Event::Task(fact) => self.note_task(oracle, file, fact, moment),
+            Event::Job(JobEvent::Created(it)) if it.continues.is_none() => {
+                self.jobs.insert(it.job, it.element);
+            }
+            Event::Job(JobEvent::Completed(it)) => self.close(it.job),
+            Event::Activity(ActivityEvent::Cancelled(it)) => self.close(it.activity),
+            Event::Call(fact) => self.note_call(fact, moment),
+            Event::Incident(IncidentEvent::Mended(it)) => moment.skips_work = it.skips,
+            Event::Back(fact) => self.note_back(fact, moment),
+            _ => {}
+        }
+    }
+
+    fn node(&mut self, node: ElementIndex) -> &mut Node {
+        self.nodes.entry(node).or_default()
+    }
+
+    fn close(&mut self, activity: LocalId) {
+        self.tasks.remove(&activity);
+        self.jobs.remove(&activity);
+        self.calls.remove(&activity);
+    }
+
+    /// People have seen what they write with their decision.
+    fn write(&mut self, file: &File<'_>, new: &Variables, by: Option<Writer>) {
+        let is_submit = matches!(&by, Some(Writer::Person { visit: (node, _), step: None, by_initiator: true, .. })
+            if file.is_draft(*node));
+        for (name, value) in new {
+            if self.values.now.get(name) == Some(value) {
+                continue;
+            }
+            Arc::make_mut(&mut self.values.now).insert(name.clone(), value.clone());
+            if is_submit {
+                self.values.resubmitted.insert(name.clone());
+            } else {
+                self.values.resubmitted.remove(name);
+            }
+        }
+        if let Some(Writer::Person { visit, step, item, .. }) = by {
+            self.has_seen(visit, step, item);
+        }
+    }
+
+    fn note_token(&mut self, oracle: &Oracle<'_>, file: &File<'_>, fact: &TokenEvent) {
+        match fact {
+            TokenEvent::Entered(it) => {
+                if self.nodes.is_empty() {
+                    self.given = self.values.now.clone();
+                }
+                let history = &mut self.nodes.entry(it.element).or_default().history;
+                history.begin(history.visits() + 1, &self.values.now);
+                if let ElementKind::BoundaryEvent { host, .. } =
+                    file.definition.element(it.element).kind
+                {
+                    self.node(host).history.pass(Passing::Interrupted(it.element));
+                }
+            }
+            TokenEvent::Decided(it) => {
+                self.read_refusals(oracle, file, it);
+                let now = self.values.now.clone();
+                if let Some(record) = self.node(it.element).history.present_mut() {
+                    record.lines = Some((it.flows.clone(), now));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn note_back(&mut self, fact: &BackEvent, moment: &mut Moment) {
+        match fact {
+            // A return to the signer before stays within its visit.
+            BackEvent::WentBack(went)
+                if went.kind == BackKind::Return
+                    && went.from == Some(went.to)
+                    && went.path.len() == 1 => {}
+            BackEvent::WentBack(went) => {
+                moment.writer = None;
+                moment.undone = went.path.iter().map(|it| (it.element, it.visit)).collect();
+                self.set_undone(&moment.undone, true);
+                self.go_back(went);
+            }
+            BackEvent::StraightBackPlanned(planned) => {
+                let ends = [planned.plan.between.first(), planned.plan.between.last()];
+                let [Some(from), Some(to)] = ends.map(|it| it.map(|it| (it.element, it.number)))
+                else {
+                    return;
+                };
+                let between = moment.undone.iter().copied().filter(|it| *it != from && *it != to);
+                // A retract brings an earlier plan back.
+                self.passed_over.entry(from).or_insert_with(|| between.collect());
+                self.plans.insert(planned.branch, from);
+            }
+            BackEvent::WentStraightBack(went) => {
+                let visits = self.plans.get(&went.branch).map(|it| self.passed_over[it].clone());
+                self.set_undone(&visits.unwrap_or_default(), false);
+            }
+            BackEvent::DebtsWaived(waived) => waived.debts.iter().for_each(|it| self.waive(it)),
+            _ => {}
+        }
+    }
+
+    /// A waiver counts for the node or step that it names. That of a branch names none of its tasks.
+    fn waive(&mut self, debt: &Waived) {
+        match debt.kind {
+            DebtKind::Step => {
+                let named = self.steps.iter_mut().filter(|(id, _)| u64::from(id.0) == debt.id);
+                named.for_each(|(_, step)| step.history.waive());
+            }
+            DebtKind::Branch => {}
+            DebtKind::Refusal
+            | DebtKind::Word
+            | DebtKind::Value
+            | DebtKind::Decision
+            | DebtKind::Signature => self.node(debt.element).history.waive(),
+        }
+    }
+
+    /// A step is undone with the visit of its node.
+    fn set_undone(&mut self, visits: &[Visit], is_undone: bool) {
+        for (node, visit) in visits.iter().copied() {
+            self.node(node).history.set_undone(visit, is_undone);
+            for step in self.steps.values_mut().filter(|step| step.node == node) {
+                step.history.set_undone(visit, is_undone);
+            }
+        }
+    }
+
+    fn go_back(&mut self, went: &WentBack) {
+        match went.kind {
+            BackKind::Retract => {
+                self.node(went.to).votes.remove(&went.operator);
+            }
+            BackKind::Reroute | BackKind::Correct | BackKind::Reopen => {
+                self.was_moved |= !went.operator.is_empty();
+            }
+            BackKind::Return | BackKind::Rejected | BackKind::ToCaller | BackKind::ByCaller => {}
+        }
+    }
+
+    /// A refusal is read if the lines would have been chosen differently after an approval.
+    fn read_refusals(&mut self, oracle: &Oracle<'_>, file: &File<'_>, taken: &RouteDecided) {
+        let refused = self.nodes.iter().filter(|(_, it)| file::refuses(it.history.word()));
+        for node in refused.map(|(node, _)| *node).collect::<Vec<_>>() {
+            let is_between = |it: &ElementIndex| {
+                let is_on_the_way = *it == taken.element || file.comes_before(*it, taken.element);
+                file.comes_before(node, *it) && is_on_the_way
+            };
+            let is_last = (node == taken.element || file.comes_before(node, taken.element))
+                && !self.nodes.iter().any(|(at, it)| is_between(at) && it.history.word().is_some());
+            let if_approved = |name: &str| match name {
+                "decision" if is_last => Some(Value::from(APPROVE)),
+                "decision" => taken.inputs.get(name).cloned(),
+                "decisions" => Some(self.decisions(file, |it| it == node)),
+                _ => oracle.value(&self.values, name),
+            };
+            let differs = file.lines(taken.element, &if_approved) != taken.flows;
+            if let Some(record) = self.node(node).history.present_mut() {
+                record.is_read |= differs && !taken.inputs.is_empty();
+            }
+        }
+    }
+
+    /// The word of each node, as if some of them had approved.
+    fn decisions(&self, file: &File<'_>, approves: impl Fn(ElementIndex) -> bool) -> Value {
+        let words = self.nodes.iter().filter_map(|(node, it)| {
+            let word = if approves(*node) { APPROVE } else { it.history.word()? };
+            Some((Arc::from(file.id(*node)), Value::from(word)))
+        });
+        Value::Context(Arc::new(words.collect()))
+    }
+
+    fn note_call(&mut self, fact: &CallEvent, moment: &mut Moment) {
+        match fact {
+            CallEvent::Opened(it) => {
+                self.calls.insert(it.activity, (it.element, None));
+            }
+            CallEvent::ChildStarted(it) => {
+                let child = Some(place_of(it.child));
+                self.calls.entry(it.activity).and_modify(|call| call.1 = child);
+            }
+            CallEvent::Completed(it) => {
+                if let Some((node, Some(child))) = self.calls.remove(&it.activity) {
+                    self.node(node).history.pass(Passing::Called(child));
+                    moment.writer = Some(Writer::Called(node, child));
+                }
+            }
+            CallEvent::ChildWorked(_)
+            | CallEvent::ParcelQueued(_)
+            | CallEvent::ParcelDelivered(_) => {}
+        }
+    }
+
+    fn note_task(
+        &mut self,
+        oracle: &Oracle<'_>,
+        file: &File<'_>,
+        fact: &TaskEvent,
+        moment: &mut Moment,
+    ) {
+        match fact {
+            TaskEvent::Opened(it) => self.open_task(it, &self.named(oracle, file, it.element)),
+            TaskEvent::ItemsAdded(it) => self.add_seats(it.task, &it.items, &it.units),
+            TaskEvent::ItemChanged(it) => self.change_seat(oracle, it, moment),
+            TaskEvent::Decided(it) => self.decide_task(it, moment),
+            TaskEvent::NodePassed(it) => self.pass_node(oracle, file, it),
+            TaskEvent::StepInserted(it) => {
+                let (node, author) = (it.inserted.element, it.inserted.by.clone());
+                self.steps.insert(it.step, Step { node, author, history: History::default() });
+            }
+            // If anybody else removes a step, it is still owed.
+            TaskEvent::StepRemoved(it) => self.steps.retain(|id, step| {
+                *id != it.step || (it.by != step.author && it.by != oracle.cast.administrator)
+            }),
+            _ => {}
+        }
+    }
+
+    fn named(&self, oracle: &Oracle<'_>, file: &File<'_>, node: ElementIndex) -> Vec<String> {
+        file.people(node, &|name: &str| oracle.value(&self.values, name))
+    }
+
+    fn pass_node(&mut self, oracle: &Oracle<'_>, file: &File<'_>, passed: &NodePassed) {
+        let passing = match (&passed.automatic, passed.decision.as_deref()) {
+            (Automatic::Skipped | Automatic::Nobody, None | Some(APPROVE)) => Passing::Skipped,
+            (why, _) => {
+                let people = self.named(oracle, file, passed.element);
+                let ballot = self.without_asking(passed.element, people, why);
+                Passing::Decided(passed.decision.clone(), ballot)
+            }
+        };
+        self.node(passed.element).history.pass(passing);
+    }
+}
+
+impl Oracle<'_> {
+    /// A name as an expression reads it. No variable stands for a decision.
+    fn value(&self, values: &Values, name: &str) -> Option<Value> {
+        match name {
+            "initiator" => Some(Value::from(self.cast.initiator.as_str())),
+            "decision" | "decisions" => None,
+            _ => values.now.get(name).cloned(),
+        }
+    }
+}

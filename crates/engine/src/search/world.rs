@@ -1,0 +1,202 @@
+//! A request with the instances that it has called, and what the oracle remembers of each. Carries
+//! out one act as a server would, and shows its facts to the oracle.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+
+use super::acts::{Act, Deed};
+use super::fingerprint::Fingerprint;
+use super::oracle::{Breach, File, Memory, Oracle};
+use super::{Cast, Law};
+use crate::command::{Command, DefinitionRef, HearChild, StartInstance, Variables};
+use crate::directory::Directory;
+use crate::event::{OutcomeClass, Parcel, Parent};
+use crate::instance::Instance;
+use crate::key::{Key, LocalId, Millis, Partition};
+use crate::library::{Decision, Library, Pick};
+use crate::limits::Limits;
+use crate::model::Model;
+use crate::rejection::Rejection;
+use crate::step::step;
+
+/// When each request starts: 2026-01-01T00:00:00Z.
+const BEGINNING: Millis = Millis(1_767_225_600_000);
+
+/// What is the same in all states. The first model is that of the request.
+pub(super) struct Stage<'a> {
+    pub(super) models: &'a [Arc<Model>],
+    pub(super) files: Vec<File<'a>>,
+    pub(super) library: &'a dyn Library,
+    pub(super) cast: &'a Cast,
+    pub(super) limits: Limits,
+}
+
+/// One state of the search.
+#[derive(Clone)]
+pub(super) struct World {
+    /// In the order of their starts. The sequence number in a key is the place here, from 1.
+    pub(super) members: Vec<Member>,
+    memories: Vec<Arc<Memory>>,
+    pub(super) now: Millis,
+}
+
+#[derive(Clone)]
+pub(super) struct Member {
+    /// Index of its model.
+    pub(super) model: usize,
+    pub(super) instance: Arc<Instance>,
+}
+
+/// What an act leads to, if the engine does not refuse it.
+pub(super) type Judged<T> = Result<Result<T, Breach>, Rejection>;
+
+impl World {
+    pub(super) fn start(stage: &Stage<'_>, variables: &Variables) -> Judged<Self> {
+        let mut world = Self { members: Vec::new(), memories: Vec::new(), now: BEGINNING };
+        let key = stage.models[0].definition().key.as_str().into();
+        let start = world.newcomer(stage, DefinitionRef { key, version: 1 }, variables);
+        Ok(world.carry_out(stage, 0, &Command::Start(start))?.map(|()| world))
+    }
+
+    pub(super) fn after(&self, stage: &Stage<'_>, act: &Act) -> Judged<Self> {
+        let mut world = Self { now: Millis(self.now.0 + 1), ..self.clone() };
+        let judged = match &act.deed {
+            Deed::Deliver(parcel) => Ok(world.deliver(stage, act.member, *parcel)),
+            Deed::Send(command) => {
+                if let Command::FireTimer { due, .. } = command.as_ref() {
+                    world.now = world.now.max(*due);
+                }
+                world.carry_out(stage, act.member, command)
+            }
+        };
+        Ok(judged?.map(|()| world))
+    }
+
+    pub(super) fn is_approved(&self) -> bool {
+        self.members[0].instance.outcome().is_some_and(|it| it.class == OutcomeClass::Completed)
+    }
+
+    pub(super) fn fingerprint(&self, print: &mut Fingerprint) -> u128 {
+        for (Member { instance, .. }, memory) in self.members.iter().zip(&self.memories) {
+            print.add(&(instance, memory), instance.revision());
+        }
+        print.take()
+    }
+
+    /// Adds an instance that has not started, and returns its start.
+    fn newcomer(
+        &mut self,
+        stage: &Stage<'_>,
+        definition: DefinitionRef,
+        variables: &Variables,
+    ) -> StartInstance {
+        let model = stage.models.iter().position(|it| *it.definition().key == *definition.key);
+        let model = model.expect("each called process was given");
+        let key = Key::instance_of(Partition(0), self.members.len() as u64 + 1);
+        self.members.push(Member { model, instance: Arc::new(Instance::unborn(key)) });
+        self.memories.push(Arc::new(Memory::new(model)));
+        StartInstance {
+            key,
+            definition,
+            business_key: None,
+            initiator: Some(stage.cast.initiator.clone()),
+            variables: variables.clone(),
+            at: None,
+            parent: None,
+            caller_path: None,
+            root_caller: None,
+            generation: 1,
+        }
+    }
+
+    fn carry_out(&mut self, stage: &Stage<'_>, member: usize, command: &Command) -> Judged<()> {
+        let Member { model, instance } = &self.members[member];
+        let model = &stage.models[*model];
+        let library = Family { stage, members: &self.members };
+        let decide = || step(model, &library, instance, command, self.now, &stage.limits);
+        let Ok(decided) = catch_unwind(AssertUnwindSafe(decide)) else {
+            let (node, message) = (String::new(), "the engine panics".to_owned());
+            return Ok(Err(Breach { law: Law::NoPanic, node, message }));
+        };
+        let decided = decided?;
+        self.members[member].instance = Arc::new(decided.after);
+        let oracle = Oracle { files: &stage.files, cast: stage.cast };
+        Ok(oracle.hear(&mut self.memories, member, &decided.events))
+    }
+
+    /// Delivers a parcel and confirms that at once. A refusal counts as an answer, as on a server.
+    fn deliver(&mut self, stage: &Stage<'_>, sender: usize, parcel: LocalId) -> Result<(), Breach> {
+        let from = self.members[sender].instance.clone();
+        let mut child = None;
+        let told = match from.parcels()[&parcel].clone() {
+            Parcel::StartChild { call, definition, version, variables, caller_path, .. } => {
+                from.activity(call).map(|_| {
+                    let definition = DefinitionRef { key: definition, version };
+                    let depth = from.parent().map_or(1, |parent| parent.depth + 1);
+                    let start = StartInstance {
+                        parent: Some(Parent { instance: from.key(), call, depth }),
+                        caller_path: Some(caller_path),
+                        root_caller: Some(from.family()),
+                        ..self.newcomer(stage, definition, &variables)
+                    };
+                    child = Some(start.key);
+                    (start.key, Command::Start(start))
+                })
+            }
+            Parcel::CancelChild { child } => Some((child, Command::Cancel)),
+            Parcel::UndoChild { child, operator, reason } => {
+                Some((child, Command::Undo { operator, reason }))
+            }
+            Parcel::RedoChild { child } => Some((child, Command::Redo)),
+            Parcel::ToParent { parent, call, news } => {
+                let (child, decided) = (Some(from.key()), from.last_transition().is_some());
+                Some((parent, Command::ChildNews(HearChild { call, child, news, decided })))
+            }
+            Parcel::Message { .. }
+            | Parcel::Subscribe { .. }
+            | Parcel::Unsubscribe { .. }
+            | Parcel::Signal { .. } => None,
+        };
+        if let Some((to, command)) = told {
+            self.carry_out(stage, place_of(to), &command).unwrap_or(Ok(()))?;
+        }
+        self.carry_out(stage, sender, &Command::ParcelDelivered { parcel, child }).unwrap_or(Ok(()))
+    }
+}
+
+/// The library of the search, with the instances and models of a world.
+struct Family<'a> {
+    stage: &'a Stage<'a>,
+    members: &'a [Member],
+}
+
+impl Library for Family<'_> {
+    fn definition(&self, key: &str, _pick: &Pick) -> Option<u32> {
+        self.stage.models.iter().any(|it| it.definition().key == key).then_some(1)
+    }
+
+    fn model(&self, definition: &DefinitionRef) -> Option<Arc<Model>> {
+        self.stage.models.iter().find(|it| *it.definition().key == *definition.key).cloned()
+    }
+
+    fn instance(&self, key: Key) -> Option<Instance> {
+        self.members.get(place_of(key)).map(|it| it.instance.as_ref().clone())
+    }
+
+    fn decision(&self, id: &str, pick: &Pick) -> Option<Decision> {
+        self.stage.library.decision(id, pick)
+    }
+
+    fn directory(&self) -> Arc<Directory> {
+        self.stage.library.directory()
+    }
+
+    fn level(&self) -> u32 {
+        self.stage.library.level()
+    }
+}
+
+/// The place of an instance among the members.
+pub(super) fn place_of(key: Key) -> usize {
+    key.sequence() as usize - 1
+}
