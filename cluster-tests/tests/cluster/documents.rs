@@ -219,6 +219,11 @@ fn examples_of_trials_are_true() {
 }
 
 #[test]
+fn the_page_on_earned_approvals_is_true() {
+    examples_run("docs/earned.md", 2);
+}
+
+#[test]
 fn the_first_approval_is_true() {
     examples_run("docs/first-approval.md", 5);
 }

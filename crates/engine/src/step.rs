@@ -230,6 +230,7 @@ fn go_on(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) -> Result<(), 
     }
     account::calls::check_writes(ctx, before)?;
     walk::run(ctx)?;
+    account::last_check::stop_open_jobs(ctx, before);
     approval::ask_all_again(ctx);
     approval::end_writes(ctx);
     approval::acknowledge_by_deciding(ctx, command);

@@ -8,8 +8,10 @@ use bpmn::ElementIndex;
 use super::{Entry, Point, calls, can_approve, debts, refusals, rests, tokens, way};
 use crate::back::Spot;
 use crate::ctx::Ctx;
+use crate::data::fields::put_off::failed_put_off;
 use crate::event::{DebtKind, IncidentCode};
-use crate::instance::Instance;
+use crate::flow::region;
+use crate::instance::{Instance, Measure};
 use crate::key::LocalId;
 
 /// All that the account lacks on the way to a branch, or anywhere.
@@ -23,7 +25,22 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     for spot in way::current(ctx.model.definition(), ctx.state(), to) {
         debts::at(ctx, spot, &mut found);
     }
+    found.extend(failed_checks(ctx));
     found
+}
+
+/// The checks of the form that a new submit has put off, and that fail.
+fn failed_checks(ctx: &Ctx<'_>) -> Option<Entry> {
+    let (state, start) = (ctx.state(), Spot { branch: Instance::ROOT_BRANCH, index: 0 });
+    let submit = state.account().submitted_at();
+    if submit == 0 || ctx.is_preview || state.account().waived_at(DebtKind::Check, submit).is_some()
+    {
+        return None;
+    }
+    let names: Vec<String> =
+        failed_put_off(ctx, &Default::default()).into_iter().map(|it| it.field).collect();
+    let is_known = !names.is_empty() && !state.branch(start.branch).path.is_empty();
+    is_known.then(|| Entry { names, ..Entry::new(DebtKind::Check, state, start, submit) })
 }
 
 /// What keeps the work of a branch at an element from going out. The ways that the file draws for a
@@ -61,6 +78,32 @@ pub(crate) fn stops_work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementInd
     let Some(message) = message(ctx, &missing_at(ctx, branch, element)) else { return false };
     ctx.park(branch, element, IncidentCode::NotEarned, message);
     true
+}
+
+/// A worker reads the variables when it takes a job. So a job that is open is checked again after a
+/// step that has changed any.
+pub(crate) fn stop_open_jobs(ctx: &mut Ctx<'_>, before: &Instance) {
+    let state = ctx.state();
+    if state.activities().sum(Measure::Jobs) == 0
+        || !(rests::may_be_outdated(ctx) || state.parent().is_some())
+        || state.changed_since(before.revision()).next().is_none()
+        || (state.parent().is_none() && rests::outdated(ctx, None).is_empty())
+    {
+        return;
+    }
+    let jobs = state.activities().having(Measure::Jobs).filter(|(id, it)| {
+        let is_work =
+            state.job(**id).is_some_and(|job| job.handler.is_none() && job.continues.is_none());
+        is_work && before.job(**id).is_some() && super::goes_out(&ctx.element(it.element).kind)
+    });
+    for (id, branch, element) in
+        jobs.map(|(id, it)| (*id, it.branch, it.element)).collect::<Vec<_>>()
+    {
+        if let Some(message) = message(ctx, &missing_at(ctx, branch, element)) {
+            region::cancel_activity(ctx, id);
+            ctx.park(branch, element, IncidentCode::NotEarned, message);
+        }
+    }
 }
 
 /// Keeps an instance without tokens from ending as approved at an element. True if it did.

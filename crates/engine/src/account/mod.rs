@@ -87,6 +87,7 @@ impl Entry {
             DebtKind::Branch => format!("a branch of {node} was not finished"),
             DebtKind::Decision => format!("{node} lacks the approval{of}"),
             DebtKind::Step => format!("the temporary step{of} at {node} was not taken"),
+            DebtKind::Check => format!("the check of {names} fails"),
             DebtKind::Signature => format!("{node} lacks the signature{of}"),
         }
     }

@@ -271,7 +271,7 @@ pub(crate) fn may_be_outdated(ctx: &Ctx<'_>) -> bool {
             }
     };
     state.account().has_changes()
-        && (state.account().has_submit()
+        && (state.account().submitted_at() > 0
             || ctx.model.has_calls()
             || guarded.iter().any(has_changed))
 }

@@ -196,16 +196,14 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
             readmission: Readmission { kind: BackKind::Return, vote },
         });
     }
-    let Some(plan) = plan else { return enter(ctx, branch, element) };
+    let Some(plan) = plan else { return enter(ctx, branch, element, is_outdated) };
     ctx.emit(NodeEntered { branch, element, flow: None, at: ctx.now });
     ctx.emit(StraightBackPlanned { branch, plan: Box::new(plan) });
     ctx.push(Move::Prepare { branch, element });
 }
 
-fn enter(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
-    if !matches!(ctx.element(element).kind, ElementKind::StartEvent(_))
-        || ctx.state().visits(element) < 2
-    {
+fn enter(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, is_outdated: bool) {
+    if is_outdated || !matches!(ctx.element(element).kind, ElementKind::StartEvent(_)) {
         return ctx.push(Move::Enter { branch, element });
     }
     // The initiator has decided here.

@@ -52,6 +52,8 @@ pub enum DebtKind {
     Step,
     /// An approval was not signed.
     Signature,
+    /// A check of the form fails, and nobody is left whom it could be shown to.
+    Check,
 }
 
 impl DebtKind {
@@ -66,6 +68,7 @@ impl DebtKind {
             Self::Decision => "decision",
             Self::Step => "step",
             Self::Signature => "signature",
+            Self::Check => "check",
         }
     }
 }

@@ -28,6 +28,8 @@ const KEPT_BYTES_MAX: usize = 512;
 pub(crate) struct Account {
     /// The changes of variables since something first rested on them.
     changes: SharedMap<u64, Arc<Change>>,
+    /// When the first token moved. Only the variables of the start are older.
+    began_at: u64,
     /// When something last came to rest on the variables.
     rested_at: u64,
     /// The vote whose variables are being written.
@@ -105,8 +107,9 @@ impl Account {
         !self.changes.is_empty()
     }
 
-    pub(crate) fn has_submit(&self) -> bool {
-        self.submitted_at > 0
+    /// The revision of the last new submit, or 0.
+    pub(crate) fn submitted_at(&self) -> u64 {
+        self.submitted_at
     }
 
     pub(crate) fn has_decision(&self) -> bool {
@@ -175,6 +178,16 @@ impl Instance {
         &self.account
     }
 
+    /// True if a variable has got another value since the start.
+    pub(crate) fn has_changed_since_start(&self, name: &str) -> bool {
+        self.changed_at(name) > self.account.began_at
+    }
+
+    /// The vote that brought the present value of a variable, if one did.
+    pub(crate) fn writer_of(&self, name: &str) -> Option<&Writer> {
+        self.account.changes.get(&self.changed_at(name))?.writer.as_ref()
+    }
+
     /// Enters a fact. This comes before the fact changes anything else.
     pub(super) fn enter_in_account(&mut self, event: &Event) {
         let revision = self.revision;
@@ -193,9 +206,12 @@ impl Instance {
                 self.account.rested_at = revision;
                 self.account.writer = Some(Writer { vote: revision, ..Writer::default() });
             }
-            // The approvals of a caller rest on the variables that an instance is called with.
-            Event::Token(_) if self.account.rested_at == 0 && self.parent.is_some() => {
-                self.account.rested_at = revision;
+            Event::Token(_) if self.account.began_at == 0 => {
+                self.account.began_at = revision;
+                // The approvals of a caller rest on the variables that an instance is called with.
+                if self.parent.is_some() {
+                    self.account.rested_at = revision;
+                }
             }
             Event::Back(BackEvent::WentBack(went)) if went.kind.is_of_administrator() => {
                 self.account.unnamed_moves = [self.account.unnamed_moves[1], revision];

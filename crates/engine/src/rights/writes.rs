@@ -17,16 +17,10 @@ use crate::data::fields::columns::{Refused, path};
 use crate::data::fields::types::{items, member};
 use crate::data::form::fields_of;
 use crate::event::InsertedStep;
-use crate::instance::{Activity, Instance, Transition};
+use crate::instance::{Activity, Instance};
 use crate::key::LocalId;
 use crate::model::Model;
 use crate::rejection::Rejection;
-
-/// The variables of a start are set by one of its first so many facts. What people and workers set comes later.
-pub(crate) const START_FACTS_MAX: u64 = 5;
-/// What a person brings with a decision is set by one of the next so many facts. The flow needs more to reach
-/// another node.
-pub(crate) const DECISION_FACTS_MAX: u64 = 2;
 
 const OF_OTHERS: &str = "somebody else has written it; leave it out, or send it back unchanged";
 const BEYOND_INSERTER: &str = "whoever inserted this step could not write it; leave it out";
@@ -79,12 +73,10 @@ pub(crate) fn is_user_task(model: &Model, element: ElementIndex) -> bool {
 
 /// True if the last change of a variable came neither with the start nor with a decision of the initiator.
 fn is_by_others(state: &Instance, name: &str) -> bool {
-    let changed = state.changed_at(name);
-    let has_brought = |it: &Transition| {
-        state.initiator() == Some(it.operator.as_str())
-            && (it.revision..=it.revision + DECISION_FACTS_MAX).contains(&changed)
-    };
-    changed > START_FACTS_MAX && !state.decisions().iter().any(has_brought)
+    let is_hers = state
+        .writer_of(name)
+        .is_some_and(|it| it.is_submit || state.initiator() == Some(&it.person));
+    state.has_changed_since_start(name) && !is_hers
 }
 
 /// A variable that would get another value.

@@ -168,6 +168,9 @@ fn aside(state: &Instance, wrong: &mut Vec<String>) {
 /// An open ad-hoc sub-process may have no tokens while it waits for activities to be started, and
 /// so may a paused loop before its first runs.
 fn may_be_empty(model: &Model, state: &Instance, region: LocalId) -> bool {
+    if region == Instance::ROOT_REGION {
+        return is_stopped_at_its_end(state);
+    }
     let visit = state.region(region);
     let Some(activity) = visit.activity.and_then(|id| state.activity(id)) else { return false };
     let kind = &model.definition().element(activity.element).kind;
@@ -349,11 +352,18 @@ fn leftovers(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
     }
 }
 
+/// True if the last check keeps the instance from ending.
+fn is_stopped_at_its_end(state: &Instance) -> bool {
+    state.incidents().values().any(|it| it.code == crate::IncidentCode::NotEarned)
+}
+
 /// Nothing is open in a finished instance, but something is in a running one.
 fn ending(state: &Instance, wrong: &mut Vec<String>) {
     let lives = state.branches().values().any(|branch| branch.at.is_leaf());
     match state.status() {
-        Status::Running if !lives => wrong.push("nothing lives, but there is no outcome".into()),
+        Status::Running if !lives && !is_stopped_at_its_end(state) => {
+            wrong.push("nothing lives, but there is no outcome".into())
+        }
         Status::Running => {}
         Status::Finished => {
             if lives || !state.activities().is_empty() || !state.incidents().is_empty() {
@@ -406,6 +416,7 @@ fn waking(state: &Instance, wrong: &mut Vec<String>) {
                 state.activity(activity).is_some()
                     || state.regions().get(&activity).is_some_and(|region| region.open)
             }
+            None if incident.code == crate::IncidentCode::NotEarned => state.outcome().is_none(),
             None => state
                 .branches()
                 .get(&incident.branch)

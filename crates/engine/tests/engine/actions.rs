@@ -131,8 +131,8 @@ fn compare_votes(driver: &Driver, state: &Instance, task: LocalId, approval: &St
             && is_added(it.key.local())
             && ["open", "waiting"].contains(&it.state.as_str())
     };
-    let is_enough =
-        is_last && shown.approved + own.weight >= shown.needed && !shown.voices.iter().any(is_owed);
+    let brings = if is_last { own.weight } else { 0 };
+    let is_enough = shown.approved + brings >= shown.needed && !shown.voices.iter().any(is_owed);
     let passes = approval.events.iter().any(|event| {
         matches!(event, Event::Task(TaskEvent::Decided(it)) if it.decision.as_deref() == Some("approve"))
     });

@@ -90,6 +90,14 @@ fn a_fault_in_any_part_stops_the_request_and_names_what_is_missing() {
 }
 
 #[test]
+fn a_job_that_is_open_is_stopped_too() {
+    let commands = "complete a user=ann\ncomplete b user=bob\nset $amount=90000";
+    let driver = planted::with(Lapse::ChangeUnnoticed, || run(CASES[2].1, LAST[0], commands));
+    assert_eq!(incident(&driver).1.code, IncidentCode::NotEarned);
+    assert_eq!(driver.instance.activities().sum(engine::Measure::Jobs), 0);
+}
+
+#[test]
 fn a_retry_asks_again() {
     for_each_stop(|task, last, commands, _, _| {
         let id = incident(&run(task, last, &commands)).0;

@@ -171,11 +171,14 @@ impl Sum {
 impl Tally {
     /// The approvals that are enough, with those of approvers who were added.
     pub(super) fn needed(&self, rules: &Approval, task: &Task) -> u64 {
-        let added = Self::among(rules, task, |unit| super::is_added(task, unit)).everybody().units;
-        match self.mode(rules) {
-            Mode::Any => self.everybody().units.min(1 + added).max(1),
-            _ => self.enough(rules),
+        let named = Self::among(rules, task, |unit| !super::is_added(task, unit));
+        let mode = self.mode(rules);
+        if mode == Mode::All || named.everybody().units == 0 {
+            return self.enough(rules);
         }
+        let added = Self::among(rules, task, |unit| super::is_added(task, unit));
+        let more = added.approved.and(added.pending).measured(mode);
+        self.enough(rules).max(named.enough(rules) + more)
     }
 
     /// The approvals that the mode asks for.

@@ -21,7 +21,7 @@ use crate::instance::{Holder, Instance};
 use crate::key::LocalId;
 use crate::operation::check_bytes;
 use crate::rejection::Rejection;
-use crate::rights::writes::{START_FACTS_MAX, check_writes};
+use crate::rights::writes::check_writes;
 
 /// What is wrong with the value of a field.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,7 +68,7 @@ pub(crate) fn check_work(
         // The initiator submits again, and must not learn what others have filled in.
         _ => {
             let variable = columns::meant(model, name).map_or(name, |(table, _)| &table.name);
-            ctx.state().changed_at(variable) > START_FACTS_MAX
+            ctx.state().has_changed_since_start(variable)
                 && model.hides(name)
                 && !columns::is_sent(model, fields_of(model, element), variables, name)
         }

@@ -18,7 +18,7 @@ use crate::data::evaluate::INITIATOR;
 use crate::instance::Instance;
 use crate::model::form::Slot;
 use crate::rejection::Rejection;
-use crate::rights::writes::{DECISION_FACTS_MAX, START_FACTS_MAX, is_user_task};
+use crate::rights::writes::is_user_task;
 
 /// Refuses an approval with these variables while such a check fails.
 pub(crate) fn check_put_off(
@@ -70,20 +70,23 @@ pub(crate) fn failed_put_off(ctx: &Ctx<'_>, variables: &Variables) -> Vec<FieldP
 /// by the last new submit.
 fn is_put_off(ctx: &Ctx<'_>, slot: Slot) -> bool {
     let (model, state) = (ctx.model, ctx.state());
-    let newest = state.decisions().iter().rfind(|it| !is_user_task(model, it.element));
-    let Some(submitted) = newest.map(|it| it.revision + DECISION_FACTS_MAX) else { return false };
+    let submitted = state.account().submitted_at();
+    if submitted == 0 {
+        return false;
+    }
     let field = &model.definition().form[slot.0];
     let check = slot.1.map_or(field, |it| &field.columns[it]).check.iter();
     let read = check.flat_map(|it| model.read_by(it)).filter_map(|it| model.field(it));
     let read: Vec<&FormField> = read.chain([field]).collect();
-    let is_late = |name: &str| state.changed_at(name) > START_FACTS_MAX;
+    let is_late = |name: &str| state.has_changed_since_start(name);
     let mut columns = model.form().columns_checked[&slot].iter();
     let reads_hidden = read.iter().any(|it| is_late(&it.name) && model.hides(&it.name))
         || columns.any(|it| it.split('.').next().is_some_and(is_late) && model.hides(it));
     let is_submitted = |it: &&FormField| {
         (it.calculate.is_some() || !model.hides(&it.name))
             && is_late(&it.name)
-            && state.changed_at(&it.name) <= submitted
+            && (state.changed_at(&it.name) < submitted
+                || state.writer_of(&it.name).is_some_and(|it| it.is_submit))
     };
     reads_hidden && read.iter().any(is_submitted)
 }
