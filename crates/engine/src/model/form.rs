@@ -3,7 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bpmn::{ElementKind, Expression, FieldAccess, FieldType, FormField, SourcePosition};
+use bpmn::{
+    Element, ElementKind, Expression, FieldAccess, FieldType, Fields, FormField, SourcePosition,
+};
 use expr::Value;
 
 use super::{Model, ModelProblem};
@@ -92,6 +94,13 @@ fn path(fields: &[FormField], slot: Slot) -> String {
 /// True if the value of a field may follow from other fields.
 fn is_derived(field: &FormField) -> bool {
     field.calculate.is_some() || field.show.is_some()
+}
+
+/// The rights of a user task, if they can make a file invalid. Release 0.1.0 read a list of fields with Chinese
+/// separators as one name, and a file that it has stored must still compile.
+fn checked_rights(element: &Element) -> Option<&Fields> {
+    let ElementKind::UserTask(task) = &element.kind else { return None };
+    (!task.rules().has_split_fields).then(|| task.fields())
 }
 
 struct Checker<'a> {
@@ -231,8 +240,8 @@ impl Checker<'_> {
         let columns = read.iter().filter(|it| it.1.is_some()).map(name).collect();
         let read = Vec::from_iter(read.iter().map(name));
         let found = self.model.definition.elements.iter().find_map(|element| {
-            let ElementKind::UserTask(task) = &element.kind else { return None };
-            let access = |name: &str| task.fields().access(name);
+            let rights = checked_rights(element)?;
+            let access = |name: &str| rights.access(name);
             let hidden = read.iter().find(|it| access(it) == FieldAccess::Hidden)?;
             Some((&element.id, hidden, inputs.iter().find(|it| access(it).may_write())?))
         });
@@ -252,11 +261,11 @@ impl Checker<'_> {
     fn columns(&mut self) {
         let model = self.model;
         for element in &model.definition.elements {
-            let ElementKind::UserTask(task) = &element.kind else { continue };
-            for (name, access) in &task.fields().named {
+            let Some(rights) = checked_rights(element) else { continue };
+            for (name, access) in &rights.named {
                 let Some((variable, _)) = name.split_once('.') else { continue };
                 let table = model.field(variable).filter(|it| it.kind == FieldType::Table);
-                let is_hidden = task.fields().access(variable) == FieldAccess::Hidden;
+                let is_hidden = rights.access(variable) == FieldAccess::Hidden;
                 let (why, hint) = match columns::meant(model, name) {
                     None if table.is_none() => (
                         "the form has no such table",
