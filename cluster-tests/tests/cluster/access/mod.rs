@@ -6,6 +6,7 @@ mod sessions;
 mod tenants;
 mod wire;
 mod forms;
+mod writers;
 mod ldap;
 mod files;
 mod drafts;
