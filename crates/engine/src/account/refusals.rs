@@ -15,13 +15,13 @@ use crate::back::{self, Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
-use crate::event::{Cause, DebtKind, IncidentCode, OutcomeClass};
-use crate::flow::route;
-use crate::instance::{DECISION, Decision};
+use crate::event::{Automatic, Cause, DebtKind, IncidentCode, OutcomeClass, TaskDecided};
+use crate::flow::{region, route};
+use crate::instance::{DECISION, Decision, Measure};
 use crate::key::LocalId;
 use crate::model::Role;
 use crate::model::readers::{self, Carrier};
-use crate::{APPROVE, REJECT, is_refusal};
+use crate::{APPROVE, REJECT, approval, is_refusal};
 
 /// The decisions of this many other nodes are tried in every combination.
 const COMBINED_MAX: usize = 6;
@@ -44,7 +44,7 @@ pub(super) fn standing_since(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64) -> 
     if !state.account().has_refusal() {
         return Vec::new();
     }
-    let mut found = Vec::new();
+    let (mut found, mut read) = (Vec::new(), None);
     for spot in way::current(ctx.model.definition(), state, to) {
         let visit = spot.visit(state);
         let Some(done) = visit.done.as_deref() else { continue };
@@ -56,51 +56,69 @@ pub(super) fn standing_since(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64) -> 
         {
             continue;
         }
-        let people = done.handlers.last().cloned().into_iter().collect();
+        let people = Vec::from_iter(done.dissenters.last().or(done.handlers.last()).cloned());
         let entry = Entry { people, ..Entry::new(DebtKind::Refusal, state, spot, done.revision) };
-        found.extend(unless_read(ctx, entry));
+        found.extend(unless_read(ctx, read.get_or_insert_with(|| readings(ctx)), entry));
     }
     found.sort_by_key(|it| it.entry.id);
     found
 }
 
-/// None if a choice since the refusal has read it, or has read a variable that was computed from it.
-fn unless_read(ctx: &Ctx<'_>, entry: Entry) -> Option<Refusal> {
-    let (state, node) = (ctx.state(), ctx.element(entry.element));
-    let mut computed: BTreeSet<&Arc<str>> = BTreeSet::new();
+/// A place that a token has passed, and where an expression can read a decision.
+struct Reading {
+    spot: Spot,
+    at: Point,
+    /// The results that made `decision` there, by their revisions.
+    last: BTreeSet<u64>,
+}
+
+/// All such places, in the order of the flow.
+fn readings(ctx: &Ctx<'_>) -> Vec<Reading> {
+    let (state, mut found) = (ctx.state(), Vec::new());
     for (branch, index) in state.way() {
         let spot = Spot { branch, index };
         let visit = spot.visit(state);
         let is_left =
             visit.left > 0 || visit.decision.is_some() || state.branch(branch).at.is_over();
+        let (entry, exit) =
+            ((Point::In(visit.element), index), (Point::Out(visit.element), index + 1));
+        for (at, visits) in [entry].into_iter().chain(is_left.then_some(exit)) {
+            let is_old = visit.decision.is_some() && state.is_of_earlier_version(visit);
+            if is_old || !ctx.model.readers_at(at).is_empty() {
+                found.push(Reading { spot, at, last: state.results_before(branch, visits) });
+            }
+        }
+    }
+    found
+}
+
+/// None if a choice since the refusal has read it, or has read a variable that was computed from it.
+fn unless_read(ctx: &Ctx<'_>, readings: &[Reading], entry: Entry) -> Option<Refusal> {
+    let (state, node) = (ctx.state(), ctx.element(entry.element));
+    let mut computed: BTreeSet<&Arc<str>> = BTreeSet::new();
+    for Reading { spot, at, last } in readings {
+        let visit = spot.visit(state);
         if visit.gave.max(visit.left) < entry.id {
             continue;
         }
-        let points = [Some(Point::In(visit.element)), is_left.then_some(Point::Out(visit.element))];
-        for at in points.into_iter().flatten() {
-            let here = ctx.model.readers_at(at);
-            let end = index + usize::from(matches!(at, Point::Out(_)));
-            let is_last = !here.is_empty() && state.goes_on_with(branch, end, entry.id);
-            for it in here {
-                let is_fed = it.computed.iter().any(|name| computed.contains(name));
-                match &it.role {
-                    Role::Computes(name) if is_fed || it.reads(node, is_last) => {
-                        computed.extend(name)
-                    }
-                    Role::Choice if is_fed || it.tells(node, is_last) => return None,
-                    _ => {}
-                }
+        let is_last = last.contains(&entry.id);
+        for it in ctx.model.readers_at(*at) {
+            let is_fed = it.computed.iter().any(|name| computed.contains(name));
+            match &it.role {
+                Role::Computes(name) if is_fed || it.reads(node, is_last) => computed.extend(name),
+                Role::Choice if is_fed || it.tells(node, is_last) => return None,
+                _ => {}
             }
-            let Some(choice) = visit.decision.as_ref().filter(|_| end > index) else { continue };
-            // The lines of an earlier version can't be evaluated any more.
-            let is_old = state.is_of_earlier_version(visit)
-                && [DECISION, DECISIONS].iter().any(|name| choice.inputs.contains_key(*name));
-            if is_old
-                || choice.inputs.keys().any(|name| computed.contains(name))
-                || (!here.is_empty() && tells(ctx, spot, choice, &node.id, is_last))
-            {
-                return None;
-            }
+        }
+        let (Some(choice), Point::Out(_)) = (&visit.decision, at) else { continue };
+        // The lines of an earlier version can't be evaluated any more.
+        let is_old = state.is_of_earlier_version(visit)
+            && [DECISION, DECISIONS].iter().any(|name| choice.inputs.contains_key(*name));
+        if is_old
+            || choice.inputs.keys().any(|name| computed.contains(name))
+            || tells(ctx, *spot, choice, &node.id, is_last)
+        {
+            return None;
         }
     }
     Some(Refusal { entry, is_computed: !computed.is_empty() })
@@ -145,7 +163,7 @@ impl Refusal {
         let state = ctx.state();
         let carriers = tokens.iter().map(|(branch, at)| Carrier {
             at: *at,
-            is_last: state.goes_on_with(*branch, state.branch(*branch).path.len(), self.entry.id),
+            is_last: state.results_before(*branch, usize::MAX).contains(&self.entry.id),
             is_computed: self.is_computed,
         });
         readers::may_read(ctx.model, self.entry.element, carriers.collect())
@@ -183,7 +201,12 @@ pub(crate) fn end_if_lost(ctx: &mut Ctx<'_>, branch: LocalId, places: &[Point]) 
         return false;
     }
     let tokens = tokens_with(ctx, branch, places);
-    let lost = refusals.into_iter().find(|it| !it.waits(ctx) && !it.may_be_read(ctx, &tokens));
+    // The runs of one node share their way, so one of them speaks for all.
+    let mut nodes = BTreeSet::new();
+    let lost = refusals
+        .into_iter()
+        .filter(|it| nodes.insert(it.entry.element))
+        .find(|it| !it.waits(ctx) && !it.may_be_read(ctx, &tokens));
     let approves = |at: &Point| can_approve(ctx.model.definition(), *at, None);
     let lost = lost.filter(|_| places.iter().any(approves));
     end_with(ctx, lost)
@@ -193,6 +216,28 @@ pub(crate) fn end_if_lost(ctx: &mut Ctx<'_>, branch: LocalId, places: &[Point]) 
 pub(crate) fn end_if_lost_by(ctx: &mut Ctx<'_>, branch: LocalId, flows: &[FlowIndex]) -> bool {
     let places = flows.iter().map(|flow| Point::In(ctx.model.definition().flow(*flow).target));
     ctx.state().account().has_refusal() && end_if_lost(ctx, branch, &places.collect::<Vec<_>>())
+}
+
+/// An event is about to end the work in a region visit, or one activity. A task there that can only
+/// be refused any more ends as refused, so that the refusal stands.
+pub(crate) fn keep_in(ctx: &mut Ctx<'_>, region: Option<LocalId>, activity: Option<LocalId>) {
+    let state = ctx.state();
+    if !state.account().has_refusal() {
+        return;
+    }
+    let below = region.map(|it| state.regions_below(it)).unwrap_or_default();
+    let ended = state.activities().having(Measure::Tasks).filter(|(id, it)| {
+        Some(**id) == activity || below.contains(&state.branch(it.branch).region)
+    });
+    for task in ended.map(|(id, _)| *id).collect::<Vec<_>>() {
+        let word = approval::if_silence_approves(ctx, task);
+        if is_refusal(&word) {
+            let (decision, automatic) = (Some(word), Some(Automatic::Deadline));
+            let (opinion, by, is_vote, at) = (None, None, false, ctx.now);
+            ctx.emit(TaskDecided { task, decision, opinion, by, is_vote, automatic, at });
+            region::close_attached(ctx, task);
+        }
+    }
 }
 
 /// The last token has ended. Ends the instance as rejected if a refusal stands. True if it did.

@@ -5,6 +5,7 @@ use bpmn::{ElementIndex, ElementKind};
 
 use super::repetition;
 
+use crate::account::refusals;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::event::{BeganBeside, BranchOpened};
@@ -61,6 +62,7 @@ pub(crate) fn happen(
     let ElementKind::BoundaryEvent { interrupting, .. } = ctx.element(element).kind else { return };
     let branch = ctx.state().activity(host).expect("the host is open").branch;
     if interrupting {
+        refusals::keep_in(ctx, ctx.state().activities()[&host].state.region(), Some(host));
         region::cancel_activity(ctx, host);
         ctx.clear_locals(branch);
         ctx.bring(branch, element, variables);

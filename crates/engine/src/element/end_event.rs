@@ -6,6 +6,7 @@ use bpmn::{ElementIndex, EndEvent, Throw};
 use super::compensation;
 use super::throw_event::{self, After};
 
+use crate::account::refusals;
 use crate::ctx::{Ctx, Move};
 use crate::event::BranchEnded;
 use crate::flow::region;
@@ -22,6 +23,7 @@ pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, en
 pub(crate) fn end(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, end: &EndEvent) {
     if end.throws.iter().any(|throw| matches!(throw, Throw::Terminate)) {
         let scope = ctx.state().scope_of(branch);
+        refusals::keep_in(ctx, Some(scope), None);
         region::empty(ctx, scope);
         return region::complete_scope(ctx, scope, element);
     }

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, ElementKind};
 
+use crate::account::refusals;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::event::BranchOpened;
@@ -104,6 +105,7 @@ pub(crate) fn happen(
     let ElementKind::StartEvent(event) = &source.kind else { return };
     let Some(element) = source.parent else { return };
     if event.interrupting {
+        refusals::keep_in(ctx, Some(scope), None);
         // It replaces the flow of the scope, so nothing else can start in the scope.
         region::empty(ctx, scope);
         region::close_attached(ctx, scope);

@@ -4,7 +4,7 @@
 //! from the active path. So undone decisions do not count, and parallel branches never see each
 //! other's. After a join it is a reject if one of the joined branches was rejected.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::ElementIndex;
 
@@ -50,10 +50,9 @@ impl Instance {
         combined(self.said_on_the_way(branch))?.decision.as_deref()
     }
 
-    /// True if the result with this revision is one of those that make the decision of a branch,
-    /// after this number of its visits.
-    pub(crate) fn goes_on_with(&self, branch: LocalId, visits: usize, revision: u64) -> bool {
-        self.said_before(branch, visits).iter().any(|done| done.revision == revision)
+    /// The revisions of the results that make the decision of a branch, after this number of its visits.
+    pub(crate) fn results_before(&self, branch: LocalId, visits: usize) -> BTreeSet<u64> {
+        self.said_before(branch, visits).iter().map(|done| done.revision).collect()
     }
 
     /// The variable that hides the decision of a branch, if there is one. Nothing hides a refusal.

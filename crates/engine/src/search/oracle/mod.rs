@@ -324,7 +324,8 @@ impl Memory {
             | DebtKind::Word
             | DebtKind::Value
             | DebtKind::Decision
-            | DebtKind::Signature => self.node(debt.element).history.waive(),
+            | DebtKind::Signature
+            | DebtKind::Check => self.node(debt.element).history.waive(),
         }
     }
 
