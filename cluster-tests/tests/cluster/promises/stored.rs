@@ -25,6 +25,17 @@ const TIMERS_DUE_AFTER_S: i64 = 2 * 365 * 24 * 60 * 60;
 const EXACT: [&str; 2] = ["variables", "value"];
 /// Members that only have to be there: places in the log, and words of the program for people.
 const FREE: [&str; 5] = ["position", "positions", "next_after", "detail", "explanation"];
+/// Ends that a release got wrong, as the changelog says: the release, the instance, the work that it
+/// had done, and the right work.
+const CORRECTED: [[&str; 4]; 1] = [
+    // The vote passed without zoe, who was added to it. Now her vote is the last one.
+    [
+        "0.1.0",
+        "contract/voting",
+        r#"["task.completed","board","moe"]"#,
+        r#"["task.completed","board","zoe"]"#,
+    ],
+];
 
 /// How the data reach the node.
 #[derive(Clone, Copy)]
@@ -48,7 +59,11 @@ struct Answers {
 
 /// What the program under test makes differently of the data in a record.
 pub(super) fn check(record: &Path, way: Way) -> Vec<String> {
-    let (unpacked, answers) = unpack(record);
+    let (unpacked, mut answers) = unpack(record);
+    for [_, instance, wrong, right] in CORRECTED.into_iter().filter(|it| record.ends_with(it[0])) {
+        let done = answers.ends.get_mut(instance).and_then(|it| it["done"].as_array_mut()).unwrap();
+        *done.iter_mut().find(|it| **it == wrong).expect("the record has it") = right.into();
+    }
     let node = open(unpacked.path(), way, &answers);
     let mut problems = ask_again(&node, &answers);
     if problems.is_empty() {
