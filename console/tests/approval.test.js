@@ -109,7 +109,7 @@ test('what is typed stays as a draft, and a change by somebody else is marked be
       if (!route.request().postDataJSON().dry_run) (await act?.(), (act = null));
       await route.continue();
     });
-  await meanwhile(() => server.post(`/v1/instances/${key}/variables`, { variables: { supplier: 'Another one' } }));
+  await meanwhile(() => server.post(`/v1/instances/${key}/variables`, { variables: { cost_centre: '4200' } }));
   await button(page, 'Approve').click();
   await sees(page, 'Somebody has changed this meanwhile.');
   await sees(page, 'changed by somebody else');

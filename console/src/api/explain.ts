@@ -8,6 +8,10 @@ import { session } from './session';
 
 export const you = (id: string) => (id === session.value.user ? t('You', '你') : nameOf(id));
 
+/** "Bob for Ann", if Bob is the substitute of Ann. */
+export const actingFor = (name: string, absent?: string | null) =>
+  absent ? t(`${name} for ${nameOf(absent)}`, `${name}（代${nameOf(absent)}）`) : name;
+
 /** The word for a decision, as in "Ann approved". */
 export function decided(decision?: string | null) {
   if (decision === 'reject') return t('rejected', '拒绝');
@@ -41,7 +45,7 @@ export function dueWords(at: string): [string, string] {
 export function holders({ waits_for: wait }: Schema['CurrentNode']) {
   if (wait.kind !== 'task') return [];
   return wait.assignee
-    ? [nameOf(wait.assignee)]
+    ? [actingFor(nameOf(wait.assignee), wait.substituted_from)]
     : [...wait.candidate_users.map(nameOf), ...wait.candidate_groups.map(groupName)];
 }
 
@@ -63,8 +67,8 @@ export function whereItIs(standing: Schema['Standing']) {
   const last = standing.last_transition;
   const before = last
     ? t(
-        `${you(last.operator)} ${decided(last.decision)} ${when(last.at)}. `,
-        `${you(last.operator)}已于${when(last.at)}${decided(last.decision)}。`,
+        `${actingFor(you(last.operator), last.substituted_from)} ${decided(last.decision)} ${when(last.at)}. `,
+        `${actingFor(you(last.operator), last.substituted_from)}已于${when(last.at)}${decided(last.decision)}。`,
       )
     : '';
   const now = standing.outcome ? outcomeWords(standing.outcome.class)[0] : joined(places(standing.current_nodes));

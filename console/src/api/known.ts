@@ -80,6 +80,8 @@ export interface Definition {
   /** The name of a node or line; its id if it has none. */
   nameOf(id: string): string;
   isStart(id: string): boolean;
+  /** True if a lead decides this task alone. */
+  hasLead(id: string): boolean;
 }
 
 export function definitionFrom({ definition, xml, form }: Schema['GetDefinitionReply']): Definition {
@@ -95,6 +97,7 @@ export function definitionFrom({ definition, xml, form }: Schema['GetDefinitionR
     form,
     nameOf: id => elements.get(id)?.getAttribute('name') || unnamed[elements.get(id)?.localName ?? ''] || id,
     isStart: id => elements.get(id)?.localName === 'startEvent',
+    hasLead: id => Boolean(elements.get(id)?.querySelector('participant[part=lead]')),
   };
 }
 

@@ -127,13 +127,43 @@ const PASSING = {
     t('Ask for help', '委派'),
     t('The other person gives an opinion, and then it comes back to you.', '对方给出意见后，再回到你这里。'),
   ],
-  add_approver: [t('Add an approver', '加签'), t('They decide too.', '对方也要做决定。')],
+  add_approver: [t('Add an approver', '加签')],
   copy: [t('Send a copy', '抄送'), t('They can read it, and need not decide.', '对方可以查看，不需要做决定。')],
 };
 
+type Position = 'before' | 'parallel' | 'after';
+
+/** What the decision of an added approver counts for. */
+function addedWords({ work, standing }: Case, position: Position) {
+  const { voting, task } = work!;
+  if (voting?.voices.find(it => it.key === task!.key)?.weight === 0)
+    return t('Like you, they only give an opinion.', '对方和你一样，只给出意见。');
+  if (position === 'before')
+    return t(
+      'They decide first, and then you. If they reject, that counts as your rejection.',
+      '对方先审批，同意后再轮到你。对方拒绝，视同你拒绝。',
+    );
+  if (position === 'after')
+    return t(
+      'You decide first. Your approval counts only once they have approved too.',
+      '你先审批。对方也同意后，你的同意才算数。',
+    );
+  if (voting?.mode === 'any' && definitionOf(standing)?.hasLead(task!.node))
+    return t(
+      'You are the lead and decide alone, so they only give an opinion. Add them before or after you if they must agree.',
+      '你是主办，由你单独决定，对方只给出意见。如需对方同意，请选择“在我之前”或“在我之后”。',
+    );
+  return voting?.mode === 'vote'
+    ? t(
+        'They get a vote, and the step can’t pass before they have cast it. It does not replace a vote that the others need.',
+        '对方也有一票，投票之前本环节不会通过。原有审批人仍须自己达到所需票数。',
+      )
+    : t('This step passes only if they approve too.', '对方也同意，本环节才能通过。');
+}
+
 function PassOn({ of, how, onDone, opinion }: Props & { how: keyof typeof PASSING }) {
   const [users, setUsers] = useState<string[]>([]);
-  const [position, setPosition] = useState<'before' | 'parallel' | 'after'>('parallel');
+  const [position, setPosition] = useState<Position>('parallel');
   const [task_key, to] = [of.work?.task!.key ?? '', users[0]];
   const send = ({ reason, ...rest }: Sending) => {
     const sending = { ...rest, ...asMe() };
@@ -148,7 +178,7 @@ function PassOn({ of, how, onDone, opinion }: Props & { how: keyof typeof PASSIN
       return command('/v1/tasks/{task_key}/add-approver', { task_key, users, position, reason, ...sending });
     return command(`/v1/tasks/{task_key}/${how}`, { task_key, to, reason, ...sending });
   };
-  const [title, meaning] = PASSING[how];
+  const [title, meaning = addedWords(of, position)] = PASSING[how];
   const positions = {
     before: t('Before me', '在我之前'),
     parallel: t('At the same time', '与我同时'),
@@ -168,7 +198,9 @@ function PassOn({ of, how, onDone, opinion }: Props & { how: keyof typeof PASSIN
       reason="optional"
       onDone={onDone}
     >
-      <p class="q">{meaning}</p>
+      <p class="q" aria-live="polite">
+        {meaning}
+      </p>
       <Picker
         label={t('Person', '人员')}
         value={users}

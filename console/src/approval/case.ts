@@ -8,12 +8,12 @@ export type Case = Awaited<ReturnType<typeof loadCase>>;
 
 const TRACE_PAGES_MAX = 20;
 
-async function traceOf(instance_key: string) {
+export async function traceOf(instance_key: string, after?: Fact['sequence']) {
   const facts: Fact[] = [];
   for (let page = 0; page < TRACE_PAGES_MAX; page++) {
     const reply = await get('/v1/instances/{instance_key}/trace', {
       instance_key,
-      after_sequence: facts.at(-1)?.sequence,
+      after_sequence: facts.at(-1)?.sequence ?? after,
       page_size: 1000,
     });
     facts.push(...reply.entries);
@@ -87,9 +87,12 @@ const TOLD = [
   'process.terminated',
   'process.voided',
   'process.revoked',
+  'debt.waived',
 ];
 
 export const isDecision = (fact: Fact) => DECISIONS.includes(fact.kind);
+/** True if the engine itself has gone back, because the data are no longer those that were approved. */
+export const isAskedAgain = (fact: Fact) => fact.code === 'outdated';
 export const visitOf = (it: { node?: string | null; visit?: number | null }) => `${it.visit} ${it.node}`;
 
 export function deedsOf({ trace, standing }: Case): Deed[] {
@@ -97,8 +100,11 @@ export function deedsOf({ trace, standing }: Case): Deed[] {
   const openedAt = new Map<string, string>();
   const voted = new Set<string>();
   const signatures = new Map<string, Schema['Signature']>();
+  let written: Fact | undefined;
   for (const fact of trace) {
     const visit = visitOf(fact);
+    if (fact.kind === 'variables.set') written = fact;
+    if (fact.kind === 'task.waits' && written?.at === fact.at) askAgain(deeds, fact, written);
     if (fact.kind === 'task.opened') openedAt.set(visit, fact.at);
     if (fact.kind === 'task.decided') voted.add(visit);
     if (fact.signature) signatures.set(`${visit} ${fact.operator}`, fact.signature);
@@ -116,6 +122,15 @@ export function deedsOf({ trace, standing }: Case): Deed[] {
     if (known) deed.isUndone = Boolean(known.undone) && (deed.isUndone || !standing.outcome);
   }
   return deeds;
+}
+
+/** A work item that was decided waits again after a write, if the write has outdated its vote. */
+function askAgain(deeds: Deed[], waits: Fact, written: Fact) {
+  const vote = deeds.findLast(it => it.fact.kind === 'task.decided' && it.fact.activity_key === waits.activity_key);
+  if (!vote || vote.isUndone) return;
+  vote.isUndone = true;
+  const [people, names] = [[vote.fact.operator!], Object.keys(written.variables ?? {})];
+  deeds.push({ fact: { ...waits, operator: undefined, code: 'outdated', people, names }, isUndone: false });
 }
 
 /** Marks the decisions that a move undoes. Who takes a vote back leaves the other votes of that task as they are. */

@@ -9,10 +9,11 @@ import { asMe, session } from '../api/session';
 import { dropUnsent } from '../api/unsent';
 import { store } from '../form/files';
 import { closeDialog, Dialog, openDialog } from '../kit/dialog';
+import { NOT_EARNED } from '../kit/owed';
 import { Labelled, Note, Refusal } from '../kit/parts';
-import { isSame } from '../kit/same';
 import { count, joined, t } from '../words';
 import { taskOf } from './case';
+import { seenAs } from './seen';
 
 export type Work = Schema['GetTaskReply'];
 
@@ -74,6 +75,8 @@ export async function effectOf(work: Work, { decision, variables }: Decision) {
   const hangs = standing!.incidents.find(
     it => Date.parse(it.raised_at) >= Date.parse(standing!.last_transition?.at ?? ''),
   );
+  if (hangs?.code === NOT_EARNED)
+    return t('Then it stops, because an approval is missing.', '之后会暂停，因为还缺少审批。');
   if (hangs) return t(`Then it hangs: ${hangs.message}.`, `之后会出现异常：${hangs.message}`);
   if (outcome && standing!.parent_key) {
     const next = joined(places(family.flatMap(it => it.current_nodes)));
@@ -115,14 +118,15 @@ export function EffectLine({ work, of }: { work: Work; of: Decision }) {
   );
 }
 
-const CONFLICTS_MAX = 5;
+export const CONFLICTS_MAX = 5;
 
 /**
  * Decides about the form that the person has seen. Votes and comments of others change the version too, but they do
  * not stop the decision. The result is false if the person gives up at a signature or a warning.
  */
-export async function decide(work: Work, { decision, opinion, variables }: Decision) {
+export async function decide(work: Work, { decision, opinion, variables }: Decision, seen = seenAs(work)) {
   const task_key = work.task!.key;
+  let [expected_version, ack_token] = [seen(work), undefined as string | null | undefined];
   let signature: Schema['Signature'] | undefined;
   if (wants(work.signature_for, decision)) {
     const picture = await inDialog<Schema['StoredFile']>(done => <Signing done={done} />);
@@ -135,7 +139,6 @@ export async function decide(work: Work, { decision, opinion, variables }: Decis
     }).catch(() => null);
     signature = { kind: 'picture', reference: picture.reference, digest: picture.digest, form_sha256: form?.sha256 };
   }
-  let [expected_version, ack_token] = [work.task!.instance_version, undefined as string | null | undefined];
   for (let conflicts = 0; ;) {
     try {
       await command('/v1/tasks/{task_key}/complete', {
@@ -160,9 +163,8 @@ export async function decide(work: Work, { decision, opinion, variables }: Decis
       }
       if (problem.code !== 'VERSION_CONFLICT' || ++conflicts > CONFLICTS_MAX) throw problem;
       const now = await taskOf(task_key);
-      if (now && !isSame({ ...now.variables, decision: 0 }, { ...work.variables, decision: 0 })) throw problem;
       // If the task is gone, the next refusal says who was quicker.
-      expected_version = now?.task!.instance_version ?? null;
+      expected_version = now && seen(now);
     }
   }
 }

@@ -1,4 +1,4 @@
-// Finds the words for a decision that the lines behind a task name. The engine takes any word, so these are only offered.
+// Finds the words for a decision that the lines behind a task name.
 
 const WORD = /\bdecision\s*={1,2}\s*["']([^"']+)["']/g;
 

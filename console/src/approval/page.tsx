@@ -13,6 +13,7 @@ import { WorkForm } from '../form/work';
 import { toast, toastProblem } from '../kit/dialog';
 import { Icon } from '../kit/icons';
 import { MOD, useKeys, type Key } from '../kit/keys';
+import { lateWords } from '../kit/owed';
 import { IconButton, Menu, Note, Refusal, Tabs, Waiting } from '../kit/parts';
 import { go, parameter, setParameters, useTitle } from '../route';
 import { t, when } from '../words';
@@ -27,12 +28,13 @@ import {
   passingChoices,
   remind,
 } from './acts';
-import { loadCase, type Case } from './case';
+import { deedsOf, isAskedAgain, loadCase, type Case } from './case';
 import { answersOf, decide, EffectLine, isOwnRequest, onlyOnce, wants } from './decide';
 import { otherWords } from './other-words';
 import { AboutPublication } from './publication';
+import { useSeen } from './seen';
 import { Comments, commentsOf, RecordOfActs, Sheet, Way } from './tabs';
-import { Timeline } from './timeline';
+import { actorOf, didWords, Timeline } from './timeline';
 import { useTyping, type Typing } from './typing';
 
 export function Approval({ id }: { id: string }) {
@@ -215,7 +217,9 @@ function Document({
 }: Props & { fields: Field[]; typing: Typing; problem?: Problem; onEdit(): void }) {
   const { standing, work } = of;
   const department = standing.initiator && person(standing.initiator)?.department;
-  const returned = work?.task!.origin === 'return' && of.trace.findLast(it => it.kind === 'task.returned');
+  const back = work && deedsOf(of).findLast(it => it.fact.kind === 'task.returned' || isAskedAgain(it.fact))?.fact;
+  const again = back && isAskedAgain(back) && (back.to ?? back.node) === work.task!.node && back;
+  const returned = work?.task!.origin === 'return' && back?.operator && back;
   return (
     <div class="page scroll" tabIndex={0} role="region" aria-label={t('Form', '表单')}>
       <h1 class="lead">{of.title ?? definition.name}</h1>
@@ -225,6 +229,11 @@ function Document({
         {t(`started ${when(standing.started_at)}`, `${when(standing.started_at)}发起`)}
       </p>
       <AboutPublication variables={of.variables} />
+      {again && (
+        <Note tone="ga" icon="again">
+          {actorOf(again)} {didWords(again, definition)}
+        </Note>
+      )}
       {returned && (
         <Note tone="ga" icon="back">
           {t(`${nameOf(returned.operator!)} has returned it. `, `${nameOf(returned.operator!)}已退回。`)}
@@ -238,6 +247,7 @@ function Document({
         calculated={typing.preview?.variables}
         absent={typing.preview?.absent ?? work?.absent}
         changed={typing.changed}
+        marks={lateWords(standing.changed_after_approval)}
         instance={standing.instance_key}
         title={of.title}
         isRequest={Boolean(work && isOwnRequest(work))}
@@ -260,6 +270,7 @@ function Deciding({
   refuse(problem: Problem): void;
 }) {
   const work = of.work!;
+  const seen = useSeen(work);
   const can = (action: string) => work.actions.includes(action);
   const [isBusy, setBusy] = useState(false);
   const [pointsAtReject, pointAtReject] = useState(false);
@@ -279,7 +290,7 @@ function Deciding({
       return (refuse(new Problem({ code: 'OPINION_REQUIRED' })), opinionField.current!.focus());
     setBusy(true);
     try {
-      if (await decide(work, { decision, opinion: typing.opinion, variables: typing.typed })) {
+      if (await decide(work, { decision, opinion: typing.opinion, variables: typing.typed }, seen)) {
         toast({
           words: `${decision === 'reject' ? t('Rejected', '已拒绝') : decision === yes.decision ? yes.done : decision}${t(': ', '，')}${of.title ?? work.task!.name}`,
         });

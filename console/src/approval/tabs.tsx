@@ -108,9 +108,9 @@ export function Comments({ of }: Props) {
 }
 
 export function RecordOfActs({ of, definition }: Props) {
-  const told = new Set(deedsOf(of).map(it => it.fact));
-  const facts = of.trace.filter(
-    it => told.has(it) || (it.kind !== 'task.completed' && didWords(it, definition.nameOf)),
+  const told = new Map(deedsOf(of).map(it => [it.fact.sequence, it.fact]));
+  const facts = of.trace.flatMap(
+    it => told.get(it.sequence) ?? (it.kind !== 'task.completed' && didWords(it, definition) ? it : []),
   );
   return (
     <div class="scroll grow" tabIndex={0} role="region" aria-label={t('Record', '操作记录')}>
@@ -128,7 +128,7 @@ export function RecordOfActs({ of, definition }: Props) {
             <tr>
               <td class="q">{when(it.at)}</td>
               <td>{actorOf(it)}</td>
-              <td>{didWords(it, definition.nameOf)}</td>
+              <td>{didWords(it, definition)}</td>
               <td class="q">{saidOf(it)}</td>
             </tr>
           ))}
@@ -167,7 +167,7 @@ export function Sheet({ of, definition }: Props) {
               </td>
               <td>{actorOf(fact)}</td>
               <td>
-                {didWords(fact, definition.nameOf)}
+                {didWords(fact, definition)}
                 {isUndone && t(' (no longer counts)', '（不再计入）')}
               </td>
               <td>

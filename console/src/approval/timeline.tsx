@@ -1,23 +1,31 @@
 // The time line of an approval: what was decided, who has it now, and who will probably follow.
 
 import type { Schema } from '../api/client';
-import { decided, dueWords, outcomeWords, you } from '../api/explain';
+import { actingFor, decided, dueWords, outcomeWords, you } from '../api/explain';
 import { groupName } from '../api/groups';
 import { definitionOf, nameOf, type Definition } from '../api/known';
 import { useLoad } from '../api/live';
 import { may, session } from '../api/session';
 import { Icon, type IconName } from '../kit/icons';
+import { beyondOpen, labelsOf, NOT_EARNED, Owed } from '../kit/owed';
 import { Face, Note, Quorum } from '../kit/parts';
 import { briefly, count, duration, joined, t, when } from '../words';
-import { deedsOf, isDecision, visitOf, type Case, type Deed } from './case';
+import { deedsOf, isAskedAgain, isDecision, visitOf, type Case, type Deed } from './case';
 
 type Voting = Schema['Voting'];
 type Fact = Schema['TraceEntry'];
 
 /** What a person did, as it stands behind their name. */
-export function didWords(fact: Fact, nodeName: (id: string) => string) {
+export function didWords(fact: Fact, definition?: Definition) {
+  const nodeName = (id: string) => definition?.nameOf(id) ?? id;
   const [people, to] = [joined((fact.people ?? []).map(nameOf)), nodeName(fact.to ?? '')];
+  if (isAskedAgain(fact)) {
+    const [whom, fields] = [to ? `“${to}”` : people, labelsOf(fact.names ?? [], definition) || t('the data', '数据')];
+    return t(`asked ${whom} again, because ${fields} changed`, `因${fields}有改动，请${whom}重新审批`);
+  }
+  const waived = joined((fact.nodes ?? []).map(nodeName));
   const words: Record<string, string> = {
+    'debt.waived': t(`waived ${waived}`, `免除了${waived}的审批`),
     'process.started': t('started it', '发起'),
     'task.returned': t(`returned it to ${to}`, `退回到${to}`),
     'task.retracted': t('took the decision back', '撤回了决定'),
@@ -52,14 +60,16 @@ export function didWords(fact: Fact, nodeName: (id: string) => string) {
   return `${decided(fact.decision)}${how}${t(', ', '，')}${fact.node_name ?? fact.node}`;
 }
 
-export const actorOf = (fact: Fact) => (fact.operator ? nameOf(fact.operator) : t('System', '系统'));
+export const actorOf = (fact: Fact) =>
+  fact.operator ? actingFor(nameOf(fact.operator), fact.substituted_from) : t('System', '系统');
 
-export const saidOf = (fact: Fact) => fact.opinion ?? (fact.kind.startsWith('task.auto') ? undefined : fact.message);
+export const saidOf = (fact: Fact) =>
+  fact.opinion ?? (fact.kind.startsWith('task.auto') || isAskedAgain(fact) ? undefined : fact.message);
 
 function Past({ deed: { fact, isUndone, tookMs }, of }: { deed: Deed; of: Case }) {
   const isNo = fact.decision === 'reject';
   const badge: [string, IconName] | null =
-    fact.kind === 'task.returned'
+    fact.kind === 'task.returned' || isAskedAgain(fact)
       ? ['ga', 'left']
       : isDecision(fact) && !isUndone
         ? isNo
@@ -76,8 +86,7 @@ function Past({ deed: { fact, isUndone, tookMs }, of }: { deed: Deed; of: Case }
       )}
       <div class="row">
         <span>
-          <span class={isUndone ? '' : 'strong'}>{actorOf(fact)}</span>{' '}
-          {didWords(fact, id => definitionOf(of.standing)?.nameOf(id) ?? id)}
+          <span class={isUndone ? '' : 'strong'}>{actorOf(fact)}</span> {didWords(fact, definitionOf(of.standing))}
           {isUndone && t(' (no longer counts)', '（不再计入）')}
         </span>
         <time dateTime={fact.at} title={when(fact.at)}>
@@ -132,7 +141,12 @@ export function Tally({ voting, big, me = session.value.user }: { voting: Voting
   );
 }
 
-function Voice({ voice, opinion }: { voice: Schema['Voice']; opinion?: string | null }) {
+interface Voiced {
+  opinion?: string | null;
+  substituted_from?: string | null;
+}
+
+function Voice({ voice, said }: { voice: Schema['Voice']; said?: Voiced }) {
   const isMe = voice.person === session.value.user;
   const open: [string, string] = isMe
     ? [t('your turn', '待处理'), 'az']
@@ -151,12 +165,14 @@ function Voice({ voice, opinion }: { voice: Schema['Voice']; opinion?: string | 
     <div class="voice">
       <Face id={voice.person} />
       <span class={isMe ? 'strong' : ''}>
-        {voice.person ? you(voice.person) : joined(voice.candidates.map(it => groupName(nameOf(it))))}
+        {voice.person
+          ? actingFor(you(voice.person), said?.substituted_from)
+          : joined(voice.candidates.map(it => groupName(nameOf(it))))}
         {voice.weight > 1 && <span class="f"> ×{voice.weight}</span>}{' '}
         {voice.has_veto && <span class="tag">{t('veto', '一票否决')}</span>}
       </span>
       <span class={tone}>{words}</span>
-      {opinion && <p>{opinion}</p>}
+      {said?.opinion && <p>{said.opinion}</p>}
     </div>
   );
 }
@@ -167,13 +183,16 @@ export function Now({ of }: { of: Case }) {
   const waiting = standing.current_nodes.filter(
     it => it.waits_for.kind !== 'join' && !('host_key' in it.waits_for && it.waits_for.host_key),
   );
+  const owed = beyondOpen(standing);
   const card = (first: Schema['CurrentNode']) => {
     const wait = first.waits_for;
     const due = wait.kind === 'task' && wait.due_at && dueWords(wait.due_at);
-    const opinionOf = (it: Schema['Voice']) =>
-      it.state === 'open'
-        ? null
-        : trace.findLast(fact => isDecision(fact) && fact.node === first.node && fact.operator === it.person)?.opinion;
+    const saidBy = (it: Schema['Voice']): Voiced | undefined => {
+      const held = standing.current_nodes.find(node => node.key === it.key)?.waits_for;
+      if (held?.kind === 'task') return held;
+      if (it.state === 'waiting') return undefined;
+      return trace.findLast(fact => isDecision(fact) && fact.node === first.node && fact.operator === it.person);
+    };
     return (
       <div class="now">
         <div class="head">
@@ -200,7 +219,7 @@ export function Now({ of }: { of: Case }) {
             <>
               <Tally voting={voting} big />
               {voicesOf(voting).map(it => (
-                <Voice voice={it} opinion={opinionOf(it)} />
+                <Voice voice={it} said={saidBy(it)} />
               ))}
             </>
           ))}
@@ -225,10 +244,15 @@ export function Now({ of }: { of: Case }) {
       )}
       {standing.incidents.slice(0, 1).map(it => (
         <Note tone="ci">
-          {t(
-            `It hangs at “${definitionOf(standing)?.nameOf(it.node) ?? it.node}” until an administrator mends it.`,
-            `卡在“${definitionOf(standing)?.nameOf(it.node) ?? it.node}”，需要管理员处理。`,
-          )}{' '}
+          {it.code === NOT_EARNED
+            ? t(
+                'It has stopped, because an approval is missing. An administrator can ask again, or waive it.',
+                '因缺少审批而暂停，需要管理员重新发起审批或予以免除。',
+              )
+            : t(
+                `It hangs at “${definitionOf(standing)?.nameOf(it.node) ?? it.node}” until an administrator mends it.`,
+                `卡在“${definitionOf(standing)?.nameOf(it.node) ?? it.node}”，需要管理员处理。`,
+              )}{' '}
           {may('see', standing.definition_key) && (
             <a class="btn sm" href={`/operate/instances/${standing.instance_key}`}>
               {t('See why', '查看原因')}
@@ -237,6 +261,12 @@ export function Now({ of }: { of: Case }) {
         </Note>
       ))}
       {waiting.filter((it, at) => waiting.findIndex(other => other.node === it.node) === at).map(card)}
+      {owed.length > 0 && (
+        <>
+          <div class="phase">{t('Still needed', '还需要')}</div>
+          <Owed debts={owed} definition={definitionOf(standing)} />
+        </>
+      )}
     </>
   );
 }

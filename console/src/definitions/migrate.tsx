@@ -6,6 +6,7 @@ import { useLoad } from '../api/live';
 import { asAdmin } from '../api/session';
 import { isNode, nameOrId, partsOf } from '../diagram/model';
 import { closeDialog, Dialog } from '../kit/dialog';
+import { Waived, waivedBy } from '../kit/effect';
 import { Labelled, Note, Quorum, Refusal, Waiting } from '../kit/parts';
 import { count, number, t } from '../words';
 import { useFile, type Named } from './shelf';
@@ -54,7 +55,19 @@ function Counterparts({
   return <>{[...old.values()].filter(it => isNode(it) && !now.has(it.id)).map(choice)}</>;
 }
 
-function Results({ reply: { order, results, truncated } }: { reply: OrderReply }) {
+const Links = ({ to }: { to: Schema['OrderResult'][] }) => (
+  <p class="who">
+    {to.slice(0, LINKS_MAX).map(({ instance_key }) => (
+      <a class="az" href={`/operate/instances/${instance_key}`} onClick={closeDialog}>
+        {instance_key}
+      </a>
+    ))}
+    {to.length > LINKS_MAX && t(`and ${number(to.length - LINKS_MAX)} more`, `另有${number(to.length - LINKS_MAX)}个`)}
+  </p>
+);
+
+function Results({ reply: { order, results, truncated }, nameOf }: { reply: OrderReply; nameOf(id: string): string }) {
+  const waiving = results.filter(it => waivedBy(it.warnings).length);
   const failures = results.filter(it => it.refusal);
   // A dry run tries only one page, and its order has no numbers.
   const isDry = order!.state === 'dry_run';
@@ -78,6 +91,11 @@ function Results({ reply: { order, results, truncated } }: { reply: OrderReply }
         <h3>{words}</h3>
         <Quorum cells={cells.join('')} label={words} />
       </div>
+      {isDry && waiving.length > 0 && (
+        <Waived names={waivedBy(waiving.flatMap(it => it.warnings)).map(nameOf)}>
+          <Links to={waiving} />
+        </Waived>
+      )}
       {isDry && truncated && (
         <p class="q">
           {t(
@@ -92,16 +110,7 @@ function Results({ reply: { order, results, truncated } }: { reply: OrderReply }
       {reasons.map(reason => (
         <Note tone="ga" icon="alert">
           {reason}
-          <p class="who">
-            {failures
-              .filter(it => it.message === reason)
-              .slice(0, LINKS_MAX)
-              .map(({ instance_key }) => (
-                <a class="az" href={`/operate/instances/${instance_key}`} onClick={closeDialog}>
-                  {instance_key}
-                </a>
-              ))}
-          </p>
+          <Links to={failures.filter(it => it.message === reason)} />
         </Note>
       ))}
     </>
@@ -138,6 +147,9 @@ export function Migrate({ of, from }: { of: Named & { version: number }; from: n
   };
   const [title, shown] = [t(`Move the instances of version ${from}`, `迁移第${from}版的实例`), placed ?? dry.data];
   const possible = dry.data ? dry.data.order!.items - dry.data.results.filter(it => it.refusal).length : 0;
+  const files = [useFile(of, from).data, useFile(of, to).data];
+  const parts = useMemo(() => new Map(files.flatMap(it => [...partsOf(it ?? '', of.key)])), files);
+  const nameOf = (id: string) => (parts.has(id) ? nameOrId(parts.get(id)!) : id);
   const newer = Array.from({ length: of.version - from }, (_, at) => of.version - at);
   return (
     <Dialog title={title} class="halves migrate">
@@ -165,7 +177,7 @@ export function Migrate({ of, from }: { of: Named & { version: number }; from: n
         <div class="effect">
           <div class="strong">{placed ? t('What was done', '结果') : t('What this does', '会带来什么')}</div>
           <div class="effects" aria-live="polite">
-            {shown ? <Results reply={shown} /> : !dry.problem && <Waiting of={{}} />}
+            {shown ? <Results reply={shown} nameOf={nameOf} /> : !dry.problem && <Waiting of={{}} />}
             <Refusal problem={problem ?? dry.problem} withCode />
           </div>
           <div class="btns">

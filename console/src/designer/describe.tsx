@@ -9,10 +9,10 @@ import { KIND_NAMES } from './file/names';
 import { spoken } from './sentence';
 import { firstTarget, OUT_OF_PARALLEL } from './settings/back';
 import { ruleIn, subjectsOf } from './settings/names';
-import { APPROVAL, isTrue, newRule, RETURN, Sheet } from './settings/sheet';
+import { APPROVAL, isTrue, listOf, newRule, RETURN, Sheet } from './settings/sheet';
 import { sectionsOf } from './settings/steps';
 import { Meter, tallyOf, thresholdWords } from './settings/vote';
-import { briefly, COPY, PARTICIPANT, participantsOf, votesOf } from './settings/who';
+import { briefly, COPY, isFormula, PARTICIPANT, participantsOf } from './settings/who';
 
 export const conditionWords = (condition: string, process: Process) => wordsOfCondition(condition, subjectsOf(process));
 
@@ -20,13 +20,19 @@ const NOBODY = t('Nobody is named yet', '还没有指定人员');
 const namesOf = (rules: Attributes[], process: Process) =>
   joined(rules.map(it => briefly(it, process)).filter(Boolean));
 
+/** True for a rule that means one person, as far as the file tells. */
+function meansOne(who: Attributes) {
+  const names = listOf(who.users ?? who.leadersOf ?? '');
+  return Boolean(who.leader || who.initiator || who.handlerOf) || (names.length === 1 && !isFormula(names[0]));
+}
+
 function describeAsk(card: Card, process: Process) {
   const participants = participantsOf(card, process);
   if (!participants.length) return t('Open to everybody', '所有人都可以处理');
   const who = namesOf(participants, process);
   if (!who) return NOBODY;
   const { mode, passAt = '', order } = ruleIn(card, APPROVAL)?.attributes ?? {};
-  const tally = mode === 'vote' ? tallyOf(passAt, participants) : undefined;
+  const tally = mode === 'vote' ? tallyOf(card, process) : undefined;
   if (tally && !tally.isByWeight)
     return [
       <Meter tally={tally} />,
@@ -34,12 +40,17 @@ function describeAsk(card: Card, process: Process) {
     ];
   if (mode === 'vote')
     return t(`${who}, ${thresholdWords(passAt)} must agree`, `${who}，${thresholdWords(passAt)}同意`);
-  if (order === 'sequential') return t(`${who}, in turn`, `${who}，依次审批`);
-  const isOne = votesOf(participants)?.length === 1 && !participants.some(it => isTrue(it.asOne));
-  if (isOne || participants.some(it => it.part === 'lead')) return who;
-  if (mode === 'all') return t(`${who}, all of them`, `${who}，全部同意`);
-  const isSeveral = votesOf(participants) || participants.some(it => it.groups);
-  return isSeveral ? t(`${who}, any one`, `${who}，任一人处理`) : who;
+  const deciding = participants.filter(it => it.part !== 'assist');
+  const only = deciding.length === 1 ? deciding[0] : undefined;
+  if (deciding.some(it => it.part === 'lead') || (only && meansOne(only))) return who;
+  const isShared = only && isTrue(only.asOne);
+  if (mode === 'all' && !isShared)
+    return order === 'sequential'
+      ? t(`${who}, all in turn`, `${who}，依次全部同意`)
+      : t(`${who}, all of them`, `${who}，全部同意`);
+  if (order === 'sequential' && !isShared) return t(`${who}, the first one decides`, `${who}，由第一人决定`);
+  // A field or a system may well name only one person.
+  return only && (only.resolver || isFormula(only.users ?? '')) ? who : t(`${who}, any one`, `${who}，任一人处理`);
 }
 
 /** The second line of a card. */
@@ -82,6 +93,9 @@ export function sentencesOf(of: Card | Process, process: Process, files?: Sheet[
   return [...topics.values()];
 }
 
+/** An approval holds for the request as it was, comes from another person, and is never passed for want of one. */
+const SAFE = { guarded: '*', onSelf: 'superior', onEmpty: 'admins' };
+
 /**
  * A card that the engine takes without a notice once it names somebody or something. `who` has the attributes of a
  * participant.
@@ -98,7 +112,7 @@ export function newCard(process: Process, kind: Kind, who: Attributes = { users:
   if (kind !== 'ask') return card;
   const isBeforeForm = firstFormOf(process) && place && 'after' in place && place.after === process.steps[0].id;
   const rules = [
-    newRule(APPROVAL, { onReject: 'finish', onEmpty: 'admins', opinionFor: 'reject' }, [newRule(PARTICIPANT, who)]),
+    newRule(APPROVAL, { onReject: 'finish', opinionFor: 'reject', ...SAFE }, [newRule(PARTICIPANT, who)]),
     newRule(RETURN, {
       to: isBeforeForm ? 'initiator' : firstTarget(process),
       reasonRequired: 'true',

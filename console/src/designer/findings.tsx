@@ -8,7 +8,8 @@ import { setParameters } from '../route';
 import { count, t } from '../words';
 import { branchTitle } from './board';
 import { checked, edit, main, mayEdit, openTab, others, process, setOther } from './draft';
-import { adviceFor, peopleToday } from './findings/advice';
+import { adviceFor } from './findings/advice';
+import { adviceInWords } from './findings/engine-advice';
 import { branchOf, stepName, type Finding } from './findings/finding';
 import { inWords } from './findings/rules';
 import { unusedFiles } from './findings/unused';
@@ -23,18 +24,20 @@ const labels = computed(() => {
 });
 
 /** Errors come first, then the steps that find nobody. */
-export const findings = computed(() => {
+export const findingsAndRemarks = computed(() => {
   const [now, found] = [process.value, checked.value];
   const all = [
     ...inWords(now, fileName.value, labels.value, found?.findings ?? []),
-    ...peopleToday(now, found?.people ?? []),
+    ...adviceInWords(now, found?.advice ?? []),
     ...unusedFiles(now.xml, others.value),
     ...adviceFor(now),
   ];
-  const rank = (it: Finding) => (it.isError ? 0 : it.isNobody ? 1 : 2);
+  const rank = (it: Finding) => (it.isError ? 0 : it.isNobody ? 1 : it.isRemark ? 3 : 2);
   const said = all.map(it => `${it.card} ${it.field} ${it.words}`);
   return all.filter((_, at) => said.indexOf(said[at]) === at).sort((a, b) => rank(a) - rank(b));
 });
+
+export const findings = computed(() => findingsAndRemarks.value.filter(it => !it.isRemark));
 
 /** The findings of a card or a branch. */
 export const findingsAt = (id: string) => findings.value.filter(it => it.card === id);

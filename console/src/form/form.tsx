@@ -22,6 +22,8 @@ export interface FormProps {
   problems?: Record<string, string>;
   /** The values that somebody else has set since the page was opened. */
   changed?: Variables;
+  /** What is said beside a field, by its name. */
+  marks?: Record<string, string>;
   instance?: string;
 }
 
@@ -53,6 +55,7 @@ function Row({
   onChange,
   problems = {},
   changed,
+  marks,
   instance,
   fields,
 }: FormProps & { field: Field }) {
@@ -88,6 +91,7 @@ function Row({
           <Shown field={field} value={value} instance={instance} />
         </div>
       )}
+      {marks?.[field.name] && <p class="hint ga">{marks[field.name]}</p>}
       {(problem || (set && field.help)) && (
         <p id={`${id}-hint`} class={`hint ${problem ? 'ci' : 'f'}`}>
           {problem || field.help}

@@ -19,7 +19,8 @@ export function WorkForm({ held, title, isRequest, ...props }: Props) {
   const isTyped = (field: Field) => !field.isLocked && field.type && (!field.calculate || isRequest);
   const hasValue = (it: Field) => !isEmpty(held[it.name]) || (it.calculate && !isEmpty(props.calculated?.[it.name]));
   const read = props.fields.filter(
-    it => !isTyped(it) && hasValue(it) && !(it.type === 'text' && held[it.name] === title),
+    it =>
+      !isTyped(it) && (props.marks?.[it.name] || (hasValue(it) && !(it.type === 'text' && held[it.name] === title))),
   );
   // The amount is what people look for first.
   const amount = read.findIndex(it => it.type === 'money' && !it.section);

@@ -1,14 +1,15 @@
 // The pane for several work items: one opinion for all, and a result for each.
 
 import { useState } from 'preact/hooks';
-import { command, Problem, problemOf } from '../api/client';
+import { command, Problem, problemOf, type Schema, type Variables } from '../api/client';
 import { explain } from '../api/explain';
 import { definitionOf } from '../api/known';
 import { useLoad } from '../api/live';
 import { asMe } from '../api/session';
 import { unsent } from '../api/unsent';
-import { taskOf } from '../approval/case';
-import { effectOf, onlyOnce } from '../approval/decide';
+import { taskOf, traceOf } from '../approval/case';
+import { CONFLICTS_MAX, effectOf, onlyOnce } from '../approval/decide';
+import { conflictOf, differences } from '../approval/seen';
 import { Icon } from '../kit/icons';
 import { useKeys } from '../kit/keys';
 import { count, t } from '../words';
@@ -24,12 +25,16 @@ interface Result {
   problem?: Problem;
 }
 
-/** What the row of an item shows. */
-const shownOf = (item: Item) => JSON.stringify([item.title, item.fields]);
+/** A selected item as its row showed it, and the version of its instance then. */
+interface Seen {
+  item: Item;
+  version: Schema['Task']['instance_version'];
+}
 
 /** Why an item must be opened. `seen` is what its row showed when it was selected. */
-function whyAlone(item: Item, seen?: string) {
-  if (shownOf(item) !== seen) return new Problem({ code: 'VERSION_CONFLICT' });
+function whyAlone(item: Item, seen: Item) {
+  const changed = differences((seen.fields ?? {}) as Variables, (item.fields ?? {}) as Variables);
+  if (item.title !== seen.title || Object.keys(changed).length) return conflictOf(item, changed);
   const isTypedIn =
     item.task!.has_draft ||
     unsent(`edits ${item.key}`) ||
@@ -42,13 +47,13 @@ function whyAlone(item: Item, seen?: string) {
     });
 }
 
-async function decideAll(all: Result[], decision: string, opinion: string, report: (results: Result[]) => void) {
-  const [results, items] = [all.filter(it => it.problem), all.filter(it => !it.problem).map(it => it.item)];
-  report([...results]);
-  for (let at = 0; at < items.length; at += PART_ITEMS_MAX) {
-    const part = items.slice(at, at + PART_ITEMS_MAX);
-    const asked = part.map(it => ({ task_key: it.key, decision, opinion: opinion.trim() || undefined }));
-    const problems = await command('/v1/tasks/batch-complete', { items: asked, ...asMe() }).then(
+type Send = (part: Seen[]) => Promise<(Problem | undefined)[]>;
+
+const sending =
+  (decision: string, opinion?: string): Send =>
+  part => {
+    const items = part.map(it => ({ task_key: it.item.key, expected_version: it.version, decision, opinion }));
+    return command('/v1/tasks/batch-complete', { items, ...asMe() }).then(
       reply =>
         reply.items.map(({ result }) =>
           result!.code === 'OK'
@@ -57,8 +62,32 @@ async function decideAll(all: Result[], decision: string, opinion: string, repor
         ),
       error => part.map(() => problemOf(error)),
     );
-    results.push(...part.map((item, index) => ({ item, problem: problems[index] })));
-    markDecided(part.filter((_, index) => !problems[index]).map(it => it.key));
+  };
+
+/** Votes and comments of others change the version too, but only a write of variables stops the decision. */
+async function settled({ item, version }: Seen, problem: Problem | undefined, send: Send) {
+  for (let conflicts = 0; problem?.code === 'VERSION_CONFLICT' && conflicts < CONFLICTS_MAX; conflicts++) {
+    const facts = await traceOf(item.instance_key, version!);
+    const changed = Object.assign(
+      {},
+      ...facts.filter(it => /^(variables|locals)\./.test(it.kind)).map(it => it.variables),
+    );
+    if (Object.keys(changed).length) return conflictOf(item, changed);
+    version = facts.at(-1)?.sequence ?? version;
+    [problem] = await send([{ item, version }]);
+  }
+  return problem;
+}
+
+async function decideAll(all: (Seen & Result)[], send: Send, report: (results: Result[]) => void) {
+  const [results, asked]: [Result[], Seen[]] = [all.filter(it => it.problem), all.filter(it => !it.problem)];
+  report([...results]);
+  for (let at = 0; at < asked.length; at += PART_ITEMS_MAX) {
+    const part = asked.slice(at, at + PART_ITEMS_MAX);
+    const first = await send(part);
+    const problems = await Promise.all(part.map((it, index) => settled(it, first[index], send).catch(problemOf)));
+    results.push(...part.map(({ item }, index) => ({ item, problem: problems[index] })));
+    markDecided(part.filter((_, index) => !problems[index]).map(it => it.item.key));
     report([...results]);
   }
 }
@@ -74,15 +103,19 @@ function Effect({ item }: { item: Item }) {
 export function Batch({ items, onBegin, onEnd }: { items: Item[]; onBegin(): void; onEnd(): void }) {
   const [opinion, setOpinion] = useState('');
   const [sent, setSent] = useState<{ decision: string; size: number; results: Result[] }>();
-  const [seen] = useState(new Map<string, string>());
-  for (const item of items) if (!seen.has(item.key)) seen.set(item.key, shownOf(item));
+  const [seen] = useState(new Map<string, Seen>());
+  // The versions come a moment after the first selection.
+  for (const item of items) {
+    if (!seen.has(item.key)) seen.set(item.key, { item, version: null });
+    seen.get(item.key)!.version ??= item.task!.instance_version;
+  }
+  const isReady = items.every(it => seen.get(it.key)!.version != null);
   const send = (decision: string) => {
     const report = (results: Result[]) => setSent({ decision, size: items.length, results });
     onBegin();
     decideAll(
-      items.map(item => ({ item, problem: whyAlone(item, seen.get(item.key)) })),
-      decision,
-      opinion,
+      items.map(item => ({ ...seen.get(item.key)!, item, problem: whyAlone(item, seen.get(item.key)!.item) })),
+      sending(decision, opinion.trim() || undefined),
       report,
     );
   };
@@ -118,10 +151,10 @@ export function Batch({ items, onBegin, onEnd }: { items: Item[]; onBegin(): voi
           onInput={it => setOpinion(it.currentTarget.value)}
         />
         <div class="btns">
-          <button class="btn go grow" onClick={() => send('approve')}>
+          <button class="btn go grow" disabled={!isReady} onClick={() => send('approve')}>
             {t(`Approve ${items.length}`, `同意${items.length}项`)}
           </button>
-          <button class="btn no" onClick={() => send('reject')}>
+          <button class="btn no" disabled={!isReady} onClick={() => send('reject')}>
             {t(`Reject ${items.length}`, `拒绝${items.length}项`)}
           </button>
           <button class="btn" onClick={onEnd}>

@@ -29,6 +29,8 @@ export interface Item {
   outcome?: string | null;
   /** What the row says at its end. */
   word?: string;
+  /** The absent person whose work it is, or was. */
+  substituted_from?: string | null;
   isUnread?: boolean;
   hangs?: boolean;
   task?: Schema['Task'];
@@ -37,12 +39,22 @@ export interface Item {
 /** The list from which the person has opened an approval. */
 export const cameFrom = { path: '/', items: [] as Item[] };
 
-export function loadItems(list: List, most: number): Promise<{ items: Item[]; hasMore: boolean }> {
+function doneWord({ undone, returned, decision }: Schema['DoneItem']) {
+  if (undone) return undone.operation === 'retract' ? t('taken back', '已撤回') : t('undone', '不再计入');
+  return returned ? t('returned', '退回') : decided(decision);
+}
+
+/** Versions make a list slower, and only a batch needs them. */
+export function loadItems(
+  list: List,
+  most: number,
+  withVersions = false,
+): Promise<{ items: Item[]; hasMore: boolean }> {
   const { user } = session.value;
   switch (list) {
     case '':
       return pages(
-        page => get('/v1/inbox', { ...me(), ...page }),
+        page => get('/v1/inbox', { ...me(), ...page, with_versions: withVersions || undefined }),
         reply =>
           reply.tasks.map(it => ({ ...it, nodes: [it.node], at: it.opened_at, isUnread: !it.read_at, task: it })),
         most,
@@ -52,7 +64,7 @@ export function loadItems(list: List, most: number): Promise<{ items: Item[]; ha
         ...it,
         nodes: [it.node],
         outcome: it.outcome_class,
-        word: it.returned ? t('returned', '退回') : decided(it.decision),
+        word: doneWord(it),
       });
       return pages(
         page => get('/v1/done', { user, ...page }),

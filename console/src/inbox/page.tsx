@@ -65,9 +65,9 @@ const left: Partial<Record<List, { filter: Filter; at: string }>> = {};
 
 export const Work = ({ id }: { id: string }) => <OneList key={id} list={id as List} />;
 
-function useItems(list: List, filter: Filter) {
+function useItems(list: List, filter: Filter, isPicking: boolean) {
   const [most, setMost] = useState(FIRST_ITEMS);
-  const loaded = useLoad(() => loadItems(list, most), [most], { live: true, keeps: true });
+  const loaded = useLoad(() => loadItems(list, most, isPicking), [most, isPicking], { live: true, keeps: true });
   const hasMore = Boolean(loaded.data?.hasMore);
   // Open work is sorted and counted here, so all of it is read. The same holds for a search.
   useEffect(() => void (hasMore && (!list || filter.text) && setMost(ITEMS_MAX)), [hasMore, filter.text]);
@@ -118,7 +118,8 @@ function OneList({ list }: { list: List }) {
   const [filter, setFilter] = useState<Filter>(left[list]?.filter ?? {});
   const [isNewestFirst, setNewestFirst] = useState(false);
   const [isSent, setSent] = useState(false);
-  const { loaded, items, hasMore, more } = useItems(list, filter);
+  const [isPicking, setPicking] = useState(false);
+  const { loaded, items, hasMore, more } = useItems(list, filter, isPicking);
   const rows = useMemo(
     () =>
       grouped(
@@ -131,6 +132,7 @@ function OneList({ list }: { list: List }) {
   const shown = useMemo(() => rows.filter((it): it is Item => 'key' in it), [rows]);
   const { at, next, setKey, move, picks, setPicks, pick } = useCursor(items, shown, left[list]?.at);
   const picked = picks.size ? shown.filter(it => picks.has(it.key)) : [];
+  useEffect(() => setPicking(picks.size > 0), [picks.size > 0]);
   const [title] = WORDS[list];
   useTitle(title);
   useEffect(() => sendHeld, []);

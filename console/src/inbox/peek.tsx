@@ -18,11 +18,13 @@ import {
 import { loadCase, type Case } from '../approval/case';
 import { answersOf, decide, EffectLine, isOwnRequest, onlyOnce, wants } from '../approval/decide';
 import { AboutPublication } from '../approval/publication';
+import { useSeen } from '../approval/seen';
 import { Now, PastList, pastOf } from '../approval/timeline';
 import { changedSince } from '../approval/typing';
 import { fieldsOf, isEmpty, textOf, type Field } from '../form/fields';
 import { toast, toastProblem } from '../kit/dialog';
 import { useKeys } from '../kit/keys';
+import { lateWords } from '../kit/owed';
 import { Refusal, Waiting } from '../kit/parts';
 import { go } from '../route';
 import { t } from '../words';
@@ -79,11 +81,12 @@ export function Peek({ item, next }: { item: Item; next?: Item }) {
 
 function Summary({ of }: { of: Case }) {
   const { variables } = of;
+  const late = lateWords(of.standing.changed_after_approval);
   const fields = fieldsOf(definitionOf(of.standing)?.form ?? [], variables).filter(
-    it => !isEmpty(variables[it.name]) && variables[it.name] !== of.title,
+    it => it.name in late || (!isEmpty(variables[it.name]) && variables[it.name] !== of.title),
   );
   const changed = changedSince(useState(variables)[0], variables);
-  const weightOf = (it: Field) => (it.name in changed ? 2 : Number(it.type === 'money'));
+  const weightOf = (it: Field) => (it.name in changed || it.name in late ? 2 : Number(it.type === 'money'));
   const moneyFirst = fields.toSorted((a, b) => weightOf(b) - weightOf(a));
   return (
     <>
@@ -97,6 +100,7 @@ function Summary({ of }: { of: Case }) {
             <dd class={it.type === 'money' ? 'strong' : ''}>
               {textOf(it, variables[it.name])}{' '}
               {it.name in changed && <span class="tag ga">{t('changed', '已被修改')}</span>}
+              {it.name in late && <p class="ga">{late[it.name]}</p>}
             </dd>
           </>
         ))}
@@ -116,6 +120,7 @@ function Summary({ of }: { of: Case }) {
 
 function Deciding({ of, item, open }: { of: Case; item: Item; open: preact.VNode }) {
   const work = of.work!;
+  const seen = useSeen(work);
   const can = (action: string) => work.actions.includes(action);
   const [opinion, setOpinion] = useUnsent(`opinion ${item.key}`, work.draft?.opinion ?? '');
   const yes = answersOf(work);
@@ -145,10 +150,10 @@ function Deciding({ of, item, open }: { of: Case; item: Item; open: preact.VNode
     const words = `${decision === 'reject' ? t('Rejected', '已拒绝') : yes.done}${t(': ', '，')}${titleOf(item)}`;
     setRejects(decision === 'reject');
     if (isByKey && !wants(work.signature_for, decision))
-      return hold(item.key, words, () => decide(work, { decision, opinion }));
+      return hold(item.key, words, () => decide(work, { decision, opinion }, seen));
     setBusy(true);
     try {
-      if (await decide(work, { decision, opinion })) (toast({ words }), leave());
+      if (await decide(work, { decision, opinion }, seen)) (toast({ words }), leave());
     } catch (error) {
       if (wasTooLate(problemOf(error))) toastProblem(error);
       else setProblem(problemOf(error));

@@ -19,7 +19,13 @@ interface Props {
 
 export function Row({ item, isAt, isPicked, needsDay, onClick, onPick }: Props) {
   const steps = item.task?.name ?? joined(item.nodes.map(it => definitionOf(item)?.nameOf(it) ?? it));
-  const parts = [item.title && processOf(item), steps, item.business_key].filter(it => it);
+  const absent = item.substituted_from && nameOf(item.substituted_from);
+  const parts = [
+    absent && t(`For ${absent}`, `代${absent}`),
+    item.title && processOf(item),
+    steps,
+    item.business_key,
+  ].filter(it => it);
   return (
     <div class={`item ${isAt ? 'at' : ''} ${isPicked ? 'picked' : ''}`} onClick={onClick}>
       <span>

@@ -6,6 +6,7 @@ import { outcomeWords } from '../api/explain';
 import { definitionOf, nameOf } from '../api/known';
 import { may } from '../api/session';
 import { openDialog } from '../kit/dialog';
+import { labelsOf, lateWords, NOT_EARNED, Owed } from '../kit/owed';
 import { Note, Who } from '../kit/parts';
 import { clockWithSeconds, day, t, when } from '../words';
 import { isFailure, type Fact, type Seen } from './facts';
@@ -89,8 +90,16 @@ export function Now({ seen }: { seen: Seen }) {
         <IncidentCard key={it.key} incident={it} seen={seen} isFirst={at === 0} />
       ))}
       <More than={SHOWN_MAX} of={standing.incident_count} />
+      {standing.owed.length > 0 && !standing.incidents.some(it => it.code === NOT_EARNED) && (
+        <Section title={t('Still needed', '还需要')}>
+          <Owed debts={standing.owed} definition={definitionOf(standing)} />
+        </Section>
+      )}
       <Section title={t('Variables', '变量')} act={mayChange && change}>
         <VariableList variables={seen.variables} />
+        {Object.entries(lateWords(standing.changed_after_approval)).map(([name, words]) => (
+          <p class="ga">{labelsOf([name], definitionOf(standing)) + t(': ', '：') + words}</p>
+        ))}
       </Section>
       {standing.current_count > 0 && (
         <Section title={t('Waiting for', '正在等待')}>

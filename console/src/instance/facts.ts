@@ -3,6 +3,7 @@
 import { useRef } from 'preact/hooks';
 import { get, type Schema, type Variables } from '../api/client';
 import { useLoad } from '../api/live';
+import { isAskedAgain } from '../approval/case';
 import type { States } from '../diagram/diagram';
 
 export type Fact = Schema['TraceEntry'];
@@ -19,7 +20,8 @@ export const isMilestone = (it: Fact) =>
   /^process\.(?!described)|completed|decided$|claimed|activated|reached|returned|fired/.test(it.kind);
 
 export const isByHand = (it: Fact) =>
-  /^process\.(rerouted|corrected|reopened|suspended|resumed|terminated|voided|revoked|migrated)|^incident\.(retried|skipped)|^task\.(reassigned|handed_over)|^step\.(inserted|removed)/.test(
+  !isAskedAgain(it) &&
+  /^process\.(rerouted|corrected|reopened|suspended|resumed|terminated|voided|revoked|migrated)|^incident\.(retried|skipped)|^task\.(reassigned|handed_over)|^step\.(inserted|removed)|^debt\.waived/.test(
     it.kind,
   );
 

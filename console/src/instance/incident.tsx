@@ -5,9 +5,11 @@ import { command, get, problemOf, type Problem, type Schema, type Variables } fr
 import { definitionOf } from '../api/known';
 import { useLoad } from '../api/live';
 import { asAdmin, may } from '../api/session';
+import { Asking, Entry, refusal, textIn } from '../kit/asking';
 import { closeDialog, Dialog, openDialog, toast, toastProblem } from '../kit/dialog';
 import { Icon } from '../kit/icons';
 import { useKeys } from '../kit/keys';
+import { NOT_EARNED, Owed } from '../kit/owed';
 import { Note, Refusal } from '../kit/parts';
 import { clockWithSeconds, count, duration, joined, number, since, t } from '../words';
 import { attemptsOf, type Seen } from './facts';
@@ -20,7 +22,10 @@ const ORDER_WAIT_MS = 20_000;
 const MENDED_BEFORE = t('Somebody has mended this already.', '已有人处理了这个异常。');
 
 /** An order for one incident has a dry run, and the trace says who placed it. A plain `resolve` has neither. */
-async function mend({ key }: Incident, how: { variables?: Variables; skip?: boolean; dry_run?: boolean } = {}) {
+async function mend(
+  { key }: Incident,
+  how: { variables?: Variables; skip?: boolean; reason?: string; dry_run?: boolean } = {},
+) {
   const { results } = await command('/v1/orders/mend-incidents', { key, wait_ms: ORDER_WAIT_MS, ...asAdmin(), ...how });
   return results.at(0);
 }
@@ -113,6 +118,27 @@ function ChangeAndTry({ opened, incident }: { opened: Instance; incident: Incide
   );
 }
 
+function Waive({ opened, incident }: { opened: Instance; incident: Incident }) {
+  const { standing } = useFresh(opened);
+  const waive = async (fields: FormData) => {
+    const result = await mend(incident, { skip: true, reason: textIn(fields, 'reason') });
+    if (!result || result.refusal) throw refusal(result?.message ?? MENDED_BEFORE);
+    return t('It is waived.', '已免除。');
+  };
+  return (
+    <Asking title={t('Waive', '免除')} confirm={t('Waive and go on', '免除并继续')} destroys act={waive}>
+      <p class="q">
+        {t(
+          'The request goes on as approved, although this is missing. The record names you.',
+          '虽然缺少下列审批，申请仍会按已通过继续。操作记录会写明由你免除。',
+        )}
+      </p>
+      <Owed debts={standing.owed} definition={definitionOf(standing)} />
+      <Entry label={t('Reason', '原因')} name="reason" required />
+    </Asking>
+  );
+}
+
 function Changes({ changes, before }: { changes: Variables; before: Variables }) {
   if (!Object.keys(changes).length) return null;
   return (
@@ -160,28 +186,40 @@ export function IncidentCard({ incident, seen, isFirst }: { incident: Incident; 
   const name = definitionOf(standing)?.nameOf(incident.node) ?? incident.node;
   const mayMend = may('administer', standing.definition_key);
   const why = standing.suspension ? t('Resume the instance first.', '请先恢复实例。') : undefined;
+  const isUnearned = incident.code === NOT_EARNED;
+  const retry = isUnearned ? t('Ask again', '重新审批') : t('Try again', '重试');
+  const Otherwise = isUnearned ? Waive : ChangeAndTry;
   const again = async () => {
     if (isBusy || why) return;
     setBusy(true);
-    await mend(incident).then(tell, toastProblem);
+    await mend(incident).then(
+      it => tell(it, isUnearned ? t('It is asked again.', '已重新发起审批。') : undefined),
+      toastProblem,
+    );
     setBusy(false);
   };
-  useKeys(isFirst && mayMend ? [['r', t('try again', '重试'), again]] : []);
+  useKeys(isFirst && mayMend ? [['r', retry.toLowerCase(), again]] : []);
   const ago = duration(Math.max(0, since(incident.raised_at)));
   const times = attempts.length > 1 ? ` ${attempts.length} times` : '';
   return (
     <section class="trouble" aria-label={t('Incident', '异常')}>
       <div class="spread">
         <h2>
-          {attempts.length
-            ? t(`${name} failed${times}`, `${name}失败${attempts.length}次`)
-            : t(`${name} can’t go on`, `${name}无法继续`)}
+          {isUnearned
+            ? t('An approval is missing', '缺少审批')
+            : attempts.length
+              ? t(`${name} failed${times}`, `${name}失败${attempts.length}次`)
+              : t(`${name} can’t go on`, `${name}无法继续`)}
         </h2>
         <span class="f nw">{t(`${ago} ago`, `${ago}前`)}</span>
       </div>
-      <p class="cause">
-        {incident.message} <span class="q">{incident.code}</span>
-      </p>
+      {isUnearned && standing.owed.length ? (
+        <Owed debts={standing.owed} definition={definitionOf(standing)} />
+      ) : (
+        <p class="cause">
+          {incident.message} <span class="q">{incident.code}</span>
+        </p>
+      )}
       {attempts.length > 0 && (
         <ul class="attempts">
           {attempts.slice(-ATTEMPTS_SHOWN_MAX).map(it => (
@@ -202,15 +240,15 @@ export function IncidentCard({ incident, seen, isFirst }: { incident: Incident; 
         <div class="btns">
           <button class={`btn ${isFirst ? 'go' : ''}`} disabled={isBusy || Boolean(why)} title={why} onClick={again}>
             <Icon name="again" />
-            {t('Try again', '重试')}
+            {retry}
           </button>
           <button
             class="btn"
             disabled={Boolean(why)}
             title={why}
-            onClick={() => openDialog(<ChangeAndTry opened={seen} incident={incident} />)}
+            onClick={() => openDialog(<Otherwise opened={seen} incident={incident} />)}
           >
-            {t('Change data and try …', '改变量后重试…')}
+            {isUnearned ? t('Waive …', '免除…') : t('Change data and try …', '改变量后重试…')}
           </button>
         </div>
       )}

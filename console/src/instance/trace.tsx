@@ -1,8 +1,9 @@
 // The facts of an instance as rows, newest first.
 
 import { useMemo } from 'preact/hooks';
-import { decided } from '../api/explain';
+import { actingFor, decided } from '../api/explain';
 import { nameOf, type Definition } from '../api/known';
+import { labelsOf } from '../kit/owed';
 import { Empty } from '../kit/parts';
 import { Rows } from '../kit/rows';
 import { clockWithSeconds, day, joined, t, when } from '../words';
@@ -28,7 +29,7 @@ export function detailsOf(fact: Fact, definition?: Definition) {
   const name = (id: string) => definition?.nameOf(id) ?? id;
   const targets = [
     ...(fact.to ? [name(fact.to)] : []),
-    ...(fact.lines ?? []).map(name),
+    ...[...(fact.lines ?? []), ...(fact.nodes ?? [])].map(name),
     ...(fact.people ?? []).map(nameOf),
   ];
   const parts = [
@@ -38,6 +39,7 @@ export function detailsOf(fact: Fact, definition?: Definition) {
     targets.length > 0 && `→ ${joined(targets)}`,
     fact.message,
     fact.code,
+    labelsOf(fact.names ?? [], definition),
     fact.attempt && t(`attempt ${fact.attempt}`, `第${fact.attempt}次`),
     fact.due_at && t(`until ${when(fact.due_at)}`, `到${when(fact.due_at)}`),
     fact.variables && JSON.stringify(fact.variables),
@@ -78,7 +80,7 @@ export function Trace({ facts, fits, definition, at, onAt, empty }: Props) {
       </span>
       <b class={isFailure(it) ? 'ci' : ''}>{it.kind}</b>
       <span>{placeOf(it, definition)}</span>
-      <span class="q">{it.operator && nameOf(it.operator)}</span>
+      <span class="q">{it.operator && actingFor(nameOf(it.operator), it.substituted_from)}</span>
       <span class="q">{detailsOf(it, definition)}</span>
     </button>
   );

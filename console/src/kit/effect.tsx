@@ -9,6 +9,7 @@ import { definitionOf, nameOf } from '../api/known';
 import { useLoad } from '../api/live';
 import { count, joined, t } from '../words';
 import { closeDialog, Dialog, toast } from './dialog';
+import { beyondOpen, NOT_EARNED, Owed } from './owed';
 import { Face, Labelled, Note, Refusal } from './parts';
 
 type CommandReply = Schema['CommandReply'];
@@ -152,6 +153,30 @@ function Work({ title, nodes }: { title: string; nodes: Waiting[] }) {
   );
 }
 
+const isWaiver = (it: Schema['Warning']) => it.code === 'WAIVED' && it.node;
+
+/** The nodes that a move passes over, each once. */
+export const waivedBy = (warnings: Schema['Warning'][]) => [...new Set(warnings.filter(isWaiver).map(it => it.node!))];
+
+export const Waived = ({ names, children }: { names: string[]; children?: ComponentChildren }) => (
+  <Note tone="ga" icon="alert">
+    <span class="strong">{t(`This waives: ${joined(names)}.`, `将免除：${joined(names)}。`)}</span>
+    <p>
+      {t(
+        'The request can then be approved without that. The record names you.',
+        '申请不经这些审批也能通过，操作记录会写明由你免除。',
+      )}
+    </p>
+    {children}
+  </Note>
+);
+
+const NOTICES: Record<string, (node: string) => string> = {
+  VOTES_ASKED_AGAIN: node =>
+    t(`“${node}” is asked again, because the data change.`, `数据有改动，“${node}”须重新审批。`),
+  [NOT_EARNED]: () => t('Then it stops, because an approval is missing.', '之后会暂停，因为还缺少审批。'),
+};
+
 /** Who gets work, who need not decide any more, and what no longer counts. */
 export function Effect({
   before,
@@ -173,7 +198,10 @@ export function Effect({
   );
   const forgotten = reply.plan?.forgotten ?? [];
   const names = joined([...new Set(forgotten.map(it => you(it.operator)))]);
-  const compensated = (reply.plan?.compensated ?? []).map(it => definitionOf(before)?.nameOf(it) ?? it);
+  const nodeName = (id: string) => definitionOf(before)?.nameOf(id) ?? id;
+  const compensated = (reply.plan?.compensated ?? []).map(nodeName);
+  const owed = after.outcome ? [] : beyondOpen(after);
+  const waived = waivedBy(reply.warnings);
   const incidents = after.incidents.filter(it => !before.incidents.some(old => old.key === it.key));
   const ends = after.outcome && after.outcome.class !== before.outcome?.class && outcomeWords(after.outcome.class)[0];
   const pauses = Boolean(after.suspension) !== Boolean(before.suspension) && !ends;
@@ -186,6 +214,7 @@ export function Effect({
           nodes={after.current_nodes.filter(isWork)}
         />
       )}
+      {waived.length > 0 && <Waived names={waived.map(nodeName)} />}
       <Work title={t('Gets work', '新增待办')} nodes={opened} />
       <Work
         title={
@@ -210,6 +239,12 @@ export function Effect({
           <p class="q">{t(`${names}. They stay in the record.`, `${names}，仍保留在操作记录里。`)}</p>
         </div>
       )}
+      {owed.length > 0 && (
+        <div>
+          <h3>{t('Still needed afterwards', '之后还需要')}</h3>
+          <Owed debts={owed} definition={definitionOf(before)} />
+        </div>
+      )}
       {compensated.length > 0 && (
         <div>
           <h3>{t('Must be undone outside', '需要在外部撤销')}</h3>
@@ -219,9 +254,9 @@ export function Effect({
       {!(ends || pauses || opened.length || closed.length) && (
         <p class="q">{t('Nobody gets or loses work now.', '目前没有人新增或减少待办。')}</p>
       )}
-      {[...reply.warnings, ...incidents].map(it => (
+      {[...reply.warnings.filter(it => !isWaiver(it)), ...incidents].map(it => (
         <Note tone="ga" icon="alert">
-          {it.message}
+          {NOTICES[it.code]?.(nodeName(it.node ?? '')) ?? it.message}
         </Note>
       ))}
     </>

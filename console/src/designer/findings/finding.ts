@@ -14,6 +14,10 @@ export interface Finding {
   isError: boolean;
   /** True if a step finds nobody today. */
   isNobody?: boolean;
+  /** True if a step lacks some of its people today, or lacks them for some requests. */
+  isAboutPeople?: boolean;
+  /** True if it is only told before a publication, because nearly every company has it. */
+  isRemark?: boolean;
   words: string;
   repair?: Repair;
 }

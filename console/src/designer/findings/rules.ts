@@ -7,11 +7,10 @@ import { change, changeAll, changeBranch } from '../file/edit';
 import { branchOf, NO_CONDITION, noSuchField, quoted, stepName, type Finding, type Repair } from './finding';
 
 /** What the words of a rule are made from. */
-interface Found {
+interface Found extends Pick<Schema['Finding'], 'names' | 'elements' | 'count' | 'detail'> {
   process: Process;
   /** The id of the card or branch. */
   id: string;
-  message: string;
   /** The element and the attribute at which the finding stands. */
   tag: string;
   attribute: string;
@@ -47,8 +46,7 @@ function namesNobody({ id, tag, process }: Found): Said {
 }
 
 /** A rule names a step that is gone, or that does not come before. */
-function namesWrongStep({ id, tag, attribute, message }: Found): Said {
-  const wrong = /(?:name|from) ["`“]?([^\s,"`”]+)/.exec(message)?.[1];
+function namesWrongStep({ id, tag, attribute, names: [wrong] }: Found): Said {
   if (attribute === 'onReject')
     return [
       t('A rejection leads back to a step that does not come before this one.', '拒绝后要退回的步骤不在本步骤之前。'),
@@ -85,8 +83,7 @@ const nameResults: Repair = {
     }),
 };
 
-function checkTellsHidden({ process, message, label }: Found): Said {
-  const [, node, hidden] = /holder of (\S+) about the hidden field ([^,]+),/.exec(message) ?? [];
+function checkTellsHidden({ process, elements: [node], names: [hidden], label }: Found): Said {
   if (!node) return undefined;
   const [step, field] = [quoted(stepName(process, node)), quoted(label(hidden))];
   return t(
@@ -95,10 +92,7 @@ function checkTellsHidden({ process, message, label }: Found): Said {
   );
 }
 
-function readsUnknown({ message }: Found): Said {
-  const name = /.* reads (.+?), which/s.exec(message)?.[1];
-  return name && noSuchField(name);
-}
+const readsUnknown = ({ names: [name] }: Found): Said => name && noSuchField(name);
 
 const noConditionHere =
   (words: string) =>
@@ -160,6 +154,21 @@ const RULES: Record<string, string | ((found: Found) => Said)> = {
   ),
   'expression-invalid': wrongExpression,
   'variable-unknown': readsUnknown,
+  'name-unknown': ({ names: [name] }) =>
+    t(`It names ${quoted(name)}, which does not exist.`, `用到了${quoted(name)}，但它不存在。`),
+  'list-unclear': t(
+    'It is not clear where one of its lists is to be split. Separate the names by commas.',
+    '有一个列表的分隔不明确，请用英文逗号分隔。',
+  ),
+  'pause-without-retries': t(
+    'It has a pause between its attempts, but makes only one.',
+    '设置了重试间隔，但只会尝试一次。',
+  ),
+  'reject-ends-completed': ({ process, elements: [task] }) =>
+    t(
+      `A rejection at ${quoted(stepName(process, task))} leads to this end, which counts as approved.`,
+      `${quoted(stepName(process, task))}被拒绝后会走到这个结束，但它算作通过。`,
+    ),
   'outcome-missing': () => [t('This end does not name its result.', '这个结束没有写明结果。'), nameResults],
   'element-not-reachable': t('No way leads here.', '没有哪条路会走到这里。'),
   'implicit-end': t(
@@ -186,10 +195,9 @@ const RULES: Record<string, string | ((found: Found) => Said)> = {
   'form-name-invalid': t('Its name cannot be the name of a field.', '这个名称不能用作字段名。'),
   'form-name-duplicate': t('Another field has the same name.', '有另一个字段与它同名。'),
   'form-option-invalid': t('One of its options is empty, or is there twice.', '有一个选项是空的，或者重复了。'),
-  'form-count-invalid': ({ message }) => {
-    const [, number, what] = /There are (\d+) (\w+)/.exec(message) ?? [];
-    const things = { options: t('options', '选项'), columns: t('columns', '列') }[what] ?? t('fields', '字段');
-    return number === '0'
+  'form-count-invalid': ({ count, detail }) => {
+    const things = { options: t('options', '选项'), columns: t('columns', '列') }[detail ?? ''] ?? t('fields', '字段');
+    return count === 0
       ? t(`It has no ${things} yet.`, `还没有${things}。`)
       : t(`It has too many ${things}.`, `${things}太多。`);
   },
@@ -229,10 +237,7 @@ export function inWords(process: Process, file: string, labels: Map<string, stri
     const { name, ...place } = placeOf(lines, it);
     const rule = RULES[it.rule];
     const label = (field: string) => labels.get(field) ?? field;
-    const said =
-      typeof rule === 'function'
-        ? rule({ process, id: card ?? process.id, message: it.message, label, ...place })
-        : rule;
+    const said = typeof rule === 'function' ? rule({ ...it, process, id: card ?? process.id, label, ...place }) : rule;
     const [words = original, repair] = Array.isArray(said) ? said : [said];
     return { card, field: card ? undefined : name, isError, words, repair };
   });

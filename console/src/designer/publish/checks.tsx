@@ -5,7 +5,7 @@ import { Icon } from '../../kit/icons';
 import { Refusal } from '../../kit/parts';
 import { count, t } from '../../words';
 import { cases, checked, checkRefusal } from '../draft';
-import { FindingLine, findings } from '../findings';
+import { FindingLine, findings, findingsAndRemarks } from '../findings';
 import { CaseLine, useCaseResults, verdictOf } from '../trial/cases';
 import { DeletedSteps } from '../trial/keep';
 
@@ -66,7 +66,7 @@ export function Checks({ results }: { results: Results }) {
         <>
           <Tick tone="ma">{t('The engine takes this file', '引擎接受这个文件')}</Tick>
           <Cases results={results} />
-          {!findings.value.some(it => it.isNobody) && (
+          {!findingsAndRemarks.value.some(it => it.isNobody || it.isAboutPeople) && (
             <Tick tone="ma">
               {checked.value.people.some(it => it.deciders?.depends_on)
                 ? t('Every step whose people are known finds somebody today', '能确定人选的步骤今天都找得到人')
@@ -75,7 +75,7 @@ export function Checks({ results }: { results: Results }) {
           )}
         </>
       )}
-      {findings.value.map(it => (
+      {findingsAndRemarks.value.map(it => (
         <FindingLine finding={it} />
       ))}
     </section>

@@ -51,6 +51,23 @@ function ticksLine(sheet: Sheet, approval: Spot, back: Spot): Line {
   };
 }
 
+/** The decisions that a step, or each step of a process, takes beside approving and rejecting. */
+export function wordsLine(spot: Spot) {
+  const any = t('any word', '任何词');
+  return rareList(
+    spot,
+    'words',
+    t('Other decisions', '其他决定'),
+    ['These decisions count as approval too: {0}', '这些决定也算同意：{0}'],
+    {
+      options: () => [['*', any]],
+      nameOf: it => (it === '*' ? any : it),
+      other: it => (/^[^=,，、;；()]+$/.test(it) ? it : undefined),
+      none: t('none', '无'),
+    },
+  );
+}
+
 function maySection(sheet: Sheet): Section {
   const [approval, back] = [sheet.rule(APPROVAL), sheet.rule(RETURN)];
   const decisions: Option[] = [
@@ -88,6 +105,7 @@ function maySection(sheet: Sheet): Section {
       ['A signature is needed {0}', '{0}时必须签名'],
       forDecisions,
     ),
+    wordsLine(approval),
     depth !== '0' &&
       rare(
         approval,

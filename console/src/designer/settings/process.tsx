@@ -3,6 +3,7 @@
 import { count, t } from '../../words';
 import { fieldsOf } from '../form/fields';
 import { Pick, say, Spoken, Typed, upTo, type Option } from '../sentence';
+import { wordsLine } from './approval';
 import { choice } from './choices';
 import { fieldChooser, fieldName, keyIn } from './names';
 import {
@@ -141,6 +142,7 @@ function policyLines(spot: Spot) {
       acknowledge,
     ),
     spot.has('acknowledgeWithin') && always(choice(spot, 'cancelUnacknowledged')),
+    wordsLine(spot),
     choice(spot, 'merge'),
   ];
 }

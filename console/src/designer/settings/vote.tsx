@@ -2,14 +2,16 @@
 
 import { nameOf } from '../../api/known';
 import { Quorum } from '../../kit/parts';
+import { isSame } from '../../kit/same';
 import { count, t } from '../../words';
-import type { Attributes, Process, Settings } from '../file/cards';
+import { checked, process as drafted } from '../draft';
+import type { Process, Settings } from '../file/cards';
 import { Amount, say, Segments, Several, Spoken, upTo, type Option } from '../sentence';
 import { rejectLine } from './back';
 import { choice } from './choices';
 import { people } from './names';
 import { APPROVAL, listOf, newRule, rare, type Line, type Section, type Sheet, type Spot } from './sheet';
-import { adopted, PARTICIPANT, participantsOf, votesOf } from './who';
+import { adopted, PARTICIPANT, participantsOf } from './who';
 
 const THRESHOLD_MAX = 1_000_000_000;
 const CELLS_MAX = 8;
@@ -20,13 +22,13 @@ function thresholdOf(text: string): [amount: string, unit: string] {
   return [amount, weight ? 'weight' : (percent ?? '')];
 }
 
-/** What a vote comes to today. With weights, `all` and `needed` are weights. */
-export function tallyOf(passAt: string, participants: Attributes[]) {
-  const [votes, [amount, unit]] = [votesOf(participants), thresholdOf(passAt)];
-  if (!votes || !amount) return undefined;
-  const all = unit === 'weight' ? votes.reduce((a, b) => a + b) : votes.length;
-  const needed = unit === '%' ? Math.ceil((all * Math.round(+amount * 100)) / 10_000) : +amount;
-  return { all, needed, isByWeight: unit === 'weight' };
+/** What the engine counts for a vote of the draft today. With weights, `all` and `needed` are weights. */
+export function tallyOf(card: Settings, process: Process) {
+  const step = checked.value?.people.find(it => it.node === card.id);
+  if (step?.votes == null || step.needed == null || process.id !== drafted.value.id) return undefined;
+  // A template or an older version may have a step of the same id.
+  if (!isSame(card.rules, drafted.value.cards.get(card.id)?.rules)) return undefined;
+  return { all: step.votes, needed: step.needed, isByWeight: step.is_by_weight };
 }
 
 export function Meter({ tally, isBig }: { tally: ReturnType<typeof tallyOf>; isBig?: boolean }) {
@@ -68,9 +70,8 @@ function threshold(spot: Spot, name: string, label: string, words: string, inste
   });
 }
 
-function voteLines(spot: Spot, participants: Attributes[]): Line[] {
+function voteLines(spot: Spot, tally: ReturnType<typeof tallyOf>): Line[] {
   const [passAt, rejectAt] = [spot.get('passAt'), spot.get('rejectAt')];
-  const tally = tallyOf(passAt, participants);
   const pass = threshold(spot, 'passAt', t('Approvals needed', '通过所需'), thresholdWords(passAt));
   const total =
     tally &&
@@ -136,8 +137,7 @@ export function passSection(sheet: Sheet): Section {
   };
   const mode = spot.get('mode') || 'any';
   const setMode = (it: string) => {
-    const votes = votesOf(participants.length > 1 ? participants : participants.map(({ asOne: _, ...who }) => who));
-    const passAt = it !== 'vote' ? undefined : votes ? String(Math.floor(votes.length / 2) + 1) : '51%';
+    const passAt = it === 'vote' ? '51%' : undefined;
     counting.set({ mode: it === 'any' ? undefined : it, passAt, rejectAt: undefined, waitAll: undefined });
   };
   const everybody = t('everybody', '每个人');
@@ -160,7 +160,7 @@ export function passSection(sheet: Sheet): Section {
       isUsual: !spot.has('mode'),
       says: <Spoken words={MODES.find(it => it[0] === mode)?.[1] ?? mode}>{modes}</Spoken>,
     },
-    ...(mode === 'vote' ? voteLines(spot, participants) : []),
+    ...(mode === 'vote' ? voteLines(spot, tallyOf(card, process)) : []),
     choice(counting, 'order'),
     mode === 'all' && choice(spot, 'waitAll'),
     (mode !== 'any' || spot.has('veto')) &&

@@ -23,6 +23,8 @@ import { chooserOf, Faint, personIn } from './who';
 
 const DEADLINE = 'quorate:deadline';
 
+const START_FIELDS = t('any field of the start', '发起时填写的任一字段');
+
 const FALLBACKS: Option[] = [
   ['superior', t("the initiator's manager", '交给发起人的上级')],
   ['admins', t('an administrator', '交给流程管理员')],
@@ -121,8 +123,12 @@ export function whatIfSection(sheet: Sheet): Section {
     spot,
     'guarded',
     t('Fields that undo approvals', '改动后须重审的字段'),
-    ['Approvals no longer count after a change of {0}', '{0}改动后，之前的同意不再算数'],
-    fields,
+    ['They are asked again after a change of {0}', '{0}改动后，须重新审批'],
+    {
+      ...fields,
+      options: () => [['*', START_FIELDS], ...fields.options()],
+      nameOf: it => (it === '*' ? START_FIELDS : fields.nameOf(it)),
+    },
   );
   const due = (label: string) =>
     duration({

@@ -8,20 +8,10 @@ import type { Attributes, Process, Rule, Settings } from '../file/cards';
 import { fieldsOf } from '../form/fields';
 import { Pick, say, Several, Typed, upTo, type Option } from '../sentence';
 import { spelt } from './feel';
-import {
-  asksBefore,
-  belongings,
-  departments,
-  fieldName,
-  keyIn,
-  keysOf,
-  membersBy,
-  people,
-  ruleIn,
-  stepName,
-} from './names';
+import { asksBefore, belongings, departments, fieldName, keyIn, keysOf, people, ruleIn, stepName } from './names';
 import {
   APPROVAL,
+  assign,
   ensured,
   isTrue,
   listOf,
@@ -61,7 +51,7 @@ const NOBODY: Wanted = Object.fromEntries([...Object.keys(KINDS), 'of', 'title']
 export const kindOf = (spot: Pick<Spot, 'has'>) => Object.keys(KINDS).find(spot.has) ?? 'users';
 /** The variable that a value reads, if that is all it does. */
 const variableIn = (value: string) => /^(?:=\s*`?|[$#]\{\s*)([\p{L}_][\p{L}\p{N}_]*)(?:`|\s*\})?$/u.exec(value)?.[1];
-const isFormula = (value: string) => /^=|[$#]\{/.test(value);
+export const isFormula = (value: string) => /^=|[$#]\{/.test(value);
 
 /** The words for a name, or for the formula that stands in its place. */
 function named(process: Process, plain: (id: string) => string) {
@@ -178,6 +168,22 @@ function namesOf({ process, card }: Sheet, spot: Spot, kind: string) {
   });
 }
 
+/** Every manager of a chain decides, the nearest one first. */
+export function inOrder(copy: Settings) {
+  const { attributes, children } = ensured(copy, APPROVAL);
+  assign(attributes, { mode: 'all', order: 'sequential', passAt: undefined, rejectAt: undefined });
+  for (const it of children) if (it.attributes.leadersUpTo) delete it.attributes.asOne;
+}
+
+/** Sets the rules that a change of the kind of a participant calls for. */
+function followKind(copy: Settings, from: string, to: string) {
+  const { attributes } = ensured(copy, APPROVAL);
+  if (to === 'leadersUpTo') inOrder(copy);
+  // With `onSelf`, a step that is meant for the initiator would go to their manager.
+  if (to === 'initiator' && participantRules(copy).length === 1) delete attributes.onSelf;
+  else if (from === 'initiator') attributes.onSelf ??= 'superior';
+}
+
 function whoSentence(sheet: Sheet, spot: Spot, isCopy: boolean) {
   const kind = kindOf(spot);
   const isField = kind === 'users' && Boolean(variableIn(spot.get(kind)));
@@ -188,7 +194,11 @@ function whoSentence(sheet: Sheet, spot: Spot, isCopy: boolean) {
     label: isCopy ? t('Who gets the copy', '抄送给谁') : t('Who', '谁'),
     value: isField ? 'field' : kind,
     options: options.filter(it => !isCopy || it[0] !== 'resolver'),
-    onChange: it => spot.set({ ...NOBODY, ...(it === 'field' ? { users: field[0] } : { [it]: KINDS[it][1] }) }),
+    onChange: it =>
+      spot.set(
+        { ...NOBODY, ...(it === 'field' ? { users: field[0] } : { [it]: KINDS[it][1] }) },
+        copy => isCopy || followKind(copy, kind, it),
+      ),
   });
   const names = namesOf(sheet, spot, kind);
   return names ? say('{0}: {1}', '{0}：{1}', pick, names) : [pick];
@@ -203,6 +213,7 @@ export function briefly(who: Attributes, process: Process) {
   if (kind === 'resolver') return KINDS.resolver[0];
   if (kind === 'leader')
     return value === '1' ? t('Direct manager', '直属上级') : t(`Manager ${value} levels up`, `第 ${value} 级上级`);
+  if (kind === 'leadersUpTo' && value === 'top' && !who.title) return t('Chain of managers', '逐级上级');
   if (kind === 'leadersUpTo')
     return t(`Managers up to ${who.title ?? levelWords(value)}`, `逐级审批到${who.title ?? levelWords(value)}`);
   if (kind === 'handlerOf')
@@ -260,30 +271,6 @@ export function adopted(copy: Settings, process: Process): Rule[] {
   for (const key of ASSIGNING.flatMap(keysOf)) delete copy.own[key];
   copy.rules = copy.rules.filter(it => it.name !== ZEEBE && !PERFORMERS.includes(it.name));
   return ruleIn(copy, APPROVAL)!.children;
-}
-
-/** The weight of each vote today; undefined if it depends on the request, or if the directory does not tell. */
-export function votesOf(participants: Attributes[]) {
-  const known = directory();
-  const [votes, seen] = [[] as number[], new Set<string>()];
-  const headOf = (id?: string | null): string[] => {
-    const department = known!.departments.get(id ?? '');
-    return department?.leader ? [department.leader] : department ? headOf(department.parent) : [];
-  };
-  for (const who of participants.filter(it => it.part !== 'assist')) {
-    const kind = kindOf({ has: it => it in who });
-    const [names, weight] = [listOf(who[kind] ?? ''), Number(who.weight) || 1];
-    const belonging = ({ groups: 'groups', roles: 'roles', posts: 'posts', departments: 'department' } as const)[kind];
-    if (isTrue(who.asOne) || ['leader', 'initiator'].includes(kind)) votes.push(weight);
-    else if (names.some(isFormula) || (kind !== 'users' && (!known?.people.size || known.hasMore))) return undefined;
-    else if (!belonging && kind !== 'users' && kind !== 'leadersOf') return undefined;
-    else
-      for (const id of names.flatMap(it =>
-        belonging ? (membersBy(belonging, known).get(it) ?? []) : kind === 'users' ? it : headOf(it),
-      ))
-        if (!seen.has(id) && !known?.people.get(id)?.disabled) (seen.add(id), votes.push(weight));
-  }
-  return votes.length ? votes : undefined;
 }
 
 const VOICES: Option[] = [

@@ -8,7 +8,7 @@ import { joined, t } from '../../words';
 import { branchTitle } from '../board';
 import { conditionWords } from '../describe';
 import { checked, process } from '../draft';
-import { isMeantToWin, stepNames } from '../findings/advice';
+import { isMeantToWin, stepNames } from '../findings/engine-advice';
 import { branchOf, quoted, stepName, takeAll, type Finding } from '../findings/finding';
 import { cardOf } from '../file/cards';
 import { change } from '../file/edit';
@@ -54,7 +54,7 @@ export function warningsOf(reasons: Reason[], isTaken: (line: string) => boolean
   const isMeant = ({ kind, detail }: Reason) => {
     const [fork, lost] = (kind === 'not_taken' && branchOf(process.value, detail!)) || [];
     const winner = fork?.branches.find(it => it !== lost && isTaken(it.id));
-    return winner && isMeantToWin(winner, lost!);
+    return winner && isMeantToWin(winner, lost!, checked.value?.advice ?? []);
   };
   const all = reasons.filter(it => it.is_warning && !isMeant(it));
   return [...new Map(all.map(it => [`${it.kind} ${it.node} ${it.person} ${it.detail}`, it])).values()];
@@ -68,6 +68,7 @@ const STOPS: Record<string, string> = {
   STUCK_JOIN: t('it waits for a branch that never comes', '在等一个不会到来的分支'),
   CALL_FAILED: t('the other process cannot be started', '子流程无法发起'),
   DECISION_FAILED: t('its decision table is missing, or gives no answer', '决策表不存在，或者查不出结果'),
+  NOT_EARNED: t('an approval is missing', '缺少审批'),
   MISSING_TARGET_DATA: t('values that it needs are missing', '缺少需要的值'),
 };
 

@@ -14,7 +14,7 @@ import { Picker } from '../../kit/picker';
 import { briefly, count, t } from '../../words';
 import { checked, draft, key, process } from '../draft';
 import { setByTheFile } from '../findings/advice';
-import { comparedBy } from '../findings/overlap';
+import { comparedBy } from '../findings/compared';
 import { askedFields, initiator, setTrial, trial, values, type Reply } from './trial';
 
 const REAL_ONES_MAX = 8;
