@@ -11,7 +11,8 @@ import { firstTarget, OUT_OF_PARALLEL } from './settings/back';
 import { ruleIn, subjectsOf } from './settings/names';
 import { APPROVAL, isTrue, listOf, newRule, RETURN, Sheet } from './settings/sheet';
 import { sectionsOf } from './settings/steps';
-import { Meter, tallyOf, thresholdWords } from './settings/vote';
+import { tallyOf } from './settings/tally';
+import { Meter, thresholdWords } from './settings/vote';
 import { briefly, COPY, isFormula, PARTICIPANT, participantsOf } from './settings/who';
 
 export const conditionWords = (condition: string, process: Process) => wordsOfCondition(condition, subjectsOf(process));

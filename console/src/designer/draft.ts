@@ -12,6 +12,7 @@ import { go } from '../route';
 import { t } from '../words';
 import { contentOf, isSameContent, mergeContent, resourcesOf, type Case, type Content } from './content';
 import { read, type Process } from './file/cards';
+import { lastCount } from './settings/tally';
 
 export type { Case };
 export type Tab = 'form' | 'flow' | 'try' | 'publish';
@@ -320,7 +321,9 @@ function checkEachChange() {
     let isOver = false;
     const check = () =>
       ask('/v1/trials/check', request).then(
-        reply => isOver || (checked.value = reply),
+        reply =>
+          isOver ||
+          batch(() => ((checked.value = reply), (lastCount.value = { of: process.peek(), people: reply.people }))),
         error => {
           if (isOver) return;
           if (problemOf(error).isOpen) return void (timer = setTimeout(check, RETRY_MS));

@@ -2,15 +2,14 @@
 
 import { nameOf } from '../../api/known';
 import { Quorum } from '../../kit/parts';
-import { isSame } from '../../kit/same';
 import { count, t } from '../../words';
-import { checked, process as drafted } from '../draft';
 import type { Process, Settings } from '../file/cards';
 import { Amount, say, Segments, Several, Spoken, upTo, type Option } from '../sentence';
 import { rejectLine } from './back';
 import { choice } from './choices';
 import { people } from './names';
 import { APPROVAL, listOf, newRule, rare, type Line, type Section, type Sheet, type Spot } from './sheet';
+import { tallyOf } from './tally';
 import { adopted, PARTICIPANT, participantsOf } from './who';
 
 const THRESHOLD_MAX = 1_000_000_000;
@@ -20,15 +19,6 @@ const CELLS_MAX = 8;
 function thresholdOf(text: string): [amount: string, unit: string] {
   const [, weight, amount = '', percent] = /^(weight )?\s*([\d.]+)\s*(%)?$/.exec(text) ?? [];
   return [amount, weight ? 'weight' : (percent ?? '')];
-}
-
-/** What the engine counts for a vote of the draft today. With weights, `all` and `needed` are weights. */
-export function tallyOf(card: Settings, process: Process) {
-  const step = checked.value?.people.find(it => it.node === card.id);
-  if (step?.votes == null || step.needed == null || process.id !== drafted.value.id) return undefined;
-  // A template or an older version may have a step of the same id.
-  if (!isSame(card.rules, drafted.value.cards.get(card.id)?.rules)) return undefined;
-  return { all: step.votes, needed: step.needed, isByWeight: step.is_by_weight };
 }
 
 export function Meter({ tally, isBig }: { tally: ReturnType<typeof tallyOf>; isBig?: boolean }) {
