@@ -40,7 +40,7 @@ export function seenAs(work: Work): Seen {
   return now => {
     const before = seen;
     if (now.task!.instance_version! > before.task!.instance_version!) seen = now;
-    const { decision: _, ...changed } = differences(before.variables, seen.variables);
+    const changed = differences({ ...before.variables, decision: 0 }, { ...seen.variables, decision: 0 });
     if (Object.keys(changed).length) throw conflictOf(now.task!, changed);
     return seen.task!.instance_version;
   };
