@@ -270,7 +270,7 @@ function Deciding({
   refuse(problem: Problem): void;
 }) {
   const work = of.work!;
-  const seen = useSeen(work);
+  const seen = useSeen(work, typing.editCount);
   const can = (action: string) => work.actions.includes(action);
   const [isBusy, setBusy] = useState(false);
   const [pointsAtReject, pointAtReject] = useState(false);

@@ -1,6 +1,6 @@
 // A person decides about the values that they have seen. If these have changed, the refusal names the new ones.
 
-import { useState } from 'preact/hooks';
+import { useMemo } from 'preact/hooks';
 import { Problem, type Schema, type Variables } from '../api/client';
 import { explain } from '../api/explain';
 import { definitionOf } from '../api/known';
@@ -46,5 +46,8 @@ export function seenAs(work: Work): Seen {
   };
 }
 
-/** A page follows changes by itself, also in the moment before a click. So what counts is the form as it opened. */
-export const useSeen = (work: Work) => useState(() => seenAs(work))[0];
+/**
+ * A page follows changes by itself, also in the moment before a click. So what counts is the form as it opened, or as
+ * the person last typed in it.
+ */
+export const useSeen = (work: Work, editCount = 0) => useMemo(() => seenAs(work), [editCount]);

@@ -48,6 +48,7 @@ export function useTyping({ work, variables, standing }: Case, fields: Field[]) 
   const [edits, set] = useEdits(work, fields);
   const [opinion, setOpinion] = useUnsent(`opinion ${work?.task!.key}`, work?.draft?.opinion ?? '');
   const [isSaved, setSaved] = useState(Boolean(work?.draft));
+  const [editCount, setEditCount] = useState(0);
   const [first] = useState(variables);
   const task = work?.task;
   const isHeld = task?.assignee === session.value.user;
@@ -108,7 +109,8 @@ export function useTyping({ work, variables, standing }: Case, fields: Field[]) 
   return {
     values: { ...variables, ...edits },
     typed,
-    set,
+    set: (name: string, value: unknown) => (set(name, value), setEditCount(it => it + 1)),
+    editCount,
     opinion,
     setOpinion: (text: string) => setOpinion(() => text),
     isSaved,
