@@ -28,7 +28,15 @@ Object.assign(globalThis, {
   },
 });
 const outfile = join(folder(), 'draft.mjs');
-const modules = ['draft', 'content', 'others', 'form/fields', 'file/cards', 'findings/advice'];
+const modules = [
+  'draft',
+  'content',
+  'others',
+  'form/fields',
+  'file/cards',
+  'findings/advice',
+  'findings/engine-advice',
+];
 const stdin = {
   contents: modules.map(it => `export * from './${it}';`).join(''),
   resolveDir: join(ROOT, 'console/src/designer'),
@@ -191,6 +199,7 @@ test('advice knows that a field may not appear, and offers no repair that would 
     'sourceRef="admit" targetRef="large-end"/>',
     'sourceRef="admit" targetRef="e"/><endEvent id="e"/>',
   );
-  const [{ words, repair }] = page.adviceFor(page.read(ended));
+  const { advice } = await server.post('/v1/trials/check', { resources: [{ name: 'a.bpmn', content: ended }] });
+  const { words, repair } = page.adviceInWords(page.read(ended), advice).find(it => it.card === 'large');
   assert.deepEqual([/is left out/.test(words), repair], [true, undefined]);
 });
