@@ -197,7 +197,7 @@ test('advice knows that a field may not appear, and offers no repair that would 
 
   const ended = xml.replace(
     'sourceRef="admit" targetRef="large-end"/>',
-    'sourceRef="admit" targetRef="e"/><endEvent id="e"/>',
+    'sourceRef="admit" targetRef="e"/><endEvent id="e" quorate:outcome="admitted"/>',
   );
   const { advice } = await server.post('/v1/trials/check', { resources: [{ name: 'a.bpmn', content: ended }] });
   const { words, repair } = page.adviceInWords(page.read(ended), advice).find(it => it.card === 'large');
