@@ -4,12 +4,15 @@ use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, ElementKind};
 
-use super::{Entry, Point, refusals, still_to_come, tokens};
+use super::{Entry, Point, calls, can_approve, refusals, still_to_come, tokens, way};
 use crate::ctx::Ctx;
 use crate::event::{
-    BackEvent, DebtKind, DebtsWaived, Event, IncidentCode, TokenEvent, Waived, WentBack,
+    BackEvent, DebtKind, DebtsWaived, Event, IncidentCode, IncidentEvent, TokenEvent, Waived,
+    WentBack,
 };
 use crate::instance::{Instance, Place};
+use crate::key::LocalId;
+use crate::{back, is_refusal};
 
 /// Code of the warning that a debt is waived.
 const WAIVED: &str = "WAIVED";
@@ -32,7 +35,7 @@ pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance) {
         Event::Back(BackEvent::WentBack(went)) if went.kind.is_of_administrator() => Some(went),
         _ => None,
     });
-    let Some(went) = went.cloned() else { return };
+    let Some(went) = went.cloned() else { return of_skipped_call(ctx, before) };
     ctx.resolve_incidents(|it| it.code == IncidentCode::NotEarned && it.activity.is_none());
     let mut after = tokens(ctx.state());
     for (branch, at) in &mut after {
@@ -43,44 +46,154 @@ pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance) {
     let mut lost = refusals::standing_since(ctx, None, ctx.state().account().unnamed_moves()[0]);
     lost.retain(|it| !it.may_be_read(ctx, &after));
     let mut debts: Vec<Waived> = lost.iter().map(|it| named(ctx, &it.entry)).collect();
-    let (was, after) =
-        (places_before(ctx, before, &went), Vec::from_iter(after.iter().map(|it| it.1)));
-    let definition = ctx.model.definition();
-    let (was_ahead, ahead) = (still_to_come(definition, &was), still_to_come(definition, &after));
-    let is_passed_over = |node: ElementIndex| was_ahead.contains(&node) && !ahead.contains(&node);
-    let open: Vec<Point> = tokens(before).into_iter().map(|it| it.1).collect();
-    let visits = ctx.state().visits_that_stand().into_iter().map(|(_, visit)| visit);
-    let passed: BTreeSet<ElementIndex> =
-        visits.filter(|it| it.done.is_some() || it.left > 0).map(|it| it.element).collect();
-    for (element, it) in (0u32..).map(ElementIndex).zip(&definition.elements) {
-        if matches!(it.kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
-            && ctx.model.is_main(element)
-            && (!passed.contains(&element) || open.contains(&Point::In(element)))
-            && is_passed_over(element)
-        {
-            ctx.warn(
-                WAIVED,
-                Some(element),
-                format!("this is waived: nobody will be asked at {}", it.id),
-            );
-            debts.push(Waived { kind: DebtKind::Decision, element, id: 0 });
-        }
-    }
-    for (id, step) in ctx.state().inserted().clone() {
-        if is_passed_over(step.element) {
-            let (people, node) = (step.users.join(", "), &ctx.element(step.element).id);
-            ctx.warn(
-                WAIVED,
-                Some(step.element),
-                format!("this is waived: the temporary step of {people} at {node}"),
-            );
-            debts.push(Waived { kind: DebtKind::Step, element: step.element, id: id.0.into() });
-        }
-    }
+    let ahead = Ahead::of(ctx, &places_before(ctx, before, &went), &after);
+    let read = read_refusals(ctx, went.to, &ahead);
+    debts.extend(read.iter().map(|it| named(ctx, it)));
+    tasks_passed_over(ctx, before, &ahead, &mut debts);
+    steps_passed_over(ctx, &ahead, &mut debts);
+    values_of_callers(ctx, before, went.to, &mut debts);
     // Below its level, a move waives every refusal, as it did in release 0.1.0.
     let matters = !debts.is_empty() || ctx.state().account().has_refusal();
     if matters && ctx.library.level() >= DebtsWaived::LEVEL {
         ctx.emit(DebtsWaived { by: went.operator, debts, is_of_move: true, at: ctx.now });
+    }
+}
+
+/// If an administrator has skipped a call that failed, waives the approvals of the called process.
+fn of_skipped_call(ctx: &mut Ctx<'_>, before: &Instance) {
+    let skipped = ctx.events().iter().find_map(|event| match event {
+        Event::Incident(IncidentEvent::Mended(it)) if it.skips => {
+            let incident = before.incidents().get(&it.incident)?;
+            (incident.code == IncidentCode::CallFailed).then(|| (it.by.clone(), incident.element))
+        }
+        _ => None,
+    });
+    let Some((by, element)) = skipped else { return };
+    let message = format!("this is waived: nobody will be asked at {}", ctx.element(element).id);
+    ctx.warn(WAIVED, Some(element), message);
+    if ctx.library.level() >= DebtsWaived::LEVEL {
+        let debts = vec![Waived { kind: DebtKind::Decision, element, id: 0 }];
+        ctx.emit(DebtsWaived { by, debts, is_of_move: false, at: ctx.now });
+    }
+}
+
+/// The elements that are still to come.
+struct Ahead {
+    before: BTreeSet<ElementIndex>,
+    /// After the move, for any token.
+    after: BTreeSet<ElementIndex>,
+    /// Those of them that the flow waits for. If the move has split the flow, each part goes on
+    /// without the other. Then these are the elements that both come to.
+    awaited: BTreeSet<ElementIndex>,
+    is_split: bool,
+}
+
+impl Ahead {
+    fn of(ctx: &Ctx<'_>, before: &[Point], after: &[(LocalId, Point)]) -> Self {
+        let (state, definition) = (ctx.state(), ctx.model.definition());
+        let is_scope = |region| {
+            let region = state.region(region);
+            region.parent.is_none() || region.activity.is_some()
+        };
+        let alone = ctx.events().iter().find_map(|event| match event {
+            Event::Token(TokenEvent::BranchOpened(it)) if is_scope(it.region) => Some(it.branch),
+            _ => None,
+        });
+        let is_moved = |token: LocalId| alone.is_some_and(|it| back::is_under(state, token, it));
+        let ahead_of = |has: &dyn Fn(LocalId, Point) -> bool| {
+            let places = after.iter().filter(|(token, at)| has(*token, *at)).map(|it| it.1);
+            still_to_come(definition, &Vec::from_iter(places))
+        };
+        let all = ahead_of(&|_, _| true);
+        let others = ahead_of(&|token, at| !is_moved(token) && ctx.model.is_main(at.element()));
+        let is_split = alone.is_some() && !others.is_empty();
+        let awaited =
+            if is_split { &others & &ahead_of(&|it, _| is_moved(it)) } else { all.clone() };
+        Self { before: still_to_come(definition, before), after: all, awaited, is_split }
+    }
+
+    fn passes_over(&self, node: ElementIndex) -> bool {
+        self.before.contains(&node) && !self.awaited.contains(&node)
+    }
+}
+
+/// The refusals that no longer stand because the file has a way for them, if the move leads to an
+/// approval without their nodes.
+fn read_refusals(ctx: &Ctx<'_>, to: ElementIndex, ahead: &Ahead) -> Vec<Entry> {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    if !state.account().has_refusal() || !can_approve(definition, Point::In(to), None) {
+        return Vec::new();
+    }
+    let standing = refusals::standing_since(ctx, None, state.account().unnamed_moves()[0]);
+    let read = way::current(definition, state, None).into_iter().filter_map(|spot| {
+        let (node, done) = (spot.visit(state).element, spot.visit(state).done.as_deref()?);
+        let people = done.handlers.last().cloned().into_iter().collect();
+        let is_passed_over = done.decision.as_deref().is_some_and(is_refusal)
+            && ctx.model.is_main(node)
+            && !ahead.awaited.contains(&node)
+            && state.account().waived_at(DebtKind::Refusal, done.revision).is_none()
+            && standing.iter().all(|it| it.entry.id != done.revision);
+        is_passed_over
+            .then(|| Entry { people, ..Entry::new(DebtKind::Refusal, state, spot, done.revision) })
+    });
+    read.collect()
+}
+
+fn tasks_passed_over(ctx: &mut Ctx<'_>, before: &Instance, ahead: &Ahead, debts: &mut Vec<Waived>) {
+    let open: Vec<Point> = tokens(before).into_iter().map(|it| it.1).collect();
+    let visits = ctx.state().visits_that_stand().into_iter().map(|(_, visit)| visit);
+    let passed: BTreeSet<ElementIndex> =
+        visits.filter(|it| it.done.is_some() || it.left > 0).map(|it| it.element).collect();
+    let is_named = |node| {
+        let is_owed = !passed.contains(&node) || open.contains(&Point::In(node));
+        // What one part of a split flow has passed may be asked again, and the other does not wait.
+        let is_left = ahead.is_split && passed.contains(&node) && !ahead.awaited.contains(&node);
+        is_left || (is_owed && ahead.passes_over(node))
+    };
+    for (element, it) in (0u32..).map(ElementIndex).zip(&ctx.model.definition().elements) {
+        if matches!(it.kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
+            && ctx.model.is_main(element)
+            && is_named(element)
+        {
+            let what = if ahead.after.contains(&element)
+                || (ahead.is_split && passed.contains(&element))
+            {
+                "a part of the flow goes on without waiting for"
+            } else {
+                "nobody will be asked at"
+            };
+            ctx.warn(WAIVED, Some(element), format!("this is waived: {what} {}", it.id));
+            debts.push(Waived { kind: DebtKind::Decision, element, id: 0 });
+        }
+    }
+}
+
+fn steps_passed_over(ctx: &mut Ctx<'_>, ahead: &Ahead, debts: &mut Vec<Waived>) {
+    for (id, step) in ctx.state().inserted().clone() {
+        if ahead.passes_over(step.element) {
+            let (people, node) = (step.users.join(", "), &ctx.element(step.element).id);
+            let message = format!("this is waived: the temporary step of {people} at {node}");
+            ctx.warn(WAIVED, Some(step.element), message);
+            debts.push(Waived { kind: DebtKind::Step, element: step.element, id: id.0.into() });
+        }
+    }
+}
+
+/// A called instance can't ask the approvers of its callers again about what the move writes.
+fn values_of_callers(
+    ctx: &mut Ctx<'_>,
+    before: &Instance,
+    to: ElementIndex,
+    debts: &mut Vec<Waived>,
+) {
+    let mut names = calls::changed_against_callers(ctx, Instance::ROOT_BRANCH);
+    names.retain(|name| ctx.state().changed_at(name) > before.revision());
+    if !names.is_empty() {
+        let names = names.join(", ");
+        let message =
+            format!("this is waived: {names} has changed since a calling process approved it");
+        ctx.warn(WAIVED, Some(to), message);
+        debts.push(Waived { kind: DebtKind::Value, element: to, id: calls::OF_CALLERS });
     }
 }
 

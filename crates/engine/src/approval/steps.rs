@@ -7,14 +7,15 @@
 //!
 //! A step is part of its node: a reject in it is a reject of the node. If a step ends with its
 //! scope or because the flow goes back, it was not taken and waits for the next branch. If it was
-//! taken, it comes again when the visit of its node is undone.
+//! taken, it comes again when the visit of its node is undone, and when a line leads back to its
+//! node with values that outdate its approval.
 
 use bpmn::{ElementIndex, ElementKind};
 
 use super::decide;
 use super::permissions::{check_holder, check_person, refused};
 use crate::REJECT;
-use crate::account::{self, Point};
+use crate::account::{self, Point, rests};
 use crate::command::{InsertStep, Operator};
 use crate::ctx::{Ctx, Move};
 use crate::element::{repetition, user_task};
@@ -22,7 +23,8 @@ use crate::event::{
     IncidentCode, InsertedStep, ItemUnit, NewItem, StepInserted, StepRemoved, StepTaken, TaskData,
     TaskOpened, TaskOrigin, VotePart,
 };
-use crate::instance::{ActivityState, Instance, Stage, WorkItem};
+use crate::flow::join::is_below;
+use crate::instance::{ActivityState, Instance, Stage, Visit, WorkItem};
 use crate::key::LocalId;
 use crate::operation::is_admin;
 use crate::people::{Opening, Seat};
@@ -88,11 +90,32 @@ fn future_node(ctx: &Ctx<'_>, node: &str) -> Result<ElementIndex, Rejection> {
 /// False for a node that the flow has left behind, even if a line could lead back to it.
 fn is_still_to_come(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
     let definition = ctx.model.definition();
-    let tokens: Vec<Point> = account::tokens(ctx.state()).into_iter().map(|(_, at)| at).collect();
+    let (state, mut tokens) = (ctx.state(), account::tokens(ctx.state()));
+    // A fork does not open the branches again that have stayed.
+    let has_passed =
+        |region: &LocalId| state.visits_in(vec![*region]).iter().any(|(_, it)| it.element == node);
+    if let Some(stayed) =
+        state.kept().keys().copied().find(|it| state.is_aside(*it) && has_passed(it))
+    {
+        tokens.retain(|(branch, _)| is_below(state, *branch, stayed));
+    }
+    let tokens =
+        tokens.into_iter().map(|(branch, at)| jumps_over(ctx, branch, at, node).unwrap_or(at));
+    let tokens: Vec<Point> = tokens.collect();
     // Events can lead to other nodes at any time.
     let of_flow = account::can_reach(definition, definition.start.map(Point::In), None);
     !of_flow.contains(&Point::In(node))
         || account::still_to_come(definition, &tokens).contains(&node)
+}
+
+/// Where a token goes straight back to, if that leaves out a node which a move has passed over.
+fn jumps_over(ctx: &Ctx<'_>, branch: LocalId, at: Point, node: ElementIndex) -> Option<Point> {
+    let between = &ctx.state().branch(branch).path.last()?.straight_back.as_ref()?.between;
+    let inner = ctx.state().visits_in(between.iter().filter_map(|it| it.region).collect());
+    let was_visited =
+        between.iter().chain(inner.iter().map(|it| it.1)).any(|it| it.element == node);
+    let can_be_avoided = account::can_approve(ctx.model.definition(), at, Some(node));
+    between.last().filter(|_| !was_visited && !can_be_avoided).map(|it| Point::In(it.element))
 }
 
 fn check_users(ctx: &Ctx<'_>, users: &[String]) -> Result<(), Rejection> {
@@ -144,6 +167,10 @@ pub(crate) fn open_step(
     element: ElementIndex,
     before: bool,
 ) -> bool {
+    for inserted in outdated_steps(ctx, branch, element, before) {
+        let step = ctx.next_id();
+        ctx.emit(StepInserted { step, inserted });
+    }
     let Some((step, users)) = next_step(ctx.state(), branch, element, before) else { return false };
     let Some(seat) = seat_of(ctx, element, &users) else {
         let stage = if before { Stage::Entering } else { Stage::Leaving };
@@ -171,6 +198,44 @@ pub(crate) fn open_step(
         at: ctx.now,
     });
     true
+}
+
+/// The steps that were taken at an earlier visit of a node, about other values.
+fn outdated_steps(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    node: ElementIndex,
+    before: bool,
+) -> Vec<InsertedStep> {
+    let state = ctx.state();
+    if state.visits(node) < 2
+        || !state.account().has_changes()
+        || repetition::is_run(state, branch, node)
+    {
+        return Vec::new();
+    }
+    let present = state.branch(branch).path.last().map(|it| it.number);
+    let visits = state.visits_that_stand().into_iter().map(|(_, it)| it);
+    let mut visits: Vec<&Visit> =
+        visits.filter(|it| it.element == node && !it.steps.is_empty()).collect();
+    visits.sort_by_key(|it| std::cmp::Reverse(it.number));
+    let (mut known, mut found) = (Vec::from_iter(state.inserted().values()), Vec::new());
+    for visit in visits {
+        let votes = visit.decided.iter().map(|it| it.revision);
+        let is_outdated = if before { votes.min() } else { votes.max() }.is_some_and(|vote| {
+            rests::changed(state, branch, vote, vote).iter().any(|it| {
+                rests::guards(ctx, node, &it.name)
+                    || (it.is_by_initiator && rests::saw(ctx, node, it))
+            })
+        });
+        for (_, step) in visit.steps.iter().filter(|(_, it)| it.before == before) {
+            if is_outdated && Some(visit.number) != present && !known.contains(&step) {
+                found.push(step.clone());
+            }
+            known.push(step);
+        }
+    }
+    found
 }
 
 fn next_step(

@@ -24,6 +24,10 @@ pub(super) fn line(stage: &Stage<'_>, world: &World, act: &Act) -> String {
     let (state, definition) = (&member.instance, stage.models[member.model].definition());
     let node = |id: LocalId| {
         let activity = state.activity(state.item(id).map_or(id, |(task, _)| task));
+        let activity = activity.filter(|own| {
+            let open = state.activities().values();
+            open.filter(|it| it.element == own.element && it.state.host().is_none()).count() == 1
+        });
         activity.map_or_else(|| format!("#{id}"), |it| definition.element(it.element).id.clone())
     };
     let task = |task: &TaskRef| match task {

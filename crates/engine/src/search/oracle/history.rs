@@ -11,10 +11,12 @@ use crate::command::Variables;
 
 #[derive(Clone, Default, Serialize)]
 pub(super) struct History {
-    /// Oldest first.
+    /// In the order in which they began or ended. Two visits can be open at once.
     records: Vec<Record>,
     /// Set if an administrator has waived it: the number of records at that time.
     waived_after: Option<usize>,
+    /// True if that move has split the flow, so that a part of it never waits for this.
+    is_left_behind: bool,
 }
 
 #[derive(Clone, Serialize)]
@@ -48,7 +50,7 @@ pub(super) enum Passing {
 impl History {
     /// The number of the newest visit; 0 before the first.
     pub(super) fn visits(&self) -> u32 {
-        self.records.last().map_or(0, |record| record.visit)
+        self.records.iter().map(|record| record.visit).max().unwrap_or(0)
     }
 
     pub(super) fn begin(&mut self, visit: u32, values: &Arc<Variables>) {
@@ -66,8 +68,8 @@ impl History {
     pub(super) fn end(&mut self, visit: u32, passing: Passing) {
         let Some(place) = self.records.iter().rposition(|it| it.visit == visit) else { return };
         self.waived_after.take_if(|count| place < *count);
-        let record = &mut self.records[place];
-        (record.passing, record.is_read) = (Some(Arc::new(passing)), false);
+        let record = self.records.remove(place);
+        self.records.push(Record { passing: Some(Arc::new(passing)), is_read: false, ..record });
     }
 
     /// The newest visit has found its people with these values, or has kept those of the visit before.
@@ -92,13 +94,17 @@ impl History {
         of_visit.for_each(|record| record.is_undone = is_undone);
     }
 
-    pub(super) fn waive(&mut self) {
+    pub(super) fn waive(&mut self, splits: bool) {
+        self.is_left_behind |= splits;
         self.waived_after = Some(self.records.len());
     }
 
-    /// A waiver holds until the flow comes here again.
+    /// A waiver holds until the flow comes here again. The part that was split off never does.
     pub(super) fn is_waived(&self) -> bool {
-        self.waived_after.is_some_and(|count| self.records[count..].iter().all(|it| it.is_undone))
+        self.is_left_behind
+            || self
+                .waived_after
+                .is_some_and(|count| self.records[count..].iter().all(|it| it.is_undone))
     }
 
     /// The newest record that is not undone.
@@ -112,6 +118,11 @@ impl History {
 
     pub(super) fn standing(&self) -> Option<&Passing> {
         self.present()?.passing.as_deref()
+    }
+
+    /// The newest passing that is not undone, even if a newer visit is open.
+    pub(super) fn last_passing(&self) -> Option<&Passing> {
+        self.records.iter().rev().filter(|it| !it.is_undone).find_map(|it| it.passing.as_deref())
     }
 
     pub(super) fn word(&self) -> Option<&str> {

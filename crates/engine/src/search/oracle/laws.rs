@@ -32,7 +32,7 @@ pub(super) fn judge(
     mut place: usize,
     occasion: Occasion,
 ) -> Result<(), Breach> {
-    let (file, values) = (&oracle.files[family[place].file], &family[place].values);
+    let (file, mut values) = (&oracle.files[family[place].file], &family[place].values);
     let told = |Breach { law, node, message }| {
         let what = match occasion {
             Occasion::JobGoesOut(job) => format!("{} goes out", file.id(job)),
@@ -54,6 +54,9 @@ pub(super) fn judge(
         else {
             return Ok(());
         };
+        if family[place].has_own_values {
+            values = &family[caller].values;
+        }
         (place, goal) = (caller, Some(*call));
     }
 }
@@ -210,7 +213,7 @@ impl<'a> Case<'a> {
         if !is_asked || history.is_waived() || skip.is_some_and(|it| self.file.holds(it, scope)) {
             return Ok(());
         }
-        match history.standing() {
+        match if self.memory.is_split { history.last_passing() } else { history.standing() } {
             None => self.breach(Law::NobodyIsOwed, node, "{} has not approved"),
             Some(Passing::Interrupted(_)) => Ok(()),
             Some(Passing::Decided(word, _)) if refuses(word.as_deref()) => Ok(()),
@@ -232,7 +235,8 @@ impl<'a> Case<'a> {
 
     /// On the way that the file draws for a refusal, the steps of that node are not owed.
     fn judge_steps(&self, node: ElementIndex, is_refused: bool) -> Result<(), Breach> {
-        let steps = self.memory.steps.values().filter(|it| it.node == node && !is_refused);
+        let steps =
+            self.memory.steps.iter().filter(|it| it.inserted.element == node && !is_refused);
         for step in steps.filter(|it| !it.history.is_waived()) {
             match step.history.standing() {
                 Some(Passing::Decided(_, ballot)) => {
@@ -314,8 +318,11 @@ impl<'a> Case<'a> {
         if ballot.step.is_none() && !vote.is_signed && rules.signature_for.iter().any(asks) {
             return breach(Law::NobodyIsOwed, "has not signed");
         }
-        let is_author = self.file.is_draft(node) && ballot.step.is_none();
-        let Some(seen) = vote.seen.as_ref().filter(|_| !is_author) else { return Ok(()) };
+        // At a draft the request is written. Only a step behind it can approve what it says.
+        let mut behind = self.memory.steps.iter().filter(|it| !it.inserted.before);
+        let looks = !self.file.is_draft(node)
+            || ballot.step.is_some_and(|id| behind.any(|it| it.ids.contains(&id)));
+        let Some(seen) = vote.seen.as_ref().filter(|_| looks) else { return Ok(()) };
         for (name, value) in self.values.now.iter().filter(|(name, it)| seen.get(*name) != Some(it))
         {
             let law = if self.file.guards(node, name, &self.memory.given) {

@@ -26,10 +26,13 @@ use crate::APPROVE;
 use crate::command::Variables;
 use crate::event::{
     ActivityEvent, Automatic, BackEvent, BackKind, CallEvent, DebtKind, Event, IncidentCode,
-    IncidentEvent, InstanceEvent, JobEvent, NodePassed, OutcomeClass, RouteDecided, TaskEvent,
-    TokenEvent, VariableEvent, Waived, WentBack,
+    IncidentEvent, InsertedStep, InstanceEvent, JobEvent, NodePassed, OutcomeClass, RouteDecided,
+    TaskEvent, TokenEvent, VariableEvent, Waived, WentBack,
 };
 use crate::key::LocalId;
+
+/// The region visit of the process itself.
+const PROCESS: LocalId = LocalId(1);
 
 /// A law that is broken.
 pub(super) struct Breach {
@@ -51,7 +54,7 @@ pub(super) struct Memory {
     given: Arc<Variables>,
     nodes: BTreeMap<ElementIndex, Node>,
     /// The temporary steps that were inserted and not removed.
-    steps: BTreeMap<LocalId, Step>,
+    steps: Vec<Step>,
     /// The open tasks.
     tasks: BTreeMap<LocalId, Ballot>,
     jobs: BTreeMap<LocalId, ElementIndex>,
@@ -61,6 +64,10 @@ pub(super) struct Memory {
     passed_over: BTreeMap<Visit, Vec<Visit>>,
     /// For each branch, the visit that it would go straight back from.
     plans: BTreeMap<LocalId, Visit>,
+    /// True if it is called, and an administrator has waived that its values are the caller's.
+    has_own_values: bool,
+    /// True once a move has split its flow. Each part then visits the nodes by itself.
+    is_split: bool,
     /// True once an administrator has moved it.
     was_moved: bool,
     /// True if it has ended as approved.
@@ -91,8 +98,9 @@ struct Node {
 
 #[derive(Clone, Serialize)]
 struct Step {
-    node: ElementIndex,
-    author: String,
+    /// A step gets another id each time that it is asked again.
+    ids: Vec<LocalId>,
+    inserted: InsertedStep,
     history: History,
 }
 
@@ -110,6 +118,8 @@ struct Moment {
     writer: Option<Writer>,
     /// The visits that the last move has undone.
     undone: Vec<Visit>,
+    /// True if a token was moved to a flow of its own, beside the others.
+    splits: bool,
     /// True if an administrator leaves failed work out. Its job completes, but nobody does it.
     skips_work: bool,
     /// The work item whose decision was signed.
@@ -209,6 +219,9 @@ impl Memory {
             }
             Event::Token(fact) => {
                 moment.writer = None;
+                moment.splits |=
+                    matches!(fact, TokenEvent::BranchOpened(it) if it.region == PROCESS);
+                self.is_split |= moment.splits;
                 self.note_token(oracle, file, fact);
             }
             Event::Task(fact) => self.note_task(oracle, file, fact, moment),
@@ -307,17 +320,22 @@ impl Memory {
                 let visits = self.plans.get(&went.branch).map(|it| self.passed_over[it].clone());
                 self.set_undone(&visits.unwrap_or_default(), false);
             }
-            BackEvent::DebtsWaived(waived) => waived.debts.iter().for_each(|it| self.waive(it)),
+            BackEvent::DebtsWaived(waived) => {
+                waived.debts.iter().for_each(|it| self.waive(it, moment.splits))
+            }
             _ => {}
         }
     }
 
     /// A waiver counts for the node or step that it names. That of a branch names none of its tasks.
-    fn waive(&mut self, debt: &Waived) {
+    fn waive(&mut self, debt: &Waived, splits: bool) {
+        self.has_own_values |= debt.kind == DebtKind::Value && self.caller.is_some();
         match debt.kind {
             DebtKind::Step => {
-                let named = self.steps.iter_mut().filter(|(id, _)| u64::from(id.0) == debt.id);
-                named.for_each(|(_, step)| step.history.waive());
+                let named = self.steps.iter_mut();
+                let named =
+                    named.filter(|step| step.ids.iter().any(|id| u64::from(id.0) == debt.id));
+                named.for_each(|step| step.history.waive(splits));
             }
             DebtKind::Branch => {}
             DebtKind::Refusal
@@ -325,7 +343,7 @@ impl Memory {
             | DebtKind::Value
             | DebtKind::Decision
             | DebtKind::Signature
-            | DebtKind::Check => self.node(debt.element).history.waive(),
+            | DebtKind::Check => self.node(debt.element).history.waive(splits),
         }
     }
 
@@ -333,7 +351,7 @@ impl Memory {
     fn set_undone(&mut self, visits: &[Visit], is_undone: bool) {
         for (node, visit) in visits.iter().copied() {
             self.node(node).history.set_undone(visit, is_undone);
-            for step in self.steps.values_mut().filter(|step| step.node == node) {
+            for step in self.steps.iter_mut().filter(|step| step.inserted.element == node) {
                 step.history.set_undone(visit, is_undone);
             }
         }
@@ -418,12 +436,18 @@ impl Memory {
             TaskEvent::Decided(it) => self.decide_task(it, moment),
             TaskEvent::NodePassed(it) => self.pass_node(oracle, file, it),
             TaskEvent::StepInserted(it) => {
-                let (node, author) = (it.inserted.element, it.inserted.by.clone());
-                self.steps.insert(it.step, Step { node, author, history: History::default() });
+                match self.steps.iter_mut().find(|step| step.inserted == it.inserted) {
+                    Some(step) => step.ids.push(it.step),
+                    None => {
+                        let (ids, inserted) = (vec![it.step], it.inserted.clone());
+                        self.steps.push(Step { ids, inserted, history: History::default() });
+                    }
+                }
             }
             // If anybody else removes a step, it is still owed.
-            TaskEvent::StepRemoved(it) => self.steps.retain(|id, step| {
-                *id != it.step || (it.by != step.author && it.by != oracle.cast.administrator)
+            TaskEvent::StepRemoved(it) => self.steps.retain(|step| {
+                let may = it.by == step.inserted.by || it.by == oracle.cast.administrator;
+                !(may && step.ids.contains(&it.step))
             }),
             _ => {}
         }

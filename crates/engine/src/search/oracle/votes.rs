@@ -249,7 +249,7 @@ impl Memory {
     }
 
     fn history_of(&mut self, node: ElementIndex, step: Option<LocalId>) -> &mut History {
-        match step.and_then(|step| self.steps.get_mut(&step)) {
+        match step.and_then(|id| self.steps.iter_mut().find(|it| it.ids.contains(&id))) {
             Some(step) => &mut step.history,
             None => &mut self.nodes.entry(node).or_default().history,
         }

@@ -49,15 +49,18 @@ fn sound(variant: &Variant, others: &[&str], bounds: Bounds) -> Report {
     report
 }
 
-/// One detour in each process of a family, and two in its first. Returns the kinds of acts that the
-/// engine has carried out.
+/// Two detours in the first processes of a family, until it has its states, and one in the others.
+/// Returns the kinds of acts that the engine has carried out.
 fn family(processes: &[Process]) -> BTreeSet<&'static str> {
-    let variants: Vec<Variant> = processes.iter().flat_map(Process::variants).collect();
-    let mut reports = vec![sound(&variants[0], &["cy"], bounds(2))];
-    reports.extend(variants[1..].iter().map(|it| sound(it, EVERYBODY, bounds(1))));
-    let states: usize = reports.iter().map(|it| it.states).sum();
+    let (mut states, mut kinds) = (0, BTreeSet::new());
+    for variant in processes.iter().flat_map(Process::variants) {
+        let (others, detours) = if states < STATES_MIN { (&["cy"][..], 2) } else { (EVERYBODY, 1) };
+        let report = sound(&variant, others, bounds(detours));
+        states += report.states;
+        kinds.extend(report.carried_out.into_keys());
+    }
     assert!(states >= STATES_MIN, "only {states} states");
-    reports.into_iter().flat_map(|it| it.carried_out.into_keys()).collect()
+    kinds
 }
 
 #[test]

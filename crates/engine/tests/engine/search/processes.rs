@@ -99,6 +99,17 @@ pub(super) const FORKS: &[Process] = &[
          end e",
     ),
     alone(
+        "approver behind a fork",
+        "start s -> f
+         and f -> a, b
+         user a assignee=ann GUARD -> j
+         user b assignee=bob -> j
+         and j -> c
+         user c assignee=cy -> pay
+         job pay -> e
+         end e",
+    ),
+    alone(
         "reject beside a worker",
         "start s -> f
          and f -> a, w
