@@ -10,6 +10,7 @@ use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
 use crate::account::rests;
+use crate::approval::is_approval;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::data::computed::Changed;
@@ -107,8 +108,11 @@ fn obstacle(
         {
             return Some(format!("a temporary step waits at {id}"));
         }
-        if let Some(name) = rests::of_visit(ctx, at, visit).first() {
-            return Some(changed(ctx, visit.element, name));
+        // A refusal that the flow went on with is asked again as well.
+        let refused = visit.decided.iter().filter(|it| !is_approval(it.decision.as_deref()));
+        let refused = refused.flat_map(|it| rests::of_vote(ctx, at, it.element, it.revision));
+        if let Some(name) = rests::of_visit(ctx, at, visit).into_iter().chain(refused).next() {
+            return Some(changed(ctx, visit.element, &name));
         }
     }
     let since = rests::changed(state, branch, plan.between.last()?.gave, 0).into_iter();

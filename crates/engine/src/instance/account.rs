@@ -50,7 +50,7 @@ pub(crate) struct Account {
 struct Seldom {
     signed: BTreeSet<u64>,
     waived: BTreeMap<(DebtKind, u64), u64>,
-    /// Steps at nodes that had been passed already, each with the number of visits until then.
+    /// For a step at a node that had visits when it began to wait, the number of the newest.
     late_steps: BTreeMap<LocalId, u32>,
     /// Work items whose holder has changed since they were reminded.
     handed_on: BTreeSet<LocalId>,
@@ -196,6 +196,7 @@ impl Instance {
         }
         match event {
             Event::Task(event) => self.enter_work(event),
+Event::Activity(ActivityEvent::Cancelled(it)) => self.enter_end_of_task(it.activity),
             Event::Call(CallEvent::Opened(it)) => {
                 self.enter_opening(it.element, true);
                 self.account.decided_at = revision;
@@ -269,7 +270,8 @@ impl Instance {
                 _ => {}
             },
             TaskEvent::Decided(it) => {
-                self.enter_decision(it.decision.as_deref());
+self.enter_decision(it.decision.as_deref());
+self.enter_end_of_task(it.task);
                 let last = self.last_transition.as_ref().filter(|_| it.automatic.is_none());
                 if it.is_vote {
                     self.enter_vote(it.task, it.by.as_deref());
@@ -283,13 +285,7 @@ impl Instance {
                 }
             }
             TaskEvent::Unclaimed(it) => self.enter_holder(it.task),
-            TaskEvent::StepInserted(it) => {
-                let node = it.inserted.element;
-                if self.visits_that_stand().iter().any(|(_, visit)| visit.element == node) {
-                    let visits = self.visits(node);
-                    self.account.seldom().late_steps.insert(it.step, visits);
-                }
-            }
+            TaskEvent::StepInserted(it) => self.enter_waiting(it.step, it.inserted.element),
             _ => {}
         }
     }
@@ -301,6 +297,21 @@ impl Instance {
         opening.at = revision;
         if chooses || opening.chosen_at == 0 {
             opening.chosen_at = revision;
+        }
+    }
+
+    /// A step waits for the next token from now on. The visits so far do not owe it.
+    pub(super) fn enter_waiting(&mut self, step: LocalId, node: ElementIndex) {
+        let visits = self.visits_that_stand().into_iter().filter(|(_, it)| it.element == node);
+        if let Some(newest) = visits.map(|(_, it)| it.number).max() {
+            self.account.seldom().late_steps.insert(step, newest);
+        }
+    }
+
+    /// Other tokens may have passed a node while one had its step.
+    fn enter_end_of_task(&mut self, task: LocalId) {
+        if let Some(TaskOrigin::Inserted { step }) = self.task(task).map(|it| &it.origin) {
+            self.enter_waiting(*step, self.activities[&task].element);
         }
     }
 

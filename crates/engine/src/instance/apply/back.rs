@@ -136,10 +136,16 @@ impl Instance {
         let undone = branch.path.split_off((kept as usize).min(branch.path.len()));
         branch.at = Place::Moving;
         let again = self.steps_at(&undone);
-        self.inserted.extend(again);
+        self.wait_again(again);
         let popped = u32::try_from(undone.len()).expect("visits are counted in 32 bits");
         self.visits_on_paths = self.visits_on_paths.saturating_sub(popped);
         self.walks_again(id, kept);
+    }
+
+    /// These steps were taken at visits that are undone.
+    pub(super) fn wait_again(&mut self, steps: Vec<(LocalId, InsertedStep)>) {
+        steps.iter().for_each(|(step, it)| self.enter_waiting(*step, it.element));
+        self.inserted.extend(steps);
     }
 
     /// Temporary steps that were taken at these visits, or inside them.

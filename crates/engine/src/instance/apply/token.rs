@@ -129,7 +129,7 @@ impl Instance {
             let branches = self.region(region).branches.clone();
             let paths = branches.iter().flat_map(|branch| self.branch(*branch).path.clone());
             let again = self.steps_at(&paths.collect::<Vec<Visit>>());
-            self.inserted.extend(again);
+            self.wait_again(again);
         }
     }
 
