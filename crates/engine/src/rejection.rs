@@ -191,7 +191,7 @@ pub enum Rejection {
         node: String,
     },
     /// The holder of the task may not set these fields of its form.
-    #[error("node {node} does not let its holder set {}", listed(fields))]
+    #[error("node {node} does not allow a change of {}", listed(fields))]
     FieldNotAllowed {
         /// The node.
         node: String,

@@ -9,7 +9,7 @@ use bpmn::{ElementIndex, ElementKind, Text};
 
 use super::words::{EVERY, is_approval};
 use super::{rests, way};
-use crate::command::DefinitionRef;
+use crate::command::{Command, DefinitionRef};
 use crate::ctx::Ctx;
 use crate::event::DebtKind;
 use crate::instance::Instance;
@@ -137,7 +137,7 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
     else {
         return Ok(());
     };
-    let why = "approved in a calling process, and this node would go out with it; return to the approver to change it";
+    let why = "it was approved in a calling process, and would go out here; return to the approver to change it";
     let changed = changed_against_callers(ctx, Instance::ROOT_BRANCH).into_iter();
     let fields: Vec<_> =
         changed.filter(|it| state.changed_at(it) > before.revision()).map(|it| (it, why)).collect();
@@ -157,19 +157,23 @@ fn guarded_by_callers(ctx: &Ctx<'_>, called: &Instance, depth: usize) -> BTreeSe
     });
     let Some((model, caller, (branch, call))) = found else { return BTreeSet::new() };
     let mut names = guarded_by_callers(ctx, &caller, depth - 1);
-    super::reading(&model, &caller, |ctx| {
-        for spot in way::current(model.definition(), &caller, Some(branch)) {
-            let visit = spot.visit(&caller);
-            if !visit.decided.is_empty()
-                && visit.done.as_ref().is_some_and(|it| is_approval(it.decision.as_deref()))
-            {
-                let seen = caller.variables_seen(branch).into_keys();
-                names.extend(
-                    seen.filter(|it| rests::guards(ctx, visit.element, it))
-                        .map(|it| it.to_string()),
-                );
+    let there = Ctx::new(&model, ctx.library, &caller, ctx.now, ctx.limits, &Command::Cancel);
+    for spot in way::current(model.definition(), &caller, Some(branch)) {
+        let visit = spot.visit(&caller);
+        let is_approved = !visit.decided.is_empty()
+            && visit.done.as_ref().is_some_and(|it| is_approval(it.decision.as_deref()));
+        let guards = |name: &Arc<str>| {
+            if is_approved {
+                rests::guards(&there, visit.element, name)
+            } else {
+                rests_on(&there, visit.element, name, false)
             }
+        };
+        if is_approved || !visit.called.is_empty() {
+            names.extend(
+                caller.variables_seen(branch).into_keys().filter(guards).map(|it| it.to_string()),
+            );
         }
-    });
+    }
     names.iter().flat_map(|name| handed(&model, call, name)).collect()
 }

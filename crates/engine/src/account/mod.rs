@@ -81,7 +81,9 @@ impl Entry {
             DebtKind::Refusal => format!("the refusal{of} at {node} stands"),
             DebtKind::Word => format!("the word `{names}`{of} at {node} is no approval"),
             DebtKind::Value if self.id == calls::OF_CALLERS => {
-                format!("{names} has changed since a calling process approved it")
+                format!(
+                    "{names} has changed since a calling process approved it, and only that can ask again: set it back, or reroute the caller"
+                )
             }
             DebtKind::Value => format!("{names} has changed since {node} was decided"),
             DebtKind::Branch => format!("a branch of {node} was not finished"),

@@ -4,10 +4,10 @@
 //! `onReject="line"`, or a line that was taken has read it. It is never lost: once no token can come
 //! to a line that may read it, the instance ends as rejected.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, FlowIndex, OnReject};
+use bpmn::{ElementIndex, Expression, FlowIndex, OnReject};
 use expr::Value;
 
 use super::{Entry, Point, can_approve, tokens, way};
@@ -15,9 +15,10 @@ use crate::back::{self, Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
+use crate::element::compensation;
 use crate::event::{Automatic, Cause, DebtKind, IncidentCode, OutcomeClass, TaskDecided};
 use crate::flow::{region, route};
-use crate::instance::{DECISION, Decision, Measure};
+use crate::instance::{ActivityState, DECISION, Decision, Instance, Measure, Place};
 use crate::key::LocalId;
 use crate::model::Role;
 use crate::model::readers::{self, Carrier};
@@ -40,6 +41,31 @@ pub(crate) fn standing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Refusal> {
 
 /// Those of them that are newer than a revision.
 pub(super) fn standing_since(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64) -> Vec<Refusal> {
+    standing_in(ctx, to, since, true)
+}
+
+/// A task beside the flow does not end the instance, but nothing goes out behind its refusal: the
+/// branch ends before this element. True if it did.
+pub(crate) fn end_beside(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
+    let refusals = standing_in(ctx, Some(branch), ctx.state().account().unnamed_moves()[1], false);
+    let here = [(branch, Point::In(element))];
+    let is_lost = |it: &Refusal| {
+        it.entry.spot.branch != Instance::ROOT_BRANCH
+            && !ctx.state().branch(it.entry.spot.branch).at.is_over()
+            && !it.may_be_read(ctx, &here)
+    };
+    let Some(lost) = refusals.into_iter().find(is_lost) else { return false };
+    if compensation::is_handler(ctx.state(), branch) {
+        return false;
+    }
+    let message = format!("{}, so its branch ends here", lost.entry.told(ctx));
+    ctx.warn("BRANCH_REFUSED", Some(element), message);
+    region::take_in(ctx, branch, element);
+    true
+}
+
+/// The refusals of tasks in the main flow, or of those beside it.
+fn standing_in(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64, is_main: bool) -> Vec<Refusal> {
     let state = ctx.state();
     if !state.account().has_refusal() {
         return Vec::new();
@@ -50,7 +76,7 @@ pub(super) fn standing_since(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64) -> 
         let Some(done) = visit.done.as_deref() else { continue };
         if !done.decision.as_deref().is_some_and(is_refusal)
             || done.revision < since
-            || !ctx.model.is_main(visit.element)
+            || ctx.model.is_main(visit.element) != is_main
             || rules_of(ctx, visit.element).on_reject == OnReject::Line
             || state.account().waived_at(DebtKind::Refusal, done.revision).is_some()
         {
@@ -95,17 +121,26 @@ fn readings(ctx: &Ctx<'_>) -> Vec<Reading> {
 /// None if a choice since the refusal has read it, or has read a variable that was computed from it.
 fn unless_read(ctx: &Ctx<'_>, readings: &[Reading], entry: Entry) -> Option<Refusal> {
     let (state, node) = (ctx.state(), ctx.element(entry.element));
-    let mut computed: BTreeSet<&Arc<str>> = BTreeSet::new();
+    // Each variable that was computed from it, with the revision of that.
+    let mut computed: BTreeMap<&Arc<str>, u64> = BTreeMap::new();
     for Reading { spot, at, last } in readings {
         let visit = spot.visit(state);
         if visit.gave.max(visit.left) < entry.id {
             continue;
         }
         let is_last = last.contains(&entry.id);
+        computed.retain(|name, since| !state.account().was_changed(name, *since, visit.gave));
+        let region = state.region(state.branch(spot.branch).region);
+        let runs_again =
+            region.element == Some(visit.element) && region.branches.last() != Some(&spot.branch);
         for it in ctx.model.readers_at(*at) {
-            let is_fed = it.computed.iter().any(|name| computed.contains(name));
+            let is_fed = it.computed.iter().any(|name| computed.contains_key(name));
             match &it.role {
-                Role::Computes(name) if is_fed || it.reads(node, is_last) => computed.extend(name),
+                Role::Computes(name) if is_fed || it.reads(node, is_last) => {
+                    let since = if visit.left > 0 { visit.left } else { u64::MAX };
+                    computed.extend(name.iter().map(|name| (name, since)));
+                }
+                Role::Again if runs_again && (is_fed || it.tells(node, is_last)) => return None,
                 Role::Choice if is_fed || it.tells(node, is_last) => return None,
                 _ => {}
             }
@@ -115,13 +150,37 @@ fn unless_read(ctx: &Ctx<'_>, readings: &[Reading], entry: Entry) -> Option<Refu
         let is_old = state.is_of_earlier_version(visit)
             && [DECISION, DECISIONS].iter().any(|name| choice.inputs.contains_key(*name));
         if is_old
-            || choice.inputs.keys().any(|name| computed.contains(name))
-            || tells(ctx, *spot, choice, &node.id, is_last)
+            || choice.inputs.keys().any(|name| computed.contains_key(name))
+            || (!has_fallen_through(ctx, visit.element, choice, entry.element)
+                && tells(ctx, *spot, choice, &node.id, is_last))
         {
             return None;
         }
     }
     Some(Refusal { entry, is_computed: !computed.is_empty() })
+}
+
+/// True if a refusal has taken a default line that approvals may take too, and that can lead to an
+/// approval. No condition there asks for decisions alone, so that line was not drawn for refusals.
+fn has_fallen_through(
+    ctx: &Ctx<'_>,
+    at: ElementIndex,
+    choice: &Decision,
+    node: ElementIndex,
+) -> bool {
+    let (definition, source) = (ctx.model.definition(), ctx.element(at));
+    let Some(default) = source.default_flow.filter(|it| choice.flows == [*it]) else {
+        return false;
+    };
+    let mut conditions =
+        source.outgoing.iter().filter_map(|it| definition.flow(*it).condition.as_ref());
+    let is_of_decisions = |it: &Expression| {
+        ctx.model.program(it).names().iter().all(|name| [DECISION, DECISIONS].contains(&&**name))
+    };
+    // A condition that asks for a refusal says what the others mean.
+    let names_refusal = |it: &Expression| ctx.model.program(it).texts().any(is_refusal);
+    !conditions.any(|it| is_of_decisions(it) || names_refusal(it))
+        && can_approve(definition, Point::In(definition.flow(default).target), Some(node))
 }
 
 /// True if the lines of a visit tell the refusal of a node from an approval: with the variables
@@ -161,7 +220,19 @@ impl Refusal {
     /// True if one of these tokens can come to a choice that may read it.
     pub(crate) fn may_be_read(&self, ctx: &Ctx<'_>, tokens: &[(LocalId, Point)]) -> bool {
         let state = ctx.state();
-        let carriers = tokens.iter().map(|(branch, at)| Carrier {
+        // A sub-process or repeated activity that is open goes on with the decisions inside it.
+        let around = |it: &LocalId| state.region(state.branch(*it).region).parent;
+        let holders =
+            std::iter::successors(around(&self.entry.spot.branch), around).filter_map(|branch| {
+                let Place::Activity(id) = state.branch(branch).at else { return None };
+                let open = state.activity(id).filter(|it| {
+                    matches!(it.state, ActivityState::Loop(_))
+                        || state.branch(self.entry.spot.branch).at.is_over()
+                })?;
+                open.state.region().map(|_| (branch, Point::Out(open.element)))
+            });
+        let holders: Vec<(LocalId, Point)> = holders.collect();
+        let carriers = tokens.iter().chain(&holders).map(|(branch, at)| Carrier {
             at: *at,
             is_last: state.results_before(*branch, usize::MAX).contains(&self.entry.id),
             is_computed: self.is_computed,

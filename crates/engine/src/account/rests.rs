@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, FieldAccess};
+use bpmn::{ElementIndex, ElementKind, FieldAccess, FlowIndex, Repeat, ServiceTask};
 use expr::Value;
 
 use super::words::{EVERY, is_approval};
@@ -15,11 +15,12 @@ use super::{Entry, LateChange, Point, calls, can_reach, way};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
+use crate::data::divergence;
 use crate::data::evaluate::{self, DECISIONS};
 use crate::event::{Automatic, DebtKind};
 use crate::flow::route;
 use crate::instance::{
-    ActivityState, DECISION, Holder, Instance, Measure, Place, Transition, Visit, kept,
+    ActivityState, DECISION, Holder, Instance, Measure, Opening, Place, Transition, Visit, kept,
 };
 use crate::key::LocalId;
 
@@ -132,7 +133,9 @@ pub(crate) fn of_choice(
     was_skipped: bool,
 ) -> Vec<Arc<str>> {
     let mut changed = changed(ctx.state(), branch, since, 0);
-    changed.retain(|it| it.is_by_submit || guards(ctx, node, &it.name));
+    let guards_items = matches!(&ctx.element(node).extras().repeat, Some(Repeat::MultiInstance(it))
+        if it.element_variable.as_ref().is_some_and(|item| rules_of(ctx, node).guarded.contains(item)));
+    changed.retain(|it| it.is_by_submit || guards_items || guards(ctx, node, &it.name));
     let then = changed.iter().map(|it| (it.name.clone(), it.then.clone().unwrap_or(Value::Null)));
     let then: Variables = then.collect();
     let skip = rules_of(ctx, node).auto_skip.as_ref();
@@ -177,7 +180,11 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
     let (state, node) = (ctx.state(), visit.element);
     let waived = state.account().waived_at(DebtKind::Value, visit.gave).unwrap_or(0);
     let mut chosen = if waived == 0 { of_lines(ctx, branch, visit) } else { Vec::new() };
-    let opening = state.account().opening(node);
+    let source = ctx.element(node);
+    // A repeated task may have had no run at all.
+    let no_run = (source.extras().repeat.is_some() && visit.left > 0)
+        .then_some(Opening { at: visit.gave, chosen_at: visit.gave });
+    let opening = state.account().opening(node).or(no_run);
     if let (ElementKind::CallActivity(_), Some(opening)) = (&ctx.element(node).kind, opening)
         && (!visit.called.is_empty() || is_at(state, branch, node))
         && visit.region.is_none()
@@ -196,11 +203,30 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
         return Vec::new();
     }
     let automatic = done.and_then(|done| done.automatic.as_ref());
-    if done.is_some() || visit.region.is_some() {
+    if done.is_some() || visit.region.is_some() || no_run.is_some() {
         let was_skipped = automatic == Some(&Automatic::Skipped);
         chosen.extend(of_choice(ctx, branch, node, opening.chosen_at.max(waived), was_skipped));
     }
     let Some(done) = done else { return chosen };
+    // What people saw or sent may have been the task's own, and not have come to the process.
+    if waived == 0
+        && source.parent.is_none()
+        && source.extras().repeat.is_none()
+        && done.automatic.is_none()
+    {
+        let is_mapped = |name: &str| {
+            let mut mappings = source.extras().inputs.iter().chain(&source.extras().outputs);
+            mappings.any(|it| it.target.first().is_some_and(|it| it == name))
+        };
+        let is_lost = |(name, saw): &(&Arc<str>, &Value)| {
+            rules_of(ctx, node).guarded.iter().any(|it| it == &***name)
+                && !is_mapped(name)
+                && state.variable(branch, name).is_some_and(|now| now != *saw)
+        };
+        chosen.extend(
+            visit.guarded.iter().flat_map(|it| it.iter()).filter(is_lost).map(|it| it.0.clone()),
+        );
+    }
     let is_silent = matches!(automatic, Some(Automatic::Repeated { .. } | Automatic::Deadline));
     let votes = approvals(ctx, visit, &visit.decided).into_iter().map(|it| it.revision);
     // Input mappings show people the values from when their task opened.
@@ -241,23 +267,80 @@ fn of_lines(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
     said.retain(|name, _| !names.contains(name));
     let now = (!names.is_empty()).then(|| route::choose(ctx, branch, visit.element, &said));
     let Some(Ok(Some(now))) = now else { return Vec::new() };
-    let ahead = |flows: &[bpmn::FlowIndex]| {
-        let from = flows.iter().map(|flow| Point::In(definition.flow(*flow).target));
-        can_reach(definition, from, Some(visit.element))
-    };
-    let (was, would_be) = (ahead(&choice.flows), ahead(&now.flows));
-    let left_out: Vec<ElementIndex> = would_be.difference(&was).map(|it| it.element()).collect();
     names.retain(|name| {
-        let is_by_submit = is_by_submit(name);
-        left_out.iter().any(|node| match &ctx.element(*node).kind {
-            ElementKind::UserTask(task) => {
-                guards(ctx, *node, name) || (is_by_submit && task.names_people())
-            }
-            ElementKind::CallActivity(_) => calls::rests_on(ctx, *node, name, is_by_submit),
-            _ => false,
-        })
+        leaves_out(ctx, visit.element, [&choice.flows, &now.flows], name, is_by_submit(name))
     });
     names
+}
+
+/// True if the flows that an element would take now lead to people whom the flows that it took left
+/// out, and a change of this variable concerns them.
+fn leaves_out(
+    ctx: &Ctx<'_>,
+    at: ElementIndex,
+    flows: [&[FlowIndex]; 2],
+    name: &str,
+    is_by_submit: bool,
+) -> bool {
+    let definition = ctx.model.definition();
+    let [was, would_be] = flows.map(|flows| {
+        let from = flows.iter().map(|flow| Point::In(definition.flow(*flow).target));
+        can_reach(definition, from, Some(at))
+    });
+    would_be.difference(&was).map(|it| it.element()).any(|node| match &ctx.element(node).kind {
+        ElementKind::UserTask(task) => {
+            guards(ctx, node, name) || (is_by_submit && task.names_people())
+        }
+        ElementKind::CallActivity(_) => calls::rests_on(ctx, node, name, is_by_submit),
+        _ => false,
+    })
+}
+
+/// The first script or decision table, if lines have read what such a step computed from variables
+/// that have changed since, and would now lead to people whom they left out.
+fn of_computed_lines(ctx: &Ctx<'_>, spots: &[Spot]) -> Option<Entry> {
+    let state = ctx.state();
+    let computes = |spot: &&Spot| match &ctx.element(spot.visit(state).element).kind {
+        ElementKind::ServiceTask(it) => matches!(it.as_ref(), ServiceTask::Expression { .. }),
+        kind => matches!(kind, ElementKind::BusinessRuleTask(_)),
+    };
+    let spot = *spots.iter().filter(computes).min_by_key(|it| it.visit(state).gave)?;
+    let visit = spot.visit(state);
+    let since = state.account().waived_at(DebtKind::Value, visit.gave).unwrap_or(visit.left);
+    let guarded = ctx.model.guarded();
+    let is_by_machine = |it: &Changed| {
+        let at = state.changed_at(&it.name);
+        spots
+            .iter()
+            .filter(computes)
+            .any(|it| (it.visit(state).gave..it.visit(state).left).contains(&at))
+    };
+    let mut changed = changed(state, spot.branch, since, 0);
+    changed.retain(|it| {
+        let matters = it.is_by_submit || guarded.contains(&*it.name) || guarded.contains(EVERY);
+        since > 0 && matters && it.was_set() && !is_by_machine(it)
+    });
+    let names: BTreeSet<Arc<str>> = changed.iter().map(|it| it.name.clone()).collect();
+    let found = (!names.is_empty()).then(|| divergence::caused_by(ctx, names.clone()))?;
+    let is_stale = |it: &Changed| {
+        found.iter().any(|way| {
+            !way.inputs.contains_key(&it.name)
+                && spots.iter().any(|at| {
+                    at.visit(state).element == way.element && at.visit(state).gave >= visit.gave
+                })
+                && leaves_out(
+                    ctx,
+                    way.element,
+                    [&way.taken, &way.would_take],
+                    &it.name,
+                    it.is_by_submit,
+                )
+        })
+    };
+    let names: Vec<String> =
+        changed.iter().filter(|it| is_stale(it)).map(|it| it.name.to_string()).collect();
+    (!names.is_empty())
+        .then(|| Entry { names, ..Entry::new(DebtKind::Value, state, spot, visit.gave) })
 }
 
 /// True if anything can be outdated at all.
@@ -281,8 +364,9 @@ pub(crate) fn outdated(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     if !may_be_outdated(ctx) {
         return Vec::new();
     }
-    let (state, mut found) = (ctx.state(), Vec::new());
-    for spot in way::current(ctx.model.definition(), state, to) {
+    let (state, spots) = (ctx.state(), way::current(ctx.model.definition(), ctx.state(), to));
+    let mut found = Vec::from_iter(of_computed_lines(ctx, &spots));
+    for spot in spots {
         let visit = spot.visit(state);
         if !ctx.model.is_main(visit.element) {
             continue;

@@ -94,6 +94,13 @@ pub(crate) fn is_approval(word: Option<&str>) -> bool {
     !word.is_some_and(is_refusal)
 }
 
+/// A word as expressions read it. If the file asks for `approve`, every word for yes that it does not
+/// name is that.
+pub(crate) fn as_read<'w>(model: &Model, word: &'w str) -> &'w str {
+    let is_plain_yes = word != APPROVE && is_yes(word) && !model.compares_with(word);
+    if is_plain_yes && model.compares_with(APPROVE) { APPROVE } else { word }
+}
+
 /// True if a node takes this word. A word that only lines name is taken if it `reaches_lines`.
 pub(crate) fn is_taken(model: &Model, node: ElementIndex, word: &str, reaches_lines: bool) -> bool {
     if word == REJECT || is_yes(word) {

@@ -88,7 +88,7 @@ fn refusal<'t>(rules: &Approval, item: &'t WorkItem) -> Option<&'t str> {
 /// True for a unit that an approver who was added has to themselves.
 fn is_added(task: &Task, unit: &ItemUnit) -> bool {
     let mut items = unit.items.iter().filter_map(|id| task.items.get(id));
-items.all(|item| item.added.is_some() || item.state == ItemState::Closed(ClosedHow::Removed))
+    items.all(|item| item.added.is_some() || item.state == ItemState::Closed(ClosedHow::Removed))
 }
 
 /// True if a return counts as a vote as long as others still have to decide.

@@ -8,6 +8,7 @@ use bpmn::{ElementIndex, ElementKind};
 use super::target::Spot;
 use super::{earlier_people, event_branches, leave, rules_of, straight_back, undo};
 use crate::account::{self, Entry, Point, rests};
+use crate::approval;
 use crate::ctx::{Ctx, Move};
 use crate::element::repetition;
 use crate::event::{
@@ -79,7 +80,7 @@ pub(crate) fn go_back_if_due(ctx: &mut Ctx<'_>) -> Result<Option<LocalId>, Rejec
         && !is_submit
         && leave::visits_from(state, to.branch, to.index).iter().any(has_gone_out)
     {
-        let why = "approved here, and work has gone out since; return or reroute to this node to change it";
+        let why = "it was approved there, and work has gone out since; a return to that node lets it change, and does that work again";
         let fields: Vec<_> =
             entry.names.iter().filter(is_new).map(|name| (name.clone(), why)).collect();
         if !fields.is_empty() {
@@ -167,8 +168,14 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
     let goes_on = waits && to.index + 1 < path.len() && path.last().is_some_and(is_open);
     let plan =
         (is_task && goes_on && !undo::undoes(ctx, to)).then(|| straight_back::plan(ctx, to, None));
-    let vote = earlier_people::of(ctx, to, rules_of(ctx, element))
-        .filter(|_| entry.kind == DebtKind::Value);
+    let vote = match entry.kind {
+        DebtKind::Value => earlier_people::of(ctx, to, rules_of(ctx, element)),
+        // The votes stay, and those who were left out are asked.
+        DebtKind::Decision => {
+            to.visit(state).done.as_deref().map(|done| approval::before(done, ""))
+        }
+        _ => None,
+    };
     let visits = event_branches::with(state, leave::visits_from(state, branch, to.index));
     let told = entry.told(ctx);
     let is_outdated = entry.kind == DebtKind::Value;
@@ -186,7 +193,7 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
         at: ctx.now,
     };
     ctx.emit(went);
-    ctx.warn(ASKED_AGAIN, Some(entry.element), format!("{told}: it is asked again"));
+    ctx.warn(ASKED_AGAIN, Some(entry.element), format!("{told}: the flow goes back there"));
     let stays = &BTreeSet::new();
     undo::Left { branch, kept: to.index, stays, operator: "", reason: Some(&reason) }.leave(ctx);
     undo::start_all(ctx);

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
-use crate::account::rests;
+use crate::account::{rests, words};
 use crate::approval::is_approval;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
@@ -229,6 +229,7 @@ impl Said {
     /// A skipped task keeps its decision.
     fn hear(&mut self, ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) {
         let Some(word) = ctx.state().decision_at(visit) else { return };
+        let word = words::as_read(ctx.model, word);
         if ctx.state().variable(branch, DECISION).is_none() || crate::is_refusal(word) {
             self.words.insert(DECISION.into(), Value::from(word));
         }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Expression, Mapping, MappingSource, Text};
 use expr::Value;
 
+use crate::account::words;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::element::{io_mapping, repetition};
@@ -103,7 +104,9 @@ impl Seen<'_> {
         match (name, self.from) {
             (INITIATOR, _) => Some(self.state.initiator().map_or(Value::Null, Value::from)),
             (DECISIONS, _) => Some(self.decisions()),
-            (DECISION, From::Branch(branch)) => self.state.decision_of(branch).map(Value::from),
+            (DECISION, From::Branch(branch)) => {
+                self.state.decision_of(branch).map(|it| Value::from(words::as_read(self.model, it)))
+            }
             (EXECUTION, From::Branch(_)) => Some(self.execution()),
             (_, From::Branch(branch)) => self.counter(branch, name),
             (_, From::Scope(_)) => None,
@@ -116,7 +119,9 @@ impl Seen<'_> {
         let elements = (0u32..).map(ElementIndex).zip(&self.model.definition().elements);
         let tasks = elements.filter(|(_, it)| matches!(it.kind, ElementKind::UserTask(_)));
         let entries = tasks.map(|(index, task)| {
-            let word = said.get(&index).map_or(Value::Null, |word| Value::from(*word));
+            let word = said
+                .get(&index)
+                .map_or(Value::Null, |word| Value::from(words::as_read(self.model, word)));
             (Arc::from(task.id.as_str()), word)
         });
         Value::Context(entries.collect::<BTreeMap<Arc<str>, Value>>().into())

@@ -133,7 +133,9 @@ pub(crate) fn work(
     branch: LocalId,
     element: ElementIndex,
 ) -> Result<(), Rejection> {
-    if account::goes_out(&ctx.element(element).kind) && last_check::stops_work(ctx, branch, element)
+    if account::goes_out(&ctx.element(element).kind)
+        && (refusals::end_beside(ctx, branch, element)
+            || last_check::stops_work(ctx, branch, element))
     {
         return Ok(());
     }

@@ -103,6 +103,13 @@ impl Account {
         self.changes.iter_from(revision.saturating_add(1)).map(|(_, change)| change.as_ref())
     }
 
+    /// True if a variable changed between two revisions.
+    pub(crate) fn was_changed(&self, name: &str, after: u64, before: u64) -> bool {
+        let mut changes =
+            self.changes.iter_from(after.saturating_add(1)).take_while(|it| *it.0 < before);
+        changes.any(|(_, it)| it.before.iter().any(|it| &*it.0 == name))
+    }
+
     pub(crate) fn has_changes(&self) -> bool {
         !self.changes.is_empty()
     }
@@ -196,7 +203,7 @@ impl Instance {
         }
         match event {
             Event::Task(event) => self.enter_work(event),
-Event::Activity(ActivityEvent::Cancelled(it)) => self.enter_end_of_task(it.activity),
+            Event::Activity(ActivityEvent::Cancelled(it)) => self.enter_end_of_task(it.activity),
             Event::Call(CallEvent::Opened(it)) => {
                 self.enter_opening(it.element, true);
                 self.account.decided_at = revision;
@@ -270,8 +277,8 @@ Event::Activity(ActivityEvent::Cancelled(it)) => self.enter_end_of_task(it.activ
                 _ => {}
             },
             TaskEvent::Decided(it) => {
-self.enter_decision(it.decision.as_deref());
-self.enter_end_of_task(it.task);
+                self.enter_decision(it.decision.as_deref());
+                self.enter_end_of_task(it.task);
                 let last = self.last_transition.as_ref().filter(|_| it.automatic.is_none());
                 if it.is_vote {
                     self.enter_vote(it.task, it.by.as_deref());

@@ -13,7 +13,7 @@ mod shared_map;
 mod task;
 mod variables;
 
-pub(crate) use account::kept;
+pub(crate) use account::{Opening, kept};
 pub(crate) use decision::DECISION;
 pub use measure::{Measure, Measured};
 pub use read::Status;

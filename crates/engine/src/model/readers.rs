@@ -145,7 +145,7 @@ fn search<'m>(
 }
 
 fn can_read(model: &Model, node: ElementIndex, it: &Reader, token: Carrier) -> bool {
-    matches!(it.role, Role::Line | Role::Choice)
+    matches!(it.role, Role::Line | Role::Choice | Role::Again)
         && (it.tells(model.definition.element(node), token.is_last)
             || (token.is_computed && !it.computed.is_empty()))
 }
@@ -205,6 +205,11 @@ impl Model {
     pub(crate) fn readers_at(&self, at: Point) -> &[Reader] {
         let from = self.readers.partition_point(|it| it.at < at);
         &self.readers[from..self.readers.partition_point(|it| it.at <= at)]
+    }
+
+    /// True if this text is written in an expression that reads a decision.
+    pub(crate) fn compares_with(&self, word: &str) -> bool {
+        self.readers.iter().any(|it| it.texts.iter().any(|it| it == word))
     }
 
     /// True if any expression that chooses or computes reads `decision`.

@@ -119,6 +119,8 @@ pub(crate) enum Role {
     Line,
     /// It chooses in another way whether the flow goes on, or a called process gets it.
     Choice,
+    /// It says whether the element runs again.
+    Again,
     /// It says whether the element is skipped.
     Skip,
     /// It becomes this variable.
@@ -137,7 +139,7 @@ pub(super) fn choosers<'a>(definition: &'a Definition) -> Vec<Chooser<'a>> {
         let flows = it.outgoing.iter().filter_map(|flow| definition.flow(*flow).condition.as_ref());
         add(true, Role::Line, Found { expressions: flows.collect() });
         if let Some(Repeat::Loop { condition, .. }) = &it.extras().repeat {
-            add(true, Role::Choice, Found { expressions: condition.iter().collect() });
+            add(true, Role::Again, Found { expressions: condition.iter().collect() });
         }
         let computes = |name: Option<&str>| Role::Computes(name.map(Arc::from));
         let expressions = Found::at_entry(it).expressions.into_iter();
