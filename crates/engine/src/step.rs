@@ -225,8 +225,8 @@ fn go_on(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) -> Result<(), 
     {
         return Ok(());
     }
-    if let Command::Govern(_) = command {
-        account::waivers::of_move(ctx, before);
+    if let Command::Govern(act) = command {
+        account::waivers::of_move(ctx, before, &act.operator.user);
     }
     account::calls::check_writes(ctx, before)?;
     walk::run(ctx)?;

@@ -86,6 +86,17 @@ fn newest_called(ctx: &Ctx<'_>, model: &Model, call: ElementIndex) -> Option<Def
     Some(DefinitionRef { key: key.as_str().into(), version })
 }
 
+/// True if the work of an element reaches outside of the family. That of a call does if the called
+/// process has such an element, or calls further.
+pub(crate) fn sends(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    let kind = &ctx.element(element).kind;
+    if !matches!(kind, ElementKind::CallActivity(_)) {
+        return super::goes_out(kind);
+    }
+    let model = ctx.state().account().called(element).and_then(|it| ctx.library.model(it));
+    model.is_some_and(|it| it.definition().elements.iter().any(|it| super::goes_out(&it.kind)))
+}
+
 /// True if a change of a variable concerns the people of the process that a call starts.
 pub(super) fn rests_on(ctx: &Ctx<'_>, call: ElementIndex, name: &str, is_by_submit: bool) -> bool {
     let called = ctx.state().account().called(call).cloned();

@@ -99,10 +99,18 @@ fn items_of<'t>(task: &'t Task, unit: &'t ItemUnit) -> impl Iterator<Item = &'t 
 
 /// The people whose approvals are missing, if the votes do not carry the approval of a task.
 fn unapproved(rules: &Approval, task: &Task, done: &Done) -> Option<Vec<String>> {
-    let is_silence_enough = done.automatic == Some(Automatic::Deadline);
+    // A deadline speaks only for those whose turn it was.
+    let is_silent = |it: &&WorkItem| !matches!(it.state, ItemState::Decided { .. });
+    let voters = task.units.iter().filter(|it| it.part != VotePart::Assist);
+    let in_turn = voters.filter_map(|unit| items_of(task, unit).find(is_silent));
+    let in_turn: Vec<&WorkItem> = match done.automatic {
+        Some(Automatic::Deadline) if rules.sequential => in_turn.take(1).collect(),
+        Some(Automatic::Deadline) => in_turn.collect(),
+        _ => Vec::new(),
+    };
     let approves = |item: &WorkItem| match &item.state {
         ItemState::Decided { decision, .. } => is_approval(decision.as_deref()),
-        _ => is_silence_enough,
+        _ => in_turn.iter().any(|it| std::ptr::eq(*it, item)),
     };
     let of = |part| {
         task.units.iter().filter(move |it| it.part == part && items_of(task, it).next().is_some())

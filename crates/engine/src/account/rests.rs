@@ -205,7 +205,15 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
     let automatic = done.and_then(|done| done.automatic.as_ref());
     if done.is_some() || visit.region.is_some() || no_run.is_some() {
         let was_skipped = automatic == Some(&Automatic::Skipped);
-        chosen.extend(of_choice(ctx, branch, node, opening.chosen_at.max(waived), was_skipped));
+        // The runs of a repeated task are chosen when it opens, which may be before any of them does.
+        let has_run =
+            |region| state.region(region).branches.iter().any(|it| state.branch(*it).at.is_over());
+        let since = if done.is_some() || (visit.left > 0 && visit.region.is_some_and(has_run)) {
+            opening.chosen_at
+        } else {
+            visit.gave
+        };
+        chosen.extend(of_choice(ctx, branch, node, since.max(waived), was_skipped));
     }
     let Some(done) = done else { return chosen };
     // What people saw or sent may have been the task's own, and not have come to the process.
@@ -366,9 +374,23 @@ pub(crate) fn outdated(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     }
     let (state, spots) = (ctx.state(), way::current(ctx.model.definition(), ctx.state(), to));
     let mut found = Vec::from_iter(of_computed_lines(ctx, &spots));
+    // The flow that an event sub-process has replaced does not go on, so nothing rests on it.
+    let replacing = spots.iter().map(|it| it.visit(state).element).filter(|it| {
+        ctx.element(*it).is_event_sub_process()
+            && ctx.model.start_of_event_sub_process(*it).is_some_and(|it| ctx.model.is_main(it))
+    });
+    let replacing: Vec<ElementIndex> = replacing.collect();
+    let is_replaced = |node: ElementIndex| {
+        let around =
+            || std::iter::successors(Some(Some(node)), |it| it.map(|it| ctx.element(it).parent));
+        replacing.iter().any(|by| {
+            !around().any(|it| it == Some(*by)) && around().any(|it| it == ctx.element(*by).parent)
+        })
+    };
+    found.retain(|it| !is_replaced(it.element));
     for spot in spots {
         let visit = spot.visit(state);
-        if !ctx.model.is_main(visit.element) {
+        if !ctx.model.is_main(visit.element) || is_replaced(visit.element) {
             continue;
         }
         let mut names: BTreeSet<Arc<str>> = of_visit(ctx, spot.branch, visit).into_iter().collect();

@@ -24,18 +24,18 @@ pub(crate) fn waive(ctx: &mut Ctx<'_>, by: &str, missing: &[Entry]) {
 }
 
 fn named(ctx: &mut Ctx<'_>, it: &Entry) -> Waived {
-    ctx.warn(WAIVED, Some(it.element), format!("this is waived: {}", it.told(ctx)));
+    ctx.warn(WAIVED, Some(it.element), format!("this is waived, although {}", it.told(ctx)));
     Waived { kind: it.kind, element: it.element, id: it.id }
 }
 
 /// If the command was the move of an administrator, waives what it passes over. The token that
 /// moves has not entered its target yet.
-pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance) {
+pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
     let went = ctx.events().iter().find_map(|event| match event {
         Event::Back(BackEvent::WentBack(went)) if went.kind.is_of_administrator() => Some(went),
         _ => None,
     });
-    let Some(went) = went.cloned() else { return of_skipped_call(ctx, before) };
+    let Some(went) = went.cloned() else { return without_move(ctx, before, by) };
     ctx.resolve_incidents(|it| it.code == IncidentCode::NotEarned && it.activity.is_none());
     let mut after = tokens(ctx.state());
     for (branch, at) in &mut after {
@@ -59,21 +59,29 @@ pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance) {
     }
 }
 
-/// If an administrator has skipped a call that failed, waives the approvals of the called process.
-fn of_skipped_call(ctx: &mut Ctx<'_>, before: &Instance) {
+/// Waives the approvals of a called process whose failed call is skipped, and those of the callers
+/// for what is written.
+fn without_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
     let skipped = ctx.events().iter().find_map(|event| match event {
         Event::Incident(IncidentEvent::Mended(it)) if it.skips => {
-            let incident = before.incidents().get(&it.incident)?;
-            (incident.code == IncidentCode::CallFailed).then(|| (it.by.clone(), incident.element))
+            before.incidents().get(&it.incident)
         }
         _ => None,
     });
-    let Some((by, element)) = skipped else { return };
-    let message = format!("this is waived: nobody will be asked at {}", ctx.element(element).id);
-    ctx.warn(WAIVED, Some(element), message);
-    if ctx.library.level() >= DebtsWaived::LEVEL {
-        let debts = vec![Waived { kind: DebtKind::Decision, element, id: 0 }];
-        ctx.emit(DebtsWaived { by, debts, is_of_move: false, at: ctx.now });
+    let mut debts = Vec::new();
+    if let Some(element) =
+        skipped.filter(|it| it.code == IncidentCode::CallFailed).map(|it| it.element)
+    {
+        let message =
+            format!("this is waived: nobody will be asked at {}", ctx.element(element).id);
+        ctx.warn(WAIVED, Some(element), message);
+        debts.push(Waived { kind: DebtKind::Decision, element, id: 0 });
+    }
+    if let Some((_, at)) = tokens(before).first() {
+        values_of_callers(ctx, before, at.element(), &mut debts);
+    }
+    if !debts.is_empty() && ctx.library.level() >= DebtsWaived::LEVEL {
+        ctx.emit(DebtsWaived { by: by.to_owned(), debts, is_of_move: false, at: ctx.now });
     }
 }
 

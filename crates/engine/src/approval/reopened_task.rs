@@ -23,6 +23,11 @@ pub(crate) fn interrupted(task: &Task, returned: LocalId, by: &str) -> Arc<Task>
     vote
 }
 
+/// A vote that goes on later as it is now.
+pub(crate) fn put_aside(task: &Task) -> Arc<Task> {
+    reopened(task, |_, item| keep(item))
+}
+
 /// The vote as it was before one work item was decided. None if it was the only one of its task.
 pub(crate) fn before(done: &Done, user: &str) -> Arc<Task> {
     let Some(vote) = &done.vote else { return of_people(&[user.to_owned()]) };

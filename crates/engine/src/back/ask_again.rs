@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{ElementIndex, ElementKind, ServiceTask};
 
 use super::target::Spot;
 use super::{earlier_people, event_branches, leave, rules_of, straight_back, undo};
@@ -16,7 +16,7 @@ use crate::event::{
     StraightBackPlanned, WentBack,
 };
 use crate::flow::join;
-use crate::instance::{Instance, Place};
+use crate::instance::{ActivityState, Instance, Place};
 use crate::key::LocalId;
 use crate::rejection::Rejection;
 
@@ -62,27 +62,13 @@ pub(crate) fn holds_up(ctx: &Ctx<'_>, next: Move) -> bool {
 /// If a person has changed the value in this step, and going back would drop or repeat work that
 /// has gone out.
 pub(crate) fn go_back_if_due(ctx: &mut Ctx<'_>) -> Result<Option<LocalId>, Rejection> {
-    let Some((entry, to)) = due(ctx) else { return Ok(None) };
+    let Some((entry, to)) = outdated(ctx) else { return Ok(None) };
     let state = ctx.state();
     let began = state.revision() - ctx.events().len() as u64;
-    let is_new = |name: &&String| state.changed_at(name) > began;
-    let is_submit = state
-        .account()
-        .changes_since(began)
-        .any(|it| it.writer.as_ref().is_some_and(|it| it.is_submit));
-    let has_gone_out = |spot: &Spot| {
-        let (branch, visit) = (state.branch(spot.branch), spot.visit(state));
-        let kind = &ctx.element(visit.element).kind;
-        let is_waiting = branch.at == Place::Moving && spot.index + 1 == branch.path.len();
-        account::goes_out(kind) && !is_waiting && !matches!(kind, ElementKind::CallActivity(_))
-    };
-    if ctx.is_by_person
-        && !is_submit
-        && leave::visits_from(state, to.branch, to.index).iter().any(has_gone_out)
-    {
+    if ctx.is_by_person && !is_by_submit(ctx, &entry) && gone_out(ctx, to).is_some() {
         let why = "it was approved there, and work has gone out since; a return to that node lets it change, and does that work again";
-        let fields: Vec<_> =
-            entry.names.iter().filter(is_new).map(|name| (name.clone(), why)).collect();
+        let new = entry.names.iter().filter(|name| state.changed_at(name) > began);
+        let fields: Vec<_> = new.map(|name| (name.clone(), why)).collect();
         if !fields.is_empty() {
             return Err(Rejection::FieldNotAllowed {
                 node: ctx.element(entry.element).id.clone(),
@@ -90,8 +76,68 @@ pub(crate) fn go_back_if_due(ctx: &mut Ctx<'_>) -> Result<Option<LocalId>, Rejec
             });
         }
     }
+    if would_repeat_work(ctx, &entry, to) {
+        return Ok(None);
+    }
     go_back(ctx, &entry, to);
     Ok(Some(to.branch))
+}
+
+/// An element from a visit on whose work has gone out.
+fn gone_out(ctx: &Ctx<'_>, from: Spot) -> Option<ElementIndex> {
+    let state = ctx.state();
+    let has_begun = |spot: &Spot| {
+        let branch = state.branch(spot.branch);
+        let is_stopped = |id| {
+            state.activity(id).is_some_and(|it| matches!(it.state, ActivityState::Parked { .. }))
+        };
+        let waits = branch.at == Place::Moving
+            || matches!(branch.at, Place::Activity(id) if is_stopped(id));
+        let is_last = spot.index + 1 == branch.path.len();
+        !(waits && is_last && spot.visit(state).called.is_empty())
+    };
+    let visits = leave::visits_from(state, from.branch, from.index).into_iter().filter(has_begun);
+    visits.map(|spot| spot.visit(state).element).find(|it| account::calls::sends(ctx, *it))
+}
+
+/// True if the initiator has made the change. Her new submit walks the way again, as after every return.
+fn is_by_submit(ctx: &Ctx<'_>, entry: &Entry) -> bool {
+    entry.names.iter().any(|name| ctx.state().writer_of(name).is_some_and(|it| it.is_submit))
+}
+
+/// The engine does not repeat by itself what has gone out, nor the step of the file that has made the
+/// change, nor its own move. Then the last check stops the instance.
+fn would_repeat_work(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
+    let (state, element) = (ctx.state(), to.visit(ctx.state()).element);
+    let is_same_move = |event: &Event| matches!(event, Event::Back(BackEvent::WentBack(it)) if it.to == element && it.operator.is_empty() && it.kind == BackKind::Return);
+    let has_made_it = |spot: &Spot| {
+        let visit = spot.visit(state);
+        let is_script = match &ctx.element(visit.element).kind {
+            ElementKind::ServiceTask(it) => matches!(it.as_ref(), ServiceTask::Expression { .. }),
+            kind => matches!(kind, ElementKind::BusinessRuleTask(_)),
+        };
+        let made = visit.gave..if visit.left > 0 { visit.left } else { u64::MAX };
+        is_script && entry.names.iter().any(|name| made.contains(&state.changed_at(name)))
+    };
+    let repeats = || {
+        gone_out(ctx, to).is_some()
+            || leave::visits_from(state, to.branch, to.index).iter().any(has_made_it)
+    };
+    ctx.events().iter().any(is_same_move)
+        || (!can_go_straight_on(ctx, to) && !is_by_submit(ctx, entry) && repeats())
+}
+
+/// True if the flow can come back to where it is now, once a visit is decided again.
+fn can_go_straight_on(ctx: &Ctx<'_>, to: Spot) -> bool {
+    let (branch, source) =
+        (ctx.state().branch(to.branch), ctx.element(to.visit(ctx.state()).element));
+    let is_open = |it: &crate::Visit| it.done.is_none() && it.left == 0;
+    matches!(source.kind, ElementKind::UserTask(_))
+        && source.extras().repeat.is_none()
+        && !matches!(branch.at, Place::Arrived(..) | Place::Merged(_) | Place::Away)
+        && to.index + 1 < branch.path.len()
+        && branch.path.last().is_some_and(is_open)
+        && !undo::undoes(ctx, to)
 }
 
 /// Asks the node of a debt again. False if the flow can't go back there.
@@ -100,8 +146,13 @@ pub(crate) fn for_debt(ctx: &mut Ctx<'_>, entry: &Entry) -> bool {
     own.and_then(|spot| target(ctx.state(), spot)).map(|to| go_back(ctx, entry, to)).is_some()
 }
 
-/// The oldest outdated visit that the flow does not come to again by itself, and where to go back.
+/// The visit that is to be asked again now, and where to go back.
 fn due(ctx: &Ctx<'_>) -> Option<(Entry, Spot)> {
+    outdated(ctx).filter(|(entry, to)| !would_repeat_work(ctx, entry, *to))
+}
+
+/// The oldest outdated visit that the flow does not come to again by itself, and where to go back.
+fn outdated(ctx: &Ctx<'_>) -> Option<(Entry, Spot)> {
     let (state, outdated) = (ctx.state(), rests::outdated(ctx, None));
     // A correction to an end approves nothing.
     let ends = |event: &Event| matches!(event, Event::Back(BackEvent::WentBack(went)) if matches!(ctx.element(went.to).kind, ElementKind::EndEvent(_)));
@@ -162,18 +213,22 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
     let source = ctx.element(element);
     let is_task =
         matches!(source.kind, ElementKind::UserTask(_)) && source.extras().repeat.is_none();
-    let is_open = |it: &crate::Visit| it.done.is_none() && it.left == 0;
-    let waits =
-        matches!(state.branch(branch).at, Place::Moving | Place::Activity(_) | Place::Forked(_));
-    let goes_on = waits && to.index + 1 < path.len() && path.last().is_some_and(is_open);
-    let plan =
-        (is_task && goes_on && !undo::undoes(ctx, to)).then(|| straight_back::plan(ctx, to, None));
+    let open = match state.branch(branch).at {
+        Place::Activity(id) => state.task(id),
+        _ => None,
+    };
+    let plan = can_go_straight_on(ctx, to)
+        .then(|| straight_back::plan(ctx, to, open.map(approval::put_aside)));
+    let repeated = gone_out(ctx, to).filter(|_| plan.is_none());
     let vote = match entry.kind {
         DebtKind::Value => earlier_people::of(ctx, to, rules_of(ctx, element)),
         // The votes stay, and those who were left out are asked.
-        DebtKind::Decision => {
-            to.visit(state).done.as_deref().map(|done| approval::before(done, ""))
-        }
+        DebtKind::Decision => to
+            .visit(state)
+            .done
+            .as_ref()
+            .and_then(|done| done.vote.as_deref())
+            .map(approval::put_aside),
         _ => None,
     };
     let visits = event_branches::with(state, leave::visits_from(state, branch, to.index));
@@ -193,7 +248,10 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
         at: ctx.now,
     };
     ctx.emit(went);
-    ctx.warn(ASKED_AGAIN, Some(entry.element), format!("{told}: the flow goes back there"));
+    let more = repeated
+        .map(|it| format!(", and does the work of {} again", ctx.element(it).id))
+        .unwrap_or_default();
+    ctx.warn(ASKED_AGAIN, Some(entry.element), format!("{told}: the flow goes back there{more}"));
     let stays = &BTreeSet::new();
     undo::Left { branch, kept: to.index, stays, operator: "", reason: Some(&reason) }.leave(ctx);
     undo::start_all(ctx);

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
-use crate::account::{rests, words};
+use crate::account::{calls, rests, words};
 use crate::approval::is_approval;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
@@ -56,7 +56,14 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
     let Some(plan) = plan else { return false };
     let Some(last) = plan.between.last() else { return false };
     let target = last.element;
-    if let Some(why) = obstacle(ctx, branch, &plan, target) {
+    // If the flow has gone back by itself, it does not repeat what has gone out.
+    let mut passed = plan.between[1..plan.between.len().max(2) - 1]
+        .iter()
+        .flat_map(|it| in_order(ctx.state(), branch, it));
+    let keeps_work = ctx.state().account().went_back_by_itself()
+        && is_approval(ctx.state().decision_of(branch))
+        && passed.any(|(_, it)| calls::sends(ctx, it.element));
+    if let Some(why) = (!keeps_work).then(|| obstacle(ctx, branch, &plan, target)).flatten() {
         warn(ctx, target, &why);
         return false;
     }
@@ -111,7 +118,10 @@ fn obstacle(
         // A refusal that the flow went on with is asked again as well.
         let refused = visit.decided.iter().filter(|it| !is_approval(it.decision.as_deref()));
         let refused = refused.flat_map(|it| rests::of_vote(ctx, at, it.element, it.revision));
-        if let Some(name) = rests::of_visit(ctx, at, visit).into_iter().chain(refused).next() {
+        // If the flow has gone back by itself, it goes back to each outdated node in its turn.
+        let outdated =
+            (!state.account().went_back_by_itself()).then(|| rests::of_visit(ctx, at, visit));
+        if let Some(name) = outdated.into_iter().flatten().chain(refused).next() {
             return Some(changed(ctx, visit.element, &name));
         }
     }

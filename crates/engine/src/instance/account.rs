@@ -14,8 +14,8 @@ use sha2::{Digest, Sha256};
 use super::{Holder, Instance, Place, SharedMap};
 use crate::command::DefinitionRef;
 use crate::event::{
-    ActivityEvent, AssignedHow, BackEvent, CallEvent, DebtKind, Event, IncidentEvent, ItemChange,
-    NoteEvent, Renumbering, TaskEvent, TaskOrigin, VariableEvent,
+    ActivityEvent, AssignedHow, BackEvent, BackKind, CallEvent, DebtKind, Event, IncidentEvent,
+    ItemChange, NoteEvent, Renumbering, TaskEvent, TaskOrigin, VariableEvent,
 };
 use crate::is_refusal;
 use crate::key::LocalId;
@@ -41,6 +41,8 @@ pub(crate) struct Account {
     has_refusal: bool,
     /// The last two moves of administrators that did not say what they waive, as in release 0.1.0.
     unnamed_moves: [u64; 2],
+    /// True if the flow last went back by itself.
+    went_back_by_itself: bool,
     nodes: Arc<BTreeMap<ElementIndex, Opening>>,
     seldom: Option<Arc<Seldom>>,
 }
@@ -108,6 +110,10 @@ impl Account {
         let mut changes =
             self.changes.iter_from(after.saturating_add(1)).take_while(|it| *it.0 < before);
         changes.any(|(_, it)| it.before.iter().any(|it| &*it.0 == name))
+    }
+
+    pub(crate) fn went_back_by_itself(&self) -> bool {
+        self.went_back_by_itself
     }
 
     pub(crate) fn has_changes(&self) -> bool {
@@ -223,6 +229,10 @@ impl Instance {
             }
             Event::Back(BackEvent::WentBack(went)) if went.kind.is_of_administrator() => {
                 self.account.unnamed_moves = [self.account.unnamed_moves[1], revision];
+            }
+            Event::Back(BackEvent::WentBack(went)) if went.kind != BackKind::Retract => {
+                self.account.went_back_by_itself =
+                    went.kind == BackKind::Return && went.operator.is_empty();
             }
             Event::Back(BackEvent::DebtsWaived(waived)) => {
                 let account = &mut self.account;

@@ -94,7 +94,8 @@ pub enum Law {
     LinesLeadHere,
     /// A call hands back only what it has changed. This holds at all times.
     CallKeepsValues,
-    /// The last check of the engine finds nothing. This holds at all times.
+    /// The last check of the engine finds nothing, unless a value changes without a decision after a
+    /// job has gone out.
     LastCheckIsSilent,
     /// The engine does not panic.
     NoPanic,

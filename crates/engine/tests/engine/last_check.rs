@@ -98,6 +98,16 @@ fn a_job_that_is_open_is_stopped_too() {
 }
 
 #[test]
+fn a_retry_at_the_end_goes_straight_on() {
+    let commands = "complete a user=ann decision=rejcet\ncomplete b user=bob";
+    planted::with(Lapse::AnyWord, || {
+        let id = incident(&run(CASES[1].1, LAST[3], commands)).0;
+        let again = format!("{commands}\nmend #{id} user=root groups=admin\ncomplete a user=ann");
+        assert_eq!(run(CASES[1].1, LAST[3], &again).outcome(), Some("out"));
+    });
+}
+
+#[test]
 fn a_retry_asks_again() {
     for_each_stop(|task, last, commands, _, _| {
         let id = incident(&run(task, last, &commands)).0;

@@ -72,6 +72,8 @@ pub(super) struct Memory {
     was_moved: bool,
     /// True if it has ended as approved.
     is_approved: bool,
+    /// True once a job has gone out.
+    has_sent: bool,
 }
 
 /// A node, and which of its visits.
@@ -122,6 +124,8 @@ struct Moment {
     splits: bool,
     /// True if an administrator leaves failed work out. Its job completes, but nobody does it.
     skips_work: bool,
+    /// True if variables were set that no decision has brought.
+    is_change_without_person: bool,
     /// The work item whose decision was signed.
     signed: Option<LocalId>,
 }
@@ -143,6 +147,9 @@ impl Oracle<'_> {
         let mut moment = Moment::default();
         for fact in facts {
             self.judge(family, place, fact, &moment)?;
+            moment.is_change_without_person |=
+                matches!(fact, Event::Variable(VariableEvent::Set(_)))
+                    && !matches!(moment.writer, Some(Writer::Person { .. }));
             Arc::make_mut(&mut family[place]).note(self, file, fact, &mut moment);
         }
         Ok(())
@@ -157,6 +164,8 @@ impl Oracle<'_> {
     ) -> Result<(), Breach> {
         let memory = &family[place];
         let file = &self.files[memory.file];
+        // To ask again after such a change could pay again, so the instance may stop.
+        let is_out = family.iter().any(|it| it.has_sent);
         let breach = |law, node, message| Err(Breach { law, node: file.id(node).into(), message });
         match (fact, &moment.writer) {
             (Event::Job(JobEvent::Created(job)), _) if job.continues.is_none() => {
@@ -174,7 +183,8 @@ impl Oracle<'_> {
                 laws::judge(self, family, place, Occasion::Approved)
             }
             (Event::Incident(IncidentEvent::Raised(it)), _)
-                if it.code == IncidentCode::NotEarned =>
+                if it.code == IncidentCode::NotEarned
+                    && !(is_out && moment.is_change_without_person) =>
             {
                 breach(Law::LastCheckIsSilent, it.element, format!("NOT_EARNED: {}", it.message))
             }
@@ -227,6 +237,7 @@ impl Memory {
             Event::Task(fact) => self.note_task(oracle, file, fact, moment),
             Event::Job(JobEvent::Created(it)) if it.continues.is_none() => {
                 self.jobs.insert(it.job, it.element);
+                self.has_sent = true;
             }
             Event::Job(JobEvent::Completed(it)) => self.close(it.job),
             Event::Activity(ActivityEvent::Cancelled(it)) => self.close(it.activity),
