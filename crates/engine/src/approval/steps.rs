@@ -108,14 +108,21 @@ fn is_still_to_come(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
         || account::still_to_come(definition, &tokens).contains(&node)
 }
 
-/// Where a token goes straight back to, if that leaves out a node which a move has passed over.
+/// Where a token goes straight back to, if that leaves out a node.
 fn jumps_over(ctx: &Ctx<'_>, branch: LocalId, at: Point, node: ElementIndex) -> Option<Point> {
     let between = &ctx.state().branch(branch).path.last()?.straight_back.as_ref()?.between;
     let inner = ctx.state().visits_in(between.iter().filter_map(|it| it.region).collect());
     let was_visited =
         between.iter().chain(inner.iter().map(|it| it.1)).any(|it| it.element == node);
     let can_be_avoided = account::can_approve(ctx.model.definition(), at, Some(node));
-    between.last().filter(|_| !was_visited && !can_be_avoided).map(|it| Point::In(it.element))
+    // A flow that has gone back by itself does not walk again past work that has gone out.
+    let mut passed = between.iter().rev().skip(1).chain(inner.iter().map(|it| it.1));
+    let is_certain = ctx.state().account().went_back_by_itself()
+        && passed.any(|it| account::calls::sends(ctx, it.element));
+    between
+        .last()
+        .filter(|_| is_certain || (!was_visited && !can_be_avoided))
+        .map(|it| Point::In(it.element))
 }
 
 fn check_users(ctx: &Ctx<'_>, users: &[String]) -> Result<(), Rejection> {

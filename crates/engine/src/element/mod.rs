@@ -188,7 +188,10 @@ pub(crate) fn finish(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
     }
     compensation::remember(ctx, branch, element);
     ctx.clear_locals(branch);
-    if !back::resume_straight_back(ctx, branch, element) {
+    // If the flow has gone back by itself, it goes on only after the temporary steps of the node.
+    if ctx.state().account().went_back_by_itself()
+        || !back::resume_straight_back(ctx, branch, element)
+    {
         ctx.push(Move::Route { branch, element });
     }
 }

@@ -74,6 +74,8 @@ pub(super) struct Memory {
     is_approved: bool,
     /// True once a job has gone out.
     has_sent: bool,
+    /// True once variables were set after that, and no decision has brought them.
+    has_late_change: bool,
 }
 
 /// A node, and which of its visits.
@@ -124,8 +126,7 @@ struct Moment {
     splits: bool,
     /// True if an administrator leaves failed work out. Its job completes, but nobody does it.
     skips_work: bool,
-    /// True if variables were set that no decision has brought.
-    is_change_without_person: bool,
+
     /// The work item whose decision was signed.
     signed: Option<LocalId>,
 }
@@ -147,9 +148,11 @@ impl Oracle<'_> {
         let mut moment = Moment::default();
         for fact in facts {
             self.judge(family, place, fact, &moment)?;
-            moment.is_change_without_person |=
-                matches!(fact, Event::Variable(VariableEvent::Set(_)))
-                    && !matches!(moment.writer, Some(Writer::Person { .. }));
+            let is_change = matches!(fact, Event::Variable(VariableEvent::Set(_)))
+                && !matches!(moment.writer, Some(Writer::Person { .. }));
+            if is_change && family.iter().any(|it| it.has_sent) {
+                Arc::make_mut(&mut family[place]).has_late_change = true;
+            }
             Arc::make_mut(&mut family[place]).note(self, file, fact, &mut moment);
         }
         Ok(())
@@ -165,7 +168,7 @@ impl Oracle<'_> {
         let memory = &family[place];
         let file = &self.files[memory.file];
         // To ask again after such a change could pay again, so the instance may stop.
-        let is_out = family.iter().any(|it| it.has_sent);
+        let may_stop = family.iter().any(|it| it.has_late_change);
         let breach = |law, node, message| Err(Breach { law, node: file.id(node).into(), message });
         match (fact, &moment.writer) {
             (Event::Job(JobEvent::Created(job)), _) if job.continues.is_none() => {
@@ -183,8 +186,7 @@ impl Oracle<'_> {
                 laws::judge(self, family, place, Occasion::Approved)
             }
             (Event::Incident(IncidentEvent::Raised(it)), _)
-                if it.code == IncidentCode::NotEarned
-                    && !(is_out && moment.is_change_without_person) =>
+                if it.code == IncidentCode::NotEarned && !may_stop =>
             {
                 breach(Law::LastCheckIsSilent, it.element, format!("NOT_EARNED: {}", it.message))
             }

@@ -124,10 +124,17 @@ impl Vote {
 
     fn ask_who_saw_another(&mut self) {
         if self.is_guarded {
-            let amount = self.amount;
-            let old = self.seats().filter(|seat| seat.vote.is_some_and(|vote| vote.1 != amount));
-            old.for_each(Seat::ask);
+            self.void_who_saw_another(self.amount);
         }
+    }
+
+    /// True if somebody did.
+    pub(crate) fn void_who_saw_another(&mut self, amount: i64) -> bool {
+        let old = self.seats().filter(|seat| seat.vote.is_some_and(|vote| vote.1 != amount));
+        let old: Vec<&mut Seat> = old.collect();
+        let is_any = !old.is_empty();
+        old.into_iter().for_each(Seat::ask);
+        is_any
     }
 
     /// Somebody takes the own vote back: all others stay as they are.

@@ -231,9 +231,15 @@ impl Race {
         self.say(&format!("complete draft user=ines{set}"))?;
         self.amount = amount;
         // Nothing goes straight back to or past a task whose guarded variable changed (F-33).
-        let back = self.straight.filter(|_| !self.plan.is_guarded || amount == self.returned_with);
+        let mut back =
+            self.straight.filter(|_| !self.plan.is_guarded || amount == self.returned_with);
+        // Without a guard, what the initiator changes voids the votes that saw it.
+        let mut interrupted = self.interrupted.clone();
+        if amount != self.returned_with && interrupted.void_who_saw_another(amount) {
+            back = back.filter(|at| *at == At::Vote);
+        }
         match back {
-            Some(at) => (self.vote, self.at) = (self.interrupted.clone(), at),
+            Some(at) => (self.vote, self.at) = (interrupted, at),
             None => (self.vote, self.at) = (self.plan.vote(amount), At::Vote),
         }
         self.vote.amount = amount;

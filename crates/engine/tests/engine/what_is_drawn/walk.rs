@@ -241,6 +241,9 @@ impl<'n> Walk<'n> {
             (What::Happen, _) if !events.is_empty() => {
                 self.happen(&events[deed.pick % events.len()]);
             }
+            // Nothing goes out behind a reject beside the flow; a script shows how its branch ends.
+            (What::Reject, Some((_, open)))
+                if self.net.nodes[open.0].is_beside && self.has_work_beside() => {}
             (What::Reject, Some((id, open))) if self.is_task(open.0) => {
                 self.decide(id, Some(engine::REJECT), deed.given, false);
                 if !self.net.nodes[open.0].is_beside && !self.laws.is_moved() {
@@ -384,6 +387,12 @@ impl<'n> Walk<'n> {
             self.laws.went_back();
         }
         self.games.play(|game| game.go_back(open, to, straight, keeps));
+    }
+
+    fn has_work_beside(&self) -> bool {
+        let mut beside = self.net.nodes.iter().enumerate().filter(|(_, it)| it.is_beside);
+        beside
+            .any(|(at, it)| matches!(it.kind, Kind::Work(_) | Kind::Make(..)) && !self.is_task(at))
     }
 
     fn decide(
