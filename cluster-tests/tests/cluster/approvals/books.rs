@@ -93,7 +93,11 @@ impl<'a> Book<'a> {
     fn write(&mut self, standing: &Value) {
         assert!(standing.is_object(), "an answer says where the instance stands");
         self.standing = standing.clone();
-        let found = self.read(&format!("/v1/instances/{}", self.instance()));
+        let mut found = self.read(&format!("/v1/instances/{}", self.instance()));
+        // Only a read has these.
+        for name in ["owed", "changed_after_approval"] {
+            found["standing"][name] = json!([]);
+        }
         assert_eq!(found["standing"], self.standing, "the book is what the engine has");
     }
 

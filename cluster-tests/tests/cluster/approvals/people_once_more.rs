@@ -182,7 +182,7 @@ fn p_47_every_target_that_is_offered_is_accepted() {
     let case = Case::start(&draft);
     play(&case, "ann a -\n ann i -");
     let offered = case.returnable("b", "bob");
-    assert_eq!(offered, ["a", "p", "start"]);
+    assert_eq!(offered, ["a", "i", "p", "start"]);
     for target in offered {
         let body = to_of(json!({ "reason": "why", "dry_run": true }), &target);
         good(case.work("b", "bob", "return", body));

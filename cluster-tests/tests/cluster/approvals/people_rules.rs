@@ -362,7 +362,7 @@ fn p_23_p_24_p_25_p_26_a_rejection_is_a_refusal() {
     play(&case, "ines d -\n lea law reject\n fred fin approve\n = redo:ines");
     let by_node = r#"decisions.fin = "reject" and decisions.law = "approve""#;
     let case = Case::start(&contract("p-25", by_node));
-    play(&case, "ines d reject\n fred fin reject\n lea law -\n = redo:ines");
+    play(&case, "ines d -\n fred fin reject\n lea law -\n = redo:ines");
 }
 
 #[test]
@@ -402,7 +402,7 @@ fn p_32_p_33_p_34_p_35_what_approved_already_means() {
         .path("start -> a -> b -> c -> done");
     play(&Case::start(&draft), "bob a -\n bob b reject\n = c:bob");
     let draft = Draft::new("p-33")
-        .node(&one("a", "bob", r#"guarded="amount""#))
+        .node(&one("a", "bob", ""))
         .node(&person("t", "tom", ""))
         .node(&one("b", "bob", again))
         .node(&one("c", "bob", r#"dedupe="all" guarded="amount""#))

@@ -93,18 +93,18 @@ fn the_instance_the_task_and_a_dry_run_show_what_is_owed_and_what_has_changed() 
     let draft = two_steps(
         "shown-owed",
         &person("a", "ann", ""),
-        &people("b", "bob, carl", r#"mode="all""#, hides),
+        &people("b", "bob, carl, dora", r#"mode="all" order="sequential""#, hides),
     );
     let case = Case::start_with(&draft, json!({ "amount": 100, "salary": 1 }));
     let plan = good(case.work("a", "ann", "complete", json!({ "dry_run": true })));
-    assert_eq!(debts(&plan["standing"]), [r#"decision b ["bob","carl"]"#]);
+    assert_eq!(debts(&plan["standing"]), [r#"decision b ["carl","dora"]"#]);
     case.approve("a", "ann");
     good(super::fields::set(&case, json!({ "amount": 200, "salary": 2 })));
     case.approve("b", "bob");
 
     let (standing, task) =
         (case.standing(), good(get(&format!("/v1/tasks/{}", case.key("b", "carl")))));
-    assert_eq!([debts(&standing), debts(&task)], [[r#"decision b ["carl"]"#]; 2]);
+    assert_eq!([debts(&standing), debts(&task)], [[r#"decision b ["dora"]"#]; 2]);
     assert_eq!(each(&standing["changed_after_approval"], "name"), ["amount", "salary"]);
     let change = json!({ "name": "amount", "node": "a", "approver": "ann", "by": null });
     assert_eq!(task["changed_after_approval"], json!([change]), "the form hides the salary");

@@ -37,6 +37,14 @@ const CORRECTED: [[&str; 4]; 1] = [
     ],
 ];
 
+/// Answers that a release got wrong for the same reason: the release, the path, the member, and its
+/// wrong and its right value.
+const CORRECTED_ANSWERS: [(&str, &str, &str, u64, u64); 3] = [
+    ("0.1.0", "/v1/instances/36028797023158272/graph", "/body/nodes/6/votings/0/needed", 2, 3),
+    ("0.1.0", "/v1/tasks/36028797023158287?user=hal", "/body/voting/needed", 2, 3),
+    ("0.1.0", "/v1/tasks/36028797023158288?user=zoe", "/body/voting/needed", 2, 3),
+];
+
 /// How the data reach the node.
 #[derive(Clone, Copy)]
 pub(super) enum Way {
@@ -63,6 +71,14 @@ pub(super) fn check(record: &Path, way: Way) -> Vec<String> {
     for [_, instance, wrong, right] in CORRECTED.into_iter().filter(|it| record.ends_with(it[0])) {
         let done = answers.ends.get_mut(instance).and_then(|it| it["done"].as_array_mut()).unwrap();
         *done.iter_mut().find(|it| **it == wrong).expect("the record has it") = right.into();
+    }
+    let corrected = CORRECTED_ANSWERS.into_iter().filter(|it| record.ends_with(it.0));
+    for (_, path, member, wrong, right) in corrected {
+        let asked = answers.questions.iter_mut().filter(|(request, _)| request.path == path);
+        for value in asked.filter_map(|(_, answer)| answer.pointer_mut(member)) {
+            assert_eq!(*value, wrong, "the record has it");
+            *value = right.into();
+        }
     }
     let node = open(unpacked.path(), way, &answers);
     let mut problems = ask_again(&node, &answers);

@@ -100,8 +100,8 @@ fn reading<T>(model: &Model, instance: &Instance, read: impl FnOnce(&Ctx<'_>) ->
     read(&Ctx::new(model, &NoLibrary, instance, now, &limits, &Command::Cancel))
 }
 
-/// What a running instance owes so far: what the last check would miss, the decisions of open
-/// tasks, and the temporary steps that are still to come.
+/// What a running instance owes besides its open work items: what the last check would miss, the
+/// decisions of people whose turn has not come, and the temporary steps that are still to come.
 #[must_use]
 pub fn owed(model: &Model, instance: &Instance) -> Vec<Debt> {
     if !instance.has_started() || instance.outcome().is_some() {
@@ -121,9 +121,9 @@ pub fn owed(model: &Model, instance: &Instance) -> Vec<Debt> {
         let Some(task) = instance.task(*id).filter(|_| model.is_main(open.element)) else {
             continue;
         };
-        if crate::approval::step_of(instance, *id).is_none() {
-            let pending = task.items.values().filter(|item| item.is_pending());
-            let people = pending.flat_map(|item| debts::people_of(item)).collect();
+        let waiting = task.items.values().filter(|item| item.is_pending() && !item.is_open());
+        let people: Vec<String> = waiting.flat_map(|item| debts::people_of(item)).collect();
+        if !people.is_empty() && crate::approval::step_of(instance, *id).is_none() {
             all.push(debt(DebtKind::Decision, open.element, people, Vec::new()));
         }
     }

@@ -125,11 +125,12 @@ fn obstacle(
             return Some(changed(ctx, visit.element, &name));
         }
     }
-    let since = rests::changed(state, branch, plan.between.last()?.gave, 0).into_iter();
-    let mut since =
-        since.filter(|it| state.variable(branch, &it.name) != plan.guarded.get(&it.name));
-    if let Some(it) = since.find(|it| rests::guards(ctx, target, &it.name)) {
-        return Some(changed(ctx, target, &it.name));
+    let since = rests::changed(state, branch, plan.between.last()?.gave, 0);
+    let named = ctx.model.guarded().iter().map(String::as_str);
+    let differs = |name: &&str| state.variable(branch, name) != plan.guarded.get(*name);
+    let mut names = named.chain(since.iter().map(|it| &*it.name)).filter(differs);
+    if let Some(name) = names.find(|name| rests::guards(ctx, target, name)) {
+        return Some(changed(ctx, target, name));
     }
     let mut said = Said::at_the_target(ctx, branch, plan);
     let last = plan.between.len() - 1;

@@ -89,7 +89,10 @@ fn no_approver_is_left_out_and_whoever_must_agree_reads_the_draft() {
     assert_eq!(as_fay("GetProcessDraft"), "NOT_AUTHORIZED");
 
     assert_eq!(root.publish(&[process("leave", "fay")]), "waiting");
-    eve.act("CompleteTask", "eve", json!({"decision": "never"}));
+    let task = eve.good("ListInbox", json!({"user": "eve"}))["tasks"][0]["key"].take();
+    let unknown = json!({"task_key": task, "operator": {"user": "eve"}, "decision": "never"});
+    assert_eq!(eve.code("CompleteTask", unknown), "OPERATION_NOT_POSSIBLE");
+    eve.act("CompleteTask", "eve", json!({"decision": "reject"}));
     assert_eq!(root.wait_for_end()["state"], "failed");
 }
 
