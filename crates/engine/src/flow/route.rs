@@ -29,11 +29,11 @@ type CantChoose = (IncidentCode, String);
 
 /// Leaves an element by the flows that it chooses, or by all of them if it has nothing to choose.
 pub(crate) fn leave(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
-    if !approval::open_step(ctx, branch, element, false)
-        && !(ctx.state().account().went_back_by_itself()
+    let stays = approval::open_step(ctx, branch, element, false)
+        || (ctx.state().account().went_back_by_itself()
             && back::resume_straight_back(ctx, branch, element))
-        && !continuation::holds_up(ctx, branch, element, NodeSide::After)
-    {
+        || continuation::holds_up(ctx, branch, element, NodeSide::After);
+    if !stays {
         depart(ctx, branch, element);
     }
 }
