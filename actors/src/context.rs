@@ -25,7 +25,7 @@ use crate::messages::{
 use crate::options::Options;
 use crate::payload;
 use crate::ports::Ports;
-use crate::request::{Account, AnswerBody, Failure};
+use crate::request::{AnswerBody, Arrears, Failure};
 
 /// The answer of an actor. Without a position it comes from a read. The caller gets it only after a
 /// barrier has proved that this node still leads.
@@ -33,7 +33,7 @@ use crate::request::{Account, AnswerBody, Failure};
 pub(crate) struct Answered {
     pub(crate) position: Option<u64>,
     pub(crate) body: AnswerBody,
-    pub(crate) account: Option<Box<Account>>,
+    pub(crate) account: Option<Box<Arrears>>,
 }
 
 impl Answered {

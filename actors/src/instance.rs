@@ -29,7 +29,7 @@ use crate::context::{
 use crate::library::Deployed;
 use crate::messages::SupervisorMsg;
 use crate::ports::{Committed, ProposeError, record_of};
-use crate::request::{Account, AnswerBody, Failure};
+use crate::request::{AnswerBody, Arrears, Failure};
 use crate::size::Size;
 use crate::{encoding, failure, lease, start};
 
@@ -348,7 +348,7 @@ impl State {
             || (step.events.is_empty() && (request_of(task).is_none() || step.awaits.is_some()))
         {
             self.keep(loaded);
-            let account = dry_run.then(|| Box::new(Account::of(&after, &step.after)));
+            let account = dry_run.then(|| Box::new(Arrears::of(&after, &step.after)));
             let answered = Answered { account, ..replied(None, reply) };
             return Ok(Decided::Done(step.awaits.map_or(Ran::Answered(answered), Ran::Awaits)));
         }

@@ -272,7 +272,7 @@ pub struct Answer {
     pub body: AnswerBody,
     /// For a dry run: the account that would follow. A reply is a stored type, and has no place for it.
     #[serde(default)]
-    pub account: Option<Box<Account>>,
+    pub account: Option<Box<Arrears>>,
 }
 
 impl Answer {
@@ -285,14 +285,14 @@ impl Answer {
 
 /// What readers are told about the account of an instance.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub struct Account {
+pub struct Arrears {
     /// What it lacks before it may end as approved.
     pub owed: Vec<engine::Debt>,
     /// What has changed since approvals that still count.
     pub changes: Vec<engine::LateChange>,
 }
 
-impl Account {
+impl Arrears {
     /// Most debts, and most changes, that are told.
     const ENTRIES_MAX: usize = 1_000;
 
@@ -428,7 +428,7 @@ pub struct Finding {
     pub hint: String,
     /// What it is about.
     #[serde(default)]
-    pub about: bpmn::About,
+    pub about: bpmn::Particulars,
 }
 
 /// Data that helps the caller to send a request that is accepted.

@@ -253,6 +253,6 @@ fn duplicate(resource: &str, key: &str, first: &str) -> Finding {
         column: 1,
         message: format!("{what} {id} is in file {first} of the same deployment, too"),
         hint: "Give them different ids, or deploy one file after the other.".to_owned(),
-        about: bpmn::About::name(id),
+        about: bpmn::Particulars::name(id),
     }
 }

@@ -173,7 +173,7 @@ fn refused(rule: &str, message: String, hint: String) -> Failure {
         column: 0,
         message,
         hint,
-        about: bpmn::About::default(),
+        about: bpmn::Particulars::default(),
     };
     Failure::DirectoryInvalid { findings: vec![finding] }
 }

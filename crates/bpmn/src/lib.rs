@@ -54,4 +54,4 @@ pub use definition::*;
 pub use import::{Examined, ImportedProcesses, examine, import};
 pub use rules::RULES;
 pub use separators::{split_keeping_commas, split_names};
-pub use xml::{About, Limits, Problem, RuleId, Severity, SourcePosition, is_one_slip};
+pub use xml::{Limits, Particulars, Problem, RuleId, Severity, SourcePosition, is_one_slip};

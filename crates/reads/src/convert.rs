@@ -13,7 +13,7 @@ pub use plan::{plan, refused, warning};
 pub use voting::voting;
 pub use wait::current;
 
-use actors::request::{Account, Deployed, Finding, LeasedJob};
+use actors::request::{Arrears, Deployed, Finding, LeasedJob};
 use bpmn::FieldAccess;
 use engine::{
     Cause, Debt, Draft, Ending, Key, LastTransition, LateChange, Millis, Order, OrderAction,
@@ -161,7 +161,7 @@ pub(crate) fn undone(undone: Undoer) -> v1::DecisionUndone {
 }
 
 /// What an instance owes, and what has changed after an approval.
-pub fn account(account: Account) -> (Vec<v1::Debt>, Vec<v1::LateChange>) {
+pub fn account(account: Arrears) -> (Vec<v1::Debt>, Vec<v1::LateChange>) {
     let debt = |Debt { kind, node, people, names }| v1::Debt {
         kind: kind.as_str().to_owned(),
         node,

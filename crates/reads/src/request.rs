@@ -13,7 +13,7 @@ mod search;
 
 use std::collections::BTreeMap;
 
-use actors::request::{Account, Failure};
+use actors::request::{Arrears, Failure};
 use engine::{Calendar, Department, Key, Partition, Person, Standing, Variables};
 
 use serde::{Deserialize, Serialize};
@@ -157,5 +157,5 @@ pub struct InstanceView {
     pub substituted: BTreeMap<u64, String>,
     /// What it owes. It comes with the variables.
     #[serde(default)]
-    pub account: Account,
+    pub account: Arrears,
 }

@@ -6,7 +6,7 @@ use roxmltree::Node;
 
 use crate::limits::{Limits, PROBLEMS_MAX};
 use crate::position::{Lines, SourcePosition};
-use crate::problem::{About, Problem, shown};
+use crate::problem::{Particulars, Problem, shown};
 use crate::rules::{RuleId, Severity, XmlRules};
 use crate::tree::attribute;
 
@@ -78,7 +78,7 @@ impl<'a> Findings<'a> {
         spot: Spot<'_>,
         message: impl Into<String>,
         hint: impl Into<String>,
-        about: About,
+        about: Particulars,
     ) {
         self.report(rule, spot, message, hint);
         *self.problems.last_mut().expect("it was just reported").about = about;

@@ -19,7 +19,7 @@ mod slip;
 pub use findings::{At, Findings, Spot};
 pub use limits::Limits;
 pub use position::{Lines, SourcePosition};
-pub use problem::{About, Problem, cut, shown};
+pub use problem::{Particulars, Problem, cut, shown};
 pub use read::{Tree, decode, read};
 pub use rules::{RuleId, Severity, XmlRules};
 pub use slip::{is_one_slip, is_same_name};

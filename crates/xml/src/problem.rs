@@ -23,13 +23,13 @@ pub struct Problem {
     /// How to mend it.
     pub hint: String,
     /// What the message names, for programs.
-    pub about: Box<About>,
+    pub about: Box<Particulars>,
 }
 
 /// What a finding names, so that a program need not read its message. Each rule says which parts
 /// it fills.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct About {
+pub struct Particulars {
     /// Names as the file writes them. The wrong or unknown one comes first.
     pub names: Vec<String>,
     /// Ids of people.
@@ -44,7 +44,7 @@ pub struct About {
     pub detail: Option<String>,
 }
 
-impl About {
+impl Particulars {
     /// A finding about one name.
     #[must_use]
     pub fn name(name: &str) -> Self {

@@ -5,7 +5,7 @@
 
 use super::{Ids, index, sub_process};
 
-use xml::About;
+use xml::Particulars;
 
 use crate::activity::approval::{Named, NamingRule};
 use crate::definition::{
@@ -52,7 +52,7 @@ pub(super) fn resolve(
                     spot,
                     message,
                     hint,
-                    About::name(name.id),
+                    Particulars::name(name.id),
                 );
                 continue;
             }
@@ -140,7 +140,7 @@ fn user_task(
             spot,
             message,
             hint,
-            About::name(name.id),
+            Particulars::name(name.id),
         );
         return None;
     };
@@ -153,7 +153,7 @@ fn user_task(
             spot,
             message,
             hint,
-            About::name(name.id),
+            Particulars::name(name.id),
         );
         return None;
     }

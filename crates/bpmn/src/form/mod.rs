@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 use roxmltree::Node;
 use serde_json::Value as Json;
-use xml::About;
+use xml::Particulars;
 
 use self::foreign::FormDraft;
 use crate::definition::{Expression, ExpressionLanguage, FieldOption, FieldType, FormField};
@@ -279,7 +279,7 @@ fn listed_options<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Vec<&'
     }
     let message = format!("{} is read as one option.", shown(joined));
     let hint = "Separate all options with plain commas, or write an option element for each.";
-    context.report_about(rules::LIST_UNCLEAR, spot, message, hint, About::name(joined));
+    context.report_about(rules::LIST_UNCLEAR, spot, message, hint, Particulars::name(joined));
     entries
 }
 
@@ -291,7 +291,8 @@ fn check_count(context: &mut Context<'_>, spot: Spot<'_>, what: &str, count: usi
     if !(1..=max).contains(&count) {
         let (message, hint) = (format!("There are {count} {what}."), format!("Use 1 to {max}."));
         let detail = what.split(' ').next().map(str::to_owned);
-        let about = About { count: u64::try_from(count).ok(), detail, ..About::default() };
+        let about =
+            Particulars { count: u64::try_from(count).ok(), detail, ..Particulars::default() };
         context.report_about(rules::FORM_COUNT_INVALID, spot, message, hint, about);
     }
 }

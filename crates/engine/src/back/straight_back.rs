@@ -125,12 +125,8 @@ fn obstacle(
             return Some(changed(ctx, visit.element, &name));
         }
     }
-    let since = rests::changed(state, branch, plan.between.last()?.gave, 0);
-    let named = ctx.model.guarded().iter().map(String::as_str);
-    let differs = |name: &&str| state.variable(branch, name) != plan.guarded.get(*name);
-    let mut names = named.chain(since.iter().map(|it| &*it.name)).filter(differs);
-    if let Some(name) = names.find(|name| rests::guards(ctx, target, name)) {
-        return Some(changed(ctx, target, name));
+    if let Some(why) = changed_at_target(ctx, branch, plan, target) {
+        return Some(why);
     }
     let mut said = Said::at_the_target(ctx, branch, plan);
     let last = plan.between.len() - 1;
@@ -165,6 +161,22 @@ fn obstacle(
         }
     }
     None
+}
+
+/// The reason if the target guards a variable that has another value than when the flow left it.
+fn changed_at_target(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    plan: &StraightBack,
+    target: ElementIndex,
+) -> Option<String> {
+    let state = ctx.state();
+    let since = rests::changed(state, branch, plan.between.last()?.gave, 0);
+    let named = ctx.model.guarded().iter().map(String::as_str);
+    let differs = |name: &&str| state.variable(branch, name) != plan.guarded.get(*name);
+    let mut names = named.chain(since.iter().map(|it| &*it.name)).filter(differs);
+    let name = names.find(|name| rests::guards(ctx, target, name))?;
+    Some(changed(ctx, target, name))
 }
 
 /// Variables that others have changed since a visit gave what it did: people, whoever did it beside the way, or

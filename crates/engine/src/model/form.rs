@@ -116,7 +116,7 @@ impl Checker<'_> {
         position: SourcePosition,
         message: String,
         hint: &str,
-    ) -> &mut bpmn::About {
+    ) -> &mut bpmn::Particulars {
         let (element, hint) = (Some(self.model.definition.key.clone()), hint.to_owned());
         let about = Box::default();
         self.problems.push(ModelProblem { rule, element, position, message, hint, about });
@@ -168,7 +168,7 @@ impl Checker<'_> {
                 let hint = "Name a field, or a column of the same row. A value that comes from the \
                             process needs a field with later=\"true\".";
                 *self.report(NAME_UNKNOWN, expression.position, message, hint) =
-                    bpmn::About::name(name);
+                    bpmn::Particulars::name(name);
             }
         }
     }
@@ -251,8 +251,10 @@ impl Checker<'_> {
                  because the holder can change {written}"
             );
             let hint = format!("At {node}, show {hidden} or give {written} the access read.");
-            *self.report(CHECK_HIDDEN, check.position, message, &hint) =
-                bpmn::About { elements: vec![node.clone()], ..bpmn::About::name(hidden) };
+            *self.report(CHECK_HIDDEN, check.position, message, &hint) = bpmn::Particulars {
+                elements: vec![node.clone()],
+                ..bpmn::Particulars::name(hidden)
+            };
         }
         columns
     }

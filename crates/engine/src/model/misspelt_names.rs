@@ -39,7 +39,7 @@ impl Model {
                     expression.source
                 ),
                 hint: format!("Write {meant}, if that is what you mean."),
-                about: Box::new(bpmn::About::name(&name)),
+                about: Box::new(bpmn::Particulars::name(&name)),
             });
         }
         doubts.extend(unknown_names::notices(self));

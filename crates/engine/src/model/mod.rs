@@ -58,7 +58,7 @@ pub struct ModelProblem {
     /// What to do.
     pub hint: String,
     /// What it is about.
-    pub about: Box<bpmn::About>,
+    pub about: Box<bpmn::Particulars>,
 }
 
 impl ModelProblem {

@@ -59,7 +59,10 @@ pub(super) fn notices(model: &Model, limits: &Limits) -> Vec<ModelProblem> {
              that calls this one would go on"
         ),
         hint: "Let the line end at an end event with quorate:outcomeClass=\"rejected\".".to_owned(),
-        about: Box::new(bpmn::About { elements: vec![task.clone()], ..bpmn::About::default() }),
+        about: Box::new(bpmn::Particulars {
+            elements: vec![task.clone()],
+            ..bpmn::Particulars::default()
+        }),
     };
     ends.into_iter().map(notice).collect()
 }

@@ -240,9 +240,9 @@ impl Model {
                  a reject ends the instance as rejected: {}",
                 nodes.join(", ")
             ),
-            about: Box::new(bpmn::About {
+            about: Box::new(bpmn::Particulars {
                 elements: nodes.iter().map(|it| (*it).to_owned()).collect(),
-                ..bpmn::About::default()
+                ..bpmn::Particulars::default()
             }),
             hint: "Say onReject=\"line\" where the flow is to go on, or let a condition read `decision`."
                 .to_owned(),

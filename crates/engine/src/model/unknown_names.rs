@@ -225,7 +225,7 @@ impl Lookup<'_> {
                 Some(meant) => format!("Write {meant}, if that is what you mean."),
                 None => "Check the spelling. A name that means nothing has no effect.".to_owned(),
             },
-            about: Box::new(bpmn::About::name(name)),
+            about: Box::new(bpmn::Particulars::name(name)),
         });
     }
 }

@@ -61,7 +61,7 @@ pub struct Bounds {
 
 /// What a search has covered and found.
 #[derive(Debug, Clone, Default)]
-pub struct Report {
+pub struct Explored {
     /// Number of different states.
     pub states: usize,
     /// Number of acts that the engine carried out, by their kind.
@@ -76,7 +76,7 @@ pub struct Report {
     pub is_complete: bool,
     /// Shortest first. Of those that break one law at one node with the same kinds of detours, only
     /// the first is here.
-    pub failures: Vec<Failure>,
+    pub failures: Vec<Counterexample>,
 }
 
 /// What must hold whenever a job goes out, a job is done, or an instance ends as approved.
@@ -103,7 +103,7 @@ pub enum Law {
 
 /// A sequence that breaks a law.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Failure {
+pub struct Counterexample {
     /// The law.
     pub law: Law,
     /// Id of the node that it is about.
@@ -114,7 +114,7 @@ pub struct Failure {
     pub acts: Vec<String>,
 }
 
-impl fmt::Display for Failure {
+impl fmt::Display for Counterexample {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "# {:?}: {}", self.law, self.message)?;
         self.acts.iter().try_for_each(|act| writeln!(f, "{act}"))
@@ -153,7 +153,7 @@ pub fn search(
     library: &dyn Library,
     cast: &Cast,
     bounds: Bounds,
-) -> Result<Report, NotSearchable> {
+) -> Result<Explored, NotSearchable> {
     let models: Vec<Arc<Model>> = [model].into_iter().chain(called).cloned().collect();
     let definitions: Vec<_> = models.iter().map(|model| model.definition()).collect();
     let files = definitions.iter().map(|definition| File::of(definition, &definitions));
@@ -167,10 +167,10 @@ pub fn search(
         way: Vec::new(),
         print: Fingerprint::default(),
         kinds: BTreeSet::new(),
-        report: Report::default(),
+        report: Explored::default(),
     };
     search.run()?;
-    Ok(Report { states: search.seen.len(), ..search.report })
+    Ok(Explored { states: search.seen.len(), ..search.report })
 }
 
 /// A state in the tree of the search. The state itself is made again from the acts that lead to it,
@@ -201,7 +201,7 @@ struct Search<'a> {
     way: Vec<Stop>,
     print: Fingerprint,
     kinds: BTreeSet<(Law, String, Vec<&'static str>)>,
-    report: Report,
+    report: Explored,
 }
 
 impl Search<'_> {
@@ -302,6 +302,6 @@ impl Search<'_> {
         let first = script::start(self.stage.cast, &self.stage.cast.starts[start]);
         let rest = taken.iter().map(|(world, act)| script::line(self.stage, world, act));
         let acts = [first].into_iter().chain(rest).collect();
-        self.report.failures.push(Failure { law, node, message, acts });
+        self.report.failures.push(Counterexample { law, node, message, acts });
     }
 }

@@ -2,7 +2,7 @@
 
 use actors::Deployed;
 use actors::ports::Clock;
-use actors::request::Account;
+use actors::request::Arrears;
 use engine::{Instance, Key, Limits, LocalId, Model, Operator, Variables};
 use proto::v1;
 use serde::{Deserialize, Serialize};
@@ -76,7 +76,7 @@ fn account(
     instance: &Instance,
     shown: &Shown,
 ) -> (Vec<v1::Debt>, Vec<v1::LateChange>) {
-    let mut account = Account::of(model, instance);
+    let mut account = Arrears::of(model, instance);
     account.owed.iter_mut().for_each(|debt| debt.names.retain(|name| shown.has(name)));
     account.changes.retain(|change| shown.has(&change.name));
     convert::account(account)

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use actors::request::{Account, Failure};
+use actors::request::{Arrears, Failure};
 use engine::{Instance, Key, Model, Standing, Variables};
 use proto::v1;
 use serde::{Deserialize, Serialize};
@@ -122,7 +122,7 @@ impl Reading<'_> {
         let standing = Standing::of(&model, &instance);
         let title = instance.description().and_then(|it| it.title.clone());
         let (substituted, account) = match with_variables {
-            true => (self.substituted(&instance, &standing)?, Account::of(&model, &instance)),
+            true => (self.substituted(&instance, &standing)?, Arrears::of(&model, &instance)),
             false => Default::default(),
         };
         Ok(InstanceView { standing, title, variables, substituted, account })

@@ -68,7 +68,7 @@ const CIRCLE_ROOMS_MAX: [(&str, usize); 7] = [
     ("crates/bpmn", 7),
     ("crates/expr", 16),
     ("crates/dmn", 4),
-    ("crates/engine", 19),
+    ("crates/engine", 18),
     ("raft-store", 4),
     ("actors", 5),
     ("crates/api", 3),

@@ -1,6 +1,6 @@
 //! `quorate:field`: which fields of a form the holder of a task may see and change.
 
-use xml::About;
+use xml::Particulars;
 
 use super::words::{known, word};
 use crate::definition::{FieldAccess, Fields};
@@ -88,7 +88,13 @@ pub(super) fn split_joined(
                     shown(list)
                 );
                 let hint = "Name each field once, and separate the names with commas.";
-                context.report_about(rules::LIST_UNCLEAR, spot, message, hint, About::name(name));
+                context.report_about(
+                    rules::LIST_UNCLEAR,
+                    spot,
+                    message,
+                    hint,
+                    Particulars::name(name),
+                );
             }
         }
     }

@@ -129,41 +129,40 @@ pub(crate) fn repeated(context: &mut Context<'_>, spot: Spot<'_>, name: &str) {
     context.report(rules::ELEMENT_REPEATED, spot, message, hint);
 }
 
+/// The attributes of `approval`.
+const ATTRIBUTES: &[&str] = &[
+    "mode",
+    "order",
+    "waitAll",
+    "veto",
+    "passAt",
+    "rejectAt",
+    "onReject",
+    "onEmpty",
+    "onSelf",
+    "dedupe",
+    "autoSkip",
+    "words",
+    "opinionFor",
+    "signatureFor",
+    "requires",
+    "guarded",
+    "reassignable",
+    "transferable",
+    "batchable",
+    "substitutable",
+    "leadEndsAssist",
+    "resolveTo",
+    "addDepth",
+];
+
 fn read_approval<'a>(
     context: &mut Context<'a>,
     (node, spot): At<'a>,
     rules: &mut Approval,
     named: &mut Vec<Named<'a>>,
 ) {
-    known(
-        context,
-        (node, spot),
-        &[
-            "mode",
-            "order",
-            "waitAll",
-            "veto",
-            "passAt",
-            "rejectAt",
-            "onReject",
-            "onEmpty",
-            "onSelf",
-            "dedupe",
-            "autoSkip",
-            "words",
-            "opinionFor",
-            "signatureFor",
-            "requires",
-            "guarded",
-            "reassignable",
-            "transferable",
-            "batchable",
-            "substitutable",
-            "leadEndsAssist",
-            "resolveTo",
-            "addDepth",
-        ],
-    );
+    known(context, (node, spot), ATTRIBUTES);
     rules.mode = mode(context, (node, spot));
     let orders = [("parallel", false), ("sequential", true)];
     rules.sequential = word(context, (node, spot), "order", &orders).unwrap_or(false);

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use engine::search::{Bounds, Failure, Law, NotSearchable, search};
+use engine::search::{Bounds, Counterexample, Law, NotSearchable, search};
 use engine::{DeployedDecision, Directory, Library, NoLibrary, Pick};
 use planted::Lapse;
 
@@ -15,7 +15,7 @@ fn variant(name: &str) -> Variant {
     all.flat_map(Process::variants).find(|it| it.name == name).expect("a process of that name")
 }
 
-fn shortest(variant: &Variant, library: &dyn Library) -> Failure {
+fn shortest(variant: &Variant, library: &dyn Library) -> Counterexample {
     let report = searched(variant, library, &["cy"], bounds(2));
     assert!(!report.is_complete);
     report.failures.into_iter().next().expect("a failure has stopped it")

@@ -5,7 +5,7 @@ mod findings;
 
 use std::collections::BTreeSet;
 
-use engine::search::{Bounds, Cast, Report, search};
+use engine::search::{Bounds, Cast, Explored, search};
 use engine::{Library, NoLibrary};
 
 use self::processes::{CALLS, FORKS, LOOPS, Process, SEQUENCES, VOTES, Variant};
@@ -33,17 +33,17 @@ fn bounds(detours_max: u8) -> Bounds {
     Bounds { acts_max: 24, detours_max, states_max: usize::MAX, failures_max: 1, skips_seen: true }
 }
 
-fn searched(variant: &Variant, library: &dyn Library, others: &[&str], bounds: Bounds) -> Report {
+fn searched(variant: &Variant, library: &dyn Library, others: &[&str], bounds: Bounds) -> Explored {
     search(&variant.model, &variant.called, library, &cast(others), bounds).expect("it is covered")
 }
 
 /// Searches a process in which no law may be broken.
-fn sound(variant: &Variant, others: &[&str], bounds: Bounds) -> Report {
+fn sound(variant: &Variant, others: &[&str], bounds: Bounds) -> Explored {
     let report = searched(variant, &NoLibrary, others, bounds);
     if let Some(failure) = report.failures.first() {
         panic!("{} breaks a law:\n{}\n---\n{failure}", variant.name, variant.text);
     }
-    let Report { states, depth, approvals, .. } = report;
+    let Explored { states, depth, approvals, .. } = report;
     println!("{}, {} detours: {states} states, depth {depth}", variant.name, bounds.detours_max);
     assert!(approvals > 0, "{} was never approved, so no law was tried", variant.name);
     report
