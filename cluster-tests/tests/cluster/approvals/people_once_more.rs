@@ -187,7 +187,7 @@ fn p_47_every_target_that_is_offered_is_accepted() {
         let body = to_of(json!({ "reason": "why", "dry_run": true }), &target);
         good(case.work("b", "bob", "return", body));
     }
-    play(&case, "bob b return i RETURN_TARGET_NOT_ALLOWED");
+    play(&case, "bob b return done RETURN_TARGET_NOT_ALLOWED");
 }
 
 #[test]

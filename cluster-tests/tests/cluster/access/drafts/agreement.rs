@@ -93,7 +93,7 @@ fn no_approver_is_left_out_and_whoever_must_agree_reads_the_draft() {
     let unknown = json!({"task_key": task, "operator": {"user": "eve"}, "decision": "never"});
     assert_eq!(eve.code("CompleteTask", unknown), "OPERATION_NOT_POSSIBLE");
     eve.act("CompleteTask", "eve", json!({"decision": "reject"}));
-    assert_eq!(root.wait_for_end()["state"], "failed");
+    assert_eq!(root.wait_for_end()["state"], "rejected");
 }
 
 #[test]
