@@ -45,7 +45,7 @@ pub async fn run(router: Arc<Router>) {
 
 /// Waits until the partitions have the level that the members allow, so that the first request is not
 /// decided by the rules of an older release. A node that has started with data does not wait for a
-/// member that is down, and no node waits longer than [`TIMEOUT`].
+/// member that is down, and no node waits longer than `TIMEOUT`.
 pub async fn settle(router: &Router, began_empty: bool) {
     let settled = async {
         while may_rise(router, true) {
