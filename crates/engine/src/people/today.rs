@@ -64,6 +64,29 @@ pub enum Unknown {
     Initiator,
 }
 
+/// An imagined instance that the initiator has just started with an empty form.
+pub(crate) fn just_started<'a>(
+    model: &'a Model,
+    library: &'a dyn Library,
+    initiator: Option<&str>,
+    now: Millis,
+    limits: &'a Limits,
+) -> Ctx<'a> {
+    let key = Key::instance_of(Partition(0), 1);
+    let mut ctx = Ctx::new(model, library, &Instance::unborn(key), now, limits, &Command::Cancel);
+    ctx.emit(InstanceStarted {
+        key,
+        definition: DefinitionRef { key: model.definition().key.as_str().into(), version: 0 },
+        business_key: None,
+        initiator: initiator.map(str::to_owned),
+        parent: None,
+        at: now,
+    });
+    let variables = start::completed(model, initiator, &Variables::new());
+    ctx.emit(VariablesSet { region: Instance::ROOT_REGION, variables });
+    ctx
+}
+
 /// The people of every user task and of all copies, in document order.
 #[must_use]
 pub fn people_today(
@@ -73,18 +96,7 @@ pub fn people_today(
     now: Millis,
     limits: &Limits,
 ) -> Vec<StepPeople> {
-    let (file, key) = (model.definition(), Key::instance_of(Partition(0), 1));
-    let mut ctx = Ctx::new(model, library, &Instance::unborn(key), now, limits, &Command::Cancel);
-    ctx.emit(InstanceStarted {
-        key,
-        definition: DefinitionRef { key: file.key.as_str().into(), version: 0 },
-        business_key: None,
-        initiator: initiator.map(str::to_owned),
-        parent: None,
-        at: now,
-    });
-    let variables = start::completed(model, initiator, &Variables::new());
-    ctx.emit(VariablesSet { region: Instance::ROOT_REGION, variables });
+    let (file, ctx) = (model.definition(), just_started(model, library, initiator, now, limits));
     let desk = |element| {
         let (branch, directory) = (Instance::ROOT_BRANCH, library.directory());
         Desk { ctx: &ctx, branch, element, directory }

@@ -7,19 +7,17 @@ use bpmn::{Approval, Dedupe, Element, ElementKind, Mode, OnEmpty, Threshold, Who
 
 use super::Advice;
 use crate::approval::{self, vote};
-use crate::command::{Command, DefinitionRef, Variables};
 use crate::ctx::Ctx;
 use crate::directory::Directory;
-use crate::event::{InstanceStarted, TaskData, VariablesSet, VotePart};
+use crate::event::{TaskData, VotePart};
 use crate::flow::reason::ReasonKind;
 use crate::instance::Instance;
-use crate::key::{Key, Millis, Partition};
+use crate::key::Millis;
 use crate::library::Library;
 use crate::limits::Limits;
 use crate::model::Model;
-use crate::operation::start;
 use crate::people::participants;
-use crate::people::today::StepPeople;
+use crate::people::today::{StepPeople, just_started};
 use crate::{EqualVoters, TaskOrigin, may_start};
 
 /// Most people that one piece of advice names.
@@ -46,18 +44,7 @@ pub fn votes_today(
     now: Millis,
     limits: &Limits,
 ) -> BTreeMap<String, VoteCount> {
-    let key = Key::instance_of(Partition(0), 1);
-    let mut ctx = Ctx::new(model, library, &Instance::unborn(key), now, limits, &Command::Cancel);
-    ctx.emit(InstanceStarted {
-        key,
-        definition: DefinitionRef { key: model.definition().key.as_str().into(), version: 0 },
-        business_key: None,
-        initiator: initiator.map(str::to_owned),
-        parent: None,
-        at: now,
-    });
-    let variables = start::completed(model, initiator, &Variables::new());
-    ctx.emit(VariablesSet { region: Instance::ROOT_REGION, variables });
+    let ctx = just_started(model, library, initiator, now, limits);
     let is_known = |step: &&StepPeople| step.deciders.iter().any(|it| it.depends_on.is_none());
     let counted = |step: &StepPeople| Some((step.node.clone(), count(&ctx, &step.node)?));
     people.iter().filter(is_known).filter_map(counted).collect()
