@@ -67,8 +67,18 @@ const STEMS_OF_NO: [&str; 16] = [
 const NEGATIONS: [&str; 13] =
     ["not", "no", "dis", "un", "don't", "dont", "can't", "cannot", "不", "未", "没", "沒", "无法"];
 
+/// A word in lower case, with plain characters for the wide ones of a Chinese keyboard.
+fn plain(word: &str) -> String {
+    let narrow = |it: char| match it {
+        '\u{3000}' => ' ',
+        '！'..='～' => char::from_u32(u32::from(it) - 0xFEE0).unwrap_or(it),
+        _ => it,
+    };
+    word.trim().chars().map(narrow).flat_map(char::to_lowercase).collect()
+}
+
 fn is_yes(word: &str) -> bool {
-    word == APPROVE || YES.contains(&word.trim().to_lowercase().as_str())
+    word == APPROVE || YES.contains(&plain(word).as_str())
 }
 
 /// True for `reject`, and for every other word that plainly means no.
@@ -77,7 +87,7 @@ pub fn is_refusal(word: &str) -> bool {
     if word == APPROVE {
         return false;
     }
-    let word = word.trim().to_lowercase();
+    let word = plain(word);
     let is_negated = |before: &str| {
         let before = before.trim_end_matches([' ', '_', '-']);
         let last = before.rsplit([' ', '_', '-']).next().unwrap_or(before);
@@ -155,7 +165,7 @@ mod tests {
     #[test]
     fn words_for_no_are_known_however_they_are_written() {
         let words = "reject|Rejected| no |0|return|disagree|not approved|NOT_OK|unapproved|do not agree|\
-            abgelehnt|不批准|不同意|未通过|退回|反对|不予批准|駁回|拒絕|暂不通过|无法批准";
+            abgelehnt|不批准|不同意|未通过|退回|反对|不予批准|駁回|拒絕|暂不通过|无法批准|ＮＯ|ｎｏｔ\u{3000}ＯＫ";
         for word in words.split('|') {
             assert!(is_refusal(word) && !is_yes(word), "{word}");
         }
