@@ -1,7 +1,8 @@
 //! The last check, before an instance ends as approved and before anything goes out behind a decision.
 //!
-//! It moves nothing and mends nothing. If the moves are right it never finds anything, so a fault in
-//! them stops a request instead of paying it.
+//! It moves nothing and mends nothing, so a fault in a move stops a request instead of paying it. It
+//! reads the account with the same functions as the moves, so it misses what they can't see. It does
+//! not hold up work in a branch that an event starts beside the flow.
 
 use bpmn::ElementIndex;
 
