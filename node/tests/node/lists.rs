@@ -21,7 +21,7 @@ fn person(user: &str, items_max: u32, behind: Option<Rank>) -> PersonQuery {
 }
 
 async fn started(nodes: usize, starts: usize) -> Cluster {
-    let mut cluster = Cluster::new(nodes).await;
+    let mut cluster = Cluster::new(nodes);
     cluster.start_all().await;
     cluster.node(0).ask(support::deployment()).await.unwrap();
     for number in 0..starts {

@@ -78,7 +78,7 @@ fn complete(task: i64, user: &str) -> Ask {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_node_takes_every_request_and_a_restarted_one_comes_back() {
-    let mut cluster = Cluster::new(3).await;
+    let mut cluster = Cluster::new(3);
     cluster.start_all().await;
     let (partition, deployed) = cluster.node(0).ask(support::deployment()).await.unwrap();
     assert_eq!(partition, Partition(0));
@@ -122,7 +122,7 @@ async fn every_node_takes_every_request_and_a_restarted_one_comes_back() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_business_key_starts_one_instance_whoever_is_asked() {
-    let mut cluster = Cluster::new(3).await;
+    let mut cluster = Cluster::new(3);
     cluster.start_all().await;
     cluster.node(0).ask(support::deployment()).await.unwrap();
     let asks = (0..9).map(|number| cluster.node(number % 3).ask(start("one")));
@@ -141,12 +141,12 @@ async fn a_business_key_starts_one_instance_whoever_is_asked() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_lost_its_disk_catches_up_before_it_votes() {
-    lose_a_disk(Cluster::new(3).await, 4, false).await;
+    lose_a_disk(Cluster::new(3), 4, false).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_lost_its_disk_gets_a_snapshot_where_the_log_is_gone() {
-    let mut cluster = Cluster::new(3).await;
+    let mut cluster = Cluster::new(3);
     (cluster.raft.snapshot_bytes, cluster.raft.keep_bytes) = (5_000, 1_000);
     lose_a_disk(cluster, 200, true).await;
 }
@@ -179,7 +179,7 @@ async fn lose_a_disk(mut cluster: Cluster, starts: usize, by_snapshot: bool) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_second_node_with_the_same_id_does_not_start() {
-    let mut cluster = Cluster::new(3).await;
+    let mut cluster = Cluster::new(3);
     cluster.start_all().await;
     let error = cluster.start_impostor(1).await.err().expect("the id is in use");
     assert_eq!(error.code, "NODE_ID_IN_USE");
@@ -188,7 +188,7 @@ async fn a_second_node_with_the_same_id_does_not_start() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn jobs_of_all_partitions_are_found_and_never_more_than_asked_for() {
-    let mut cluster = Cluster::new(3).await;
+    let mut cluster = Cluster::new(3);
     cluster.start_all().await;
     cluster.node(0).ask(support::job_deployment()).await.unwrap();
     let activate = |jobs_max, wait_ms| {
@@ -241,7 +241,7 @@ fn large_file(key: &str) -> (String, Vec<u8>) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_could_not_be_read_back_is_refused_and_every_node_goes_on() {
-    let mut cluster = Cluster::new(3).await;
+    let mut cluster = Cluster::new(3);
     cluster.start_all().await;
     let resources: Vec<(String, Vec<u8>)> =
         (0..5).map(|number| large_file(&format!("large-{number}"))).collect();

@@ -9,6 +9,7 @@ use cluster::config::{
 };
 use cluster::exit_error::Coded;
 use node::server::{Listeners, Server, ServerHandle};
+use tokio::net::TcpSocket;
 
 /// Key of the process with a task.
 pub(crate) const PROCESS: &str = "claim";
@@ -18,7 +19,10 @@ pub(crate) const JOB_PROCESS: &str = "booking";
 /// A cluster whose nodes can be stopped and started.
 pub(crate) struct Cluster {
     folder: tempfile::TempDir,
-    addresses: Vec<Addresses>,
+        addresses: Vec<Addresses>,
+    /// Sockets that are bound to these addresses and do not listen. A node can still listen there, but
+    /// the system gives the ports to nobody else while it is down.
+    _reserved: Vec<TcpSocket>,
     nodes: Vec<Option<ServerHandle>>,
     /// Timing and snapshots of every node.
     pub(crate) raft: RaftConfig,
@@ -31,16 +35,22 @@ fn any_port() -> Addresses {
 
 impl Cluster {
     /// A cluster with free ports; nothing runs yet.
-    pub(crate) async fn new(nodes: usize) -> Self {
+    pub(crate) fn new(nodes: usize) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let mut bound = Vec::new();
-        for _ in 0..nodes {
-            bound.push(Listeners::bind(&any_port()).await.unwrap());
-        }
-        let addresses = bound.iter().map(|listeners| listeners.addresses().unwrap()).collect();
+                let mut reserved = Vec::new();
+        let mut reserve = || {
+            let socket = TcpSocket::new_v4().unwrap();
+            socket.set_reuseaddr(true).unwrap();
+            socket.bind(any_port().peer).unwrap();
+            let address = socket.local_addr().unwrap();
+            reserved.push(socket);
+            address
+        };
+        let of_node = |_| Addresses { client: reserve(), peer: reserve(), admin: reserve() };
         Self {
             folder,
-            addresses,
+            addresses: (0..nodes).map(of_node).collect(),
+            _reserved: reserved,
             nodes: (0..nodes).map(|_| None).collect(),
             raft: RaftConfig::default(),
         }

@@ -46,7 +46,7 @@ async fn s0_18_a_reconciliation_reads_and_sends_no_command() {
 #[tokio::test]
 async fn s0_19_without_an_answer_there_is_nothing_to_adopt() {
     let known = Known { instance_key: 42, ..Known::default() };
-    let error = client(nobody().await).await.reconcile(&known).await.unwrap_err();
+    let error = client(nobody()).await.reconcile(&known).await.unwrap_err();
     assert_eq!(error.kind, ErrorKind::Unavailable);
     let missing = Turn::Refuse(refusal(Code::NotFound, "INSTANCE_NOT_FOUND"));
     let (address, _) = serve(vec![missing], vec![]).await;

@@ -74,7 +74,7 @@ async fn the_next_endpoint_is_asked_and_then_preferred() {
     let down = Turn::Refuse(refusal(Code::Unavailable, "NODE_NOT_READY"));
     let (weak, weak_script) = serve(vec![down], vec![]).await;
     let (strong, strong_script) = serve(vec![], vec![]).await;
-    let client = client(vec![nobody().await, hangs_up().await, weak, strong]).await;
+    let client = client(vec![nobody(), hangs_up().await, weak, strong]).await;
     for _ in 0..3 {
         client.call(resolve()).await.unwrap();
     }
@@ -95,7 +95,7 @@ async fn a_node_that_hangs_costs_one_attempt() {
 #[tokio::test]
 async fn the_call_timeout_ends_the_repeats() {
     let options = Options { call_timeout: Duration::from_millis(300), ..Options::default() };
-    let client = Client::connect(vec![nobody().await], options).await.unwrap();
+    let client = Client::connect(vec![nobody()], options).await.unwrap();
     let call = tokio::time::timeout(Duration::from_secs(60), client.call(resolve()));
     let error = call.await.expect("the call ends").unwrap_err();
     assert_eq!(error.kind, ErrorKind::Unavailable);

@@ -107,7 +107,7 @@ async fn each_sort_of_refusal_has_its_exit_code() {
 
 #[tokio::test]
 async fn a_cluster_that_is_away_is_exit_code_5() {
-    let address = nobody().await;
+    let address = nobody();
     let away = ["--endpoint", &address, "--timeout", "200ms"];
     assert_exit(exit_of(&[&["incident", "resolve", "1"], &away[..]].concat()).await, 5, "resolve");
     assert_exit(exit_of(&[&["cluster", "status"], &away[..]].concat()).await, 5, "status");

@@ -69,10 +69,11 @@ pub(crate) async fn serve(turns: Vec<Turn>, jobs: Vec<v1::Job>) -> (String, Arc<
     (address, script)
 }
 
-/// An address where nobody listens.
-pub(crate) async fn nobody() -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    format!("http://{}", listener.local_addr().unwrap())
+/// An address where nobody listens. Its port stays bound, so that no other test gets it.
+pub(crate) fn nobody() -> String {
+    let socket = Box::leak(Box::new(tokio::net::TcpSocket::new_v4().unwrap()));
+    socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+    format!("http://{}", socket.local_addr().unwrap())
 }
 
 /// An address where every connection is closed as soon as something was sent.
