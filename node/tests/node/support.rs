@@ -19,7 +19,7 @@ pub(crate) const JOB_PROCESS: &str = "booking";
 /// A cluster whose nodes can be stopped and started.
 pub(crate) struct Cluster {
     folder: tempfile::TempDir,
-        addresses: Vec<Addresses>,
+    addresses: Vec<Addresses>,
     /// Sockets that are bound to these addresses and do not listen. A node can still listen there, but
     /// the system gives the ports to nobody else while it is down.
     _reserved: Vec<TcpSocket>,
@@ -37,7 +37,7 @@ impl Cluster {
     /// A cluster with free ports; nothing runs yet.
     pub(crate) fn new(nodes: usize) -> Self {
         let folder = tempfile::tempdir().unwrap();
-                let mut reserved = Vec::new();
+        let mut reserved = Vec::new();
         let mut reserve = || {
             let socket = TcpSocket::new_v4().unwrap();
             socket.set_reuseaddr(true).unwrap();
