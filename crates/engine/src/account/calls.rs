@@ -8,8 +8,8 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Text};
 
 use super::words::{EVERY, is_approval};
-use super::{rests, way};
-use crate::command::{Command, DefinitionRef};
+use super::{called, rests, way};
+use crate::command::DefinitionRef;
 use crate::ctx::Ctx;
 use crate::event::DebtKind;
 use crate::instance::Instance;
@@ -24,7 +24,7 @@ pub(crate) const OF_CALLERS: u64 = 0;
 const DEPTH_MAX: usize = 8;
 
 /// The names under which a called instance gets a variable, or something made of it.
-fn handed(model: &Model, element: ElementIndex, name: &str) -> Vec<String> {
+pub(super) fn handed(model: &Model, element: ElementIndex, name: &str) -> Vec<String> {
     let source = model.definition().element(element);
     let ElementKind::CallActivity(call) = &source.kind else { return Vec::new() };
     let mut names = vec![name.to_owned()];
@@ -124,7 +124,7 @@ pub(crate) fn changed_against_callers(ctx: &Ctx<'_>, branch: LocalId) -> Vec<Str
     if changed.is_empty() {
         return Vec::new();
     }
-    let guarded = guarded_by_callers(ctx, state, DEPTH_MAX);
+    let guarded = guarded_by_callers(ctx, DEPTH_MAX);
     changed.iter().map(|it| it.name.to_string()).filter(|name| guarded.contains(name)).collect()
 }
 
@@ -160,31 +160,34 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
 }
 
 /// The variables of a called instance that approvals on the way to its call rest on.
-fn guarded_by_callers(ctx: &Ctx<'_>, called: &Instance, depth: usize) -> BTreeSet<String> {
-    let found = called.parent().filter(|_| depth > 0).and_then(|parent| {
-        let caller = ctx.library.instance(parent.instance)?;
-        let call = caller.activity(parent.call).map(|it| (it.branch, it.element))?;
-        Some((ctx.library.model(caller.definition())?, caller, call))
+fn guarded_by_callers(ctx: &Ctx<'_>, depth: usize) -> BTreeSet<String> {
+    let Some(parent) = ctx.state().parent().filter(|_| depth > 0) else { return BTreeSet::new() };
+    let found = called::inside(ctx, parent.instance, |caller| {
+        let call = caller.state().activity(parent.call)?;
+        let mut names = guarded_by_callers(caller, depth - 1);
+        names.extend(approved(caller, Some(call.branch)));
+        Some(names.iter().flat_map(|name| handed(caller.model, call.element, name)).collect())
     });
-    let Some((model, caller, (branch, call))) = found else { return BTreeSet::new() };
-    let mut names = guarded_by_callers(ctx, &caller, depth - 1);
-    let there = Ctx::new(&model, ctx.library, &caller, ctx.now, ctx.limits, &Command::Cancel);
-    for spot in way::current(model.definition(), &caller, Some(branch)) {
-        let visit = spot.visit(&caller);
+    found.flatten().unwrap_or_default()
+}
+
+/// The variables that approvals guard on the way to a branch, or anywhere.
+pub(super) fn approved(ctx: &Ctx<'_>, to: Option<LocalId>) -> BTreeSet<String> {
+    let (state, mut names) = (ctx.state(), BTreeSet::new());
+    let seen = state.variables_seen(to.unwrap_or(Instance::ROOT_BRANCH));
+    for spot in way::current(ctx.model.definition(), state, to) {
+        let visit = spot.visit(state);
         let is_approved = !visit.decided.is_empty()
             && visit.done.as_ref().is_some_and(|it| is_approval(it.decision.as_deref()));
-        let guards = |name: &Arc<str>| {
+        let guards = |name: &&Arc<str>| {
             if is_approved {
-                rests::guards(&there, visit.element, name)
+                rests::guards(ctx, visit.element, name)
             } else {
-                rests_on(&there, visit.element, name, false)
+                called::had_approved(ctx, visit, name)
+                    || (!visit.called.is_empty() && rests_on(ctx, visit.element, name, false))
             }
         };
-        if is_approved || !visit.called.is_empty() {
-            names.extend(
-                caller.variables_seen(branch).into_keys().filter(guards).map(|it| it.to_string()),
-            );
-        }
+        names.extend(seen.keys().filter(guards).map(ToString::to_string));
     }
-    names.iter().flat_map(|name| handed(&model, call, name)).collect()
+    names
 }

@@ -1,15 +1,18 @@
 //! The last check, before an instance ends as approved and before anything goes out behind a decision.
 //!
 //! It moves nothing and mends nothing, so a fault in a move stops a request instead of paying it. It
-//! reads the account with the same functions as the moves, so it misses what they can't see. It does
-//! not hold up work in a branch that an event starts beside the flow.
+//! reads the account with the same functions as the moves, so it misses what they can't see.
 
 use bpmn::ElementIndex;
 
-use super::{Entry, Point, calls, can_approve, debts, refusals, rests, tokens, way};
+use super::{
+    Entry, Point, called, calls, can_approve, debts, elsewhere, locals, refusals, rests, tokens,
+    way,
+};
 use crate::back::Spot;
 use crate::ctx::Ctx;
 use crate::data::fields::put_off::failed_put_off;
+use crate::element::compensation;
 use crate::event::{DebtKind, IncidentCode};
 use crate::flow::region;
 use crate::instance::{Instance, Measure};
@@ -25,6 +28,7 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     found.extend(rests::outdated(ctx, to));
     for spot in way::current(ctx.model.definition(), ctx.state(), to) {
         debts::at(ctx, spot, &mut found);
+        found.extend(called::kept_there(ctx, spot));
     }
     found.extend(failed_checks(ctx));
     found
@@ -48,6 +52,12 @@ fn failed_checks(ctx: &Ctx<'_>) -> Option<Entry> {
 /// refusal are free: to a line that may read it, to an end that is a refusal, and back to its node.
 pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> Vec<Entry> {
     let mut found = missing(ctx, Some(branch));
+    // A branch beside the flow answers for itself.
+    found.retain(|it| ctx.model.is_main(element) || !ctx.model.is_main(it.element));
+    let mut others = elsewhere::unsettled(ctx, branch, element);
+    others.extend(locals::hidden(ctx, branch, element));
+    others.retain(|it| !found.iter().any(|own| (own.kind, own.id) == (it.kind, it.id)));
+    found.extend(others);
     let names = calls::changed_against_callers(ctx, branch);
     if let Some(index) =
         ctx.state().branch(branch).path.len().checked_sub(1).filter(|_| !names.is_empty())
@@ -58,7 +68,7 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
             ..Entry::new(DebtKind::Value, ctx.state(), spot, calls::OF_CALLERS)
         });
     }
-    if found.is_empty() || !ctx.model.is_main(element) {
+    if found.is_empty() || compensation::is_handler(ctx.state(), branch) {
         return Vec::new();
     }
     let (definition, here, tokens) =

@@ -9,7 +9,11 @@ mod way;
 pub(crate) mod words;
 pub(crate) mod refusals;
 pub(crate) mod rests;
+mod locals;
 pub(crate) mod calls;
+pub(crate) mod called;
+pub(crate) mod refused_ends;
+pub(crate) mod elsewhere;
 mod debts;
 pub(crate) mod last_check;
 pub(crate) mod waivers;
@@ -83,6 +87,11 @@ impl Entry {
             DebtKind::Value if self.id == calls::OF_CALLERS => {
                 format!(
                     "{names} has changed since a calling process approved it, and only that can ask again: set it back, or reroute the caller"
+                )
+            }
+            DebtKind::Value if rests::is_replaced(ctx, self.element) => {
+                format!(
+                    "{names} has changed since {node} was decided, and an event has ended that flow: set it back"
                 )
             }
             DebtKind::Value => format!("{names} has changed since {node} was decided"),

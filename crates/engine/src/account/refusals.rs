@@ -10,7 +10,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, Expression, FlowIndex, OnReject};
 use expr::Value;
 
-use super::{Entry, Point, can_approve, tokens, way};
+use super::{Entry, Point, called, can_approve, tokens, way};
 use crate::back::{self, Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -67,27 +67,43 @@ pub(crate) fn end_beside(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementInd
 /// The refusals of tasks in the main flow, or of those beside it.
 fn standing_in(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64, is_main: bool) -> Vec<Refusal> {
     let state = ctx.state();
-    if !state.account().has_refusal() {
+    if !state.account().may_have_refusal() {
         return Vec::new();
     }
     let (mut found, mut read) = (Vec::new(), None);
     for spot in way::current(ctx.model.definition(), state, to) {
         let visit = spot.visit(state);
+        let id = visit.done.as_ref().map_or(visit.gave, |done| done.revision);
+        if id < since
+            || ctx.model.is_main(visit.element) != is_main
+            || state.account().waived_at(DebtKind::Refusal, id).is_some()
+        {
+            continue;
+        }
+        if called::was_refused(ctx, visit) {
+            let entry = Entry::new(DebtKind::Refusal, state, spot, id);
+            found.push(Refusal { entry, is_computed: false });
+        }
         let Some(done) = visit.done.as_deref() else { continue };
         if !done.decision.as_deref().is_some_and(is_refusal)
-            || done.revision < since
-            || ctx.model.is_main(visit.element) != is_main
             || rules_of(ctx, visit.element).on_reject == OnReject::Line
-            || state.account().waived_at(DebtKind::Refusal, done.revision).is_some()
         {
             continue;
         }
         let people = Vec::from_iter(done.dissenters.last().or(done.handlers.last()).cloned());
-        let entry = Entry { people, ..Entry::new(DebtKind::Refusal, state, spot, done.revision) };
+        let entry = Entry { people, ..Entry::new(DebtKind::Refusal, state, spot, id) };
         found.extend(unless_read(ctx, read.get_or_insert_with(|| readings(ctx)), entry));
     }
     found.sort_by_key(|it| it.entry.id);
     found
+}
+
+/// True if the choice of one of some visits has read the refusal of a visit.
+pub(super) fn is_read_by(ctx: &Ctx<'_>, spot: Spot, counts: &dyn Fn(Spot) -> bool) -> bool {
+    let (state, mut readings) = (ctx.state(), readings(ctx));
+    readings.retain(|it| it.spot.visit(state).decision.is_none() || counts(it.spot));
+    let id = spot.visit(state).done.as_ref().map_or(0, |done| done.revision);
+    unless_read(ctx, &readings, Entry::new(DebtKind::Refusal, state, spot, id)).is_none()
 }
 
 /// A place that a token has passed, and where an expression can read a decision.
@@ -219,25 +235,38 @@ fn tells(ctx: &Ctx<'_>, spot: Spot, choice: &Decision, node: &str, is_last: bool
 impl Refusal {
     /// True if one of these tokens can come to a choice that may read it.
     pub(crate) fn may_be_read(&self, ctx: &Ctx<'_>, tokens: &[(LocalId, Point)]) -> bool {
+        self.may_be_read_at(ctx, tokens, None)
+    }
+
+    /// Likewise, if only the choices at some places count.
+    pub(super) fn may_be_read_at(
+        &self,
+        ctx: &Ctx<'_>,
+        tokens: &[(LocalId, Point)],
+        places: Option<&BTreeSet<Point>>,
+    ) -> bool {
         let state = ctx.state();
+        // No line can read a refusal in a called instance.
+        if self.entry.spot.visit(state).done.is_none() {
+            return false;
+        }
         // A sub-process or repeated activity that is open goes on with the decisions inside it.
-        let around = |it: &LocalId| state.region(state.branch(*it).region).parent;
-        let holders =
-            std::iter::successors(around(&self.entry.spot.branch), around).filter_map(|branch| {
-                let Place::Activity(id) = state.branch(branch).at else { return None };
-                let open = state.activity(id).filter(|it| {
-                    matches!(it.state, ActivityState::Loop(_))
-                        || state.branch(self.entry.spot.branch).at.is_over()
-                })?;
-                open.state.region().map(|_| (branch, Point::Out(open.element)))
-            });
+        let holders = state.branches_around(self.entry.spot.branch).skip(1).filter_map(|branch| {
+            let Place::Activity(id) = state.branch(branch).at else { return None };
+            let open = state.activity(id).filter(|it| {
+                matches!(it.state, ActivityState::Loop(_))
+                    || state.branch(self.entry.spot.branch).at.is_over()
+            })?;
+            open.state.region().map(|_| (branch, Point::Out(open.element)))
+        });
         let holders: Vec<(LocalId, Point)> = holders.collect();
         let carriers = tokens.iter().chain(&holders).map(|(branch, at)| Carrier {
             at: *at,
             is_last: state.results_before(*branch, usize::MAX).contains(&self.entry.id),
             is_computed: self.is_computed,
         });
-        readers::may_read(ctx.model, self.entry.element, carriers.collect())
+        let counts = |at| places.is_none_or(|it| it.contains(&at));
+        readers::may_read_at(ctx.model, self.entry.element, carriers.collect(), counts)
     }
 
     /// True while an incident says that it has no way back.
@@ -286,7 +315,8 @@ pub(crate) fn end_if_lost(ctx: &mut Ctx<'_>, branch: LocalId, places: &[Point]) 
 /// Does the same for a branch that takes these flows.
 pub(crate) fn end_if_lost_by(ctx: &mut Ctx<'_>, branch: LocalId, flows: &[FlowIndex]) -> bool {
     let places = flows.iter().map(|flow| Point::In(ctx.model.definition().flow(*flow).target));
-    ctx.state().account().has_refusal() && end_if_lost(ctx, branch, &places.collect::<Vec<_>>())
+    ctx.state().account().may_have_refusal()
+        && end_if_lost(ctx, branch, &places.collect::<Vec<_>>())
 }
 
 /// An event is about to end the work in a region visit, or one activity. A task there that can only

@@ -7,11 +7,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, FieldAccess, FlowIndex, Repeat, ServiceTask};
+use bpmn::{ElementIndex, ElementKind, FieldAccess, FlowIndex, ServiceTask};
 use expr::Value;
 
 use super::words::{EVERY, is_approval};
-use super::{Entry, LateChange, Point, calls, can_reach, way};
+use super::{Entry, LateChange, Point, called, calls, can_approve, can_reach, locals, way};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -99,6 +99,7 @@ pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     };
     let guarded = &rules_of(ctx, node).guarded;
     guarded.iter().any(|it| it == name || (it == EVERY && is_of_start()))
+        || locals::is_guarded_as_local(ctx, node, name)
 }
 
 /// True if the people of a node saw a variable, if only as an empty field of the start.
@@ -133,9 +134,7 @@ pub(crate) fn of_choice(
     was_skipped: bool,
 ) -> Vec<Arc<str>> {
     let mut changed = changed(ctx.state(), branch, since, 0);
-    let guards_items = matches!(&ctx.element(node).extras().repeat, Some(Repeat::MultiInstance(it))
-        if it.element_variable.as_ref().is_some_and(|item| rules_of(ctx, node).guarded.contains(item)));
-    changed.retain(|it| it.is_by_submit || guards_items || guards(ctx, node, &it.name));
+    changed.retain(|it| it.is_by_submit || guards(ctx, node, &it.name));
     let then = changed.iter().map(|it| (it.name.clone(), it.then.clone().unwrap_or(Value::Null)));
     let then: Variables = then.collect();
     let skip = rules_of(ctx, node).auto_skip.as_ref();
@@ -180,20 +179,16 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
     let (state, node) = (ctx.state(), visit.element);
     let waived = state.account().waived_at(DebtKind::Value, visit.gave).unwrap_or(0);
     let mut chosen = if waived == 0 { of_lines(ctx, branch, visit) } else { Vec::new() };
+    chosen.extend(locals::of_holder(ctx, branch, visit, waived));
     let source = ctx.element(node);
     // A repeated task may have had no run at all.
     let no_run = (source.extras().repeat.is_some() && visit.left > 0)
         .then_some(Opening { at: visit.gave, chosen_at: visit.gave });
     let opening = state.account().opening(node).or(no_run);
-    if let (ElementKind::CallActivity(_), Some(opening)) = (&ctx.element(node).kind, opening)
-        && (!visit.called.is_empty() || is_at(state, branch, node))
-        && visit.region.is_none()
+    if let (ElementKind::CallActivity(_), Some(opening), None) =
+        (&source.kind, opening, visit.region)
     {
-        let since = if visit.called.is_empty() { opening.at } else { opening.at.min(visit.gave) };
-        let changed = changed(state, branch, since.max(waived), visit.gave).into_iter();
-        let changed = changed
-            .filter(|it| it.was_set() && calls::rests_on(ctx, node, &it.name, it.is_by_submit));
-        chosen.extend(changed.map(|it| it.name));
+        chosen.extend(of_call(ctx, branch, visit, opening.at.max(waived)));
     }
     let (ElementKind::UserTask(_), Some(opening)) = (&ctx.element(node).kind, opening) else {
         return chosen;
@@ -229,7 +224,7 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
         let is_lost = |(name, saw): &(&Arc<str>, &Value)| {
             rules_of(ctx, node).guarded.iter().any(|it| it == &***name)
                 && !is_mapped(name)
-                && state.variable(branch, name).is_some_and(|now| now != *saw)
+                && state.variable_in(Instance::ROOT_REGION, name).is_some_and(|now| now != *saw)
         };
         chosen.extend(
             visit.guarded.iter().flat_map(|it| it.iter()).filter(is_lost).map(|it| it.0.clone()),
@@ -243,6 +238,21 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
         .chain(is_silent.then_some(done.revision))
         .flat_map(|vote| changed(state, branch, vote.min(shown_at).max(waived), vote));
     changed.filter(|it| outdates(ctx, node, it)).map(|it| it.name).chain(chosen).collect()
+}
+
+/// The variables that have changed since a call opened, and that concern the people of the called process.
+fn of_call(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, opened_at: u64) -> Vec<Arc<str>> {
+    let (state, node) = (ctx.state(), visit.element);
+    let is_waived = state.account().waived_at(DebtKind::Value, visit.gave).is_some();
+    let since =
+        if visit.called.is_empty() || is_waived { opened_at } else { opened_at.min(visit.gave) };
+    let is_whole = !visit.called.is_empty() || is_at(state, branch, node);
+    let concerns = |it: &Changed| {
+        called::had_approved(ctx, visit, &it.name)
+            || (is_whole && calls::rests_on(ctx, node, &it.name, it.is_by_submit))
+    };
+    let changed = changed(state, branch, since, visit.gave).into_iter();
+    changed.filter(|it| it.was_set() && concerns(it)).map(|it| it.name).collect()
 }
 
 /// True while a branch waits for the instance that it has called at a node.
@@ -308,10 +318,7 @@ fn leaves_out(
 /// that have changed since, and would now lead to people whom they left out.
 fn of_computed_lines(ctx: &Ctx<'_>, spots: &[Spot]) -> Option<Entry> {
     let state = ctx.state();
-    let computes = |spot: &&Spot| match &ctx.element(spot.visit(state).element).kind {
-        ElementKind::ServiceTask(it) => matches!(it.as_ref(), ServiceTask::Expression { .. }),
-        kind => matches!(kind, ElementKind::BusinessRuleTask(_)),
-    };
+    let computes = |spot: &&Spot| is_script(&ctx.element(spot.visit(state).element).kind);
     let spot = *spots.iter().filter(computes).min_by_key(|it| it.visit(state).gave)?;
     let visit = spot.visit(state);
     let since = state.account().waived_at(DebtKind::Value, visit.gave).unwrap_or(visit.left);
@@ -364,40 +371,61 @@ pub(crate) fn may_be_outdated(ctx: &Ctx<'_>) -> bool {
     state.account().has_changes()
         && (state.account().submitted_at() > 0
             || ctx.model.has_calls()
+            || ctx.model.guards_locals()
             || guarded.iter().any(has_changed))
 }
 
-/// The visits on the way to a branch, or anywhere, that are outdated. The oldest comes first.
+/// The visits on the way to a branch, or anywhere, that are outdated. The oldest comes first. A flow that
+/// an event sub-process has replaced does not go on, so its visits are left out.
 pub(crate) fn outdated(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
+    let mut found = outdated_before(ctx, to);
+    found.retain(|it| !is_replaced(ctx, it.element));
+    found
+}
+
+/// All outdated visits. Those of a replaced flow count for what people have approved there.
+pub(super) fn outdated_anywhere(ctx: &Ctx<'_>) -> Vec<Entry> {
+    let mut found = outdated_before(ctx, None);
+    let is_approved = |it: &Entry| {
+        let visit = it.spot.visit(ctx.state());
+        let guards = |name: &String| guards(ctx, it.element, name);
+        (visit.done.is_some() && it.names.iter().any(guards))
+            || matches!(ctx.element(it.element).kind, ElementKind::CallActivity(_))
+    };
+    found.retain(|it| !is_replaced(ctx, it.element) || is_approved(it));
+    found
+}
+
+/// True for a node in a flow that an event sub-process has replaced.
+pub(crate) fn is_replaced(ctx: &Ctx<'_>, node: ElementIndex) -> bool {
+    let around =
+        || std::iter::successors(Some(Some(node)), |it| it.map(|it| ctx.element(it).parent));
+    let starts = around().skip(1).flat_map(|scope| ctx.model.event_starts(scope));
+    let interrupting = starts.filter(|it| ctx.model.is_main(**it));
+    let mut by =
+        interrupting.map(|it| ctx.element(*it).parent).filter(|by| !around().any(|it| it == *by));
+    by.any(|by| ctx.state().visits_that_stand().iter().any(|(_, it)| Some(it.element) == by))
+}
+
+fn outdated_before(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     if !may_be_outdated(ctx) {
         return Vec::new();
     }
     let (state, spots) = (ctx.state(), way::current(ctx.model.definition(), ctx.state(), to));
     let mut found = Vec::from_iter(of_computed_lines(ctx, &spots));
-    // The flow that an event sub-process has replaced does not go on, so nothing rests on it.
-    let replacing = spots.iter().map(|it| it.visit(state).element).filter(|it| {
-        ctx.element(*it).is_event_sub_process()
-            && ctx.model.start_of_event_sub_process(*it).is_some_and(|it| ctx.model.is_main(it))
-    });
-    let replacing: Vec<ElementIndex> = replacing.collect();
-    let is_replaced = |node: ElementIndex| {
-        let around =
-            || std::iter::successors(Some(Some(node)), |it| it.map(|it| ctx.element(it).parent));
-        replacing.iter().any(|by| {
-            !around().any(|it| it == Some(*by)) && around().any(|it| it == ctx.element(*by).parent)
-        })
-    };
-    found.retain(|it| !is_replaced(it.element));
     for spot in spots {
         let visit = spot.visit(state);
-        if !ctx.model.is_main(visit.element) || is_replaced(visit.element) {
-            continue;
-        }
         let mut names: BTreeSet<Arc<str>> = of_visit(ctx, spot.branch, visit).into_iter().collect();
         if is_open_task(state, spot) {
             names.extend(of_people(ctx, spot.branch, visit.element));
         }
-        names.retain(|name| !is_routed_anew(state, visit, name));
+        // Beside the flow, people are asked again only for what is guarded.
+        let counts = |name: &str| {
+            ctx.model.is_main(visit.element) || locals::is_guarded_behind(ctx, visit.element, name)
+        };
+        names.retain(|name| {
+            counts(name) && !is_routed_anew(state, visit, name) && !is_set_anew(ctx, spot, name)
+        });
         if !names.is_empty() {
             let people = visit.done.iter().flat_map(|it| it.handlers.clone()).collect();
             let names = names.iter().map(ToString::to_string).collect();
@@ -410,6 +438,37 @@ pub(crate) fn outdated(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     }
     found.sort_by_key(|it| it.id);
     found
+}
+
+/// True if a script before a visit has set a variable once more in a later run of their sub-process,
+/// and that run has to pass the same node. Then each run approves its own value.
+fn is_set_anew(ctx: &Ctx<'_>, spot: Spot, name: &str) -> bool {
+    let (state, node) = (ctx.state(), spot.visit(ctx.state()).element);
+    if ctx.element(node).parent.is_none_or(|it| ctx.element(it).extras().repeat.is_none()) {
+        return false;
+    }
+    let is_script_before = |element: ElementIndex| {
+        is_script(&ctx.element(element).kind)
+            && state.branch(spot.branch).path[..spot.index].iter().any(|it| it.element == element)
+            && !can_approve(ctx.model.definition(), Point::Out(element), Some(node))
+    };
+    let (since, until) =
+        (spot.visit(state).left, |it: &Visit| if it.left > 0 { it.left } else { u64::MAX });
+    since > 0
+        && state.visits_that_stand().into_iter().any(|(_, it)| {
+            it.gave > since
+                && state.account().was_changed(name, it.gave, until(it))
+                && !state.account().was_changed(name, since, it.gave)
+                && is_script_before(it.element)
+        })
+}
+
+/// True for a step that the engine computes itself.
+pub(crate) fn is_script(kind: &ElementKind) -> bool {
+    match kind {
+        ElementKind::ServiceTask(it) => matches!(it.as_ref(), ServiceTask::Expression { .. }),
+        _ => matches!(kind, ElementKind::BusinessRuleTask(_)),
+    }
 }
 
 fn is_open_task(state: &Instance, spot: Spot) -> bool {

@@ -53,7 +53,7 @@ pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
     steps_passed_over(ctx, &ahead, &mut debts);
     values_of_callers(ctx, before, went.to, &mut debts);
     // Below its level, a move waives every refusal, as it did in release 0.1.0.
-    let matters = !debts.is_empty() || ctx.state().account().has_refusal();
+    let matters = !debts.is_empty() || ctx.state().account().may_have_refusal();
     if matters && ctx.library.level() >= DebtsWaived::LEVEL {
         ctx.emit(DebtsWaived { by: went.operator, debts, is_of_move: true, at: ctx.now });
     }

@@ -15,8 +15,7 @@ pub(super) fn current(definition: &Definition, state: &Instance, to: Option<Loca
     let mut left_out = BTreeSet::new();
     let first: Vec<LocalId> = match to {
         Some(branch) => {
-            let around = |it: &LocalId| state.region(state.branch(*it).region).parent;
-            let way: Vec<LocalId> = std::iter::successors(Some(branch), around).collect();
+            let way: Vec<LocalId> = state.branches_around(branch).collect();
             left_out.extend(way.iter().map(|it| state.branch(*it).region));
             way
         }
@@ -139,9 +138,18 @@ pub(crate) fn can_reach(
     from: impl IntoIterator<Item = Point>,
     wall: Option<ElementIndex>,
 ) -> BTreeSet<Point> {
+    reach_until(definition, from, |it| Some(it) == wall.map(Point::In))
+}
+
+/// All places that can be reached from these, without passing any wall.
+pub(super) fn reach_until(
+    definition: &Definition,
+    from: impl IntoIterator<Item = Point>,
+    is_wall: impl Fn(Point) -> bool,
+) -> BTreeSet<Point> {
     let (mut found, mut todo) = (BTreeSet::new(), Vec::from_iter(from));
     while let Some(point) = todo.pop() {
-        if Some(point) != wall.map(Point::In) && found.insert(point) {
+        if !is_wall(point) && found.insert(point) {
             todo.extend(point.next(definition));
         }
     }

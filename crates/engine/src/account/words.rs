@@ -77,7 +77,8 @@ fn plain(word: &str) -> String {
     word.trim().chars().map(narrow).flat_map(char::to_lowercase).collect()
 }
 
-fn is_yes(word: &str) -> bool {
+/// True for a word that plainly means yes.
+pub(crate) fn is_yes(word: &str) -> bool {
     word == APPROVE || YES.contains(&plain(word).as_str())
 }
 

@@ -22,6 +22,7 @@ use std::sync::Arc;
 use bpmn::{Approval, Mode, ReturnStrategy, Threshold, Veto};
 
 use super::absent_holder::is_vacant;
+use crate::account::words::is_yes;
 use crate::event::{ClosedHow, ItemUnit, VotePart};
 use crate::instance::{Carried, ItemState, Task, WorkItem};
 use crate::key::{LocalId, Millis};
@@ -110,6 +111,15 @@ pub(crate) fn verdict(rules: &Approval, task: &Task) -> Option<Verdict> {
     let open = deciding.filter(|unit| stand(rules, task, unit) != Stand::Rejected);
     let mut items = open.flat_map(|unit| &unit.items).filter_map(|id| task.items.get(id));
     let has_spoken = |item: &WorkItem| !item.is_pending() && !wants_return(rules, item);
+    // A word that is no plain yes is meant for a line, so no approval beside it takes its place.
+    let own_word = items.clone().find_map(|item| match &item.state {
+        ItemState::Decided { decision: Some(word), .. } if !is_yes(word) && !is_refusal(word) => {
+            Verdict::of(word)
+        }
+        _ => None,
+    });
+    let is_plain = found.decision.as_deref().is_none_or(is_yes);
+    let found = own_word.filter(|_| is_plain && one_is_enough(rules, task)).unwrap_or(found);
     items.all(|item| item.added.is_none() || has_spoken(item)).then_some(found)
 }
 

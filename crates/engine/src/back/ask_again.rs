@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, ElementKind, ServiceTask};
+use bpmn::{ElementIndex, ElementKind};
 
 use super::target::Spot;
 use super::{earlier_people, event_branches, leave, rules_of, straight_back, undo};
@@ -112,12 +112,10 @@ fn would_repeat_work(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
     let is_same_move = |event: &Event| matches!(event, Event::Back(BackEvent::WentBack(it)) if it.to == element && it.operator.is_empty() && it.kind == BackKind::Return);
     let has_made_it = |spot: &Spot| {
         let visit = spot.visit(state);
-        let is_script = match &ctx.element(visit.element).kind {
-            ElementKind::ServiceTask(it) => matches!(it.as_ref(), ServiceTask::Expression { .. }),
-            kind => matches!(kind, ElementKind::BusinessRuleTask(_)),
-        };
+
         let made = visit.gave..if visit.left > 0 { visit.left } else { u64::MAX };
-        is_script && entry.names.iter().any(|name| made.contains(&state.changed_at(name)))
+        rests::is_script(&ctx.element(visit.element).kind)
+            && entry.names.iter().any(|name| made.contains(&state.changed_at(name)))
     };
     let repeats = || {
         gone_out(ctx, to).is_some()
@@ -142,7 +140,9 @@ fn can_go_straight_on(ctx: &Ctx<'_>, to: Spot) -> bool {
 
 /// Asks the node of a debt again. False if the flow can't go back there.
 pub(crate) fn for_debt(ctx: &mut Ctx<'_>, entry: &Entry) -> bool {
-    let own = Some(entry.spot).filter(|_| entry.id != account::calls::OF_CALLERS);
+    let own = Some(entry.spot).filter(|_| {
+        entry.id != account::calls::OF_CALLERS && !rests::is_replaced(ctx, entry.element)
+    });
     own.and_then(|spot| target(ctx.state(), spot)).map(|to| go_back(ctx, entry, to)).is_some()
 }
 
@@ -169,8 +169,9 @@ fn outdated(ctx: &Ctx<'_>) -> Option<(Entry, Spot)> {
     outdated.into_iter().find_map(|entry| {
         let to = target(state, entry.spot)?;
         let behind = tokens.iter().filter(|(branch, _)| leave::is_under(state, *branch, to.branch));
-        let behind: Vec<Point> =
-            behind.map(|it| it.1).filter(|it| ctx.model.is_main(it.element())).collect();
+        let counts =
+            |it: &Point| ctx.model.is_main(it.element()) || !ctx.model.is_main(entry.element);
+        let behind: Vec<Point> = behind.map(|it| it.1).filter(counts).collect();
         let is_open = entry.spot.index + 1 == state.branch(entry.spot.branch).path.len();
         (is_open || behind.is_empty() || behind.iter().any(|at| needs(ctx, *at, entry.element)))
             .then_some((entry, to))

@@ -5,6 +5,7 @@ use bpmn::{Element, ElementKind, ServiceTask, Throw};
 use super::target::Spot;
 use super::{event_branches, leave, passed_joins, reopen_around, set_aside, straight_back};
 use crate::NodeSide;
+use crate::account::called;
 use crate::ctx::Ctx;
 use crate::element::handler::{self, Phase};
 use crate::event::{Automatic, Done};
@@ -155,7 +156,9 @@ fn worked_on(
             let done = || if is_behind { before().or_else(worked) } else { None };
             handled(!is_first).or_else(done)
         }
-        ActivityState::Call(call) if call.worked => {
+        ActivityState::Call(call)
+            if call.worked || call.child.is_some_and(|it| called::has_worked(ctx, it)) =>
+        {
             Some(format!("somebody has worked in the process that {id} calls"))
         }
         ActivityState::Compensation { .. } => Some(format!("{id} undoes what was done before")),

@@ -115,7 +115,11 @@ impl Seen<'_> {
 
     /// The decision of each task of people, by the id of its node. Null if there is none.
     fn decisions(&self) -> Value {
-        let said = self.state.decisions_by_node();
+        let from = match self.from {
+            From::Branch(branch) => Some(branch),
+            From::Scope(_) => None,
+        };
+        let said = self.state.decisions_by_node(from);
         let elements = (0u32..).map(ElementIndex).zip(&self.model.definition().elements);
         let tasks = elements.filter(|(_, it)| matches!(it.kind, ElementKind::UserTask(_)));
         let entries = tasks.map(|(index, task)| {

@@ -34,7 +34,7 @@ pub(crate) mod user_task;
 
 use bpmn::{ElementIndex, ElementKind, FlowIndex, Repeat};
 
-use crate::account::{self, Point, last_check, refusals};
+use crate::account::{self, Point, elsewhere, last_check, refusals, refused_ends};
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate;
 use crate::event::{IncidentCode, NodeEntered};
@@ -135,6 +135,8 @@ pub(crate) fn work(
 ) -> Result<(), Rejection> {
     if account::goes_out(&ctx.element(element).kind)
         && (refusals::end_beside(ctx, branch, element)
+            || refused_ends::end_before(ctx, branch, element)
+            || elsewhere::holds_up(ctx, branch, element)
             || last_check::stops_work(ctx, branch, element))
     {
         return Ok(());

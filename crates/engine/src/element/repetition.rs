@@ -14,6 +14,7 @@ use bpmn::{ElementIndex, Expression, MultiInstance, Repeat};
 use expr::Value;
 
 use super::{boundary_event, user_task};
+use crate::account::refusals;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate::{self, Counters};
@@ -22,7 +23,7 @@ use crate::event::{
     LoopPlan, LoopRunDone, RegionOpened,
 };
 use crate::flow::region;
-use crate::instance::{ActivityState, Instance, Loop, SharedMap, Stage};
+use crate::instance::{ActivityState, Instance, Loop, Measure, SharedMap, Stage};
 use crate::key::LocalId;
 
 pub(crate) use reopen::{is_sequential, open_again, plan_again};
@@ -292,7 +293,8 @@ fn verdict(
             let mut is_over = state.plan.total.is_some_and(|total| done >= total);
             if let Some(condition) = &rules.completion {
                 let counters = counters(ctx.state(), activity, done);
-                is_over |= evaluate::condition_with(ctx, branch, condition, &counters.named())?;
+                is_over |= evaluate::condition_with(ctx, branch, condition, &counters.named())?
+                    && !waits_for_added(ctx, branch);
             }
             if is_over {
                 check_results(ctx, &state.outputs, output.as_ref())?;
@@ -308,6 +310,19 @@ fn verdict(
         }
         None => Ok((None, true)),
     }
+}
+
+/// True if an added approver in another run has yet to decide. Only a refusal ends the runs before that.
+fn waits_for_added(ctx: &Ctx<'_>, run: LocalId) -> bool {
+    let state = ctx.state();
+    let region = state.branch(run).region;
+    let mut tasks = state.activities().having(Measure::Tasks).filter_map(|(id, it)| {
+        let is_inside =
+            state.branches_around(it.branch).any(|it| state.branch(it).region == region);
+        state.task(*id).filter(|_| is_inside)
+    });
+    !state.decision_of(run).is_some_and(crate::is_refusal)
+        && tasks.any(|task| task.items.values().any(|it| it.added.is_some() && it.is_pending()))
 }
 
 /// Refuses results that are too large for one variable.
@@ -335,6 +350,7 @@ fn complete(ctx: &mut Ctx<'_>, activity: LocalId) {
     let open = ctx.state().activity(activity).expect("the loop is open");
     let (branch, element) = (open.branch, open.element);
     if let Some(region) = region {
+        refusals::keep_in(ctx, Some(region), None);
         region::cancel(ctx, region);
     }
     ctx.emit(LoopCompleted { activity });

@@ -41,7 +41,7 @@ pub(crate) fn go_on(ctx: &mut Ctx<'_>) -> bool {
 
 /// True for an activity of a branch that waits until its element is undone.
 pub(crate) fn waits(state: &Instance, activity: LocalId) -> bool {
-    let is_stopped =
-        state.activity(activity).is_some_and(|it| matches!(it.state, ActivityState::Parked { .. }));
-    is_stopped && !state.incidents().values().any(|it| it.activity == Some(activity))
+    let stopped = ActivityState::Parked { stage: Stage::Entering };
+    state.activity(activity).is_some_and(|it| it.state == stopped)
+        && !state.incidents().values().any(|it| it.activity == Some(activity))
 }

@@ -228,6 +228,6 @@ pub enum ChildNews {
         /// Its variables.
         variables: Variables,
     },
-    /// A person has decided something in it, or a worker has begun a job. This is sent once.
+    /// A person has decided something in it, or work has gone out. This is sent once.
     Worked,
 }

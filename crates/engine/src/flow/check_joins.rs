@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, ElementKind, FlowIndex};
 
+use crate::account::elsewhere;
 use crate::back;
 use crate::ctx::Ctx;
 use crate::element::{complex_gateway, inclusive_gateway, parallel_gateway, undoing};
@@ -20,7 +21,11 @@ pub(crate) fn settle(ctx: &mut Ctx<'_>) -> bool {
     if ctx.state().status() == Status::Finished {
         return false;
     }
-    if back::give_up_one(ctx) || condition::look(ctx) || undoing::go_on(ctx) {
+    if back::give_up_one(ctx)
+        || condition::look(ctx)
+        || undoing::go_on(ctx)
+        || elsewhere::go_on(ctx)
+    {
         return true;
     }
     let joins: BTreeSet<(ElementIndex, LocalId)> = waiting_joins(ctx.state());

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::{ElementIndex, ElementKind};
 
-use crate::account::{last_check, refusals};
+use crate::account::{last_check, refusals, refused_ends};
 use crate::approval;
 use crate::back;
 use crate::ctx::{Ctx, Move};
@@ -87,12 +87,12 @@ pub(crate) fn complete_scope(ctx: &mut Ctx<'_>, region: LocalId, element: Elemen
 /// has ended as rejected, asks a node again, or has an incident.
 fn may_finish(ctx: &mut Ctx<'_>, element: ElementIndex) -> bool {
     ctx.resolve_incidents(|it| it.code == IncidentCode::NotEarned && it.activity.is_none());
-    let approves = ctx.state().account().has_decision()
-        && ctx.state().ending().is_none()
+    let approves = ctx.state().ending().is_none()
         && corrected(ctx, element).is_none()
         && outcome(ctx, element).class == OutcomeClass::Completed;
     !(approves
         && (refusals::end_if_one_stands(ctx)
+            || refused_ends::end_if_one_stands(ctx)
             || back::is_asked_again(ctx)
             || last_check::stops_end(ctx, element)))
 }

@@ -11,14 +11,14 @@ use expr::Value;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::{Holder, Instance, Place, SharedMap};
+use super::{ActivityState, Call, Holder, Instance, Place, SharedMap, Visit};
 use crate::command::DefinitionRef;
 use crate::event::{
     ActivityEvent, AssignedHow, BackEvent, BackKind, CallEvent, DebtKind, Event, IncidentEvent,
-    ItemChange, NoteEvent, Renumbering, TaskEvent, TaskOrigin, VariableEvent,
+    ItemChange, NoteEvent, Renumbering, TaskEvent, TaskOrigin, ThrowEvent, VariableEvent,
 };
 use crate::is_refusal;
-use crate::key::LocalId;
+use crate::key::{Key, LocalId};
 
 /// Of a larger value only a digest is kept.
 const KEPT_BYTES_MAX: usize = 512;
@@ -60,6 +60,18 @@ struct Seldom {
     resubmit: Option<LocalId>,
     /// What each call activity called last.
     called: BTreeMap<ElementIndex, DefinitionRef>,
+    /// Calls that were ended from outside, by element and number of the visit.
+    broken_off: BTreeMap<(ElementIndex, u32), BrokenOff>,
+    /// Nodes that were undone when the flow went back by itself, and not passed since.
+    asked_again: BTreeSet<ElementIndex>,
+}
+
+/// A call that did not wait for the end of its instance.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct BrokenOff {
+    pub(crate) child: Key,
+    /// True if an event has caught an error of the instance, or how it has ended.
+    pub(crate) is_by_error: bool,
 }
 
 /// The newest opening of a node.
@@ -133,6 +145,25 @@ impl Account {
         self.has_refusal
     }
 
+    /// True also if there may be one in a called instance that never told of its end.
+    pub(crate) fn may_have_refusal(&self) -> bool {
+        self.has_refusal || self.seldom.as_ref().is_some_and(|it| !it.broken_off.is_empty())
+    }
+
+    pub(crate) fn broken_off(&self, visit: &Visit) -> Option<BrokenOff> {
+        self.seldom.as_ref()?.broken_off.get(&(visit.element, visit.number)).copied()
+    }
+
+    pub(crate) fn asked_again(&self) -> impl Iterator<Item = ElementIndex> {
+        self.seldom.iter().flat_map(|it| it.asked_again.iter().copied())
+    }
+
+    fn answer(&mut self, node: ElementIndex) {
+        if self.asked_again().any(|it| it == node) {
+            self.seldom().asked_again.remove(&node);
+        }
+    }
+
     /// True while a write would count as that of the last vote.
     pub(crate) fn is_writing(&self) -> bool {
         self.writer.is_some()
@@ -182,6 +213,12 @@ impl Account {
             let called = std::mem::take(&mut seldom.called).into_iter();
             seldom.called =
                 called.filter_map(|(call, it)| Some((new.element(call)?, it))).collect();
+            let calls = std::mem::take(&mut seldom.broken_off).into_iter();
+            seldom.broken_off = calls
+                .filter_map(|((call, visit), it)| Some(((new.element(call)?, visit), it)))
+                .collect();
+            seldom.asked_again =
+                seldom.asked_again.iter().filter_map(|it| new.element(*it)).collect();
         }
     }
 }
@@ -209,14 +246,23 @@ impl Instance {
         }
         match event {
             Event::Task(event) => self.enter_work(event),
-            Event::Activity(ActivityEvent::Cancelled(it)) => self.enter_end_of_task(it.activity),
+            Event::Activity(ActivityEvent::Cancelled(it)) => {
+                self.enter_end_of_task(it.activity);
+                self.enter_end_of_call(it.activity, false);
+            }
+            Event::Throw(ThrowEvent::Error(it)) if it.caught_by.is_some() => {
+                if let Place::Activity(call) = self.branch(it.branch).at {
+                    self.enter_end_of_call(call, true);
+                }
+            }
             Event::Call(CallEvent::Opened(it)) => {
                 self.enter_opening(it.element, true);
                 self.account.decided_at = revision;
                 self.account.seldom().called.insert(it.element, it.definition.clone());
             }
             // What a call hands back is its own, like the variables of a vote.
-            Event::Call(CallEvent::Completed(_)) => {
+            Event::Call(CallEvent::Completed(it)) => {
+                self.account.answer(self.activities[&it.activity].element);
                 self.account.rested_at = revision;
                 self.account.writer = Some(Writer { vote: revision, ..Writer::default() });
             }
@@ -233,6 +279,10 @@ impl Instance {
             Event::Back(BackEvent::WentBack(went)) if went.kind != BackKind::Retract => {
                 self.account.went_back_by_itself =
                     went.kind == BackKind::Return && went.operator.is_empty();
+                if self.account.went_back_by_itself {
+                    let undone = went.path.iter().map(|it| it.element);
+                    self.account.seldom().asked_again.extend(undone);
+                }
             }
             Event::Back(BackEvent::DebtsWaived(waived)) => {
                 let account = &mut self.account;
@@ -263,6 +313,7 @@ impl Instance {
             }
             TaskEvent::NodePassed(it) => {
                 self.enter_opening(it.element, true);
+                self.account.answer(it.element);
                 self.enter_decision(it.decision.as_deref());
             }
             TaskEvent::ItemChanged(it) => match &it.change {
@@ -289,6 +340,9 @@ impl Instance {
             TaskEvent::Decided(it) => {
                 self.enter_decision(it.decision.as_deref());
                 self.enter_end_of_task(it.task);
+                if crate::approval::step_of(self, it.task).is_none() {
+                    self.account.answer(self.activities[&it.task].element);
+                }
                 let last = self.last_transition.as_ref().filter(|_| it.automatic.is_none());
                 if it.is_vote {
                     self.enter_vote(it.task, it.by.as_deref());
@@ -330,6 +384,13 @@ impl Instance {
         if let Some(TaskOrigin::Inserted { step }) = self.task(task).map(|it| &it.origin) {
             self.enter_waiting(*step, self.activities[&task].element);
         }
+    }
+
+    fn enter_end_of_call(&mut self, id: LocalId, is_by_error: bool) {
+        let Some(open) = self.activity(id) else { return };
+        let ActivityState::Call(Call { child: Some(child), .. }) = open.state else { return };
+        let visit = (open.element, open.visit);
+        self.account.seldom().broken_off.entry(visit).or_insert(BrokenOff { child, is_by_error });
     }
 
     fn enter_holder(&mut self, item: LocalId) {

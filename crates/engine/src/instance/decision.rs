@@ -8,8 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::ElementIndex;
 
-use super::{Branch, Holder, Instance, Place, Visit};
+use super::{ActivityState, Branch, Holder, Instance, Place, Visit};
 
+use crate::account::words::is_yes;
 use crate::event::{Automatic, Done};
 use crate::key::LocalId;
 use crate::{APPROVE, is_refusal};
@@ -126,23 +127,44 @@ impl Instance {
     }
 
     /// The newest decision of each decided node that was not undone. For a repeated task it is a
-    /// reject if one run was rejected.
-    pub(crate) fn decisions_by_node(&self) -> BTreeMap<ElementIndex, &str> {
-        let mut newest: BTreeMap<ElementIndex, (u32, &str)> = BTreeMap::new();
-        for (region, visit) in self.visits_that_stand() {
+    /// reject if one run was rejected. A branch in a run sees the decisions of that run first.
+    pub(crate) fn decisions_by_node(&self, from: Option<LocalId>) -> BTreeMap<ElementIndex, &str> {
+        let mut newest: BTreeMap<ElementIndex, ((bool, u32), &str)> = BTreeMap::new();
+        for id in self.branches_that_stand() {
+            let is_own = from.is_none_or(|from| !self.is_of_another_run(id, from));
+            let branch = self.branch(id);
             // The visit around the runs has their result.
-            if self.has_runs_of(region, visit.element) {
-                continue;
-            }
-            let runs = visit.region.filter(|inner| self.has_runs_of(*inner, visit.element));
-            let said = runs.map_or_else(|| said(visit), |_| combined(self.said_at(visit)));
-            let Some(said) = said else { continue };
-            let entry = newest.entry(visit.element).or_insert((0, APPROVE));
-            if visit.number >= entry.0 {
-                *entry = (visit.number, word(said));
+            for visit in
+                branch.path.iter().filter(|it| !self.has_runs_of(branch.region, it.element))
+            {
+                let runs = visit.region.filter(|inner| self.has_runs_of(*inner, visit.element));
+                let said = runs.map_or_else(|| said(visit), |_| combined(self.said_at(visit)));
+                let Some(said) = said else { continue };
+                let entry = newest.entry(visit.element).or_insert(((false, 0), APPROVE));
+                if (is_own, visit.number) >= entry.0 {
+                    *entry = ((is_own, visit.number), word(said));
+                }
             }
         }
         newest.into_iter().map(|(element, (_, word))| (element, word)).collect()
+    }
+
+    /// A branch, and those that wait for it from the inside outward.
+    pub(crate) fn branches_around(&self, branch: LocalId) -> impl Iterator<Item = LocalId> {
+        std::iter::successors(Some(branch), |it| self.region(self.branch(*it).region).parent)
+    }
+
+    /// True if two branches are in different runs of one open repeated activity.
+    pub(crate) fn is_of_another_run(&self, other: LocalId, branch: LocalId) -> bool {
+        let is_run = |it: &LocalId| {
+            let holder =
+                self.region(self.branch(*it).region).activity.and_then(|it| self.activity(it));
+            holder.is_some_and(|it| matches!(it.state, ActivityState::Loop(_)))
+        };
+        self.branches_around(branch).filter(is_run).any(|run| {
+            let mut others = self.branches_around(other);
+            others.any(|it| it != run && self.branch(it).region == self.branch(run).region)
+        })
     }
 
     /// True for the region visit with the runs of a repeated element.
@@ -235,12 +257,15 @@ fn word(done: &Done) -> &str {
     done.decision.as_deref().unwrap_or(APPROVE)
 }
 
-/// Combines the decisions of parallel tasks. A refusal wins, and first `reject`. Otherwise the newest wins.
+/// Combines the decisions of parallel tasks. A refusal wins, and first `reject`. Then comes a word that is
+/// no plain yes, because a line may wait for it. Otherwise the newest wins.
 fn combined(said: Vec<&Done>) -> Option<&Done> {
     if said.len() < 2 {
         return said.first().copied();
     }
-    said.into_iter().max_by_key(|it| (word(it) == crate::REJECT, is_refusal(word(it)), it.at))
+    said.into_iter().max_by_key(|it| {
+        (word(it) == crate::REJECT, is_refusal(word(it)), !is_yes(word(it)), it.at)
+    })
 }
 
 /// The result of a visit's task. None if the node was skipped without a decision.

@@ -38,6 +38,8 @@ pub struct Model {
     main: BTreeSet<ElementIndex>,
     has_free_words: bool,
     has_calls: bool,
+    /// True if a node guards the item of a run, or the target of an input mapping.
+    guards_locals: bool,
     /// True if a node restores variables when the flow returns to it.
     gives_back: bool,
     form: ReadyForm,
@@ -85,6 +87,8 @@ impl Model {
         let event_starts = event_starts(&definition);
         let (feel, uel) = (BTreeMap::new(), BTreeMap::new());
         let guarded = guarded(&definition);
+        let guards_locals =
+            definition.elements.iter().flat_map(locals).any(|it| guarded.contains(it));
         let gives_back = rules(&definition).any(|rules| rules.back.restore);
         let has_calls =
             definition.elements.iter().any(|it| matches!(it.kind, ElementKind::CallActivity(_)));
@@ -99,6 +103,8 @@ impl Model {
             main,
             has_free_words: false,
             has_calls,
+            guards_locals,
+
             gives_back,
             form,
         };
@@ -147,6 +153,10 @@ impl Model {
 
     pub(crate) fn has_calls(&self) -> bool {
         self.has_calls
+    }
+
+    pub(crate) fn guards_locals(&self) -> bool {
+        self.guards_locals
     }
 
     pub(crate) fn has_free_words(&self) -> bool {
@@ -375,4 +385,13 @@ fn rules(definition: &Definition) -> impl Iterator<Item = &Approval> {
 fn guarded(definition: &Definition) -> BTreeSet<String> {
     let rules = rules(definition);
     rules.flat_map(|rules| rules.guarded.iter().cloned()).collect()
+}
+
+/// The names of the local variables that an element begins with.
+pub(crate) fn locals(element: &bpmn::Element) -> impl Iterator<Item = &String> {
+    let item = match &element.extras().repeat {
+        Some(bpmn::Repeat::MultiInstance(rules)) => rules.element_variable.as_ref(),
+        _ => None,
+    };
+    element.extras().inputs.iter().filter_map(|it| it.target.first()).chain(item)
 }

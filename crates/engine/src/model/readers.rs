@@ -152,7 +152,17 @@ fn can_read(model: &Model, node: ElementIndex, it: &Reader, token: Carrier) -> b
 
 /// True if one of these tokens can come to a choice that may read the refusal of a node.
 pub(crate) fn may_read(model: &Model, node: ElementIndex, tokens: Vec<Carrier>) -> bool {
-    search(model, node, tokens, |it, token| can_read(model, node, it, token))
+    may_read_at(model, node, tokens, |_| true)
+}
+
+/// Likewise, if only the choices at some places count.
+pub(crate) fn may_read_at(
+    model: &Model,
+    node: ElementIndex,
+    tokens: Vec<Carrier>,
+    counts: impl Fn(Point) -> bool,
+) -> bool {
+    search(model, node, tokens, |it, token| counts(it.at) && can_read(model, node, it, token))
 }
 
 /// The texts in the expressions that can read the decision of a node.

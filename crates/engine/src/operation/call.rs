@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use bpmn::{ENDPOINT_JOB, HttpDialect};
+
 use crate::approval::valid_decisions;
 use crate::back;
 use crate::command::HearChild;
@@ -72,6 +74,13 @@ fn is_work(event: &Event) -> bool {
             matches!(changed.change, ItemChange::Decided { .. })
         }
         Event::Job(JobEvent::Activated(_)) | Event::Call(CallEvent::ChildWorked(_)) => true,
+        // The engine does these jobs itself, at once.
+        Event::Job(JobEvent::Created(job)) => {
+            job.job_type.starts_with(ENDPOINT_JOB) || HttpDialect::of(&job.job_type).is_some()
+        }
+        Event::Call(CallEvent::ParcelQueued(queued)) => {
+            matches!(queued.content, Parcel::Message { .. } | Parcel::Signal { .. })
+        }
         _ => false,
     }
 }

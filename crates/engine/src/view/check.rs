@@ -377,9 +377,13 @@ fn ending(state: &Instance, wrong: &mut Vec<String>) {
 fn waking(state: &Instance, wrong: &mut Vec<String>) {
     let about =
         |id: LocalId| state.incidents().values().any(|incident| incident.activity == Some(id));
+    let waits = |id: LocalId| crate::account::elsewhere::waits(state, id);
+    let goes_on =
+        |it: &std::sync::Arc<crate::Branch>| matches!(it.at, Place::Activity(id) if !waits(id));
+    let is_held = |id: LocalId| waits(id) && state.branches().values().any(goes_on);
     for (id, activity) in state.activities().iter() {
         match &activity.state {
-            ActivityState::Parked { .. } if !about(*id) && !undoes(state) => {
+            ActivityState::Parked { .. } if !about(*id) && !undoes(state) && !is_held(*id) => {
                 wrong.push(format!("activity {id} is parked without a reason"));
             }
             ActivityState::Gate if !watched(state, *id) => {

@@ -230,7 +230,7 @@ pub enum WaitsFor {
         /// Ids of the activities that can be started.
         startable: Vec<String>,
     },
-    /// The other branches of a join.
+    /// Other branches: those of a join, or those that settle a refusal or a changed value.
     Branches,
     /// Handlers that undo what the activity did before. Afterwards the activity opens again.
     Undoing,

@@ -9,6 +9,7 @@ mod actions;
 mod advice;
 mod ahead;
 mod last_check;
+mod one_account;
 mod certain;
 mod withdrawal;
 mod migration_waivers;

@@ -151,7 +151,7 @@ fn check_calls(versions: &Versions<'_>, state: &Instance) -> Result<(), String> 
 
 /// What people have said, or are being asked, must mean the same in the new version.
 fn check_votes(versions: &Versions<'_>, state: &Instance) -> Result<(), String> {
-    for (old, word) in state.decisions_by_node() {
+    for (old, word) in state.decisions_by_node(None) {
         let is_read = |model: &Model, it| model.on_reject(it) == OnReject::Line;
         if is_refusal(word)
             && is_read(versions.old, old)

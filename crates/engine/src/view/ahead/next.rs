@@ -4,6 +4,7 @@ use bpmn::ElementKind;
 
 use super::{Walk, WayStop};
 use crate::APPROVE;
+use crate::account::elsewhere;
 use crate::command::{
     ActOnItem, Command, CompleteTask, HearChild, Operator, TaskRef, Variables, WorkAction,
 };
@@ -55,7 +56,9 @@ impl Walk<'_> {
         let waits = |id: &LocalId, state: &ActivityState| match state {
             ActivityState::Job(job) => job.continues.is_none() || job.retry_at.is_some(),
             ActivityState::Task(_) | ActivityState::Gate | ActivityState::Call(_) => true,
-            ActivityState::Parked { .. } => !undoing::waits(&self.state, *id),
+            ActivityState::Parked { .. } => {
+                !undoing::waits(&self.state, *id) && !elsewhere::waits(&self.state, *id)
+            }
             ActivityState::Timer(timer) => timer.host.is_none(),
             ActivityState::Subscription(subscription) => subscription.host.is_none(),
             ActivityState::Loop(state) => state.paused.is_some(),

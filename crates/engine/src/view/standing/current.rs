@@ -1,6 +1,7 @@
 //! Finds and counts what waits in an instance.
 
 use super::{Current, WaitsFor, WorkFacts};
+use crate::account::elsewhere;
 use crate::element::undoing;
 use crate::event::Wait;
 use crate::flow::join;
@@ -113,6 +114,7 @@ fn waits_for(
         }
         ActivityState::Compensation { .. } => None,
         ActivityState::Parked { .. } if undoing::waits(instance, id) => Some(WaitsFor::Undoing),
+        ActivityState::Parked { .. } if elsewhere::waits(instance, id) => Some(WaitsFor::Branches),
         ActivityState::Parked { .. } => Some(WaitsFor::Repair),
     }
 }

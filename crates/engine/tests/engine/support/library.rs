@@ -16,6 +16,8 @@ pub struct Shelf {
     pub directory: Arc<Directory>,
     /// The version that instances are migrated to.
     pub next: Option<Arc<engine::Model>>,
+    /// The instances of a family, with their models.
+    pub family: Vec<(Arc<engine::Model>, engine::Instance)>,
 }
 
 impl Shelf {
@@ -69,8 +71,13 @@ impl Library for Shelf {
         self.decisions.get(id).cloned()
     }
 
-    fn model(&self, _: &engine::DefinitionRef) -> Option<Arc<engine::Model>> {
-        self.next.clone()
+    fn model(&self, definition: &engine::DefinitionRef) -> Option<Arc<engine::Model>> {
+        let member = self.family.iter().find(|(_, it)| it.definition() == definition);
+        member.map(|(model, _)| model.clone()).or(self.next.clone())
+    }
+
+    fn instance(&self, key: engine::Key) -> Option<engine::Instance> {
+        self.family.iter().map(|(_, it)| it).find(|it| it.key() == key).cloned()
     }
 
     fn directory(&self) -> Arc<Directory> {

@@ -64,14 +64,16 @@ pub struct Driver {
     pub library: Shelf,
     /// Everything that happened so far.
     pub events: Vec<Event>,
+    /// True for a case that the last check is there to stop.
+    pub may_stop: bool,
 }
 
 impl Driver {
     pub fn new(model: Arc<Model>) -> Self {
         let key = Key::instance_of(Partition(0), 1);
         let (instance, library) = (Instance::unborn(key), Shelf::default());
-        let events = Vec::new();
-        Self { model, limits: Limits::default(), instance, now: EPOCH, library, events }
+        let (events, may_stop) = (Vec::new(), false);
+        Self { model, limits: Limits::default(), instance, now: EPOCH, library, events, may_stop }
     }
 
     /// Starts an instance and drives on.
@@ -116,7 +118,7 @@ impl Driver {
         let is_stopped =
             step.after.incidents().values().any(|it| it.code == IncidentCode::NotEarned);
         assert!(
-            !is_stopped || has_lapse(),
+            !is_stopped || self.may_stop || has_lapse(),
             "the last check has fired: {:#?}",
             step.after.incidents()
         );

@@ -30,7 +30,8 @@ pub fn run(script: &str, mut told: impl FnMut(&str, &str)) -> Result<Driver, Str
     Ok(driver)
 }
 
-fn carry_out(driver: &mut Driver, words: &[&str]) -> Result<String, String> {
+/// Carries out one line, and returns what it printed.
+pub fn carry_out(driver: &mut Driver, words: &[&str]) -> Result<String, String> {
     if let ["wait", ms] = words {
         driver.advance(ms.parse().map_err(|_| "milliseconds")?);
         return Ok(wake(driver));

@@ -1,0 +1,148 @@
+//! An end of the class `rejected` refuses the request, also where it ends only a branch or a
+//! sub-process.
+//!
+//! Other tokens go on, because a line behind the sub-process may read the decision, or the flow may
+//! come to it again. But no work goes out past that end, and the instance does not end as approved.
+
+use bpmn::{ElementIndex, ElementKind, EndEvent, Repeat};
+
+use super::{Point, can_approve, refusals, still_to_come, way};
+use crate::back::{self, Spot};
+use crate::ctx::Ctx;
+use crate::element::compensation;
+use crate::event::{Cause, OutcomeClass};
+use crate::instance::Place;
+use crate::is_refusal;
+use crate::key::LocalId;
+use crate::model::readers::{self, Carrier};
+
+/// Such an end that a branch has come to.
+struct Refused<'a> {
+    spot: Spot,
+    end: &'a EndEvent,
+    /// The refusals that lines on its way have read.
+    refusals: Vec<Spot>,
+}
+
+fn refusing<'a>(ctx: &Ctx<'a>, element: ElementIndex) -> Option<&'a EndEvent> {
+    match &ctx.element(element).kind {
+        ElementKind::EndEvent(end) if end.rejected => Some(end),
+        _ => None,
+    }
+}
+
+/// Those that still count.
+fn standing<'a>(ctx: &Ctx<'a>) -> Vec<Refused<'a>> {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let mut elements = (0u32..).map(ElementIndex).take(definition.elements.len());
+    if !elements.any(|it| refusing(ctx, it).is_some() && state.visits(it) > 0) {
+        return Vec::new();
+    }
+    let current = way::current(definition, state, None);
+    let has_refused = |it: &Spot| {
+        let done = it.visit(state).done.as_deref();
+        done.is_some_and(|it| it.decision.as_deref().is_some_and(is_refusal))
+    };
+    let refused: Vec<Spot> = current.iter().copied().filter(has_refused).collect();
+    let reopened_at = state.past_outcomes().last().map(|it| it.outcome.at);
+    let found = current.iter().filter_map(|spot| {
+        let (visit, branch) = (spot.visit(state), state.branch(spot.branch));
+        let end = refusing(ctx, visit.element).filter(|_| {
+            branch.at == Place::Ended
+                && spot.index + 1 == branch.path.len()
+                && ctx.model.is_main(visit.element)
+                && reopened_at.is_none_or(|at| visit.at > at)
+                && !was_done_again(ctx, spot.branch)
+        })?;
+        let is_read_by = |refusal: &Spot, reads: &dyn Fn(Spot) -> bool| {
+            refusals::is_read_by(ctx, *refusal, reads)
+        };
+        let way: Vec<LocalId> = state.branches_around(spot.branch).collect();
+        let before = |it: Spot| way.contains(&it.branch) && it.visit(state).gave <= visit.gave;
+        let behind = |it: Spot| way.contains(&it.branch) && it.visit(state).gave > visit.gave;
+        let refusals: Vec<Spot> =
+            refused.iter().copied().filter(|it| is_read_by(it, &before)).collect();
+        let is_settled = !refusals.is_empty() && refusals.iter().all(|it| is_read_by(it, &behind));
+        (!is_settled).then_some(Refused { spot: *spot, end, refusals })
+    });
+    found.collect()
+}
+
+/// True if a sub-process or fork around a branch was entered once more, or has had another round.
+fn was_done_again(ctx: &Ctx<'_>, branch: LocalId) -> bool {
+    let state = ctx.state();
+    state.branches_around(branch).any(|inner| {
+        let id = state.branch(inner).region;
+        let region = state.region(id);
+        let Some((element, parent)) = region.element.zip(region.parent) else { return false };
+        let is_round = matches!(ctx.element(element).extras().repeat, Some(Repeat::Loop { .. }))
+            && state.branch(inner).path.first().is_some_and(|it| it.element == element);
+        let newest = state.branch(parent).path.iter().rfind(|it| it.element == element);
+        (is_round && region.branches.last() != Some(&inner))
+            || newest.is_some_and(|it| it.region != Some(id))
+    })
+}
+
+impl Refused<'_> {
+    /// True for work that this end concerns. The end of a sub-process concerns what lies behind it. That of a
+    /// branch of the process concerns all other branches, if people have refused.
+    fn concerns(&self, ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
+        let (state, definition) = (ctx.state(), ctx.model.definition());
+        let path = &state.branch(self.spot.branch).path;
+        let chose_at = path.iter().rfind(|it| it.decision.is_some()).unwrap_or(&path[0]).gave;
+        // A reminder belongs to its task, and what the refusal has started is drawn for it.
+        let is_free = !ctx.model.is_main(element)
+            && (state.branch(branch).path[0].gave > chose_at
+                || state.branches_around(branch).any(|it| state.branch(it).beside.is_some()));
+        let first = path[0].element;
+        !is_free
+            && !state.is_of_another_run(self.spot.branch, branch)
+            && match ctx.element(first).parent {
+                Some(_) => still_to_come(definition, &[Point::Out(first)]).contains(&element),
+                None => !self.refusals.is_empty(),
+            }
+    }
+
+    /// True for work on a way that the file draws for the refusal: behind a line that has read it, to one
+    /// that may, back to its node, or to an end that is a refusal.
+    fn leads_to(&self, ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
+        let (state, definition) = (ctx.state(), ctx.model.definition());
+        let (here, results) = (Point::In(element), state.results_before(branch, usize::MAX));
+        let way: Vec<LocalId> = state.branches_around(branch).collect();
+        let is_read = |it: &Spot| {
+            let visit = it.visit(state);
+            let is_last = visit.done.iter().any(|it| results.contains(&it.revision));
+            let token = Carrier { at: here, is_last, is_computed: false };
+            readers::may_read(ctx.model, visit.element, vec![token])
+                || refusals::is_read_by(ctx, *it, &|at| way.contains(&at.branch))
+        };
+        let end = Some(self.spot.visit(state).element);
+        let around = std::iter::successors(end, |it| ctx.element(*it).parent).skip(1);
+        let mut nodes = self.refusals.iter().map(|it| it.visit(state).element).chain(around);
+        self.refusals.iter().any(is_read)
+            || nodes.any(|it| !can_approve(definition, here, Some(it)))
+    }
+}
+
+/// Ends the instance as rejected instead of letting work go out behind such an end. True if it did.
+pub(crate) fn end_before(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
+    let stops = |it: &Refused<'_>| {
+        it.concerns(ctx, branch, element)
+            && !it.leads_to(ctx, branch, element)
+            && !compensation::is_handler(ctx.state(), branch)
+    };
+    let first = standing(ctx).into_iter().find(stops);
+    end_with(ctx, first)
+}
+
+/// The last token has ended. Does the same instead of an approval.
+pub(crate) fn end_if_one_stands(ctx: &mut Ctx<'_>) -> bool {
+    let first = standing(ctx).into_iter().next();
+    end_with(ctx, first)
+}
+
+fn end_with(ctx: &mut Ctx<'_>, refused: Option<Refused<'_>>) -> bool {
+    let Some(Refused { end, .. }) = refused else { return false };
+    back::finish_with(ctx, OutcomeClass::Rejected, &end.outcome, Cause::Reject, None, None);
+    true
+}

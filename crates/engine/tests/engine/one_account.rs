@@ -1,0 +1,232 @@
+//! All branches and called instances have one account. The golden scripts have the cases of one instance that
+//! need no incident.
+
+use engine::{
+    Command, DefinitionRef, HearChild, IncidentCode, Instance, Key, Parcel, Parent, Partition,
+    StartInstance,
+};
+
+use crate::support::{Driver, model, script};
+
+/// A caller, and the instances that it has called.
+struct Family {
+    called: &'static str,
+    members: Vec<Driver>,
+    /// While false, parcels stay on their way.
+    delivers: bool,
+}
+
+impl Family {
+    /// Starts with an amount of 100. `CALL` is a call `c` that hands all in and out, `ONE_WAY` one that hands
+    /// nothing back.
+    fn start(caller: &str, called: &'static str) -> Self {
+        let call = |all_out: bool| {
+            format!(
+                "<callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"child\" \
+                 propagateAllChildVariables=\"{all_out}\"/></extensionElements></callActivity>"
+            )
+        };
+        let caller = caller.replace("CALL", &call(true)).replace("ONE_WAY", &call(false));
+        let members = vec![Driver::new(model(&caller))];
+        let mut family = Self { called, members, delivers: true };
+        family.caller("deploy child=1; start by=ines $amount=100");
+        family
+    }
+
+    fn member(&mut self, at: usize) -> &mut Driver {
+        let started = self.members.iter().filter(|it| it.instance.has_started());
+        let family = started.map(|it| (it.model.clone(), it.instance.clone())).collect();
+        self.members[at].library.family = family;
+        &mut self.members[at]
+    }
+
+    /// Returns what the last of the commands has printed.
+    fn run(&mut self, at: usize, commands: &str) -> String {
+        let mut printed = String::new();
+        for line in commands.split("; ") {
+            assert!(!printed.starts_with('!'), "before {line}: {printed}");
+            let words: Vec<&str> = line.split_whitespace().collect();
+            printed = script::carry_out(self.member(at), &words).unwrap();
+            while self.delivers && self.deliver() {}
+        }
+        printed
+    }
+
+    fn caller(&mut self, commands: &str) -> String {
+        self.run(0, commands)
+    }
+
+    /// Commands for the newest called instance.
+    fn child(&mut self, commands: &str) -> String {
+        self.run(self.members.len() - 1, commands)
+    }
+
+    fn deliver(&mut self) -> bool {
+        let mut queues = self.members.iter().enumerate();
+        let first =
+            queues.find_map(|(at, it)| Some((at, it.instance.parcels().first_key_value()?)));
+        let Some((sender, (&parcel, content))) = first else { return false };
+        let (from, mut child) = (self.members[sender].instance.key(), None);
+        let (to, command) = match content.clone() {
+            Parcel::StartChild { call, definition, version, variables, .. } => {
+                let key = Key::instance_of(Partition(0), self.members.len() as u64 + 1);
+                let driver =
+                    Driver { instance: Instance::unborn(key), ..Driver::new(model(self.called)) };
+                let start = StartInstance {
+                    definition: DefinitionRef { key: definition, version },
+                    parent: Some(Parent { instance: from, call, depth: 1 }),
+                    variables,
+                    ..driver.start_of(&[])
+                };
+                self.members.push(driver);
+                child = Some(key);
+                (key, Command::Start(start))
+            }
+            Parcel::ToParent { parent, call, news } => {
+                let heard = HearChild { call, child: Some(from), news, decided: false };
+                (parent, Command::ChildNews(heard))
+            }
+            Parcel::CancelChild { child } => (child, Command::Cancel),
+            Parcel::UndoChild { child, operator, reason } => {
+                (child, Command::Undo { operator, reason })
+            }
+            _ => (from, Command::ParcelDelivered { parcel, child }),
+        };
+        // A refusal counts as an answer.
+        let _ = self.member(to.sequence() as usize - 1).command(&command);
+        let _ = self.member(sender).command(&Command::ParcelDelivered { parcel, child });
+        true
+    }
+
+    /// The outcome of the caller, or where it is. `pay` stands for a job that has gone out.
+    fn state(&self) -> String {
+        let caller = &self.members[0];
+        match (caller.instance.outcome(), caller.instance.incidents().values().next()) {
+            (Some(outcome), _) => format!("{} {}", outcome.class.as_str(), outcome.code),
+            (_, Some(it)) if it.code == IncidentCode::NotEarned => it.message.clone(),
+            _ => caller.nodes().join(", "),
+        }
+    }
+
+    fn incident(&self) -> u32 {
+        self.members[0].instance.incidents().keys().next().expect("it has stopped").0
+    }
+}
+
+const PAY: &str = "job pay -> e\nend e";
+const WITH_TIMER: &str = "start s -> c\nCALL\nflow c -> b\nboundary t on=c duration=PT1H -> b
+    user b assignee=bob -> pay\njob pay -> e\nend e";
+const CFO_THEN_ZED: &str =
+    "start s -> a\nuser a who=cfo +guarded=amount -> z\nuser z assignee=zed -> e\nend e";
+const CFO: &str = "start s -> a\nuser a who=cfo +guarded=amount -> e\nend e";
+const READ_LATER: &str = "start s -> a\nuser a assignee=ann -> z\nuser z assignee=zed -> x
+    xor x -> no [= decisions.a = \"reject\"], e default
+    end e outcome=e\nend no outcome=no rejected";
+const HOUR: &str = "wait 3600000";
+
+#[test]
+fn a_timer_on_a_call_carries_no_refusal_away() {
+    let both = "start s -> a\nuser a who=ann,cy +mode=all +waitAll=true -> e\nend e";
+    for called in [READ_LATER, both] {
+        for (word, wanted) in [("reject", "rejected c"), ("approve", "b")] {
+            let mut family = Family::start(WITH_TIMER, called);
+            family.child(&format!("complete a user=ann decision={word}"));
+            family.caller(HOUR);
+            assert_eq!(family.state(), wanted, "{called}");
+        }
+    }
+}
+
+#[test]
+fn a_rejection_counts_while_its_news_is_on_the_way() {
+    let mut family = Family::start(WITH_TIMER, CFO);
+    family.delivers = false;
+    family.child("complete a user=cfo decision=reject");
+    family.caller(HOUR);
+    assert_eq!(family.state(), "rejected c");
+}
+
+#[test]
+fn an_error_event_that_names_the_rejection_has_read_it() {
+    let caller = WITH_TIMER.replace("duration=PT1H", "error=rejected");
+    let mut family = Family::start(&caller, CFO);
+    family.child("complete a user=cfo decision=reject");
+    family.caller("complete b user=bob");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_guard_outlasts_its_call_if_it_was_approved() {
+    for (in_child, wanted) in [("complete a user=cfo", "c, t"), ("set $note=1", "pay")] {
+        let mut family = Family::start(WITH_TIMER, CFO_THEN_ZED);
+        family.child(in_child);
+        family.caller(&format!("{HOUR}; complete b user=bob $amount=90000"));
+        assert!(wanted.starts_with(&family.state()), "{}", family.state());
+    }
+}
+
+#[test]
+fn a_value_that_stays_in_the_called_instance_approves_no_other() {
+    let one_way = format!("start s -> c\nONE_WAY\nflow c -> pay\n{PAY}");
+    let mut family = Family::start(&one_way, CFO);
+    family.child("complete a user=cfo");
+    assert_eq!(family.state(), "pay");
+
+    let mut family = Family::start(&one_way, CFO);
+    family.members[0].may_stop = true;
+    family.child("complete a user=cfo $amount=50");
+    assert!(family.state().contains("amount has changed since c"), "{}", family.state());
+    family.caller(&format!("resolve #{} $amount=50", family.incident()));
+    family.child("complete a user=cfo");
+    assert_eq!(family.state(), "pay");
+
+    let mut family = Family::start(WITH_TIMER, CFO_THEN_ZED);
+    family.members[0].may_stop = true;
+    family.child("complete a user=cfo $amount=50");
+    family.caller(&format!("{HOUR}; complete b user=bob"));
+    assert!(family.state().contains("amount has changed since c"), "{}", family.state());
+}
+
+#[test]
+fn nobody_retracts_over_what_a_running_call_has_sent() {
+    let caller = "start s -> a\nuser a assignee=cfo -> c\nCALL\nflow c -> e\nend e";
+    let by_endpoint = "start s -> b\ntimer b duration=PT1H -> pay
+        <serviceTask id=\"pay\" quorate:endpoint=\"erp\"/>\nflow pay -> e\nend e";
+    let by_signal = "start s -> b\ntimer b duration=PT1H -> pay
+        throw pay signal=paid -> z\nuser z -> e\nend e";
+    for called in [by_endpoint, by_signal] {
+        for (has_sent, delivers) in [(false, true), (true, true), (true, false)] {
+            let mut family = Family::start(caller, called);
+            family.caller("complete a user=cfo");
+            family.delivers = delivers;
+            family.child(if has_sent { HOUR } else { "wait 1" });
+            let printed = family.caller("retract a user=cfo");
+            assert_eq!(printed.starts_with("! RETRACT_NOT_POSSIBLE"), has_sent, "{printed}");
+        }
+    }
+}
+
+#[test]
+fn an_event_that_replaces_the_flow_pays_no_other_amount() {
+    let caller =
+        "start s -> a\nuser a who=cfo +guarded=amount -> b\nuser b -> done\nend done outcome=done
+        sub p event {\nstart ps signal=stop -> pay\njob pay -> e\nend e outcome=e\n}";
+    let mut family = Family::start(caller, CFO);
+    family.members[0].may_stop = true;
+    family.caller("complete a user=cfo; signal stop $amount=90000");
+    assert!(family.state().contains("an event has ended that flow"), "{}", family.state());
+    family.caller(&format!("resolve #{}", family.incident()));
+    assert!(family.state().contains("an event has ended that flow"), "{}", family.state());
+    family.caller(&format!("resolve #{} $amount=100", family.incident()));
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_local_variable_does_not_hide_the_approved_one() {
+    let caller = "start s -> a\nuser a who=cfo +guarded=amount -> p
+        sub p -> e {\nstart ps -> b\nuser b -> pay\njob pay -> pe\nend pe\n}\nend e";
+    let mut family = Family::start(caller, CFO);
+    family.members[0].may_stop = true;
+    family.caller("complete a user=cfo; set in=p local $amount=90000; complete b");
+    assert!(family.state().contains("amount has changed since a"), "{}", family.state());
+}
