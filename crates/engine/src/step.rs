@@ -230,6 +230,8 @@ fn go_on(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) -> Result<(), 
     }
     account::calls::check_writes(ctx, before)?;
     walk::run(ctx)?;
+    account::elsewhere::take_back_jobs(ctx, before);
+    account::refused_ends::end_open_work(ctx);
     account::last_check::stop_open_jobs(ctx, before);
     approval::ask_all_again(ctx);
     approval::end_writes(ctx);

@@ -4,14 +4,18 @@
 //! call need not hand its values back. So the caller looks for itself.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use bpmn::ElementKind;
+use expr::Value;
 
-use super::{Entry, calls, refusals, rests};
+use super::{Entry, Point, calls, refusals, refused_ends, rests};
 use crate::back::Spot;
 use crate::command::Command;
 use crate::ctx::Ctx;
-use crate::event::{DebtKind, OutcomeClass};
+use crate::element::call_activity::OUTCOME_VARIABLES;
+use crate::event::{DebtKind, Outcome, OutcomeClass};
+use crate::flow::route;
 use crate::instance::{ActivityState, Instance, Measure, Visit};
 use crate::key::Key;
 use crate::{approval, is_refusal};
@@ -43,12 +47,68 @@ pub(crate) fn has_worked(ctx: &Ctx<'_>, child: Key) -> bool {
     inside(ctx, child, has_worked) == Some(true)
 }
 
-/// True if a call was broken off while a refusal stood in the called instance. An error event that names
-/// the rejection has read it.
-pub(super) fn was_refused(ctx: &Ctx<'_>, visit: &Visit) -> bool {
-    let Some(call) = ctx.state().account().broken_off(visit) else { return false };
-    let is_unread = |there: &Ctx<'_>| !(call.is_by_error && is_rejected(there)) && refuses(there);
-    inside(ctx, call.child, is_unread) == Some(true)
+/// True if the refusal of a called instance stands in its caller: the call was broken off over it, or no
+/// line has read how it has ended. An error event that names the rejection has read it.
+pub(super) fn was_refused(ctx: &Ctx<'_>, spot: Spot) -> bool {
+    let visit = spot.visit(ctx.state());
+    if let Some(call) = ctx.state().account().broken_off(visit) {
+        let is_unread =
+            |there: &Ctx<'_>| !(call.is_by_error && is_rejected(there)) && refuses(there);
+        return inside(ctx, call.child, is_unread) == Some(true);
+    }
+    // A mapping of the outcome says that the file goes on with it.
+    let is_for_lines = |_: &&Key| {
+        let reads = |lines| ctx.model.reads_behind(visit.element, lines, &OUTCOME_VARIABLES);
+        reads(true) && !reads(false) && !ctx.state().is_of_earlier_version(visit)
+    };
+    let child = visit.called.last().filter(is_for_lines);
+    let outcome = child.and_then(|it| ctx.library.instance(*it)?.outcome().cloned());
+    outcome.is_some_and(|it| it.class == OutcomeClass::Rejected && !is_read(ctx, visit, &it))
+}
+
+/// True if lines behind a call have seen its rejection, and would have chosen otherwise for another end.
+fn is_read(ctx: &Ctx<'_>, call: &Visit, outcome: &Outcome) -> bool {
+    let (state, definition) = (ctx.state(), ctx.model.definition());
+    let named = |code: &str, class: OutcomeClass| {
+        OUTCOME_VARIABLES.map(Arc::from).into_iter().zip([code, class.as_str()].map(Value::from))
+    };
+    state.way().into_iter().any(|(branch, index)| {
+        let visit = &state.branch(branch).path[index];
+        let Some(choice) = visit.decision.as_ref().filter(|_| visit.gave >= call.gave) else {
+            return false;
+        };
+        let seen = named(&outcome.code, outcome.class);
+        let mut seen = seen.filter_map(|(name, own)| Some(*choice.inputs.get(&name)? == own));
+        let lines = ctx.element(visit.element).outgoing.iter();
+        let conditions = lines.filter_map(|it| definition.flow(*it).condition.as_ref());
+        let mut codes = conditions.flat_map(|it| ctx.model.program(it).texts()).chain([""]);
+        let chooses_otherwise = |code: &str| {
+            let mut inputs = choice.inputs.clone();
+            inputs.extend(named(code, OutcomeClass::Completed));
+            let chosen = route::choose(ctx, branch, visit.element, &inputs).ok().flatten();
+            chosen.is_none_or(|it| it.flows != choice.flows)
+        };
+        seen.next() == Some(true) && seen.all(|it| it) && codes.any(chooses_otherwise)
+    })
+}
+
+/// True if the lines at a place can read how a call has ended.
+pub(super) fn may_read_end(ctx: &Ctx<'_>, call: &Visit, at: Point) -> bool {
+    let (Point::Out(element), false) = (at, call.called.is_empty()) else { return false };
+    let lines = ctx.element(element).outgoing.iter();
+    let conditions = lines.filter_map(|it| ctx.model.definition().flow(*it).condition.as_ref());
+    conditions.flat_map(|it| ctx.model.read_by(it)).any(|it| OUTCOME_VARIABLES.contains(&&**it))
+}
+
+/// True if the initiator has changed a variable in a new submit in the instance whose call ended at a revision.
+pub(super) fn was_submitted_in(ctx: &Ctx<'_>, ended_at: u64, name: &str) -> bool {
+    let visits = ctx.state().visits_that_stand().into_iter().map(|(_, visit)| visit);
+    let mut children = visits.filter(|it| it.gave == ended_at).flat_map(|it| &it.called);
+    let is_hers = |there: &Ctx<'_>| {
+        let changed = rests::changed(there.state(), Instance::ROOT_BRANCH, 0, 0);
+        changed.iter().any(|it| &*it.name == name && it.is_submitted(there))
+    };
+    children.any(|child| inside(ctx, *child, is_hers) == Some(true))
 }
 
 fn is_rejected(ctx: &Ctx<'_>) -> bool {
@@ -61,7 +121,8 @@ fn refuses(ctx: &Ctx<'_>) -> bool {
     let tasks = state.activities().having(Measure::Tasks);
     let mut tasks = tasks.filter(|(_, it)| ctx.model.is_main(it.element));
     is_rejected(ctx)
-        || !refusals::standing(ctx, None).is_empty()
+        || !refusals::unsettled(ctx).is_empty()
+        || refused_ends::has_one(ctx)
         || tasks.any(|(id, _)| is_refusal(&approval::if_silence_approves(ctx, *id)))
         || running(state).any(|it| inside(ctx, it, refuses) == Some(true))
 }
@@ -72,7 +133,7 @@ pub(super) fn had_approved(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
         .state()
         .account()
         .broken_off(visit)
-        .and_then(|call| inside(ctx, call.child, |there| calls::approved(there, None)));
+        .and_then(|call| inside(ctx, call.child, |there| calls::approved(there, None, false)));
     let names = calls::handed(ctx.model, visit.element, name);
     approved.is_some_and(|approved| names.iter().any(|it| approved.contains(it)))
 }
@@ -104,10 +165,10 @@ pub(super) fn kept_there(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     });
     let children = visit.called.iter().copied().chain(broken_off.map(|it| it.child));
     let differing = |there: &Ctx<'_>| {
-        let (approved, root) = (calls::approved(there, None), Instance::ROOT_BRANCH);
+        let (approved, root) = (calls::approved(there, None, false), Instance::ROOT_BRANCH);
         let mut changed = rests::changed(there.state(), root, 0, 0);
         changed.retain(|it| approved.contains(&*it.name) && !came_back(&it.name));
-        let differs = |(name, value): &(&std::sync::Arc<str>, &expr::Value)| {
+        let differs = |(name, value): &(&Arc<str>, &Value)| {
             let names = calls::handed(ctx.model, visit.element, name);
             let mut changed =
                 changed.iter().filter(|it| names.iter().any(|name| *name == *it.name));

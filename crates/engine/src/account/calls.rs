@@ -5,10 +5,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Text};
+use bpmn::{ElementIndex, ElementKind, FieldAccess, Text};
 
 use super::words::{EVERY, is_approval};
 use super::{called, rests, way};
+use crate::back::rules_of;
 use crate::command::DefinitionRef;
 use crate::ctx::Ctx;
 use crate::event::DebtKind;
@@ -48,7 +49,15 @@ fn is_guarded_below(
     (name, is_by_submit): (&str, bool),
     seen: &mut BTreeSet<(Arc<str>, String)>,
 ) -> bool {
-    let mut names = handed(caller, call, name);
+    is_any_guarded(ctx, called, (handed(caller, call, name), is_by_submit), seen)
+}
+
+fn is_any_guarded(
+    ctx: &Ctx<'_>,
+    called: &DefinitionRef,
+    (mut names, is_by_submit): (Vec<String>, bool),
+    seen: &mut BTreeSet<(Arc<str>, String)>,
+) -> bool {
     names.retain(|it| seen.insert((called.key.clone(), it.clone())));
     let Some(model) = (!names.is_empty()).then(|| ctx.library.model(called)).flatten() else {
         return false;
@@ -87,14 +96,24 @@ fn newest_called(ctx: &Ctx<'_>, model: &Model, call: ElementIndex) -> Option<Def
 }
 
 /// True if the work of an element reaches outside of the family. That of a call does if the called
-/// process has such an element, or calls further.
+/// process has such an element, or one of those that it calls.
 pub(crate) fn sends(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     let kind = &ctx.element(element).kind;
     if !matches!(kind, ElementKind::CallActivity(_)) {
         return super::goes_out(kind);
     }
     let model = ctx.state().account().called(element).and_then(|it| ctx.library.model(it));
-    model.is_some_and(|it| it.definition().elements.iter().any(|it| super::goes_out(&it.kind)))
+    model.is_some_and(|it| sends_in(ctx, &it, DEPTH_MAX))
+}
+
+fn sends_in(ctx: &Ctx<'_>, model: &Model, depth: usize) -> bool {
+    (0u32..).map(ElementIndex).zip(&model.definition().elements).any(|(element, it)| {
+        let called = newest_called(ctx, model, element).and_then(|it| ctx.library.model(&it));
+        match called.filter(|_| depth > 0) {
+            Some(called) => sends_in(ctx, &called, depth - 1),
+            None => super::goes_out(&it.kind),
+        }
+    })
 }
 
 /// True if a change of a variable concerns the people of the process that a call starts.
@@ -111,6 +130,33 @@ pub(super) fn rests_on(ctx: &Ctx<'_>, call: ElementIndex, name: &str, is_by_subm
     })
 }
 
+/// True if a call hands a variable back that is made of what its process guards.
+pub(super) fn hands_back_guarded(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
+    let source = ctx.element(call);
+    let (ElementKind::CallActivity(rules), Some(called)) =
+        (&source.kind, ctx.state().account().called(call))
+    else {
+        return false;
+    };
+    let outputs = rules.outputs.iter().chain(&source.extras().outputs);
+    let own = outputs.filter(|it| it.target.first().is_some_and(|it| it == name));
+    let read = own.flat_map(|it| ctx.model.read_by_mappings(std::slice::from_ref(it)));
+    is_any_guarded(
+        ctx,
+        called,
+        (read.map(ToString::to_string).collect(), false),
+        &mut BTreeSet::new(),
+    )
+}
+
+/// True if the process of a call names a variable in `guarded`, under a name that it gets it by.
+pub(super) fn names_as_guarded(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
+    let model = ctx.state().account().called(call).and_then(|it| ctx.library.model(it));
+    model.is_some_and(|it| {
+        handed(ctx.model, call, name).iter().any(|name| it.guarded().contains(name))
+    })
+}
+
 /// The variables that this instance has changed although they were approved in a caller. The caller
 /// asks again when it gets them back. Until then nothing may go out with them.
 pub(crate) fn changed_against_callers(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
@@ -124,8 +170,33 @@ pub(crate) fn changed_against_callers(ctx: &Ctx<'_>, branch: LocalId) -> Vec<Str
     if changed.is_empty() {
         return Vec::new();
     }
-    let guarded = guarded_by_callers(ctx, DEPTH_MAX);
-    changed.iter().map(|it| it.name.to_string()).filter(|name| guarded.contains(name)).collect()
+    let guarded = guarded_by_callers(ctx, false, DEPTH_MAX);
+    let is_submitted = |it: &rests::Changed| it.is_submitted(ctx);
+    let seen = changed.iter().any(is_submitted).then(|| guarded_by_callers(ctx, true, DEPTH_MAX));
+    changed.retain(|it| {
+        guarded.contains(&*it.name)
+            || (is_submitted(it) && seen.iter().any(|all| all.contains(&*it.name)))
+    });
+    changed.iter().map(|it| it.name.to_string()).collect()
+}
+
+/// The variables whose copies here are not what a caller has approved beside the call since it opened.
+pub(super) fn left_behind_by_callers(ctx: &Ctx<'_>, branch: LocalId) -> Vec<String> {
+    let state = ctx.state();
+    let is_waived = state.account().waived_at(DebtKind::Value, OF_CALLERS).is_some();
+    let Some(parent) = state.parent().filter(|_| !is_waived) else { return Vec::new() };
+    let found = called::inside(ctx, parent.instance, |caller| {
+        let call = caller.state().activity(parent.call)?;
+        let mut changed = rests::changed(caller.state(), call.branch, call.revision, 0);
+        let approved = (!changed.is_empty()).then(|| approved(caller, None, false))?;
+        changed.retain(|it| approved.contains(&*it.name));
+        let old = changed.iter().flat_map(|it| {
+            let names = handed(caller.model, call.element, &it.name).into_iter();
+            names.filter(|name| state.variable(branch, name).is_some_and(|own| it.was(own)))
+        });
+        Some(old.collect())
+    });
+    found.flatten().unwrap_or_default()
 }
 
 /// Refuses what a person has just changed against a caller, if work can still go out here.
@@ -160,19 +231,25 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
 }
 
 /// The variables of a called instance that approvals on the way to its call rest on.
-fn guarded_by_callers(ctx: &Ctx<'_>, depth: usize) -> BTreeSet<String> {
+fn guarded_by_callers(ctx: &Ctx<'_>, is_by_submit: bool, depth: usize) -> BTreeSet<String> {
     let Some(parent) = ctx.state().parent().filter(|_| depth > 0) else { return BTreeSet::new() };
     let found = called::inside(ctx, parent.instance, |caller| {
         let call = caller.state().activity(parent.call)?;
-        let mut names = guarded_by_callers(caller, depth - 1);
-        names.extend(approved(caller, Some(call.branch)));
+        let mut names = guarded_by_callers(caller, is_by_submit, depth - 1);
+        names.extend(approved(caller, Some(call.branch), is_by_submit));
         Some(names.iter().flat_map(|name| handed(caller.model, call.element, name)).collect())
     });
     found.flatten().unwrap_or_default()
 }
 
-/// The variables that approvals guard on the way to a branch, or anywhere.
-pub(super) fn approved(ctx: &Ctx<'_>, to: Option<LocalId>) -> BTreeSet<String> {
+/// The variables that approvals on the way to a branch guard, also those in callers.
+pub(crate) fn approved_in_family(ctx: &Ctx<'_>, branch: LocalId) -> BTreeSet<String> {
+    &approved(ctx, Some(branch), false) | &guarded_by_callers(ctx, false, DEPTH_MAX)
+}
+
+/// The variables that approvals guard on the way to a branch, or anywhere. Against a new submit, a node
+/// without guards has all that it showed.
+pub(super) fn approved(ctx: &Ctx<'_>, to: Option<LocalId>, is_by_submit: bool) -> BTreeSet<String> {
     let (state, mut names) = (ctx.state(), BTreeSet::new());
     let seen = state.variables_seen(to.unwrap_or(Instance::ROOT_BRANCH));
     for spot in way::current(ctx.model.definition(), state, to) {
@@ -181,10 +258,18 @@ pub(super) fn approved(ctx: &Ctx<'_>, to: Option<LocalId>) -> BTreeSet<String> {
             && visit.done.as_ref().is_some_and(|it| is_approval(it.decision.as_deref()));
         let guards = |name: &&Arc<str>| {
             if is_approved {
+                let rules = rules_of(ctx, visit.element);
+                let is_of_others =
+                    visit.decided.iter().any(|it| Some(&*it.operator) != state.initiator());
                 rests::guards(ctx, visit.element, name)
+                    || (is_by_submit
+                        && is_of_others
+                        && rules.guarded.is_empty()
+                        && rules.fields.access(name) != FieldAccess::Hidden)
             } else {
                 called::had_approved(ctx, visit, name)
-                    || (!visit.called.is_empty() && rests_on(ctx, visit.element, name, false))
+                    || (!visit.called.is_empty()
+                        && rests_on(ctx, visit.element, name, is_by_submit))
             }
         };
         names.extend(seen.keys().filter(guards).map(ToString::to_string));

@@ -7,14 +7,17 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{Element, ElementIndex, ElementKind, Trigger};
 
-use super::{Entry, Point, can_approve, can_reach, refusals, rests, still_to_come, tokens, way};
+use super::{
+    Entry, Point, can_approve, can_reach, goes_out, refusals, rests, still_to_come, tokens, way,
+};
 use crate::back::rules_of;
-use crate::ctx::{Ctx, Move};
-use crate::element::compensation;
-use crate::event::{BranchStopped, BranchUnparked};
-use crate::instance::{ActivityState, Instance, Measure, Place, Stage};
+use crate::ctx::Ctx;
+use crate::element::{compensation, repetition, waiting};
+use crate::event::BranchStopped;
+use crate::flow::region;
+use crate::instance::{Instance, Measure, Place, Stage};
 use crate::key::LocalId;
 
 /// The other tokens, as seen from work that is about to go out.
@@ -36,12 +39,25 @@ impl Others {
         behind.extend(can_reach(definition, hosts, None).into_iter().map(Point::element));
         let mut tokens = tokens(state);
         tokens.retain(|(it, _)| {
-            let is_held = matches!(state.branch(*it).at, Place::Activity(id) if waits(state, id));
+            let is_held =
+                matches!(state.branch(*it).at, Place::Activity(id) if waiting::waits(state, id));
             *it != branch && !is_held && !state.is_of_another_run(*it, branch)
         });
         let places = tokens.iter().map(|it| it.1);
-        let reach = way::reach_until(definition, places, |it| behind.contains(&it.element()));
+        // An event may be the answer to this very work.
+        let is_wall = |it: Point| behind.contains(&it.element()) || waits_for_event(ctx, it);
+        let reach = way::reach_until(definition, places, is_wall);
         Self { tokens, behind, reach }
+    }
+}
+
+fn waits_for_event(ctx: &Ctx<'_>, at: Point) -> bool {
+    let Point::In(element) = at else { return false };
+    match &ctx.element(element).kind {
+        ElementKind::CatchEvent(catch) => {
+            catch.triggers.iter().any(|it| !matches!(it, Trigger::Timer(_) | Trigger::Link { .. }))
+        }
+        kind => matches!(kind, ElementKind::ReceiveTask { .. }),
     }
 }
 
@@ -52,26 +68,43 @@ fn outdated(ctx: &Ctx<'_>, branch: LocalId) -> Vec<Entry> {
     found
 }
 
-/// True if other tokens may still read a refusal, or are on their way to a node that is asked again.
-fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
+/// True if other tokens have a refusal to settle, or are on their way to a node that has to decide again.
+pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
     let (state, definition) = (ctx.state(), ctx.model.definition());
-    let mut refusals = refusals::standing(ctx, None);
-    refusals.retain(|it| !state.is_of_another_run(it.entry.spot.branch, branch));
-    let guards = |node: &ElementIndex| {
-        !rules_of(ctx, *node).guarded.is_empty()
-            || matches!(ctx.element(*node).kind, ElementKind::CallActivity(_))
-    };
-    let mut nodes: Vec<ElementIndex> = state.account().asked_again().filter(guards).collect();
+    let mut refusals = refusals::unsettled(ctx);
+    refusals.retain(|it| {
+        !state.is_of_another_run(it.entry.spot.branch, branch)
+            && !refusals::is_on(state, &it.way, branch, Point::In(element))
+    });
+    let mut nodes: Vec<ElementIndex> = asked_again(ctx).collect();
     nodes.extend(outdated(ctx, branch).iter().map(|it| it.element));
-    if (refusals.is_empty() && nodes.is_empty())
+    // The flow has gone back to before these forks, and this branch has stayed.
+    let regions = state.branches_around(branch).map(|it| state.branch(it).region);
+    let forks = regions.filter(|it| state.is_aside(*it)).filter_map(|it| state.region(it).element);
+    let forks: Vec<ElementIndex> = forks.collect();
+    if (refusals.is_empty() && nodes.is_empty() && forks.is_empty())
         || compensation::is_handler(state, branch)
         || !can_approve(definition, Point::In(element), None)
     {
         return false;
     }
     let others = Others::of(ctx, branch, element);
-    nodes.iter().any(|node| others.reach.contains(&Point::In(*node)))
+    let decides_before_fork = |at: &Point| {
+        let Point::In(node) = *at else { return false };
+        let is_before = |fork: &ElementIndex| still_to_come(definition, &[*at]).contains(fork);
+        matches!(ctx.element(node).kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_))
+            && forks.iter().any(is_before)
+    };
+    others.reach.iter().any(|at| nodes.contains(&at.element()) || decides_before_fork(at))
         || refusals.iter().any(|it| it.may_be_read_at(ctx, &others.tokens, Some(&others.reach)))
+}
+
+/// The nodes that guard something, were asked again, and have not been passed since.
+pub(super) fn asked_again(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> {
+    ctx.state().account().asked_again().filter(|node| {
+        !rules_of(ctx, *node).guarded.is_empty()
+            || matches!(ctx.element(*node).kind, ElementKind::CallActivity(_))
+    })
 }
 
 /// The approvals of other values that no token is on its way to renew.
@@ -84,37 +117,67 @@ pub(super) fn unsettled(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -
     found
 }
 
-/// Makes work wait while other tokens settle something. True if it waits.
-pub(crate) fn holds_up(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
-    let must_wait = is_being_settled(ctx, branch, element);
+/// True for an element that sends something, or takes its own copy of variables for what is inside it.
+pub(crate) fn may_wait(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    let source = ctx.element(element);
+    let has_copies = source.extras().repeat.is_some() || !source.extras().inputs.is_empty();
+    let is_inside = |it: &Element| {
+        let around = std::iter::successors(it.parent, |it| ctx.element(*it).parent);
+        around.into_iter().any(|it| it == element)
+    };
+    let mut all = ctx.model.definition().elements.iter();
+    goes_out(&source.kind)
+        || (has_copies
+            && matches!(source.kind, ElementKind::SubProcess { .. })
+            && all.any(|it| goes_out(&it.kind) && is_inside(it)))
+}
+
+/// Makes a branch wait while other tokens settle something. True if it waits.
+pub(crate) fn holds_up(
+    ctx: &mut Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    stage: Stage,
+) -> bool {
+    let must_wait = may_wait(ctx, element) && is_being_settled(ctx, branch, element);
     if must_wait {
-        let (activity, stage, at) = (ctx.next_id(), Stage::Working, ctx.now);
+        let (activity, at) = (ctx.next_id(), ctx.now);
         ctx.emit(BranchStopped { activity, branch, element, stage, at });
     }
     must_wait
 }
 
-/// Lets work go on that has nothing left to wait for. True if there was any.
-pub(crate) fn go_on(ctx: &mut Ctx<'_>) -> bool {
+/// A worker reads the variables when it takes a job. So a job that nobody has waits too, while a node has to
+/// decide again. One that was tried keeps its key unless its next attempt could see another value.
+pub(crate) fn take_back_jobs(ctx: &mut Ctx<'_>, before: &Instance) {
     let state = ctx.state();
-    // The runs of one job wait for the same.
-    let mut seen = BTreeSet::new();
-    let free = state.activities().having(Measure::Parked).find(|(id, it)| {
-        waits(state, **id)
-            && seen.insert((it.element, state.branch(it.branch).region))
-            && !is_being_settled(ctx, it.branch, it.element)
-    });
-    let Some((id, open)) = free else { return false };
-    let (activity, branch, element) = (*id, open.branch, open.element);
-
-    ctx.emit(BranchUnparked { activity });
-    ctx.push(Move::Work { branch, element });
-    true
-}
-
-/// True for the activity of work that waits for other branches.
-pub(crate) fn waits(state: &Instance, activity: LocalId) -> bool {
-    let stopped = ActivityState::Parked { stage: Stage::Working };
-    state.activity(activity).is_some_and(|it| it.state == stopped)
-        && !state.incidents().values().any(|it| it.activity == Some(activity))
+    if asked_again(ctx).next().is_none() && state.kept().is_empty() {
+        return;
+    }
+    let is_free = |id: LocalId, opened: u64| {
+        let (Some(job), Some(was)) = (state.job(id), before.job(id)) else { return false };
+        // The engine makes the request of an endpoint once, and anew after an incident.
+        let is_called = job.dispatch.is_some() && was.attempts_left > 0;
+        job.lease.is_none()
+            && job.handler.is_none()
+            && job.continues.is_none()
+            && job.attempts_left > 0
+            && !is_called
+            && (job.attempt == 0 || state.changed_since(opened).next().is_some())
+    };
+    let free = state.activities().having(Measure::Jobs);
+    let free = free
+        .filter(|(id, it)| goes_out(&ctx.element(it.element).kind) && is_free(**id, it.revision));
+    for (id, branch, element) in
+        free.map(|(id, it)| (*id, it.branch, it.element)).collect::<Vec<_>>()
+    {
+        if is_being_settled(ctx, branch, element) {
+            region::cancel_activity(ctx, id);
+            // Its mappings are evaluated anew, but a run keeps its item.
+            if !repetition::is_run(ctx.state(), branch, element) {
+                ctx.clear_locals(branch);
+            }
+            holds_up(ctx, branch, element, Stage::Entering);
+        }
+    }
 }

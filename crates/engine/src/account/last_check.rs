@@ -20,7 +20,7 @@ use crate::key::LocalId;
 
 /// All that the account lacks on the way to a branch, or anywhere.
 pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
-    if !ctx.state().account().has_decision() {
+    if !ctx.state().account().has_decision() && !rests::may_be_outdated(ctx) {
         return Vec::new();
     }
     let mut found: Vec<Entry> =
@@ -58,7 +58,8 @@ pub(crate) fn missing_at(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) 
     others.extend(locals::hidden(ctx, branch, element));
     others.retain(|it| !found.iter().any(|own| (own.kind, own.id) == (it.kind, it.id)));
     found.extend(others);
-    let names = calls::changed_against_callers(ctx, branch);
+    let mut names = calls::changed_against_callers(ctx, branch);
+    names.extend(calls::left_behind_by_callers(ctx, branch));
     if let Some(index) =
         ctx.state().branch(branch).path.len().checked_sub(1).filter(|_| !names.is_empty())
     {

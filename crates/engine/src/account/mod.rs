@@ -86,7 +86,7 @@ impl Entry {
             DebtKind::Word => format!("the word `{names}`{of} at {node} is no approval"),
             DebtKind::Value if self.id == calls::OF_CALLERS => {
                 format!(
-                    "{names} has changed since a calling process approved it, and only that can ask again: set it back, or reroute the caller"
+                    "{names} is not what a calling process has approved, and only that can ask again: set it to that value, or reroute the caller"
                 )
             }
             DebtKind::Value if rests::is_replaced(ctx, self.element) => {

@@ -3,21 +3,24 @@
 //! A refusal stands until its node is decided anew, it is undone or waived, the file says
 //! `onReject="line"`, or a line that was taken has read it. It is never lost: once no token can come
 //! to a line that may read it, the instance ends as rejected.
+//!
+//! A line that leads only to a refusing end, or back to the node, carries the refusal there. If an event
+//! takes that token away, the refusal stands again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, Expression, FlowIndex, OnReject};
+use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex, OnReject};
 use expr::Value;
 
-use super::{Entry, Point, called, can_approve, tokens, way};
+use super::{Entry, Point, called, can_approve, can_reach, tokens, way};
 use crate::back::{self, Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::DECISIONS;
 use crate::element::compensation;
 use crate::event::{Automatic, Cause, DebtKind, IncidentCode, OutcomeClass, TaskDecided};
-use crate::flow::{region, route};
+use crate::flow::{reach, region, route};
 use crate::instance::{ActivityState, DECISION, Decision, Instance, Measure, Place};
 use crate::key::LocalId;
 use crate::model::Role;
@@ -32,6 +35,8 @@ pub(crate) struct Refusal {
     pub(crate) entry: Entry,
     /// True if a variable was computed from it.
     is_computed: bool,
+    /// The way that the file draws for it, while a token carries it there. Otherwise empty.
+    pub(super) way: BTreeSet<ElementIndex>,
 }
 
 /// The refusals that stand on the way to a branch, or anywhere. The oldest comes first.
@@ -41,7 +46,14 @@ pub(crate) fn standing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Refusal> {
 
 /// Those of them that are newer than a revision.
 pub(super) fn standing_since(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64) -> Vec<Refusal> {
-    standing_in(ctx, to, since, true)
+    let mut found = standing_in(ctx, to, since, true);
+    found.retain(|it| it.way.is_empty());
+    found
+}
+
+/// The refusals that stand, and those that a token carries.
+pub(super) fn unsettled(ctx: &Ctx<'_>) -> Vec<Refusal> {
+    standing_in(ctx, None, ctx.state().account().unnamed_moves()[1], true)
 }
 
 /// A task beside the flow does not end the instance, but nothing goes out behind its refusal: the
@@ -50,7 +62,8 @@ pub(crate) fn end_beside(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementInd
     let refusals = standing_in(ctx, Some(branch), ctx.state().account().unnamed_moves()[1], false);
     let here = [(branch, Point::In(element))];
     let is_lost = |it: &Refusal| {
-        it.entry.spot.branch != Instance::ROOT_BRANCH
+        it.way.is_empty()
+            && it.entry.spot.branch != Instance::ROOT_BRANCH
             && !ctx.state().branch(it.entry.spot.branch).at.is_over()
             && !it.may_be_read(ctx, &here)
     };
@@ -80,9 +93,9 @@ fn standing_in(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64, is_main: bool) ->
         {
             continue;
         }
-        if called::was_refused(ctx, visit) {
+        if called::was_refused(ctx, spot) {
             let entry = Entry::new(DebtKind::Refusal, state, spot, id);
-            found.push(Refusal { entry, is_computed: false });
+            found.push(Refusal { entry, is_computed: false, way: BTreeSet::new() });
         }
         let Some(done) = visit.done.as_deref() else { continue };
         if !done.decision.as_deref().is_some_and(is_refusal)
@@ -92,7 +105,12 @@ fn standing_in(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64, is_main: bool) ->
         }
         let people = Vec::from_iter(done.dissenters.last().or(done.handlers.last()).cloned());
         let entry = Entry { people, ..Entry::new(DebtKind::Refusal, state, spot, id) };
-        found.extend(unless_read(ctx, read.get_or_insert_with(|| readings(ctx)), entry));
+        match first_reading(ctx, read.get_or_insert_with(|| readings(ctx)), &entry) {
+            Read::Not { is_computed } => {
+                found.push(Refusal { entry, is_computed, way: BTreeSet::new() })
+            }
+            Read::At(line) => found.extend(carried(ctx, line, entry)),
+        }
     }
     found.sort_by_key(|it| it.entry.id);
     found
@@ -103,7 +121,45 @@ pub(super) fn is_read_by(ctx: &Ctx<'_>, spot: Spot, counts: &dyn Fn(Spot) -> boo
     let (state, mut readings) = (ctx.state(), readings(ctx));
     readings.retain(|it| it.spot.visit(state).decision.is_none() || counts(it.spot));
     let id = spot.visit(state).done.as_ref().map_or(0, |done| done.revision);
-    unless_read(ctx, &readings, Entry::new(DebtKind::Refusal, state, spot, id)).is_none()
+    let entry = Entry::new(DebtKind::Refusal, state, spot, id);
+    matches!(first_reading(ctx, &readings, &entry), Read::At(_))
+}
+
+/// A refusal that the lines of a visit have read, until its token has come where they lead. None if they
+/// can lead to an approval.
+fn carried(ctx: &Ctx<'_>, line: Spot, entry: Entry) -> Option<Refusal> {
+    let (state, chosen) = (ctx.state(), line.visit(ctx.state()));
+    let flows = &chosen.decision.as_ref().filter(|_| !state.is_of_earlier_version(chosen))?.flows;
+    let mut way = way::way_of_refusal(ctx.model.definition(), flows, entry.element)?;
+    let has_arrived = state.way().into_iter().any(|(branch, index)| {
+        let (branch, it) = (state.branch(branch), &state.branch(branch).path[index]);
+        let is_end =
+            matches!(&ctx.element(it.element).kind, ElementKind::EndEvent(end) if end.rejected);
+        let is_over = index + 1 < branch.path.len() || branch.at.is_over();
+        it.gave > chosen.gave
+            && way.contains(&it.element)
+            && (is_end || (it.element == entry.element && is_over))
+    });
+
+    if has_arrived || state.past_outcomes().last().is_some_and(|it| it.outcome.at >= chosen.at) {
+        return None;
+    }
+    way.insert(chosen.element);
+    if !tokens(state).iter().any(|(branch, at)| is_on(state, &way, *branch, *at)) {
+        way.clear();
+    }
+    Some(Refusal { entry, is_computed: false, way })
+}
+
+/// True for a token on a way, or in an activity there.
+pub(super) fn is_on(
+    state: &Instance,
+    way: &BTreeSet<ElementIndex>,
+    branch: LocalId,
+    at: Point,
+) -> bool {
+    let around = state.branches_around(branch).skip(1).filter_map(|it| reach::standing(state, it));
+    around.chain([at.element()]).any(|it| way.contains(&it))
 }
 
 /// A place that a token has passed, and where an expression can read a decision.
@@ -134,8 +190,14 @@ fn readings(ctx: &Ctx<'_>) -> Vec<Reading> {
     found
 }
 
-/// None if a choice since the refusal has read it, or has read a variable that was computed from it.
-fn unless_read(ctx: &Ctx<'_>, readings: &[Reading], entry: Entry) -> Option<Refusal> {
+/// Whether a refusal was read.
+enum Read {
+    At(Spot),
+    Not { is_computed: bool },
+}
+
+/// The first choice since a refusal that has read it, or a variable that was computed from it.
+fn first_reading(ctx: &Ctx<'_>, readings: &[Reading], entry: &Entry) -> Read {
     let (state, node) = (ctx.state(), ctx.element(entry.element));
     // Each variable that was computed from it, with the revision of that.
     let mut computed: BTreeMap<&Arc<str>, u64> = BTreeMap::new();
@@ -156,8 +218,10 @@ fn unless_read(ctx: &Ctx<'_>, readings: &[Reading], entry: Entry) -> Option<Refu
                     let since = if visit.left > 0 { visit.left } else { u64::MAX };
                     computed.extend(name.iter().map(|name| (name, since)));
                 }
-                Role::Again if runs_again && (is_fed || it.tells(node, is_last)) => return None,
-                Role::Choice if is_fed || it.tells(node, is_last) => return None,
+                Role::Again if runs_again && (is_fed || it.tells(node, is_last)) => {
+                    return Read::At(*spot);
+                }
+                Role::Choice if is_fed || it.tells(node, is_last) => return Read::At(*spot),
                 _ => {}
             }
         }
@@ -170,10 +234,10 @@ fn unless_read(ctx: &Ctx<'_>, readings: &[Reading], entry: Entry) -> Option<Refu
             || (!has_fallen_through(ctx, visit.element, choice, entry.element)
                 && tells(ctx, *spot, choice, &node.id, is_last))
         {
-            return None;
+            return Read::At(*spot);
         }
     }
-    Some(Refusal { entry, is_computed: !computed.is_empty() })
+    Read::Not { is_computed: !computed.is_empty() }
 }
 
 /// True if a refusal has taken a default line that approvals may take too, and that can lead to an
@@ -200,7 +264,8 @@ fn has_fallen_through(
 }
 
 /// True if the lines of a visit tell the refusal of a node from an approval: with the variables
-/// that they saw, and with any decisions of the other nodes, it changes their choice.
+/// that they saw, and with any decisions of the other nodes, it changes their choice. If that needs another
+/// refusal out of the way, this one must lead to the same lines by itself.
 fn tells(ctx: &Ctx<'_>, spot: Spot, choice: &Decision, node: &str, is_last: bool) -> bool {
     let element = spot.visit(ctx.state()).element;
     let said = match choice.inputs.get(DECISIONS) {
@@ -222,8 +287,12 @@ fn tells(ctx: &Ctx<'_>, spot: Spot, choice: &Decision, node: &str, is_last: bool
         inputs.entry(DECISIONS.into()).and_modify(|it| *it = Value::Context(said.into()));
         route::choose(ctx, spot.branch, element, &inputs).ok().flatten().map(|it| it.flows)
     };
-    let matters =
-        |refuses: &dyn Fn(usize) -> Option<bool>| chosen(refuses, false) != chosen(refuses, true);
+    let matters = |refuses: &dyn Fn(usize) -> Option<bool>| {
+        let mut others = others.iter().enumerate();
+        let lifts = others.any(|(at, id)| refuses(at) == Some(false) && is_no(&said[*id]));
+        let refused = chosen(refuses, false);
+        refused != chosen(refuses, true) && (!lifts || refused.as_ref() == Some(&choice.flows))
+    };
     let combinations = 0..1usize << others.len().min(COMBINED_MAX);
     matters(&|_| None)
         || (0..=others.len()).any(|count| matters(&|at| Some(at < count)))
@@ -246,9 +315,16 @@ impl Refusal {
         places: Option<&BTreeSet<Point>>,
     ) -> bool {
         let state = ctx.state();
-        // No line can read a refusal in a called instance.
-        if self.entry.spot.visit(state).done.is_none() {
-            return false;
+        let counts = |at| places.is_none_or(|it| it.contains(&at));
+        let visit = self.entry.spot.visit(state);
+        if !self.way.is_empty() {
+            return tokens
+                .iter()
+                .any(|(branch, at)| counts(*at) && is_on(state, &self.way, *branch, *at));
+        }
+        if visit.done.is_none() {
+            let ahead = can_reach(ctx.model.definition(), tokens.iter().map(|it| it.1), None);
+            return ahead.into_iter().any(|at| counts(at) && called::may_read_end(ctx, visit, at));
         }
         // A sub-process or repeated activity that is open goes on with the decisions inside it.
         let holders = state.branches_around(self.entry.spot.branch).skip(1).filter_map(|branch| {
@@ -265,7 +341,6 @@ impl Refusal {
             is_last: state.results_before(*branch, usize::MAX).contains(&self.entry.id),
             is_computed: self.is_computed,
         });
-        let counts = |at| places.is_none_or(|it| it.contains(&at));
         readers::may_read_at(ctx.model, self.entry.element, carriers.collect(), counts)
     }
 

@@ -6,12 +6,12 @@
 
 use bpmn::{ElementIndex, ElementKind, EndEvent, Repeat};
 
-use super::{Point, can_approve, refusals, still_to_come, way};
+use super::{Point, calls, can_approve, elsewhere, refusals, still_to_come, way};
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
 use crate::element::compensation;
-use crate::event::{Cause, OutcomeClass};
-use crate::instance::Place;
+use crate::event::{Cause, Event, OutcomeClass, TokenEvent};
+use crate::instance::{ActivityState, Place};
 use crate::is_refusal;
 use crate::key::LocalId;
 use crate::model::readers::{self, Carrier};
@@ -85,7 +85,7 @@ fn was_done_again(ctx: &Ctx<'_>, branch: LocalId) -> bool {
 
 impl Refused<'_> {
     /// True for work that this end concerns. The end of a sub-process concerns what lies behind it. That of a
-    /// branch of the process concerns all other branches, if people have refused.
+    /// branch of the process concerns all other branches, if people have refused or have not answered again.
     fn concerns(&self, ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
         let (state, definition) = (ctx.state(), ctx.model.definition());
         let path = &state.branch(self.spot.branch).path;
@@ -99,7 +99,7 @@ impl Refused<'_> {
             && !state.is_of_another_run(self.spot.branch, branch)
             && match ctx.element(first).parent {
                 Some(_) => still_to_come(definition, &[Point::Out(first)]).contains(&element),
-                None => !self.refusals.is_empty(),
+                None => !self.refusals.is_empty() || elsewhere::asked_again(ctx).next().is_some(),
             }
     }
 
@@ -133,6 +133,24 @@ pub(crate) fn end_before(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementInd
     };
     let first = standing(ctx).into_iter().find(stops);
     end_with(ctx, first)
+}
+
+/// Does the same for a call that is running and can still send something.
+pub(crate) fn end_open_work(ctx: &mut Ctx<'_>) {
+    let has_ended = |it: &Event| matches!(it, Event::Token(TokenEvent::BranchEnded(_)));
+    if !ctx.model.has_calls() || !ctx.events().iter().any(has_ended) || !has_one(ctx) {
+        return;
+    }
+    let open = ctx.state().activities().values();
+    let calls = open
+        .filter(|it| matches!(it.state, ActivityState::Call(_)) && calls::sends(ctx, it.element));
+    let calls: Vec<_> = calls.map(|it| (it.branch, it.element)).collect();
+    let _ = calls.into_iter().any(|(branch, element)| end_before(ctx, branch, element));
+}
+
+/// True if such an end counts.
+pub(super) fn has_one(ctx: &Ctx<'_>) -> bool {
+    !standing(ctx).is_empty()
 }
 
 /// The last token has ended. Does the same instead of an approval.

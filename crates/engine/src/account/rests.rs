@@ -32,6 +32,8 @@ pub(crate) struct Changed {
     /// Who last changed it with a vote.
     by: Option<Arc<str>>,
     is_by_submit: bool,
+    /// When the call ended that has last handed it back.
+    by_call: Option<u64>,
     /// True if the initiator has changed it in a new submit, or after a line back.
     pub(crate) is_by_initiator: bool,
 }
@@ -40,6 +42,12 @@ impl Changed {
     /// True if this was its value before.
     pub(crate) fn was(&self, value: &Value) -> bool {
         self.then == Some(kept(value))
+    }
+
+    /// True if the initiator has changed it in a new submit, here or in a called instance.
+    pub(super) fn is_submitted(&self, ctx: &Ctx<'_>) -> bool {
+        self.is_by_submit
+            || self.by_call.is_some_and(|at| called::was_submitted_in(ctx, at, &self.name))
     }
 
     pub(crate) fn was_set(&self) -> bool {
@@ -70,11 +78,13 @@ pub(crate) fn changed(state: &Instance, branch: LocalId, since: u64, own: u64) -
                     then,
                     by: None,
                     is_by_submit: false,
+                    by_call: None,
                     is_by_initiator: false,
                 });
             }
             let it = &mut found[at];
             it.by = writer.map(|it| it.person.clone()).filter(|it| !it.is_empty());
+            it.by_call = writer.filter(|it| it.person.is_empty()).map(|it| it.vote);
             it.is_by_submit |= writer.is_some_and(|it| it.is_submit);
             it.is_by_initiator |= writer.is_some_and(|it| it.is_submit || it.is_again);
         }
@@ -111,7 +121,7 @@ pub(crate) fn saw(ctx: &Ctx<'_>, node: ElementIndex, it: &Changed) -> bool {
 /// True if a change outdates the votes of a node.
 pub(crate) fn outdates(ctx: &Ctx<'_>, node: ElementIndex, it: &Changed) -> bool {
     guards(ctx, node, &it.name)
-        || (it.is_by_submit && rules_of(ctx, node).guarded.is_empty() && saw(ctx, node, it))
+        || (rules_of(ctx, node).guarded.is_empty() && saw(ctx, node, it) && it.is_submitted(ctx))
 }
 
 /// The variables that outdate a vote at a node.
@@ -182,8 +192,11 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
     chosen.extend(locals::of_holder(ctx, branch, visit, waived));
     let source = ctx.element(node);
     // A repeated task may have had no run at all.
-    let no_run = (source.extras().repeat.is_some() && visit.left > 0)
-        .then_some(Opening { at: visit.gave, chosen_at: visit.gave });
+    let no_run = (source.extras().repeat.is_some() && visit.left > 0).then_some(Opening {
+        at: visit.gave,
+        chosen_at: visit.gave,
+        chosen_before: 0,
+    });
     let opening = state.account().opening(node).or(no_run);
     if let (ElementKind::CallActivity(_), Some(opening), None) =
         (&source.kind, opening, visit.region)
@@ -251,8 +264,18 @@ fn of_call(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, opened_at: u64) -> Vec
         called::had_approved(ctx, visit, &it.name)
             || (is_whole && calls::rests_on(ctx, node, &it.name, it.is_by_submit))
     };
-    let changed = changed(state, branch, since, visit.gave).into_iter();
-    changed.filter(|it| it.was_set() && concerns(it)).map(|it| it.name).collect()
+    // What was not there before counts if the called process names it, and has not set it itself.
+    let is_later = |it: &Changed| {
+        visit.left > 0 && state.account().was_changed(&it.name, visit.left.max(since), u64::MAX)
+    };
+    let mut changed = changed(state, branch, since, visit.gave);
+    changed.retain(|it| {
+        let was_there =
+            it.was_set() || (is_later(it) && calls::names_as_guarded(ctx, node, &it.name));
+        (was_there && concerns(it))
+            || (is_later(it) && calls::hands_back_guarded(ctx, node, &it.name))
+    });
+    changed.into_iter().map(|it| it.name).collect()
 }
 
 /// True while a branch waits for the instance that it has called at a node.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bpmn::{Definition, ElementIndex, ElementKind, ServiceTask, SubProcessKind, Throw};
+use bpmn::{Definition, ElementIndex, ElementKind, FlowIndex, ServiceTask, SubProcessKind, Throw};
 
 use crate::back::Spot;
 use crate::flow::reach;
@@ -169,6 +169,36 @@ pub(crate) fn can_approve(
     let refuses = |end: &Point| matches!(&definition.element(end.element()).kind, ElementKind::EndEvent(end) if end.rejected);
     let ends: Vec<bool> = ends.map(refuses).collect();
     ends.contains(&false) || (ends.is_empty() && wall.is_none())
+}
+
+/// The elements behind these flows, if every way there comes to an end that is a refusal, or to a node.
+pub(super) fn way_of_refusal(
+    definition: &Definition,
+    flows: &[FlowIndex],
+    node: ElementIndex,
+) -> Option<BTreeSet<ElementIndex>> {
+    let mut todo: Vec<ElementIndex> = flows.iter().map(|it| definition.flow(*it).target).collect();
+    let mut found = BTreeSet::new();
+    while let Some(at) = todo.pop() {
+        let it = definition.element(at);
+        let is_last = at == node || matches!(&it.kind, ElementKind::EndEvent(end) if end.rejected);
+        if !found.insert(at) || is_last {
+            continue;
+        }
+        // A reminder ends by itself.
+        let is_beside = |next: &ElementIndex| {
+            matches!(
+                definition.element(*next).kind,
+                ElementKind::BoundaryEvent { interrupting: false, .. }
+            )
+        };
+        let before = todo.len();
+        todo.extend(reach::successors(definition, at).filter(|it| !is_beside(it)));
+        if todo.len() == before {
+            return None;
+        }
+    }
+    Some(found)
 }
 
 /// The elements that are still to come for tokens at these places, or where they are. A line back

@@ -15,7 +15,7 @@ use crate::event::{
     BackEvent, BackKind, BranchReadmitted, DebtKind, Event, NodeEntered, Readmission,
     StraightBackPlanned, WentBack,
 };
-use crate::flow::join;
+use crate::flow::{join, merge};
 use crate::instance::{ActivityState, Instance, Place};
 use crate::key::LocalId;
 use crate::rejection::Rejection;
@@ -43,7 +43,7 @@ pub(crate) fn holds_up(ctx: &Ctx<'_>, next: Move) -> bool {
     let is_too_far = match next {
         Move::Prepare { element, .. } | Move::Work { element, .. } => {
             let kind = &ctx.element(element).kind;
-            account::goes_out(kind)
+            account::elsewhere::may_wait(ctx, element)
                 || matches!(kind, ElementKind::UserTask(_) | ElementKind::EndEvent(_))
         }
         // Once a fork is over, all its branches would be asked again.
@@ -135,6 +135,7 @@ fn can_go_straight_on(ctx: &Ctx<'_>, to: Spot) -> bool {
         && !matches!(branch.at, Place::Arrived(..) | Place::Merged(_) | Place::Away)
         && to.index + 1 < branch.path.len()
         && branch.path.last().is_some_and(is_open)
+        && !branch.path[to.index + 1..].iter().any(|it| merge::lets_first_pass(ctx, it.element))
         && !undo::undoes(ctx, to)
 }
 
@@ -256,7 +257,9 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
     let stays = &BTreeSet::new();
     undo::Left { branch, kept: to.index, stays, operator: "", reason: Some(&reason) }.leave(ctx);
     undo::start_all(ctx);
-    if is_task {
+    // The people of a task that was about to open are not those of the next one.
+    if is_task || ctx.state().branch(branch).readmission.is_some() {
+        let vote = vote.filter(|_| is_task);
         ctx.emit(BranchReadmitted {
             branch,
             readmission: Readmission { kind: BackKind::Return, vote },

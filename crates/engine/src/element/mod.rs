@@ -29,8 +29,8 @@ pub(crate) mod service_task;
 mod start_event;
 pub(crate) mod sub_process;
 pub(crate) mod throw_event;
-pub(crate) mod undoing;
 pub(crate) mod user_task;
+pub(crate) mod waiting;
 
 use bpmn::{ElementIndex, ElementKind, FlowIndex, Repeat};
 
@@ -80,8 +80,9 @@ pub(crate) fn prepare(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex)
     }
     let is_run = repetition::is_run(ctx.state(), branch, element);
     if refusals::end_if_lost(ctx, branch, &[Point::In(element)])
-        || (!is_run && undoing::holds_up(ctx, branch, element))
+        || (!is_run && waiting::for_undoing(ctx, branch, element))
         || approval::open_step(ctx, branch, element, true)
+        || elsewhere::holds_up(ctx, branch, element, Stage::Entering)
         || continuation::holds_up(ctx, branch, element, NodeSide::Before)
     {
         return;
@@ -136,7 +137,7 @@ pub(crate) fn work(
     if account::goes_out(&ctx.element(element).kind)
         && (refusals::end_beside(ctx, branch, element)
             || refused_ends::end_before(ctx, branch, element)
-            || elsewhere::holds_up(ctx, branch, element)
+            || elsewhere::holds_up(ctx, branch, element, Stage::Working)
             || last_check::stops_work(ctx, branch, element))
     {
         return Ok(());

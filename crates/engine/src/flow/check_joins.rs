@@ -6,10 +6,9 @@ use std::collections::BTreeSet;
 
 use bpmn::{ElementIndex, ElementKind, FlowIndex};
 
-use crate::account::elsewhere;
 use crate::back;
 use crate::ctx::Ctx;
-use crate::element::{complex_gateway, inclusive_gateway, parallel_gateway, undoing};
+use crate::element::{complex_gateway, inclusive_gateway, parallel_gateway, waiting};
 use crate::event::IncidentCode;
 use crate::flow::join_passing::Passings;
 use crate::flow::{condition, join, reach};
@@ -21,11 +20,7 @@ pub(crate) fn settle(ctx: &mut Ctx<'_>) -> bool {
     if ctx.state().status() == Status::Finished {
         return false;
     }
-    if back::give_up_one(ctx)
-        || condition::look(ctx)
-        || undoing::go_on(ctx)
-        || elsewhere::go_on(ctx)
-    {
+    if back::give_up_one(ctx) || condition::look(ctx) || waiting::go_on(ctx) {
         return true;
     }
     let joins: BTreeSet<(ElementIndex, LocalId)> = waiting_joins(ctx.state());

@@ -26,11 +26,15 @@ pub(crate) fn takes_in(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex
 
 /// True if a branch would end at an element because another branch has passed it.
 pub(crate) fn is_closed(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
+    lets_first_pass(ctx, element) && is_passed(ctx, branch, element, |_| true)
+}
+
+/// True for an element that only the first of several branches passes.
+pub(crate) fn lets_first_pass(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     let is_first_wins = ctx.model.definition().policies.merge == Some(Merge::Discriminator);
     let merge = ctx.element(element);
     let is_end = matches!(merge.kind, ElementKind::EndEvent(_));
-    let is_merge = is_first_wins && !is_end && merge.incoming.len() > 1 && !join::is_join(merge);
-    is_merge && is_passed(ctx, branch, element, |_| true)
+    is_first_wins && !is_end && merge.incoming.len() > 1 && !join::is_join(merge)
 }
 
 /// True if another token, in a fork around `branch` or in its scope, has the element on its active

@@ -13,9 +13,11 @@ use sha2::{Digest, Sha256};
 
 use super::{ActivityState, Call, Holder, Instance, Place, SharedMap, Visit};
 use crate::command::DefinitionRef;
+use crate::element::call_activity::OUTCOME_VARIABLES;
 use crate::event::{
     ActivityEvent, AssignedHow, BackEvent, BackKind, CallEvent, DebtKind, Event, IncidentEvent,
-    ItemChange, NoteEvent, Renumbering, TaskEvent, TaskOrigin, ThrowEvent, VariableEvent,
+    ItemChange, NoteEvent, OutcomeClass, Renumbering, TaskEvent, TaskOrigin, ThrowEvent,
+    TokenEvent, VariableEvent,
 };
 use crate::is_refusal;
 use crate::key::{Key, LocalId};
@@ -80,6 +82,8 @@ pub(crate) struct Opening {
     pub(crate) at: u64,
     /// When its rules last chose the people. A task that opens again may keep those from before.
     pub(crate) chosen_at: u64,
+    /// The same for the opening before, which holds again after a retract.
+    pub(crate) chosen_before: u64,
 }
 
 /// A vote that brings variables.
@@ -156,12 +160,6 @@ impl Account {
 
     pub(crate) fn asked_again(&self) -> impl Iterator<Item = ElementIndex> {
         self.seldom.iter().flat_map(|it| it.asked_again.iter().copied())
-    }
-
-    fn answer(&mut self, node: ElementIndex) {
-        if self.asked_again().any(|it| it == node) {
-            self.seldom().asked_again.remove(&node);
-        }
     }
 
     /// True while a write would count as that of the last vote.
@@ -262,7 +260,11 @@ impl Instance {
             }
             // What a call hands back is its own, like the variables of a vote.
             Event::Call(CallEvent::Completed(it)) => {
-                self.account.answer(self.activities[&it.activity].element);
+                let class =
+                    self.variable(self.activities[&it.activity].branch, OUTCOME_VARIABLES[1]);
+                self.account.has_refusal |=
+                    class == Some(&Value::from(OutcomeClass::Rejected.as_str()));
+
                 self.account.rested_at = revision;
                 self.account.writer = Some(Writer { vote: revision, ..Writer::default() });
             }
@@ -273,6 +275,12 @@ impl Instance {
                     self.account.rested_at = revision;
                 }
             }
+            Event::Token(TokenEvent::FlowTaken(it)) => self.enter_passing(it.branch),
+            Event::Back(BackEvent::WentStraightBack(it)) => self.enter_passing(it.branch),
+            // A choice of lines may have left out somebody who guards.
+            Event::Token(TokenEvent::Decided(_)) if self.account.rested_at == 0 => {
+                self.account.rested_at = revision;
+            }
             Event::Back(BackEvent::WentBack(went)) if went.kind.is_of_administrator() => {
                 self.account.unnamed_moves = [self.account.unnamed_moves[1], revision];
             }
@@ -282,6 +290,13 @@ impl Instance {
                 if self.account.went_back_by_itself {
                     let undone = went.path.iter().map(|it| it.element);
                     self.account.seldom().asked_again.extend(undone);
+                }
+            }
+            // A task that opens again with its earlier people rests on their choice.
+            Event::Back(BackEvent::WentBack(went)) => {
+                for undone in went.path.iter().filter(|it| !it.is_target) {
+                    let nodes = Arc::make_mut(&mut self.account.nodes);
+                    nodes.entry(undone.element).and_modify(|it| it.chosen_at = it.chosen_before);
                 }
             }
             Event::Back(BackEvent::DebtsWaived(waived)) => {
@@ -313,7 +328,7 @@ impl Instance {
             }
             TaskEvent::NodePassed(it) => {
                 self.enter_opening(it.element, true);
-                self.account.answer(it.element);
+
                 self.enter_decision(it.decision.as_deref());
             }
             TaskEvent::ItemChanged(it) => match &it.change {
@@ -340,9 +355,7 @@ impl Instance {
             TaskEvent::Decided(it) => {
                 self.enter_decision(it.decision.as_deref());
                 self.enter_end_of_task(it.task);
-                if crate::approval::step_of(self, it.task).is_none() {
-                    self.account.answer(self.activities[&it.task].element);
-                }
+
                 let last = self.last_transition.as_ref().filter(|_| it.automatic.is_none());
                 if it.is_vote {
                     self.enter_vote(it.task, it.by.as_deref());
@@ -365,7 +378,7 @@ impl Instance {
         let revision = self.revision;
         self.account.rested_at = revision;
         let opening = Arc::make_mut(&mut self.account.nodes).entry(node).or_default();
-        opening.at = revision;
+        (opening.at, opening.chosen_before) = (revision, opening.chosen_at);
         if chooses || opening.chosen_at == 0 {
             opening.chosen_at = revision;
         }
@@ -383,6 +396,14 @@ impl Instance {
     fn enter_end_of_task(&mut self, task: LocalId) {
         if let Some(TaskOrigin::Inserted { step }) = self.task(task).map(|it| &it.origin) {
             self.enter_waiting(*step, self.activities[&task].element);
+        }
+    }
+
+    /// A token leaves its node.
+    fn enter_passing(&mut self, branch: LocalId) {
+        let node = self.branch(branch).path.last().map(|it| it.element);
+        if let Some(node) = node.filter(|node| self.account.asked_again().any(|it| it == *node)) {
+            self.account.seldom().asked_again.remove(&node);
         }
     }
 

@@ -6,6 +6,7 @@
 use bpmn::ElementIndex;
 
 use super::{check_bytes, check_text, check_variables};
+use crate::account::calls;
 use crate::command::{FailJob, Variables};
 use crate::ctx::{Ctx, Move, OnFailure};
 use crate::data::data_object::Place;
@@ -103,7 +104,24 @@ pub(crate) fn fail(ctx: &mut Ctx<'_>, command: &FailJob) -> Result<(), Rejection
         let all = job.own.clone().into_iter().chain(variables.clone()).collect();
         check_variables(ctx, Place::Own(ctx.state().activities()[&id].branch), &all)?;
     }
-    failed(ctx, id, *attempts_left, *backoff_ms, message, variables.clone())
+    let variables = without_approved(ctx, id, variables);
+    failed(ctx, id, *attempts_left, *backoff_ms, message, variables)
+}
+
+/// The next attempt sees what a failed one leaves. That may not hide a value which an approval guards.
+fn without_approved(ctx: &mut Ctx<'_>, job: LocalId, variables: &Variables) -> Variables {
+    let (open, mut kept) = (ctx.state().activities()[&job].clone(), variables.clone());
+    if variables.is_empty() {
+        return kept;
+    }
+    for name in calls::approved_in_family(ctx, open.branch) {
+        let own = kept.remove(name.as_str());
+        if own.is_some_and(|it| Some(&it) != ctx.state().variable(open.branch, &name)) {
+            let message = format!("{name} was approved, so the next attempt gets it unchanged");
+            ctx.warn("VARIABLES_IGNORED", Some(open.element), message);
+        }
+    }
+    kept
 }
 
 /// Records a failed attempt. Without a pause of the worker, that of the file follows.

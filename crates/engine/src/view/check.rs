@@ -5,6 +5,7 @@ use bpmn::{ElementKind, SubProcessKind};
 
 use crate::approval;
 use crate::approval::valid_decisions;
+use crate::element::waiting;
 use crate::event::{Parcel, Purpose, Wait};
 use crate::flow::join;
 use crate::instance::{ActivityState, Instance, Place, Status};
@@ -377,13 +378,15 @@ fn ending(state: &Instance, wrong: &mut Vec<String>) {
 fn waking(state: &Instance, wrong: &mut Vec<String>) {
     let about =
         |id: LocalId| state.incidents().values().any(|incident| incident.activity == Some(id));
-    let waits = |id: LocalId| crate::account::elsewhere::waits(state, id);
+    let waits = |id: LocalId| waiting::waits(state, id);
     let goes_on =
         |it: &std::sync::Arc<crate::Branch>| matches!(it.at, Place::Activity(id) if !waits(id));
     let is_held = |id: LocalId| waits(id) && state.branches().values().any(goes_on);
     for (id, activity) in state.activities().iter() {
         match &activity.state {
-            ActivityState::Parked { .. } if !about(*id) && !undoes(state) && !is_held(*id) => {
+            ActivityState::Parked { .. }
+                if !about(*id) && !waiting::undoes(state) && !is_held(*id) =>
+            {
                 wrong.push(format!("activity {id} is parked without a reason"));
             }
             ActivityState::Gate if !watched(state, *id) => {
@@ -435,12 +438,6 @@ fn waking(state: &Instance, wrong: &mut Vec<String>) {
     if state.status() == Status::Running && !works && !told {
         wrong.push("every branch waits at a join and no incident says so".into());
     }
-}
-
-/// True if something is being undone. Branches that wait for this go on afterwards.
-fn undoes(state: &Instance) -> bool {
-    let mut open = state.activities().values();
-    open.any(|it| matches!(it.state, ActivityState::Compensation { .. }))
 }
 
 fn starts(state: &Instance, call: LocalId) -> bool {

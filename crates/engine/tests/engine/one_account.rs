@@ -230,3 +230,64 @@ fn a_local_variable_does_not_hide_the_approved_one() {
     family.caller("complete a user=cfo; set in=p local $amount=90000; complete b");
     assert!(family.state().contains("amount has changed since a"), "{}", family.state());
 }
+
+#[test]
+fn a_rejected_call_goes_on_only_if_a_line_has_read_that() {
+    let caller = |condition: &str| {
+        format!(
+            "start s -> c\nCALL\nflow c -> x\nxor x -> fix [= {condition}], pay default
+            user fix -> e\n{PAY}"
+        )
+    };
+    for (condition, wanted) in [
+        ("calledOutcomeClass = \"rejected\"", "fix"),
+        ("calledOutcome != \"e\"", "fix"),
+        ("amount > 1000 and calledOutcomeClass = \"rejected\"", "rejected c"),
+    ] {
+        let mut family = Family::start(&caller(condition), CFO);
+        family.child("complete a user=cfo decision=reject");
+        assert_eq!(family.state(), wanted, "{condition}");
+    }
+}
+
+#[test]
+fn a_new_submit_in_a_called_instance_voids_the_approvals_of_its_caller() {
+    let caller = format!("start s -> a\nuser a assignee=cfo -> c\nCALL\nflow c -> pay\n{PAY}");
+    let mut family = Family::start(
+        &caller,
+        "start s -> d\nuser d assignee=ines -> b\nuser b assignee=bob -> e\nend e",
+    );
+    family.caller("complete a user=cfo");
+    family.child("complete d user=ines; return b user=bob to=d reason=r");
+    family.child("complete d user=ines $amount=90000");
+    family.child("complete b user=bob");
+    assert_eq!(family.state(), "a");
+}
+
+#[test]
+fn a_guard_holds_for_a_value_that_the_call_did_not_get() {
+    let caller = format!("start s -> c\nCALL\nflow c -> b\nuser b -> pay\n{PAY}");
+    let mut family =
+        Family::start(&caller, "start s -> a\nuser a who=cfo +guarded=fee -> e\nend e");
+    family.child("complete a user=cfo");
+    family.caller("complete b $fee=90000");
+    assert_eq!(family.state(), "c");
+}
+
+#[test]
+fn a_call_beside_an_approver_sends_nothing_against_him() {
+    let caller =
+        "start s -> f\nand f -> a, c\nuser a who=cfo +guarded=amount -> x\nCALL\nflow c -> e
+        xor x -> no [= decision = \"reject\"], e default
+        end e outcome=e\nend no outcome=no rejected";
+    let called = "start s -> b\nuser b -> pay\njob pay -> e\nend e";
+    let mut family = Family::start(caller, called);
+    family.caller("complete a user=cfo decision=reject");
+    assert_eq!(family.state(), "rejected no");
+
+    let mut family = Family::start(caller, called);
+    family.members[1].may_stop = true;
+    family.caller("complete a user=cfo $amount=50");
+    let printed = family.child("complete b");
+    assert!(printed.contains("amount is not what a calling process has approved"), "{printed}");
+}

@@ -64,7 +64,8 @@ impl Memory {
         if step.is_some() {
             self.history_of(node, step).begin(visit, &now);
         } else {
-            let sits = |user: &String| opened.items.iter().any(|it| it.item.owner() == Some(user));
+            let seats = || opened.items.iter().filter(|it| it.item.added.is_none());
+            let sits = |user: &String| seats().any(|it| it.item.owner() == Some(user));
             let is_back = matches!(opened.origin, TaskOrigin::Back(_));
             let keeps_people = is_back && !named.iter().all(sits);
             self.node(node).history.open((!keeps_people).then_some(now));

@@ -4,11 +4,11 @@ use bpmn::ElementKind;
 
 use super::{Walk, WayStop};
 use crate::APPROVE;
-use crate::account::elsewhere;
+
 use crate::command::{
     ActOnItem, Command, CompleteTask, HearChild, Operator, TaskRef, Variables, WorkAction,
 };
-use crate::element::undoing;
+use crate::element::waiting;
 use crate::event::{ChildNews, IncidentCode, Outcome, OutcomeClass, Wait};
 use crate::instance::{ActivityState, Job, Place, Task};
 use crate::key::LocalId;
@@ -56,9 +56,7 @@ impl Walk<'_> {
         let waits = |id: &LocalId, state: &ActivityState| match state {
             ActivityState::Job(job) => job.continues.is_none() || job.retry_at.is_some(),
             ActivityState::Task(_) | ActivityState::Gate | ActivityState::Call(_) => true,
-            ActivityState::Parked { .. } => {
-                !undoing::waits(&self.state, *id) && !elsewhere::waits(&self.state, *id)
-            }
+            ActivityState::Parked { .. } => !waiting::waits(&self.state, *id),
             ActivityState::Timer(timer) => timer.host.is_none(),
             ActivityState::Subscription(subscription) => subscription.host.is_none(),
             ActivityState::Loop(state) => state.paused.is_some(),

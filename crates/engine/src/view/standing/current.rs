@@ -1,8 +1,8 @@
 //! Finds and counts what waits in an instance.
 
 use super::{Current, WaitsFor, WorkFacts};
-use crate::account::elsewhere;
-use crate::element::undoing;
+
+use crate::element::waiting;
 use crate::event::Wait;
 use crate::flow::join;
 use crate::instance::{Activity, ActivityState, Instance, Measure, Place};
@@ -113,9 +113,9 @@ fn waits_for(
             (!startable.is_empty()).then_some(WaitsFor::AdHoc { startable })
         }
         ActivityState::Compensation { .. } => None,
-        ActivityState::Parked { .. } if undoing::waits(instance, id) => Some(WaitsFor::Undoing),
-        ActivityState::Parked { .. } if elsewhere::waits(instance, id) => Some(WaitsFor::Branches),
-        ActivityState::Parked { .. } => Some(WaitsFor::Repair),
+        ActivityState::Parked { .. } if !waiting::waits(instance, id) => Some(WaitsFor::Repair),
+        ActivityState::Parked { .. } if waiting::undoes(instance) => Some(WaitsFor::Undoing),
+        ActivityState::Parked { .. } => Some(WaitsFor::Branches),
     }
 }
 

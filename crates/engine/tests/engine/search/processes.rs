@@ -121,6 +121,18 @@ pub(super) const FORKS: &[Process] = &[
          end e outcome=paid
          end no outcome=refused rejected",
     ),
+    alone(
+        "payment beside the line that reads a reject",
+        "start s -> a
+         user a assignee=ann GUARD -> f
+         and f -> b, pay
+         user b assignee=bob -> x
+         xor x -> no [= decisions.a = \"reject\"], other default
+         job pay -> e
+         end e outcome=paid
+         end other outcome=checked
+         end no outcome=refused rejected",
+    ),
 ];
 
 pub(super) const VOTES: &[Process] = &[
@@ -196,6 +208,21 @@ pub(super) const CALLS: &[Process] = &[
         called: Some(
             "start s -> b
              user b assignee=bob GUARD -> e
+             end e",
+        ),
+    },
+    Process {
+        name: "call that a timer ends",
+        text: "start s -> c
+               CALL
+               flow c -> pay
+               boundary late on=c duration=PT1H -> a
+               user a assignee=ann GUARD -> pay
+               job pay -> e
+               end e",
+        called: Some(
+            "start s -> b
+             user b assignee=bob -> e
              end e",
         ),
     },
