@@ -46,6 +46,7 @@ pub const RETURN: &str = "return";
 pub const LEVEL: u32 = 2;
 
 pub use account::words::is_refusal;
+pub(crate) use account::words::is_yes;
 pub use account::{Debt, LateChange, changes_after_approval, owed};
 pub use approval::vote::{EqualVoters, Voice, Voting, voting};
 pub use back::{RefusedNode, ReturnTarget, Returnable, changed_names, returnable};

@@ -13,10 +13,10 @@ use super::{Entry, Point, calls, refusals, refused_ends, rests};
 use crate::back::Spot;
 use crate::command::Command;
 use crate::ctx::Ctx;
-use crate::element::call_activity::OUTCOME_VARIABLES;
+
 use crate::event::{DebtKind, Outcome, OutcomeClass};
 use crate::flow::route;
-use crate::instance::{ActivityState, Instance, Measure, Visit};
+use crate::instance::{ActivityState, Instance, Measure, OUTCOME_VARIABLES, Visit};
 use crate::key::Key;
 use crate::{approval, is_refusal};
 
@@ -121,7 +121,7 @@ fn refuses(ctx: &Ctx<'_>) -> bool {
     let tasks = state.activities().having(Measure::Tasks);
     let mut tasks = tasks.filter(|(_, it)| ctx.model.is_main(it.element));
     is_rejected(ctx)
-        || !refusals::unsettled(ctx).is_empty()
+        || refusals::unsettled(ctx).iter().any(|it| !it.may_be_mended)
         || refused_ends::has_one(ctx)
         || tasks.any(|(id, _)| is_refusal(&approval::if_silence_approves(ctx, *id)))
         || running(state).any(|it| inside(ctx, it, refuses) == Some(true))

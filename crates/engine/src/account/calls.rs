@@ -8,7 +8,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, FieldAccess, Text};
 
 use super::words::{EVERY, is_approval};
-use super::{called, rests, way};
+use super::{Point, called, refusals, rests, way};
 use crate::back::rules_of;
 use crate::command::DefinitionRef;
 use crate::ctx::Ctx;
@@ -236,7 +236,10 @@ fn guarded_by_callers(ctx: &Ctx<'_>, is_by_submit: bool, depth: usize) -> BTreeS
     let found = called::inside(ctx, parent.instance, |caller| {
         let call = caller.state().activity(parent.call)?;
         let mut names = guarded_by_callers(caller, is_by_submit, depth - 1);
-        names.extend(approved(caller, Some(call.branch), is_by_submit));
+        // On the way of a refusal, a request may be mended.
+        if !refusals::carries_one(caller, call.branch, Point::In(call.element)) {
+            names.extend(approved(caller, Some(call.branch), is_by_submit));
+        }
         Some(names.iter().flat_map(|name| handed(caller.model, call.element, name)).collect())
     });
     found.flatten().unwrap_or_default()

@@ -51,6 +51,15 @@ impl Others {
     }
 }
 
+/// True in an event sub-process that a timer starts beside the flow, such as a reminder.
+fn is_of_timer(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    let around = std::iter::successors(ctx.element(element).parent, |it| ctx.element(*it).parent);
+    around.filter_map(|it| ctx.model.start_of_event_sub_process(it)).any(|it| {
+        matches!(&ctx.element(it).kind, ElementKind::StartEvent(start)
+            if !start.interrupting && start.triggers.iter().all(|it| matches!(it, Trigger::Timer(_))))
+    })
+}
+
 fn waits_for_event(ctx: &Ctx<'_>, at: Point) -> bool {
     let Point::In(element) = at else { return false };
     match &ctx.element(element).kind {
@@ -73,8 +82,14 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
     let (state, definition) = (ctx.state(), ctx.model.definition());
     let mut refusals = refusals::unsettled(ctx);
     refusals.retain(|it| {
+        // While a request is being mended, only work behind its node waits.
+        let is_behind = || {
+            ctx.model.is_main(element)
+                && still_to_come(definition, &[Point::Out(it.entry.element)]).contains(&element)
+        };
         !state.is_of_another_run(it.entry.spot.branch, branch)
-            && !refusals::is_on(state, &it.way, branch, Point::In(element))
+            && !(it.is_carried() && refusals::was_set_off(ctx, branch, it.entry.id))
+            && (!it.may_be_mended || is_behind())
     });
     let mut nodes: Vec<ElementIndex> = asked_again(ctx).collect();
     nodes.extend(outdated(ctx, branch).iter().map(|it| it.element));
@@ -85,6 +100,8 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
     if (refusals.is_empty() && nodes.is_empty() && forks.is_empty())
         || compensation::is_handler(state, branch)
         || !can_approve(definition, Point::In(element), None)
+        || refusals::carries_one(ctx, branch, Point::In(element))
+        || is_of_timer(ctx, element)
     {
         return false;
     }

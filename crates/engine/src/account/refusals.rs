@@ -5,12 +5,12 @@
 //! to a line that may read it, the instance ends as rejected.
 //!
 //! A line that leads only to a refusing end, or back to the node, carries the refusal there. If an event
-//! takes that token away, the refusal stands again.
+//! takes a token away that could only be refused, the refusal stands again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex, OnReject};
+use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex, OnReject, Trigger};
 use expr::Value;
 
 use super::{Entry, Point, called, can_approve, can_reach, tokens, way};
@@ -36,7 +36,9 @@ pub(crate) struct Refusal {
     /// True if a variable was computed from it.
     is_computed: bool,
     /// The way that the file draws for it, while a token carries it there. Otherwise empty.
-    pub(super) way: BTreeSet<ElementIndex>,
+    way: BTreeSet<ElementIndex>,
+    /// True if that way can lead back to its node.
+    pub(super) may_be_mended: bool,
 }
 
 /// The refusals that stand on the way to a branch, or anywhere. The oldest comes first.
@@ -95,7 +97,7 @@ fn standing_in(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64, is_main: bool) ->
         }
         if called::was_refused(ctx, spot) {
             let entry = Entry::new(DebtKind::Refusal, state, spot, id);
-            found.push(Refusal { entry, is_computed: false, way: BTreeSet::new() });
+            found.push(Refusal::unread(entry, false));
         }
         let Some(done) = visit.done.as_deref() else { continue };
         if !done.decision.as_deref().is_some_and(is_refusal)
@@ -106,9 +108,7 @@ fn standing_in(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64, is_main: bool) ->
         let people = Vec::from_iter(done.dissenters.last().or(done.handlers.last()).cloned());
         let entry = Entry { people, ..Entry::new(DebtKind::Refusal, state, spot, id) };
         match first_reading(ctx, read.get_or_insert_with(|| readings(ctx)), &entry) {
-            Read::Not { is_computed } => {
-                found.push(Refusal { entry, is_computed, way: BTreeSet::new() })
-            }
+            Read::Not { is_computed } => found.push(Refusal::unread(entry, is_computed)),
             Read::At(line) => found.extend(carried(ctx, line, entry)),
         }
     }
@@ -144,20 +144,43 @@ fn carried(ctx: &Ctx<'_>, line: Spot, entry: Entry) -> Option<Refusal> {
     if has_arrived || state.past_outcomes().last().is_some_and(|it| it.outcome.at >= chosen.at) {
         return None;
     }
+    let may_be_mended = way.contains(&entry.element);
     way.insert(chosen.element);
     if !tokens(state).iter().any(|(branch, at)| is_on(state, &way, *branch, *at)) {
         way.clear();
     }
-    Some(Refusal { entry, is_computed: false, way })
+    (!(way.is_empty() && may_be_mended)).then_some(Refusal {
+        entry,
+        is_computed: false,
+        way,
+        may_be_mended,
+    })
+}
+
+/// True for a token between a line that has read a refusal and the place where that leads. What it does
+/// there is drawn for the refusal, and needs no valid approval.
+pub(crate) fn carries_one(ctx: &Ctx<'_>, branch: LocalId, at: Point) -> bool {
+    let carries =
+        |it: &Refusal| at.element() != it.entry.element && is_on(ctx.state(), &it.way, branch, at);
+    unsettled(ctx).iter().any(carries)
+}
+
+/// True for a branch that has caught what the process itself has thrown since a revision.
+pub(super) fn was_set_off(ctx: &Ctx<'_>, branch: LocalId, since: u64) -> bool {
+    let is_thrown = |it: &Trigger| {
+        matches!(it, Trigger::Signal { .. } | Trigger::Escalation(_) | Trigger::Error(_))
+    };
+    let state = ctx.state();
+    let visits = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+    visits.filter(|it| it.gave > since).any(|it| match &ctx.element(it.element).kind {
+        ElementKind::BoundaryEvent { catch, .. } => catch.triggers.iter().any(is_thrown),
+        ElementKind::StartEvent(start) => start.triggers.iter().any(is_thrown),
+        _ => false,
+    })
 }
 
 /// True for a token on a way, or in an activity there.
-pub(super) fn is_on(
-    state: &Instance,
-    way: &BTreeSet<ElementIndex>,
-    branch: LocalId,
-    at: Point,
-) -> bool {
+fn is_on(state: &Instance, way: &BTreeSet<ElementIndex>, branch: LocalId, at: Point) -> bool {
     let around = state.branches_around(branch).skip(1).filter_map(|it| reach::standing(state, it));
     around.chain([at.element()]).any(|it| way.contains(&it))
 }
@@ -302,6 +325,14 @@ fn tells(ctx: &Ctx<'_>, spot: Spot, choice: &Decision, node: &str, is_last: bool
 }
 
 impl Refusal {
+    fn unread(entry: Entry, is_computed: bool) -> Self {
+        Self { entry, is_computed, way: BTreeSet::new(), may_be_mended: false }
+    }
+
+    pub(super) fn is_carried(&self) -> bool {
+        !self.way.is_empty()
+    }
+
     /// True if one of these tokens can come to a choice that may read it.
     pub(crate) fn may_be_read(&self, ctx: &Ctx<'_>, tokens: &[(LocalId, Point)]) -> bool {
         self.may_be_read_at(ctx, tokens, None)
@@ -372,7 +403,7 @@ pub(crate) fn is_lost_at_once(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex
 /// any more. Ways that can only end in a refusal go on. True if the instance has ended.
 pub(crate) fn end_if_lost(ctx: &mut Ctx<'_>, branch: LocalId, places: &[Point]) -> bool {
     let refusals = standing(ctx, None);
-    if refusals.is_empty() {
+    if refusals.is_empty() || compensation::is_handler(ctx.state(), branch) {
         return false;
     }
     let tokens = tokens_with(ctx, branch, places);

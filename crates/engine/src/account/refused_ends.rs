@@ -11,6 +11,7 @@ use crate::back::{self, Spot};
 use crate::ctx::Ctx;
 use crate::element::compensation;
 use crate::event::{Cause, Event, OutcomeClass, TokenEvent};
+use crate::flow::region;
 use crate::instance::{ActivityState, Place};
 use crate::is_refusal;
 use crate::key::LocalId;
@@ -96,6 +97,7 @@ impl Refused<'_> {
                 || state.branches_around(branch).any(|it| state.branch(it).beside.is_some()));
         let first = path[0].element;
         !is_free
+            && !refusals::was_set_off(ctx, branch, chose_at)
             && !state.is_of_another_run(self.spot.branch, branch)
             && match ctx.element(first).parent {
                 Some(_) => still_to_come(definition, &[Point::Out(first)]).contains(&element),
@@ -132,7 +134,26 @@ pub(crate) fn end_before(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementInd
             && !compensation::is_handler(ctx.state(), branch)
     };
     let first = standing(ctx).into_iter().find(stops);
+    // What the refusal has set off beside the flow is done first. The instance ends with its last branch.
+    if first.is_some()
+        && ctx.element(element).parent.is_none()
+        && has_only_side_branches(ctx, branch)
+    {
+        region::take_in(ctx, branch, element);
+        return true;
+    }
     end_with(ctx, first)
+}
+
+/// True if a moving branch is all that is left of the flow, and events have started others.
+fn has_only_side_branches(ctx: &Ctx<'_>, branch: LocalId) -> bool {
+    let branches = ctx.state().branches().iter();
+    let mut others = branches.filter(|(id, it)| **id != branch && it.at.is_leaf()).peekable();
+    ctx.state().branch(branch).at == Place::Moving
+        && others.peek().is_some()
+        && others.all(|(_, it)| {
+            it.beside.is_some() || it.path.first().is_some_and(|it| !ctx.model.is_main(it.element))
+        })
 }
 
 /// Does the same for a call that is running and can still send something.

@@ -163,12 +163,13 @@ pub(crate) fn can_approve(
     from: Point,
     wall: Option<ElementIndex>,
 ) -> bool {
-    let ahead = can_reach(definition, [from], wall);
-    let ends =
-        ahead.iter().filter(|it| matches!(it, Point::Out(_)) && it.next(definition).is_empty());
-    let refuses = |end: &Point| matches!(&definition.element(end.element()).kind, ElementKind::EndEvent(end) if end.rejected);
-    let ends: Vec<bool> = ends.map(refuses).collect();
-    ends.contains(&false) || (ends.is_empty() && wall.is_none())
+    let refuses = |it: Point| matches!(&definition.element(it.element()).kind, ElementKind::EndEvent(end) if end.rejected);
+    let ahead = reach_until(definition, [from], |it| {
+        Some(it) == wall.map(Point::In) || (refuses(it) && it == Point::Out(it.element()))
+    });
+    let approves = |it: &Point| matches!(it, Point::Out(_)) && it.next(definition).is_empty();
+    ahead.iter().any(approves)
+        || (wall.is_none() && !refuses(from) && !ahead.iter().copied().any(refuses))
 }
 
 /// The elements behind these flows, if every way there comes to an end that is a refusal, or to a node.

@@ -22,11 +22,11 @@ use std::sync::Arc;
 use bpmn::{Approval, Mode, ReturnStrategy, Threshold, Veto};
 
 use super::absent_holder::is_vacant;
-use crate::account::words::is_yes;
+
 use crate::event::{ClosedHow, ItemUnit, VotePart};
 use crate::instance::{Carried, ItemState, Task, WorkItem};
 use crate::key::{LocalId, Millis};
-use crate::{APPROVE, REJECT, RETURN, is_refusal};
+use crate::{APPROVE, REJECT, RETURN, is_refusal, is_yes};
 
 pub(crate) use voting::VOICES_MAX;
 pub use voting::{EqualVoters, Voice, Voting, voting};

@@ -7,7 +7,7 @@ use bpmn::{ElementIndex, ElementKind};
 
 use super::target::Spot;
 use super::{earlier_people, event_branches, leave, rules_of, straight_back, undo};
-use crate::account::{self, Entry, Point, rests};
+use crate::account::{self, Entry, Point, refusals, rests};
 use crate::approval;
 use crate::ctx::{Ctx, Move};
 use crate::element::repetition;
@@ -172,23 +172,27 @@ fn outdated(ctx: &Ctx<'_>) -> Option<(Entry, Spot)> {
         let behind = tokens.iter().filter(|(branch, _)| leave::is_under(state, *branch, to.branch));
         let counts =
             |it: &Point| ctx.model.is_main(it.element()) || !ctx.model.is_main(entry.element);
-        let behind: Vec<Point> = behind.map(|it| it.1).filter(counts).collect();
+        let behind: Vec<_> = behind.filter(|(_, at)| counts(at)).collect();
         let is_open = entry.spot.index + 1 == state.branch(entry.spot.branch).path.len();
-        (is_open || behind.is_empty() || behind.iter().any(|at| needs(ctx, *at, entry.element)))
-            .then_some((entry, to))
+        (is_open
+            || behind.is_empty()
+            || behind.iter().any(|(branch, at)| needs(ctx, *branch, *at, entry.element)))
+        .then_some((entry, to))
     })
 }
 
 /// True if a token here needs a valid decision of a node. It does not on its way to a refusal or
 /// back to that node. After a refusal, people may mend the request first.
-fn needs(ctx: &Ctx<'_>, at: Point, node: ElementIndex) -> bool {
+fn needs(ctx: &Ctx<'_>, branch: LocalId, at: Point, node: ElementIndex) -> bool {
     let definition = ctx.model.definition();
     let may_mend = || {
         ctx.state().account().has_refusal()
             && !account::goes_out(&ctx.element(at.element()).kind)
             && account::can_reach(definition, [at], None).contains(&Point::In(node))
     };
-    account::can_approve(definition, at, Some(node)) && !may_mend()
+    account::can_approve(definition, at, Some(node))
+        && !may_mend()
+        && !refusals::carries_one(ctx, branch, at)
 }
 
 /// The visit that the flow can go back to for a visit: that one, or else the fork, sub-process or

@@ -17,7 +17,7 @@ use crate::event::{
 };
 use crate::flow::region;
 use crate::flow::throw::{self, Kind, Thrown};
-use crate::instance::Call;
+use crate::instance::{Call, OUTCOME_VARIABLES};
 use crate::key::LocalId;
 use crate::library::Pick;
 
@@ -41,9 +41,6 @@ pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, ca
         Err((code, message)) => ctx.park(branch, element, code, message),
     }
 }
-
-/// Variables by which a file can read how the called process ended: code and class of its outcome.
-pub(crate) const OUTCOME_VARIABLES: [&str; 2] = ["calledOutcome", "calledOutcomeClass"];
 
 type Prepared = (DefinitionRef, Option<String>, Variables);
 

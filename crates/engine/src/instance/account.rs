@@ -11,9 +11,9 @@ use expr::Value;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::{ActivityState, Call, Holder, Instance, Place, SharedMap, Visit};
+use super::{ActivityState, Call, Holder, Instance, OUTCOME_VARIABLES, Place, SharedMap, Visit};
 use crate::command::DefinitionRef;
-use crate::element::call_activity::OUTCOME_VARIABLES;
+
 use crate::event::{
     ActivityEvent, AssignedHow, BackEvent, BackKind, CallEvent, DebtKind, Event, IncidentEvent,
     ItemChange, NoteEvent, OutcomeClass, Renumbering, TaskEvent, TaskOrigin, ThrowEvent,
@@ -264,7 +264,6 @@ impl Instance {
                     self.variable(self.activities[&it.activity].branch, OUTCOME_VARIABLES[1]);
                 self.account.has_refusal |=
                     class == Some(&Value::from(OutcomeClass::Rejected.as_str()));
-
                 self.account.rested_at = revision;
                 self.account.writer = Some(Writer { vote: revision, ..Writer::default() });
             }
@@ -276,15 +275,23 @@ impl Instance {
                 }
             }
             Event::Token(TokenEvent::FlowTaken(it)) => self.enter_passing(it.branch),
-            Event::Back(BackEvent::WentStraightBack(it)) => self.enter_passing(it.branch),
             // A choice of lines may have left out somebody who guards.
             Event::Token(TokenEvent::Decided(_)) if self.account.rested_at == 0 => {
                 self.account.rested_at = revision;
             }
-            Event::Back(BackEvent::WentBack(went)) if went.kind.is_of_administrator() => {
+            Event::Back(event) => self.enter_move(event),
+            _ => {}
+        }
+    }
+
+    fn enter_move(&mut self, event: &BackEvent) {
+        let revision = self.revision;
+        match event {
+            BackEvent::WentStraightBack(it) => self.enter_passing(it.branch),
+            BackEvent::WentBack(went) if went.kind.is_of_administrator() => {
                 self.account.unnamed_moves = [self.account.unnamed_moves[1], revision];
             }
-            Event::Back(BackEvent::WentBack(went)) if went.kind != BackKind::Retract => {
+            BackEvent::WentBack(went) if went.kind != BackKind::Retract => {
                 self.account.went_back_by_itself =
                     went.kind == BackKind::Return && went.operator.is_empty();
                 if self.account.went_back_by_itself {
@@ -293,13 +300,13 @@ impl Instance {
                 }
             }
             // A task that opens again with its earlier people rests on their choice.
-            Event::Back(BackEvent::WentBack(went)) => {
+            BackEvent::WentBack(went) => {
                 for undone in went.path.iter().filter(|it| !it.is_target) {
                     let nodes = Arc::make_mut(&mut self.account.nodes);
                     nodes.entry(undone.element).and_modify(|it| it.chosen_at = it.chosen_before);
                 }
             }
-            Event::Back(BackEvent::DebtsWaived(waived)) => {
+            BackEvent::DebtsWaived(waived) => {
                 let account = &mut self.account;
                 if waived.is_of_move {
                     account.unnamed_moves[1] = account.unnamed_moves[0];

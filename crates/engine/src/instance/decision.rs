@@ -10,13 +10,15 @@ use bpmn::ElementIndex;
 
 use super::{ActivityState, Branch, Holder, Instance, Place, Visit};
 
-use crate::account::words::is_yes;
 use crate::event::{Automatic, Done};
 use crate::key::LocalId;
-use crate::{APPROVE, is_refusal};
+use crate::{APPROVE, is_refusal, is_yes};
 
 /// The name under which expressions read the decision.
 pub(crate) const DECISION: &str = "decision";
+
+/// Variables by which a file can read how a called process ended: code and class of its outcome.
+pub(crate) const OUTCOME_VARIABLES: [&str; 2] = ["calledOutcome", "calledOutcomeClass"];
 
 /// The state of a search through a region visit: its branches, and the visits of one branch, newest
 /// first.

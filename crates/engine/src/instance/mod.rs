@@ -14,7 +14,7 @@ mod task;
 mod variables;
 
 pub(crate) use account::{Opening, kept};
-pub(crate) use decision::DECISION;
+pub(crate) use decision::{DECISION, OUTCOME_VARIABLES};
 pub use measure::{Measure, Measured};
 pub use read::Status;
 pub use shared_map::SharedMap;

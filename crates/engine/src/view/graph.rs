@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 use crate::approval::vote::{Voting, voting};
 use crate::back::visits_from;
 use crate::event::{
-    ActivityEvent, Automatic, BackEvent, BackKind, Event, InstanceEvent, ItemChange, NodeEntered,
-    TaskEvent, TaskOrigin, TokenEvent,
+    ActivityEvent, Automatic, BackEvent, BackKind, Event, IncidentEvent, InstanceEvent, ItemChange,
+    NodeEntered, TaskEvent, TaskOrigin, TokenEvent,
 };
 use crate::instance::{Instance, Place};
 use crate::key::{Key, LocalId, Millis};
@@ -190,6 +190,17 @@ impl Drawing {
                 {
                     let (element, visit) = (found.element, found.visit);
                     self.set(element, visit, |record| record.stage = Stage::Cancelled);
+                }
+            }
+            // A job that was taken back is still to be done.
+            Event::Incident(IncidentEvent::Stopped(stopped)) => {
+                let path = &self.state.branch(stopped.branch).path;
+                if let Some((element, visit)) = path.last().map(|it| (it.element, it.number)) {
+                    self.set(element, visit, |record| {
+                        if record.stage == Stage::Cancelled && element == stopped.element {
+                            record.stage = Stage::Open;
+                        }
+                    });
                 }
             }
             Event::Back(BackEvent::WentBack(went)) => {

@@ -18,7 +18,8 @@ use super::dispatch;
 use crate::approval::vote;
 use crate::ctx::{Ctx, OnFailure};
 use crate::data::description;
-use crate::element::call_activity::OUTCOME_VARIABLES;
+use crate::instance::OUTCOME_VARIABLES;
+
 use crate::flow::join;
 use crate::step::{Stepper, effects};
 use crate::{

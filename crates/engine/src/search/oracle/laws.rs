@@ -15,13 +15,14 @@ use super::votes::{Ballot, Seat};
 use super::{Breach, File, Memory, Oracle, Values};
 use crate::APPROVE;
 use crate::command::Variables;
+use crate::key::LocalId;
 use crate::search::Law;
 
 /// Something that has to be earned.
 #[derive(Clone, Copy)]
 pub(super) enum Occasion {
     JobGoesOut(ElementIndex),
-    JobIsDone(ElementIndex),
+    JobIsDone(ElementIndex, LocalId),
     Approved,
 }
 
@@ -36,17 +37,23 @@ pub(super) fn judge(
     let told = |Breach { law, node, message }| {
         let what = match occasion {
             Occasion::JobGoesOut(job) => format!("{} goes out", file.id(job)),
-            Occasion::JobIsDone(job) => format!("{} is done", file.id(job)),
+            Occasion::JobIsDone(job, _) => format!("{} is done", file.id(job)),
             Occasion::Approved => format!("{} ends as approved", file.definition.key),
         };
         Breach { law, node, message: format!("{what}, but {message}") }
     };
     let mut goal = match occasion {
-        Occasion::JobGoesOut(job) | Occasion::JobIsDone(job) => Some(job),
+        Occasion::JobGoesOut(job) | Occasion::JobIsDone(job, _) => Some(job),
         Occasion::Approved => None,
     };
+    let mut job = match occasion {
+        Occasion::JobIsDone(_, id) => Some(id),
+        Occasion::JobGoesOut(_) | Occasion::Approved => None,
+    };
     loop {
-        Case::of(oracle, family, place, values, goal).judge().map_err(told)?;
+        Case { job: job.take(), ..Case::of(oracle, family, place, values, goal) }
+            .judge()
+            .map_err(told)?;
         // A caller that has left the call has only a parcel to stop its child with.
         let open = |(caller, call): (usize, _)| Some((caller, family[caller].calls.get(&call)?));
         let Some((caller, (call, _))) =
@@ -70,6 +77,8 @@ struct Case<'a> {
     values: &'a Values,
     /// The node that has to be earned. None for the end.
     goal: Option<ElementIndex>,
+    /// The job that is done, if that is the goal.
+    job: Option<LocalId>,
 }
 
 impl<'a> Case<'a> {
@@ -81,7 +90,7 @@ impl<'a> Case<'a> {
         goal: Option<ElementIndex>,
     ) -> Self {
         let memory = family[place].as_ref();
-        Self { oracle, family, memory, file: &oracle.files[memory.file], values, goal }
+        Self { oracle, family, memory, file: &oracle.files[memory.file], values, goal, job: None }
     }
 
     fn judge(&self) -> Result<(), Breach> {
@@ -237,7 +246,9 @@ impl<'a> Case<'a> {
     fn judge_steps(&self, node: ElementIndex, is_refused: bool) -> Result<(), Breach> {
         let steps =
             self.memory.steps.iter().filter(|it| it.inserted.element == node && !is_refused);
-        for step in steps.filter(|it| !it.history.is_waived()) {
+        // In a split flow, a step that is inserted later waits for the other part.
+        let is_later = |id: LocalId| self.memory.is_split && self.job.is_some_and(|job| job < id);
+        for step in steps.filter(|it| !it.history.is_waived() && !is_later(it.ids[0])) {
             match step.history.standing() {
                 Some(Passing::Decided(_, ballot)) => {
                     ballot.seats.values().try_for_each(|seat| self.approves(ballot, seat))?;

@@ -58,6 +58,8 @@ pub(super) struct Memory {
     /// The open tasks.
     tasks: BTreeMap<LocalId, Ballot>,
     jobs: BTreeMap<LocalId, ElementIndex>,
+    /// Jobs that no worker can take. Their result is the late news of an earlier attempt.
+    exhausted: BTreeSet<LocalId>,
     /// The open calls, each with the place of its instance once that runs.
     calls: BTreeMap<LocalId, (ElementIndex, Option<usize>)>,
     /// For each visit that the flow may go straight back from, the visits that it then passes over.
@@ -175,8 +177,10 @@ impl Oracle<'_> {
                 laws::judge(self, family, place, Occasion::JobGoesOut(job.element))
             }
             (Event::Job(JobEvent::Completed(done)), _) if !moment.skips_work => {
-                match memory.jobs.get(&done.job) {
-                    Some(node) => laws::judge(self, family, place, Occasion::JobIsDone(*node)),
+                match memory.jobs.get(&done.job).filter(|_| !memory.exhausted.contains(&done.job)) {
+                    Some(node) => {
+                        laws::judge(self, family, place, Occasion::JobIsDone(*node, done.job))
+                    }
                     None => Ok(()),
                 }
             }
@@ -241,6 +245,12 @@ impl Memory {
                 self.jobs.insert(it.job, it.element);
                 self.has_sent = true;
             }
+            Event::Job(JobEvent::Failed(it)) if it.attempts_left == 0 => {
+                self.exhausted.insert(it.job);
+            }
+            Event::Job(JobEvent::Retried(it)) => {
+                self.exhausted.remove(&it.job);
+            }
             Event::Job(JobEvent::Completed(it)) => self.close(it.job),
             Event::Activity(ActivityEvent::Cancelled(it)) => self.close(it.activity),
             Event::Call(fact) => self.note_call(fact, moment),
@@ -257,6 +267,7 @@ impl Memory {
     fn close(&mut self, activity: LocalId) {
         self.tasks.remove(&activity);
         self.jobs.remove(&activity);
+        self.exhausted.remove(&activity);
         self.calls.remove(&activity);
     }
 
