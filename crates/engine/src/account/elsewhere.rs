@@ -87,9 +87,10 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
             ctx.model.is_main(element)
                 && still_to_come(definition, &[Point::Out(it.entry.element)]).contains(&element)
         };
-        !state.is_of_another_run(it.entry.spot.branch, branch)
-            && !(it.is_carried() && refusals::was_set_off(ctx, branch, it.entry.id))
-            && (!it.may_be_mended || is_behind())
+        let is_free = state.is_of_another_run(it.entry.spot.branch, branch)
+            || (it.is_carried() && refusals::was_set_off(ctx, branch, it.entry.id))
+            || (it.may_be_mended && !is_behind());
+        !is_free
     });
     let mut nodes: Vec<ElementIndex> = asked_again(ctx).collect();
     nodes.extend(outdated(ctx, branch).iter().map(|it| it.element));

@@ -4,6 +4,9 @@
 //! each decision [`rests`] on, and [`debts`]. The moves keep it clean: they end an instance whose
 //! refusal nothing reads, and ask a node again whose values have changed. The [`last_check`] reads
 //! it once more before anything goes out, and stops the instance if they have not.
+//!
+//! There is one account for all branches ([`elsewhere`]) and for callers and called instances
+//! ([`calls`], [`called`]).
 
 mod way;
 pub(crate) mod words;
@@ -88,6 +91,9 @@ impl Entry {
                 format!(
                     "{names} is not what a calling process has approved, and only that can ask again: set it to that value, or reroute the caller"
                 )
+            }
+            DebtKind::Value if called::kept_there(ctx, self.spot).is_some() => {
+                format!("{names} was approved with another value in the process that {node} called")
             }
             DebtKind::Value if rests::is_replaced(ctx, self.element) => {
                 format!(

@@ -175,7 +175,7 @@ fn a_value_that_stays_in_the_called_instance_approves_no_other() {
     let mut family = Family::start(&one_way, CFO);
     family.members[0].may_stop = true;
     family.child("complete a user=cfo $amount=50");
-    assert!(family.state().contains("amount has changed since c"), "{}", family.state());
+    assert!(family.state().contains("in the process that c called"), "{}", family.state());
     family.caller(&format!("resolve #{} $amount=50", family.incident()));
     family.child("complete a user=cfo");
     assert_eq!(family.state(), "pay");
@@ -184,7 +184,7 @@ fn a_value_that_stays_in_the_called_instance_approves_no_other() {
     family.members[0].may_stop = true;
     family.child("complete a user=cfo $amount=50");
     family.caller(&format!("{HOUR}; complete b user=bob"));
-    assert!(family.state().contains("amount has changed since c"), "{}", family.state());
+    assert!(family.state().contains("in the process that c called"), "{}", family.state());
 }
 
 #[test]
