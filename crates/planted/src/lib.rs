@@ -83,8 +83,8 @@ pub fn plant_from_environment() {
     PLANTED.get_or_init(|| *bug);
 }
 
-/// A fault in the moves that keep the account of an approval. The engine's last check must hold
-/// without them. A test plants one for its own thread.
+/// A fault in the moves that keep the account of an approval, or in what the engine sends out. The last
+/// check or a third party must notice it. A test plants one for its own thread.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Lapse {
     /// A refusal that no line reads does not end the instance.
@@ -95,6 +95,12 @@ pub enum Lapse {
     ChangeUnnoticed,
     /// Where all must approve, the first approval decides.
     OneVoteForAll,
+    /// A move does not wait for the answer of work that is under way, although it promises a refund.
+    AnswerNotAwaited,
+    /// The key of a request does not depend on its data.
+    KeyWithoutData,
+    /// No handler hears that a decision has stopped counting.
+    UndoingUntold,
 }
 
 #[cfg(feature = "bugs")]

@@ -187,6 +187,7 @@ impl<'a> Watch<'a> {
                 undone(false)
             }
             EffectState::HalfUndone => Some(Told::Stays(Why::BrokenOff)),
+            _ if planted::has(planted::Lapse::AnswerNotAwaited) => undone(true),
             _ if await_answer(ctx, by, &record) => undone(true),
             _ => Some(Told::Stays(Why::NoAnswer)),
         }

@@ -54,7 +54,8 @@ pub(super) fn keyed(
     if dispatch.needs_answer() && !matches!(dispatch.receiver, Receiver::Host(_)) {
         data.insert("operation_key".into(), operation.to_string().into());
     }
-    (Dispatch { key: request::digest(&json!([operation, data])), ..dispatch }, data)
+    let content = (!planted::has(planted::Lapse::KeyWithoutData)).then_some(&data);
+    (Dispatch { key: request::digest(&json!([operation, content])), ..dispatch }, data)
 }
 
 /// A try has the time at which its values were computed.

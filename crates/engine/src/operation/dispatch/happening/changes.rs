@@ -49,6 +49,7 @@ impl Reader<'_> {
         let only_in = |one: &Held, other: &Held| -> Vec<_> {
             one.values().filter(|it| !other.contains_key(&it.revision)).cloned().collect()
         };
+        told.retain(|id, _| holds.contains_key(id) || !planted::has(planted::Lapse::UndoingUntold));
         for it in only_in(&told, &holds).iter().rev() {
             self.tell_decision(EventName::DecisionUndone, model, it);
         }
