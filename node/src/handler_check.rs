@@ -109,6 +109,14 @@ impl HandlerCheck {
             Err(wrong) => format!("WRONG  {name}: {wrong}\n"),
         };
         let mut report: String = results.iter().map(line).collect();
+        if let Some(phase) = ["call", "try"].into_iter().find(|it| has(it)) {
+            // Handlers that passed before there was an `operation_key` still pass.
+            let name = format!("a newer {phase} comes with the same operation_key");
+            report += &match case().replaced(phase).await {
+                Ok(()) => format!("ok     {name}\n"),
+                Err(wrong) => format!("NOTE   {name}: {wrong}\n"),
+            };
+        }
         if self.state.is_none() {
             report += "Only answers were compared. With --state URL, a handler that books twice is found too.\n";
         }
@@ -158,8 +166,14 @@ struct Case<'a> {
 impl Case<'_> {
     /// Calls for the submit of one generation. The same arguments make the same call.
     async fn call(&self, phase: &str, generation: u64) -> Checked<String> {
-        let key =
-            |phase: &str| Uuid::new_v5(&self.business, format!("{phase} {generation}").as_bytes());
+        self.call_as(phase, generation, 1).await
+    }
+
+    /// The same. Each `version` of a call has its own key, and all are for one operation.
+    async fn call_as(&self, phase: &str, generation: u64, version: u32) -> Checked<String> {
+        let named =
+            |name: &str| Uuid::new_v5(&self.business, format!("{name} {generation}").as_bytes());
+        let key = |phase: &str| named(&format!("{phase} {version}"));
         let (event, event_key) = match phase {
             "notify" => ("task.submitted", key(phase)),
             "call" => ("service.call", key(phase)),
@@ -183,6 +197,9 @@ impl Case<'_> {
         match phase {
             "cancel" => data["cause"] = json!("given_up"),
             _ => submit.into_iter().for_each(|(name, value)| data[name] = value),
+        }
+        if matches!(phase, "try" | "call") {
+            data["operation_key"] = json!(named(phase));
         }
         if phase == "notify" {
             data["sequence"] = json!(generation);
@@ -299,6 +316,13 @@ impl Case<'_> {
             )
             .await?;
         need(first == again, "the answer changed; a repeat must get the first answer")
+    }
+
+    /// Both calls have the same variables, so the books must look as they did after the first.
+    async fn replaced(&self, phase: &str) -> Checked {
+        self.call(phase, 1).await?;
+        let wrong = "it booked both; give back the older booking with that operation_key";
+        self.without_effect(self.call_as(phase, 1, 2), wrong).await.map(drop)
     }
 
     async fn cancel(&self, has_tried: bool) -> Checked {

@@ -41,8 +41,13 @@ function Return({ of, onDone, opinion, variables, ways }: Props & { ways: Schema
   const [siblings, setSiblings] = useState<'cancel' | 'keep'>();
   const [asksSiblings, askSiblings] = useState(false);
   const nodeName = (id: string) => definitionOf(of.standing)?.nameOf(id) ?? id;
-  // No node has an empty id, so that stands for the person who signed before.
-  const targets = [...(ways.signer ? [{ node: '', name: nameOf(ways.signer), handlers: [] }] : []), ...ways.allowed];
+  const targets = [
+    // No node has an empty id, so that stands for the person who signed before.
+    ...(ways.signer ? [{ node: '', name: nameOf(ways.signer), handlers: [] }] : []),
+    ...ways.inside_calls.filter(it => !ways.allowed.some(own => own.node === it.call)),
+    // What happened inside a call is nearer than its beginning.
+    ...ways.allowed.flatMap(own => [...ways.inside_calls.filter(it => it.call === own.node), own]),
+  ];
   const target =
     targets.find(it => it.node === chosen) ??
     targets.find(it => !it.handlers.some(id => id === session.value.user)) ??

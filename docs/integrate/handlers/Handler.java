@@ -22,7 +22,15 @@ public class Handler {
     static final Map<String, String> STATES =
         Map.of("try", "reserved", "confirm", "booked", "cancel", "cancelled", "call", "paid", "notify", "noted");
     static final Map<String, Entry> books = new HashMap<>();
+    static final Map<String, String> keysByOperation = new HashMap<>();
     static Path file;
+
+    // A newer call for the same operation replaces the older one.
+    static void book(String key, Entry entry, String operation) {
+        String older = keysByOperation.put(operation, key);
+        if (older != null) books.put(older, new Entry("cancelled", BigDecimal.ZERO));
+        books.put(key, entry);
+    }
 
     // One line has the key and the booking, so they are stored together. In a database, use one transaction.
     static synchronized Object handle(JsonObject event) throws IOException {
@@ -34,12 +42,13 @@ public class Handler {
         boolean isTry = phase.equals("try");
         if (isTry && "cancelled".equals(known)) return Map.of("alertMessage", "This try was cancelled.");
         if (isTry && amount.doubleValue() > 10_000) return Map.of("alertMessage", "There is no budget for this amount.");
-        // A known key acts no more. Only a reservation can still be confirmed or cancelled.
-        if (known == null || known.equals("reserved") && !isTry) {
+        // A known key acts no more. Only a reservation can still be confirmed, and it or a payment cancelled.
+        if (known == null || known.equals("reserved") && !isTry || known.equals("paid") && phase.equals("cancel")) {
             boolean refunds = phase.equals("call") && event.get("variables") instanceof JsonObject sent && sent.has("undoes");
             String state = refunds ? "refunded" : STATES.get(phase);
-            Files.writeString(file, key + " " + state + " " + amount + "\n", CREATE, APPEND, SYNC);
-            books.put(key, new Entry(state, amount));
+            String operation = event.has("operation_key") ? event.get("operation_key").getAsString() : key;
+            Files.writeString(file, key + " " + state + " " + amount + " " + operation + "\n", CREATE, APPEND, SYNC);
+            book(key, new Entry(state, amount), operation);
         }
         if (isTry && amount.doubleValue() > 1_000) return Map.of("alertMessage", "This is more than usual.", "weakBlock", true);
         return phase.equals("call") ? Map.of("outcome", "paid", "variables", Map.of("receipt", key)) : Map.of();
@@ -74,7 +83,7 @@ public class Handler {
         file = Path.of(arguments[1]);
         for (String line : Files.exists(file) ? Files.readAllLines(file) : List.<String>of()) {
             String[] words = line.split(" ");
-            books.put(words[0], new Entry(words[1], new BigDecimal(words[2])));
+            book(words[0], new Entry(words[1], new BigDecimal(words[2])), words[3]);
         }
         var server = HttpServer.create(new InetSocketAddress("127.0.0.1", Integer.parseInt(arguments[0])), 256);
         server.createContext("/", call -> {

@@ -20,10 +20,12 @@ def handle(db, event):
         return {"alertMessage": "This try was cancelled."}
     if phase == "try" and amount > 10_000:
         return {"alertMessage": "There is no budget for this amount."}
-    # A known key acts no more. Only a reservation can still be confirmed or cancelled.
-    if known is None or (known == "reserved" and phase != "try"):
+    # A known key acts no more. Only a reservation can still be confirmed, and it or a payment cancelled.
+    if known is None or (known == "reserved" and phase != "try") or (known, phase) == ("paid", "cancel"):
         is_refund = phase == "call" and "undoes" in (event.get("variables") or {})
-        db.execute("replace into books values (?, ?, ?)", [key, "refunded" if is_refund else STATES[phase], amount])
+        operation = event.get("operation_key", key)  # A newer call for the same operation replaces the older one.
+        db.execute("update books set state = 'cancelled' where operation = ?", [operation])
+        db.execute("replace into books values (?, ?, ?, ?)", [key, "refunded" if is_refund else STATES[phase], amount, operation])
     if phase == "try" and amount > 1_000:
         return {"alertMessage": "This is more than usual.", "weakBlock": True}
     return {"outcome": "paid", "variables": {"receipt": key}} if phase == "call" else {}
@@ -59,6 +61,6 @@ class Handler(BaseHTTPRequestHandler):
 
 
 with closing(sqlite3.connect(FILE)) as db:
-    db.execute("create table if not exists books (key primary key, state, amount)")
+    db.execute("create table if not exists books (key primary key, state, amount, operation)")
 ThreadingHTTPServer.request_queue_size = 256
 ThreadingHTTPServer(("127.0.0.1", PORT), Handler).serve_forever()

@@ -19,9 +19,21 @@ use serde_json::{Value, json};
 struct Books {
     /// State and amount, by event key.
     entries: BTreeMap<String, (String, i64)>,
+    /// The newest event key of each operation.
+    operations: BTreeMap<String, String>,
     /// One line has the key and the booking, so they are stored together. In a database, use one
     /// transaction.
     file: File,
+}
+
+impl Books {
+    /// A newer call for the same operation replaces the older one.
+    fn book(&mut self, (key, entry, operation): (String, (String, i64), String)) {
+        if let Some(older) = self.operations.insert(operation, key.clone()) {
+            self.entries.insert(older, ("cancelled".to_owned(), 0));
+        }
+        self.entries.insert(key, entry);
+    }
 }
 
 fn handle(books: &mut Books, event: &Value) -> io::Result<Value> {
@@ -41,7 +53,7 @@ fn handle(books: &mut Books, event: &Value) -> io::Result<Value> {
         }
         ("try", None) => Some("reserved"),
         ("confirm", None | Some("reserved")) => Some("booked"),
-        ("cancel", None | Some("reserved")) => Some("cancelled"),
+        ("cancel", None | Some("reserved" | "paid")) => Some("cancelled"),
         ("call", None) if event["variables"]["undoes"].is_object() => Some("refunded"),
         ("call", None) => Some("paid"),
         ("notify", None) => Some("noted"),
@@ -49,9 +61,11 @@ fn handle(books: &mut Books, event: &Value) -> io::Result<Value> {
         _ => None,
     };
     if let Some(state) = state {
-        books.file.write_all(format!("{}\n", json!([key, [state, amount]])).as_bytes())?;
+        let operation = event["operation_key"].as_str().unwrap_or(key);
+        let line = (key.to_owned(), (state.to_owned(), amount), operation.to_owned());
+        books.file.write_all(format!("{}\n", json!(line)).as_bytes())?;
         books.file.sync_data()?;
-        books.entries.insert(key.to_owned(), (state.to_owned(), amount));
+        books.book(line);
     }
     Ok(match phase {
         "try" if amount > 1_000 => {
@@ -98,9 +112,12 @@ async fn sums(State(books): State<Arc<Mutex<Books>>>) -> Json<BTreeMap<String, i
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let argument = |at| std::env::args().nth(at).ok_or("usage: example-handler PORT FILE");
     let file = File::options().create(true).read(true).append(true).open(argument(2)?)?;
-    let entries =
-        io::read_to_string(&file)?.lines().map(serde_json::from_str).collect::<Result<_, _>>()?;
-    let books = Arc::new(Mutex::new(Books { entries, file }));
+    let lines = io::read_to_string(&file)?;
+    let mut books = Books { entries: BTreeMap::new(), operations: BTreeMap::new(), file };
+    for line in lines.lines() {
+        books.book(serde_json::from_str(line)?);
+    }
+    let books = Arc::new(Mutex::new(books));
     let listener = tokio::net::TcpListener::bind(format!("127.0.0.1:{}", argument(1)?)).await?;
     Ok(axum::serve(
         listener,

@@ -130,3 +130,26 @@ fn a_worker_neither_reads_nor_reports_a_call_of_the_engine() {
         |who: &Caller| who.good("GetDispatch", dispatch.clone()).to_string().contains("event_key");
     assert_eq!([&root, &worker].map(has_request), [true, false]);
 }
+
+#[test]
+fn a_worker_does_not_read_the_answer_of_a_service() {
+    let erp = cluster_tests::third_party::ThirdParty::start();
+    // An answer that is not as agreed keeps the dispatch in the list.
+    erp.on("pay", |_| cluster_tests::third_party::Reaction::Answer(json!({"iban": "DE89"})));
+    let endpoint = format!("[endpoints.erp]\nurl = '{}'\n", erp.url());
+    let site = Site::start(1, &format!("[outbound]\nallow_networks = ['127.0.0.1']\n{endpoint}"));
+    let (root, worker) = (site.root(), site.caller("desk", "work"));
+    let call = r#"<serviceTask id="c" quorate:endpoint="erp"/>"#;
+    root.deploy(&Draft::new("pay").node(call).end("done").path("start -> c -> done")).unwrap();
+    let started = root.good("StartInstance", json!({"definition_key": "pay"}));
+    let list = json!({"instance_key": started["instance_key"]});
+    let listed = || root.good("ListDispatches", list.clone())["dispatches"][0].clone();
+    wait_for("the answer is kept", || listed()["answer"].is_string());
+    let key = listed()["key"].clone();
+    for (method, asked) in [("ListDispatches", list), ("GetDispatch", json!({"dispatch_key": key}))]
+    {
+        let [all, part] = [&root, &worker].map(|it| it.good(method, asked.clone()).to_string());
+        assert!(all.contains("DE89") && part.contains("service.call"), "{all} {part}");
+        assert!(!part.contains("DE89"), "{part}");
+    }
+}

@@ -141,7 +141,7 @@ fn watched(
                 error = api.revoked() => return Err(error),
             },
         };
-        if call.sees_all(None) { answered } else { censor::answer(&call, answered).await }
+        if censor::is_needed(&call) { censor::answer(&call, answered).await } else { answered }
     })
 }
 

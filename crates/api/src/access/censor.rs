@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, PoisonError};
 
+use access::Right;
 use engine::Key;
 use futures::future::try_join_all;
 use prost::Message;
@@ -27,6 +28,12 @@ const QUOTING: [&str; 4] =
     ["SERVICE_FAILED", "PRE_EVENT_FAILED", "NO_ROUTE_MATCHED", "NO_PARTICIPANT"];
 
 type Sights = BTreeMap<Key, Option<Arc<Sight>>>;
+
+/// False if the caller may see all that the method can answer.
+pub(super) fn is_needed(call: &Call) -> bool {
+    let shows_answers = matches!(call.rule.method.name(), "ListDispatches" | "GetDispatch");
+    !call.sees_all(None) || (shows_answers && !call.has(Right::Administer, None))
+}
 
 pub(super) async fn answer(call: &Call, answered: Answered<Vec<u8>>) -> Answered<Vec<u8>> {
     let taken = || {
@@ -117,6 +124,9 @@ fn censor(
             .filter(|_| around.is_none())
             .or(around),
     };
+    if is_service_call(message) && !call.has(Right::Administer, sight.map(|it| &*it.definition)) {
+        message.clear_field_by_name("answer");
+    }
     let (limited, mut gone) = (sight.filter(|it| call.limit(it).is_some()), Vec::new());
     if limited.is_some_and(|it| !hide_names(it, message)) {
         return false;
@@ -145,6 +155,13 @@ fn censor(
     }
     gone.iter().for_each(|it| message.clear_field(it));
     true
+}
+
+/// True for the dispatch of a service or a resolver. No worker takes part in it.
+fn is_service_call(message: &DynamicMessage) -> bool {
+    let is_call = |event: &Value| matches!(event.as_str(), Some("service.call" | "resolver.call"));
+    message.descriptor().name() == "Dispatch"
+        && message.get_field_by_name("event").is_some_and(|it| is_call(&it))
 }
 
 /// Takes the names of hidden variables out of a message that tells of changes. False if it is only about one.

@@ -183,6 +183,7 @@ pub(super) fn report(reply: &Value) -> String {
 /// The nodes that a work item may be returned to.
 pub(super) fn returnable(reply: &Value) -> String {
     let mut said = table(&reply["allowed"], "node, name, visit, handlers as by");
+    said += &table_below(reply, "inside_calls", "call as inside, node, name, handlers as by");
     if let Some(signer) = reply["signer"].as_str() {
         said += &format!("\nSigner before: {signer}\n");
     }

@@ -14,13 +14,15 @@ use crate::library::{Library, NoLibrary};
 use crate::model::Model;
 
 use super::previous_signer;
-use super::target::targets;
+use super::target::{Candidate, targets};
 
 /// The nodes that an open work item may be returned to.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Returnable {
     /// Nodes that may be returned to, nearest first. Nodes of callers come last.
     pub allowed: Vec<ReturnTarget>,
+    /// Nodes of called instances that have ended, nearest first, each after the id of its call.
+    pub inside_calls: Vec<(String, ReturnTarget)>,
     /// Person who decided before in the same task and may get it back, if there is one.
     pub signer: Option<String>,
     /// Other nodes.
@@ -87,19 +89,22 @@ pub fn returnable_with(
     // A temporary step returns by the rules of its node.
     let rules = approval::rules_at(model, activity.element, &TaskOrigin::Flow);
     let found = targets(library, model, instance, activity.branch, rules);
-    let own = found.allowed.iter().map(|it| ReturnTarget {
+    let target = |it: &Candidate| ReturnTarget {
         node: it.id(model).to_owned(),
         name: it.name(model).map(str::to_owned),
         visit: it.visit,
         handlers: it.handlers.clone(),
-    });
-    let mut allowed: Vec<ReturnTarget> = own.collect();
+    };
+    let (own, inside): (Vec<_>, Vec<_>) = found.allowed.iter().partition(|it| it.inside.is_none());
+    let mut allowed: Vec<ReturnTarget> = own.into_iter().map(target).collect();
+    let call = |it: &Candidate| model.definition().element(it.element).id.clone();
+    let inside_calls = inside.into_iter().map(|it| (call(it), target(it))).collect();
     let refused = found.refused(model, instance);
     let mut refused: Vec<_> =
         refused.iter().map(|(element, why)| why.of(model, *element)).collect();
     if let Some(path) = instance.caller_path().filter(|_| !rules.back.is_forbidden()) {
-        let known: BTreeSet<String> = allowed.iter().map(|it| it.node.clone()).collect();
-        for node in path.nodes.iter().filter(|node| !known.contains(*node)) {
+        let known: BTreeSet<&str> = found.allowed.iter().map(|it| it.id(model)).collect();
+        for node in path.nodes.iter().filter(|node| !known.contains(node.as_str())) {
             refused.retain(|it| it.node != *node);
             if path.runs > 1 {
                 let why = format!("{} runs {} times", path.call, path.runs);
@@ -116,6 +121,7 @@ pub fn returnable_with(
     let signer = signer.map(|(_, by)| by.to_owned());
     Some(Returnable {
         allowed,
+        inside_calls,
         signer,
         refused,
         reason_required: rules.back.reason_required,

@@ -189,9 +189,10 @@ impl Targets {
             BackTo::Signer => "signer".to_owned(),
         };
         let refused = refused.iter().map(|(element, why)| why.of(model, *element));
+        let own = self.allowed.iter().filter(|it| it.inside.is_none());
         Rejection::ReturnTargetNotAllowed {
             target,
-            allowed: self.allowed.iter().map(|it| it.id(model).to_owned()).collect(),
+            allowed: own.map(|it| it.id(model).to_owned()).collect(),
             refused: refused.collect(),
         }
     }

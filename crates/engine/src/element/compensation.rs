@@ -10,7 +10,7 @@ use bpmn::{ElementIndex, ElementKind, Trigger};
 
 use super::throw_event::After;
 use crate::back::Held;
-use crate::back::effects::recall;
+use crate::back::effects::{recall, refused_handler};
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::event::{
@@ -167,6 +167,7 @@ pub(crate) fn advance(ctx: &mut Ctx<'_>, region: LocalId) {
     else {
         return;
     };
+    refused_handler::name(ctx, activity, region);
     let target = if is_going_back(ctx.model, element) {
         undone_target(ctx, ctx.state().scope_of(branch))
     } else {

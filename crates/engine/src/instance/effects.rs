@@ -98,7 +98,7 @@ pub(crate) enum EffectState {
     Done,
     /// Its handler runs, or has run.
     Undone,
-    /// Its handler had begun, and was cancelled.
+    /// Its handler had begun, and was cancelled or refused.
     HalfUndone,
 }
 

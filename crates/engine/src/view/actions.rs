@@ -124,7 +124,7 @@ fn returns(
     item: LocalId,
 ) -> impl Iterator<Item = WorkAction> {
     let nearest = returnable_with(model, library, instance, item)
-        .and_then(|it| it.allowed.into_iter().next());
+        .and_then(|it| it.inside_calls.into_iter().map(|it| it.1).chain(it.allowed).next());
     let targets = nearest.map(|it| BackTo::Node(it.node)).into_iter().chain([BackTo::Signer]);
     targets.map(|to| {
         WorkAction::Return(ReturnTask {

@@ -130,6 +130,10 @@ fn a_value_stays_in_its_place_of_a_body() {
         (form, "a=${x}&b=1", x("1&b=2"), "a=1%26b%3D2&b=1"),
         ("", "<a>${x}</a>", x("</a>&"), "<a>&lt;/a&gt;&amp;</a>"),
         ("", "<a><![CDATA[${x}]]></a>", x("]]>"), "<a><![CDATA[]]]]><![CDATA[>]]></a>"),
+        ("", "<a b='${x}'/>", x("1\t2\r\n"), "<a b='1&#9;2&#13;&#10;'/>"),
+        ("", "<a><![CDATA[${x}]]></a>", x("\r\n"), "<a><![CDATA[]]>&#13;<![CDATA[\n]]></a>"),
+        ("", "<a>${x}</a>", x("\u{1}"), "incident"),
+        ("", "<a><![CDATA[${x}]]></a>", x("\u{ffff}"), "incident"),
         ("", "[${x}] is \"${x}\"", x("a\"b"), "[a\"b] is \"a\"b\""),
     ] {
         let header = format!("Content-Type:{media_type}");

@@ -1,6 +1,7 @@
 //! Effects across calls and migrations. The golden scripts have the cases of one instance.
 
-use engine::{Instance, InstanceAction, Migration, Step};
+use engine::{DispatchEvent, Event, Instance, InstanceAction, Migration, Step};
+use serde_json::Value as Json;
 
 use crate::one_account::Family;
 use crate::support::{Driver, model, script};
@@ -61,6 +62,48 @@ fn a_called_payment_without_a_handler_is_named() {
     assert_eq!(family.state(), "b");
     assert_eq!(codes(&family.caller("withdraw user=ines")), ["STAYS"]);
     assert!(first_child(&family).is_over());
+}
+
+#[test]
+fn a_repeated_call_names_the_payment_of_each_instance() {
+    for (runs, wanted) in [(3, 3), (12, 11)] {
+        let call = format!(
+            "<callActivity id=\"c\"><extensionElements><zeebe:calledElement processId=\"child\"/>\
+             </extensionElements><multiInstanceLoopCharacteristics><loopCardinality>{runs}\
+             </loopCardinality></multiInstanceLoopCharacteristics></callActivity>"
+        );
+        let called = "start s -> pay\njob pay -> e\nend e";
+        let mut family = Family::start(&CALLER.replace("CALL", &call), called);
+        family.caller("complete a");
+        (1..=runs).for_each(|at| drop(family.run(at, "complete-job pay")));
+        let told = family.caller("return b to=a reason=r");
+        assert_eq!(codes(&told), vec!["STAYS"; wanted], "{told}");
+        assert_eq!(told.contains("pay in 2 more instances"), runs == 12, "{told}");
+    }
+}
+
+#[test]
+fn a_call_that_is_made_again_after_a_restore_names_the_same_operations() {
+    let caller = "start s -> a\nuser a -> c\nCALL\nflow c -> b\nuser b -> c";
+    let called = "start s -> x\nuser x -> pay\nflow pay -> e\nend e
+        <serviceTask id=\"pay\" quorate:endpoint=\"erp\"/>";
+    let mut family = Family::start(caller, called);
+    let pay = |family: &mut Family, task: &str| {
+        family.caller(&format!("complete {task}"));
+        family.child("complete x; answer pay");
+        let sent = family.members.last().unwrap().events.iter().find_map(|it| match it {
+            Event::Dispatch(DispatchEvent::Opened(it)) => it.request.parse::<Json>().ok(),
+            _ => None,
+        });
+        ["event_key", "operation_key"].map(|name| sent.as_ref().unwrap()[name].clone())
+    };
+    let backup = (family.members[0].instance.clone(), family.members[0].events.clone());
+    let lost = pay(&mut family, "a");
+    (family.members[0].instance, family.members[0].events) = backup;
+    let (again, next) = (pay(&mut family, "a"), pay(&mut family, "b"));
+    assert_ne!(lost[0], again[0]);
+    assert_eq!(lost[1], again[1]);
+    assert_ne!(again[1], next[1]);
 }
 
 #[test]

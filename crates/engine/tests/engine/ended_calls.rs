@@ -22,7 +22,9 @@ fn targets(family: &mut Family) -> Vec<String> {
     let caller = family.member(0);
     let task = caller.open("z").expect("it is open");
     let list = returnable_with(&caller.model, &caller.library, &caller.instance, task).unwrap();
-    list.allowed.iter().map(|it| format!("{}:{}", it.node, it.handlers.join(","))).collect()
+    let told = |it: &engine::ReturnTarget| format!("{}:{}", it.node, it.handlers.join(","));
+    let inside = list.inside_calls.iter().map(|(call, it)| format!("in {call} {}", told(it)));
+    inside.chain(list.allowed.iter().map(told)).collect()
 }
 
 /// Who has decided in a member, of the decisions that count.
@@ -35,7 +37,7 @@ fn deciders(family: &Family, member: usize) -> Vec<&str> {
 fn the_same_instance_goes_on_at_the_target_and_keeps_what_came_before() {
     for to in ["y", "c/y", "previous"] {
         let mut family = behind_the_call(CALLER, CALLED);
-        assert_eq!(targets(&mut family), ["y:yan", "x:xia", "c:", "a:ann", "s:ines"]);
+        assert_eq!(targets(&mut family), ["in c y:yan", "in c x:xia", "c:", "a:ann", "s:ines"]);
         family.caller(&format!("return z user=zed to={to} $note=1"));
         assert_eq!((family.state().as_str(), family.members.len()), ("c", 2));
         assert_eq!(family.members[1].nodes(), ["y"]);
@@ -91,7 +93,7 @@ fn an_id_that_the_caller_has_too_needs_that_of_the_call() {
     let caller = CALLER.replace("-> z\n", "-> y\nuser y assignee=own -> z\n");
     let mut family = behind_the_call(&caller, CALLED);
     family.caller("complete y user=own");
-    assert_eq!(targets(&mut family)[..4], ["y:own", "c/y:yan", "x:xia", "c:"]);
+    assert_eq!(targets(&mut family)[..4], ["in c c/y:yan", "in c x:xia", "y:own", "c:"]);
     family.caller("return z user=zed to=y");
     assert_eq!(family.state(), "y");
     family.caller("return y user=own to=previous");
@@ -100,7 +102,7 @@ fn an_id_that_the_caller_has_too_needs_that_of_the_call() {
 
 #[test]
 fn a_list_of_targets_lets_only_previous_lead_into_a_call() {
-    for (list, wanted) in [("previous", ["y:yan"]), ("a", ["a:ann"])] {
+    for (list, wanted) in [("previous", ["in c y:yan"]), ("a", ["a:ann"])] {
         let caller = CALLER.replace("assignee=zed", &format!("assignee=zed back.to={list}"));
         assert_eq!(targets(&mut behind_the_call(&caller, CALLED)), wanted);
     }
@@ -139,7 +141,10 @@ fn it_leads_through_a_sub_process_and_the_call_of_a_call() {
     let mut family = Family::start(caller, calls_itself);
     family.child("deploy child=1; complete x user=xia $amount=1");
     family.child("complete x user=yan $amount=2");
-    assert_eq!(targets(&mut family), ["c/d/x:yan", "d:", "c/x:xia", "c:", "p:", "s:ines"]);
+    assert_eq!(
+        targets(&mut family),
+        ["in c c/d/x:yan", "in c d:", "in c c/x:xia", "c:", "p:", "s:ines"]
+    );
     family.caller("return z user=zed to=previous");
     let places: Vec<String> = family.members.iter().map(|it| it.nodes().join(",")).collect();
     assert_eq!(places, ["c", "d", "x"]);

@@ -78,7 +78,14 @@ impl Reading<'_> {
         let found = engine::returnable_with(&model, &library, &instance, item.local());
         library.outcome()?;
         let found = found.ok_or_else(|| no_task(item))?;
+        let called = |(call, it): (String, engine::ReturnTarget)| v1::CalledTarget {
+            call,
+            node: it.node,
+            name: it.name,
+            handlers: it.handlers,
+        };
         Ok(v1::GetReturnableReply {
+            inside_calls: found.inside_calls.into_iter().map(called).collect(),
             allowed: found.allowed.into_iter().map(convert::trial::return_target).collect(),
             refused: found.refused.into_iter().map(convert::refused).collect(),
             version: instance.version(),

@@ -270,4 +270,5 @@ fn s1_27_the_check_finds_what_a_handler_does_wrong() {
     }
     let (_, said) = cli(&["handler", "check", &party.url(), "--state", &party.url()]);
     assert!(said.contains("it acted again") && said.matches("WRONG").count() == 7, "{said}");
+    assert!(said.contains("NOTE   a newer call comes with the same operation_key"), "{said}");
 }

@@ -11,7 +11,7 @@ use bpmn::Compensate;
 use super::{is_writable, warnings, write_fate};
 use crate::account::calls;
 use crate::command::{Command, DefinitionRef, HearChild};
-use crate::ctx::{Ctx, Warning};
+use crate::ctx::Ctx;
 use crate::directory::Directory;
 use crate::event::{CallEvent, CallerOrder, ChildNews, Event, Fate, OutcomeClass, Parcel};
 use crate::instance::{ActivityState, Doer, EffectRecord, EffectState, Instance, VisitId};
@@ -88,6 +88,7 @@ pub(super) fn foresee(ctx: &mut Ctx<'_>) {
     let changed = BTreeMap::from([(ctx.state().key(), ctx.state().clone())]);
     let mut family = Foreseen { stored: ctx.library, changed };
     let terms = Terms { calls_nobody: true, ..Terms::default() };
+    let mut found = Vec::new();
     for _ in 0..FORESEEN_STEPS_MAX {
         let Some((key, command)) = todo.pop_front() else { break };
         let step = family.instance(key).and_then(|before| {
@@ -96,12 +97,10 @@ pub(super) fn foresee(ctx: &mut Ctx<'_>) {
         });
         let Some(step) = step else { continue };
         todo.extend(commands(&step.after, &step.events));
-        for warning in step.warnings.into_iter().filter(warnings::is_of_effect) {
-            let message = format!("in instance {key}, {}", warning.message);
-            warnings::add(ctx, Warning { message, ..warning });
-        }
+        found.extend(step.warnings.into_iter().filter(warnings::is_of_effect).map(|it| (key, it)));
         family.changed.insert(key, step.after);
     }
+    warnings::tell_of_family(ctx, &found, todo.is_empty());
 }
 
 /// The commands that the parcels of a step become, if they can drop anything.

@@ -10,6 +10,7 @@ mod causes;
 mod handlers;
 pub(crate) mod awaited;
 pub(crate) mod recall;
+pub(crate) mod refused_handler;
 pub(crate) mod family;
 pub(crate) mod migration;
 mod warnings;

@@ -1,4 +1,6 @@
-//! Says in the reply what becomes of the effects that a step drops: one warning for each node and fate.
+//! Says in the reply what becomes of the effects that a step drops: one warning for each instance, node and fate.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::Compensate;
 
@@ -6,6 +8,7 @@ use super::{family, recall};
 use crate::ctx::{Ctx, Warning};
 use crate::event::Fate;
 use crate::instance::{Doer, EffectRecord, EffectState, VisitId};
+use crate::key::Key;
 
 const UNDONE: &str = "EFFECT_UNDONE";
 const STAYS: &str = "EFFECT_STAYS";
@@ -13,6 +16,9 @@ const MISSING: &str = "EFFECT_MISSING";
 
 /// Most keys that one warning lists.
 const KEYS_MAX: usize = 3;
+
+/// Most other instances that get a warning of their own for one node and fate.
+const INSTANCES_MAX: usize = 10;
 
 /// What the reply says of an effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,6 +44,7 @@ pub(super) enum Why {
     Outdated,
     Migrated,
     BrokenOff,
+    Refused,
     Level,
 }
 
@@ -59,6 +66,7 @@ impl Why {
             Self::Outdated => "its branch was kept, but other values were approved since",
             Self::Migrated => "the new version has its node in another place, or other work",
             Self::BrokenOff => "its undoing is broken off",
+            Self::Refused => "its compensation handler has ended with a refusal",
             Self::Level => "it can't be undone before the upgrade of the cluster is complete",
         }
         .to_owned()
@@ -96,8 +104,32 @@ pub(super) fn tell(ctx: &mut Ctx<'_>, mut all: Vec<(VisitId, Told)>) {
     }
 }
 
+/// Adds the warnings that later steps of the family will have. Unless `is_all`, there may be more.
+pub(super) fn tell_of_family(ctx: &mut Ctx<'_>, found: &[(Key, Warning)], is_all: bool) {
+    let mut instances: BTreeMap<_, BTreeSet<Key>> = BTreeMap::new();
+    for (key, warning) in found {
+        let message = format!("in instance {key}, {}", warning.message);
+        let told = Warning { message, ..warning.clone() };
+        if *key == ctx.state().key() {
+            add(ctx, told);
+            continue;
+        }
+        let same = instances.entry((&warning.code, &warning.node)).or_default();
+        if same.insert(*key) && same.len() <= INSTANCES_MAX {
+            ctx.warnings.push(told);
+        }
+    }
+    for ((code, node), all) in instances.into_iter().filter(|(_, it)| it.len() > INSTANCES_MAX) {
+        let (id, more) = (node.as_deref().unwrap_or_default(), all.len() - INSTANCES_MAX);
+        let bound = if is_all { "" } else { "at least " };
+        let message =
+            format!("the same holds for the work of {id} in {bound}{more} more instances");
+        ctx.warnings.push(Warning { code: code.clone(), message, node: node.clone() });
+    }
+}
+
 /// Adds a warning, unless the reply has one with its code for its node.
-pub(super) fn add(ctx: &mut Ctx<'_>, warning: Warning) {
+fn add(ctx: &mut Ctx<'_>, warning: Warning) {
     if !ctx.warnings.iter().any(|it| (&it.code, &it.node) == (&warning.code, &warning.node)) {
         ctx.warnings.push(warning);
     }
@@ -112,7 +144,9 @@ fn code(told: Told) -> &'static str {
 }
 
 fn keys(ctx: &Ctx<'_>, visits: &[(VisitId, Told)]) -> String {
-    let keys = visits.iter().take(KEYS_MAX).filter_map(|(it, _)| recall::key_of(ctx, *it));
+    // Earlier replies may have named the older ones.
+    let newest = &visits[visits.len().saturating_sub(KEYS_MAX)..];
+    let keys = newest.iter().filter_map(|(it, _)| recall::key_of(ctx, *it));
     let keys = keys.map(|it| it.to_string()).collect::<Vec<_>>().join(", ");
     match visits.len() {
         _ if keys.is_empty() => String::new(),

@@ -9,7 +9,7 @@ use crate::command::Variables;
 use crate::event::{
     ActivityCompensable, ActivityEvent, AnswerAwaited, BackEvent, CallEvent, DispatchEvent,
     DispatchKind, DispatchState, EffectEvent, EffectRecalled, Event, Fate, IncidentEvent, JobEvent,
-    ThrowEvent, TokenEvent, UndoingQueued, VariableEvent,
+    Progress, ThrowEvent, TokenEvent, UndoingQueued, VariableEvent,
 };
 use crate::instance::effects::{EffectData, UNDOES, Undoing};
 use crate::instance::{
@@ -41,6 +41,7 @@ impl Instance {
                 record.state = EffectState::Lost(None);
                 self.forget_data(visit);
             }
+            (Fate::Stays, EffectState::Undone) => record.state = EffectState::HalfUndone,
             (Fate::Stays, EffectState::Done) if !record.is_compensable => self.forget_data(visit),
             (Fate::Stays, EffectState::Done) if was_due => self.take_from_scopes(visit),
             _ => {}
@@ -294,7 +295,7 @@ impl Instance {
         if let Some((visit, _)) = self.effect_of(id) {
             self.effects.broken_off_at = self.revision;
             let open = self.activities[&id].clone();
-            if self.was_never_sent(id) {
+            if self.has_not_acted(id) {
                 self.remove_record(visit);
             } else {
                 let job = matches!(open.state, ActivityState::Job(_)).then_some(open);
@@ -306,12 +307,15 @@ impl Instance {
         self.effects.awaited.remove(&id);
     }
 
-    /// True for a call that has waited since it was made: for another one, or for a resume.
-    fn was_never_sent(&self, job: LocalId) -> bool {
+    /// True for a call that its receiver has refused, or that has waited since it was made: for another one,
+    /// or for a resume.
+    fn has_not_acted(&self, job: LocalId) -> bool {
         let dispatch = self.job(job).and_then(|it| self.dispatches.get(&it.dispatch?));
         dispatch.is_some_and(|it| {
             let is_held = self.suspension.as_ref().is_some_and(|since| since.at < it.opened_at);
-            it.progress.attempts == 0 && (it.progress.state == DispatchState::Queued || is_held)
+            let Progress { state, attempts, failures, may_have_acted, .. } = it.progress;
+            (state == DispatchState::Dead && failures > 0 && !may_have_acted)
+                || (attempts == 0 && (state == DispatchState::Queued || is_held))
         })
     }
 

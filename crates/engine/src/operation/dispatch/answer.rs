@@ -89,6 +89,8 @@ fn wake(ctx: &mut Ctx<'_>, id: LocalId, dispatch: &Dispatch, due: Millis) -> Res
         let failure = AttemptFailed { is_final: true, ..message.into() };
         let attempt = by_worker(ctx, dispatch, Err(failure));
         return answered(ctx, id, dispatch, &attempt, None);
+    } else if synchronous::is_call(dispatch) {
+        synchronous::expire(ctx, id, dispatch);
     } else {
         reservation::cancel(ctx, &[id], "expired");
     }
@@ -225,9 +227,13 @@ pub(super) fn answered(
         (state, Some(message))
     });
     let message = message.as_deref().map(kept);
-    if let (DispatchState::Dead, DispatchKind::Call(job)) = (state, &dispatch.kind) {
-        service::fail(ctx, *job, message.clone().unwrap_or_default())?;
-    }
+    let state = match (state, &dispatch.kind) {
+        (DispatchState::Dead, DispatchKind::Call(job)) => {
+            let has_not_acted = was_refused && !dispatch.progress.may_have_acted;
+            service::give_up(ctx, *job, message.clone().unwrap_or_default(), has_not_acted)?
+        }
+        _ => state,
+    };
     let of_file = match dispatch.kind {
         DispatchKind::Call(job) => job::pause_ms(ctx, job, failures),
         _ => None,

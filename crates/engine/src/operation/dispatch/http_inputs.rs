@@ -215,10 +215,21 @@ fn of_json(pieces: &[Piece]) -> Result<String, &'static str> {
 }
 
 fn in_xml(before: &str, text: &str) -> Result<String, &'static str> {
+    // XML 1.0, 2.2: not even a reference may stand for these.
+    let is_foreign =
+        |it: char| matches!(it, ..' ' | '\u{fffe}' | '\u{ffff}') && !"\t\n\r".contains(it);
+    if text.contains(is_foreign) {
+        return Err("it has a control character that XML does not allow");
+    }
     if before.rfind("<![CDATA[") > before.rfind("]]>") {
         // A `>` could end the section, so each one begins a new section.
-        return Ok(text.replace('>', "]]><![CDATA[>"));
+        return Ok(text.replace('>', "]]><![CDATA[>").replace('\r', "]]>&#13;<![CDATA["));
     }
+    // A reader changes line ends, and in an attribute all white space.
+    let spaces = [('\t', "&#9;"), ('\n', "&#10;"), ('\r', "&#13;")];
     let signs = [('&', "&amp;"), ('<', "&lt;"), ('>', "&gt;"), ('"', "&quot;"), ('\'', "&apos;")];
-    Ok(signs.into_iter().fold(text.to_owned(), |text, (sign, name)| text.replace(sign, name)))
+    Ok(signs
+        .into_iter()
+        .chain(spaces)
+        .fold(text.to_owned(), |text, (sign, name)| text.replace(sign, name)))
 }

@@ -5,7 +5,6 @@ use super::{record, reservation};
 use crate::command::Command;
 use crate::ctx::Ctx;
 use crate::event::{Dispatch, StartProposed};
-use crate::instance::Instance;
 use crate::key::LocalId;
 use crate::rejection::Rejection;
 use crate::step::Terms;
@@ -31,8 +30,8 @@ pub(super) enum Again {
 
 impl Question {
     /// True if the try `id` has this very request.
-    pub(super) fn repeats(&self, state: &Instance, id: LocalId) -> bool {
-        record::is_repeat(state, id, &self.dispatch, &self.data)
+    pub(super) fn repeats(&self, ctx: &Ctx<'_>, id: LocalId) -> bool {
+        record::is_repeat(ctx, id, &self.dispatch, &self.data)
     }
 
     /// Opens the try, on the instance as it was before the command.
@@ -60,7 +59,7 @@ impl Question {
     }
 
     fn ask_again(mut self, ctx: &mut Ctx<'_>, id: LocalId, again: Again) -> LocalId {
-        let (old, is_same) = (ctx.state().dispatches()[&id].clone(), self.repeats(ctx.state(), id));
+        let (old, is_same) = (ctx.state().dispatches()[&id].clone(), self.repeats(ctx, id));
         // Without a cancel, only the key of the operation tells the handler what the new try replaces.
         let is_replaced = old.progress.may_have_acted && !old.options.cancel;
         match again {

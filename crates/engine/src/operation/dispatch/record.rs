@@ -11,6 +11,7 @@ use serde_json::{Value as Json, json};
 use uuid::Uuid;
 
 use super::request::{self, Data};
+use super::synchronous;
 use crate::Measure;
 use crate::ctx::Ctx;
 use crate::event::{
@@ -32,14 +33,14 @@ pub(super) fn open(ctx: &mut Ctx<'_>, dispatch: Dispatch, mut data: Data) -> Loc
         data.insert("sequence".into(), (ctx.state().notified(&dispatch) + 1).into());
     }
     let id = ctx.next_id();
-    let (dispatch, data) = keyed(ctx.state(), id, dispatch, data);
+    let (dispatch, data) = keyed(ctx, id, dispatch, data);
     write(ctx, id, Dispatch { opened_at: time(ctx, &dispatch), ..dispatch }, data)
 }
 
 /// Gives a dispatch the key for its request. A try or a call also names its operation, which stays the
 /// same if it is asked again about other data.
 pub(super) fn keyed(
-    state: &Instance,
+    ctx: &Ctx<'_>,
     id: LocalId,
     dispatch: Dispatch,
     mut data: Data,
@@ -50,12 +51,32 @@ pub(super) fn keyed(
         .reservation()
         .filter(|it| it.event == EventName::BeforeStart && !dispatch.options.cancel);
     let turn = lasting.map_or(json!(id), |it| json!([it.twin]));
+    let state = ctx.state();
     let operation = request::digest(&json!([dispatch.key, state.key(), state.started_at(), turn]));
     if dispatch.needs_answer() && !matches!(dispatch.receiver, Receiver::Host(_)) {
+        let operation = origin(ctx).map_or(operation, |origin| {
+            let Dispatch { node, event, handler, receiver, .. } = &dispatch;
+            let place = json!([state.definition().key, node, event, handler, receiver.name()]);
+            request::digest(&json!([origin, place, turn]))
+        });
         data.insert("operation_key".into(), operation.to_string().into());
     }
     let content = (!planted::has(planted::Lapse::KeyWithoutData)).then_some(&data);
     (Dispatch { key: request::digest(&json!([operation, content])), ..dispatch }, data)
+}
+
+/// The calls that lead to a called instance, and the root of its family. A call that is made again after a
+/// restore starts an instance with another key, but with the same origin. None if there is no caller.
+fn origin(ctx: &Ctx<'_>) -> Option<Json> {
+    let (mut parent, mut calls) = (ctx.state().parent()?, Vec::new());
+    loop {
+        calls.push(parent.call);
+        let caller = ctx.library.instance(parent.instance)?;
+        let Some(next) = caller.parent() else {
+            return Some(json!([ctx.library.tenant(), caller.key(), caller.started_at(), calls]));
+        };
+        parent = next;
+    }
 }
 
 /// A try has the time at which its values were computed.
@@ -64,16 +85,16 @@ fn time(ctx: &Ctx<'_>, dispatch: &Dispatch) -> Millis {
 }
 
 /// True if the open dispatch `id` has this very request. The first half of a key says that.
-pub(super) fn is_repeat(state: &Instance, id: LocalId, dispatch: &Dispatch, data: &Data) -> bool {
-    let (new, _) = keyed(state, id, dispatch.clone(), data.clone());
-    new.key.as_u64_pair().0 == state.dispatches()[&id].key.as_u64_pair().0
+pub(super) fn is_repeat(ctx: &Ctx<'_>, id: LocalId, dispatch: &Dispatch, data: &Data) -> bool {
+    let (new, _) = keyed(ctx, id, dispatch.clone(), data.clone());
+    new.key.as_u64_pair().0 == ctx.state().dispatches()[&id].key.as_u64_pair().0
 }
 
 /// Makes the call of an open dispatch with this request: under its key if it is the same, else under a
 /// new one.
 pub(super) fn rewrite(ctx: &mut Ctx<'_>, id: LocalId, dispatch: Dispatch, data: Data) -> LocalId {
     let old = ctx.state().dispatches()[&id].clone();
-    let (mut dispatch, data) = keyed(ctx.state(), id, dispatch, data);
+    let (mut dispatch, data) = keyed(ctx, id, dispatch, data);
     let content = dispatch.key.as_u64_pair().0;
     (dispatch.key, dispatch.opened_at) = if content == old.key.as_u64_pair().0 {
         (old.key, old.opened_at)
@@ -101,7 +122,7 @@ pub(super) fn open_again(
     data: Data,
 ) -> LocalId {
     let (state, old) = (ctx.state(), ctx.state().dispatches()[&id].clone());
-    if !old.progress.may_have_acted || is_repeat(state, id, &dispatch, &data) {
+    if !old.progress.may_have_acted || is_repeat(ctx, id, &dispatch, &data) {
         return rewrite(ctx, id, dispatch, data);
     }
     let job = match old.kind {
@@ -176,6 +197,9 @@ fn progress(ctx: &Ctx<'_>, dispatch: &Dispatch, state: DispatchState) -> Progres
     let lasts_ms = match (dispatch.reservation(), &dispatch.receiver) {
         (Some(_), Receiver::Worker(_)) if state == DispatchState::Calling => {
             dispatch.options.timeout_ms.or(Some(WORKER_TIMEOUT_MS))
+        }
+        _ if state == DispatchState::Reserved && synchronous::is_call(dispatch) => {
+            Some(synchronous::UNUSED_MS)
         }
         (Some(_), _) if !state.is_under_way() && !state.is_closed() => {
             dispatch.options.expires_ms.or(ctx.state().proposal().map(|_| PROPOSAL_EXPIRES_MS))

@@ -20,6 +20,9 @@ use crate::{Activity, element};
 /// The variable that takes the outcome of a call.
 const OUTCOME: &str = "outcome";
 
+/// The code that the history has for a call that its receiver has refused.
+const REFUSED: &str = "CALL_REFUSED";
+
 /// What an answer means for its job.
 #[derive(Default)]
 pub(super) struct Served {
@@ -176,6 +179,20 @@ fn participants(body: &str) -> Result<Served, String> {
         ));
     }
     Ok(Served { variables: Variables::from([(NAME.into(), value(&found)?)]), error: None })
+}
+
+/// The last attempt of a call has failed. Returns its new state. If the call was only awaited to be undone,
+/// a refusal is as good as a business error.
+pub(super) fn give_up(
+    ctx: &mut Ctx<'_>,
+    job: LocalId,
+    message: String,
+    has_not_acted: bool,
+) -> Result<DispatchState, Rejection> {
+    if has_not_acted && awaited::refuse(ctx, job, REFUSED, &message) {
+        return Ok(DispatchState::Cancelled);
+    }
+    fail(ctx, job, message).map(|()| DispatchState::Dead)
 }
 
 /// The call has no attempts left, so its job gets an incident.

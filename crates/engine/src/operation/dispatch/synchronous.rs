@@ -13,11 +13,11 @@ use super::happening::{Happening, Named};
 use super::pre_event::Asking;
 use super::question::{Again, Question};
 use super::request::{self, Data};
-use super::{Next, answer, record};
+use super::{Next, answer, record, reservation};
 use crate::command::Attempted;
 use crate::ctx::Ctx;
 use crate::event::{Dispatch, DispatchKind, DispatchState, Event, JobEvent, Progress};
-use crate::key::LocalId;
+use crate::key::{LocalId, Millis};
 use crate::rejection::Rejection;
 
 /// The event of the call, as for every service task.
@@ -28,6 +28,13 @@ const CALLS_MAX: usize = 16;
 
 /// Most attempts after the first, because a person waits.
 const RETRIES_MAX: u32 = 3;
+
+/// How long a call that has succeeded stays booked for a submit that has stopped. Until then the person hears
+/// why, and a repeat takes the same answer.
+pub(super) const UNUSED_MS: u64 = 10_000;
+
+/// The same if a person has to act first: to read a warning, or to submit again after a skip.
+const ATTENDED_MS: u64 = 60 * 60 * 1_000;
 
 /// A call that has its answer.
 pub(crate) struct Answered {
@@ -90,7 +97,7 @@ pub(super) fn next(
     let mut question = Question { dispatch, data, earlier: None };
     let used: Vec<LocalId> = answered.iter().map(|it| it.tried).collect();
     if let Some((id, tried, _)) = asking.earlier(&it, &named, &new, &used) {
-        let (is_same, is_awaited) = (question.repeats(ctx.state(), id), asking.has_awaited(id));
+        let (is_same, is_awaited) = (question.repeats(ctx, id), asking.has_awaited(id));
         let again = match tried.progress.state {
             state if state.is_under_way() => return Ok(Some(Next::Await(id))),
             _ if !is_same => match asking.time_of(ctx, id, &new) {
@@ -102,7 +109,7 @@ pub(super) fn next(
             // After a business error, the next call is a new one.
             DispatchState::StrongBlocked if !is_awaited => Again::Never,
             _ => {
-                let (_, request) = record::keyed(ctx.state(), id, question.dispatch, question.data);
+                let (_, request) = record::keyed(ctx, id, question.dispatch, question.data);
                 return Ok(Some(Next::Take(Answered { job, tried: id, request })));
             }
         };
@@ -140,6 +147,27 @@ pub(crate) fn take(ctx: &mut Ctx<'_>, call: &Answered) -> Result<(), Rejection> 
     }
     // The job has refused the answer, or nothing catches its error.
     Err(failure(ctx, call.job, ctx.state().dispatches().get(&id).unwrap_or(&tried)))
+}
+
+/// No submit has taken the answer of a call in time. Unless that submit is still at work, all its calls are
+/// cancelled, because they succeed or fail together.
+pub(super) fn expire(ctx: &mut Ctx<'_>, id: LocalId, call: &Dispatch) {
+    let intent = |it: &Dispatch| it.reservation().map(|asked| asked.intent);
+    let all = ctx.state().dispatches().iter().filter(|(_, it)| intent(it) == intent(call));
+    let tries: Vec<_> = all.map(|(id, it)| (*id, it.clone())).collect();
+    let newest = tries.iter().map(|(_, it)| &it.progress);
+    let newest = newest.max_by_key(|it| (it.state.is_under_way(), it.at)).unwrap_or(&call.progress);
+    let until = Millis(match newest.state {
+        state if state.is_under_way() => ctx.now.0 + UNUSED_MS,
+        DispatchState::WeakBlocked | DispatchState::Waived => newest.at.0 + ATTENDED_MS,
+        _ => newest.at.0 + UNUSED_MS,
+    });
+    if until > ctx.now {
+        let Progress { state, at, .. } = call.progress;
+        return record::change(ctx, id, state, |it| (it.until, it.at) = (Some(until), at));
+    }
+    let calls: Vec<_> = tries.iter().filter(|(_, it)| is_call(it)).map(|(id, _)| *id).collect();
+    reservation::cancel(ctx, &calls, "expired");
 }
 
 /// The state and message that the answer to a call means. With a business error the receiver has not acted.

@@ -110,11 +110,24 @@ impl Case {
 
     /// Lets an hour pass.
     fn wait(&mut self) -> &mut Self {
-        self.driver.advance(3_600_000);
-        while let Some(timer) = script::due(&self.driver.instance, self.driver.now) {
+        self.wait_for(3_600_000)
+    }
+
+    fn wait_for(&mut self, ms: u64) -> &mut Self {
+        self.driver.advance(ms);
+        while let Some(timer) = self.due() {
             self.command(&timer, None).expect("it is due");
         }
         self
+    }
+
+    /// The next timer that is due, or the end of a reservation.
+    fn due(&self) -> Option<Command> {
+        let Driver { instance, now, .. } = &self.driver;
+        let reserved = instance.dispatches().iter().filter(|(_, it)| it.reservation().is_some());
+        let end = reserved.filter_map(|(id, it)| Some((it.progress.until?, *id))).min();
+        let end = end.filter(|(due, _)| due <= now);
+        script::due(instance, *now).or(end.map(|(due, timer)| Command::FireTimer { timer, due }))
     }
 
     /// Resolves the only incident.

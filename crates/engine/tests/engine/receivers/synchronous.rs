@@ -125,6 +125,41 @@ fn of_two_calls_only_the_one_that_failed_is_made_again() {
     assert_eq!(case.same("event_key"), [0, 1, 1]);
 }
 
+/// `a`, then the services `book` and `pay`.
+fn booking_and_paying(of_process: &str) -> Case {
+    let nodes =
+        ["start s -> a\nuser a -> book\nend e\n", &service("book", "pay"), &service("pay", "e")];
+    let mut case = Case::new(of_process, &nodes.concat());
+    case.run("start");
+    case
+}
+
+#[test]
+fn of_two_calls_the_first_is_cancelled_soon_after_the_second_has_failed() {
+    let mut case = booking_and_paying("");
+    case.rule = |call| match call["node_id"] == "pay" && call["phase"] == "call" {
+        true => is_silent(call),
+        false => PASS,
+    };
+    failure(&mut case, "complete a");
+    assert_eq!(case.wait_for(10_000).seen("phase node_id")[2..], ["cancel pay", "cancel book"]);
+    case.rule = |_| PASS;
+    assert_eq!(case.run("complete a").same("event_key"), [0, 1, 1, 0, 4, 5]);
+    assert_eq!(case.driver.outcome(), Some("e"));
+}
+
+#[test]
+fn calls_stay_booked_while_a_person_reads_a_warning() {
+    let mut case = booking_and_paying(&handler("process.before_finish", ""));
+    case.rule = |call| match call["phase"] == "try" {
+        true => says(r#"{"alertMessage": "sure?", "weakBlock": true}"#),
+        false => PASS,
+    };
+    case.send("complete a").expect_err("it warns");
+    assert_eq!(case.wait_for(600_000).seen("phase"), ["call", "call", "try"]);
+    assert_eq!(case.wait().seen("phase")[3..], ["cancel"; 2]);
+}
+
 #[test]
 fn without_a_person_before_it_the_call_is_an_ordinary_one() {
     let nodes = format!("start s -> t\ntimer t duration=PT1M -> pay\n{}end e", service("pay", "e"));

@@ -41,12 +41,18 @@ pub fn answer(w: &Words<'_>) -> Result<Command, String> {
         Some(code) => json!({"error": {"code": code}}),
         None => json!({"variables": expr::Value::Context(w.set().into()).to_json()}),
     };
-    let fails = w.words.contains(&"fails");
+    let answer = if w.words.contains(&"refuses") {
+        Err(engine::AttemptFailed { is_final: true, .."status 400".to_owned().into() })
+    } else if w.words.contains(&"fails") {
+        Err("no answer".to_owned().into())
+    } else {
+        Ok(body.to_string())
+    };
     let attempt = Attempted {
         fence: instance.dispatches()[&id].progress.fence,
         owner: "node".to_owned(),
         took_ms: 0,
-        answer: if fails { Err("no answer".to_owned().into()) } else { Ok(body.to_string()) },
+        answer,
     };
     Ok(Command::Dispatch(id, DispatchAction::Answer(attempt)))
 }
