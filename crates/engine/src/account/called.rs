@@ -9,8 +9,9 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
+use super::refusals::Read;
 use super::trail::{Trail, has_fallen_through};
-use super::{Entry, Point, calls, can_reach, refusals, refused_ends, rests};
+use super::{Entry, Point, calls, can_reach, refusals, refused_ends, rests, way};
 use crate::back::Spot;
 use crate::command::{Command, Variables};
 use crate::ctx::Ctx;
@@ -50,18 +51,29 @@ pub(crate) fn has_worked(ctx: &Ctx<'_>, child: Key) -> bool {
     inside(ctx, child, has_worked) == Some(true)
 }
 
-/// True if the refusal of a called instance stands in its caller: the call was broken off over it, or no
-/// line has read how it has ended. An error event that names the rejection has read it.
-pub(super) fn was_refused(ctx: &Ctx<'_>, spot: Spot) -> bool {
-    let visit = spot.visit(ctx.state());
+/// Whether the refusal of a called instance was read in its caller. None if there is none. An error event has
+/// read it if it names the rejection, or if the refusal has led to that error.
+pub(super) fn refusal(ctx: &Ctx<'_>, spot: Spot) -> Option<Read> {
+    let (visit, unread) = (spot.visit(ctx.state()), Read::Not { is_computed: false });
     if let Some(call) = ctx.state().account().broken_off(visit) {
-        let is_unread =
-            |there: &Ctx<'_>| !(call.is_by_error && is_rejected(there)) && refuses(there);
-        return inside(ctx, call.child, is_unread) == Some(true);
+        let read = |there: &Ctx<'_>| {
+            if !(call.is_by_error && is_rejected(there)) && refuses(there) {
+                return Some(unread);
+            }
+            let mut visits =
+                way::current(there.model.definition(), there.state(), None).into_iter();
+            let was_refused = is_rejected(there)
+                || visits.any(|it| refusals::is_refused(there, it.visit(there.state())));
+            let is_caught = spot.index + 1 < ctx.state().branch(spot.branch).path.len();
+            (call.is_by_error && was_refused && is_caught)
+                .then_some(Read::At(Spot { index: spot.index + 1, ..spot }))
+        };
+        return inside(ctx, call.child, read).flatten();
     }
-    let child = visit.called.last().filter(|_| is_for_lines(ctx, visit));
-    let outcome = child.and_then(|it| ctx.library.instance(*it)?.outcome().cloned());
-    outcome.is_some_and(|it| it.class == OutcomeClass::Rejected && !is_read(ctx, spot, &it))
+    let child = visit.called.last().filter(|_| is_for_lines(ctx, visit))?;
+    let outcome = ctx.library.instance(*child)?.outcome().cloned();
+    let outcome = outcome.filter(|it| it.class == OutcomeClass::Rejected)?;
+    Some(first_reading(ctx, spot, &outcome).map_or(unread, Read::At))
 }
 
 /// True if lines can read how a call has ended. A file that maps this for its workers alone says that the
@@ -76,8 +88,8 @@ fn is_for_lines(ctx: &Ctx<'_>, call: &Visit) -> bool {
         && is_ahead()
 }
 
-/// True if a choice behind a call has seen its rejection, and would have been another for another end.
-fn is_read(ctx: &Ctx<'_>, call: Spot, outcome: &Outcome) -> bool {
+/// The first choice behind a call that has seen its rejection, and would have been another for another end.
+fn first_reading(ctx: &Ctx<'_>, call: Spot, outcome: &Outcome) -> Option<Spot> {
     let (state, node, readers) =
         (ctx.state(), call.visit(ctx.state()).element, ctx.model.end_readers());
     let end = |code: &str, class: OutcomeClass| -> Variables {
@@ -94,7 +106,7 @@ fn is_read(ctx: &Ctx<'_>, call: Spot, outcome: &Outcome) -> bool {
     let (since, left) = (call.visit(state).gave, call.visit(state).left);
     let (mut trail, left) = (Trail::default(), left.max(since));
     let way = state.way().into_iter().map(|(branch, index)| Spot { branch, index });
-    way.skip_while(|it| *it != call).any(|spot| {
+    way.skip_while(|it| *it != call).find(|&spot| {
         let visit = spot.visit(state);
         // The visit of all runs together follows the last run.
         let is_own = spot == call || visit.region == Some(state.branch(call.branch).region);

@@ -12,6 +12,7 @@ use super::{Point, called, refusals, rests, way};
 use crate::back::rules_of;
 use crate::command::DefinitionRef;
 use crate::ctx::Ctx;
+use crate::element::compensation::has_own_handler;
 use crate::event::DebtKind;
 use crate::instance::Instance;
 use crate::key::LocalId;
@@ -98,19 +99,35 @@ fn newest_called(ctx: &Ctx<'_>, model: &Model, call: ElementIndex) -> Option<Def
 /// True if the work of an element reaches outside of the family. That of a call does if the called
 /// process has such an element, or one of those that it calls.
 pub(crate) fn sends(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
-    let kind = &ctx.element(element).kind;
-    if !matches!(kind, ElementKind::CallActivity(_)) {
-        return super::goes_out(kind);
-    }
-    let model = ctx.state().account().called(element).and_then(|it| ctx.library.model(it));
-    model.is_some_and(|it| sends_in(ctx, &it, DEPTH_MAX))
+    sends_such(ctx, element, &|_, _| true)
 }
 
-fn sends_in(ctx: &Ctx<'_>, model: &Model, depth: usize) -> bool {
-    (0u32..).map(ElementIndex).zip(&model.definition().elements).any(|(element, it)| {
+/// Likewise, if no compensation handler can undo that work.
+pub(crate) fn sends_for_good(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    sends_such(ctx, element, &|model, it| !has_own_handler(model, it) && !is_handler(model, it))
+}
+
+fn is_handler(model: &Model, element: ElementIndex) -> bool {
+    model.definition().element(element).extras().is_for_compensation
+}
+
+type Such<'s> = &'s dyn Fn(&Model, ElementIndex) -> bool;
+
+fn sends_such(ctx: &Ctx<'_>, element: ElementIndex, counts: Such<'_>) -> bool {
+    let kind = &ctx.element(element).kind;
+    if !matches!(kind, ElementKind::CallActivity(_)) || !counts(ctx.model, element) {
+        return super::goes_out(kind) && counts(ctx.model, element);
+    }
+    let model = ctx.state().account().called(element).and_then(|it| ctx.library.model(it));
+    model.is_some_and(|it| sends_in(ctx, &it, counts, DEPTH_MAX))
+}
+
+fn sends_in(ctx: &Ctx<'_>, model: &Model, counts: Such<'_>, depth: usize) -> bool {
+    let all = (0u32..).map(ElementIndex).zip(&model.definition().elements);
+    all.filter(|(element, _)| counts(model, *element)).any(|(element, it)| {
         let called = newest_called(ctx, model, element).and_then(|it| ctx.library.model(&it));
         match called.filter(|_| depth > 0) {
-            Some(called) => sends_in(ctx, &called, depth - 1),
+            Some(called) => sends_in(ctx, &called, counts, depth - 1),
             None => super::goes_out(&it.kind),
         }
     })

@@ -5,12 +5,12 @@ use bpmn::{Approval, Mode, ReturnStrategy, Threshold};
 
 use super::Entry;
 use super::words::{self, is_approval};
+use crate::RETURN;
 use crate::back::{Spot, rules_of};
 use crate::ctx::Ctx;
 use crate::event::{Automatic, ClosedHow, DebtKind, Done, ItemUnit, VotePart};
 use crate::instance::{Instance, ItemState, Place, Task, Visit, WorkItem};
 use crate::key::LocalId;
-use crate::{APPROVE, RETURN};
 
 /// Adds the open debts of a visit.
 pub(super) fn at(ctx: &Ctx<'_>, spot: Spot, found: &mut Vec<Entry>) {
@@ -155,8 +155,7 @@ fn unapproved(rules: &Approval, task: &Task, done: &Done) -> Option<Vec<String>>
 
 /// The people who count as having approved without the signature that the node asks for.
 fn unsigned(state: &Instance, rules: &Approval, visit: &Visit, done: &Done) -> Option<Vec<String>> {
-    let is_wanted = rules.signature_for.iter().any(|it| it == APPROVE || it == words::EVERY);
-    if !is_wanted || done.automatic == Some(Automatic::Skipped) {
+    if !words::signs_approvals(rules) || done.automatic == Some(Automatic::Skipped) {
         return None;
     }
     let is_signed = |vote: u64| state.account().is_signed(vote);

@@ -66,7 +66,7 @@ pub(super) fn is_guarded_behind(ctx: &Ctx<'_>, element: ElementIndex, name: &str
     behind.any(|it| is_guarded_in(ctx, it, name) || feeds_guard(ctx, it, name))
 }
 
-fn feeds_guard(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
+pub(super) fn feeds_guard(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
     made_of(ctx.model, element, name).iter().any(|it| is_guarded_in(ctx, element, it))
 }
 

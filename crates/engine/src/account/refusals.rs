@@ -22,7 +22,7 @@ use crate::data::evaluate::DECISIONS;
 use crate::element::compensation;
 use crate::event::{Automatic, Cause, DebtKind, IncidentCode, OutcomeClass, TaskDecided};
 use crate::flow::{reach, region, route};
-use crate::instance::{ActivityState, DECISION, Decision, Instance, Measure, Place};
+use crate::instance::{ActivityState, DECISION, Decision, Instance, Measure, Place, Visit};
 use crate::key::LocalId;
 use crate::model::Role;
 use crate::model::readers::{self, Carrier, Reader};
@@ -94,29 +94,35 @@ fn standing_in(ctx: &Ctx<'_>, to: Option<LocalId>, since: u64, is_main: bool) ->
         {
             continue;
         }
-        if called::was_refused(ctx, spot) {
-            let entry = Entry::new(DebtKind::Refusal, state, spot, id);
-            found.push(Refusal::unread(entry, false));
-        }
-        let Some(done) = visit.done.as_deref() else { continue };
-        if !done.decision.as_deref().is_some_and(is_refusal)
-            || rules_of(ctx, visit.element).on_reject == OnReject::Line
-        {
-            continue;
-        }
-        let people = Vec::from_iter(done.dissenters.last().or(done.handlers.last()).cloned());
-        let entry = Entry { people, ..Entry::new(DebtKind::Refusal, state, spot, id) };
-        match first_reading(ctx, read.get_or_insert_with(|| readings(ctx)), &entry) {
-            Read::Not { is_computed } => found.push(Refusal::unread(entry, is_computed)),
-            Read::At(line) => found.extend(carried(ctx, line, entry)),
+        let mut entry = Entry::new(DebtKind::Refusal, state, spot, id);
+        let reading = match visit.done.as_deref() {
+            None => called::refusal(ctx, spot),
+            Some(done) => is_refused(ctx, visit).then(|| {
+                entry.people.extend(done.dissenters.last().or(done.handlers.last()).cloned());
+                first_reading(ctx, read.get_or_insert_with(|| readings(ctx)), &entry)
+            }),
+        };
+        match reading {
+            Some(Read::Not { is_computed }) => found.push(Refusal::unread(entry, is_computed)),
+            Some(Read::At(line)) => found.extend(carried(ctx, line, entry)),
+            None => {}
         }
     }
     found.sort_by_key(|it| it.entry.id);
     found
 }
 
+/// True if people have refused at a visit, and the file does not say that the flow goes on with that.
+pub(super) fn is_refused(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    visit.done.as_ref().is_some_and(|it| it.decision.as_deref().is_some_and(is_refusal))
+        && rules_of(ctx, visit.element).on_reject != OnReject::Line
+}
+
 /// True if the choice of one of some visits has read the refusal of a visit.
 pub(super) fn is_read_by(ctx: &Ctx<'_>, spot: Spot, counts: &dyn Fn(Spot) -> bool) -> bool {
+    if spot.visit(ctx.state()).done.is_none() {
+        return matches!(called::refusal(ctx, spot), Some(Read::At(line)) if counts(line));
+    }
     let (state, mut readings) = (ctx.state(), readings(ctx));
     readings.retain(|it| it.spot.visit(state).decision.is_none() || counts(it.spot));
     let id = spot.visit(state).done.as_ref().map_or(0, |done| done.revision);
@@ -128,12 +134,19 @@ pub(super) fn is_read_by(ctx: &Ctx<'_>, spot: Spot, counts: &dyn Fn(Spot) -> boo
 /// can lead to an approval.
 fn carried(ctx: &Ctx<'_>, line: Spot, entry: Entry) -> Option<Refusal> {
     let (state, chosen) = (ctx.state(), line.visit(ctx.state()));
-    let flows = &chosen.decision.as_ref().filter(|_| !state.is_of_earlier_version(chosen))?.flows;
+    let source = ctx.element(chosen.element);
+    let flows = match (&chosen.decision, &source.kind) {
+        _ if state.is_of_earlier_version(chosen) => return None,
+        (Some(choice), _) => &choice.flows,
+        (None, ElementKind::BoundaryEvent { .. }) => &source.outgoing,
+        (None, _) => return None,
+    };
     let mut way = way::way_of_refusal(ctx.model.definition(), flows, entry.element)?;
     let has_arrived = state.way().into_iter().any(|(branch, index)| {
         let (branch, it) = (state.branch(branch), &state.branch(branch).path[index]);
         let is_end =
-            matches!(&ctx.element(it.element).kind, ElementKind::EndEvent(end) if end.rejected);
+            matches!(&ctx.element(it.element).kind, ElementKind::EndEvent(end) if end.rejected)
+                || (state.outcome().is_some() && way::fails(ctx.model.definition(), it.element));
         let is_over = index + 1 < branch.path.len() || branch.at.is_over();
         it.gave > chosen.gave
             && way.contains(&it.element)
@@ -213,7 +226,7 @@ fn readings(ctx: &Ctx<'_>) -> Vec<Reading> {
 }
 
 /// Whether a refusal was read.
-enum Read {
+pub(super) enum Read {
     At(Spot),
     Not { is_computed: bool },
 }

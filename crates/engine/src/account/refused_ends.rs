@@ -6,7 +6,7 @@
 
 use bpmn::{ElementIndex, ElementKind, EndEvent, Repeat};
 
-use super::{Point, calls, can_approve, elsewhere, refusals, still_to_come, way};
+use super::{Point, called, calls, can_approve, elsewhere, refusals, still_to_come, way};
 use crate::back::{self, Spot};
 use crate::ctx::Ctx;
 use crate::element::compensation;
@@ -43,6 +43,7 @@ fn standing<'a>(ctx: &Ctx<'a>) -> Vec<Refused<'a>> {
     let has_refused = |it: &Spot| {
         let done = it.visit(state).done.as_deref();
         done.is_some_and(|it| it.decision.as_deref().is_some_and(is_refusal))
+            || called::refusal(ctx, *it).is_some()
     };
     let refused: Vec<Spot> = current.iter().copied().filter(has_refused).collect();
     let reopened_at = state.past_outcomes().last().map(|it| it.outcome.at);

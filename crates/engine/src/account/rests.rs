@@ -7,20 +7,18 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, FieldAccess, FlowIndex, ServiceTask};
+use bpmn::{ElementIndex, ElementKind, FieldAccess, ServiceTask};
 use expr::Value;
 
 use super::words::{EVERY, is_approval};
-use super::{
-    Entry, LateChange, Point, called, calls, can_approve, can_reach, computed, locals, way,
-};
+use super::{Entry, LateChange, Point, called, calls, can_approve, choices, derived, locals, way};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 
-use crate::data::evaluate::{self, DECISIONS};
+use crate::data::evaluate;
 use crate::event::{Automatic, DebtKind};
-use crate::flow::route;
+
 use crate::instance::{
     ActivityState, DECISION, Holder, Instance, Measure, Opening, Place, Transition, Visit, kept,
 };
@@ -115,7 +113,7 @@ pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
 }
 
 /// True if a node guards a variable, or a field that it is calculated from.
-fn guards_source_of(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
+pub(super) fn guards_source_of(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     let sources = || ctx.model.entered_behind(&BTreeSet::from([name.to_owned()]));
     guards(ctx, node, name) || sources().iter().any(|it| guards(ctx, node, it))
 }
@@ -196,7 +194,8 @@ fn approvals<'v>(
 pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
     let (state, node) = (ctx.state(), visit.element);
     let waived = state.account().waived_at(DebtKind::Value, visit.gave).unwrap_or(0);
-    let mut chosen = if waived == 0 { of_lines(ctx, branch, visit) } else { Vec::new() };
+    let mut chosen =
+        if waived == 0 { choices::outdated_by(ctx, branch, visit) } else { Vec::new() };
     chosen.extend(locals::of_holder(ctx, branch, visit, waived));
     let source = ctx.element(node);
     // A repeated task may have had no run at all.
@@ -294,57 +293,6 @@ fn is_at(state: &Instance, branch: LocalId, call: ElementIndex) -> bool {
         .is_some_and(|it| it.element == call && matches!(it.state, ActivityState::Call(_)))
 }
 
-/// The variables because of which the lines of a visit would now lead to people whom they left out.
-fn of_lines(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
-    let Some(choice) = &visit.decision else { return Vec::new() };
-    let (state, definition) = (ctx.state(), ctx.model.definition());
-    let is_by_submit = |name: &Arc<str>| {
-        let changes = state.account().changes_since(visit.gave);
-        let mut submits = changes.filter(|it| it.writer.as_ref().is_some_and(|it| it.is_submit));
-        submits.any(|it| it.before.iter().any(|it| it.0 == *name))
-    };
-    let differs = |name: &Arc<str>| {
-        ![DECISION, DECISIONS].contains(&&**name)
-            && state.changed_at(name) > visit.gave.max(visit.left)
-            && state.variable(branch, name) != choice.inputs.get(name)
-    };
-    let conditions = ctx.element(visit.element).outgoing.iter();
-    let conditions = conditions.filter_map(|flow| definition.flow(*flow).condition.as_ref());
-    let mut names: Vec<Arc<str>> =
-        conditions.flat_map(|it| ctx.model.read_by(it)).filter(|it| differs(it)).cloned().collect();
-    let mut said = choice.inputs.clone();
-    said.retain(|name, _| !names.contains(name));
-    let now = (!names.is_empty()).then(|| route::choose(ctx, branch, visit.element, &said));
-    let Some(Ok(Some(now))) = now else { return Vec::new() };
-    names.retain(|name| {
-        leaves_out(ctx, visit.element, [&choice.flows, &now.flows], name, is_by_submit(name))
-    });
-    names
-}
-
-/// True if the flows that an element would take now lead to people whom the flows that it took left
-/// out, and a change of this variable concerns them.
-pub(super) fn leaves_out(
-    ctx: &Ctx<'_>,
-    at: ElementIndex,
-    flows: [&[FlowIndex]; 2],
-    name: &str,
-    is_by_submit: bool,
-) -> bool {
-    let definition = ctx.model.definition();
-    let [was, would_be] = flows.map(|flows| {
-        let from = flows.iter().map(|flow| Point::In(definition.flow(*flow).target));
-        can_reach(definition, from, Some(at))
-    });
-    would_be.difference(&was).map(|it| it.element()).any(|node| match &ctx.element(node).kind {
-        ElementKind::UserTask(task) => {
-            guards_source_of(ctx, node, name) || (is_by_submit && task.names_people())
-        }
-        ElementKind::CallActivity(_) => calls::rests_on(ctx, node, name, is_by_submit),
-        _ => false,
-    })
-}
-
 /// True if anything can be outdated at all.
 pub(crate) fn may_be_outdated(ctx: &Ctx<'_>) -> bool {
     let (state, guarded) = (ctx.state(), ctx.model.guarded());
@@ -399,7 +347,7 @@ fn outdated_before(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         return Vec::new();
     }
     let (state, spots) = (ctx.state(), way::current(ctx.model.definition(), ctx.state(), to));
-    let mut found = Vec::from_iter(computed::outdated(ctx, &spots));
+    let mut found = derived::outdated(ctx, &spots);
     for spot in spots {
         let visit = spot.visit(state);
         let mut names: BTreeSet<Arc<str>> = of_visit(ctx, spot.branch, visit).into_iter().collect();

@@ -15,7 +15,7 @@ use crate::key::LocalId;
 use crate::{back, is_refusal};
 
 /// Code of the warning that a debt is waived.
-const WAIVED: &str = "WAIVED";
+pub(crate) const WAIVED: &str = "WAIVED";
 
 /// An administrator waives what the last check has found.
 pub(crate) fn waive(ctx: &mut Ctx<'_>, by: &str, missing: &[Entry]) {

@@ -182,8 +182,8 @@ pub(crate) fn can_approve(
         || (wall.is_none() && !refuses(from) && !ahead.iter().copied().any(refuses))
 }
 
-/// The elements behind these flows, if every way there comes to an end that is a refusal, or to a node. A
-/// fork on the way may also start errands, such as a notice.
+/// The elements behind these flows, if every way there comes to an end that is a refusal or an error, or to a
+/// node. A fork on the way may also start errands, such as a notice.
 pub(super) fn way_of_refusal(
     definition: &Definition,
     flows: &[FlowIndex],
@@ -193,7 +193,9 @@ pub(super) fn way_of_refusal(
     let mut found = BTreeSet::new();
     while let Some(at) = todo.pop() {
         let it = definition.element(at);
-        let is_last = at == node || matches!(&it.kind, ElementKind::EndEvent(end) if end.rejected);
+        let is_last = at == node
+            || matches!(&it.kind, ElementKind::EndEvent(end) if end.rejected)
+            || fails(definition, at);
         if !found.insert(at) || is_last {
             continue;
         }
@@ -238,6 +240,13 @@ fn errand(
         todo.extend(reach::successors(definition, at));
     }
     Some(found)
+}
+
+/// True for an end that throws an error out of the process.
+pub(super) fn fails(definition: &Definition, at: ElementIndex) -> bool {
+    matches!(&definition.element(at).kind, ElementKind::EndEvent(end)
+        if end.throws.iter().any(|it| matches!(it, Throw::Error { .. })))
+        && error_catchers(definition, at).is_empty()
 }
 
 /// The events that may catch the error of an end.

@@ -1,7 +1,7 @@
 //! What the word of a decision means. A word approves only if it plainly means yes, or if the file
 //! names it.
 
-use bpmn::{DeadlineAction, ElementIndex};
+use bpmn::{Approval, DeadlineAction, ElementIndex};
 
 use crate::approval::rules_at;
 use crate::event::TaskOrigin;
@@ -40,9 +40,43 @@ const YES: [&str; 27] = [
     "提交",
     "完成",
 ];
-const NO: [&str; 15] = [
-    "no", "n", "nope", "false", "0", "veto", "return", "returned", "fail", "failed", "nein", "否",
-    "不", "不行", "不准",
+const NO: [&str; 36] = [
+    "no",
+    "n",
+    "nope",
+    "false",
+    "0",
+    "veto",
+    "return",
+    "returned",
+    "fail",
+    "failed",
+    "nein",
+    "否",
+    "不",
+    "不行",
+    "不准",
+    "ng",
+    "negative",
+    "dismiss",
+    "dismissed",
+    "object",
+    "objection",
+    "oppose",
+    "opposed",
+    "against",
+    "sendback",
+    "rollback",
+    "abort",
+    "cancel",
+    "cancelled",
+    "canceled",
+    "withdraw",
+    "作废",
+    "作廢",
+    "退件",
+    "取消",
+    "终止",
 ];
 /// A word that contains one of these means no.
 const STEMS_OF_NO: [&str; 16] = [
@@ -93,9 +127,10 @@ pub fn is_refusal(word: &str) -> bool {
         let before = before.trim_end_matches([' ', '_', '-']);
         let last = before.rsplit([' ', '_', '-']).next().unwrap_or(before);
         // Chinese has no blanks, and may put more between the two: 不予批准.
-        NEGATIONS.iter().any(|no| last == *no || (!no.is_ascii() && before.contains(no)))
+        last.ends_with("not")
+            || NEGATIONS.iter().any(|no| last == *no || (!no.is_ascii() && before.contains(no)))
     };
-    NO.contains(&word.as_str())
+    NO.contains(&word.replace([' ', '_', '-'], "").as_str())
         || STEMS_OF_NO.iter().any(|stem| word.contains(stem))
         || YES.iter().any(|yes| word.find(yes).is_some_and(|at| is_negated(&word[..at])))
 }
@@ -103,6 +138,11 @@ pub fn is_refusal(word: &str) -> bool {
 /// True for a decision that approves. So does a decision without a word.
 pub(crate) fn is_approval(word: Option<&str>) -> bool {
     !word.is_some_and(is_refusal)
+}
+
+/// True if every approval of a node needs a signature. One word for yes stands for all.
+pub(crate) fn signs_approvals(rules: &Approval) -> bool {
+    rules.signature_for.iter().any(|it| it == EVERY || is_yes(it))
 }
 
 /// A word as expressions read it. If the file asks for `approve`, every word for yes that it does not
@@ -166,7 +206,7 @@ mod tests {
     #[test]
     fn words_for_no_are_known_however_they_are_written() {
         let words = "reject|Rejected| no |0|return|disagree|not approved|NOT_OK|unapproved|do not agree|\
-            abgelehnt|不批准|不同意|未通过|退回|反对|不予批准|駁回|拒絕|暂不通过|无法批准|ＮＯ|ｎｏｔ\u{3000}ＯＫ";
+            abgelehnt|不批准|不同意|未通过|退回|反对|不予批准|駁回|拒絕|暂不通过|无法批准|doNotApprove|sendBack|send_back|退件|作废|ＮＯ|ｎｏｔ\u{3000}ＯＫ";
         for word in words.split('|') {
             assert!(is_refusal(word) && !is_yes(word), "{word}");
         }

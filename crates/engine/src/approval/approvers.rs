@@ -14,6 +14,7 @@ use super::decide::{change_item, go_on, take_turns, task_and_rules};
 use super::delegation::check_owner;
 use super::permissions::check_person;
 use super::vote;
+use crate::account::waivers::WAIVED;
 use crate::command::{Operator, Position, TaskRef};
 use crate::ctx::Ctx;
 use crate::event::{
@@ -42,7 +43,7 @@ pub(crate) fn add_approver(
     let depth = holder.added.as_ref().map_or(0, |added| added.depth) + 1;
     check_additions(ctx, task, rules, depth, users.len())?;
     let element = ctx.state().activity(id).ok_or(Rejection::TaskNotOpen(id))?.element;
-    let part = part_of(task, item, position);
+    let part = part_of(task, item);
     let opening = Opening { element, task: Some(task), item: None, part };
     let mut named = BTreeSet::from([operator.user.clone()]);
     let mut seats = Vec::new();
@@ -143,7 +144,7 @@ fn units_with(task: &Task, item: LocalId, items: &[NewItem], position: Position)
             unit.items.splice(place..place, new);
         }
         Position::Parallel => {
-            let part = part_of(task, item, position);
+            let part = part_of(task, item);
             let beside = new.map(|item| ItemUnit { part, ..ItemUnit::of(item) });
             units.splice(of + 1..=of, beside);
         }
@@ -151,13 +152,9 @@ fn units_with(task: &Task, item: LocalId, items: &[NewItem], position: Position)
     units
 }
 
-/// The part of an approver whom the holder of a work item adds. If there is a lead, nobody else
-/// decides, so the approver gives an opinion.
-fn part_of(task: &Task, item: LocalId, position: Position) -> VotePart {
-    match task.unit_of(item).map_or(VotePart::Voter, |unit| unit.part) {
-        VotePart::Lead if position == Position::Parallel => VotePart::Assist,
-        part => part,
-    }
+/// An approver who is added has the part of the person who adds them.
+fn part_of(task: &Task, item: LocalId) -> VotePart {
+    task.unit_of(item).map_or(VotePart::Voter, |unit| unit.part)
 }
 
 /// Removes a pending approver from a task. This may be done by the person who added the approver,
@@ -210,6 +207,12 @@ pub(crate) fn remove_approver(
     }
     if !vote::can_pass(rules, &after) {
         return refuse("is needed: without it the vote could not pass any more");
+    }
+    if state.added.as_ref().is_none_or(|it| it.by != operator.user)
+        && found.unit_of(item).is_some_and(|it| it.part == vote::counting_part(rules, found))
+    {
+        let node = ctx.state().activity(id).map(|it| it.element);
+        ctx.warn(WAIVED, node, format!("this is waived: the decision of {user}"));
     }
     change_item(ctx, item, ItemChange::Closed(ClosedHow::Removed), Some(&operator.user));
     go_on(ctx, id, Some(&operator.user), None);

@@ -1,6 +1,7 @@
 //! Signatures under decisions: which decisions need one, and how it is bound to the signed form.
 
 use super::decide::{change_item, is_wanted, rules_of};
+use crate::account::words;
 use crate::command::{Operator, Variables};
 use crate::ctx::Ctx;
 use crate::data::form::form_of;
@@ -23,7 +24,8 @@ pub(crate) fn check_signature(
     let activity = ctx.state().activity(task).ok_or(Rejection::TaskNotOpen(item))?;
     let rules = rules_of(ctx.model, activity);
     let Some(signature) = signature else {
-        if is_wanted(&rules.signature_for, decision) {
+        let is_signed_approval = words::is_approval(decision) && words::signs_approvals(rules);
+        if is_signed_approval || is_wanted(&rules.signature_for, decision) {
             let node = ctx.element(activity.element).id.clone();
             return Err(Rejection::SignatureRequired { node });
         }

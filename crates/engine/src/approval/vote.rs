@@ -29,7 +29,7 @@ use crate::instance::{Carried, ItemState, Task, WorkItem};
 use crate::key::{LocalId, Millis};
 use crate::{APPROVE, REJECT, RETURN, is_refusal, is_yes};
 
-pub(crate) use deadline::stands_in_for;
+pub(crate) use deadline::{needs_one_who_is_gone, stands_in_for};
 pub(crate) use voting::VOICES_MAX;
 pub use voting::{EqualVoters, Voice, Voting, voting};
 
@@ -125,7 +125,7 @@ pub(crate) fn verdict(rules: &Approval, task: &Task) -> Option<Verdict> {
     items.all(|item| item.added.is_none() || has_spoken(item)).then_some(found)
 }
 
-fn wants_return(rules: &Approval, item: &WorkItem) -> bool {
+pub(crate) fn wants_return(rules: &Approval, item: &WorkItem) -> bool {
     keeps_returns(rules)
         && matches!(&item.state, ItemState::Decided { decision: Some(word), .. } if word == RETURN)
 }
@@ -211,9 +211,17 @@ fn is_vetoed(rules: &Approval, task: &Task) -> bool {
     })
 }
 
-/// True if a reject of this work item decides the task at once.
+/// True if a reject of this work item decides the task at once: it was made for a person with a veto, or
+/// such a person has it now.
 fn is_veto(rules: &Approval, unit: &ItemUnit, item: &WorkItem) -> bool {
-    unit.part != VotePart::Assist && (item.has_veto || rules.veto == Veto::Everybody)
+    let person = match &item.state {
+        ItemState::Decided { by, .. } => Some(by.as_str()),
+        _ => item.owner(),
+    };
+    unit.part != VotePart::Assist
+        && (item.has_veto
+            || rules.veto == Veto::Everybody
+            || person.is_some_and(|it| has_veto(rules, it)))
 }
 
 /// True for a person with a veto by the rules of a node.
@@ -344,11 +352,11 @@ impl Tally {
             return None;
         }
         let everybody = self.everybody();
-
-        if self.approved.reaches(pass_at, everybody) {
+        // Both are reached only while the task waits for an approver who was added.
+        let fails = reject_at.is_some_and(|enough| self.rejected.reaches(enough, everybody));
+        if self.approved.reaches(pass_at, everybody) && !fails {
             return Verdict::of(APPROVE);
         }
-        let fails = reject_at.is_some_and(|enough| self.rejected.reaches(enough, everybody));
         let may_approve = self.approved.and(self.returned).and(self.pending);
         let cannot_pass = !may_approve.reaches(pass_at, everybody);
         if fails || cannot_pass { Verdict::of(REJECT) } else { None }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, ElementKind};
 
 use super::target::Spot;
-use super::{earlier_people, event_branches, leave, rules_of, straight_back, undo};
+use super::{earlier_people, effects, event_branches, leave, rules_of, straight_back, undo};
 use crate::account::{self, Entry, Point, refusals, rests};
 use crate::approval;
 use crate::ctx::{Ctx, Move};
@@ -60,12 +60,12 @@ pub(crate) fn holds_up(ctx: &Ctx<'_>, next: Move) -> bool {
 ///
 /// # Errors
 /// If a person has changed the value in this step, and going back would drop or repeat work that
-/// has gone out.
+/// has gone out and can't be undone.
 pub(crate) fn go_back_if_due(ctx: &mut Ctx<'_>) -> Result<Option<LocalId>, Rejection> {
     let Some((entry, to)) = outdated(ctx) else { return Ok(None) };
     let state = ctx.state();
     let began = state.revision() - ctx.events().len() as u64;
-    if ctx.is_by_person && !is_by_submit(ctx, &entry) && gone_out(ctx, to).is_some() {
+    if ctx.is_by_person && !may_repeat(ctx, &entry, to) && gone_out(ctx, to).is_some() {
         let why = "it was approved there, and work has gone out since; a return to that node lets it change, and does that work again";
         let new = entry.names.iter().filter(|name| state.changed_at(name) > began);
         let fields: Vec<_> = new.map(|name| (name.clone(), why)).collect();
@@ -85,6 +85,11 @@ pub(crate) fn go_back_if_due(ctx: &mut Ctx<'_>) -> Result<Option<LocalId>, Rejec
 
 /// An element from a visit on whose work has gone out.
 fn gone_out(ctx: &Ctx<'_>, from: Spot) -> Option<ElementIndex> {
+    begun(ctx, from).into_iter().find(|it| account::calls::sends(ctx, *it))
+}
+
+/// The elements from a visit on whose work has begun.
+fn begun(ctx: &Ctx<'_>, from: Spot) -> Vec<ElementIndex> {
     let state = ctx.state();
     let has_begun = |spot: &Spot| {
         let branch = state.branch(spot.branch);
@@ -97,12 +102,22 @@ fn gone_out(ctx: &Ctx<'_>, from: Spot) -> Option<ElementIndex> {
         !(waits && is_last && spot.visit(state).called.is_empty())
     };
     let visits = leave::visits_from(state, from.branch, from.index).into_iter().filter(has_begun);
-    visits.map(|spot| spot.visit(state).element).find(|it| account::calls::sends(ctx, *it))
+    visits.map(|spot| spot.visit(state).element).collect()
 }
 
-/// True if the initiator has made the change. Her new submit walks the way again, as after every return.
-fn is_by_submit(ctx: &Ctx<'_>, entry: &Entry) -> bool {
-    entry.names.iter().any(|name| ctx.state().writer_of(name).is_some_and(|it| it.is_submit))
+/// True if work that has gone out may be done again because of a change. A new submit of the initiator walks
+/// the way again, as after every return. So does the change of an approver, if handlers undo all that work.
+fn may_repeat(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
+    let mut writers = entry.names.iter().filter_map(|name| ctx.state().writer_of(name));
+    writers.any(|it| it.is_submit) || is_undone_first(ctx, entry, to)
+}
+
+/// True if a change has come with a decision, and handlers undo all the work that has gone out since a visit.
+fn is_undone_first(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
+    entry.names.iter().any(|name| ctx.state().writer_of(name).is_some())
+        && effects::is_writable(ctx)
+        && gone_out(ctx, to).is_some()
+        && !begun(ctx, to).iter().any(|it| account::calls::sends_for_good(ctx, *it))
 }
 
 /// The engine does not repeat by itself what has gone out, nor the step of the file that has made the
@@ -122,14 +137,22 @@ fn would_repeat_work(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
             || leave::visits_from(state, to.branch, to.index).iter().any(has_made_it)
     };
     ctx.events().iter().any(is_same_move)
-        || (!can_go_straight_on(ctx, to) && !is_by_submit(ctx, entry) && repeats())
+        || (!can_go_straight_on(ctx, entry, to) && !may_repeat(ctx, entry, to) && repeats())
 }
 
 /// True if the flow can come back to where it is now, once a visit is decided again.
-fn can_go_straight_on(ctx: &Ctx<'_>, to: Spot) -> bool {
+fn can_go_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
     let (branch, source) =
         (ctx.state().branch(to.branch), ctx.element(to.visit(ctx.state()).element));
     let is_open = |it: &crate::Visit| it.done.is_none() && it.left == 0;
+    // The lines that have led to that work would not see what the node makes of the new value.
+    let outputs = source
+        .extras()
+        .outputs
+        .chunks(1)
+        .filter(|it| !entry.names.contains(&it[0].target.join(".")));
+    let mut read = outputs.flat_map(|it| ctx.model.read_by_mappings(it));
+    let maps_the_change = read.any(|it| entry.names.iter().any(|name| **name == **it));
     matches!(source.kind, ElementKind::UserTask(_))
         && source.extras().repeat.is_none()
         && !matches!(branch.at, Place::Arrived(..) | Place::Merged(_) | Place::Away)
@@ -137,6 +160,7 @@ fn can_go_straight_on(ctx: &Ctx<'_>, to: Spot) -> bool {
         && branch.path.last().is_some_and(is_open)
         && !branch.path[to.index + 1..].iter().any(|it| merge::lets_first_pass(ctx, it.element))
         && !undo::undoes(ctx, to)
+        && !(maps_the_change && gone_out(ctx, to).is_some())
 }
 
 /// Asks the node of a debt again. False if the flow can't go back there.
@@ -223,7 +247,8 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
         Place::Activity(id) => state.task(id),
         _ => None,
     };
-    let plan = can_go_straight_on(ctx, to)
+
+    let plan = (can_go_straight_on(ctx, entry, to) && !is_undone_first(ctx, entry, to))
         .then(|| straight_back::plan(ctx, to, open.map(approval::put_aside)));
     let repeated = gone_out(ctx, to).filter(|_| plan.is_none());
     let vote = match entry.kind {

@@ -18,9 +18,10 @@ use crate::data::evaluate::DECISIONS;
 use crate::instance::Instance;
 use crate::key::LocalId;
 
-pub(crate) use present_values::ByNow;
+pub(crate) use present_values::{ByNow, is_run, was_own};
+pub(crate) use recompute::{Anew, anew, gives, makes};
 
-use recompute::{Anew, anew, computes, is_opaque};
+use recompute::{computes, is_opaque};
 
 /// Variables that have other values than when an element was passed.
 pub(crate) struct Changed {

@@ -52,13 +52,6 @@ pub fn divergences(
     found(&mut ctx, &news, None)
 }
 
-/// Past decisions that would be different now because of these variables.
-pub(crate) fn caused_by(ctx: &Ctx<'_>, names: BTreeSet<Arc<str>>) -> Vec<Divergence> {
-    let mut ctx =
-        Ctx::new(ctx.model, ctx.library, ctx.state(), ctx.now, ctx.limits, &Command::Cancel);
-    found(&mut ctx, &Variables::new(), Some(names))
-}
-
 /// Warns if past decisions would be different with the variables that a command has written. This
 /// comes after the command.
 pub(crate) fn warn(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) {

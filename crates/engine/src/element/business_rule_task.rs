@@ -11,6 +11,7 @@ use crate::data::data_object;
 use crate::data::evaluate::{self, text};
 use crate::event::{DecisionEvaluated, IncidentCode, MatchedRules};
 use crate::key::LocalId;
+use crate::library;
 use crate::rejection::Rejection;
 
 /// Works like a synchronous service. A failure refuses the caller's command. If there is no caller,
@@ -73,17 +74,31 @@ pub(crate) fn decided(
     decide(ctx, branch, rule, inputs).map(|found| variables_of(rule, found.result))
 }
 
+/// False if the library lacks the decision, as it does for those who only read an instance.
+pub(crate) fn is_there(ctx: &Ctx<'_>, branch: LocalId, rule: &BusinessRule) -> bool {
+    deployed(ctx, branch, rule).is_ok()
+}
+
+fn deployed(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    rule: &BusinessRule,
+) -> Result<(String, library::Decision), String> {
+    let decision = text(ctx, branch, &rule.decision)?;
+    let pick = call_activity::pick(ctx, branch, &rule.binding)?;
+    let found = ctx.library.decision(&decision, &pick).ok_or_else(|| {
+        format!("no deployed decision {decision} fits ({pick}); deploy it and try again")
+    })?;
+    Ok((decision, found))
+}
+
 fn decide(
     ctx: &Ctx<'_>,
     branch: LocalId,
     rule: &BusinessRule,
     inputs: &dyn Scope,
 ) -> Result<Decided, String> {
-    let decision = text(ctx, branch, &rule.decision)?;
-    let pick = call_activity::pick(ctx, branch, &rule.binding)?;
-    let found = ctx.library.decision(&decision, &pick).ok_or_else(|| {
-        format!("no deployed decision {decision} fits ({pick}); deploy it and try again")
-    })?;
+    let (decision, found) = deployed(ctx, branch, rule)?;
     let outcome = found.model.decide(&decision, inputs, &ctx.limits.decision);
     // A null that nobody intended must not decide where the process goes.
     let outcome =

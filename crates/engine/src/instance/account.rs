@@ -11,7 +11,9 @@ use expr::Value;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::{ActivityState, Call, Holder, Instance, OUTCOME_VARIABLES, Place, SharedMap, Visit};
+use super::{
+    ActivityState, Call, Holder, Instance, ItemState, OUTCOME_VARIABLES, Place, SharedMap, Visit,
+};
 use crate::command::DefinitionRef;
 
 use crate::event::{
@@ -34,6 +36,8 @@ pub(crate) struct Account {
     began_at: u64,
     /// When something last came to rest on the variables.
     rested_at: u64,
+    /// When a token last took a flow. What a node computes rests on the variables too.
+    moved_at: u64,
     /// The vote whose variables are being written.
     writer: Option<Writer>,
     /// The last vote that was a new submit of the initiator.
@@ -64,6 +68,8 @@ struct Seldom {
     called: BTreeMap<ElementIndex, DefinitionRef>,
     /// Calls that were ended from outside, by element and number of the visit.
     broken_off: BTreeMap<(ElementIndex, u32), BrokenOff>,
+    /// Work items whose refusal is void because a value has changed, and that are not decided anew.
+    objected: BTreeSet<LocalId>,
     /// Nodes that were undone when the flow went back by itself, and not passed since.
     asked_again: BTreeSet<ElementIndex>,
 }
@@ -196,6 +202,11 @@ impl Account {
         self.seldom.as_ref().is_some_and(|it| it.handed_on.contains(&item))
     }
 
+    /// True if the last word at a work item was a refusal, which a change has made void.
+    pub(crate) fn has_objected(&self, item: LocalId) -> bool {
+        self.seldom.as_ref().is_some_and(|it| it.objected.contains(&item))
+    }
+
     pub(crate) fn called(&self, call: ElementIndex) -> Option<&DefinitionRef> {
         self.seldom.as_ref()?.called.get(&call)
     }
@@ -274,7 +285,10 @@ impl Instance {
                     self.account.rested_at = revision;
                 }
             }
-            Event::Token(TokenEvent::FlowTaken(it)) => self.enter_passing(it.branch),
+            Event::Token(TokenEvent::FlowTaken(it)) => {
+                self.account.moved_at = revision;
+                self.enter_passing(it.branch);
+            }
             // A choice of lines may have left out somebody who guards.
             Event::Token(TokenEvent::Decided(_)) if self.account.rested_at == 0 => {
                 self.account.rested_at = revision;
@@ -342,6 +356,16 @@ impl Instance {
                 ItemChange::Decided { decision, .. } => {
                     self.enter_decision(decision.as_deref());
                     self.enter_vote(it.item, it.by.as_deref());
+                    if self.account.has_objected(it.item) {
+                        self.account.seldom().objected.remove(&it.item);
+                    }
+                }
+                ItemChange::Waits => {
+                    let state = self.item(it.item).map(|(_, item)| &item.state);
+                    if matches!(state, Some(ItemState::Decided { decision: Some(word), .. }) if is_refusal(word))
+                    {
+                        self.account.seldom().objected.insert(it.item);
+                    }
                 }
                 ItemChange::Passed(_) => self.enter_decision(None),
                 ItemChange::Assigned(to) => {
@@ -453,17 +477,19 @@ impl Instance {
             Holder::Region(_) => true,
             Holder::Branch(branch) => matches!(self.branch(branch).at, Place::Activity(_)),
         };
-        if self.account.rested_at == 0 || !is_seen {
+        let (account, held) = (&self.account, self.held_by(holder));
+        if account.began_at == 0 || !is_seen {
             return;
         }
-        // Nothing rests on a value that came after the last rest.
-        let is_entered = |name: &Arc<str>| {
-            let mut changes = self.account.changes_since(self.account.rested_at);
-            changes.any(|it| it.holder == holder && it.before.iter().any(|(it, _)| it == name))
-        };
-        let held = self.held_by(holder);
-        let before = names.iter().filter(|name| !is_entered(name));
-        let before = before.map(|name| (name.clone(), held.and_then(|it| it.get(name)).map(kept)));
+        let before = names.iter().filter_map(|name| {
+            let old = held.and_then(|it| it.get(name));
+            // Nothing rests on a value that came after the last rest.
+            let since = account.rested_at.max(if old.is_some() { account.moved_at } else { 0 });
+            let is_it =
+                |it: &Change| it.holder == holder && it.before.iter().any(|it| it.0 == *name);
+            (since > 0 && !account.changes_since(since).any(is_it))
+                .then(|| (name.clone(), old.map(kept)))
+        });
         let before: Vec<_> = before.collect();
         if !before.is_empty() {
             let change = Change { holder, writer: self.account.writer.clone(), before };

@@ -183,6 +183,12 @@ impl Instance {
     /// The visits that were not undone, as places on the paths of branches, in the order of the
     /// flow. Visits inside an activity come before its end; visits in a fork come after the fork.
     pub(crate) fn way(&self) -> Vec<(LocalId, usize)> {
+        let left = self.passages().into_iter().filter(|it| it.2);
+        left.map(|(branch, index, _)| (branch, index)).collect()
+    }
+
+    /// The same with each visit twice: with false where it is entered, and with true where it is left.
+    pub(crate) fn passages(&self) -> Vec<(LocalId, usize, bool)> {
         let aside = self.kept.keys().copied().filter(|region| self.is_aside(*region));
         let (mut found, mut todo) = (Vec::new(), Vec::new());
         let open = |region: LocalId, todo: &mut Vec<(LocalId, usize, bool)>| {
@@ -195,16 +201,17 @@ impl Instance {
         while let Some((branch, index, is_through)) = todo.pop() {
             let inner = self.branch(branch).path[index].region;
             let inner = inner.filter(|region| !is_through && !self.is_aside(*region));
+            found.extend((!is_through).then_some((branch, index, false)));
             match inner {
                 Some(region) if self.region(region).activity.is_some() => {
                     todo.push((branch, index, true));
                     open(region, &mut todo);
                 }
                 Some(region) => {
-                    found.push((branch, index));
+                    found.push((branch, index, true));
                     open(region, &mut todo);
                 }
-                None => found.push((branch, index)),
+                None => found.push((branch, index, true)),
             }
         }
         found

@@ -5,7 +5,7 @@
 
 mod past;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bpmn::ElementIndex;
@@ -56,6 +56,8 @@ pub(crate) struct EffectRecord {
     pub(crate) revision: u64,
     /// None once it is clear that no handler will ask for it.
     pub(crate) data: Option<Arc<EffectData>>,
+    /// The variables that its answer has set.
+    pub(crate) answered: BTreeSet<Arc<str>>,
     /// True if a scope has recorded its completion.
     pub(crate) is_compensable: bool,
     /// For a sub-process: its region visit.

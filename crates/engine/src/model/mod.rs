@@ -327,6 +327,22 @@ impl Model {
         sources::asked_at(self.definition.element(element)).into_iter()
     }
 
+    /// Names of the variables that say which runs a repeated element has.
+    pub(crate) fn read_by_runs(&self, element: ElementIndex) -> Vec<&str> {
+        let Some(bpmn::Repeat::MultiInstance(rules)) =
+            &self.definition.element(element).extras().repeat
+        else {
+            return Vec::new();
+        };
+        let mut names = Vec::from_iter(self.collection_of(element));
+        for text in rules.collection.iter().chain(&rules.cardinality) {
+            if let bpmn::Text::Expression(expression) = text {
+                names.extend(self.read_by(expression).map(|it| &**it));
+            }
+        }
+        names
+    }
+
     /// Names of the variables that may decide the way or the people.
     pub(crate) fn deciding_names(&self) -> BTreeSet<String> {
         let choosers = sources::choosers(&self.definition).into_iter().map(|it| it.expression);

@@ -7,7 +7,7 @@ use super::named_people::{Names, evaluated, failed};
 use super::{CantFind, Desk};
 use crate::ctx::Ctx;
 use crate::data::evaluate::{name, optional};
-use crate::directory::Directory;
+use crate::directory::{Directory, Person};
 use crate::key::LocalId;
 
 /// The leader of a person at a level, from 1.
@@ -141,6 +141,11 @@ fn end_of(directory: &Directory, person: &str, chain: &[&str]) -> Option<Gap> {
     let (kind, words) = match directory.people.get(last) {
         _ if !directory.is_active(last) => {
             (GapKind::Lost, format!("{last} has left, and no leader is above"))
+        }
+        Some(Person { department: Some(own), .. })
+            if !directory.departments.is_empty() && !directory.departments.contains_key(own) =>
+        {
+            (GapKind::Lost, format!("the directory does not know {own}, the department of {last}"))
         }
         Some(_) => (GapKind::Settled, format!("{last} has no leader")),
         None if directory.is_unknown() => return None,

@@ -117,8 +117,7 @@ impl Desk<'_, '_> {
 
     /// True if an approval of the node needs a signature.
     fn needs_signature(&self) -> bool {
-        let signed = &crate::back::rules_of(self.ctx, self.element).signature_for;
-        signed.iter().any(|word| word == "*" || word == APPROVE)
+        crate::account::words::signs_approvals(crate::back::rules_of(self.ctx, self.element))
     }
 
     /// True if the node may not be passed without a task: a handler forbids it, or a required field

@@ -295,7 +295,14 @@ fn members(desk: &Desk<'_, '_>, belonging: Belonging, texts: &[Text]) -> Result<
 fn lacks_members(desk: &Desk<'_, '_>, belonging: Belonging, group: &str) -> Option<Gap> {
     let mut members = desk.directory.members(belonging, group).peekable();
     if members.peek().is_none() {
-        let words = || Gap::new(GapKind::Empty, format!("{group} has no members"));
+        // The directory does not remember the groups of people who were removed.
+        let had_somebody = desk.ctx.state().decisions().iter().any(|it| it.element == desk.element);
+        let kind = if had_somebody && !desk.directory.removed.is_empty() {
+            GapKind::Lost
+        } else {
+            GapKind::Empty
+        };
+        let words = || Gap::new(kind, format!("{group} has no members"));
         return (!desk.directory.is_unknown()).then(words);
     }
     let words = || Gap::new(GapKind::Lost, format!("all members of {group} have left"));

@@ -69,11 +69,12 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
     }
     // A result is a few facts later than its vote.
     let votes = passed.iter().flat_map(|it| &it.visit.decided).filter(|it| it.operator == person);
-    let vote = votes
-        .map(|it| it.revision)
-        .filter(|it| *it <= first.revision)
-        .max()
-        .unwrap_or(first.revision);
+    let vote = votes.filter(|it| it.revision <= first.revision).max_by_key(|it| it.revision);
+    // Another word than a plain yes is meant for the lines of its own node.
+    if vote.and_then(|it| it.decision.as_deref()).is_some_and(|it| !crate::is_yes(it)) {
+        return None;
+    }
+    let vote = vote.map_or(first.revision, |it| it.revision);
     let changed = rests::changed(state, desk.branch, vote, vote);
     let is_unchanged = !changed.iter().any(|it| {
         rests::guards(desk.ctx, desk.element, &it.name)

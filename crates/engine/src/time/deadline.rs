@@ -1,18 +1,23 @@
 //! Deadlines of tasks: timers that start when a task opens and end with it, and their effects. For
 //! business time, the calendar of the directory is used once, when a deadline starts.
 
+use std::sync::Arc;
+
 use bpmn::{Approval, Deadline, DeadlineAction, ElementIndex, ElementKind};
 
+use crate::account::words;
+use crate::approval::vote;
 use crate::ctx::{Automatism, Ctx};
 use crate::data::evaluate::{name, text};
 use crate::data::form;
 use crate::event::{
     AssignedHow, Automatic, IncidentCode, ItemChange, ItemChanged, Purpose, TimerArmed, TimerFired,
 };
+use crate::instance::WorkItem;
 use crate::key::{LocalId, Millis};
 use crate::people::{self, Opening, Seat};
 use crate::time::timer;
-use crate::{APPROVE, REJECT, approval, is_refusal};
+use crate::{REJECT, approval, is_refusal};
 
 /// Starts the deadlines of a task that has just opened. If one can't start, there is an incident,
 /// but people can still work on the task.
@@ -130,9 +135,9 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
     }
     let (branch, element) = (activity.branch, activity.element);
     let rules = approval::rules_of(ctx.model, activity);
-    if rules.signature_for.iter().any(|it| it == APPROVE || it == "*") {
-        let why = "its deadline approves it, and an approval needs a signature";
-        return trouble(ctx, task, IncidentCode::NoParticipant, why);
+    if let Some(why) = who_must_decide(ctx, task, rules) {
+        let why = format!("its deadline approves it, and {why}");
+        return trouble(ctx, task, IncidentCode::NoParticipant, &why);
     }
     if word.is_none() && approval::pass_open_items(ctx, task) {
         // Those who come next have as much time.
@@ -151,6 +156,24 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
     let result = approval::if_silence_approves(ctx, task);
     let word = word.filter(|_| !is_refusal(&result)).map_or(result, str::to_owned);
     approval::conclude(ctx, task, Some(word), None, Some(Automatic::Deadline));
+}
+
+/// Why silence is no approval of a task.
+fn who_must_decide(ctx: &Ctx<'_>, id: LocalId, rules: &Approval) -> Option<&'static str> {
+    let task = ctx.state().task(id)?;
+    let objects = |(id, item): (&LocalId, &Arc<WorkItem>)| {
+        vote::wants_return(rules, item)
+            || (item.is_pending() && ctx.state().account().has_objected(*id))
+    };
+    if words::signs_approvals(rules) {
+        Some("an approval needs a signature")
+    } else if task.items.iter().any(objects) {
+        Some("somebody who has refused has not decided again")
+    } else if vote::needs_one_who_is_gone(rules, task, &ctx.library.directory()) {
+        Some("it is the turn of somebody who has left or is not known")
+    } else {
+        None
+    }
 }
 
 fn open_items(ctx: &Ctx<'_>, task: LocalId) -> Vec<LocalId> {

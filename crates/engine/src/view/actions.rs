@@ -3,6 +3,7 @@
 //! No rule is stated here. Each action is tried on a copy with the checks of its own command, so
 //! the list can't disagree with them. No token moves on, and nobody is called.
 
+use crate::account::words;
 use crate::approval::{self, vote::VOICES_MAX};
 use crate::back::returnable_with;
 use crate::command::{
@@ -73,9 +74,12 @@ pub fn demands<'m>(
     model: &'m Model,
     instance: &Instance,
     task: LocalId,
-) -> Option<(&'m [String], &'m [String])> {
+) -> Option<(&'m [String], Vec<String>)> {
     let rules = approval::rules_of(model, instance.activity(task)?);
-    Some((&rules.opinion_for, &rules.signature_for))
+    let mut signed = rules.signature_for.clone();
+    let is_said = signed.iter().any(|it| it == APPROVE || it == words::EVERY);
+    signed.extend((words::signs_approvals(rules) && !is_said).then(|| APPROVE.to_owned()));
+    Some((&rules.opinion_for, signed))
 }
 
 /// False for a refusal that the person can overcome by what they enter.

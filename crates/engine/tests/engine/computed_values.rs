@@ -3,7 +3,7 @@
 use crate::support::{Driver, model, script};
 
 /// A script `id` that sets a variable.
-fn computes(id: &str, name: &str, expression: &str) -> String {
+pub(crate) fn computes(id: &str, name: &str, expression: &str) -> String {
     let expression = expression.replace('"', "&quot;").replace('<', "&lt;");
     format!(
         "<scriptTask id=\"{id}\"><extensionElements><zeebe:script expression=\"= {expression}\" \

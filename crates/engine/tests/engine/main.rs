@@ -11,6 +11,8 @@ mod ahead;
 mod last_check;
 mod one_account;
 mod computed_values;
+mod derived_values;
+mod owed_people;
 mod ended_calls;
 mod effects;
 mod certain;

@@ -364,3 +364,36 @@ fn a_compensation_handler_sends_only_what_its_own_approver_saw() {
     family.caller("complete y user=dan; complete-job refund");
     assert_eq!(family.state(), "rejected a");
 }
+
+const FAILS_ON_REJECT: &str = "start s -> a\nuser a who=cfo -> x
+    xor x -> z [= decision = \"reject\"], e default\nuser z assignee=zed -> no
+    end no outcome=no error=NO\nend e outcome=e";
+
+#[test]
+fn a_timer_does_not_take_a_refusal_off_its_way_to_an_error() {
+    let mut family = Family::start(WITH_TIMER, FAILS_ON_REJECT);
+    family.child("complete a user=cfo decision=reject");
+    family.caller(HOUR);
+    assert_eq!(family.state(), "rejected c");
+}
+
+#[test]
+fn other_branches_wait_while_the_refusal_of_a_call_is_on_its_way() {
+    const REJECTS: &str = "start s -> a\nuser a who=cfo -> e\nend e";
+    let caught = "flow c -> ok\nboundary t on=c error=NO -> d";
+    let read = "flow c -> x\nxor x -> d [= calledOutcomeClass = \"rejected\"], ok default";
+    for (behind, called) in [(caught, FAILS_ON_REJECT), (read, REJECTS)] {
+        let caller = format!(
+            "start s -> f\nand f -> c, b\nCALL\n{behind}\nend ok outcome=ok\nuser d -> no
+            end no outcome=no rejected\nuser b assignee=bob -> pay\n{PAY} outcome=paid"
+        );
+        let mut family = Family::start(&caller, called);
+        family.child("complete a user=cfo decision=reject");
+        if called == FAILS_ON_REJECT {
+            family.child("complete z user=zed");
+        }
+        let printed = family.caller("complete b user=bob") + &family.caller("complete d");
+        assert!(!printed.contains("+ job"), "{printed}");
+        assert_eq!(family.state(), "rejected no");
+    }
+}

@@ -128,7 +128,7 @@ impl Reading<'_> {
             voting: voting(&model, &instance, of),
             actions: actions.transpose()?.unwrap_or_default(),
             opinion_for: opinion_for.to_vec(),
-            signature_for: signature_for.to_vec(),
+            signature_for,
             owed,
             changed_after_approval,
             position: None,

@@ -117,14 +117,14 @@ impl<'a> ByNow<'a> {
 }
 
 /// True for a run of a repeated element. The visit belongs to all runs together.
-fn is_run(state: &Instance, branch: LocalId, element: ElementIndex) -> bool {
+pub(crate) fn is_run(state: &Instance, branch: LocalId, element: ElementIndex) -> bool {
     let region = state.region(state.branch(branch).region);
     region.activity.is_some() && region.element == Some(element)
 }
 
 /// True if an ended activity around the branch had its own variable with this name. The present
 /// variable is another one.
-fn was_own(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
+pub(crate) fn was_own(ctx: &Ctx<'_>, branch: LocalId, name: &str) -> bool {
     let state = ctx.state();
     let around = |id: &LocalId| state.region(state.branch(*id).region).parent;
     std::iter::successors(Some(branch), around).any(|id| {

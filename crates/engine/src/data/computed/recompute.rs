@@ -14,11 +14,11 @@ use crate::element::{business_rule_task, io_mapping, repetition};
 use crate::key::LocalId;
 
 /// The present result of an element.
-pub(super) struct Anew {
+pub(crate) struct Anew {
     /// Names of the variables that it depends on.
-    pub(super) read: BTreeSet<Arc<str>>,
+    pub(crate) read: BTreeSet<Arc<str>>,
     /// The variables for later elements, or why they are unknown.
-    pub(super) gives: Result<Variables, String>,
+    pub(crate) gives: Result<Variables, String>,
 }
 
 /// True for an element whose results come only from expressions and decisions.
@@ -46,7 +46,7 @@ pub(super) fn computes(element: &Element) -> bool {
 }
 
 /// True for such an element if it has any results.
-pub(super) fn gives(element: &Element) -> bool {
+pub(crate) fn gives(element: &Element) -> bool {
     let is_work =
         matches!(element.kind, ElementKind::ServiceTask(_) | ElementKind::BusinessRuleTask(_));
     (is_work || !element.extras().outputs.is_empty()) && computes(element)
@@ -66,7 +66,7 @@ pub(super) fn is_opaque(element: &Element) -> bool {
 }
 
 /// Variables that an element computes, as far as the file names them.
-pub(super) fn makes(element: &Element) -> impl Iterator<Item = &str> {
+pub(crate) fn makes(element: &Element) -> impl Iterator<Item = &str> {
     let extras = element.extras();
     let collected = match &extras.repeat {
         Some(Repeat::MultiInstance(rules)) => rules.output_collection.as_deref(),
@@ -79,7 +79,7 @@ pub(super) fn makes(element: &Element) -> impl Iterator<Item = &str> {
 
 /// Computes the results of an element again. `more` hides variables of its branch. None if it has
 /// no results, or if only real work would show them.
-pub(super) fn anew(
+pub(crate) fn anew(
     ctx: &Ctx<'_>,
     branch: LocalId,
     element: ElementIndex,

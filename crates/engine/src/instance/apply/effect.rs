@@ -1,6 +1,7 @@
 //! Keeps the records of effects: reads them from the facts about jobs, calls and compensation, and applies
 //! the facts about those that are dropped.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use expr::Value;
@@ -235,6 +236,7 @@ impl Instance {
             read_at,
             revision: read_at,
             data: Some(Arc::new(EffectData { around, own, answer: Variables::new() })),
+            answered: BTreeSet::new(),
             is_compensable: false,
             inner: None,
             fate: None,
@@ -266,7 +268,9 @@ impl Instance {
     }
 
     fn note_answer(&mut self, visit: VisitId, variables: &Variables) {
-        if let Some(data) = &mut self.record_mut(visit).data {
+        let record = self.record_mut(visit);
+        record.answered.extend(variables.keys().cloned());
+        if let Some(data) = &mut record.data {
             Arc::make_mut(data).answer.extend(variables.clone());
         }
     }

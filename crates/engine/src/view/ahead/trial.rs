@@ -180,7 +180,7 @@ impl Walk<'_> {
             absent: crate::absent_with(model, &self.state, id, &Variables::new())?,
             fields: fields_of(model, self.state.activity(task)?.element).clone(),
             opinion_for: opinion_for.to_vec(),
-            signature_for: signature_for.to_vec(),
+            signature_for,
             return_targets: back.allowed,
             reason_required: back.reason_required,
             voting: voting(model, &self.state, task),

@@ -1,0 +1,153 @@
+//! A change of a guarded value is followed through all that was made of it, to the choices that left out
+//! who guards it.
+
+use crate::computed_values::computes;
+use crate::one_account::Family;
+
+const THRESHOLD: &str = "xor g -> ceo [= big], b default\nuser ceo who=ceo +guarded=amount -> b";
+const BUY: &str = "user b assignee=bob -> pay\njob pay -> e\nend e";
+const IDLE: &str = "start s -> e\nend e";
+
+fn mapping(kind: &str, source: &str, target: &str) -> String {
+    format!(
+        "<extensionElements><zeebe:ioMapping><zeebe:{kind} source=\"= {source}\" target=\"{target}\"/>\
+         </zeebe:ioMapping></extensionElements>"
+    )
+}
+
+/// Where the caller is once Bob has changed the amount of 100.
+fn after_change(family: &mut Family, amount: u32) -> String {
+    family.caller(&format!("complete b user=bob $amount={amount}"));
+    family.state()
+}
+
+#[test]
+fn the_output_mapping_of_a_task_is_made_again() {
+    let out = mapping("output", "amount > 1000", "big");
+    let process = format!(
+        "start s -> z\n<userTask id=\"z\">{out}</userTask>\nflow z -> g\n{THRESHOLD}\n{BUY}"
+    );
+    for (amount, wanted) in [(200, "pay"), (90_000, "z")] {
+        let mut family = Family::start(&process, IDLE);
+        family.caller("complete z");
+        assert_eq!(after_change(&mut family, amount), wanted);
+        if wanted == "z" {
+            family.caller("complete z");
+            assert_eq!(family.state(), "ceo");
+        }
+    }
+}
+
+#[test]
+fn the_input_mapping_of_a_sub_process_is_made_again() {
+    let process = format!(
+        "start s -> p\nsub p -> b {{\n{}\nstart ps -> g\nxor g -> ceo [= big], pe default
+        user ceo who=ceo +guarded=amount -> pe\nend pe\n}}\n{BUY}",
+        mapping("input", "amount > 1000", "big")
+    );
+    for (amount, wanted) in [(200, "pay"), (90_000, "ceo")] {
+        let state = after_change(&mut Family::start(&process, IDLE), amount);
+        assert!(state.ends_with(wanted), "{state}");
+    }
+}
+
+#[test]
+fn a_called_instance_computes_for_its_caller() {
+    const LEVEL: &str = "start s -> k\n<scriptTask id=\"k\"><extensionElements><zeebe:script \
+        expression=\"= amount &gt; 1000\" resultVariable=\"big\"/></extensionElements></scriptTask>
+        flow k -> e\nend e";
+    let process = format!("start s -> c\nCALL\nflow c -> g\n{THRESHOLD}\n{BUY}");
+    for (amount, wanted) in [(200, "pay"), (90_000, "ceo")] {
+        assert_eq!(after_change(&mut Family::start(&process, LEVEL), amount), wanted);
+    }
+    // What a person has set there is not made of the amount.
+    let mut family = Family::start(&process, "start s -> z\nuser z -> e\nend e");
+    family.child("complete z $big=false");
+    assert_eq!(after_change(&mut family, 90_000), "pay");
+}
+
+#[test]
+fn a_caller_computes_for_its_called_instance() {
+    let called = "start s -> g\nxor g -> ceo [= big], e default
+        user ceo who=ceo +guarded=amount -> e\nend e";
+    let level = computes("k", "big", "amount > 1000");
+    let process = format!("start s -> k\n{level}\nflow k -> c\nCALL\nflow c -> b\n{BUY}");
+    let mut family = Family::start(&process, called);
+    assert_eq!(after_change(&mut family, 90_000), "c");
+    assert_eq!(family.members.last().unwrap().nodes(), ["ceo"]);
+}
+
+#[test]
+fn nobody_knows_what_a_worker_would_answer_to_another_amount() {
+    let process = format!("start s -> rate\njob rate -> g\n{THRESHOLD}\n{BUY}");
+    for before in ["set $note=1", "set $big=false"] {
+        let mut family = Family::start(&process, IDLE);
+        family.caller(&format!("{before}; complete-job rate $big=false"));
+        let printed = family.caller("complete b user=bob $amount=200");
+        assert!(printed.starts_with("! FIELD_NOT_ALLOWED"), "{printed}");
+        assert_eq!(after_change(&mut family, 100), "pay");
+    }
+    // A worker that has set nothing for the lines has no part in them.
+    let mut family = Family::start(&process, IDLE);
+    family.caller("set $big=false; complete-job rate $sent=true");
+    assert_eq!(after_change(&mut family, 200), "pay");
+}
+
+#[test]
+fn a_worker_changes_the_source_before_any_decision() {
+    let level = computes("k", "big", "amount > 1000");
+    let process =
+        format!("start s -> k\n{level}\nflow k -> price\njob price -> g\n{THRESHOLD}\n{BUY}");
+    let mut family = Family::start(&process, IDLE);
+    family.members[0].may_stop = true;
+    family.caller("complete-job price $amount=90000; complete b user=bob");
+    assert!(family.state().contains("amount has changed since k"), "{}", family.state());
+}
+
+#[test]
+fn a_line_that_chooses_a_script_is_a_source_of_its_result() {
+    let process = format!(
+        "start s -> h\nxor h -> k [= amount > 1000], l default\n{}\nflow k -> g\n{}\nflow l -> g
+        {THRESHOLD}\n{BUY}",
+        computes("k", "big", "true"),
+        computes("l", "big", "false")
+    );
+    for (amount, wanted) in [(200, "pay"), (90_000, "ceo")] {
+        assert_eq!(after_change(&mut Family::start(&process, IDLE), amount), wanted);
+    }
+}
+
+#[test]
+fn a_node_is_left_out_although_another_line_could_have_led_to_it() {
+    let process = format!(
+        "start s -> h\nxor h -> ceo [= amount > 1000], g default
+        xor g -> ceo [= amount = 13], b default\nuser ceo who=ceo +guarded=amount -> b\n{BUY}"
+    );
+    for (amount, wanted) in [(200, "pay"), (90_000, "ceo")] {
+        assert_eq!(after_change(&mut Family::start(&process, IDLE), amount), wanted);
+    }
+}
+
+#[test]
+fn an_amount_that_no_line_accepts_is_not_paid() {
+    let process = format!(
+        "start s -> g\nxor g -> b [= amount <= 1000], ceo [= amount > 1000 and amount < 5000]
+        user ceo who=ceo +guarded=amount -> b\n{BUY}"
+    );
+    let mut family = Family::start(&process, IDLE);
+    assert_eq!(after_change(&mut family, 90_000), "g");
+    assert_eq!(family.members[0].instance.incidents().len(), 1);
+}
+
+#[test]
+fn an_approver_may_change_a_value_if_handlers_undo_what_has_gone_out() {
+    let process = format!(
+        "start s -> a\nuser a who=cfo +guarded=amount -> book\njob book -> b
+        boundary u on=book compensate=unbook\njob unbook undoes\n{BUY}"
+    );
+    let mut family = Family::start(&process, IDLE);
+    family.caller("complete a user=cfo; complete-job book");
+    assert_eq!(after_change(&mut family, 90_000), "a, unbook");
+    family.caller("complete-job unbook; complete a user=cfo");
+    assert_eq!(family.state(), "book");
+}

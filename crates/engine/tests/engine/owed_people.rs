@@ -1,0 +1,106 @@
+//! Nobody who is owed drops out of a vote, and no rule speaks for them.
+
+use crate::support::{Driver, model, script};
+
+/// What the last command has printed, on a task `a` with these rules.
+fn last(rules: &str, commands: &str) -> String {
+    after(&format!("start s -> a\nuser a {rules} -> e\nend e"), commands)
+}
+
+fn after(process: &str, commands: &str) -> String {
+    let (mut driver, mut printed) = (Driver::new(model(process)), String::new());
+    for line in commands.split("; ") {
+        assert!(!printed.starts_with('!'), "before {line}: {printed}");
+        if let Some(user) = line.strip_prefix("forget ") {
+            let directory = std::sync::Arc::make_mut(&mut driver.library.directory);
+            directory.people.remove(user);
+            directory.removed.insert(user.to_owned(), 1);
+            continue;
+        }
+        let words: Vec<&str> = line.split_whitespace().collect();
+        printed = script::carry_out(&mut driver, &words).unwrap();
+    }
+    printed
+}
+
+#[track_caller]
+fn says(printed: &str, wanted: &str) {
+    assert!(printed.contains(wanted), "{printed}");
+}
+
+#[test]
+fn an_approver_whom_a_lead_adds_has_to_decide() {
+    let added = "start; add a user=lea who=x";
+    says(&last("who=lea!lead", &format!("{added}; complete a user=lea")), "= a");
+    let both = format!("{added}; complete a user=lea; complete a user=x");
+    says(&last("who=lea!lead", &both), "finished Completed");
+    let refused = format!("{added}; complete a user=x decision=reject");
+    says(&last("who=lea!lead", &refused), "finished Rejected");
+}
+
+#[test]
+fn a_veto_holds_however_its_person_came_to_the_vote() {
+    let rules = "who=u1,u2,u3 +mode=vote +passAt=2 +veto=x";
+    let acts = "start; transfer a user=u1 to=x; complete a user=x decision=reject";
+    says(&last(rules, acts), "finished Rejected");
+    says(&last(rules, "start; complete a user=u1 decision=reject"), "= a");
+}
+
+#[test]
+fn enough_rejects_end_a_vote_that_waits_for_an_added_approver() {
+    let acts = "start; add a user=u1 who=x; complete a user=u1; complete a user=u2; \
+                complete a user=x decision=reject";
+    says(&last("who=u1,u2,u3 +mode=vote +passAt=2 +rejectAt=1", acts), "finished Rejected");
+}
+
+#[test]
+fn a_deadline_does_not_approve_for_somebody_who_is_gone() {
+    for (rules, wanted) in [
+        ("who=u1", "NO_PARTICIPANT"),
+        ("who=u1,u2 +mode=all", "NO_PARTICIPANT"),
+        ("who=stranger", "NO_PARTICIPANT"),
+        ("who=u1,u2", "finished Completed"),
+    ] {
+        let acts = "person u1; person u2; start; person u1 off; wait 3600000";
+        says(&last(&format!("{rules} deadline=PT1H/pass"), acts), wanted);
+    }
+}
+
+#[test]
+fn a_deadline_does_not_approve_over_a_return() {
+    let rules = "who=u1,u2 +mode=all back.strategy=last_submitter deadline=PT1H/pass";
+    let acts = "start by=ines; return a user=u1 to=initiator; wait 3600000";
+    says(&last(rules, acts), "NO_PARTICIPANT");
+}
+
+#[test]
+fn one_word_for_yes_asks_for_a_signature_under_all() {
+    for act in ["complete a user=u1", "complete a user=u1 decision=ok"] {
+        says(&last("who=u1 +signatureFor=同意", &format!("start; {act}")), "SIGNATURE_REQUIRED");
+    }
+    let rules = "who=u1 +signatureFor=approved deadline=PT1H/pass";
+    says(&last(rules, "start; wait 3600000"), "needs a signature");
+}
+
+#[test]
+fn a_node_whose_approver_was_removed_does_not_pass_when_it_is_asked_again() {
+    let process = "start s -> a\nuser a who.roles=cfo +guarded=amount +onEmpty=pass -> b
+        user b assignee=bob -> e\nend e";
+    let acts = "person bob; person u1 roles=cfo; start $amount=100; complete a user=u1; forget u1; \
+                complete b user=bob $amount=90000";
+    says(&after(process, acts), "NO_PARTICIPANT");
+}
+
+#[test]
+fn nobody_passes_for_want_of_a_leader_in_a_department_that_is_not_known() {
+    let acts = "department sales; person ines dept=seles; start by=ines";
+    says(&last("who.leader=1 +onEmpty=pass", acts), "NO_PARTICIPANT");
+}
+
+#[test]
+fn only_a_plain_yes_counts_for_a_later_task() {
+    let process =
+        "start s -> a\nuser a who=u1 +words=abstain -> b\nuser b who=u1 +dedupe=all -> e\nend e";
+    says(&after(process, "start; complete a user=u1 decision=abstain"), "= b");
+    says(&after(process, "start; complete a user=u1 decision=ok"), "finished Completed");
+}
