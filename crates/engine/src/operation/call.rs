@@ -13,7 +13,7 @@ use crate::event::{
     BackEvent, CallEvent, CallerOrder, Cause, ChildNews, ChildStarted, Event, ItemChange, JobEvent,
     OutcomeClass, Parcel, ParcelDelivered, Parent, TaskEvent,
 };
-use crate::instance::{ActivityState, Call, Instance};
+use crate::instance::{ActivityState, Call, Doer, Instance};
 use crate::key::{Key, LocalId};
 use crate::rejection::Rejection;
 
@@ -36,9 +36,20 @@ pub(crate) fn delivered(
             ctx.emit(ChildStarted { activity: call, child });
         }
         Some(_) => {}
-        None => ctx.post(Parcel::CancelChild { child }),
+        None => cancel_late(ctx, call, child),
     }
     Ok(())
+}
+
+/// The instance may have paid and finished already, and then a cancel does nothing. So it also hears what
+/// becomes of its effects, which nobody could tell it when its call ended.
+fn cancel_late(ctx: &mut Ctx<'_>, call: LocalId, child: Key) {
+    ctx.post(Parcel::CancelChild { child });
+    let is_of_call = |work: &Doer| matches!(work, Doer::Call(id, _) if *id == call);
+    let record = ctx.state().effects().records().values().find(|it| is_of_call(&it.work));
+    if let Some(fate) = record.and_then(|it| it.fate) {
+        ctx.post(Parcel::ToChild { child, order: CallerOrder::Drop(fate) });
+    }
 }
 
 /// News from the called instance of a call activity. The instance may even have finished before its
