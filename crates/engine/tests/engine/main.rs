@@ -14,6 +14,7 @@ mod computed_values;
 mod derived_values;
 mod owed_people;
 mod ended_calls;
+mod late_calls;
 mod effects;
 mod certain;
 mod withdrawal;
