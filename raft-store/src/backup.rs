@@ -26,7 +26,7 @@ const PIECE_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Indexes of the log that a restore leaves out for each generation. The old cluster may have used them.
 pub const SKIPPED_ENTRIES: u64 = 10_000_000_000;
 /// Numbers of instances that it leaves out for the same reason.
-const SKIPPED_INSTANCES: u64 = 100_000_000;
+pub const SKIPPED_INSTANCES: u64 = 100_000_000;
 /// The highest generation of a cluster. With more, the keys of instances could run out.
 pub const GENERATION_MAX: u64 = 100;
 const _: () = assert!(GENERATION_MAX * SKIPPED_INSTANCES < engine::Key::SEQUENCE_MAX);

@@ -7,9 +7,9 @@ use engine::{
     BackEvent, CallEvent, DispatchEvent, DispatchState, Event, Instance, InstanceEvent, ItemChange,
     JobEvent, Key, Model, NoteEvent, TaskEvent, TokenEvent, VariableEvent, WaitEvent,
 };
-use raft_store::{HistoryRow, PAGE_ROWS_MAX, StateReader};
+use raft_store::{HistoryRow, PAGE_ROWS_MAX, SKIPPED_INSTANCES, StateReader};
 
-use crate::ledger::{Kind, Ledger, Operation, Outcome, Purchase};
+use crate::ledger::{Call, Kind, Ledger, Operation, Outcome, Purchase};
 use crate::report::Violation;
 
 /// The duration of the timer `pause`.
@@ -40,7 +40,12 @@ impl Histories {
         }
     }
 
-    fn of(&self, instance: Key) -> &[HistoryRow] {
+    /// Every fact, with its instance.
+    pub(crate) fn facts(&self) -> impl Iterator<Item = (Key, &Event)> {
+        self.facts.iter().flat_map(|(key, facts)| facts.iter().map(|row| (*key, &row.event)))
+    }
+
+    pub(crate) fn of(&self, instance: Key) -> &[HistoryRow] {
         self.facts.get(&instance).map_or(&[], Vec::as_slice)
     }
 }
@@ -49,7 +54,11 @@ impl Histories {
 pub(crate) fn keys(reader: &StateReader) -> impl Iterator<Item = Key> + use<> {
     let partition = reader.partition();
     let end = reader.next_sequence().expect("the state can be read");
-    (1..end).map(move |sequence| Key::instance_of(partition, sequence))
+    // Each restore leaves out many numbers, and counts on from where the backup was.
+    let (restores, used) = (end / SKIPPED_INSTANCES, 1..end % SKIPPED_INSTANCES);
+    let sequences =
+        (0..=restores).flat_map(move |it| used.clone().map(move |n| it * SKIPPED_INSTANCES + n));
+    sequences.map(move |sequence| Key::instance_of(partition, sequence))
 }
 
 /// Everything that is wrong.
@@ -69,7 +78,11 @@ pub(crate) fn all(ledger: &Ledger, histories: &Histories, model: &Model) -> Foun
     dispatches(ledger, histories, &mut found);
     for (key, facts) in &histories.facts {
         let count = |is: fn(&Event) -> bool| facts.iter().filter(|it| is(&it.event)).count();
-        if count(|it| matches!(it, Event::Job(JobEvent::Completed(_)))) > 1 {
+        // Each process has one job, and only a return leads to it again.
+        let returns = count(
+            |it| matches!(it, Event::Back(BackEvent::WentBack(it)) if !it.kind.is_of_administrator()),
+        );
+        if count(|it| matches!(it, Event::Job(JobEvent::Completed(_)))) > 1 + returns {
             found.push((Violation::Doubled, format!("the job of {key} was completed twice")));
         }
         let ends = count(|it| matches!(it, Event::Instance(InstanceEvent::Finished(_))));
@@ -109,7 +122,7 @@ fn has_mark(kind: Kind, event: &Event, mark: &str) -> bool {
         (Kind::Decision | Kind::Vote, Event::Task(TaskEvent::ItemChanged(it))) => {
             matches!(&it.change, ItemChange::Decided { opinion, .. } if is(opinion))
         }
-        (Kind::Return, Event::Back(BackEvent::WentBack(it))) => is(&it.reason),
+        (Kind::Return | Kind::Reroute, Event::Back(BackEvent::WentBack(it))) => is(&it.reason),
         (Kind::Comment, Event::Note(NoteEvent::Commented(it))) => it.text == mark,
         (Kind::Job, Event::Variable(VariableEvent::Set(it))) => {
             it.variables.get("probed") == Some(&mark.into())
@@ -165,7 +178,7 @@ fn reads(ledger: &Ledger, histories: &Histories, found: &mut Found) {
 /// Each dispatch has a key of its own. The endpoint got only that, and got it if it counts as told.
 fn dispatches(ledger: &Ledger, histories: &Histories, found: &mut Found) {
     let (mut keys, mut taken) = (BTreeMap::new(), BTreeMap::new());
-    let called = BTreeSet::from_iter(ledger.calls.iter().map(|(dispatch, _)| *dispatch));
+    let called = BTreeSet::from_iter(ledger.calls.iter().map(|it| it.origin));
     for (instance, facts) in &histories.facts {
         for row in facts {
             match &row.event {
@@ -190,7 +203,7 @@ fn dispatches(ledger: &Ledger, histories: &Histories, found: &mut Found) {
             }
         }
     }
-    for (dispatch, key) in &ledger.calls {
+    for Call { origin: dispatch, key, .. } in &ledger.calls {
         if keys.get(dispatch) != Some(key) {
             let text = format!("dispatch {dispatch} has the key {:?}", keys.get(dispatch));
             found.push((Violation::WrongKey, format!("{text}, and was called under {key}")));

@@ -9,8 +9,8 @@ use actors::request::{AnswerBody, Ask, Failure, JobWish, MailAsk, Publish, Start
 use engine::mailbox::Address;
 use engine::{
     ADMIN_GROUP, ActOnInstance, ActOnItem, AddComment, BackTo, Command, CompleteTask, Current,
-    InstanceAction, Key, Model, Operator, Partition, ReturnTask, Standing, TaskRef, Variables,
-    View, WaitsFor, WorkAction,
+    InstanceAction, Key, Model, Operator, Partition, RerouteTokens, ReturnTask, Standing, TaskRef,
+    Variables, View, WaitsFor, WorkAction,
 };
 use std::sync::Arc;
 use uuid::Uuid;
@@ -21,21 +21,29 @@ use crate::report::Violation;
 use crate::router::Router;
 use crate::world::World;
 
-const FILE: &[u8] = include_bytes!("purchase.bpmn");
+pub(crate) const FILE: &[u8] = include_bytes!("purchase.bpmn");
+/// The name under which a file is deployed.
+const FILE_NAME: &str = "process.bpmn";
 /// No purchase is started while so many are open.
 const OPEN_PURCHASES_MAX: usize = 6;
 
-/// The process `purchase`.
-pub(crate) fn model() -> Arc<Model> {
-    let files = vec![("purchase.bpmn".to_owned(), FILE.to_vec())];
+/// A process of a file.
+pub(crate) fn model(file: &[u8], process: &str) -> Arc<Model> {
+    let files = vec![(FILE_NAME.to_owned(), file.to_vec())];
     let files =
         Models::new(&actors::Options::default()).unstored(files).expect("the file is valid");
-    files.process("purchase").expect("the file has it").clone()
+    files.process(process).expect("the file has it").clone()
 }
 
 pub(crate) struct Client {
-    world: World,
-    router: Router,
+    pub(crate) world: World,
+    pub(crate) router: Router,
+}
+
+pub(crate) enum Next {
+    Start,
+    /// The place of a purchase in the ledger.
+    WorkOn(usize),
 }
 
 impl Client {
@@ -43,29 +51,29 @@ impl Client {
         Self { world: world.clone(), router: Router::new(world, CLIENTS) }
     }
 
-    pub(crate) async fn deploy(self) {
-        let resources = vec![("purchase.bpmn".to_owned(), FILE.to_vec())];
+    pub(crate) async fn deploy(self, file: &[u8]) {
+        let resources = vec![(FILE_NAME.to_owned(), file.to_vec())];
         let ask = Ask::Deploy { resources, dry_run: false };
         self.insist(Partition(0), &ask).await.expect("the file is valid");
     }
 
     /// Starts purchases while there are faults, and works until all of them have ended.
     pub(crate) async fn person(self, model: Arc<Model>) {
-        loop {
-            self.world.sleep(20..200).await;
-            let (next, is_room) = {
-                let mut world = self.world.lock();
-                let purchases = world.ledger.purchases.iter().enumerate();
-                let open: Vec<usize> =
-                    purchases.filter(|(_, it)| !it.is_finished).map(|(at, _)| at).collect();
-                (world.pick(&open), world.has_faults() && open.len() < OPEN_PURCHASES_MAX)
-            };
+        while let Some(next) = self.next().await {
             match next {
-                _ if is_room => self.start().await,
-                Some(at) => self.work_on(at, &model).await,
-                None => return,
+                Next::Start => self.start().await,
+                Next::WorkOn(at) => self.work_on(at, &model).await,
             }
         }
+    }
+
+    /// What a person does after a short rest. None once the faults and all purchases have ended.
+    pub(crate) async fn next(&self) -> Option<Next> {
+        self.world.sleep(20..200).await;
+        let mut world = self.world.lock();
+        let open = world.ledger.open();
+        let is_room = world.has_faults() && open.len() < OPEN_PURCHASES_MAX;
+        if is_room { Some(Next::Start) } else { world.pick(&open).map(Next::WorkOn) }
     }
 
     /// Completes jobs, for ever.
@@ -133,15 +141,19 @@ impl Client {
         }
         let is_task = |it: &Current| matches!(it.waits_for, WaitsFor::Person(_));
         let tasks: Vec<Current> = standing.current.into_iter().filter(is_task).collect();
-        let (task, comments, pays) = {
+        let (task, comments, pays, skips) = {
             let mut world = self.world.lock();
-            (world.pick(&tasks), world.chance(0.15), world.chance(0.1))
+            (world.pick(&tasks), world.chance(0.15), world.chance(0.1), world.chance(0.2))
         };
         let is_paid = matches!(payment, Some(Outcome::Done(_)));
         match task {
             _ if comments => self.command(Kind::Comment, instance, comment).await,
             // Some payments come before the purchase waits for them.
             _ if !is_paid && (pays || task.is_none()) => self.pay(at).await,
+            Some(task) if skips && task.node == "draft" => {
+                let command = |mark| skip_draft(standing.version, mark);
+                self.command(Kind::Reroute, instance, command).await;
+            }
             Some(task) => self.decide(&task).await,
             None => {}
         }
@@ -186,7 +198,7 @@ impl Client {
     }
 
     /// Where an instance stands. None if the read has no answer, or a wrong one.
-    async fn read(&self, key: Key, model: &Model) -> Option<Standing> {
+    pub(crate) async fn read(&self, key: Key, model: &Model) -> Option<Standing> {
         let known = self.world.lock().ledger.known(key);
         let work = serve(key, |node, key| async move { node.read(key).await });
         let found = self.router.at_leader(key.partition(), "read", work).await.ok()?;
@@ -276,7 +288,11 @@ impl Client {
     }
 
     /// Repeats a request until its outcome is known.
-    async fn insist(&self, partition: Partition, ask: &Ask) -> Result<AnswerBody, Failure> {
+    pub(crate) async fn insist(
+        &self,
+        partition: Partition,
+        ask: &Ask,
+    ) -> Result<AnswerBody, Failure> {
         loop {
             match self.router.ask(partition, ask.clone()).await {
                 Err(Failure::Unavailable { .. }) => {}
@@ -311,11 +327,29 @@ fn return_to_draft(task: TaskRef, operator: Operator, mark: String) -> Command {
     Command::Work(ActOnItem { task, operator, action, expected_version: None, dry_run: false })
 }
 
+/// An administrator waives an approval. With the version, a late copy of a refused request is refused too.
+fn skip_draft(version: u64, mark: String) -> Command {
+    let to = "review".to_owned();
+    let tokens =
+        RerouteTokens { from: Vec::new(), to, siblings: None, variables: Variables::new() };
+    Command::Govern(ActOnInstance {
+        operator: administrator(),
+        action: InstanceAction::Reroute(tokens),
+        reason: Some(mark),
+        expected_version: Some(version),
+        dry_run: false,
+    })
+}
+
+fn administrator() -> Operator {
+    Operator { user: "root".into(), groups: vec![ADMIN_GROUP.into()] }
+}
+
 /// No rule refuses a second comment, so only the request id keeps it from being doubled.
 fn comment(mark: String) -> Command {
     let comment = AddComment { task: None, text: mark, attachments: Vec::new() };
     Command::Govern(ActOnInstance {
-        operator: Operator { user: "root".into(), groups: vec![ADMIN_GROUP.into()] },
+        operator: administrator(),
         action: InstanceAction::Comment(comment),
         reason: None,
         expected_version: None,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bpmn::ElementIndex;
-use engine::Key;
+use engine::{Key, Warning};
 use uuid::Uuid;
 
 #[derive(Default)]
@@ -17,11 +17,43 @@ pub(crate) struct Ledger {
     pub(crate) seen: Vec<(Key, u64, Vec<ElementIndex>)>,
     /// The highest version of each instance that any client has heard of.
     versions: BTreeMap<Key, u64>,
-    /// Each call to the endpoint: the dispatch, and the key that the endpoint got.
-    pub(crate) calls: Vec<(Key, Uuid)>,
+    pub(crate) calls: Vec<Call>,
+    pub(crate) warnings: Vec<Warned>,
+}
+
+/// A request that the endpoint got, or a job that a worker has paid for.
+pub(crate) struct Call {
+    /// Its dispatch or job.
+    pub(crate) origin: Key,
+    pub(crate) is_job: bool,
+    /// Its idempotency key.
+    pub(crate) key: Uuid,
+    pub(crate) body: String,
+    /// True if the cluster was restored since, from a backup that does not know of it.
+    pub(crate) is_forgotten: bool,
+}
+
+/// A warning in the reply to a request.
+pub(crate) struct Warned {
+    pub(crate) instance: Key,
+    pub(crate) request: Uuid,
+    pub(crate) warning: Warning,
 }
 
 impl Ledger {
+    /// The places of the purchases whose end no client has seen.
+    pub(crate) fn open(&self) -> Vec<usize> {
+        let purchases = self.purchases.iter().enumerate();
+        purchases.filter(|(_, it)| !it.is_finished).map(|(at, _)| at).collect()
+    }
+
+    /// Forgets how far the instances have come, because a restore has set them back.
+    pub(crate) fn rewind(&mut self) {
+        self.purchases.iter_mut().for_each(|it| it.is_finished = false);
+        self.versions.clear();
+        self.seen.clear();
+    }
+
     pub(crate) fn known(&self, instance: Key) -> u64 {
         self.versions.get(&instance).copied().unwrap_or(0)
     }
@@ -31,7 +63,7 @@ impl Ledger {
     }
 }
 
-/// An instance of the process `purchase`.
+/// An instance that a client has started.
 #[derive(Clone)]
 pub(crate) struct Purchase {
     /// The correlation key of its messages.
@@ -69,6 +101,7 @@ pub(crate) enum Kind {
     Decision,
     Vote,
     Return,
+    Reroute,
     Comment,
     Job,
     Message,
@@ -77,11 +110,12 @@ pub(crate) enum Kind {
 }
 
 impl Kind {
-    pub(crate) const ALL: [Self; 9] = [
+    pub(crate) const ALL: [Self; 10] = [
         Self::Start,
         Self::Decision,
         Self::Vote,
         Self::Return,
+        Self::Reroute,
         Self::Comment,
         Self::Job,
         Self::Message,

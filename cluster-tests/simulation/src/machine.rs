@@ -140,7 +140,7 @@ impl Machine {
         Ok(())
     }
 
-    fn folder(&self) -> PathBuf {
+    pub(crate) fn folder(&self) -> PathBuf {
         PathBuf::from(format!("node-{}", self.id))
     }
 }

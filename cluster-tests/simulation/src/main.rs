@@ -8,6 +8,7 @@ mod seeds;
 mod report;
 mod run;
 mod faults;
+mod level;
 mod world;
 mod network;
 mod machine;
@@ -17,6 +18,7 @@ mod router;
 mod clients;
 mod ledger;
 mod check;
+mod payments;
 
 // These files of the server need nothing else of it, so the simulation runs them as they are.
 #[path = "../../../crates/cluster/src/raft/append.rs"]

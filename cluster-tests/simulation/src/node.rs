@@ -15,11 +15,12 @@ use openraft::async_runtime::WatchReceiver;
 use openraft::{Config, ServerState, SnapshotPolicy};
 use raft_store::{
     Identity, LeaderId, NodeId, NotCommitted, OpenError, Payload, Proposer, Raft, RaftOptions,
-    Store, raft_config,
+    StateReader, Store, raft_config,
 };
 
 use crate::barrier::Barrier;
 use crate::faults::DISK_FAILS;
+use crate::ledger::Call;
 use crate::machine::TrueClock;
 use crate::replication::Links;
 use crate::report::Violation;
@@ -136,7 +137,13 @@ impl Node {
         self.world.lock().count("leaderships", 1);
         let proposer = Proposer::spawn(group.raft.clone(), leader);
         let ports = Ports {
-            log: Arc::new(TermLog { leader, proposer, barrier: group.barrier.clone() }),
+            log: Arc::new(TermLog {
+                world: self.world.clone(),
+                reader: self.store.reader(partition),
+                leader,
+                proposer,
+                barrier: group.barrier.clone(),
+            }),
             store: Arc::new(GroupStore(self.store.reader(partition))),
             clock: Arc::new(clock),
             peers: Arc::new(Router::new(&self.world, self.id)),
@@ -196,6 +203,8 @@ pub(crate) fn judge_stop(world: &World, id: NodeId, why: &str) {
 
 /// The log of one group during one leadership.
 struct TermLog {
+    world: World,
+    reader: StateReader,
     leader: LeaderId,
     proposer: Proposer,
     barrier: Barrier,
@@ -204,6 +213,7 @@ struct TermLog {
 impl Log for TermLog {
     fn propose(&self, record: Record) -> BoxFuture<'_, Result<Committed, ProposeError>> {
         let payload = Payload::of(&record).expect("the records of these models are small");
+        crate::level::judge(&self.world, &self.reader, &record);
         Box::pin(async move {
             match self.proposer.propose(payload).await {
                 Ok((position, applied)) => Ok(Committed { applied, position }),
@@ -234,9 +244,16 @@ impl Outside for World {
         4
     }
 
-    fn call<'a>(&'a self, key: Key, dispatch: &'a Dispatch, _: String) -> BoxFuture<'a, Attempted> {
+    fn call<'a>(
+        &'a self,
+        key: Key,
+        dispatch: &'a Dispatch,
+        body: String,
+    ) -> BoxFuture<'a, Attempted> {
         Box::pin(async move {
-            self.lock().ledger.calls.push((key, dispatch.key));
+            let call =
+                Call { origin: key, is_job: false, key: dispatch.key, body, is_forgotten: false };
+            self.lock().ledger.calls.push(call);
             self.sleep(1..200).await;
             let mut world = self.lock();
             world.note(&format!("handler call {key} under {}", dispatch.key));

@@ -6,8 +6,6 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::ledger::Kind;
-
 /// Most violations of one kind that a seed tells.
 const TOLD_MAX: usize = 3;
 
@@ -34,8 +32,14 @@ pub(crate) enum Violation {
     WrongJoin,
     /// A vote passed without enough approvals.
     WrongVote,
-    /// A handler was called under another key than that of its dispatch.
+    /// A handler was called under another key than that of its dispatch, or one key had two contents.
     WrongKey,
+    /// The payments, refunds and reservations of an order are not what its outcome says.
+    WrongLedger,
+    /// A copy that is made from the events differs from its instance.
+    WrongCopy,
+    /// A record was proposed that the level of its partition does not allow.
+    AboveLevel,
     /// A node ended itself, or refused to start.
     NodeStopped,
     /// Some code panicked.
@@ -74,13 +78,13 @@ impl Totals {
         Self { first, ..Self::default() }
     }
 
-    pub(crate) fn add(&mut self, seed: u64, report: Report) {
+    pub(crate) fn add(&mut self, arguments: &str, report: Report) {
         self.seeds += 1;
         report.digest.hash(&mut self.digest);
         for (name, count) in report.counts {
             *self.counts.entry(name).or_default() += count;
         }
-        let told = |(violation, text)| format!("`simulation --seed {seed}`: {violation:?}: {text}");
+        let told = |(violation, text)| format!("`simulation {arguments}`: {violation:?}: {text}");
         self.violations.extend(report.violations.into_iter().map(told));
     }
 
@@ -89,7 +93,7 @@ impl Totals {
     }
 
     /// The violations. Without any, the kinds of operations that were too rare to prove anything.
-    pub(crate) fn problems(&self) -> Vec<String> {
+    pub(crate) fn problems(&self, needed: Vec<String>) -> Vec<String> {
         if self.has_failed_seed() {
             return self.violations.clone();
         }
@@ -97,7 +101,7 @@ impl Totals {
             let count = self.counts.get(&name).copied().unwrap_or(0);
             (count < self.seeds).then(|| format!("{name}: {count}, less than one for each seed"))
         };
-        Kind::ALL.into_iter().map(Kind::counted_as).filter_map(too_few).collect()
+        needed.into_iter().filter_map(too_few).collect()
     }
 
     /// The counts, in Markdown.

@@ -22,7 +22,7 @@ const FAULTS_MS: u64 = 20_000;
 const HEAL_MS_MAX: u64 = 30_000;
 /// Time between two comparisons of the replicas.
 const COMPARE_MS: u64 = 2_000;
-const PEOPLE: usize = 5;
+pub(crate) const PEOPLE: usize = 5;
 
 /// What panicked. Actors catch panics, so only the hook sees them all.
 static PANICS: Mutex<Vec<String>> = Mutex::new(Vec::new());
@@ -37,7 +37,7 @@ pub(crate) struct Cluster {
 }
 
 /// Runs a seed. The nodes have their folders in the current one.
-pub(crate) fn run(seed: u64, is_verbose: bool) -> Report {
+pub(crate) fn run(seed: u64, is_verbose: bool, pays: bool) -> Report {
     let usual = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         usual(panic);
@@ -47,30 +47,44 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Report {
     let machines = world.lock().nodes.iter().map(|id| (*id, Machine::new(*id))).collect();
     let mut cluster =
         Cluster { world: world.clone(), machines, outside: Timeline::new(0), change: None };
-    cluster.found();
-    let model = clients::model();
-    let people: Vec<_> = (0..PEOPLE)
-        .map(|_| cluster.outside.runtime.spawn(Client::new(&world).person(model.clone())))
-        .collect();
-    cluster.outside.runtime.spawn(Client::new(&world).worker());
-    cluster.suffer();
-    let is_whole = cluster.wait("not all has healed", |cluster| {
-        let is_done = people.iter().chain(&cluster.change).all(JoinHandle::is_finished);
-        is_done && cluster.is_at_rest()
-    });
-    cluster.compare();
-    let histories = cluster.histories(is_whole);
-    let mut world = world.lock();
-    for (violation, text) in check::all(&world.ledger, &histories, &model) {
-        world.violate(violation, text);
+    if pays {
+        crate::payments::run(&mut cluster);
+    } else {
+        purchases(&mut cluster, seed);
     }
+    let mut world = world.lock();
     let seconds = world.now_ms / 1_000;
     world.count("virtual seconds", seconds);
     world.report()
 }
 
+/// People take purchases through `purchase.bpmn`. Of three seeds, one has the newest level from the
+/// beginning, one gets it during the faults, and one keeps the first level.
+fn purchases(cluster: &mut Cluster, seed: u64) {
+    let world = cluster.world.clone();
+    cluster.found();
+    if seed % 3 == 1 {
+        cluster.raise_level();
+    }
+    cluster.deploy(clients::FILE);
+    let model = clients::model(clients::FILE, "purchase");
+    let mut tasks: Vec<_> = (0..PEOPLE)
+        .map(|_| cluster.outside.runtime.spawn(Client::new(&world).person(model.clone())))
+        .collect();
+    if seed % 3 == 2 {
+        tasks.push(cluster.raise_level_after(FAULTS_MS / 4..FAULTS_MS * 3 / 4));
+    }
+    cluster.outside.runtime.spawn(Client::new(&world).worker());
+    cluster.suffer(FAULTS_MS, |_| {});
+    let histories = cluster.heal(&tasks);
+    let mut world = world.lock();
+    for (violation, text) in check::all(&world.ledger, &histories, &model) {
+        world.violate(violation, text);
+    }
+}
+
 impl Cluster {
-    fn found(&mut self) {
+    pub(crate) fn found(&mut self) {
         self.wait("the nodes do not start", |it| it.nodes().count() == it.machines.len());
         let members: BTreeMap<_, _> =
             self.machines.keys().map(|id| (*id, Peer::default())).collect();
@@ -80,14 +94,17 @@ impl Cluster {
             let (raft, members) = (node.raft(partition).clone(), members.clone());
             timeline.runtime.spawn(async move { raft.initialize(members).await });
         }
-        let deployment = self.outside.runtime.spawn(Client::new(&self.world).deploy());
+    }
+
+    pub(crate) fn deploy(&mut self, file: &'static [u8]) {
+        let deployment = self.outside.runtime.spawn(Client::new(&self.world).deploy(file));
         self.wait("the model is not deployed", |_| deployment.is_finished());
     }
 
     /// The time of faults. It ends early at a violation.
-    fn suffer(&mut self) {
+    pub(crate) fn suffer(&mut self, span_ms: u64, mut meanwhile: impl FnMut(&Self)) {
         let mut now_ms = self.world.lock().now_ms;
-        let end_ms = now_ms + FAULTS_MS;
+        let end_ms = now_ms + span_ms;
         self.world.lock().faults_end_ms = end_ms;
         // Some seeds have fault upon fault, others let more work through.
         let pause_ms_max = self.world.lock().within(1_500..5_000);
@@ -101,12 +118,23 @@ impl Cluster {
                 self.compare();
                 compare_ms += COMPARE_MS;
             }
+            meanwhile(self);
             now_ms = self.step();
         }
     }
 
+    /// Waits for these tasks and for all instances to end, and returns what is stored then.
+    pub(crate) fn heal(&mut self, tasks: &[JoinHandle<()>]) -> Histories {
+        let is_whole = self.wait("not all has healed", |cluster| {
+            let is_done = tasks.iter().chain(&cluster.change).all(JoinHandle::is_finished);
+            is_done && cluster.is_at_rest()
+        });
+        self.compare();
+        self.histories(is_whole)
+    }
+
     /// Runs until something is true or its time is over. False if a violation ends the wait early.
-    fn wait(&mut self, otherwise: &str, is_reached: impl Fn(&Self) -> bool) -> bool {
+    pub(crate) fn wait(&mut self, otherwise: &str, is_reached: impl Fn(&Self) -> bool) -> bool {
         let until_ms = self.world.lock().now_ms + HEAL_MS_MAX;
         while !self.world.lock().has_violations() {
             if is_reached(self) {
@@ -146,12 +174,12 @@ impl Cluster {
         until_ms
     }
 
-    fn partitions(&self) -> impl Iterator<Item = Partition> + use<> {
+    pub(crate) fn partitions(&self) -> impl Iterator<Item = Partition> + use<> {
         (0..self.world.lock().partitions).map(Partition)
     }
 
     /// The nodes that run.
-    fn nodes(&self) -> impl Iterator<Item = &Arc<Node>> {
+    pub(crate) fn nodes(&self) -> impl Iterator<Item = &Arc<Node>> {
         self.machines.values().filter_map(Machine::node).filter(|node| node.is_open())
     }
 

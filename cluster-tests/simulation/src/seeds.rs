@@ -7,9 +7,18 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::time::{Duration, Instant, SystemTime};
 
-use crate::report::{Report, Totals, Violation};
-use crate::run;
+use planted::Lapse;
 
+use crate::ledger::Kind;
+use crate::report::{Report, Totals, Violation};
+use crate::{payments, run};
+
+/// One fault for each law of the third party, by its name on the command line.
+const LAPSES: [(&str, Lapse); 3] = [
+    ("answer-not-awaited", Lapse::AnswerNotAwaited),
+    ("key-without-data", Lapse::KeyWithoutData),
+    ("undoing-untold", Lapse::UndoingUntold),
+];
 /// Tells a process, and `system.c` in it, which seed it runs.
 const SEED_VARIABLE: &str = "SIMULATION_SEED";
 /// Real time after which a seed counts as hanging.
@@ -30,6 +39,12 @@ pub(crate) struct Wish {
     /// Begin new seeds for so many seconds
     #[arg(long, conflicts_with = "seeds")]
     seconds: Option<u64>,
+    /// Pay and refund orders in place of the purchases, and restore a backup in each seed
+    #[arg(long)]
+    payments: bool,
+    /// Plant a fault in the engine, which the third party must notice
+    #[arg(long, requires = "payments", value_parser = LAPSES.map(|(name, _)| name))]
+    lapse: Option<String>,
     /// Write the diary: every packet, fault and answer, to standard error
     #[arg(long)]
     verbose: bool,
@@ -37,7 +52,7 @@ pub(crate) struct Wish {
 
 pub(crate) fn main(wish: &Wish) -> ExitCode {
     if let (Some(seed), Some(_)) = (wish.seed, std::env::var_os(SEED_VARIABLE)) {
-        return here(seed, wish.verbose);
+        return here(seed, wish);
     }
     let folder = tempfile::tempdir().expect("there is a temporary folder");
     let library = compile(folder.path());
@@ -46,7 +61,10 @@ pub(crate) fn main(wish: &Wish) -> ExitCode {
     let began = Instant::now();
     let mut totals = Totals::new(first);
     for seed in first..=u64::MAX {
-        totals.add(seed, apart(seed, wish.verbose, &library));
+        let payments = if wish.payments { " --payments" } else { "" };
+        let lapse = wish.lapse.as_ref().map(|it| format!(" --lapse {it}")).unwrap_or_default();
+        let arguments = format!("--seed {seed}{payments}{lapse}");
+        totals.add(&arguments, apart(seed, &arguments, wish.verbose, &library));
         let is_enough = match wish.seconds {
             Some(seconds) => began.elapsed().as_secs() >= seconds,
             None => wish.seed.is_some() || seed - first + 1 == wish.seeds,
@@ -55,30 +73,36 @@ pub(crate) fn main(wish: &Wish) -> ExitCode {
             break;
         }
     }
-    let problems = totals.problems();
+    let needed =
+        if wish.payments { payments::needed() } else { Kind::ALL.map(Kind::counted_as).into() };
+    let problems = totals.problems(needed);
     println!("{}", totals.table(began.elapsed()));
     problems.iter().for_each(|problem| println!("- {problem}"));
     if problems.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 /// Runs a seed in this process, and prints its report.
-fn here(seed: u64, is_verbose: bool) -> ExitCode {
+fn here(seed: u64, wish: &Wish) -> ExitCode {
     std::thread::spawn(|| {
         std::thread::sleep(SEED_TIME_MAX);
         eprintln!("the seed has not ended after {SEED_TIME_MAX:?}");
         std::process::abort();
     });
-    let report = run::run(seed, is_verbose);
+    let run = || run::run(seed, wish.verbose, wish.payments);
+    let report = match LAPSES.iter().find(|(name, _)| Some(*name) == wish.lapse.as_deref()) {
+        Some((_, lapse)) => planted::with(*lapse, run),
+        None => run(),
+    };
     println!("{}", serde_json::to_string(&report).expect("a report is plain data"));
     ExitCode::SUCCESS
 }
 
 /// Runs a seed in a new process.
-fn apart(seed: u64, is_verbose: bool, library: &Path) -> Report {
+fn apart(seed: u64, arguments: &str, is_verbose: bool, library: &Path) -> Report {
     // This process removes the folders of the nodes, also if the other one dies.
     let folder = tempfile::tempdir().expect("there is a temporary folder");
     let mut command = Command::new(std::env::current_exe().expect("this program has a path"));
-    command.args(["--seed", &seed.to_string()]).args(is_verbose.then_some("--verbose"));
+    command.args(arguments.split(' ')).args(is_verbose.then_some("--verbose"));
     command.env(SEED_VARIABLE, seed.to_string()).env("LD_PRELOAD", library);
     command.current_dir(folder.path()).stderr(Stdio::inherit());
     let output = command.output().expect("this program can be started");

@@ -189,14 +189,18 @@ fn planted(run: &Run, seed: u64, bugs: &[String]) -> Outcome {
     Ok((Measured::Planted(searches), wrong))
 }
 
+/// Half of the time goes to the purchases, and half to the payments.
 fn simulation(run: &Run, seconds: u64) -> Outcome {
-    let mut command = Command::new(run.program.with_file_name("simulation"));
-    let output =
-        command.args(["--seconds", &seconds.to_string()]).stderr(Stdio::inherit()).output();
-    let output = output.map_err(|error| format!("the simulation can't be run: {error}"))?;
-    let wrong = (!output.status.success()).then(|| "the simulation has failed".to_owned());
-    let printed = String::from_utf8_lossy(&output.stdout).into_owned();
-    Ok((Measured::Simulation(printed), wrong.into_iter().collect()))
+    let (mut printed, mut wrong) = (Vec::new(), Vec::new());
+    for course in [None, Some("--payments")] {
+        let mut command = Command::new(run.program.with_file_name("simulation"));
+        command.args(["--seconds", &seconds.div_ceil(2).to_string()]).args(course);
+        let output = command.stderr(Stdio::inherit()).output();
+        let output = output.map_err(|error| format!("the simulation can't be run: {error}"))?;
+        wrong.extend((!output.status.success()).then(|| "the simulation has failed".to_owned()));
+        printed.push(String::from_utf8_lossy(&output.stdout).into_owned());
+    }
+    Ok((Measured::Simulation(printed.join("\n")), wrong))
 }
 
 /// The commit that is checked out, if this is a repository.

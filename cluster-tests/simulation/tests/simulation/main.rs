@@ -31,10 +31,38 @@ fn finds(bug: Bug, seeds: u64, violations: &[&str]) -> String {
 fn the_cluster_keeps_its_promises_under_faults() {
     let (is_clean, output) = simulate(None, "--from 1 --seeds 5");
     assert!(is_clean, "{output}");
-    for name in ["packets lost", "snapshots received", "commands with unknown outcome"] {
+    let names = [
+        "packets lost",
+        "snapshots received",
+        "commands with unknown outcome",
+        "facts about effects",
+        "facts about waived debts",
+    ];
+    for name in names {
         assert_ne!(row(&output, name), "0");
     }
     assert!(output.matches("| fault: ").count() >= 10, "too few kinds of faults:\n{output}");
+}
+
+#[test]
+fn the_ledger_of_a_third_party_equals_the_outcomes_under_faults_and_after_a_restore() {
+    let (is_clean, output) = simulate(None, "--payments --from 1 --seeds 3");
+    assert!(is_clean, "{output}");
+    assert_eq!(row(&output, "restores"), "3");
+}
+
+#[test]
+fn each_law_of_the_third_party_finds_its_lapse() {
+    let lapses = [
+        ("answer-not-awaited", "WrongLedger"),
+        ("key-without-data", "WrongKey"),
+        ("undoing-untold", "WrongCopy"),
+    ];
+    for (lapse, violation) in lapses {
+        let (_, output) =
+            simulate(None, &format!("--payments --lapse {lapse} --from 1 --seeds 10"));
+        assert!(output.contains(&format!("`: {violation}: ")), "{lapse} is not found:\n{output}");
+    }
 }
 
 #[test]
