@@ -117,6 +117,13 @@ impl HandlerCheck {
                 Err(wrong) => format!("NOTE   {name}: {wrong}\n"),
             };
         }
+        if self.secret_env.is_none()
+            && self.token_env.is_none()
+            && report.contains("401 Unauthorized")
+        {
+            report +=
+                "The calls had no signature and no token; see --secret-env and --token-env.\n";
+        }
         if self.state.is_none() {
             report += "Only answers were compared. With --state URL, a handler that books twice is found too.\n";
         }
@@ -321,7 +328,7 @@ impl Case<'_> {
     /// Both calls have the same variables, so the books must look as they did after the first.
     async fn replaced(&self, phase: &str) -> Checked {
         self.call(phase, 1).await?;
-        let wrong = "it booked both; give back the older booking with that operation_key";
+        let wrong = "the state changed; give back the older booking with that operation_key, and let --state show totals without keys";
         self.without_effect(self.call_as(phase, 1, 2), wrong).await.map(drop)
     }
 

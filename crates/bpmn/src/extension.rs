@@ -118,7 +118,7 @@ fn hint(name: &str) -> &'static str {
         "initiator" => "Put it on the start event of the process, not of a sub-process.",
         "skipExpression" => "Put an exclusiveGateway before the element.",
         "failedJobRetryTimeCycle" => {
-            "Write R5/PT5M, a list of pauses such as PT10M,PT20M, or an expression."
+            "Write it as an element in extensionElements, with R5/PT5M, a list of pauses such as PT10M,PT20M, or an expression."
         }
         "variableEvents" => "The condition is evaluated whenever one of its variables changes.",
         "variableMappingClass" | "variableMappingDelegateExpression" => {

@@ -58,7 +58,11 @@ pub(crate) async fn restore(
         Voter::open(&tenant.node.data).allow().map_err(unwritable)?;
     }
     finish(data).map_err(unwritable)?;
-    let mut lines = vec![format!("{} is restored: {}", data.display(), manifest.summary())];
+    let (generation, backup) = (config.cluster.generation, manifest.summary());
+    let mut lines = vec![format!(
+        "{} is restored: generation {generation}, from the backup of {backup}",
+        data.display()
+    )];
     if manifest.files.iter().any(|it| it.object.is_some()) {
         lines.push(format!(
             "its uploads are in {folder} below files.s3_url; it never changes those of the old cluster, so delete them when that is gone"

@@ -18,8 +18,8 @@ use crate::command::DefinitionRef;
 
 use crate::event::{
     ActivityEvent, AssignedHow, BackEvent, BackKind, CallEvent, DebtKind, Event, IncidentEvent,
-    ItemChange, NoteEvent, OutcomeClass, Renumbering, TaskEvent, TaskOrigin, ThrowEvent,
-    TokenEvent, VariableEvent,
+    ItemChange, ItemChanged, NoteEvent, OutcomeClass, Renumbering, TaskEvent, TaskOrigin,
+    ThrowEvent, TokenEvent, VariableEvent,
 };
 use crate::is_refusal;
 use crate::key::{Key, LocalId};
@@ -352,37 +352,7 @@ impl Instance {
 
                 self.enter_decision(it.decision.as_deref());
             }
-            TaskEvent::ItemChanged(it) => match &it.change {
-                ItemChange::Decided { decision, .. } => {
-                    self.enter_decision(decision.as_deref());
-                    self.enter_vote(it.item, it.by.as_deref());
-                    if self.account.has_objected(it.item) {
-                        self.account.seldom().objected.remove(&it.item);
-                    }
-                }
-                ItemChange::Waits => {
-                    let state = self.item(it.item).map(|(_, item)| &item.state);
-                    if matches!(state, Some(ItemState::Decided { decision: Some(word), .. }) if is_refusal(word))
-                    {
-                        self.account.seldom().objected.insert(it.item);
-                    }
-                }
-                ItemChange::Passed(_) => self.enter_decision(None),
-                ItemChange::Assigned(to) => {
-                    self.enter_holder(it.item);
-                    // A helper gives a work item back with variables.
-                    if to.how == AssignedHow::Resolved {
-                        self.account.rested_at = revision;
-                        self.enter_vote(it.item, it.by.as_deref());
-                    }
-                }
-                ItemChange::Reminded if self.account.has_new_holder(it.item) => {
-                    self.account.seldom().handed_on.remove(&it.item);
-                }
-                // The vote is the next fact.
-                ItemChange::Signed { .. } => self.account.seldom().signed.extend([revision + 1]),
-                _ => {}
-            },
+            TaskEvent::ItemChanged(it) => self.enter_item(it),
             TaskEvent::Decided(it) => {
                 self.enter_decision(it.decision.as_deref());
                 self.enter_end_of_task(it.task);
@@ -401,6 +371,41 @@ impl Instance {
             }
             TaskEvent::Unclaimed(it) => self.enter_holder(it.task),
             TaskEvent::StepInserted(it) => self.enter_waiting(it.step, it.inserted.element),
+            _ => {}
+        }
+    }
+
+    fn enter_item(&mut self, it: &ItemChanged) {
+        let revision = self.revision;
+        match &it.change {
+            ItemChange::Decided { decision, .. } => {
+                self.enter_decision(decision.as_deref());
+                self.enter_vote(it.item, it.by.as_deref());
+                if self.account.has_objected(it.item) {
+                    self.account.seldom().objected.remove(&it.item);
+                }
+            }
+            ItemChange::Waits => {
+                let state = self.item(it.item).map(|(_, item)| &item.state);
+                if matches!(state, Some(ItemState::Decided { decision: Some(word), .. }) if is_refusal(word))
+                {
+                    self.account.seldom().objected.insert(it.item);
+                }
+            }
+            ItemChange::Passed(_) => self.enter_decision(None),
+            ItemChange::Assigned(to) => {
+                self.enter_holder(it.item);
+                // A helper gives a work item back with variables.
+                if to.how == AssignedHow::Resolved {
+                    self.account.rested_at = revision;
+                    self.enter_vote(it.item, it.by.as_deref());
+                }
+            }
+            ItemChange::Reminded if self.account.has_new_holder(it.item) => {
+                self.account.seldom().handed_on.remove(&it.item);
+            }
+            // The vote is the next fact.
+            ItemChange::Signed { .. } => self.account.seldom().signed.extend([revision + 1]),
             _ => {}
         }
     }

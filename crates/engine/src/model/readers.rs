@@ -286,7 +286,7 @@ impl Model {
                 elements: nodes.iter().map(|it| (*it).to_owned()).collect(),
                 ..bpmn::Particulars::default()
             }),
-            hint: "Say onReject=\"line\" where the flow is to go on, or let a condition read `decision`."
+            hint: "If that is meant, say onReject=\"finish\". Otherwise let a condition read `decision`, or say onReject=\"line\" where the flow is to go on after a reject."
                 .to_owned(),
         })
     }
