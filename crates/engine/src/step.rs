@@ -249,6 +249,7 @@ fn go_on(
         account::waivers::of_move(ctx, before, &act.operator.user);
     }
     account::calls::check_writes(ctx, before)?;
+    account::locals::check_writes(ctx, before)?;
     let mut effects = Watch::new(before, command);
     settle(ctx, before, &mut effects)?;
     for call in answered {

@@ -6,11 +6,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, FieldAccess, Text};
+use expr::Value;
 
 use super::words::{EVERY, is_approval};
-use super::{Point, called, refusals, rests, way};
+use super::{Point, called, can_approve, locals, refusals, rests, way};
 use crate::back::rules_of;
-use crate::command::DefinitionRef;
+use crate::command::{Command, DefinitionRef};
 use crate::ctx::Ctx;
 use crate::element::compensation::has_own_handler;
 use crate::event::DebtKind;
@@ -31,6 +32,10 @@ pub(super) fn handed(model: &Model, element: ElementIndex, name: &str) -> Vec<St
     let ElementKind::CallActivity(call) = &source.kind else { return Vec::new() };
     let mut names = vec![name.to_owned()];
     let mut found = Vec::from_iter(call.all_in.then(|| name.to_owned()));
+    // A call gets its own local variables too.
+    let item = locals::item_of(model, element, name);
+    names.extend(item.cloned());
+    found.extend(item.cloned());
     for mapping in source.extras().inputs.iter().chain(&call.own.inputs).chain(&call.inputs) {
         let mut read = model.read_by_mappings(std::slice::from_ref(mapping));
         if read.any(|it| names.iter().any(|name| **it == **name)) {
@@ -147,6 +152,14 @@ pub(super) fn rests_on(ctx: &Ctx<'_>, call: ElementIndex, name: &str, is_by_subm
     })
 }
 
+/// True if another process would guard a variable that a call hands to it.
+pub(super) fn would_guard(ctx: &Ctx<'_>, call: ElementIndex, key: &str, name: &str) -> bool {
+    ctx.library.definition(key, &Pick::Latest).is_some_and(|version| {
+        let called = DefinitionRef { key: key.into(), version };
+        is_guarded_below(ctx, (ctx.model, call), &called, (name, false), &mut BTreeSet::new())
+    })
+}
+
 /// True if a call hands a variable back that is made of what its process guards.
 pub(super) fn hands_back_guarded(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
     let source = ctx.element(call);
@@ -193,8 +206,43 @@ pub(crate) fn changed_against_callers(ctx: &Ctx<'_>, branch: LocalId) -> Vec<Str
     changed.retain(|it| {
         guarded.contains(&*it.name)
             || (is_submitted(it) && seen.iter().any(|all| all.contains(&*it.name)))
+            || state.variable(branch, &it.name).is_some_and(|now| outdates_caller(ctx, it, now))
     });
     changed.iter().map(|it| it.name.to_string()).collect()
+}
+
+/// True if a choice on the way to the call would be outdated, if the caller had the new value of a variable
+/// that it has handed in.
+fn outdates_caller(ctx: &Ctx<'_>, change: &rests::Changed, now: &Value) -> bool {
+    let Some(parent) = ctx.state().parent() else { return false };
+    let found = called::inside(ctx, parent.instance, |caller| {
+        let call = caller.state().activity(parent.call)?;
+        let mut copies = caller.state().variables_seen(call.branch);
+        copies.retain(|name, value| {
+            change.was(value)
+                && handed(caller.model, call.element, name).iter().any(|it| **it == *change.name)
+        });
+        copies.values_mut().for_each(|it| *it = now.clone());
+        let (model, state) = (caller.model, caller.state());
+        let mut then = Ctx::new(model, ctx.library, state, ctx.now, ctx.limits, &Command::Cancel);
+        then.set_variables(call.branch, &copies);
+        let is_of_copy = |name: &String| copies.contains_key(name.as_str());
+        let is_free = refusals::carries_one(caller, call.branch, Point::In(call.element));
+        let mut outdated = rests::outdated(&then, Some(call.branch)).into_iter();
+        Some(
+            !is_free
+                && (outdated.any(|it| {
+                    it.element != call.element
+                        && it.names.iter().any(is_of_copy)
+                        && can_approve(
+                            model.definition(),
+                            Point::In(call.element),
+                            Some(it.element),
+                        )
+                }) || changed_against_callers(&then, call.branch).iter().any(is_of_copy)),
+        )
+    });
+    found.flatten() == Some(true)
 }
 
 /// The variables whose copies here are not what a caller has approved beside the call since it opened.
@@ -236,7 +284,7 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
     else {
         return Ok(());
     };
-    let why = "it was approved in a calling process, and would go out here; return to the approver to change it";
+    let why = "a decision in a calling process rests on it, and it would go out here; return to the approver to change it";
     let changed = changed_against_callers(ctx, Instance::ROOT_BRANCH).into_iter();
     let fields: Vec<_> =
         changed.filter(|it| state.changed_at(it) > before.revision()).map(|it| (it, why)).collect();

@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, FlowIndex};
+use expr::Value;
 
-use super::{Point, calls, can_approve, rests, way};
+use super::{Point, calls, can_approve, can_reach, goes_out, locals, rests, way};
 use crate::command::Variables;
 use crate::ctx::Ctx;
+use crate::data::computed;
 use crate::data::evaluate::DECISIONS;
 use crate::flow::route;
 use crate::instance::{DECISION, Visit};
@@ -21,19 +23,21 @@ pub(super) fn outdated_by(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<
         let mut submits = changes.filter(|it| it.writer.as_ref().is_some_and(|it| it.is_submit));
         submits.any(|it| it.before.iter().any(|it| it.0 == *name))
     };
+    // The local variables of a later node are not what these lines would read.
+    let now = |name: &str| state.held_by(state.holder_around(branch, name)?)?.get(name);
     let differs = |name: &&Arc<str>| {
         ![DECISION, DECISIONS].contains(&&***name)
             && state.changed_at(name) > visit.gave.max(visit.left)
-            && state.variable(branch, name) != choice.inputs.get(*name)
+            && now(name) != choice.inputs.get(*name)
     };
     let mut names: Vec<Arc<str>> = read_at(ctx, visit.element).filter(differs).cloned().collect();
     if names.is_empty() {
         return names;
     }
     let mut seen = choice.inputs.clone();
-    seen.retain(|name, _| !names.contains(name));
-    let left_out = left_out(ctx, visit, &would_take(ctx, branch, visit, Some(&seen)));
-    names.retain(|name| left_out.iter().any(|it| concerns(ctx, *it, name, is_by_submit(name))));
+    seen.extend(names.iter().map(|it| (it.clone(), now(it).cloned().unwrap_or(Value::Null))));
+    let left_out = LeftOut::by_lines(ctx, visit, &would_take(ctx, branch, visit, Some(&seen)));
+    names.retain(|name| left_out.is_concerned(ctx, name, Some(is_by_submit(name))));
     names
 }
 
@@ -58,24 +62,91 @@ pub(super) fn would_take(
     flows
 }
 
-/// The elements behind flows that a visit has not taken, up to where they meet the way that it has taken:
-/// at an element that the flow has passed since, or can't avoid.
-pub(super) fn left_out(ctx: &Ctx<'_>, visit: &Visit, flows: &[FlowIndex]) -> Vec<ElementIndex> {
-    let Some(choice) = visit.decision.as_ref().filter(|_| !flows.is_empty()) else {
-        return Vec::new();
-    };
-    let definition = ctx.model.definition();
-    let target = |flow: &FlowIndex| Point::In(definition.flow(*flow).target);
-    let later = ctx.state().visits_that_stand().into_iter().filter(|it| it.1.gave > visit.gave);
-    let passed: BTreeSet<ElementIndex> = later.map(|it| it.1.element).collect();
-    let is_met = |at: Point| {
-        let Point::In(element) = at else { return false };
-        element == visit.element
-            || passed.contains(&element)
-            || choice.flows.iter().all(|it| !can_approve(definition, target(it), Some(element)))
-    };
-    let found = way::reach_until(definition, flows.iter().map(target), is_met).into_iter();
-    found.filter(|it| matches!(it, Point::In(_))).map(Point::element).collect()
+/// The elements that a choice has left out.
+#[derive(Default)]
+pub(super) struct LeftOut {
+    /// Those on the other way, up to where it meets the way that was taken: at an element that the flow has
+    /// passed since, or can't avoid.
+    near: Vec<ElementIndex>,
+    /// If either way sets variables or throws something, later choices may differ too. Then these are all others
+    /// that the flow could have come to.
+    far: Vec<ElementIndex>,
+}
+
+impl LeftOut {
+    pub(super) fn of(element: ElementIndex) -> Self {
+        Self { near: vec![element], far: Vec::new() }
+    }
+
+    /// Those behind flows that a visit has not taken.
+    pub(super) fn by_lines(ctx: &Ctx<'_>, visit: &Visit, flows: &[FlowIndex]) -> Self {
+        let target = |flow: &FlowIndex| Point::In(ctx.model.definition().flow(*flow).target);
+        let taken = visit.decision.iter().flat_map(|it| &it.flows).map(target);
+        let others: Vec<Point> = flows.iter().map(target).collect();
+        Self::between(ctx, visit, &taken.collect::<Vec<_>>(), &others)
+    }
+
+    /// Those behind other places than the flow has gone on to from a visit.
+    pub(super) fn between(ctx: &Ctx<'_>, visit: &Visit, taken: &[Point], others: &[Point]) -> Self {
+        if others.is_empty() {
+            return Self::default();
+        }
+        let definition = ctx.model.definition();
+        let later = ctx.state().visits_that_stand().into_iter().filter(|it| it.1.gave > visit.gave);
+        let passed: BTreeSet<ElementIndex> = later.map(|it| it.1.element).collect();
+        let is_met = |element: ElementIndex| {
+            element == visit.element
+                || passed.contains(&element)
+                || taken.iter().all(|it| !can_approve(definition, *it, Some(element)))
+        };
+        let entered = |found: BTreeSet<Point>| -> BTreeSet<ElementIndex> {
+            found.into_iter().filter(|it| matches!(it, Point::In(_))).map(Point::element).collect()
+        };
+        let is_wall = |at| matches!(at, Point::In(element) if is_met(element));
+        let near = entered(way::reach_until(definition, others.iter().copied(), is_wall));
+        let [own, mut far] = [taken, others]
+            .map(|from| entered(can_reach(definition, from.iter().copied(), Some(visit.element))));
+        if own.difference(&far).chain(&near).any(|it| has_results(ctx, *it)) {
+            far.extend(all(ctx).filter(|it| ctx.element(*it).is_event_sub_process()));
+            far.retain(|it| !is_met(*it));
+        } else {
+            far.clear();
+        }
+        Self { near: near.into_iter().collect(), far: far.into_iter().collect() }
+    }
+
+    /// True if a change of a variable concerns people here, or if it is guarded and the other way refuses the
+    /// request. `is_by_submit` is None if nobody knows whether the choice would differ. Then only guards count.
+    pub(super) fn is_concerned(
+        &self,
+        ctx: &Ctx<'_>,
+        name: &str,
+        is_by_submit: Option<bool>,
+    ) -> bool {
+        let refuses = |it: &ElementIndex| matches!(&ctx.element(*it).kind, ElementKind::EndEvent(end) if end.rejected);
+        self.near.iter().any(|it| concerns(ctx, *it, name, is_by_submit == Some(true)))
+            || self.far.iter().any(|it| concerns(ctx, *it, name, false))
+            || (is_by_submit.is_some() && self.near.iter().any(refuses) && is_guarded(ctx, name))
+    }
+}
+
+/// True for an element that sets variables or throws something without a person.
+fn has_results(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    let it = ctx.element(element);
+    computed::gives(it)
+        || goes_out(&it.kind)
+        || !it.extras().outputs.is_empty()
+        || matches!(&it.kind, ElementKind::ThrowEvent(throws) if !throws.is_empty())
+        || matches!(&it.kind, ElementKind::EndEvent(end) if !end.throws.is_empty())
+}
+
+pub(super) fn all(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> {
+    (0u32..).map(ElementIndex).take(ctx.model.definition().elements.len())
+}
+
+/// True if any task of the process, or of one that it calls, guards a variable.
+pub(super) fn is_guarded(ctx: &Ctx<'_>, name: &str) -> bool {
+    all(ctx).any(|it| concerns(ctx, it, name, false))
 }
 
 /// True if a change of a variable concerns the people of an element.
@@ -86,10 +157,9 @@ pub(super) fn concerns(ctx: &Ctx<'_>, at: ElementIndex, name: &str, is_by_submit
         }
         ElementKind::CallActivity(_) => calls::rests_on(ctx, at, name, is_by_submit),
         ElementKind::SubProcess { .. } => {
-            let all = (0u32..).map(ElementIndex).zip(&ctx.model.definition().elements);
-            let mut inside = all.filter(|(_, it)| it.parent == Some(at));
-            inside.any(|(it, _)| concerns(ctx, it, name, is_by_submit))
-                || super::locals::feeds_guard(ctx, at, name)
+            let mut inside = all(ctx).filter(|it| ctx.element(*it).parent == Some(at));
+            inside.any(|it| concerns(ctx, it, name, is_by_submit))
+                || locals::feeds_guard(ctx, at, name)
         }
         _ => false,
     }

@@ -60,7 +60,7 @@ fn is_of_timer(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     })
 }
 
-fn waits_for_event(ctx: &Ctx<'_>, at: Point) -> bool {
+pub(crate) fn waits_for_event(ctx: &Ctx<'_>, at: Point) -> bool {
     let Point::In(element) = at else { return false };
     match &ctx.element(element).kind {
         ElementKind::CatchEvent(catch) => {

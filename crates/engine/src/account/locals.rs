@@ -10,12 +10,17 @@ use super::{Entry, Point, calls, can_reach, rests, way};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::DebtKind;
-use crate::instance::{DECISION, Instance, Visit};
+use crate::instance::{DECISION, Holder, Instance, Visit};
 use crate::key::LocalId;
 use crate::model::{self, Model};
+use crate::rejection::Rejection;
 
 /// The variable for the item of a run, if the collection of an element is made of a variable.
-fn item_of<'m>(model: &'m Model, element: ElementIndex, name: &str) -> Option<&'m String> {
+pub(super) fn item_of<'m>(
+    model: &'m Model,
+    element: ElementIndex,
+    name: &str,
+) -> Option<&'m String> {
     let Some(Repeat::MultiInstance(rules)) = &model.definition().element(element).extras().repeat
     else {
         return None;
@@ -94,6 +99,58 @@ pub(super) fn of_holder(
     };
     let changed = rests::changed(state, branch, began, 0).into_iter().map(|it| it.name);
     changed.filter(|name| is_of_others(name) && feeds_guard(ctx, visit.element, name)).collect()
+}
+
+/// Refuses what a person has just written to a local copy of guarded data, if the copy and its source would
+/// then disagree: the copy was approved as part of its source and can go out, or the person approves a value that
+/// never leaves their task.
+pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejection> {
+    if !ctx.is_by_person || ctx.model.guarded().is_empty() {
+        return Ok(());
+    }
+    for change in ctx.state().account().changes_since(before.revision()) {
+        let Holder::Branch(branch) = change.holder else { continue };
+        let Some(visit) = before.branches().get(&branch).and_then(|it| it.path.last()) else {
+            continue;
+        };
+        let (element, source) = (visit.element, ctx.element(visit.element));
+        let is_copy = |name: &str| model::locals(source).any(|it| it == name);
+        let copies = change.before.iter().filter(|it| it.1.is_some() && is_copy(&it.0));
+        let why = |name: &str| match source.kind {
+            ElementKind::UserTask(_) => (rests::guards(ctx, element, name)
+                && !comes_back(ctx, element, name))
+            .then_some(
+                "it is a copy that stays with this task, so the process would keep the old value",
+            ),
+            _ => is_approved_copy(ctx, branch, element, name)
+                .then_some("it is a copy of approved data; return to the approver to change that"),
+        };
+        let fields: Vec<_> =
+            copies.filter_map(|it| Some((it.0.to_string(), why(&it.0)?))).collect();
+        if !fields.is_empty() {
+            return Err(Rejection::FieldNotAllowed { node: source.id.clone(), fields });
+        }
+    }
+    Ok(())
+}
+
+/// True if an element hands on what it has in a local variable.
+fn comes_back(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
+    let extras = ctx.element(element).extras();
+    let collected = match &extras.repeat {
+        Some(Repeat::MultiInstance(rules)) => rules.output_element.as_ref(),
+        _ => None,
+    };
+    let collected = collected.into_iter().flat_map(|it| ctx.model.read_by(it));
+    ctx.model.read_by_mappings(&extras.outputs).chain(collected).any(|it| &**it == name)
+}
+
+/// True for a local variable of a sub-process that is made of what was approved before it, and that nobody in it
+/// guards.
+fn is_approved_copy(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, name: &str) -> bool {
+    let mut approved = calls::approved_in_family(ctx, branch).into_iter();
+    !is_guarded_in(ctx, element, name)
+        && approved.any(|it| made_of(ctx.model, element, &it).iter().any(|it| it == name))
 }
 
 /// The approvals on the way to work whose variables a local one hides there, which the file does not draw.

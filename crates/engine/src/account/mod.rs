@@ -15,7 +15,7 @@ mod trail;
 pub(crate) mod rests;
 mod choices;
 mod derived;
-mod locals;
+pub(crate) mod locals;
 pub(crate) mod calls;
 pub(crate) mod called;
 pub(crate) mod refused_ends;

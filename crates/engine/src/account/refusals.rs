@@ -179,16 +179,21 @@ pub(crate) fn carries_one(ctx: &Ctx<'_>, branch: LocalId, at: Point) -> bool {
 
 /// True for a branch that has caught what the process itself has thrown since a revision.
 pub(super) fn was_set_off(ctx: &Ctx<'_>, branch: LocalId, since: u64) -> bool {
+    let state = ctx.state();
+    let mut visits = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
+    visits.any(|it| it.gave > since && catches_thrown(ctx, it.element))
+}
+
+/// True for an event that catches what a process throws.
+pub(super) fn catches_thrown(ctx: &Ctx<'_>, event: ElementIndex) -> bool {
     let is_thrown = |it: &Trigger| {
         matches!(it, Trigger::Signal { .. } | Trigger::Escalation(_) | Trigger::Error(_))
     };
-    let state = ctx.state();
-    let visits = state.branches_around(branch).flat_map(|it| &state.branch(it).path);
-    visits.filter(|it| it.gave > since).any(|it| match &ctx.element(it.element).kind {
+    match &ctx.element(event).kind {
         ElementKind::BoundaryEvent { catch, .. } => catch.triggers.iter().any(is_thrown),
         ElementKind::StartEvent(start) => start.triggers.iter().any(is_thrown),
         _ => false,
-    })
+    }
 }
 
 /// True for a token on a way, or in an activity there.

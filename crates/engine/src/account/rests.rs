@@ -17,6 +17,7 @@ use crate::command::Variables;
 use crate::ctx::Ctx;
 
 use crate::data::evaluate;
+use crate::element::io_mapping;
 use crate::event::{Automatic, DebtKind};
 
 use crate::instance::{
@@ -48,6 +49,11 @@ impl Changed {
     pub(super) fn is_submitted(&self, ctx: &Ctx<'_>) -> bool {
         self.is_by_submit
             || self.by_call.is_some_and(|at| called::was_submitted_in(ctx, at, &self.name))
+    }
+
+    /// The variable as it was, if it was set.
+    pub(super) fn into_old(self) -> Option<(Arc<str>, Value)> {
+        Some((self.name, self.then?))
     }
 
     pub(crate) fn was_set(&self) -> bool {
@@ -156,8 +162,17 @@ pub(crate) fn of_choice(
     let skip = rules_of(ctx, node).auto_skip.as_ref();
     let mut names = Vec::new();
     for asked in ctx.model.asks_at(node).filter(|it| (Some(*it) == skip) == was_skipped) {
-        let read: Vec<_> = ctx.model.read_by(asked).filter(|it| then.contains_key(*it)).collect();
-        let with = |more| evaluate::value_with(ctx, branch, asked, more).ok();
+        // The expression sees the local variables that the node makes of them.
+        let inputs = &ctx.element(node).extras().inputs;
+        let read = ctx.model.read_by(asked).chain(ctx.model.read_by_mappings(inputs));
+        let read: Vec<_> = read.filter(|it| then.contains_key(*it)).collect();
+        let with = |values: &Variables| {
+            let mut more = values.clone();
+            more.extend(
+                io_mapping::evaluated_with(ctx, branch, inputs, values).unwrap_or_default(),
+            );
+            evaluate::value_with(ctx, branch, asked, &more).ok()
+        };
         if !read.is_empty() && with(&then) != with(&Variables::new()) {
             names.extend(read.into_iter().cloned());
         }
@@ -306,7 +321,7 @@ pub(crate) fn may_be_outdated(ctx: &Ctx<'_>) -> bool {
     state.account().has_changes()
         && (state.account().submitted_at() > 0
             || ctx.model.has_calls()
-            || ctx.model.guards_locals()
+            || ctx.model.guards_derived()
             || guarded.iter().any(has_changed))
 }
 
@@ -318,13 +333,14 @@ pub(crate) fn outdated(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
     found
 }
 
-/// All outdated visits. Those of a replaced flow count for what people have approved there.
+/// All outdated visits. Those of a replaced flow count for what is guarded.
 pub(super) fn outdated_anywhere(ctx: &Ctx<'_>) -> Vec<Entry> {
     let mut found = outdated_before(ctx, None);
     let is_approved = |it: &Entry| {
         let visit = it.spot.visit(ctx.state());
         let guards = |name: &String| guards(ctx, it.element, name);
         (visit.done.is_some() && it.names.iter().any(guards))
+            || (visit.done.is_none() && it.names.iter().any(|it| choices::is_guarded(ctx, it)))
             || matches!(ctx.element(it.element).kind, ElementKind::CallActivity(_))
     };
     found.retain(|it| !is_replaced(ctx, it.element) || is_approved(it));

@@ -40,7 +40,7 @@ const YES: [&str; 27] = [
     "提交",
     "完成",
 ];
-const NO: [&str; 36] = [
+const NO: [&str; 40] = [
     "no",
     "n",
     "nope",
@@ -57,6 +57,10 @@ const NO: [&str; 36] = [
     "不行",
     "不准",
     "ng",
+    "nok",
+    "nay",
+    "never",
+    "noway",
     "negative",
     "dismiss",
     "dismissed",
@@ -97,6 +101,25 @@ const STEMS_OF_NO: [&str; 16] = [
     "反对",
     "反對",
 ];
+/// So does a word that begins with one of these.
+const STARTS_OF_NO: [&str; 16] = [
+    "donot",
+    "dont",
+    "don't",
+    "不批",
+    "不可",
+    "不予",
+    "不要",
+    "不允",
+    "不许",
+    "不能",
+    "不接受",
+    "不认可",
+    "不支持",
+    "不赞",
+    "不合",
+    "不符",
+];
 /// So does one of these before a word for yes.
 const NEGATIONS: [&str; 13] =
     ["not", "no", "dis", "un", "don't", "dont", "can't", "cannot", "不", "未", "没", "沒", "无法"];
@@ -130,7 +153,9 @@ pub fn is_refusal(word: &str) -> bool {
         last.ends_with("not")
             || NEGATIONS.iter().any(|no| last == *no || (!no.is_ascii() && before.contains(no)))
     };
-    NO.contains(&word.replace([' ', '_', '-'], "").as_str())
+    let joined = word.replace([' ', '_', '-'], "");
+    NO.contains(&joined.as_str())
+        || STARTS_OF_NO.iter().any(|start| joined.starts_with(start))
         || STEMS_OF_NO.iter().any(|stem| word.contains(stem))
         || YES.iter().any(|yes| word.find(yes).is_some_and(|at| is_negated(&word[..at])))
 }
@@ -206,7 +231,7 @@ mod tests {
     #[test]
     fn words_for_no_are_known_however_they_are_written() {
         let words = "reject|Rejected| no |0|return|disagree|not approved|NOT_OK|unapproved|do not agree|\
-            abgelehnt|不批准|不同意|未通过|退回|反对|不予批准|駁回|拒絕|暂不通过|无法批准|doNotApprove|sendBack|send_back|退件|作废|ＮＯ|ｎｏｔ\u{3000}ＯＫ";
+            abgelehnt|不批准|不同意|未通过|退回|反对|不予批准|駁回|拒絕|暂不通过|无法批准|doNotApprove|sendBack|send_back|不批|不可以|不合格|do_not_pay|nok|退件|作废|ＮＯ|ｎｏｔ\u{3000}ＯＫ";
         for word in words.split('|') {
             assert!(is_refusal(word) && !is_yes(word), "{word}");
         }

@@ -111,10 +111,10 @@ pub(crate) fn verdict(rules: &Approval, task: &Task) -> Option<Verdict> {
     let counts = counting_part(rules, task);
     let deciding = task.units.iter().filter(|unit| unit.part == counts);
     let open = deciding.filter(|unit| stand(rules, task, unit) != Stand::Rejected);
-    let mut items = open.flat_map(|unit| &unit.items).filter_map(|id| task.items.get(id));
+    let items = open.flat_map(|unit| &unit.items).filter_map(|id| task.items.get(id));
     let has_spoken = |item: &WorkItem| !item.is_pending() && !wants_return(rules, item);
     // A word that is no plain yes is meant for a line, so no approval beside it takes its place.
-    let own_word = items.clone().find_map(|item| match &item.state {
+    let own_word = items.into_iter().find_map(|item| match &item.state {
         ItemState::Decided { decision: Some(word), .. } if !is_yes(word) && !is_refusal(word) => {
             Verdict::of(word)
         }
@@ -122,6 +122,12 @@ pub(crate) fn verdict(rules: &Approval, task: &Task) -> Option<Verdict> {
     });
     let is_plain = found.decision.as_deref().is_none_or(is_yes);
     let found = own_word.filter(|_| is_plain && one_is_enough(rules, task)).unwrap_or(found);
+    // A lead waits for those whom a voter has added, too.
+    let asked = task.units.iter().filter(|unit| {
+        (unit.part == counts || unit.part == VotePart::Voter)
+            && stand(rules, task, unit) != Stand::Rejected
+    });
+    let mut items = asked.flat_map(|unit| &unit.items).filter_map(|id| task.items.get(id));
     items.all(|item| item.added.is_none() || has_spoken(item)).then_some(found)
 }
 

@@ -66,7 +66,7 @@ pub(crate) fn go_back_if_due(ctx: &mut Ctx<'_>) -> Result<Option<LocalId>, Rejec
     let state = ctx.state();
     let began = state.revision() - ctx.events().len() as u64;
     if ctx.is_by_person && !may_repeat(ctx, &entry, to) && gone_out(ctx, to).is_some() {
-        let why = "it was approved there, and work has gone out since; a return to that node lets it change, and does that work again";
+        let why = "what was decided there rests on it, and work has gone out since; a return to that node lets it change, and does that work again";
         let new = entry.names.iter().filter(|name| state.changed_at(name) > began);
         let fields: Vec<_> = new.map(|name| (name.clone(), why)).collect();
         if !fields.is_empty() {
@@ -85,7 +85,13 @@ pub(crate) fn go_back_if_due(ctx: &mut Ctx<'_>) -> Result<Option<LocalId>, Rejec
 
 /// An element from a visit on whose work has gone out.
 fn gone_out(ctx: &Ctx<'_>, from: Spot) -> Option<ElementIndex> {
-    begun(ctx, from).into_iter().find(|it| account::calls::sends(ctx, *it))
+    begun(ctx, from).into_iter().find(|it| account::calls::sends(ctx, *it)).or(received(ctx, from))
+}
+
+/// The element of a visit, if it has waited for an event. That would not come again.
+fn received(ctx: &Ctx<'_>, at: Spot) -> Option<ElementIndex> {
+    let element = at.visit(ctx.state()).element;
+    account::elsewhere::waits_for_event(ctx, Point::In(element)).then_some(element)
 }
 
 /// The elements from a visit on whose work has begun.
@@ -117,6 +123,7 @@ fn is_undone_first(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
     entry.names.iter().any(|name| ctx.state().writer_of(name).is_some())
         && effects::is_writable(ctx)
         && gone_out(ctx, to).is_some()
+        && received(ctx, to).is_none()
         && !begun(ctx, to).iter().any(|it| account::calls::sends_for_good(ctx, *it))
 }
 
@@ -128,7 +135,8 @@ fn would_repeat_work(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
     let has_made_it = |spot: &Spot| {
         let visit = spot.visit(state);
 
-        let made = visit.gave..if visit.left > 0 { visit.left } else { u64::MAX };
+        let is_open = visit.left == 0 && !state.branch(spot.branch).at.is_over();
+        let made = visit.gave..if is_open { u64::MAX } else { visit.left };
         rests::is_script(&ctx.element(visit.element).kind)
             && entry.names.iter().any(|name| made.contains(&state.changed_at(name)))
     };

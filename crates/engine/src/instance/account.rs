@@ -70,6 +70,8 @@ struct Seldom {
     broken_off: BTreeMap<(ElementIndex, u32), BrokenOff>,
     /// Work items whose refusal is void because a value has changed, and that are not decided anew.
     objected: BTreeSet<LocalId>,
+    /// When the flow went back to a node, by the number of the visit that this began.
+    came_back: BTreeMap<(ElementIndex, u32), u64>,
     /// Nodes that were undone when the flow went back by itself, and not passed since.
     asked_again: BTreeSet<ElementIndex>,
 }
@@ -164,6 +166,11 @@ impl Account {
         self.seldom.as_ref()?.broken_off.get(&(visit.element, visit.number)).copied()
     }
 
+    /// When the flow went back to the node of a visit, if that is how the visit began.
+    pub(crate) fn came_back_at(&self, visit: &Visit) -> Option<u64> {
+        self.seldom.as_ref()?.came_back.get(&(visit.element, visit.number)).copied()
+    }
+
     pub(crate) fn asked_again(&self) -> impl Iterator<Item = ElementIndex> {
         self.seldom.iter().flat_map(|it| it.asked_again.iter().copied())
     }
@@ -225,6 +232,10 @@ impl Account {
             let calls = std::mem::take(&mut seldom.broken_off).into_iter();
             seldom.broken_off = calls
                 .filter_map(|((call, visit), it)| Some(((new.element(call)?, visit), it)))
+                .collect();
+            let moves = std::mem::take(&mut seldom.came_back).into_iter();
+            seldom.came_back = moves
+                .filter_map(|((node, visit), at)| Some(((new.element(node)?, visit), at)))
                 .collect();
             seldom.asked_again =
                 seldom.asked_again.iter().filter_map(|it| new.element(*it)).collect();
@@ -300,6 +311,10 @@ impl Instance {
 
     fn enter_move(&mut self, event: &BackEvent) {
         let revision = self.revision;
+        if let BackEvent::WentBack(went) = event {
+            let visit = (went.to, self.visits(went.to) + 1);
+            self.account.seldom().came_back.insert(visit, revision);
+        }
         match event {
             BackEvent::WentStraightBack(it) => self.enter_passing(it.branch),
             BackEvent::WentBack(went) if went.kind.is_of_administrator() => {
@@ -334,7 +349,6 @@ impl Instance {
     }
 
     fn enter_work(&mut self, event: &TaskEvent) {
-        let revision = self.revision;
         match event {
             TaskEvent::Opened(it) if !matches!(it.origin, TaskOrigin::Inserted { .. }) => {
                 let readmission = self.branch(it.branch).readmission.as_ref();

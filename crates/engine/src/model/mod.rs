@@ -17,6 +17,7 @@ use bpmn::{
 };
 use expr::Program;
 
+use crate::data::computed;
 use crate::limits::Limits;
 
 use form::ReadyForm;
@@ -41,8 +42,8 @@ pub struct Model {
     main: BTreeSet<ElementIndex>,
     has_free_words: bool,
     has_calls: bool,
-    /// True if a node guards the item of a run, or the target of an input mapping.
-    guards_locals: bool,
+    /// True if a node guards a variable that the file makes of others, such as the item of a run.
+    guards_derived: bool,
     /// True if a node restores variables when the flow returns to it.
     gives_back: bool,
     form: ReadyForm,
@@ -90,8 +91,11 @@ impl Model {
         let event_starts = event_starts(&definition);
         let (feel, uel) = (BTreeMap::new(), BTreeMap::new());
         let guarded = guarded(&definition);
-        let guards_locals =
-            definition.elements.iter().flat_map(locals).any(|it| guarded.contains(it));
+        let guards_derived = definition.elements.iter().any(|it| {
+            let mapped = it.extras().outputs.iter().filter_map(|it| it.target.first());
+            let mut made = locals(it).chain(mapped).map(String::as_str).chain(computed::makes(it));
+            made.any(|it| guarded.contains(it))
+        });
         let gives_back = rules(&definition).any(|rules| rules.back.restore);
         let has_calls =
             definition.elements.iter().any(|it| matches!(it.kind, ElementKind::CallActivity(_)));
@@ -107,7 +111,7 @@ impl Model {
             main,
             has_free_words: false,
             has_calls,
-            guards_locals,
+            guards_derived,
 
             gives_back,
             form,
@@ -160,8 +164,8 @@ impl Model {
         self.has_calls
     }
 
-    pub(crate) fn guards_locals(&self) -> bool {
-        self.guards_locals
+    pub(crate) fn guards_derived(&self) -> bool {
+        self.guards_derived
     }
 
     pub(crate) fn has_free_words(&self) -> bool {

@@ -151,3 +151,97 @@ fn an_approver_may_change_a_value_if_handlers_undo_what_has_gone_out() {
     family.caller("complete-job unbook; complete a user=cfo");
     assert_eq!(family.state(), "book");
 }
+
+#[test]
+fn a_variable_that_is_written_twice_stays_stale() {
+    let process = format!(
+        "start s -> k\n{}\nflow k -> l\n{}\nflow l -> g\n{}\n{BUY}",
+        computes("k", "x", "amount"),
+        computes("l", "x", "x + 10"),
+        THRESHOLD.replace("big", "x > 1000")
+    );
+    for (amount, wanted) in [(200, "pay"), (90_000, "ceo")] {
+        assert_eq!(after_change(&mut Family::start(&process, IDLE), amount), wanted);
+    }
+}
+
+#[test]
+fn a_guard_on_a_computed_value_holds_for_its_source() {
+    let total = computes("k", "total", "amount * 2");
+    let process =
+        format!("start s -> k\n{total}\nflow k -> a\nuser a who=cfo +guarded=total -> b\n{BUY}");
+    for (amount, wanted) in [(100, "pay"), (200, "a")] {
+        let mut family = Family::start(&process, IDLE);
+        family.caller("complete a user=cfo");
+        assert_eq!(after_change(&mut family, amount), wanted);
+    }
+}
+
+#[test]
+fn a_node_whose_mapping_chooses_its_person_is_asked_again_once() {
+    let who = mapping("input", "if amount > 1000 then &quot;cfo&quot; else &quot;ann&quot;", "who")
+        .replace(
+            "</extensionElements>",
+            "<quorate:approval guarded=\"amount\"/></extensionElements>",
+        );
+    let process = format!(
+        "start s -> a\n<userTask id=\"a\" quorate:assignee=\"= who\">{who}</userTask>
+        flow a -> b\n{BUY}"
+    );
+    let mut family = Family::start(&process, IDLE);
+    family.caller("complete a user=ann");
+    assert_eq!(after_change(&mut family, 90_000), "a");
+    family.caller("complete a user=cfo; complete b user=bob");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_called_instance_pays_nothing_that_the_lines_of_its_caller_would_send_to_a_guard() {
+    let caller = "start s -> g\nxor g -> ceo [= amount > 1000], c default
+        user ceo who=ceo +guarded=amount -> c\nCALL\nflow c -> e\nend e";
+    let called = "start s -> b\nuser b assignee=bob -> pay\njob pay -> e\nend e";
+    for (amount, wanted) in [(200, "+ job"), (90_000, "! FIELD_NOT_ALLOWED")] {
+        let printed =
+            Family::start(caller, called).child(&format!("complete b user=bob $amount={amount}"));
+        assert!(printed.contains(wanted), "{printed}");
+    }
+}
+
+#[test]
+fn the_end_of_a_call_is_a_result_too() {
+    let called = "start s -> g\nxor g -> big [= amount > 1000], small default
+        end big outcome=big\nend small outcome=small";
+    let threshold = THRESHOLD.replace("big", "calledOutcome = \"big\"");
+    let process = format!("start s -> c\nCALL\nflow c -> g\n{threshold}\n{BUY}");
+    for (amount, wanted) in [(200, "pay"), (90_000, "ceo")] {
+        assert_eq!(after_change(&mut Family::start(&process, called), amount), wanted);
+    }
+}
+
+#[test]
+fn a_guarded_amount_does_not_pass_a_line_that_would_refuse_it() {
+    let process = format!(
+        "start s -> g\nxor g -> no [= amount > 5000], a default\nend no outcome=no rejected
+        user a who=cfo +guarded=amount -> b\n{BUY} outcome=paid"
+    );
+    let mut family = Family::start(&process, IDLE);
+    family.caller("complete a user=cfo");
+    assert_eq!(after_change(&mut family, 90_000), "rejected no");
+}
+
+#[test]
+fn an_approver_does_not_change_a_copy_that_stays_with_the_task() {
+    let rules = mapping("input", "amount", "amount").replace(
+        "</extensionElements>",
+        "<quorate:approval guarded=\"amount\"/></extensionElements>",
+    );
+    let process = format!(
+        "start s -> a\n<userTask id=\"a\" quorate:assignee=\"cfo\">{rules}</userTask>
+        flow a -> b\n{BUY}"
+    );
+    let mut family = Family::start(&process, IDLE);
+    let printed = family.caller("complete a user=cfo $amount=50");
+    assert!(printed.starts_with("! FIELD_NOT_ALLOWED"), "{printed}");
+    family.caller("complete a user=cfo $amount=100");
+    assert_eq!(family.state(), "b");
+}

@@ -39,6 +39,13 @@ fn an_approver_whom_a_lead_adds_has_to_decide() {
 }
 
 #[test]
+fn a_lead_waits_for_an_approver_whom_a_voter_has_added() {
+    let acts = "start; add a user=u1 who=x at=before; complete a user=lea";
+    says(&last("who=u1,lea!lead", acts), "= a");
+    says(&last("who=u1,lea!lead", &format!("{acts}; complete a user=x")), "finished Completed");
+}
+
+#[test]
 fn a_veto_holds_however_its_person_came_to_the_vote() {
     let rules = "who=u1,u2,u3 +mode=vote +passAt=2 +veto=x";
     let acts = "start; transfer a user=u1 to=x; complete a user=x decision=reject";

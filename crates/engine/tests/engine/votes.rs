@@ -124,15 +124,15 @@ mod oracle {
                 How::All { wait: true } if given.len() < self.units.len() => return None,
                 _ => {}
             }
-            let ends: Vec<bool> = self.futures().iter().map(|votes| self.passes(votes)).collect();
-            if ends.iter().all(|end| *end == ends[0]) {
-                return Some(ends[0]);
-            }
             // Padded with approvals, so that percents are of all.
             let padded: Vec<bool> =
                 self.units.iter().map(|unit| unit.vote().unwrap_or(true)).collect();
-            let How::Vote(_, Some(enough)) = self.how else { return None };
-            self.is_enough(enough, &padded, false).then_some(false)
+            if matches!(self.how, How::Vote(_, Some(enough)) if self.is_enough(enough, &padded, false))
+            {
+                return Some(false);
+            }
+            let ends: Vec<bool> = self.futures().iter().map(|votes| self.passes(votes)).collect();
+            ends.iter().all(|end| *end == ends[0]).then_some(ends[0])
         }
 
         /// What becomes of it if somebody sends it back to whoever voted before; none if nobody did.

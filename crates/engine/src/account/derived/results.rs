@@ -1,0 +1,248 @@
+//! What a step would make of stale values: mappings, scripts, tables, calculated fields, workers and called
+//! instances.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use bpmn::{CallActivity, ElementKind, Mapping, Repeat};
+use expr::Value;
+
+use super::stale::{Made, Stale, Values};
+use super::{Step, Walk, entered_at};
+use crate::account::choices::LeftOut;
+use crate::account::{Point, called, calls, refusals};
+use crate::command::Variables;
+use crate::ctx::Ctx;
+use crate::data::computed::{self, Anew};
+use crate::data::evaluate::{self, DECISIONS};
+use crate::element::{business_rule_task, io_mapping};
+use crate::instance::{DECISION, Doer, OUTCOME_VARIABLES};
+
+impl Walk<'_, '_> {
+    /// What a visit has set around itself.
+    pub(super) fn results(&mut self, step: Step<'_>) -> Vec<Made> {
+        let (ctx, element) = (self.ctx, step.visit.element);
+        let (source, mut seen) = (ctx.element(element), self.seen(step, step.at));
+        let is_run = computed::is_run(ctx.state(), step.spot.branch, element);
+        let later: Vec<Arc<str>> = seen.sources().cloned().collect();
+        let mut made = if computed::gives(source) {
+            if is_run { Vec::new() } else { self.computed(step, &seen) }
+        } else {
+            let mut results = Variables::new();
+            let mut made = match &source.kind {
+                ElementKind::CallActivity(call) => self.called(step, call, &mut results),
+                _ => self.answered(step),
+            };
+            seen.set(made.clone());
+            if is_run || source.extras().repeat.is_none() {
+                made.extend(self.mapped(step, &mut seen, &source.extras().outputs, Some(&results)));
+            }
+            if let (Some(Repeat::MultiInstance(rules)), false) = (&source.extras().repeat, is_run) {
+                let read = rules.output_element.iter().flat_map(|it| ctx.model.read_by(it));
+                let read = read.map(|it| &**it).chain(ctx.model.read_by_runs(element));
+                let runs = self.seen(step, entered_at(ctx.state(), step.spot));
+                let collected = rules.output_collection.as_deref().zip(runs.cause(read));
+                made.extend(collected.map(|(name, it)| it.makes(&name.into(), None, step.until)));
+            }
+            made
+        };
+        // Whoever has changed a variable since has replaced what the visit gave it.
+        made.retain(|(name, _)| !later.contains(name));
+        for (name, _) in &made {
+            self.makers.entry(name.clone()).or_insert(step.number);
+        }
+        made
+    }
+
+    /// The results of a script, a table, or the mappings of an element that does nothing else.
+    fn computed(&self, step: Step<'_>, seen: &Values) -> Vec<Made> {
+        let (ctx, branch, element) = (self.ctx, step.spot.branch, step.visit.element);
+        let source = ctx.element(element);
+        let mut names: BTreeSet<Arc<str>> = computed::makes(source).map(Arc::from).collect();
+        let is_there = match &source.kind {
+            ElementKind::BusinessRuleTask(rule) => business_rule_task::is_there(ctx, branch, rule),
+            _ => true,
+        };
+        let anew = (is_there && !seen.is_empty())
+            .then(|| computed::anew(ctx, branch, element, &seen.known()));
+        let Some(Anew { mut read, gives }) = anew.flatten() else {
+            return names.into_iter().map(|name| (name, None)).collect();
+        };
+        // A target with a path keeps its other entries.
+        let nested = source.extras().outputs.iter().filter(|it| it.target.len() > 1);
+        read.extend(nested.map(|it| it.target[0].as_str().into()));
+        let skip = source.extras().skip.iter().flat_map(|it| ctx.model.read_by(it));
+        let skip: Vec<Arc<str>> = skip.filter(|it| seen.has(it)).cloned().collect();
+        let gives = gives.ok().filter(|_| skip.is_empty());
+        read.extend(skip);
+        names.extend(gives.iter().flat_map(|it| it.keys().cloned()));
+        let value = |name: &Arc<str>| gives.as_ref()?.get(name).cloned();
+        names.iter().map(|name| self.made(step, seen, &read, name, || value(name))).collect()
+    }
+
+    /// A variable that a step has made of those that it has read. Its value is unknown if one of them is a
+    /// decision, is gone, or was overwritten by the process. Then the way is walked again from where that was made.
+    fn made(
+        &self,
+        step: Step<'_>,
+        seen: &Values,
+        read: &BTreeSet<Arc<str>>,
+        name: &Arc<str>,
+        value: impl FnOnce() -> Option<Value>,
+    ) -> Made {
+        let Some(mut cause) = seen.cause(read) else { return (name.clone(), None) };
+        let (state, mut is_at_hand) = (self.ctx.state(), true);
+        for it in read.iter().filter(|it| !seen.has(it)) {
+            let is_overwritten =
+                state.changed_at(it) > step.visit.gave && state.writer_of(it).is_none();
+            if is_overwritten {
+                cause.first = cause.first.min(self.makers.get(it).copied().unwrap_or(usize::MAX));
+            }
+            is_at_hand &= !is_overwritten
+                && ![DECISION, DECISIONS].contains(&&**it)
+                && !computed::was_own(self.ctx, step.spot.branch, it);
+        }
+        cause.makes(name, value().filter(|_| is_at_hand), step.until)
+    }
+
+    /// Calculates the fields again that read a stale value.
+    pub(super) fn calculate(&mut self, step: Step<'_>) {
+        let (ctx, fields) = (self.ctx, &self.ctx.model.definition().form);
+        for field in ctx.model.form().order.iter().map(|it| &fields[it.0]) {
+            let columns = field.columns.iter().filter_map(|it| it.calculate.as_ref());
+            let read = field.calculate.iter().chain(columns).flat_map(|it| ctx.model.read_by(it));
+            let (name, cause) = (Arc::from(field.name.as_str()), self.values.cause(read));
+            let (branch, known) = (step.spot.branch, self.values.known());
+            let value = |it| evaluate::value_with(ctx, branch, it, &known).ok();
+            let value = field.calculate.as_ref().and_then(value);
+            match cause {
+                Some(cause) => self.values.set([cause.makes(&name, value, u64::MAX)]),
+                None if field.calculate.is_some() => self.values.set([(name, None)]),
+                None => {}
+            }
+        }
+    }
+
+    /// The answer of a worker, which may depend on all that it saw.
+    fn answered(&self, step: Step<'_>) -> Vec<Made> {
+        let record = self.ctx.state().effects().get((step.visit.element, step.visit.number));
+        let Some(record) = record.filter(|it| matches!(it.work, Doer::Job(..))) else {
+            return Vec::new();
+        };
+        // What it has changed itself is no news to it.
+        let mut seen = self.seen(step, record.read_at);
+        seen.set(self.seen(step, step.at).of(&record.answered));
+        let differing = seen.differing(self.ctx.state(), step.spot.branch).map(|it| it.0);
+        let cause = seen.cause(differing.chain(seen.sources()));
+        let made = |name: &Arc<str>| match &cause {
+            Some(cause) => cause.makes(name, None, step.until),
+            None => (name.clone(), None),
+        };
+        record.answered.iter().map(made).collect()
+    }
+
+    /// Walks the way of a called instance. `results` gets the variables that this has ended with.
+    fn called(
+        &mut self,
+        step: Step<'_>,
+        call: &CallActivity,
+        results: &mut Variables,
+    ) -> Vec<Made> {
+        let (ctx, element) = (self.ctx, step.visit.element);
+        let mut given = self.seen(step, entered_at(ctx.state(), step.spot));
+        // What it has handed back itself is no news to it.
+        let own = given
+            .sources()
+            .filter(|it| ctx.state().writer_of(it).is_some_and(|it| it.vote == step.visit.gave));
+        given.set(self.values.of(own.cloned().collect::<Vec<_>>()));
+        let names = given.names().flat_map(|name| calls::handed(ctx.model, element, name));
+        let names: Vec<String> = names.collect();
+        self.mapped(step, &mut given, &call.own.inputs, None);
+        self.mapped(step, &mut given, &call.inputs, None);
+        let given = given.handed_in(&names);
+        let walk = |there: &Ctx<'_>| {
+            let mut walk = Walk::new(there, given);
+            if !walk.values.is_empty() {
+                walk.run();
+                walk.values.forget_replaced(there.state(), u64::MAX);
+            }
+            (walk.values, walk.turned, walk.makers, there.state().variables())
+        };
+        let broken_off = ctx.state().account().broken_off(step.visit).map(|it| it.child);
+        let child = broken_off.or(step.visit.called.last().copied());
+        let Some((mut values, turned, makers, variables)) =
+            child.and_then(|it| called::inside(ctx, it, walk))
+        else {
+            return Vec::new();
+        };
+        *results = variables;
+        let mut made = values.handed_back(step.until);
+        let mut outcome = Vec::new();
+        // On another way, it could have computed anything, and could have ended in any way.
+        if let Some(turned) = turned {
+            let unknown = |name: Arc<str>| turned.makes(&name, None, step.until);
+            outcome.extend(OUTCOME_VARIABLES.map(Arc::from).map(unknown));
+            made.extend(makers.into_keys().map(unknown));
+            self.judge_exits(step, &turned);
+        }
+        values.set(made.iter().chain(&outcome).cloned());
+        made.retain(|_| call.all_out || call.own.all_out || ctx.results_stay_local(element));
+        made.extend(outcome);
+        made.extend(self.mapped(step, &mut values, &call.own.outputs, Some(results)));
+        made.extend(self.mapped(step, &mut values, &call.outputs, Some(results)));
+        made
+    }
+
+    /// A call could have been left by another exit: its flows, or an event that catches what it throws.
+    fn judge_exits(&mut self, step: Step<'_>, turned: &Stale) {
+        let (ctx, element) = (self.ctx, step.visit.element);
+        let next = ctx.state().branch(step.spot.branch).path.get(step.spot.index + 1);
+        let events = &ctx.element(element).boundary;
+        let by_event = next.map(|it| it.element).filter(|it| events.contains(it));
+        let taken = by_event.map_or(Point::Out(element), Point::In);
+        let catches = events.iter().filter(|it| refusals::catches_thrown(ctx, **it));
+        let exits = catches.copied().map(Point::In).chain([Point::Out(element)]);
+        let others: Vec<Point> = exits.filter(|it| *it != taken).collect();
+        let cause = turned.makes(&OUTCOME_VARIABLES[0].into(), None, step.until).1;
+        self.turned.get_or_insert_with(|| turned.clone());
+        self.judge(step, cause, &LeftOut::between(ctx, step.visit, &[taken], &others));
+    }
+
+    /// The variables that mappings make. Each sees those before it. Output mappings also read `results`, and
+    /// what else the visit had for itself, which is gone.
+    pub(super) fn mapped(
+        &self,
+        step: Step<'_>,
+        seen: &mut Values,
+        mappings: &[Mapping],
+        results: Option<&Variables>,
+    ) -> Vec<Made> {
+        let (ctx, branch, mut all) = (self.ctx, step.spot.branch, Vec::new());
+        let is_result = |it: &str| !seen.has(it) && results.is_some_and(|all| all.contains_key(it));
+        let of_results: BTreeSet<_> =
+            ctx.model.read_by_mappings(mappings).filter(|it| is_result(it)).collect();
+        for mapping in mappings.chunks(1) {
+            let Some(name) = mapping[0].target.first().map(|it| Arc::from(it.as_str())) else {
+                continue;
+            };
+            let read = ctx.model.read_by_mappings(mapping);
+            let read = read.filter(|it| seen.has(it) || !of_results.contains(it));
+            let mut read: BTreeSet<_> = read.cloned().collect();
+            // A target with a path keeps its other entries.
+            read.extend((mapping[0].target.len() > 1).then(|| Arc::clone(&name)));
+            let value = || {
+                let is_gone = |it: &Arc<str>| {
+                    *it != name && !seen.has(it) && evaluate::read(ctx, branch, it).is_none()
+                };
+                let mut more = results.cloned().unwrap_or_default();
+                more.extend(seen.known());
+                let mut made = io_mapping::evaluated_with(ctx, branch, mapping, &more).ok()?;
+                made.remove(&name).filter(|_| results.is_none() || !read.iter().any(is_gone))
+            };
+            let made = self.made(step, seen, &read, &name, value);
+            seen.set([made.clone()]);
+            all.push(made);
+        }
+        all
+    }
+}
