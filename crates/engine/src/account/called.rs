@@ -174,6 +174,16 @@ pub(super) fn was_submitted_in(ctx: &Ctx<'_>, ended_at: u64, name: &str) -> bool
     children.any(|child| inside(ctx, *child, is_hers) == Some(true))
 }
 
+/// True if the instance of a call has itself given a variable the value that this had before a change.
+pub(super) fn has_changed_to(ctx: &Ctx<'_>, call: &Visit, change: &rests::Changed) -> bool {
+    let has_it = |there: &Ctx<'_>| {
+        let value = there.state().variable(Instance::ROOT_BRANCH, &change.name);
+        there.state().has_changed_since_start(&change.name)
+            && value.is_some_and(|it| change.was(it))
+    };
+    call.called.iter().any(|child| inside(ctx, *child, has_it) == Some(true))
+}
+
 fn is_rejected(ctx: &Ctx<'_>) -> bool {
     ctx.state().outcome().is_some_and(|it| it.class == OutcomeClass::Rejected)
 }

@@ -6,16 +6,15 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, FieldAccess, Text};
-use expr::Value;
 
 use super::words::{EVERY, is_approval};
-use super::{Point, called, can_approve, locals, refusals, rests, way};
-use crate::back::rules_of;
-use crate::command::{Command, DefinitionRef};
+use super::{Entry, Point, called, can_approve, locals, refusals, rests, way};
+use crate::back::{self, rules_of};
+use crate::command::{Command, DefinitionRef, Variables};
 use crate::ctx::Ctx;
 use crate::element::compensation::has_own_handler;
 use crate::event::DebtKind;
-use crate::instance::Instance;
+use crate::instance::{Activity, Instance};
 use crate::key::LocalId;
 use crate::library::Pick;
 use crate::model::Model;
@@ -206,43 +205,62 @@ pub(crate) fn changed_against_callers(ctx: &Ctx<'_>, branch: LocalId) -> Vec<Str
     changed.retain(|it| {
         guarded.contains(&*it.name)
             || (is_submitted(it) && seen.iter().any(|all| all.contains(&*it.name)))
-            || state.variable(branch, &it.name).is_some_and(|now| outdates_caller(ctx, it, now))
+            || outdates_caller(ctx, it)
     });
     changed.iter().map(|it| it.name.to_string()).collect()
 }
 
-/// True if a choice on the way to the call would be outdated, if the caller had the new value of a variable
-/// that it has handed in.
-fn outdates_caller(ctx: &Ctx<'_>, change: &rests::Changed, now: &Value) -> bool {
-    let Some(parent) = ctx.state().parent() else { return false };
+/// Reads the caller as if it had the new value of a variable that it has handed in. `read` gets its call, and
+/// the variables that this changes there.
+fn as_if_handed_back<T>(
+    ctx: &Ctx<'_>,
+    change: &rests::Changed,
+    read: impl FnOnce(&Ctx<'_>, &Activity, &Variables) -> T,
+) -> Option<T> {
+    let (parent, now) =
+        (ctx.state().parent()?, ctx.state().variable(Instance::ROOT_BRANCH, &change.name)?);
     let found = called::inside(ctx, parent.instance, |caller| {
-        let call = caller.state().activity(parent.call)?;
-        let mut copies = caller.state().variables_seen(call.branch);
+        let (model, state) = (caller.model, caller.state());
+        let call = state.activity(parent.call)?;
+        let mut copies = state.variables_seen(call.branch);
         copies.retain(|name, value| {
             change.was(value)
-                && handed(caller.model, call.element, name).iter().any(|it| **it == *change.name)
+                && handed(model, call.element, name).iter().any(|it| **it == *change.name)
         });
         copies.values_mut().for_each(|it| *it = now.clone());
-        let (model, state) = (caller.model, caller.state());
         let mut then = Ctx::new(model, ctx.library, state, ctx.now, ctx.limits, &Command::Cancel);
         then.set_variables(call.branch, &copies);
-        let is_of_copy = |name: &String| copies.contains_key(name.as_str());
-        let is_free = refusals::carries_one(caller, call.branch, Point::In(call.element));
-        let mut outdated = rests::outdated(&then, Some(call.branch)).into_iter();
-        Some(
-            !is_free
-                && (outdated.any(|it| {
-                    it.element != call.element
-                        && it.names.iter().any(is_of_copy)
-                        && can_approve(
-                            model.definition(),
-                            Point::In(call.element),
-                            Some(it.element),
-                        )
-                }) || changed_against_callers(&then, call.branch).iter().any(is_of_copy)),
-        )
+        Some(read(&then, call, &copies))
     });
-    found.flatten() == Some(true)
+    found.flatten()
+}
+
+/// True if a change would outdate a choice on the way to the call.
+fn outdates_caller(ctx: &Ctx<'_>, change: &rests::Changed) -> bool {
+    let outdates = |caller: &Ctx<'_>, call: &Activity, copies: &Variables| {
+        let (here, is_copy) =
+            (Point::In(call.element), |it: &String| copies.contains_key(it.as_str()));
+        let counts = |it: &Entry| {
+            it.element != call.element
+                && it.names.iter().any(is_copy)
+                && can_approve(caller.model.definition(), here, Some(it.element))
+        };
+        !refusals::carries_one(caller, call.branch, here)
+            && (rests::outdated(caller, Some(call.branch)).iter().any(counts)
+                || changed_against_callers(caller, call.branch).iter().any(is_copy))
+    };
+    as_if_handed_back(ctx, change, outdates) == Some(true)
+}
+
+/// A node of a caller whose work would stay with the old value, if that caller asked again because of a change.
+fn work_left_behind(ctx: &Ctx<'_>, change: &rests::Changed) -> Option<String> {
+    let found = as_if_handed_back(ctx, change, |caller, call, copies| {
+        let mut changed = rests::changed(caller.state(), call.branch, 0, 0);
+        changed.retain(|it| copies.contains_key(&it.name));
+        let own = back::work_left_behind(caller).map(|it| caller.element(it).id.clone());
+        own.or_else(|| changed.iter().find_map(|it| work_left_behind(caller, it)))
+    });
+    found.flatten()
 }
 
 /// The variables whose copies here are not what a caller has approved beside the call since it opened.
@@ -264,7 +282,8 @@ pub(super) fn left_behind_by_callers(ctx: &Ctx<'_>, branch: LocalId) -> Vec<Stri
     found.flatten().unwrap_or_default()
 }
 
-/// Refuses what a person has just changed against a caller, if work can still go out here.
+/// Refuses what a person has just changed against a caller, if work can still go out here, or has gone out and
+/// can't be undone.
 pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejection> {
     let state = ctx.state();
     if !ctx.is_by_person
@@ -273,26 +292,31 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
     {
         return Ok(());
     }
-    let ahead = super::can_reach(
-        ctx.model.definition(),
-        super::tokens(state).into_iter().map(|it| it.1),
-        None,
-    );
-    let mut out = ahead.iter().map(|it| ctx.element(it.element()));
-    let Some(out) = out
-        .find(|it| super::goes_out(&it.kind) && !matches!(it.kind, ElementKind::CallActivity(_)))
-    else {
+    let names = changed_against_callers(ctx, Instance::ROOT_BRANCH);
+    if names.is_empty() {
         return Ok(());
-    };
-    let why = "a decision in a calling process rests on it, and it would go out here; return to the approver to change it";
-    let changed = changed_against_callers(ctx, Instance::ROOT_BRANCH).into_iter();
-    let fields: Vec<_> =
-        changed.filter(|it| state.changed_at(it) > before.revision()).map(|it| (it, why)).collect();
-    if fields.is_empty() {
-        Ok(())
-    } else {
-        Err(Rejection::FieldNotAllowed { node: out.id.clone(), fields })
     }
+    let mut changed = rests::changed(state, Instance::ROOT_BRANCH, 0, 0);
+    changed.retain(|it| {
+        state.changed_at(&it.name) > before.revision()
+            && names.iter().any(|name| **name == *it.name)
+    });
+    let mut from: Vec<Point> = super::tokens(state).into_iter().map(|it| it.1).collect();
+    // If a node here is asked again, the work behind it is ahead again.
+    from.extend(rests::outdated(ctx, None).iter().map(|it| Point::In(it.element)));
+    let ahead = super::can_reach(ctx.model.definition(), from, None).into_iter();
+    let out = ahead
+        .map(|it| ctx.element(it.element()))
+        .find(|it| super::goes_out(&it.kind) && !matches!(it.kind, ElementKind::CallActivity(_)));
+    let refused = changed.iter().filter_map(|it| {
+        let (node, why) = match out {
+            Some(out) => (out.id.clone(), "a decision in a calling process rests on it, and it would go out here; return to the approver to change it"),
+            None => (work_left_behind(ctx, it)?, "a decision in a calling process rests on it, and this work has gone out since; return to the approver to change it"),
+        };
+        Some((node, (it.name.to_string(), why)))
+    });
+    let (nodes, fields): (Vec<_>, Vec<_>) = refused.unzip();
+    nodes.into_iter().next().map_or(Ok(()), |node| Err(Rejection::FieldNotAllowed { node, fields }))
 }
 
 /// The variables of a called instance that approvals on the way to its call rest on.

@@ -14,15 +14,39 @@ use crate::data::evaluate::DECISIONS;
 use crate::flow::route;
 use crate::instance::{DECISION, Visit};
 use crate::key::LocalId;
+use crate::model;
 
 /// The variables because of which the lines of a visit would now lead to people whom they left out.
 pub(super) fn outdated_by(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
-    let (Some(choice), state) = (&visit.decision, ctx.state()) else { return Vec::new() };
+    let (mut names, seen) = inputs_now(ctx, branch, visit);
+    if names.is_empty() {
+        return names;
+    }
+    let state = ctx.state();
     let is_by_submit = |name: &Arc<str>| {
         let changes = state.account().changes_since(visit.gave);
         let mut submits = changes.filter(|it| it.writer.as_ref().is_some_and(|it| it.is_submit));
         submits.any(|it| it.before.iter().any(|it| it.0 == *name))
     };
+    let left_out = LeftOut::by_lines(ctx, visit, &would_take(ctx, branch, visit, Some(&seen)));
+    let for_any = left_out.guards_result(ctx);
+    names.retain(|name| for_any || left_out.is_concerned(ctx, name, Some(is_by_submit(name))));
+    // Whatever has turned the lines, the other way may guard something else that has changed.
+    if names.is_empty() && !left_out.near.is_empty() {
+        let changed = rests::changed(state, branch, visit.gave.max(visit.left), 0).into_iter();
+        let changed = changed.filter(rests::Changed::was_set).map(|it| it.name);
+        names.extend(changed.filter(|name| left_out.is_concerned(ctx, name, None)));
+    }
+    names
+}
+
+/// The variables that the lines of a visit read and that have changed since, and all that the lines would see now.
+pub(super) fn inputs_now(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    visit: &Visit,
+) -> (Vec<Arc<str>>, Variables) {
+    let (Some(choice), state) = (&visit.decision, ctx.state()) else { return Default::default() };
     // The local variables of a later node are not what these lines would read.
     let now = |name: &str| state.held_by(state.holder_around(branch, name)?)?.get(name);
     let differs = |name: &&Arc<str>| {
@@ -30,15 +54,10 @@ pub(super) fn outdated_by(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<
             && state.changed_at(name) > visit.gave.max(visit.left)
             && now(name) != choice.inputs.get(*name)
     };
-    let mut names: Vec<Arc<str>> = read_at(ctx, visit.element).filter(differs).cloned().collect();
-    if names.is_empty() {
-        return names;
-    }
+    let names: Vec<Arc<str>> = read_at(ctx, visit.element).filter(differs).cloned().collect();
     let mut seen = choice.inputs.clone();
     seen.extend(names.iter().map(|it| (it.clone(), now(it).cloned().unwrap_or(Value::Null))));
-    let left_out = LeftOut::by_lines(ctx, visit, &would_take(ctx, branch, visit, Some(&seen)));
-    names.retain(|name| left_out.is_concerned(ctx, name, Some(is_by_submit(name))));
-    names
+    (names, seen)
 }
 
 /// The variables that the lines of an element read.
@@ -115,6 +134,16 @@ impl LeftOut {
         Self { near: near.into_iter().collect(), far: far.into_iter().collect() }
     }
 
+    /// True if a task on the other way guards what a script or a mapping makes. Any variable may go into that.
+    fn guards_result(&self, ctx: &Ctx<'_>) -> bool {
+        let mut results = ctx.model.definition().elements.iter().flat_map(model::results);
+        ctx.model.guards_derived()
+            && results.any(|name| {
+                ctx.model.guarded().contains(name)
+                    && self.near.iter().any(|it| concerns(ctx, *it, name, false))
+            })
+    }
+
     /// True if a change of a variable concerns people here, or if it is guarded and the other way refuses the
     /// request. `is_by_submit` is None if nobody knows whether the choice would differ. Then only guards count.
     pub(super) fn is_concerned(
@@ -130,10 +159,11 @@ impl LeftOut {
     }
 }
 
-/// True for an element that sets variables or throws something without a person.
+/// True for an element that sets variables or throws something, or whose decision is read by its name.
 fn has_results(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     let it = ctx.element(element);
     computed::gives(it)
+        || (matches!(it.kind, ElementKind::UserTask(_)) && ctx.model.reads_by_name(it))
         || goes_out(&it.kind)
         || !it.extras().outputs.is_empty()
         || matches!(&it.kind, ElementKind::ThrowEvent(throws) if !throws.is_empty())
@@ -145,7 +175,7 @@ pub(super) fn all(ctx: &Ctx<'_>) -> impl Iterator<Item = ElementIndex> {
 }
 
 /// True if any task of the process, or of one that it calls, guards a variable.
-pub(super) fn is_guarded(ctx: &Ctx<'_>, name: &str) -> bool {
+pub(crate) fn is_guarded(ctx: &Ctx<'_>, name: &str) -> bool {
     all(ctx).any(|it| concerns(ctx, it, name, false))
 }
 

@@ -76,6 +76,8 @@ struct Walk<'w, 'a> {
     /// The visits whose choices count.
     spots: &'w [Spot],
     values: Values,
+    /// In a called instance: the step of the caller that has to be done again for anything here.
+    call: Option<usize>,
     /// The first step that has computed each variable.
     makers: BTreeMap<Arc<str>, usize>,
     /// The cause of the first choice that may come out differently.
@@ -99,7 +101,7 @@ struct Step<'s> {
 impl<'w, 'a> Walk<'w, 'a> {
     fn new(ctx: &'w Ctx<'a>, values: Values) -> Self {
         let (changed, makers, found) = Default::default();
-        Self { ctx, changed, spots: &[], values, makers, turned: None, found }
+        Self { ctx, changed, spots: &[], values, call: None, makers, turned: None, found }
     }
 
     /// Returns the visit of each step.
@@ -107,7 +109,7 @@ impl<'w, 'a> Walk<'w, 'a> {
         let (state, mut steps, mut hidden) = (self.ctx.state(), Vec::new(), Vec::new());
         for (branch, index, leaves) in state.passages() {
             let spot = Spot { branch, index };
-            let (visit, number) = (spot.visit(state), steps.len());
+            let (visit, number) = (spot.visit(state), self.call.unwrap_or(steps.len()));
             let at = if leaves { visit.gave.max(visit.left) } else { entered_at(state, spot) };
             // A run takes no flow, so nobody knows where its own writes end.
             let until = if leaves && visit.left == 0 { u64::MAX } else { at };
@@ -261,10 +263,12 @@ impl<'w, 'a> Walk<'w, 'a> {
     /// [`choices::outdated_by`].
     fn choose(&mut self, step: Step<'_>) {
         let (ctx, visit) = (self.ctx, step.visit);
-        let Some(choice) = &visit.decision else { return };
+        if visit.decision.is_none() {
+            return;
+        }
         let read = || choices::read_at(ctx, visit.element);
         let Some(cause) = self.values.cause(read()) else { return };
-        let mut values = choice.inputs.clone();
+        let (_, mut values) = choices::inputs_now(ctx, step.spot.branch, visit);
         values.extend(self.seen(step, step.at).known());
         let values = Some(&values).filter(|_| cause.is_known());
         let flows = choices::would_take(ctx, step.spot.branch, visit, values);

@@ -94,6 +94,11 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
     });
     let mut nodes: Vec<ElementIndex> = asked_again(ctx).collect();
     nodes.extend(outdated(ctx, branch).iter().map(|it| it.element));
+    // Another token may still bring a temporary step to a node that this one has passed.
+    let steps = state.inserted().iter().filter(|(id, _)| state.account().visits_before(**id) > 0);
+    let is_behind =
+        |node: &ElementIndex| still_to_come(definition, &[Point::Out(*node)]).contains(&element);
+    nodes.extend(steps.map(|(_, it)| it.element).filter(is_behind));
     // The flow has gone back to before these forks, and this branch has stayed.
     let regions = state.branches_around(branch).map(|it| state.branch(it).region);
     let forks = regions.filter(|it| state.is_aside(*it)).filter_map(|it| state.region(it).element);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Repeat, Text};
 use expr::Value;
 
-use super::{Entry, Point, calls, can_reach, rests, way};
+use super::{Entry, Point, calls, can_reach, choices, elsewhere, rests, way};
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::event::DebtKind;
@@ -102,10 +102,10 @@ pub(super) fn of_holder(
 }
 
 /// Refuses what a person has just written to a local copy of guarded data, if the copy and its source would
-/// then disagree: the copy was approved as part of its source and can go out, or the person approves a value that
+/// then disagree: the copy can go out although only its source is guarded, or the person approves a value that
 /// never leaves their task.
 pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejection> {
-    if !ctx.is_by_person || ctx.model.guarded().is_empty() {
+    if !ctx.is_by_person {
         return Ok(());
     }
     for change in ctx.state().account().changes_since(before.revision()) {
@@ -122,8 +122,9 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
             .then_some(
                 "it is a copy that stays with this task, so the process would keep the old value",
             ),
-            _ => is_approved_copy(ctx, branch, element, name)
-                .then_some("it is a copy of approved data; return to the approver to change that"),
+            _ => is_guarded_outside(ctx, branch, element, name).then_some(
+                "it is a copy of guarded data, and would go out here; change that data instead",
+            ),
         };
         let fields: Vec<_> =
             copies.filter_map(|it| Some((it.0.to_string(), why(&it.0)?))).collect();
@@ -145,12 +146,15 @@ fn comes_back(ctx: &Ctx<'_>, element: ElementIndex, name: &str) -> bool {
     ctx.model.read_by_mappings(&extras.outputs).chain(collected).any(|it| &**it == name)
 }
 
-/// True for a local variable of a sub-process that is made of what was approved before it, and that nobody in it
-/// guards.
-fn is_approved_copy(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, name: &str) -> bool {
-    let mut approved = calls::approved_in_family(ctx, branch).into_iter();
-    !is_guarded_in(ctx, element, name)
-        && approved.any(|it| made_of(ctx.model, element, &it).iter().any(|it| it == name))
+/// True for a local variable of a sub-process that can go out there unapproved: it is made of what is guarded
+/// outside, and nobody inside guards it.
+fn is_guarded_outside(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex, name: &str) -> bool {
+    let approved = calls::approved_in_family(ctx, branch);
+    let is_source = |it: &str| made_of(ctx.model, element, it).iter().any(|it| it == name);
+    let is_guarded = |it: &str| approved.contains(it) || choices::is_guarded(ctx, it);
+    elsewhere::may_wait(ctx, element)
+        && !is_guarded_in(ctx, element, name)
+        && ctx.state().variables_seen(branch).keys().any(|it| is_source(it) && is_guarded(it))
 }
 
 /// The approvals on the way to work whose variables a local one hides there, which the file does not draw.

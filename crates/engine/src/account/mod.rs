@@ -13,7 +13,7 @@ pub(crate) mod words;
 pub(crate) mod refusals;
 mod trail;
 pub(crate) mod rests;
-mod choices;
+pub(crate) mod choices;
 mod derived;
 pub(crate) mod locals;
 pub(crate) mod calls;

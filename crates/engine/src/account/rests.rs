@@ -290,7 +290,12 @@ fn of_call(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, opened_at: u64) -> Vec
     let is_later = |it: &Changed| {
         visit.left > 0 && state.account().was_changed(&it.name, visit.left.max(since), u64::MAX)
     };
+    // The called instance may have gone on with a value that the caller had only for a while.
+    let mut later =
+        if visit.left > 0 { changed(state, branch, visit.left.max(since), 0) } else { Vec::new() };
+    later.retain(|it| called::has_changed_to(ctx, visit, it));
     let mut changed = changed(state, branch, since, visit.gave);
+    changed.append(&mut later);
     changed.retain(|it| {
         let was_there =
             it.was_set() || (is_later(it) && calls::names_as_guarded(ctx, node, &it.name));

@@ -6,7 +6,10 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, ElementKind};
 
 use super::target::Spot;
-use super::{earlier_people, effects, event_branches, leave, rules_of, straight_back, undo};
+use super::{
+    earlier_people, effects, event_branches, leave, rules_of, straight_back, take_back_results,
+    undo,
+};
 use crate::account::{self, Entry, Point, refusals, rests};
 use crate::approval;
 use crate::ctx::{Ctx, Move};
@@ -94,6 +97,20 @@ fn received(ctx: &Ctx<'_>, at: Spot) -> Option<ElementIndex> {
     account::elsewhere::waits_for_event(ctx, Point::In(element)).then_some(element)
 }
 
+/// An element whose work has gone out since the oldest node that is to be asked again, and can't be undone.
+pub(crate) fn work_left_behind(ctx: &Ctx<'_>) -> Option<ElementIndex> {
+    stays(ctx, outdated(ctx)?.1)
+}
+
+/// The same since a visit.
+fn stays(ctx: &Ctx<'_>, from: Spot) -> Option<ElementIndex> {
+    if !effects::is_writable(ctx) {
+        return gone_out(ctx, from);
+    }
+    let sent = begun(ctx, from).into_iter().find(|it| account::calls::sends_for_good(ctx, *it));
+    sent.or(received(ctx, from))
+}
+
 /// The elements from a visit on whose work has begun.
 fn begun(ctx: &Ctx<'_>, from: Spot) -> Vec<ElementIndex> {
     let state = ctx.state();
@@ -121,10 +138,8 @@ fn may_repeat(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
 /// True if a change has come with a decision, and handlers undo all the work that has gone out since a visit.
 fn is_undone_first(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
     entry.names.iter().any(|name| ctx.state().writer_of(name).is_some())
-        && effects::is_writable(ctx)
         && gone_out(ctx, to).is_some()
-        && received(ctx, to).is_none()
-        && !begun(ctx, to).iter().any(|it| account::calls::sends_for_good(ctx, *it))
+        && stays(ctx, to).is_none()
 }
 
 /// The engine does not repeat by itself what has gone out, nor the step of the file that has made the
@@ -271,6 +286,8 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
         _ => None,
     };
     let visits = event_branches::with(state, leave::visits_from(state, branch, to.index));
+    let undone = visits.iter().map(|it| it.visit(state)).filter(|_| plan.is_none());
+    let results = take_back_results::of(ctx, undone);
     let told = entry.told(ctx);
     let is_outdated = entry.kind == DebtKind::Value;
     let reason =
@@ -293,6 +310,7 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
     ctx.warn(ASKED_AGAIN, Some(entry.element), format!("{told}: the flow goes back there{more}"));
     let stays = &BTreeSet::new();
     undo::Left { branch, kept: to.index, stays, operator: "", reason: Some(&reason) }.leave(ctx);
+    results.give(ctx, &[]);
     undo::start_all(ctx);
     // The people of a task that was about to open are not those of the next one.
     if is_task || ctx.state().branch(branch).readmission.is_some() {

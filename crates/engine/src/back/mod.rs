@@ -4,6 +4,7 @@
 //! facts as ordinary steps. So a plan and its execution are the same code.
 
 mod ask_again;
+mod take_back_results;
 mod reopen_around;
 mod ended_sub_process;
 mod ended_call;
@@ -35,7 +36,7 @@ pub(crate) mod effects;
 
 pub use ask_again::changed_names;
 pub(crate) use ask_again::{
-    ASKED_AGAIN, for_debt as ask_again, go_back_if_due, holds_up, is_asked_again,
+    ASKED_AGAIN, for_debt as ask_again, go_back_if_due, holds_up, is_asked_again, work_left_behind,
 };
 pub(crate) use correct::{correct, reopen};
 pub(crate) use end_instance::{

@@ -76,6 +76,11 @@ impl GivenBack {
         Self { values, writes: undone.into_iter().collect() }
     }
 
+    /// These values, where no writes are kept.
+    pub(super) fn only(values: BTreeMap<Holder, BTreeMap<Arc<str>, Option<Value>>>) -> Self {
+        Self { values, writes: Vec::new() }
+    }
+
     /// A variable as a branch will see it.
     pub(super) fn seen<'a>(
         &'a self,
@@ -90,9 +95,6 @@ impl GivenBack {
 
     /// Restores the values, if their holders still exist or are among the scopes that open `again`.
     pub(super) fn give(self, ctx: &mut Ctx<'_>, again: &[LocalId]) {
-        if self.writes.is_empty() {
-            return;
-        }
         for (holder, given) in self.values {
             let is_held = match holder {
                 Holder::Region(region) => {
@@ -125,6 +127,8 @@ impl GivenBack {
                 }
             }
         }
-        ctx.emit(WritesUndone { writes: self.writes });
+        if !self.writes.is_empty() {
+            ctx.emit(WritesUndone { writes: self.writes });
+        }
     }
 }

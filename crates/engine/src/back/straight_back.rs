@@ -23,6 +23,7 @@ use crate::flow::{join, route};
 use crate::instance::{DECISION, Instance, Task, Visit};
 use crate::key::LocalId;
 
+use super::take_back_results;
 use super::target::Spot;
 
 /// Code of the warning that the flow passes all nodes again although it should go straight back.
@@ -65,6 +66,10 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
         && passed.any(|(_, it)| calls::sends(ctx, it.element));
     if let Some(why) = (!keeps_work).then(|| obstacle(ctx, branch, &plan, target)).flatten() {
         warn(ctx, target, &why);
+        if ctx.state().account().went_back_by_itself() {
+            let between = plan.between.iter().flat_map(|it| in_order(ctx.state(), branch, it));
+            take_back_results::of(ctx, between.map(|it| it.1)).give(ctx, &[]);
+        }
         return false;
     }
     ctx.emit(WentStraightBack { branch });

@@ -26,6 +26,8 @@ use crate::key::{Key, LocalId};
 
 /// Of a larger value only a digest is kept.
 const KEPT_BYTES_MAX: usize = 512;
+/// How a digest begins.
+const DIGEST: &str = "\0sha256:";
 
 /// The account of an instance. Its numbers are revisions.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -120,13 +122,24 @@ pub(crate) fn kept(value: &Value) -> Value {
         return value.clone();
     }
     let digest = Sha256::digest(value.to_json().to_string());
-    Value::from(digest.iter().map(|byte| char::from(*byte)).collect::<String>().as_str())
+    let text: String = DIGEST.chars().chain(digest.iter().map(|byte| char::from(*byte))).collect();
+    Value::from(text.as_str())
+}
+
+/// True for a value of which [`kept`] has only the digest.
+pub(crate) fn is_digest(value: &Value) -> bool {
+    matches!(value, Value::String(text) if text.starts_with(DIGEST))
 }
 
 impl Account {
     /// The changes after a revision, oldest first.
     pub(crate) fn changes_since(&self, revision: u64) -> impl Iterator<Item = &Change> {
         self.changes.iter_from(revision.saturating_add(1)).map(|(_, change)| change.as_ref())
+    }
+
+    /// The changes from a revision on, each with its own.
+    pub(crate) fn changes_at(&self, revision: u64) -> impl Iterator<Item = (u64, &Change)> {
+        self.changes.iter_from(revision).map(|(at, change)| (*at, change.as_ref()))
     }
 
     /// True if a variable changed between two revisions.

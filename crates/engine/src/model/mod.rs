@@ -92,9 +92,7 @@ impl Model {
         let (feel, uel) = (BTreeMap::new(), BTreeMap::new());
         let guarded = guarded(&definition);
         let guards_derived = definition.elements.iter().any(|it| {
-            let mapped = it.extras().outputs.iter().filter_map(|it| it.target.first());
-            let mut made = locals(it).chain(mapped).map(String::as_str).chain(computed::makes(it));
-            made.any(|it| guarded.contains(it))
+            locals(it).map(String::as_str).chain(results(it)).any(|it| guarded.contains(it))
         });
         let gives_back = rules(&definition).any(|rules| rules.back.restore);
         let has_calls =
@@ -410,6 +408,12 @@ fn rules(definition: &Definition) -> impl Iterator<Item = &Approval> {
 fn guarded(definition: &Definition) -> BTreeSet<String> {
     let rules = rules(definition);
     rules.flat_map(|rules| rules.guarded.iter().cloned()).collect()
+}
+
+/// The names of the variables that the script, the table or the output mappings of an element set.
+pub(crate) fn results(element: &bpmn::Element) -> impl Iterator<Item = &str> {
+    let mapped = element.extras().outputs.iter().filter_map(|it| it.target.first());
+    mapped.map(String::as_str).chain(computed::makes(element))
 }
 
 /// The names of the local variables that an element begins with.

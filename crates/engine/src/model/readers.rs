@@ -254,6 +254,11 @@ impl Model {
         self.readers.iter().any(|it| it.texts.iter().any(|it| it == word))
     }
 
+    /// True if an expression reads the decision of a task in `decisions`.
+    pub(crate) fn reads_by_name(&self, task: &Element) -> bool {
+        self.readers.iter().any(|it| it.reads(task, false))
+    }
+
     /// True if any expression that chooses or computes reads `decision`.
     pub(crate) fn reads_decision(&self) -> bool {
         self.readers.iter().any(|it| it.reads_last)

@@ -245,3 +245,44 @@ fn an_approver_does_not_change_a_copy_that_stays_with_the_task() {
     family.caller("complete a user=cfo $amount=100");
     assert_eq!(family.state(), "b");
 }
+
+#[test]
+fn a_flag_of_the_first_round_does_not_decide_the_second() {
+    let process = format!(
+        "start s -> k\n{}\nflow k -> a\nuser a who=cfo +guarded=amount -> h
+        xor h -> l [= decision = \"approve\"], g default\n{}\nflow l -> g
+        xor g -> b [= ok], no default\nend no outcome=no rejected\n{BUY} outcome=paid",
+        computes("k", "ok", "false"),
+        computes("l", "ok", "true")
+    );
+    for (word, wanted) in [("approve", "pay"), ("reject", "rejected no")] {
+        let mut family = Family::start(&process, IDLE);
+        family.caller("complete a user=cfo");
+        assert_eq!(after_change(&mut family, 90_000), "a");
+        family.caller(&format!("complete a user=cfo decision={word}"));
+        assert_eq!(family.state(), wanted);
+    }
+}
+
+#[test]
+fn a_script_that_the_new_way_passes_by_leaves_nothing() {
+    let process = format!(
+        "start s -> h\nxor h -> k [= amount < 1000], g default\n{}\nflow k -> g\n{}\n{BUY}",
+        computes("k", "small", "true"),
+        THRESHOLD.replace("big", "small != true")
+    );
+    assert_eq!(after_change(&mut Family::start(&process, IDLE), 90_000), "ceo");
+}
+
+#[test]
+fn a_line_that_an_unguarded_variable_turns_does_not_hide_a_guarded_change() {
+    let process = format!(
+        "start s -> z\nuser z -> h\nxor h -> g [= kind = \"capex\"], b default\n{}\n{BUY}",
+        THRESHOLD.replace("big", "amount > 1000")
+    );
+    for (writes, wanted) in [("$kind=capex", "pay"), ("$kind=capex $amount=90000", "ceo")] {
+        let mut family = Family::start(&process, IDLE);
+        family.caller(&format!("complete z $kind=opex; complete b user=bob {writes}"));
+        assert_eq!(family.state(), wanted);
+    }
+}

@@ -397,3 +397,30 @@ fn other_branches_wait_while_the_refusal_of_a_call_is_on_its_way() {
         assert_eq!(family.state(), "rejected no");
     }
 }
+
+#[test]
+fn a_call_is_made_again_if_its_people_saw_a_value_that_the_caller_had_for_a_while() {
+    let caller = "start s -> f\nand f -> a, c
+        user a assignee=ann +guarded=amount back.outOfParallel=true -> j
+        CALL\nflow c -> j\nand j -> e\nend e";
+    let mut family = Family::start(caller, "start s -> b\nuser b assignee=bob -> e\nend e");
+    family.caller("return a user=ann to=initiator siblings=keep $amount=900");
+    family.child("complete b user=bob $amount=900");
+    family.caller("complete s user=ines $amount=100; complete a user=ann");
+    assert_eq!(family.members.len(), 3, "{}", family.state());
+}
+
+#[test]
+fn nobody_in_a_call_changes_an_amount_that_its_caller_has_paid_for_good() {
+    let undone = "boundary u on=pay compensate=refund\njob refund undoes";
+    for (handler, is_refused) in [("", true), (undone, false)] {
+        let caller = format!(
+            "start s -> a\nuser a who=cfo +guarded=amount -> pay\njob pay -> c\n{handler}
+            CALL\nflow c -> e\nend e"
+        );
+        let mut family = Family::start(&caller, "start s -> d\nuser d assignee=dan -> e\nend e");
+        family.caller("complete a user=cfo; complete-job pay");
+        let printed = family.child("complete d user=dan $amount=900");
+        assert_eq!(printed.starts_with("! FIELD_NOT_ALLOWED"), is_refused, "{printed}");
+    }
+}

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{CallActivity, ElementKind, Mapping, Repeat};
+use bpmn::{CallActivity, ElementKind, Mapping, Repeat, ServiceTask};
 use expr::Value;
 
 use super::stale::{Made, Stale, Values};
@@ -17,6 +17,7 @@ use crate::data::computed::{self, Anew};
 use crate::data::evaluate::{self, DECISIONS};
 use crate::element::{business_rule_task, io_mapping};
 use crate::instance::{DECISION, Doer, OUTCOME_VARIABLES};
+use crate::model;
 
 impl Walk<'_, '_> {
     /// What a visit has set around itself.
@@ -68,6 +69,13 @@ impl Walk<'_, '_> {
         let Some(Anew { mut read, gives }) = anew.flatten() else {
             return names.into_iter().map(|name| (name, None)).collect();
         };
+        // With another decision than it had, a script may not come to all that it reads.
+        if let ElementKind::ServiceTask(service) = &source.kind
+            && let ServiceTask::Expression { expression, .. } = service.as_ref()
+        {
+            let is_own = |name: &Arc<str>| model::locals(source).any(|it| **it == **name);
+            read.extend(ctx.model.read_by(expression).filter(|it| !is_own(it)).cloned());
+        }
         // A target with a path keeps its other entries.
         let nested = source.extras().outputs.iter().filter(|it| it.target.len() > 1);
         read.extend(nested.map(|it| it.target[0].as_str().into()));
@@ -161,8 +169,9 @@ impl Walk<'_, '_> {
         self.mapped(step, &mut given, &call.inputs, None);
         let given = given.handed_in(&names);
         let walk = |there: &Ctx<'_>| {
-            let mut walk = Walk::new(there, given);
-            if !walk.values.is_empty() {
+            let (changed, call) = (self.changed.clone(), Some(step.number));
+            let mut walk = Walk { changed, call, ..Walk::new(there, given) };
+            if !walk.values.is_empty() || there.state().account().has_changes() {
                 walk.run();
                 walk.values.forget_replaced(there.state(), u64::MAX);
             }
