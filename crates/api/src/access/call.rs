@@ -362,6 +362,6 @@ impl Call {
     }
 
     fn is_plain(&self) -> bool {
-        self.refusal.is_none() && self.has_right() && !self.is_audited() && self.sees_all(None)
+        self.refusal.is_none() && self.has_right() && !self.is_audited() && !censor::is_needed(self)
     }
 }
