@@ -65,9 +65,12 @@ async fn whole(call: &Call, message: &mut DynamicMessage) -> Answered<bool> {
     let sights = || call.sights.lock().unwrap_or_else(PoisonError::into_inner).clone();
     let (of_call, mut keys) = (sights(), BTreeSet::new());
     collect(message, &mut keys);
-    try_join_all(keys.into_iter().map(|key| call.sight(key))).await?;
+    let found = try_join_all(keys.iter().map(|key| call.sight(*key))).await?;
+    // A call that sees all keeps no sights of its own.
+    let mut all = sights();
+    all.extend(keys.into_iter().map(Key::instance).zip(found));
     let around = of_call.values().flatten().next().filter(|_| of_call.len() == 1);
-    Ok(censor(call, &sights(), around.map(|it| &**it), message))
+    Ok(censor(call, &all, around.map(|it| &**it), message))
 }
 
 fn inner(message: &DynamicMessage) -> impl Iterator<Item = &DynamicMessage> {
