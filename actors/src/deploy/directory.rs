@@ -158,8 +158,8 @@ fn too_much(message: String) -> Failure {
 }
 
 fn removes_many(TooMany { count, what }: &TooMany) -> Failure {
-    let message = format!("it would remove {what}, which are not in the file");
-    let hint = format!("complete the file, or send removes_max={count} if they are to go");
+    let message = format!("it would {what}");
+    let hint = format!("complete the data, or allow it with removes_max={count}");
     refused("directory-removes-many", message, hint)
 }
 

@@ -175,7 +175,10 @@ function Setting({
 export function Myself() {
   const { user, rights } = session.value;
   const signOut = () =>
-    send('/auth/sign-out', { method: 'POST' }).then(() => (sessionStorage.clear(), location.assign('/')), toastProblem);
+    send<{ location: string } | null>('/auth/sign-out', { method: 'POST' }).then(
+      next => (sessionStorage.clear(), location.assign(next?.location ?? '/')),
+      toastProblem,
+    );
   return (
     <Dialog title={nameOf(user)}>
       <div class="asks">

@@ -1,5 +1,7 @@
 //! Reads the people, groups and departments of a company from LDAP.
 
+mod dn;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::path::PathBuf;
@@ -9,6 +11,7 @@ use ldap3::adapters::{Adapter, EntriesOnly, PagedResults};
 use ldap3::{Ldap, LdapConnAsync, LdapConnSettings, Scope, SearchEntry};
 use serde::{Deserialize, Serialize};
 
+use self::dn::plain;
 use crate::{secret, tls};
 
 /// Longest time of one reading.
@@ -16,7 +19,15 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 const PAGE_ENTRIES: i32 = 500;
 /// Most entries that one filter may find.
 const ENTRIES_MAX: usize = 100_000;
-const ATTRIBUTES: [&str; 12] = [
+/// Most values of one attribute that are read in ranges.
+const VALUES_MAX: usize = 1_000_000;
+/// How many may leave at once if the setting is left out.
+const REMOVES_DEFAULT: u32 = 10;
+/// The bit of `userAccountControl` for a disabled account.
+const ACCOUNT_DISABLED: u64 = 2;
+/// Active Directory counts time from 1601.
+const FROM_1601_TO_1970_MS: u64 = 11_644_473_600_000;
+const ATTRIBUTES: [&str; 17] = [
     "cn",
     "ou",
     "displayName",
@@ -29,6 +40,11 @@ const ATTRIBUTES: [&str; 12] = [
     "uniqueMember",
     "memberUid",
     "preferredLanguage",
+    "userAccountControl",
+    "accountExpires",
+    "nsAccountLock",
+    "primaryGroupID",
+    "primaryGroupToken",
 ];
 
 type Read<T> = Result<T, Box<dyn Error + Send + Sync>>;
@@ -49,8 +65,7 @@ pub struct LdapConfig {
     id_attribute: String,
     /// Pause between two readings.
     pub pause_seconds: u64,
-    /// How many may leave at once, beyond a tenth.
-    pub removes_max: u32,
+    removes_max: u32,
 }
 
 impl Default for LdapConfig {
@@ -66,7 +81,7 @@ impl Default for LdapConfig {
             departments: "(objectClass=organizationalUnit)".into(),
             id_attribute: "uid".into(),
             pause_seconds: 300,
-            removes_max: 10,
+            removes_max: REMOVES_DEFAULT,
         }
     }
 }
@@ -95,6 +110,8 @@ pub struct Employee {
     pub department: Option<String>,
     /// The manager.
     pub leader: Option<String>,
+    /// True if the account is disabled or has expired.
+    pub is_locked: bool,
 }
 
 /// A department in LDAP.
@@ -110,10 +127,6 @@ pub struct OrgUnit {
 /// Entries by their plain distinguished names.
 type Entries = BTreeMap<String, SearchEntry>;
 
-fn plain(dn: &str) -> String {
-    dn.to_lowercase().replace(", ", ",")
-}
-
 fn all<'a>(entry: &'a SearchEntry, name: &'a str) -> impl Iterator<Item = &'a String> {
     entry
         .attrs
@@ -126,6 +139,82 @@ fn first(entry: &SearchEntry, names: &[&str]) -> Option<String> {
     names.iter().find_map(|name| all(entry, name).next().cloned())
 }
 
+fn is_locked(entry: &SearchEntry, now_ms: u64) -> bool {
+    let number = |name| all(entry, name).next()?.parse::<u64>().ok();
+    // The unit is 100 ns, and 0 is never.
+    let end_ms = number("accountExpires").filter(|it| *it > 0).map(|it| it / 10_000);
+    number("userAccountControl").is_some_and(|it| it & ACCOUNT_DISABLED != 0)
+        || end_ms.is_some_and(|it| it <= now_ms + FROM_1601_TO_1970_MS)
+        || all(entry, "nsAccountLock").any(|it| it.eq_ignore_ascii_case("true"))
+}
+
+/// How a group names a member.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Member {
+    Entry(String),
+    Id(String),
+    /// Active Directory does not list those whose primary group it is. They have its number.
+    Primary(String),
+}
+
+/// The groups that name each member.
+fn memberships(groups: &Entries) -> BTreeMap<Member, Vec<&String>> {
+    let mut found = BTreeMap::<_, Vec<_>>::new();
+    for (dn, group) in groups {
+        let entries = all(group, "member")
+            .map(String::as_str)
+            .chain(all(group, "uniqueMember").map(|it| dn::without_uid(it)));
+        let members = entries
+            .map(|it| Member::Entry(plain(it)))
+            .chain(all(group, "memberUid").map(|it| Member::Id(it.to_lowercase())))
+            .chain(all(group, "primaryGroupToken").cloned().map(Member::Primary));
+        members.for_each(|it| found.entry(it).or_default().push(dn));
+    }
+    found
+}
+
+/// Moves the values of `member;range=0-1499` to `member`. Returns the attributes that have the next ranges.
+fn take_ranges(entry: &mut SearchEntry) -> Read<Vec<String>> {
+    let ranged =
+        Vec::from_iter(entry.attrs.extract_if(|name, _| name.to_lowercase().contains(";range=")));
+    let mut next = Vec::new();
+    for (description, values) in ranged {
+        let name = description.split(';').next().unwrap_or_default();
+        let known = entry.attrs.entry(name.to_owned()).or_default();
+        known.extend(values);
+        let last = description.rsplit('-').next().unwrap_or_default();
+        if last == "*" {
+            continue;
+        }
+        if last.parse::<usize>().ok() != known.len().checked_sub(1) || known.len() > VALUES_MAX {
+            return Err(
+                format!("{} has too many values, or a gap, at {description}", entry.dn).into()
+            );
+        }
+        next.push(format!("{name};range={}-*", known.len()));
+    }
+    Ok(next)
+}
+
+/// Active Directory sends at most 1,500 values of an attribute at a time.
+async fn read_ranges(ldap: &mut Ldap, entry: &mut SearchEntry) -> Read<()> {
+    let mut wanted = take_ranges(entry)?;
+    while let Some(range) = wanted.pop() {
+        let (found, _) =
+            ldap.search(&entry.dn, Scope::Base, "(objectClass=*)", [&range]).await?.success()?;
+        let attributes = found.into_iter().flat_map(|it| SearchEntry::construct(it).attrs);
+        let more = Vec::from_iter(attributes.filter(|it| it.0.contains(';') && !it.1.is_empty()));
+        if more.is_empty() {
+            return Err(
+                format!("{} has no {range}; it may have changed meanwhile", entry.dn).into()
+            );
+        }
+        entry.attrs.extend(more);
+        wanted.extend(take_ranges(entry)?);
+    }
+    Ok(())
+}
+
 /// The departments above an entry, nearest first.
 fn above<'a>(dn: &'a str, units: &'a Entries) -> impl DoubleEndedIterator<Item = &'a str> {
     dn.match_indices(',').map(|(at, _)| &dn[at + 1..]).filter(|it| units.contains_key(*it))
@@ -133,17 +222,19 @@ fn above<'a>(dn: &'a str, units: &'a Entries) -> impl DoubleEndedIterator<Item =
 
 /// The name of each group. Those that share a name get their DN, or one would have the roles of the other.
 fn names_of(groups: &Entries) -> BTreeMap<&String, String> {
+    let long = |dn: &String| groups[dn].dn.to_lowercase().replace(", ", ",");
     let mut by_name = BTreeMap::<_, Vec<_>>::new();
     for (dn, group) in groups {
         let name = first(group, &["cn"]).filter(|it| !it.contains('='));
-        by_name.entry(name.unwrap_or_else(|| dn.clone())).or_default().push(dn);
+        by_name.entry(name.unwrap_or_else(|| long(dn))).or_default().push(dn);
     }
-    by_name
-        .iter()
-        .flat_map(|(name, all)| {
-            all.iter().map(move |dn| (*dn, if all.len() == 1 { name } else { dn }.clone()))
-        })
-        .collect()
+    let mut names = BTreeMap::new();
+    for (name, all) in by_name {
+        names.extend(
+            all.iter().map(|dn| (*dn, if all.len() == 1 { name.clone() } else { long(dn) })),
+        );
+    }
+    names
 }
 
 impl LdapConfig {
@@ -173,6 +264,13 @@ impl LdapConfig {
         self.settings().map(drop)
     }
 
+    /// How many may leave or lose something at once, if they are more than a tenth. Where a reading has no
+    /// groups or no leaders at all, the account may lack a right, so the default allows nothing.
+    #[must_use]
+    pub fn removes_max(&self, has_none_left: bool) -> u32 {
+        if has_none_left && self.removes_max == REMOVES_DEFAULT { 0 } else { self.removes_max }
+    }
+
     fn settings(&self) -> Result<LdapConnSettings, String> {
         let url = url::Url::parse(&self.url).ok().filter(|it| {
             matches!(it.scheme(), "ldap" | "ldaps") && it.has_host() && it.password().is_none()
@@ -184,11 +282,11 @@ impl LdapConfig {
             .set_config(tls::trusting("ldap.authority", &self.authority)?.into()))
     }
 
-    /// Reads everything.
+    /// Reads everything. The time is in milliseconds since 1970.
     ///
     /// # Errors
     /// If any part is missing. Half a company would make the other half leave.
-    pub async fn read(&self) -> Read<Company> {
+    pub async fn read(&self, now_ms: u64) -> Read<Company> {
         let reading = async {
             let (connection, mut ldap) =
                 LdapConnAsync::with_settings(self.settings()?, &self.url).await?;
@@ -200,7 +298,7 @@ impl LdapConfig {
             let groups = self.search(&mut ldap, &self.groups).await?;
             let units = self.search(&mut ldap, &self.departments).await?;
             ldap.unbind().await?;
-            self.company(&people, &groups, &units)
+            self.company(&people, &groups, &units, now_ms)
         };
         tokio::time::timeout(TIMEOUT, Box::pin(reading)).await?
     }
@@ -216,48 +314,44 @@ impl LdapConfig {
                 .await?,
         );
         while let Some(entry) = entries.next().await?.map(SearchEntry::construct) {
-            if found.len() == ENTRIES_MAX || entry.attrs.keys().any(|it| it.contains(";range=")) {
-                return Err(format!(
-                    "{filter} finds too many entries or members at {}; narrow it",
-                    entry.dn
-                )
-                .into());
+            if found.len() == ENTRIES_MAX {
+                return Err(
+                    format!("{filter} finds more than {ENTRIES_MAX} entries; narrow it").into()
+                );
             }
             found.insert(plain(&entry.dn), entry);
         }
         entries.finish().await.success()?;
+        drop(entries);
+        for entry in found.values_mut() {
+            read_ranges(ldap, entry).await?;
+        }
         Ok(found)
     }
 
-    fn company(&self, people: &Entries, groups: &Entries, units: &Entries) -> Read<Company> {
+    fn company(
+        &self,
+        people: &Entries,
+        groups: &Entries,
+        units: &Entries,
+        now_ms: u64,
+    ) -> Read<Company> {
         let id_of = |dn: String| first(people.get(&plain(&dn))?, &[&self.id_attribute]);
         let name_of = |unit: &str| first(&units[unit], &["ou", "cn"]);
         let path = |unit: &str| {
             Vec::from_iter(above(unit, units).rev().chain([unit]).filter_map(name_of)).join("/")
         };
-        let mut member_of = BTreeMap::<_, Vec<_>>::new();
-        for (dn, group) in groups {
-            for member in
-                ["member", "uniqueMember", "memberUid"].into_iter().flat_map(|it| all(group, it))
-            {
-                member_of.entry(plain(member)).or_default().push(dn);
-            }
-        }
-        let names = names_of(groups);
+        let (member_of, names) = (memberships(groups), names_of(groups));
         let mut company = Company { people: BTreeMap::new(), departments: BTreeMap::new() };
         for (dn, entry) in people {
             let Some(id) = first(entry, &[&self.id_attribute]) else { continue };
-            let (mut todo, mut own) = (vec![dn.clone(), plain(&id)], BTreeSet::new());
+            let mut todo = vec![Member::Entry(dn.clone()), Member::Id(id.to_lowercase())];
+            todo.extend(first(entry, &["primaryGroupID"]).map(Member::Primary));
+            let mut own = BTreeSet::new();
             while let Some(member) = todo.pop() {
-                todo.extend(
-                    member_of
-                        .get(&member)
-                        .into_iter()
-                        .flatten()
-                        .copied()
-                        .filter(|it| own.insert(*it))
-                        .cloned(),
-                );
+                let new =
+                    member_of.get(&member).into_iter().flatten().filter(|it| own.insert(**it));
+                todo.extend(new.map(|it| Member::Entry((*it).clone())));
             }
             for unit in above(dn, units) {
                 company.departments.entry(path(unit)).or_insert_with(|| OrgUnit {
@@ -278,6 +372,7 @@ impl LdapConfig {
                 )),
                 department: above(dn, units).next().map(path),
                 leader: first(entry, &["manager"]).and_then(id_of).filter(|it| *it != id),
+                is_locked: is_locked(entry, now_ms),
             };
             if company.people.insert(id.clone(), person).is_some() {
                 return Err(format!("two entries have the id {id}").into());
@@ -289,3 +384,6 @@ impl LdapConfig {
         Ok(company)
     }
 }
+
+#[cfg(test)]
+mod tests;

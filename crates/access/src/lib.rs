@@ -11,7 +11,7 @@ mod oidc;
 mod ldap;
 
 pub use ldap::{Company, Employee, LdapConfig, OrgUnit};
-pub use oidc::{Claims, CodeFlow, OidcConfig, OidcFailed, Provider};
+pub use oidc::{Claims, CodeFlow, OidcConfig, OidcFailed, Provider, provider_reason};
 pub use rate::Rate;
 pub use rights::{Right, Rights};
 pub use tls::{Chain, Port, Tls, TlsConfig};

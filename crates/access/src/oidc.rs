@@ -11,6 +11,7 @@ use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
+use jsonwebtoken::errors::ErrorKind;
 use jsonwebtoken::jwk::Jwk;
 use jsonwebtoken::{Algorithm, DecodingKey, Validation};
 use serde::{Deserialize, Serialize};
@@ -29,6 +30,10 @@ const FETCH_TIMEOUT: Duration = Duration::from_secs(5);
 const ANSWER_BYTES_MAX: usize = 1024 * 1024;
 /// How far the clock of the provider may be ahead.
 const LEEWAY_SECONDS: u64 = 30;
+/// Most characters of a reason that the provider gives.
+const REASON_CHARS_MAX: usize = 500;
+/// Most bytes of an ID token that goes back to the provider in the URL of a sign-out.
+const HINT_BYTES_MAX: usize = 6_000;
 
 /// `[oidc]`
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,6 +51,8 @@ pub struct OidcConfig {
     pub client_id: String,
     client_secret_file: PathBuf,
     scopes: Vec<String>,
+    trust_email: bool,
+    sign_out: bool,
 }
 
 impl Default for OidcConfig {
@@ -60,6 +67,8 @@ impl Default for OidcConfig {
             client_id: String::new(),
             client_secret_file: PathBuf::new(),
             scopes: vec!["openid".into(), "profile".into()],
+            trust_email: false,
+            sign_out: true,
         }
     }
 }
@@ -72,6 +81,8 @@ pub struct Claims {
     pub groups: Vec<String>,
     /// When the token ends, in milliseconds since 1970.
     pub expires_ms: u64,
+    /// The ID token of a sign-in, if the provider wants to see it again at the sign-out.
+    pub sign_out_hint: Option<String>,
 }
 
 /// Why a token does not count.
@@ -81,6 +92,14 @@ pub enum OidcFailed {
     Refused(String),
     /// The provider can't be asked.
     Unreachable,
+}
+
+/// The `error` and `error_description` of a provider as one short line.
+#[must_use]
+pub fn provider_reason(error: &str, description: &str) -> String {
+    let both =
+        if description.is_empty() { error.to_owned() } else { format!("{error}: {description}") };
+    both.chars().map(|it| if it.is_control() { ' ' } else { it }).take(REASON_CHARS_MAX).collect()
 }
 
 /// The secret of one sign-in of a browser. State, nonce and verifier follow from it.
@@ -136,6 +155,17 @@ fn texts(claim: &Value) -> impl Iterator<Item = &str> {
         .map_or(std::slice::from_ref(claim), Vec::as_slice)
         .iter()
         .filter_map(Value::as_str)
+}
+
+/// A name may be a path, such as `realm_access.roles`.
+fn claim<'a>(all: &'a Value, name: &str) -> &'a Value {
+    all.get(name).unwrap_or_else(|| name.split('.').fold(all, |it, part| &it[part]))
+}
+
+impl Known {
+    fn endpoint(&self, name: &str) -> &str {
+        self.discovery[name].as_str().unwrap_or_default()
+    }
 }
 
 impl Provider {
@@ -207,29 +237,59 @@ impl Provider {
         rules.set_required_spec_claims(&["exp", "iss", "aud"]);
         (rules.validate_nbf, rules.leeway) = (true, LEEWAY_SECONDS);
         let known = self.known(header.kid.as_ref()).await?;
-        let mut keys =
-            known.keys.iter().filter(|(id, _)| header.kid.is_none() || *id == header.kid);
-        let valid = keys.find_map(|(_, key)| jsonwebtoken::decode(token, key, &rules).ok());
-        valid.map(|it| it.claims).ok_or_else(|| refused("its signature or its time is wrong"))
+        let keys = known.keys.iter().filter(|(id, _)| header.kid.is_none() || *id == header.kid);
+        let mut why = "no key of the provider has signed it";
+        for (_, key) in keys {
+            why = match jsonwebtoken::decode(token, key, &rules).map_err(|it| it.into_kind()) {
+                Ok(valid) => return Ok(valid.claims),
+                Err(ErrorKind::ExpiredSignature) => "it has expired; compare the clocks",
+                Err(ErrorKind::ImmatureSignature) => "it is not valid yet; compare the clocks",
+                Err(ErrorKind::InvalidIssuer) => "it is from another issuer",
+                Err(ErrorKind::InvalidAudience) => "it is for another audience",
+                Err(ErrorKind::MissingRequiredClaim(_)) => "it lacks exp, iss or aud",
+                Err(_) => why,
+            };
+        }
+        Err(refused(format!("the token does not count: {why}")))
     }
 
     fn claims(&self, all: &Value) -> Result<Claims, OidcFailed> {
-        // A name may be a path, such as realm_access.roles.
-        let claim = |name: &str| {
-            all.get(name).unwrap_or_else(|| name.split('.').fold(all, |it, part| &it[part]))
-        };
         let OidcConfig { user_claim, groups_claim, .. } = &self.config;
-        if user_claim == "email" && all["email_verified"] != true {
-            return Err(refused("its email is not verified"));
+        let user = claim(all, user_claim).as_str().ok_or_else(|| {
+            refused(format!(
+                "the token has no claim {user_claim}; see oidc.user_claim and oidc.scopes"
+            ))
+        })?;
+        // Entra ID has no `email_verified`, but can be told to send `xms_edov`.
+        let verified = all.get("email_verified").or(all.get("xms_edov"));
+        let is_verified =
+            verified.map_or(self.config.trust_email, |it| *it == true || *it == "true");
+        if user_claim == "email" && !is_verified {
+            return Err(refused(
+                "the token does not say that its email is verified; see oidc.trust_email",
+            ));
+        }
+        if self.lacks_many_groups(all) {
+            tracing::warn!(
+                event = "oidc_groups_left_out",
+                user,
+                "the person has too many groups for a token, so only those of the directory count; \
+                 have the provider send only the groups that are assigned to this application"
+            );
         }
         Ok(Claims {
-            user: claim(user_claim)
-                .as_str()
-                .ok_or_else(|| refused(format!("it has no claim {user_claim}")))?
-                .to_owned(),
-            groups: texts(claim(groups_claim)).map(str::to_owned).collect(),
+            user: user.to_owned(),
+            groups: texts(claim(all, groups_claim)).map(str::to_owned).collect(),
             expires_ms: (all["exp"].as_f64().unwrap_or_default() * 1_000.0) as u64,
+            sign_out_hint: None,
         })
+    }
+
+    /// Beyond 200 groups, Entra ID only says that there are some.
+    fn lacks_many_groups(&self, all: &Value) -> bool {
+        let name = self.config.groups_claim.as_str();
+        claim(all, name).is_null()
+            && (all["_claim_names"].get(name).is_some() || all.get("hasgroups").is_some())
     }
 
     /// What the provider says of itself. It is asked again if that is old, or lacks the key `wanted`.
@@ -272,6 +332,7 @@ impl Provider {
             .fetch(
                 &format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/')),
                 None,
+                None,
             )
             .await?;
         if discovery["issuer"] != *issuer {
@@ -280,7 +341,8 @@ impl Provider {
                 discovery["issuer"]
             ));
         }
-        let set = self.fetch(discovery["jwks_uri"].as_str().unwrap_or_default(), None).await?;
+        let set =
+            self.fetch(discovery["jwks_uri"].as_str().unwrap_or_default(), None, None).await?;
         let keys = set["keys"]
             .as_array()
             .into_iter()
@@ -293,46 +355,64 @@ impl Provider {
         Ok(Known { at: Instant::now(), discovery, keys: keys.collect() })
     }
 
-    /// Gets a document, or posts a form as the client.
-    async fn fetch(&self, url: &str, form: Option<String>) -> Result<Value, String> {
-        let mut request = Request::get(safe_url(url)?.as_str());
+    /// Gets a document, or posts a form. The error has the reason that the provider gives.
+    async fn fetch(
+        &self,
+        url: &str,
+        authorization: Option<String>,
+        form: Option<String>,
+    ) -> Result<Value, String> {
+        let mut request =
+            Request::get(safe_url(url)?.as_str()).header("accept", "application/json");
         if form.is_some() {
             request =
                 request.method("POST").header("content-type", "application/x-www-form-urlencoded");
-            if let Some(secret) = &self.client_secret {
-                let pair = [&self.config.client_id, secret]
-                    .map(|it| String::from_iter(form_urlencoded::byte_serialize(it.as_bytes())));
-                request = request.header(
-                    "authorization",
-                    format!("Basic {}", BASE64_STANDARD.encode(pair.join(":"))),
-                );
-            }
+        }
+        if let Some(authorization) = authorization {
+            request = request.header("authorization", authorization);
         }
         let answer = async {
             let response = self.http.request(request.body(form.unwrap_or_default())?).await?;
-            if !response.status().is_success() {
-                return Err(response.status().to_string().into());
-            }
+            let status = response.status();
             let body = Limited::new(response.into_body(), ANSWER_BYTES_MAX).collect().await?;
-            Ok::<_, Box<dyn std::error::Error + Send + Sync>>(serde_json::from_slice(
-                &body.to_bytes(),
-            )?)
+            Ok::<_, Box<dyn std::error::Error + Send + Sync>>((status, body.to_bytes()))
         };
-        tokio::time::timeout(FETCH_TIMEOUT, answer)
+        let (status, body) = tokio::time::timeout(FETCH_TIMEOUT, answer)
             .await
             .unwrap_or_else(|late| Err(late.into()))
-            .map_err(|error| format!("{url}: {error:?}"))
+            .map_err(|error| format!("{url}: {error:?}"))?;
+        let document = serde_json::from_slice::<Value>(&body).ok().filter(Value::is_object);
+        let said = |names: [&str; 2]| {
+            let text = names.iter().find_map(|name| document.as_ref()?[*name].as_str());
+            let text = text.unwrap_or_default();
+            self.client_secret.as_ref().map_or(text.to_owned(), |it| text.replace(it, "…"))
+        };
+        // The second names are those of Okta.
+        let reason = provider_reason(
+            &said(["error", "errorCode"]),
+            &said(["error_description", "errorSummary"]),
+        );
+        match document {
+            _ if !reason.is_empty() => Err(format!("{url} answers {status}: {reason}")),
+            Some(document) if status.is_success() => Ok(document),
+            None if status.is_success() => Err(format!("{url} answers with no JSON object")),
+            _ => Err(format!("{url} answers {status}")),
+        }
     }
 
-    /// Where a browser signs in. The provider then sends it to `back`.
+    /// Where a browser signs in. The provider then sends it to `back`. With `asks_again`, a session that the
+    /// provider still has is not enough.
     ///
     /// # Errors
     /// See [`OidcFailed`].
-    pub async fn sign_in_url(&self, flow: &CodeFlow, back: &str) -> Result<String, OidcFailed> {
+    pub async fn sign_in_url(
+        &self,
+        flow: &CodeFlow,
+        back: &str,
+        asks_again: bool,
+    ) -> Result<String, OidcFailed> {
         let known = self.known(None).await?;
-        let mut url =
-            safe_url(known.discovery["authorization_endpoint"].as_str().unwrap_or_default())
-                .map_err(refused)?;
+        let mut url = safe_url(known.endpoint("authorization_endpoint")).map_err(refused)?;
         url.query_pairs_mut().extend_pairs([
             ("response_type", "code"),
             ("client_id", &self.config.client_id),
@@ -346,7 +426,21 @@ impl Provider {
             ),
             ("code_challenge_method", "S256"),
         ]);
+        url.query_pairs_mut().extend_pairs(asks_again.then_some(("prompt", "login")));
         Ok(url.into())
+    }
+
+    /// Where a browser ends its session at the provider, which then sends it to `back`. None if there is no
+    /// such place.
+    pub async fn sign_out_url(&self, hint: Option<&str>, back: &str) -> Option<String> {
+        self.config.sign_out.then_some(())?;
+        let mut url =
+            safe_url(self.known(None).await.ok()?.endpoint("end_session_endpoint")).ok()?;
+        url.query_pairs_mut()
+            .extend_pairs(hint.map(|it| ("id_token_hint", it)))
+            .append_pair("client_id", &self.config.client_id)
+            .append_pair("post_logout_redirect_uri", back);
+        Some(url.into())
     }
 
     /// Learns who has signed in, from the code that the browser has brought back.
@@ -359,26 +453,87 @@ impl Provider {
         back: &str,
         code: &str,
     ) -> Result<Claims, OidcFailed> {
+        let known = self.known(None).await?;
+        let (authorization, client) = self.credentials(&known.discovery);
         let form = form_urlencoded::Serializer::new(String::new())
             .extend_pairs([
                 ("grant_type", "authorization_code"),
                 ("code", code),
                 ("redirect_uri", back),
-                ("client_id", &self.config.client_id),
                 ("code_verifier", &flow.derived("verifier")),
             ])
+            .extend_pairs(client)
             .finish();
-        let known = self.known(None).await?;
         let tokens = self
-            .fetch(known.discovery["token_endpoint"].as_str().unwrap_or_default(), Some(form))
+            .fetch(known.endpoint("token_endpoint"), authorization, Some(form))
             .await
             .map_err(refused)?;
-        let claims = self
-            .signed(tokens["id_token"].as_str().unwrap_or_default(), &self.config.client_id)
-            .await?;
+        let id_token = tokens["id_token"]
+            .as_str()
+            .ok_or_else(|| refused("the provider has sent no ID token"))?;
+        let mut claims = self.signed(id_token, &self.config.client_id).await?;
         if claims["nonce"] != flow.derived("nonce") {
-            return Err(refused("it belongs to another sign-in"));
+            return Err(refused("the token belongs to another sign-in"));
         }
-        self.claims(&claims)
+        if let Some(access_token) = tokens["access_token"].as_str() {
+            self.complete(&mut claims, known.endpoint("userinfo_endpoint"), access_token).await;
+        }
+        let is_wanted = self.config.sign_out
+            && !known.endpoint("end_session_endpoint").is_empty()
+            && id_token.len() <= HINT_BYTES_MAX;
+        Ok(Claims {
+            sign_out_hint: is_wanted.then(|| id_token.to_owned()),
+            ..self.claims(&claims)?
+        })
+    }
+
+    /// The header or the fields by which the client names itself. Okta refuses a request that has both.
+    fn credentials(&self, discovery: &Value) -> (Option<String>, Vec<(&'static str, &str)>) {
+        let id = self.config.client_id.as_str();
+        let Some(secret) = self.client_secret.as_deref() else {
+            return (None, vec![("client_id", id)]);
+        };
+        let takes =
+            |way| texts(&discovery["token_endpoint_auth_methods_supported"]).any(|it| it == way);
+        if takes("client_secret_post") && !takes("client_secret_basic") {
+            return (None, vec![("client_id", id), ("client_secret", secret)]);
+        }
+        let pair = [id, secret]
+            .map(|it| String::from_iter(form_urlencoded::byte_serialize(it.as_bytes())));
+        (Some(format!("Basic {}", BASE64_STANDARD.encode(pair.join(":")))), Vec::new())
+    }
+
+    /// Asks for the claims that an ID token lacks. Okta, for one, may leave the groups and the profile out.
+    async fn complete(&self, claims: &mut Value, url: &str, access_token: &str) {
+        let OidcConfig { user_claim, groups_claim, .. } = &self.config;
+        let lacks = |name: &str| !name.is_empty() && claim(claims, name).is_null();
+        let is_thin = lacks(user_claim)
+            || (lacks(groups_claim) && !self.lacks_many_groups(claims))
+            || (user_claim == "email" && lacks("email_verified"));
+        if url.is_empty() || !is_thin {
+            return;
+        }
+        let more = self.fetch(url, Some(format!("Bearer {access_token}")), None).await;
+        if let Err(error) = more.and_then(|more| add_claims(claims, more)) {
+            tracing::warn!(event = "oidc_userinfo_failed", error, "only the ID token counts");
+        }
     }
 }
+
+/// What the ID token says stays. An address is verified only by the document that has the same address.
+fn add_claims(claims: &mut Value, more: Value) -> Result<(), String> {
+    let (Value::Object(claims), Value::Object(mut more)) = (claims, more) else { return Ok(()) };
+    if claims.get("sub").is_none_or(|it| Some(it) != more.get("sub")) {
+        return Err("it is about another person".to_owned());
+    }
+    if claims.get("email").is_some_and(|it| Some(it) != more.get("email")) {
+        more.remove("email_verified");
+    }
+    for (name, value) in more {
+        claims.entry(name).or_insert(value);
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests;

@@ -49,6 +49,22 @@ impl Rate {
         }
         Ok(())
     }
+
+    /// Counts nothing.
+    ///
+    /// # Errors
+    /// How long the caller has to wait.
+    pub fn check(&self, caller: &str) -> Result<(), Duration> {
+        self.take(caller).map(|()| self.give_back(caller))
+    }
+
+    /// Takes one act back that was counted.
+    pub fn give_back(&self, caller: &str) {
+        let mut used = self.used.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(until) = used.0.get_mut(caller) {
+            *until = until.checked_sub(self.cost).unwrap_or(*until);
+        }
+    }
 }
 
 #[cfg(test)]
@@ -61,5 +77,8 @@ mod tests {
         assert_eq!(["a", "a", "a", "b"].map(|it| rate.take(it).is_ok()), [true, true, false, true]);
         tokio::time::advance(Duration::from_secs(5)).await;
         assert_eq!(["a", "a"].map(|it| rate.take(it).is_ok()), [true, false]);
+        rate.give_back("a");
+        assert!((0..9).all(|_| rate.check("a").is_ok()));
+        assert_eq!([rate.take("a").is_ok(), rate.check("a").is_ok()], [true, false]);
     }
 }

@@ -5,6 +5,7 @@ use std::path::Path;
 use argon2::password_hash::{PasswordHash, SaltString};
 use argon2::{Argon2, PasswordHasher, PasswordVerifier};
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
+use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
 use ring::rand::{SecureRandom, SystemRandom};
 use tokio::sync::Semaphore;
 
@@ -35,6 +36,27 @@ pub fn random() -> String {
     let mut bytes = [0; 32];
     SystemRandom::new().fill(&mut bytes).expect("the system has random numbers");
     BASE64_URL_SAFE_NO_PAD.encode(bytes)
+}
+
+/// Encrypts a text so that only the holder of a random secret can read it. A secret must seal only one text.
+#[must_use]
+pub fn seal(secret: &str, text: &str) -> Vec<u8> {
+    let ((key, nonce), mut bytes) = (key_of(secret), text.as_bytes().to_vec());
+    key.seal_in_place_append_tag(nonce, Aad::empty(), &mut bytes).expect("a text is short enough");
+    bytes
+}
+
+/// The text that [`seal`] was given. None with another secret.
+#[must_use]
+pub fn unseal(secret: &str, mut bytes: Vec<u8>) -> Option<String> {
+    let (key, nonce) = key_of(secret);
+    String::from_utf8(key.open_in_place(nonce, Aad::empty(), &mut bytes).ok()?.to_vec()).ok()
+}
+
+/// The key is not the fingerprint of the secret, because that is stored.
+fn key_of(secret: &str) -> (LessSafeKey, Nonce) {
+    let key = UnboundKey::new(&CHACHA20_POLY1305, &fingerprint(format!("seal {secret}")));
+    (LessSafeKey::new(key.expect("the key has 32 bytes")), Nonce::assume_unique_for_key([0; 12]))
 }
 
 /// The secret in the file of a setting. None if the setting is empty.

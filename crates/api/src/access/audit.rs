@@ -13,7 +13,6 @@ use serde_json::{Map, Value};
 use uuid::Uuid;
 
 use super::keeper::MARK;
-use super::rows::{self, Password};
 use super::{Call, Keeper, Proof, not_valid};
 use crate::Api;
 use crate::error::Answered;
@@ -88,9 +87,7 @@ pub(super) async fn password_tried(
     address: SocketAddr,
     proof: Option<Proof>,
 ) -> Answered<()> {
-    if rows::get::<Password>(&keeper.api, &user).await?.is_none() {
-        return Ok(());
-    }
+    let Some((user, _)) = keeper.password_of(&user).await? else { return Ok(()) };
     let admitted = match proof {
         Some(proof) => keeper.admit(proof.into(), address).await,
         None => Err(not_valid()),

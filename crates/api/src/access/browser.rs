@@ -1,18 +1,20 @@
 //! `/auth/`: sessions for browsers, in cookies that no script can read.
 
 use std::collections::HashMap;
+use std::time::Duration;
 
-use access::{CodeFlow, Provider, secret};
+use access::{CodeFlow, OidcFailed, Provider, provider_reason, secret};
+use axum::Json;
 use axum::extract::Query;
-use axum::http::header::{COOKIE, SET_COOKIE};
+use axum::http::header::{ACCEPT, CONTENT_SECURITY_POLICY, COOKIE, SET_COOKIE};
 use axum::http::request::Parts;
 use axum::http::{HeaderName, StatusCode};
-use axum::response::{AppendHeaders, IntoResponse, Redirect, Response};
+use axum::response::{AppendHeaders, Html, IntoResponse, Redirect, Response};
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 
-use super::rows::{self, Origin, Token};
-use super::{Door, Keeper, Proof, Visitor, audit, not_valid};
-use crate::error::{Answered, ApiError, ROUTE_NOT_FOUND};
+use super::rows::{self, Origin, SignOutHint, Token};
+use super::{Door, Keeper, Proof, Visitor, audit, not_valid, too_often};
+use crate::error::{Answered, ApiError, ROUTE_NOT_FOUND, class_of};
 
 pub(super) const PASSWORD: &str = "/auth/password";
 const CALLBACK: &str = "/auth/callback";
@@ -21,16 +23,16 @@ const SESSION: &str = "__Host-quorate";
 /// The cookie of a sign-in that is under way. So any node can finish it.
 const FLOW: &str = "__Host-quorate-flow";
 const FLOW_SECONDS: u64 = 600;
+/// The cookie of a browser that has signed out. The provider may still know it, so it is told to ask again.
+const LEFT: &str = "__Host-quorate-left";
+const LEFT_SECONDS: u64 = 30 * 24 * 60 * 60;
 const PAGE_BYTES_MAX: usize = 2_000;
 
+/// The cookies of other sites of the domain come in the same header, and may have any bytes.
 fn cookie<'a>(request: &'a Parts, name: &str) -> Option<&'a str> {
-    let mut all = request
-        .headers
-        .get_all(COOKIE)
-        .iter()
-        .filter_map(|it| it.to_str().ok())
-        .flat_map(|it| it.split(';'));
-    all.find_map(|it| it.trim().strip_prefix(name)?.strip_prefix('='))
+    let headers = request.headers.get_all(COOKIE).into_iter();
+    let mut all = headers.flat_map(|it| it.as_bytes().split(|byte| *byte == b';'));
+    all.find_map(|it| str::from_utf8(it.trim_ascii()).ok()?.strip_prefix(name)?.strip_prefix('='))
 }
 
 fn set(name: &str, value: &str, seconds: u64) -> AppendHeaders<[(HeaderName, String); 1]> {
@@ -51,38 +53,41 @@ pub(super) fn check_not_forged(request: &Parts) -> Answered<()> {
     is_own.then_some(()).ok_or_else(|| ApiError::new("NOT_AUTHORIZED", "a change from a browser needs the header X-Requested-With, which shows that no other site has sent it"))
 }
 
+pub(super) fn too_many_sign_ins(wait: Duration) -> ApiError {
+    too_often("failed attempts to sign in from this address", wait)
+}
+
 pub(super) async fn answer(door: &Door, visitor: &Visitor, request: &Parts) -> Answered<Response> {
     check_not_forged(request)?;
     let query = Query::<HashMap<String, String>>::try_from_uri(&request.uri).unwrap_or_default();
     let said = |name| query.get(name).map_or("", String::as_str);
     match (request.method.as_str(), request.uri.path()) {
-        ("GET", "/auth/sign-in") => begin(door, said("tenant"), said("then")).await,
+        ("GET", "/auth/sign-in") => {
+            begin(door, said("tenant"), said("then"), cookie(request, LEFT).is_some()).await
+        }
         ("GET", CALLBACK) => {
-            come_back(
-                door,
-                visitor,
-                cookie(request, FLOW).unwrap_or_default(),
-                said("state"),
-                said("code"),
-            )
-            .await
+            let (address, kept) =
+                (visitor.address.ip().to_string(), cookie(request, FLOW).unwrap_or_default());
+            let answered = match door.sign_ins.check(&address) {
+                Ok(()) => come_back(door, visitor, kept, &query).await,
+                Err(wait) => Err(too_many_sign_ins(wait)),
+            };
+            answered.or_else(|error| {
+                let _was_over = door.sign_ins.take(&address);
+                for_a_person(error, request, kept)
+            })
         }
         ("POST", PASSWORD) => {
             let pass = door.pass(visitor, request).await?;
             let Proof::Password(user, hash) = &*pass.proof else { return Err(not_valid()) };
-            let token = pass.keeper().open_session(user, Origin::Password(*hash)).await?;
+            let token = pass.keeper().open_session(user, Origin::Password(*hash), None).await?;
             Ok((
                 set(SESSION, &token.secret, pass.keeper().session_seconds()),
                 StatusCode::NO_CONTENT,
             )
                 .into_response())
         }
-        ("POST", "/auth/sign-out") => {
-            let pass = door.pass(visitor, request).await?;
-            let Proof::Token(id, _) = &*pass.proof else { return Err(not_valid()) };
-            rows::write::<Token>(&pass.keeper().api, vec![(id.clone(), None)]).await?;
-            Ok((set(SESSION, "", 0), StatusCode::NO_CONTENT).into_response())
-        }
+        ("POST", "/auth/sign-out") => sign_out(door, visitor, request).await,
         _ => Err(ApiError::new(
             ROUTE_NOT_FOUND,
             "there are GET /auth/sign-in, POST /auth/password and POST /auth/sign-out",
@@ -112,12 +117,12 @@ fn is_page(path: &str) -> bool {
             && path.bytes().all(|it| it.is_ascii_graphic()))
 }
 
-async fn begin(door: &Door, tenant: &str, then: &str) -> Answered<Response> {
+async fn begin(door: &Door, tenant: &str, then: &str, has_left: bool) -> Answered<Response> {
     if !is_page(then) {
         return Err(ApiError::invalid("then must be a path of this server, such as /tasks"));
     }
     let ((_, provider, base), flow) = (provider(door, tenant)?, CodeFlow(secret::random()));
-    let url = provider.sign_in_url(&flow, &format!("{base}{CALLBACK}")).await?;
+    let url = provider.sign_in_url(&flow, &format!("{base}{CALLBACK}"), has_left).await?;
     let kept = format!("{}.{tenant}.{}", flow.0, BASE64_URL_SAFE_NO_PAD.encode(then));
     Ok((set(FLOW, &kept, FLOW_SECONDS), Redirect::to(&url)).into_response())
 }
@@ -126,19 +131,18 @@ async fn come_back(
     door: &Door,
     visitor: &Visitor,
     kept: &str,
-    state: &str,
-    code: &str,
+    query: &HashMap<String, String>,
 ) -> Answered<Response> {
-    door.count_sign_in(visitor)?;
+    let said = |name| query.get(name).map_or("", String::as_str);
     let again = || {
         ApiError::new(
             "UNAUTHENTICATED",
-            "this sign-in was refused, is too old, or began in another browser; begin again at /auth/sign-in",
+            "this sign-in is too old, or began in another browser; begin again at /auth/sign-in",
         )
     };
     let [flow, tenant, then] = kept.split('.').collect::<Vec<_>>()[..] else { return Err(again()) };
     let flow = Some(CodeFlow(flow.to_owned()))
-        .filter(|it| it.has_state(state) && !code.is_empty())
+        .filter(|it| it.has_state(said("state")))
         .ok_or_else(again)?;
     let then = BASE64_URL_SAFE_NO_PAD
         .decode(then)
@@ -147,19 +151,116 @@ async fn come_back(
         .filter(|it| is_page(it))
         .ok_or_else(again)?;
     let (keeper, provider, base) = provider(door, tenant)?;
-    let claims =
-        provider.redeem(&flow, &format!("{base}{CALLBACK}"), code).await.map_err(|why| {
-            tracing::warn!(event = "sign_in_failed", cluster = keeper.config.cluster.id, ?why);
-            again()
-        })?;
+    let claims = if said("code").is_empty() {
+        let reason = provider_reason(said("error"), said("error_description"));
+        Err(OidcFailed::Refused(format!("the provider has refused it: {reason}")))
+    } else {
+        provider.redeem(&flow, &format!("{base}{CALLBACK}"), said("code")).await
+    };
+    let claims = claims.map_err(|failed| {
+        let OidcFailed::Refused(why) = failed else { return ApiError::from(failed) };
+        tracing::warn!(event = "sign_in_failed", cluster = keeper.config.cluster.id, why);
+        ApiError::new("UNAUTHENTICATED", format!("this sign-in has failed: {why}"))
+    })?;
     let origin = Origin::Provider(claims.groups);
     let caller = keeper.caller(claims.user.clone(), origin.clone(), claims.expires_ms).await;
-    audit::sign_in(keeper, &claims.user, "oidc", visitor.address, audit::result(&caller)).await?;
-    let token = keeper.open_session(&caller?.user, origin).await?;
+    let user = caller.as_ref().map_or(&claims.user, |it| &it.user);
+    audit::sign_in(keeper, user, "oidc", visitor.address, audit::result(&caller)).await?;
+    let caller = caller.map_err(|error| match error.refusal().code.as_str() {
+        "UNAUTHENTICATED" => ApiError::new(
+            "UNAUTHENTICATED",
+            format!("{} is disabled, was removed, or names no single person of the directory; ask an administrator", claims.user),
+        ),
+        _ => error,
+    })?;
+    let token = keeper.open_session(&caller.user, origin, claims.sign_out_hint).await?;
     Ok((
         set(SESSION, &token.secret, keeper.session_seconds()),
         set(FLOW, "", 0),
+        set(LEFT, "", 0),
         Redirect::to(&format!("{base}{then}")),
     )
         .into_response())
+}
+
+/// A browser that comes back from the provider shows the answer as it is, so it gets a page.
+fn for_a_person(error: ApiError, request: &Parts, kept: &str) -> Answered<Response> {
+    let accepted = request.headers.get(ACCEPT).and_then(|it| it.to_str().ok());
+    if !accepted.is_some_and(|it| it.contains("text/html")) {
+        return Err(error);
+    }
+    let escaped =
+        |text: &str| text.replace('&', "&amp;").replace('<', "&lt;").replace('"', "&quot;");
+    let (tenant, why) =
+        (escaped(kept.split('.').nth(1).unwrap_or_default()), escaped(&error.0.message));
+    let page = format!(
+        "<!doctype html><meta charset=utf-8><meta name=viewport content=\"width=device-width\">\
+         <title>Quorate</title><h1>You are not signed in · 登录失败</h1><p>{why}\
+         <p><a href=\"../?tenant={tenant}\">Begin again · 重新登录</a>"
+    );
+    let status = StatusCode::from_u16(class_of(&error.refusal().code).http);
+    let policy = [(CONTENT_SECURITY_POLICY, "default-src 'none'")];
+    Ok((status.expect("the table has valid statuses"), policy, Html(page)).into_response())
+}
+
+/// Ends the session. If the provider has one too, the answer says where the browser ends that.
+async fn sign_out(door: &Door, visitor: &Visitor, request: &Parts) -> Answered<Response> {
+    let pass = door.pass(visitor, request).await?;
+    let (Proof::Token(id, _), keeper) = (&*pass.proof, pass.keeper()) else {
+        return Err(not_valid());
+    };
+    let token = rows::get::<Token>(&keeper.api, id).await?;
+    let hint = rows::get::<SignOutHint>(&keeper.api, id).await?;
+    rows::write::<Token>(&keeper.api, vec![(id.clone(), None)]).await?;
+    let is_of_provider = token.is_some_and(|it| matches!(it.origin, Origin::Provider(_)));
+    let Some((_, provider, base)) = provider(door, keeper.tenant()).ok().filter(|_| is_of_provider)
+    else {
+        return Ok((set(SESSION, "", 0), StatusCode::NO_CONTENT).into_response());
+    };
+    let hint =
+        hint.zip(session(request)).and_then(|(hint, session)| secret::unseal(session, hint.0));
+    let back = match keeper.tenant() {
+        "" => format!("{base}/"),
+        tenant => format!("{base}/?tenant={tenant}"),
+    };
+    let answer = match provider.sign_out_url(hint.as_deref(), &back).await {
+        Some(url) => Json(serde_json::json!({ "location": url })).into_response(),
+        None => StatusCode::NO_CONTENT.into_response(),
+    };
+    Ok((set(SESSION, "", 0), set(LEFT, "1", LEFT_SECONDS), answer).into_response())
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::http::Request;
+
+    use super::*;
+
+    fn request(name: HeaderName, value: &[u8]) -> Parts {
+        Request::get("/").header(name, value).body(()).unwrap().into_parts().0
+    }
+
+    #[test]
+    fn no_cookie_of_a_neighbour_hides_the_session() {
+        for other in [
+            "portal=张三".as_bytes(),
+            b"gbk=\xd5\xc5",
+            b"no value",
+            b"a=\"b",
+            b"__Host-quorate-x=1",
+        ] {
+            let header = [other, b"; __Host-quorate=own;", other].concat();
+            assert_eq!(session(&request(COOKIE, &header)), Some("own"));
+        }
+    }
+
+    #[tokio::test]
+    async fn a_person_reads_the_reason_as_text() {
+        let error = || ApiError::new("UNAUTHENTICATED", "<b>not assigned");
+        assert!(for_a_person(error(), &request(ACCEPT, b"*/*"), "").is_err());
+        let page = for_a_person(error(), &request(ACCEPT, b"text/html"), "").unwrap();
+        assert_eq!(page.status(), 401);
+        let page = axum::body::to_bytes(page.into_body(), 999).await.unwrap();
+        assert!(str::from_utf8(&page).unwrap().contains("&lt;b>not assigned"));
+    }
 }

@@ -5,7 +5,7 @@ use std::sync::{Arc, LazyLock, Mutex, OnceLock};
 
 use access::Right;
 use actors::SpanCause;
-use engine::{ADMIN_GROUP, ADMIN_OF, Key};
+use engine::{ADMIN_GROUP, ADMIN_OF, Key, is_same_name};
 use futures::FutureExt;
 use futures::future::{BoxFuture, ready};
 
@@ -14,8 +14,8 @@ use proto::{NamedPerson, http};
 
 use super::keeper::{LEASE, is_admin_group};
 use super::{Pass, audit, censor, lacks, too_often, unauthenticated};
-use crate::Api;
 use crate::error::{Answered, ApiError};
+use crate::{Api, check};
 use reads::request::Sight;
 
 /// What the `.proto` file says about the right of a method.
@@ -265,10 +265,29 @@ impl Call {
         // A trial plays its people. Nobody acts in their name.
         let is_trial = rule.rights == [Right::Deploy] && !rule.changes && !rule.is_for_self;
         if let Some((user, groups)) = person.filter(|_| !is_trial) {
+            call.spell(user).await?;
             call.refusal = call.bind(user, groups.unwrap_or(&mut Vec::new())).err();
         }
         call.lend_for_drafts().await?;
         Ok(call)
+    }
+
+    /// Writes the name in a request as the directory does. Otherwise one person could be two, and approve
+    /// their own request.
+    async fn spell(&self, user: &mut String) -> Answered<()> {
+        let caller = &self.pass.caller;
+        let may_name =
+            caller.rights.has_somewhere(Right::ActFor) || is_same_name(user, &caller.user);
+        if *user == caller.user || !may_name || check::id("user", user.clone()).is_err() {
+            return Ok(());
+        }
+        match Box::pin(self.pass.keeper().active_id(user)).await {
+            Ok(Some(id)) => *user = id,
+            Err(error) if self.rule.changes => return Err(error),
+            // A stale read needs no majority.
+            Ok(None) | Err(_) => {}
+        }
+        Ok(())
     }
 
     /// Puts the caller into the request, unless the caller may name somebody else and does.
@@ -315,7 +334,7 @@ impl Call {
         let Some(person) = self.acts_for.as_deref().filter(|it| !it.is_empty()) else {
             return Ok(());
         };
-        if Box::pin(self.pass.keeper().is_active(person)).await? {
+        if Box::pin(self.pass.keeper().active_id(person)).await?.is_some() {
             return Ok(());
         }
         let message = format!(

@@ -27,7 +27,7 @@ use crate::error::{Answered, ApiError};
 use crate::overload::Permits;
 use crate::rest::problem::problem;
 
-/// Attempts a minute to sign in from one address, on one node.
+/// Failed attempts a minute to sign in from one address, on one node.
 const SIGN_INS_MAX: u32 = 120;
 /// Paths that tell nothing about a tenant, and so need no credentials.
 const OPEN: [&str; 3] = ["/grpc.health.v1.Health/", "/grpc.reflection.", "/v1/openapi.json"];
@@ -50,7 +50,7 @@ pub struct Door {
     pages: Pages,
     /// That of the server itself comes first.
     tenants: Vec<(Arc<Keeper>, Service)>,
-    sign_ins: Rate,
+    pub(super) sign_ins: Rate,
     permits: Arc<Permits>,
 }
 
@@ -257,15 +257,11 @@ impl Door {
         ))
     }
 
-    pub(super) fn count_sign_in(&self, visitor: &Visitor) -> Answered<()> {
-        self.sign_ins
-            .take(&visitor.address.ip().to_string())
-            .map_err(|wait| too_often("attempts to sign in from this address", wait))
-    }
-
     /// Checks `user:password`. A person of a tenant writes `tenant/user`.
     async fn of_password(&self, visitor: &Visitor, pair: &str) -> Answered<(&Arc<Keeper>, Proof)> {
-        self.count_sign_in(visitor)?;
+        // It is counted first, so that no burst of guesses passes before the first has failed.
+        let address = visitor.address.ip().to_string();
+        self.sign_ins.take(&address).map_err(browser::too_many_sign_ins)?;
         let pair = BASE64_STANDARD
             .decode(pair)
             .ok()
@@ -300,6 +296,8 @@ impl Door {
                 ),
             )
         };
-        Ok((keeper, proof.ok_or_else(wrong)?))
+        let proof = proof.ok_or_else(wrong)?;
+        self.sign_ins.give_back(&address);
+        Ok((keeper, proof))
     }
 }

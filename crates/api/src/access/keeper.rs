@@ -3,7 +3,7 @@
 //! It remembers that, but only trusts its memory for a short lease after it has asked the leader. A change is
 //! answered when all such leases have ended. So a node that is cut off can't take a revoked token.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -12,16 +12,16 @@ use access::secret::{self, Fingerprint};
 use access::{OidcFailed, Provider, Rate, Rights};
 use actors::ports::Clock;
 use actors::request::Failure;
-use engine::{ADMIN_GROUP, ADMIN_OF};
+use engine::{ADMIN_GROUP, ADMIN_OF, folded_name, is_same_name};
 use proto::v1;
 
-use super::rows::{self, Origin, Password, Role, Token};
+use super::rows::{self, Origin, Password, Role, SignOutHint, Token};
 use super::{not_valid, too_often};
 use crate::error::{Answered, ApiError};
 use crate::{Api, check};
 use cluster::config::Config;
 use cluster::exit_error::Coded;
-use reads::queries::{GetAccessRevision, GetGroups};
+use reads::queries::{GetAccessRevision, NamedPerson};
 
 /// How long a node trusts what it knows, and how long a call trusts its pass.
 pub(super) const LEASE: Duration = Duration::from_millis(200);
@@ -100,8 +100,8 @@ struct Known {
     asked: Option<Instant>,
     revision: u64,
     callers: HashMap<Arc<Proof>, (Instant, Arc<Caller>)>,
-    /// People in whose name somebody has acted, and who have not left.
-    active: HashSet<String>,
+    /// The ids of people in whose name somebody has acted, and who have not left, by that name.
+    active: HashMap<String, String>,
 }
 
 impl Pass {
@@ -194,25 +194,25 @@ impl Keeper {
         Ok(Pass { keeper: self.clone(), proof, caller, address, at })
     }
 
-    /// False for a person who is disabled or was removed.
-    pub(super) async fn is_active(&self, user: &str) -> Answered<bool> {
+    /// The id of the person whom a name means. None for one who is disabled or was removed.
+    pub(super) async fn active_id(&self, user: &str) -> Answered<Option<String>> {
         let now = Instant::now();
         if !self.was_asked(now, LEASE / 2) {
             self.catch_up(now).await?;
         }
         let revision = {
             let known = self.known();
-            if known.active.contains(user) {
-                return Ok(true);
+            if let Some(id) = known.active.get(user) {
+                return Ok(Some(id.clone()));
             }
             known.revision
         };
-        let is_active = self.api.find(GetGroups { user: user.to_owned() }).await?.is_some();
+        let NamedPerson { id, groups } = rows::person(&self.api, user).await?;
         let mut known = self.known();
-        if is_active && known.revision == revision {
-            known.active.insert(user.to_owned());
+        if groups.is_some() && known.revision == revision {
+            known.active.insert(user.to_owned(), id.clone());
         }
-        Ok(is_active)
+        Ok(groups.map(|_| id))
     }
 
     fn was_asked(&self, now: Instant, within: Duration) -> bool {
@@ -290,8 +290,8 @@ impl Keeper {
         origin: Origin,
         expires_ms: u64,
     ) -> Answered<Caller> {
-        let user = check::id("user", user).map_err(|_| not_valid())?;
-        let listed = self.api.find(GetGroups { user: user.clone() }).await?;
+        let name = check::id("user", user).map_err(|_| not_valid())?;
+        let NamedPerson { id: user, groups: listed } = rows::person(&self.api, &name).await?;
         let (mut groups, mut rights) =
             (BTreeSet::from_iter(listed.ok_or_else(not_valid)?), Rights::default());
         let roles = if let Origin::Made(_) = origin {
@@ -305,15 +305,15 @@ impl Keeper {
                 groups.extend(claimed.into_iter().filter_map(|it| check::id("group", it).ok()))
             }
             Origin::Password(hash) => {
-                rows::get::<Password>(&self.api, &user)
+                rows::get::<Password>(&self.api, &name)
                     .await?
                     .filter(|it| secret::fingerprint(&it.0) == hash)
                     .ok_or_else(not_valid)?;
             }
         }
         for (_, role) in roles {
-            if role.people.contains(&user)
-                || role.groups.iter().any(|it| it == "*" || groups.contains(it))
+            if role.groups.iter().any(|it| it == "*" || groups.contains(it))
+                || self.is_among(&user, &role.people).await?
             {
                 rights.merge(&role.rights);
             }
@@ -326,26 +326,55 @@ impl Keeper {
         })
     }
 
+    /// Another spelling counts, unless the directory has another person who is spelt so.
+    async fn is_among(&self, user: &str, names: &[String]) -> Answered<bool> {
+        for name in names {
+            if name == user
+                || (is_same_name(name, user) && rows::person(&self.api, name).await?.id == user)
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// The password that a name means, and the name under which it is kept.
+    pub(super) async fn password_of(&self, name: &str) -> Answered<Option<(String, Password)>> {
+        // All is read for every name, because the time would tell who exists.
+        let id = rows::person(&self.api, name).await?.id;
+        let own = rows::get::<Password>(&self.api, name).await?.map(|it| (name.to_owned(), it));
+        let of_person = rows::get::<Password>(&self.api, &id).await?.map(|it| (id, it));
+        Ok(own.or(of_person))
+    }
+
     /// The proof of a password, if it is right.
     pub(crate) async fn try_password(
         &self,
         user: &str,
         password: String,
     ) -> Answered<Option<Proof>> {
-        self.guesses.take(user).map_err(|wait| too_often("attempts at this password", wait))?;
-        let hash = rows::get::<Password>(&self.api, user).await?.map(|it| it.0);
-        let is_right = secret::is_password(password, hash.clone()).await;
-        Ok(hash
+        self.guesses
+            .take(&folded_name(user))
+            .map_err(|wait| too_often("attempts at this password", wait))?;
+        let kept = self.password_of(user).await?;
+        let is_right =
+            secret::is_password(password, kept.as_ref().map(|(_, it)| it.0.clone())).await;
+        Ok(kept
             .filter(|_| is_right)
-            .map(|it| Proof::Password(user.to_owned(), secret::fingerprint(it))))
+            .map(|(user, it)| Proof::Password(user, secret::fingerprint(it.0))))
     }
 
     pub(super) fn session_seconds(&self) -> u64 {
         self.config.access.session_hours * 60 * 60
     }
 
-    pub(crate) async fn open_session(&self, user: &str, origin: Origin) -> Answered<v1::NewToken> {
-        self.make_token(user, user, origin, self.session_seconds() * 1_000).await
+    pub(crate) async fn open_session(
+        &self,
+        user: &str,
+        origin: Origin,
+        sign_out_hint: Option<String>,
+    ) -> Answered<v1::NewToken> {
+        self.make_token(user, user, origin, self.session_seconds() * 1_000, sign_out_hint).await
     }
 
     pub(crate) async fn make_token(
@@ -354,6 +383,7 @@ impl Keeper {
         made_by: &str,
         origin: Origin,
         lasts_ms: u64,
+        sign_out_hint: Option<String>,
     ) -> Answered<v1::NewToken> {
         let (letter, now) = (Token::letter(!matches!(origin, Origin::Made(_))), self.clock.now().0);
         let expires_ms = now + lasts_ms;
@@ -374,8 +404,12 @@ impl Keeper {
             .await?
             .into_iter()
             .filter(|it| it.1.expires_ms < now);
-        let changes = expired.map(|it| (it.0, None)).chain([(id, Some(token))]).collect();
-        rows::write(&self.api, changes).await?;
+        let hint =
+            sign_out_hint.map(|it| (id.clone(), Some(SignOutHint(secret::seal(&text, &it)))));
+        let mut changes =
+            rows::encoded(expired.map(|it| (it.0, None)).chain([(id, Some(token))]).collect());
+        changes.extend(rows::encoded(Vec::from_iter(hint)));
+        rows::write_encoded(&self.api, changes).await?;
         Ok(v1::NewToken { secret: text, token: Some(shown) })
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use access::Rights;
 use access::secret::Fingerprint;
 use actors::request::Ask;
-use engine::{AccessChange, DirectoryEdit, KeptChange};
+use engine::{AccessChange, DirectoryEdit, KeptChange, folded_name};
 use futures::{StreamExt, TryStreamExt};
 use proto::v1;
 use serde::de::DeserializeOwned;
@@ -15,7 +15,9 @@ use uuid::Uuid;
 use crate::Api;
 use crate::error::{Answered, ApiError, TOO_LARGE};
 use cluster::codec;
-use reads::queries::{EditEffect, GetEditEffect, GetGroups, ListAccessRows};
+use reads::queries::{
+    EditEffect, GetEditEffect, GetGroups, GetNamedPerson, ListAccessRows, NamedPerson,
+};
 use reads::request::HOLDS;
 
 /// Most roles, and most holds. All of them are read at once.
@@ -29,6 +31,8 @@ const ROW_BYTES_MAX: usize = 32 * 1024;
 pub(crate) trait Row: Serialize + DeserializeOwned {
     /// What the names of its rows begin with.
     const PREFIX: &str;
+    /// The prefix of rows that have the same name and are removed with it.
+    const ATTACHED: Option<&str> = None;
 }
 
 /// A token or a session. Its id is a letter for that, the time at which it ends, and a random part.
@@ -67,8 +71,25 @@ pub struct Password(pub(crate) String);
 #[derive(Serialize, Deserialize)]
 pub struct Hold(pub(crate) String);
 
+/// The ID token that the provider wants to see when a session ends. Only the secret of that session opens it.
+#[derive(Serialize, Deserialize)]
+pub(super) struct SignOutHint(pub(super) Vec<u8>);
+
+/// When a person was disabled because LDAP said so. LDAP enables only these people again.
+#[derive(Serialize, Deserialize)]
+pub(super) struct LockedByLdap(pub(super) u64);
+
 impl Row for Token {
     const PREFIX: &str = "token/";
+    const ATTACHED: Option<&str> = Some(SignOutHint::PREFIX);
+}
+
+impl Row for SignOutHint {
+    const PREFIX: &str = "sign-out/";
+}
+
+impl Row for LockedByLdap {
+    const PREFIX: &str = "locked/";
 }
 
 impl Row for Role {
@@ -119,6 +140,31 @@ pub(crate) async fn all<R: Row>(api: &Api) -> Answered<Vec<(String, R)>> {
     page(api, "", usize::MAX).await
 }
 
+/// The rows of a kind that has too many for one page, as far as they fit.
+pub(super) async fn fitting<R: Row>(
+    api: &Api,
+    fits: impl Fn(&R) -> bool,
+) -> Answered<Vec<(String, R)>> {
+    let (mut rows, mut from) = (Vec::new(), Some(String::new()));
+    while let Some(first) = from {
+        let page = page::<R>(api, &first, usize::MAX).await?;
+        from = page.last().map(|it| format!("{}\0", it.0));
+        rows.extend(page.into_iter().filter(|it| fits(&it.1)));
+    }
+    Ok(rows)
+}
+
+/// The person whom a name means. A leader of release 0.1.0 knows only exact names.
+pub(super) async fn person(api: &Api, name: &str) -> Answered<NamedPerson> {
+    match api.find(GetNamedPerson { name: name.to_owned() }).await {
+        Err(error) if error.refusal().code == "LEVEL_TOO_LOW" => {
+            let groups = api.find(GetGroups { user: name.to_owned() }).await?;
+            Ok(NamedPerson { id: name.to_owned(), groups })
+        }
+        answered => answered,
+    }
+}
+
 pub(crate) async fn get<R: Row>(api: &Api, name: &str) -> Answered<Option<R>> {
     Ok(page(api, name, 1).await?.pop().filter(|it| it.0 == name).map(|it| it.1))
 }
@@ -128,12 +174,23 @@ pub(crate) async fn write<R: Row>(
     api: &Api,
     rows: Vec<(String, Option<R>)>,
 ) -> Answered<v1::AccessChanged> {
-    let rows: Vec<_> = rows
-        .into_iter()
-        .map(|(name, row)| {
-            (R::PREFIX.to_owned() + &name, row.map(|it| codec::encode(&it).to_vec()))
-        })
-        .collect();
+    write_encoded(api, encoded(rows)).await
+}
+
+/// Whole names, each with its new bytes or with none.
+type Encoded = Vec<(String, Option<Vec<u8>>)>;
+
+pub(super) fn encoded<R: Row>(rows: Vec<(String, Option<R>)>) -> Encoded {
+    let mut all = Vec::new();
+    for (name, row) in rows {
+        all.extend(R::ATTACHED.filter(|_| row.is_none()).map(|it| (it.to_owned() + &name, None)));
+        all.push((R::PREFIX.to_owned() + &name, row.map(|it| codec::encode(&it).to_vec())));
+    }
+    all
+}
+
+/// Like [`write()`], for rows of several kinds at once.
+pub(super) async fn write_encoded(api: &Api, rows: Encoded) -> Answered<v1::AccessChanged> {
     if let Some(large) = rows.iter().flat_map(|it| &it.1).find(|it| it.len() > ROW_BYTES_MAX) {
         return Err(ApiError::too_large("what is to be kept", large.len(), ROW_BYTES_MAX));
     }
@@ -183,44 +240,41 @@ pub(crate) async fn forget(api: &Api, users: &BTreeSet<String>) -> Answered<()> 
             own.ask(Ask::Kept(KeptChange::Forget(user))).await.map(drop)
         })
         .await?;
-    let tokens = tokens_of(api, |it| users.contains(it)).await?;
+    let names = BTreeSet::from_iter(users.iter().map(|it| folded_name(it)));
+    let tokens = tokens_of(api, &names).await?;
     let tokens = tokens.into_iter().map(|(id, _)| (id, None::<Token>)).collect();
+    let passwords = fitting::<Password>(api, |_| true).await?.into_iter();
+    let passwords = passwords.filter(|it| names.contains(&folded_name(&it.0)));
     let mut roles = Vec::new();
     for (name, mut role) in all::<Role>(api).await? {
-        if role.people.extract_if(.., |it| users.contains(it)).count() > 0 {
+        if role.people.extract_if(.., |it| names.contains(&folded_name(it))).count() > 0 {
             roles.push((name, Some(role)));
         }
     }
     futures::future::try_join3(
         write(api, tokens),
         write(api, roles),
-        write::<Password>(api, users.iter().map(|it| (it.clone(), None)).collect()),
+        write::<Password>(api, passwords.map(|it| (it.0, None)).collect()),
     )
     .await
     .map(drop)
 }
 
-/// The tokens and sessions of some people: the id and the owner of each.
-async fn tokens_of(api: &Api, is_meant: impl Fn(&str) -> bool) -> Answered<Vec<(String, String)>> {
-    let (mut tokens, mut from) = (Vec::new(), Some(String::new()));
-    while let Some(first) = from {
-        let page = page::<Token>(api, &first, usize::MAX).await?;
-        from = page.last().map(|it| format!("{}\0", it.0));
-        let meant = page.into_iter().filter(|it| is_meant(&it.1.owner));
-        tokens.extend(meant.map(|(id, it)| (id, it.owner)));
-    }
-    Ok(tokens)
+/// The tokens and sessions of the people with these folded names: the id and the owner of each.
+async fn tokens_of(api: &Api, names: &BTreeSet<String>) -> Answered<Vec<(String, String)>> {
+    let tokens = fitting::<Token>(api, |it| names.contains(&folded_name(&it.owner))).await?;
+    Ok(tokens.into_iter().map(|(id, it)| (id, it.owner)).collect())
 }
 
 /// Ends the tokens and sessions of the disabled people whom an edit enables. They would count again.
 async fn end_old_tokens(api: &Api, edit: &DirectoryEdit) -> Answered<()> {
-    let enabled = edit.people.iter().filter(|(_, it)| !it.disabled).map(|(id, _)| id.as_str());
+    let enabled = edit.people.iter().filter(|(_, it)| !it.disabled).map(|(id, _)| folded_name(id));
     let (own, enabled) = (api.unchecked(), BTreeSet::from_iter(enabled));
-    let tokens = tokens_of(&own, |it| enabled.contains(it)).await?;
+    let tokens = tokens_of(&own, &enabled).await?;
     let owners = BTreeSet::from_iter(tokens.iter().map(|it| it.1.clone()));
     let found: Vec<Option<String>> = futures::stream::iter(owners)
         .map(async |user: String| {
-            let groups = own.find(GetGroups { user: user.clone() }).await?;
+            let groups = person(&own, &user).await?.groups;
             Ok::<_, ApiError>(groups.is_none().then_some(user))
         })
         .buffer_unordered(FORGOTTEN_MAX)

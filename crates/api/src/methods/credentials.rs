@@ -72,7 +72,7 @@ async fn sign_in(api: Api, _: v1::SignInRequest) -> Answered<v1::NewToken> {
             "a session begins with a password; send it as `Authorization: Basic`",
         ));
     };
-    pass.keeper().open_session(user, Origin::Password(*hash)).await
+    pass.keeper().open_session(user, Origin::Password(*hash), None).await
 }
 
 async fn sign_out(api: Api, _: v1::SignOutRequest) -> Answered<v1::AccessChanged> {
@@ -93,8 +93,11 @@ async fn create_token(api: Api, it: v1::CreateTokenRequest) -> Answered<v1::NewT
         check::number("lasts_ms", it.lasts_ms.unwrap_or(0), 90 * DAY_MS, 3_660 * DAY_MS)?;
     let (call, owner) = (signed_in(&api)?, check::id("owner", it.owner)?);
     let origin = Origin::Made(rights(it.rights)?);
-    let made =
-        call.pass.keeper().make_token(&owner, &call.pass.caller.user, origin, lasts_ms).await?;
+    let made = call
+        .pass
+        .keeper()
+        .make_token(&owner, &call.pass.caller.user, origin, lasts_ms, None)
+        .await?;
     call.effect.get_or_init(|| {
         serde_json::json!({"token": made.token.as_ref().map(|it| &it.id)}).to_string()
     });

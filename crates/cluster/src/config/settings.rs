@@ -185,6 +185,16 @@ pub const SETTINGS: &[Setting] = &[
     of("oidc.client_id", "a text", "client under which browsers sign in"),
     of("oidc.client_secret_file", "a path", "its secret, unless it is a public client"),
     of("oidc.scopes", "a list of texts", "scopes that browsers ask for"),
+    of(
+        "oidc.trust_email",
+        "`true` or `false`",
+        "whether `email` counts as a name if the token is silent on whether it is verified",
+    ),
+    of(
+        "oidc.sign_out",
+        "`true` or `false`",
+        "whether a sign-out also ends the session at the provider",
+    ),
     of("ldap.url", "`ldaps://host` or `ldap://host`", "server that has the directory"),
     of("ldap.authority", "a path", "its authorities, if not those of the system"),
     of("ldap.bind_dn", "a text", "account that reads"),
@@ -195,7 +205,11 @@ pub const SETTINGS: &[Setting] = &[
     of("ldap.departments", "an LDAP filter", "finds the departments"),
     of("ldap.id_attribute", "a text", "attribute with the id of a person"),
     of("ldap.pause_seconds", "a whole number from 1", "pause between two readings"),
-    of("ldap.removes_max", "a whole number", "how many may leave at once, if more than a tenth"),
+    of(
+        "ldap.removes_max",
+        "a whole number",
+        "how many may leave, or lose a group or leader, at once, if more than a tenth",
+    ),
 ];
 
 /// Allowed values of a key in a section.

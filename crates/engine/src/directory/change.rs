@@ -24,11 +24,6 @@ pub(super) const MEMBERSHIPS_MAX: usize = 100;
 pub const ABSENCES_MAX: usize = 50;
 /// Most definitions that one absence is limited to.
 pub(super) const ABSENCE_DEFINITIONS_MAX: usize = 100;
-/// An edit that replaces the directory may remove one out of this many entries, unless it allows
-/// more.
-const REMOVED_SHARE: usize = 10;
-/// Most ids in the message about entries that would be removed.
-const NAMED_MAX: usize = 20;
 /// Most missing references in one list.
 const DANGLING_MAX: usize = 100;
 
@@ -37,8 +32,8 @@ const DANGLING_MAX: usize = 100;
 pub struct DirectoryEdit {
     /// True if everything that is not named here is removed.
     pub replace: bool,
-    /// How many people and departments may be removed because they are not named. A tenth of each
-    /// is always allowed.
+    /// How many people and departments may be removed because they are not named, or lose a group, a
+    /// leader or the like. A tenth is always allowed.
     pub removes_max: u32,
     /// New data of people, by id.
     pub people: Vec<(String, Person)>,
@@ -144,34 +139,6 @@ impl Directory {
         Ok(Some(change))
     }
 
-    /// A text about the entries that a change would remove because they are not named, if there are
-    /// too many.
-    #[must_use]
-    pub fn removes_too_many(
-        &self,
-        edit: &DirectoryEdit,
-        change: &DirectoryChange,
-    ) -> Option<TooMany> {
-        let unnamed = |gone: &[String], named: &[String]| -> Vec<String> {
-            let named: BTreeSet<&String> = named.iter().collect();
-            gone.iter().filter(|id| !named.contains(id)).cloned().collect()
-        };
-        let people = unnamed(&change.removed_people, &edit.removed_people);
-        let departments = unnamed(&change.removed_departments, &edit.removed_departments);
-        let is_many = people.len() * REMOVED_SHARE > self.people.len()
-            || departments.len() * REMOVED_SHARE > self.departments.len();
-        let count = people.len() + departments.len();
-        if !is_many || count <= edit.removes_max as usize {
-            return None;
-        }
-        let parts = [
-            gone("people", &people, self.people.len()),
-            gone("departments", &departments, self.departments.len()),
-        ];
-        let what = parts.into_iter().flatten().collect::<Vec<_>>().join(", and ");
-        Some(TooMany { count, what })
-    }
-
     /// People who are no longer remembered after so many further removals: those who were removed
     /// first.
     fn forgotten(&self, removed: usize) -> Vec<String> {
@@ -257,25 +224,6 @@ impl Directory {
         }
         found
     }
-}
-
-/// The entries that an edit would remove but may not.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct TooMany {
-    /// Number of people and departments.
-    pub count: usize,
-    /// Their number, the total, and their ids.
-    pub what: String,
-}
-
-fn gone(what: &str, ids: &[String], of: usize) -> Option<String> {
-    if ids.is_empty() {
-        return None;
-    }
-    let named = ids.iter().take(NAMED_MAX).map(String::as_str).collect::<Vec<_>>().join(", ");
-    let more = ids.len().saturating_sub(NAMED_MAX);
-    let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-    Some(format!("{} of {of} {what} ({named}{more})", ids.len()))
 }
 
 /// The changed rows and the removed ids. If an id comes twice, the last row counts. An id with a
@@ -468,7 +416,7 @@ mod tests {
         assert_eq!(told(&edit(true, &rows(3), &[])), None, "a tenth goes");
         let many = told(&edit(true, &rows(4), &[])).expect("more than a tenth");
         assert_eq!(many.count, 4);
-        assert_eq!(many.what, "4 of 30 people (p10, p11, p12, p13)");
+        assert_eq!(many.what, "remove 4 of 30 people (p10, p11, p12, p13)");
         assert_eq!(told(&DirectoryEdit { removes_max: 4, ..edit(true, &rows(4), &[]) }), None);
         assert!(told(&DirectoryEdit { removes_max: 3, ..edit(true, &rows(4), &[]) }).is_some());
         assert_eq!(told(&edit(false, &[], &["p10", "p11", "p12", "p13"])), None, "named");

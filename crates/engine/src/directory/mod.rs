@@ -6,6 +6,8 @@ mod calendar;
 mod change;
 mod circle;
 pub(crate) mod contact;
+mod losses;
+pub(crate) mod names;
 
 use std::collections::BTreeMap;
 
@@ -15,8 +17,9 @@ use serde::{Deserialize, Serialize};
 pub use self::calendar::{CALENDAR_DATES_MAX, Calendar, WEEKDAYS, problems_of_calendar, weekday};
 pub use self::change::{
     ABSENCES_MAX, DEPARTMENTS_MAX, DIRECTORY_TEXT_BYTES_MAX, DirectoryChange, DirectoryEdit,
-    PEOPLE_MAX, TooMany, problems_of_absences, problems_of_department, problems_of_person,
+    PEOPLE_MAX, problems_of_absences, problems_of_department, problems_of_person,
 };
+pub use self::losses::TooMany;
 use crate::key::Millis;
 
 /// People and departments, and the days on which people work.

@@ -15,7 +15,15 @@ use super::{Answered, Reading, no_instance, unreadable};
 /// Most bytes of the people that one entry of the audit names.
 const EFFECT_BYTES_MAX: usize = 32 * 1024;
 
-queries!(GetAccessRevision, ListAccessRows, ReadAudit, GetGroups, GetEditEffect, GetRemoval);
+queries!(
+    GetAccessRevision,
+    ListAccessRows,
+    ReadAudit,
+    GetGroups,
+    GetNamedPerson,
+    GetEditEffect,
+    GetRemoval
+);
 
 /// A number that grows whenever credentials, roles or people change.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -96,6 +104,37 @@ impl Query for GetGroups {
         let person = directory.people.get(&self.user);
         let groups = person.into_iter().flat_map(|it| it.groups.iter().chain(&it.roles));
         Ok(directory.is_active(&self.user).then(|| groups.cloned().collect()))
+    }
+}
+
+/// Whom a name means, in whatever letter case it is written.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct GetNamedPerson {
+    pub name: String,
+}
+
+/// The person whom a name means.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct NamedPerson {
+    /// The name as the directory spells it.
+    pub id: String,
+    /// See [`GetGroups`]. None also if the name fits several people.
+    pub groups: Option<Vec<String>>,
+}
+
+impl Query for GetNamedPerson {
+    type Answer = NamedPerson;
+
+    fn subject(&self) -> Subject<'_> {
+        Subject::Tenant
+    }
+
+    fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
+        let directory = on.reader.directory().map_err(unreadable)?;
+        Ok(match directory.id_of(&self.name).map(str::to_owned) {
+            Some(id) => NamedPerson { groups: GetGroups { user: id.clone() }.find(on)?, id },
+            None => NamedPerson { id: self.name.clone(), groups: None },
+        })
     }
 }
 
