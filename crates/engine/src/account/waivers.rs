@@ -10,7 +10,7 @@ use crate::event::{
     BackEvent, DebtKind, DebtsWaived, Event, IncidentCode, IncidentEvent, TokenEvent, Waived,
     WentBack,
 };
-use crate::instance::{Instance, Place};
+use crate::instance::{Instance, Place, Visit};
 use crate::key::LocalId;
 use crate::{back, is_refusal};
 
@@ -148,7 +148,10 @@ fn read_refusals(ctx: &Ctx<'_>, to: ElementIndex, ahead: &Ahead) -> Vec<Entry> {
 }
 
 fn tasks_passed_over(ctx: &mut Ctx<'_>, before: &Instance, ahead: &Ahead, debts: &mut Vec<Waived>) {
-    let open: Vec<Point> = tokens(before).into_iter().map(|it| it.1).collect();
+    // What was open when the instance ended is still owed, even if an earlier round has passed it.
+    let broken_off = last_visits(before).filter(|it| it.done.is_none() && it.left == 0);
+    let open = tokens(before).into_iter().map(|it| it.1);
+    let open: Vec<Point> = open.chain(broken_off.map(|it| Point::In(it.element))).collect();
     let visits = ctx.state().visits_that_stand().into_iter().map(|(_, visit)| visit);
     let passed: BTreeSet<ElementIndex> =
         visits.filter(|it| it.done.is_some() || it.left > 0).map(|it| it.element).collect();
@@ -208,11 +211,7 @@ fn values_of_callers(
 /// Where the flow was before a move, with what the move has undone and the forks that it has opened.
 fn places_before(ctx: &Ctx<'_>, before: &Instance, went: &WentBack) -> Vec<Point> {
     let mut from: Vec<Point> = tokens(before).into_iter().map(|it| it.1).collect();
-    if before.outcome().is_some() {
-        let ended = before.branches_that_stand().into_iter().map(|it| before.branch(it));
-        let last = ended.filter(|it| it.at == Place::Ended).filter_map(|it| it.path.last());
-        from.extend(last.filter(|it| it.region.is_none()).map(|it| Point::In(it.element)));
-    }
+    from.extend(last_visits(before).map(|it| Point::In(it.element)));
     from.extend(went.path.iter().map(|it| Point::In(it.element)));
     // A fork around the target opens only the branch that leads to it.
     from.extend(ctx.events().iter().filter_map(|event| match event {
@@ -222,4 +221,11 @@ fn places_before(ctx: &Ctx<'_>, before: &Instance, went: &WentBack) -> Vec<Point
         _ => None,
     }));
     from
+}
+
+/// Where the branches of a finished instance have ended. Nothing if it runs.
+fn last_visits(state: &Instance) -> impl Iterator<Item = &Visit> {
+    let branches = state.outcome().into_iter().flat_map(|_| state.branches_that_stand());
+    let ended = branches.map(|it| state.branch(it)).filter(|it| it.at == Place::Ended);
+    ended.filter_map(|it| it.path.last()).filter(|it| it.region.is_none())
 }
