@@ -1,11 +1,12 @@
-//! Tries every sequence of acts on a process and the processes that it calls, shortest first, and
-//! reports those that pay or approve what was not earned.
+//! Tries every sequence of acts on a process and the processes that it calls, and reports the
+//! shortest of those that pay or approve what was not earned.
 //!
 //! The real [`crate::step`] carries out each act. An oracle that reads only the facts and the
 //! files judges the result, or else a third party that sees only what leaves the engine.
 //! The search is pure, and gives the same report every time. It never
 //! samples: within its bounds it leaves out only states that it has seen before.
 
+mod explore;
 mod acts;
 mod world;
 mod oracle;
@@ -14,13 +15,10 @@ mod outside;
 mod fingerprint;
 mod script;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use self::acts::Act;
-use self::fingerprint::Fingerprint;
-use self::oracle::File;
 pub use self::outside::copy_of;
 pub use self::third_party::{Copied, Ledger, ThirdParty};
 use self::world::{Stage, World};
@@ -59,7 +57,7 @@ pub struct Bounds {
     pub detours_max: u8,
     /// Most states.
     pub states_max: usize,
-    /// Most failures.
+    /// Most failures. Once it has so many, the search looks only for shorter ones.
     pub failures_max: usize,
     /// False to go on from a state each time it is reached. That is slower and must find the same.
     pub skips_seen: bool,
@@ -155,7 +153,21 @@ impl fmt::Display for Counterexample {
     }
 }
 
-/// Why a search can't begin.
+/// What one sequence has led to.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Replayed {
+    /// No law is broken.
+    Sound {
+        /// Ids of the nodes where the request and the instances that it has called are now.
+        waits_at: Vec<String>,
+    },
+    /// The engine has refused this line, for this reason.
+    Refused(String, String),
+    /// An act has broken a law.
+    Broken(Breach),
+}
+
+/// Why a search can't begin, or a replay can't go on.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NotSearchable {
     /// The laws do not cover something in a file.
@@ -174,6 +186,9 @@ pub enum NotSearchable {
     /// The engine refused a start.
     #[error("a start was refused: {0}")]
     StartRefused(String),
+    /// A line of a replay names no act.
+    #[error("`{0}` is no act that the search tries there; write it as a failure prints it")]
+    ActIsUnknown(String),
 }
 
 /// Searches `model`, which may call the processes in `called`. The library gives the directory
@@ -189,11 +204,7 @@ pub fn search(
     bounds: Bounds,
 ) -> Result<Explored, NotSearchable> {
     let models: Vec<Arc<Model>> = [model].into_iter().chain(called).cloned().collect();
-    let definitions: Vec<_> = models.iter().map(|model| model.definition()).collect();
-    let files = definitions.iter().map(|definition| File::of(definition, &definitions));
-    let files = files.collect::<Result<Vec<File<'_>>, NotSearchable>>()?;
-    let (files, limits) = (Some(files), Limits::default());
-    explore(&Stage { models: &models, files, library, cast, limits }, bounds)
+    explore::all(&Stage::with_oracle(&models, library, cast)?, bounds)
 }
 
 /// Does the same as [`search`], but a [`ThirdParty`] gets the calls, jobs and events, and judges in
@@ -210,162 +221,39 @@ pub fn search_with_ledger(
     bounds: Bounds,
 ) -> Result<Explored, NotSearchable> {
     let models: Vec<Arc<Model>> = [model].into_iter().chain(called).cloned().collect();
-    explore(
-        &Stage { models: &models, files: None, library, cast, limits: Limits::default() },
-        bounds,
-    )
+    let limits = Limits::default();
+    explore::all(&Stage { models: &models, files: None, library, cast, limits }, bounds)
 }
 
-fn explore(stage: &Stage<'_>, bounds: Bounds) -> Result<Explored, NotSearchable> {
-    let mut search = Search {
-        stage,
-        bounds,
-        tree: Vec::new(),
-        seen: BTreeMap::new(),
-        way: Vec::new(),
-        print: Fingerprint::default(),
-        kinds: BTreeSet::new(),
-        report: Explored::default(),
-    };
-    search.run()?;
-    Ok(Explored { states: search.seen.len(), ..search.report })
-}
-
-/// A state in the tree of the search. The state itself is made again from the acts that lead to it,
-/// so that millions fit in memory.
-#[derive(Clone, Copy)]
-struct Link {
-    parent: Option<u32>,
-    /// The index of its act among those of the parent, or of its start.
-    act: u16,
-    detours: u8,
-}
-
-/// A state on the way to the present one.
-struct Stop {
-    link: u32,
-    world: World,
-    acts: Vec<Act>,
-}
-
-struct Search<'a> {
-    stage: &'a Stage<'a>,
-    bounds: Bounds,
-    /// In the order in which they were found, which is by depth.
-    tree: Vec<Link>,
-    /// The fingerprints, each with the fewest detours that have led to it.
-    seen: BTreeMap<u128, u8>,
-    /// From a start to the state whose acts are tried.
-    way: Vec<Stop>,
-    print: Fingerprint,
-    kinds: BTreeSet<(Law, String, Vec<&'static str>)>,
-    report: Explored,
-}
-
-impl Search<'_> {
-    fn run(&mut self) -> Result<(), NotSearchable> {
-        for (act, variables) in (0u16..).zip(&self.stage.cast.starts) {
-            let started = World::start(self.stage, variables);
-            match started.map_err(|why| NotSearchable::StartRefused(why.to_string()))? {
-                Ok(world) => self.reach(&world, Link { parent: None, act, detours: 0 }),
-                Err(breach) => self.fail(breach, usize::from(act), None),
-            }
-        }
-        let mut next = 0;
-        while !self.is_stopped() && (next as usize) < self.tree.len() {
-            self.go_to(next);
-            self.try_acts();
-            next += 1;
-        }
-        self.report.is_complete = !self.is_stopped();
-        Ok(())
+/// Carries out one sequence, written like [`Counterexample::acts`], and lets the oracle judge it.
+///
+/// # Errors
+/// As [`search`], or if a line names no act that the search would try there.
+pub fn replay(
+    model: &Arc<Model>,
+    called: &[Arc<Model>],
+    library: &dyn Library,
+    cast: &Cast,
+    lines: &[&str],
+) -> Result<Replayed, NotSearchable> {
+    let models: Vec<Arc<Model>> = [model].into_iter().chain(called).cloned().collect();
+    let stage = Stage::with_oracle(&models, library, cast)?;
+    let unknown = |line: &str| NotSearchable::ActIsUnknown(line.to_owned());
+    let (first, rest) = lines.split_first().ok_or_else(|| unknown(""))?;
+    let start = cast.starts.iter().find(|it| script::start(cast, it) == *first);
+    let started = World::start(&stage, start.ok_or_else(|| unknown(first))?);
+    let mut judged = started.map_err(|why| NotSearchable::StartRefused(why.to_string()))?;
+    for line in rest {
+        let Ok(world) = &judged else { break };
+        let acts = acts::possible(&stage, world, true);
+        let act = acts.iter().find(|act| script::line(&stage, world, act) == *line);
+        judged = match world.after(&stage, act.ok_or_else(|| unknown(line))?) {
+            Ok(judged) => judged,
+            Err(why) => return Ok(Replayed::Refused((*line).to_owned(), why.to_string())),
+        };
     }
-
-    fn is_stopped(&self) -> bool {
-        self.seen.len() >= self.bounds.states_max
-            || self.report.failures.len() >= self.bounds.failures_max
-    }
-
-    /// Makes a state again. Neighbours in the tree share most of their way, so this is mostly one act.
-    fn go_to(&mut self, link: u32) {
-        let up = |link: &u32| self.tree[*link as usize].parent;
-        let mut links: Vec<u32> = std::iter::successors(Some(link), up).collect();
-        links.reverse();
-        let shared = self.way.iter().zip(&links).take_while(|(stop, link)| stop.link == **link);
-        let shared = shared.count();
-        self.way.truncate(shared);
-        for link in links.split_off(shared) {
-            let Link { act, detours, .. } = self.tree[link as usize];
-            let world = match self.way.last() {
-                Some(stop) => stop.world.after(self.stage, &stop.acts[usize::from(act)]),
-                None => World::start(self.stage, &self.stage.cast.starts[usize::from(act)]),
-            };
-            let world = world.ok().and_then(Result::ok).expect("it has led to a state before");
-            let acts = acts::possible(self.stage, &world, detours < self.bounds.detours_max);
-            self.way.push(Stop { link, world, acts });
-        }
-    }
-
-    fn try_acts(&mut self) {
-        let here = self.way.len() - 1;
-        let parent = self.way[here].link;
-        let Link { detours, .. } = self.tree[parent as usize];
-        let start = usize::from(self.tree[self.way[0].link as usize].act);
-        let mut goes_on = false;
-        for index in 0..self.way[here].acts.len() {
-            let Stop { world, acts, .. } = &self.way[here];
-            let act = &acts[index];
-            let Ok(judged) = world.after(self.stage, act) else {
-                self.report.refused += 1;
-                continue;
-            };
-            *self.report.carried_out.entry(act.kind).or_default() += 1;
-            goes_on |= !act.is_detour;
-            let detours = detours + u8::from(act.is_detour);
-            let act = u16::try_from(index).expect("a state has fewer acts");
-            match judged {
-                Ok(world) => self.reach(&world, Link { parent: Some(parent), act, detours }),
-                Err(breach) => self.fail(breach, start, Some(index)),
-            }
-        }
-        let world = &self.way[here].world;
-        if !goes_on && world.outside.is_some() && !world.is_over() {
-            self.fail(world.stands_still(self.stage), start, None);
-        }
-    }
-
-    /// A state counts once. It is tried again if it is reached with more detours to spare.
-    fn reach(&mut self, world: &World, link: Link) {
-        self.report.approvals += u64::from(world.is_approved());
-        let has_refund = world.outside.as_ref().is_some_and(|it| it.party.ledger.refunds() > 0);
-        self.report.refunds += u64::from(has_refund);
-        let depth = u8::try_from(self.way.len()).expect("the depth is bounded");
-        let fewest = self.seen.entry(world.fingerprint(&mut self.print)).or_insert(u8::MAX);
-        if *fewest == u8::MAX {
-            self.report.depth = depth;
-        }
-        let is_new = link.detours < *fewest;
-        *fewest = link.detours.min(*fewest);
-        if (is_new || !self.bounds.skips_seen) && depth < self.bounds.acts_max {
-            self.tree.push(link);
-        }
-    }
-
-    /// Keeps the present way as a failure, with this act at its end.
-    fn fail(&mut self, breach: Breach, start: usize, last: Option<usize>) {
-        let taken = self.way.iter().skip(1).map(|it| usize::from(self.tree[it.link as usize].act));
-        let taken = self.way.iter().zip(taken.chain(last));
-        let taken: Vec<(&World, &Act)> =
-            taken.map(|(it, act)| (&it.world, &it.acts[act])).collect();
-        let detours = taken.iter().filter(|(_, act)| act.is_detour).map(|(_, act)| act.kind);
-        let Breach { law, node, message } = breach;
-        let is_full = self.report.failures.len() >= self.bounds.failures_max;
-        if is_full || !self.kinds.insert((law, node.clone(), detours.collect())) {
-            return;
-        }
-        let first = script::start(self.stage.cast, &self.stage.cast.starts[start]);
-        let rest = taken.iter().map(|(world, act)| script::line(self.stage, world, act));
-        let acts = [first].into_iter().chain(rest).collect();
-        self.report.failures.push(Counterexample { law, node, message, acts });
-    }
+    Ok(judged.map_or_else(Replayed::Broken, |world| {
+        let nodes = world.waits_at(&stage).into_iter().map(str::to_owned);
+        Replayed::Sound { waits_at: nodes.collect() }
+    }))
 }

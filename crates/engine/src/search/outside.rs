@@ -256,11 +256,7 @@ impl World {
 
     /// The breach of a world that is not over, and in which nobody can do anything ordinary.
     pub(super) fn stands_still(&self, stage: &Stage<'_>) -> Breach {
-        let nodes = (0..self.members.len()).flat_map(|member| {
-            let (model, state) = self.member(stage, member);
-            state.current_nodes().into_iter().map(|it| model.definition().element(it).id.as_str())
-        });
-        let node = Vec::from_iter(nodes).join(", ");
+        let node = self.waits_at(stage).join(", ");
         let message = format!("nothing goes on, and the request waits at [{node}]");
         Breach { law: Law::ComesToAnEnd, node, message }
     }

@@ -9,7 +9,7 @@ use super::acts::{Act, Deed};
 use super::fingerprint::Fingerprint;
 use super::oracle::{File, Memory, Oracle};
 use super::outside::Outside;
-use super::{Breach, Cast, Law};
+use super::{Breach, Cast, Law, NotSearchable};
 use crate::command::{Command, DefinitionRef, HearChild, StartInstance, Variables};
 use crate::directory::Directory;
 use crate::event::{OutcomeClass, Parcel, Parent};
@@ -32,6 +32,19 @@ pub(super) struct Stage<'a> {
     pub(super) library: &'a dyn Library,
     pub(super) cast: &'a Cast,
     pub(super) limits: Limits,
+}
+
+impl<'a> Stage<'a> {
+    pub(super) fn with_oracle(
+        models: &'a [Arc<Model>],
+        library: &'a dyn Library,
+        cast: &'a Cast,
+    ) -> Result<Self, NotSearchable> {
+        let definitions: Vec<_> = models.iter().map(|model| model.definition()).collect();
+        let files = definitions.iter().map(|definition| File::of(definition, &definitions));
+        let files = Some(files.collect::<Result<_, _>>()?);
+        Ok(Self { models, files, library, cast, limits: Limits::default() })
+    }
 }
 
 /// One state of the search.
@@ -91,6 +104,15 @@ impl World {
     ) -> (&'a Model, &'a Instance) {
         let Member { model, instance } = &self.members[place];
         (&stage.models[*model], instance)
+    }
+
+    /// Ids of the nodes where its instances are.
+    pub(super) fn waits_at<'a>(&'a self, stage: &'a Stage<'_>) -> Vec<&'a str> {
+        let nodes = (0..self.members.len()).flat_map(|member| {
+            let (model, state) = self.member(stage, member);
+            state.current_nodes().into_iter().map(|it| model.definition().element(it).id.as_str())
+        });
+        nodes.collect()
     }
 
     pub(super) fn is_approved(&self) -> bool {

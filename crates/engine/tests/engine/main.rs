@@ -12,6 +12,7 @@ mod last_check;
 mod one_account;
 mod computed_values;
 mod derived_values;
+mod unknown_values;
 mod owed_people;
 mod ended_calls;
 mod late_calls;
@@ -31,6 +32,7 @@ mod notices;
 mod probes;
 mod receivers;
 mod start_timer;
+mod time_zones;
 mod votes;
 mod random;
 mod active_path;
@@ -38,3 +40,7 @@ mod many_hands;
 mod rules_of_people;
 mod what_is_drawn;
 mod search;
+
+/// The allocator of the server. The searches spend a fifth of their time in that of the system.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

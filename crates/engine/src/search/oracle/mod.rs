@@ -45,7 +45,7 @@ pub(super) struct Memory {
     values: Values,
     /// The values that it started with.
     given: Arc<Variables>,
-    nodes: BTreeMap<ElementIndex, Node>,
+    nodes: BTreeMap<ElementIndex, Arc<Node>>,
     /// The temporary steps that were inserted and not removed.
     steps: Vec<Step>,
     /// The open tasks.
@@ -55,8 +55,8 @@ pub(super) struct Memory {
     exhausted: BTreeSet<LocalId>,
     /// The open calls, each with the place of its instance once that runs.
     calls: BTreeMap<LocalId, (ElementIndex, Option<usize>)>,
-    /// For each visit that the flow may go straight back from, the visits that it then passes over.
-    passed_over: BTreeMap<Visit, Vec<Visit>>,
+    /// For each visit that the flow may go straight back from, what then holds again.
+    put_aside: BTreeMap<Visit, Arc<PutAside>>,
     /// For each branch, the visit that it would go straight back from.
     plans: BTreeMap<LocalId, Visit>,
     /// True if it is called, and an administrator has waived that its values are the caller's.
@@ -93,6 +93,16 @@ struct Node {
     stands_for: BTreeSet<(String, String)>,
     /// Participants whom an administrator has taken out.
     removed: BTreeSet<String>,
+}
+
+/// What a return has undone, if the flow may come straight back. It may walk the way again first,
+/// and that may be retracted.
+#[derive(Serialize)]
+struct PutAside {
+    /// The visits that it passes over.
+    between: Vec<Visit>,
+    /// The votes and the removed participants of their nodes, and of the node that it comes back to.
+    people: Vec<(ElementIndex, BTreeMap<String, Vote>, BTreeSet<String>)>,
 }
 
 #[derive(Clone, Serialize)]
@@ -257,7 +267,7 @@ impl Memory {
     }
 
     fn node(&mut self, node: ElementIndex) -> &mut Node {
-        self.nodes.entry(node).or_default()
+        Arc::make_mut(self.nodes.entry(node).or_default())
     }
 
     fn close(&mut self, activity: LocalId) {
@@ -293,8 +303,9 @@ impl Memory {
                 if self.nodes.is_empty() {
                     self.given = self.values.now.clone();
                 }
-                let history = &mut self.nodes.entry(it.element).or_default().history;
-                history.begin(history.visits() + 1, &self.values.now);
+                let now = self.values.now.clone();
+                let history = &mut self.node(it.element).history;
+                history.begin(history.visits() + 1, &now);
                 if let ElementKind::BoundaryEvent { host, .. } =
                     file.definition.element(it.element).kind
                 {
@@ -331,20 +342,37 @@ impl Memory {
                 else {
                     return;
                 };
-                let between = moment.undone.iter().copied().filter(|it| *it != from && *it != to);
                 // A retract brings an earlier plan back.
-                self.passed_over.entry(from).or_insert_with(|| between.collect());
+                if !self.put_aside.contains_key(&from) {
+                    let aside = self.aside_between(from, to, &moment.undone);
+                    self.put_aside.insert(from, Arc::new(aside));
+                }
                 self.plans.insert(planned.branch, from);
             }
             BackEvent::WentStraightBack(went) => {
-                let visits = self.plans.get(&went.branch).map(|it| self.passed_over[it].clone());
-                self.set_undone(&visits.unwrap_or_default(), false);
+                let Some(from) = self.plans.get(&went.branch) else { return };
+                let aside = self.put_aside[from].clone();
+                self.set_undone(&aside.between, false);
+                for (node, votes, removed) in aside.people.iter().cloned() {
+                    self.node(node).votes.extend(votes);
+                    self.node(node).removed.extend(removed);
+                }
             }
             BackEvent::DebtsWaived(waived) => {
                 waived.debts.iter().for_each(|it| self.waive(it, moment.splits))
             }
             _ => {}
         }
+    }
+
+    fn aside_between(&self, from: Visit, to: Visit, undone: &[Visit]) -> PutAside {
+        let between = Vec::from_iter(undone.iter().copied().filter(|it| *it != from && *it != to));
+        let people = between.iter().chain([&to]).filter_map(|(node, _)| {
+            let it = self.nodes.get(node)?;
+            Some((*node, it.votes.clone(), it.removed.clone()))
+        });
+        let people = people.collect();
+        PutAside { between, people }
     }
 
     /// A waiver counts for the node or step that it names. That of a branch names none of its tasks.

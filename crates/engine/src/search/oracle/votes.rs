@@ -240,7 +240,8 @@ impl Memory {
             Automatic::Repeated { element, .. } => {
                 let named = self.nodes.get(element).into_iter();
                 let standing = self.nodes.values().filter(|it| it.history.standing().is_some());
-                let earlier = named.chain(standing).find_map(|it| it.votes.get(user))?;
+                let newest = || named.chain(standing).find_map(|it| it.votes.get(user));
+                let earlier = self.standing_vote(*element, user).or_else(newest)?;
                 (!refuses(earlier.word.as_deref())).then(|| unsigned(earlier.seen.clone()))
             }
             Automatic::Initiator => (user == self.initiator).then(|| unsigned(None)),
@@ -249,10 +250,23 @@ impl Memory {
         }
     }
 
+    /// The last vote of a person in the present visit of a node. Its temporary steps are part of it.
+    fn standing_vote(&self, node: ElementIndex, user: &str) -> Option<&Vote> {
+        let steps = |before: bool| {
+            let steps = self.steps.iter().rev().filter(move |it| it.inserted.element == node);
+            steps.filter(move |it| it.inserted.before == before).map(|it| &it.history)
+        };
+        let own = self.nodes.get(&node).map(|it| &it.history);
+        steps(false).chain(own).chain(steps(true)).find_map(|history| {
+            let Passing::Decided(_, ballot) = history.standing()? else { return None };
+            ballot.seats.values().filter(|it| it.owner == user).find_map(|it| it.vote.as_ref())
+        })
+    }
+
     fn history_of(&mut self, node: ElementIndex, step: Option<LocalId>) -> &mut History {
         match step.and_then(|id| self.steps.iter_mut().find(|it| it.ids.contains(&id))) {
             Some(step) => &mut step.history,
-            None => &mut self.nodes.entry(node).or_default().history,
+            None => &mut Arc::make_mut(self.nodes.entry(node).or_default()).history,
         }
     }
 }

@@ -6,14 +6,9 @@ use engine::search::{Bounds, Counterexample, Law, NotSearchable, search};
 use engine::{DeployedDecision, Directory, Library, NoLibrary, Pick};
 use planted::Lapse;
 
-use super::processes::{CALLS, FORKS, Process, SEQUENCES, VOTES, Variant};
+use super::processes::{Variant, variant};
 use super::{bounds, cast, searched};
 use crate::support::{model, script};
-
-fn variant(name: &str) -> Variant {
-    let all = [SEQUENCES, FORKS, VOTES, CALLS].into_iter().flatten();
-    all.flat_map(Process::variants).find(|it| it.name == name).expect("a process of that name")
-}
 
 fn shortest(variant: &Variant, library: &dyn Library) -> Counterexample {
     let report = searched(variant, library, &["cy"], bounds(2));

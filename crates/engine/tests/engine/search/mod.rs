@@ -2,6 +2,7 @@
 
 mod processes;
 mod findings;
+mod sequences;
 mod ledger;
 
 use std::collections::BTreeSet;

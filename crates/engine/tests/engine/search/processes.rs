@@ -273,6 +273,13 @@ pub(super) struct Variant {
     pub(super) called: Vec<Arc<Model>>,
 }
 
+/// The variant with this name, of any family.
+pub(super) fn variant(name: &str) -> Variant {
+    let all = [SEQUENCES, FORKS, VOTES, CALLS, LOOPS].into_iter().flatten();
+    let named = all.filter(|it| name.starts_with(it.name));
+    named.flat_map(Process::variants).find(|it| it.name == name).expect("a process of that name")
+}
+
 impl Process {
     /// With the guard first, if it may have one.
     pub(super) fn variants(&self) -> impl Iterator<Item = Variant> {

@@ -1,0 +1,98 @@
+//! Sequences that only the long search reaches, and that have broken a law once.
+
+use engine::NoLibrary;
+use engine::search::{NotSearchable, Replayed, replay};
+
+use super::processes::variant;
+use super::{EVERYBODY, cast};
+
+fn replayed(name: &str, acts: &str) -> Result<Replayed, NotSearchable> {
+    let (variant, lines) = (variant(name), Vec::from_iter(acts.lines().map(str::trim)));
+    replay(&variant.model, &variant.called, &NoLibrary, &cast(EVERYBODY), &lines)
+}
+
+/// No law is broken, and the request ends up at these nodes.
+#[track_caller]
+fn leads_to(nodes: &[&str], name: &str, acts: &str) {
+    let waits_at = nodes.iter().map(|it| (*it).to_owned()).collect();
+    assert_eq!(replayed(name, acts), Ok(Replayed::Sound { waits_at }));
+}
+
+#[test]
+fn a_correction_after_a_withdraw_waives_the_draft_of_the_second_round() {
+    leads_to(
+        &["pay"],
+        "loop, guarded",
+        "start by=ines $amount=100
+         complete draft user=ines
+         complete a user=ann decision=reject
+         withdraw user=ines reason=search
+         correct pay reopen user=root groups=admin reason=search",
+    );
+}
+
+#[test]
+fn an_approval_in_a_temporary_step_counts_for_a_repeated_approver() {
+    leads_to(
+        &[],
+        "repeated approver",
+        "start by=ines $amount=100
+         insert before=b who=ann user=ann reason=search
+         complete a user=ann decision=approve
+         complete b user=ann decision=approve $amount=900
+         complete b user=bob decision=approve",
+    );
+}
+
+#[test]
+fn a_removed_approver_stays_removed_if_a_retract_lets_the_flow_come_straight_back() {
+    leads_to(
+        &["pay"],
+        "all in order, with a deadline, guarded",
+        "start by=ines $amount=100
+         remove v user=root groups=admin who=ann
+         return v user=bob to=initiator resubmit=straight_back
+         complete s user=ines $amount=900
+         retract s user=ines reason=search
+         complete s user=ines $amount=100
+         complete v user=bob decision=approve",
+    );
+}
+
+#[test]
+fn a_call_that_was_kept_is_asked_again_when_the_initiator_changes_its_value_back() {
+    leads_to(
+        &["j", "c"],
+        "call beside an approver",
+        "start by=ines $amount=100
+         deliver the start of called
+         return a user=ann to=initiator resubmit=replay siblings=keep $amount=900
+         [2] complete b user=bob decision=approve $amount=900
+         [2] deliver news to the caller
+         complete s user=ines $amount=100
+         complete a user=ann decision=approve",
+    );
+}
+
+#[test]
+fn a_payment_that_has_waited_for_a_guard_also_waits_for_a_step_that_was_inserted_meanwhile() {
+    leads_to(
+        &["j", "b", "pay"],
+        "approver behind a fork, guarded",
+        "start by=ines $amount=100
+         complete a user=ann decision=approve
+         reroute to=c from=j siblings=keep $amount=900 user=root groups=admin reason=search
+         complete c user=cy decision=approve
+         insert before=c who=ann user=ann reason=search
+         complete a user=ann decision=approve",
+    );
+}
+
+#[test]
+fn a_replay_names_a_line_that_is_refused_or_that_is_no_act() {
+    let after_start = |act| replayed("sequence", &format!("start by=ines $amount=100\n{act}"));
+    let odd = "complete a user=ann decision=perhaps";
+    assert!(matches!(after_start(odd), Ok(Replayed::Refused(line, _)) if line == odd));
+    let early = "complete b user=bob decision=approve";
+    assert_eq!(after_start(early), Err(NotSearchable::ActIsUnknown(early.into())));
+}
