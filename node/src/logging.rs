@@ -14,10 +14,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::channel;
 use std::time::{Duration, Instant};
 
+use quorate_client::cli::escaped;
 use tracing::subscriber::Interest;
 use tracing::{Metadata, Subscriber};
 use tracing_subscriber::Layer;
+use tracing_subscriber::field::MakeExt as _;
 use tracing_subscriber::filter::dynamic_filter_fn;
+use tracing_subscriber::fmt::format::debug_fn;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 
@@ -78,7 +81,7 @@ pub fn print(mut out: impl Write + Send + 'static, text: String) {
     let (sender, printed) = channel();
     let printing = std::thread::Builder::new().spawn(move || {
         // If the reader is gone, the caller does not need to know.
-        let _ = out.write_all(text.as_bytes());
+        let _ = out.write_all(escaped(&text, &['\n', '\t']).as_bytes());
         let _ = sender.send(());
     });
     if printing.is_ok() {
@@ -98,7 +101,20 @@ fn start(
         builder.json().flatten_event(true).finish().with(raft_until_the_end()).try_init()
     } else {
         let colours = colours && std::env::var_os("NO_COLOR").is_none();
-        builder.with_ansi(colours).finish().with(raft_until_the_end()).try_init()
+        // A field may have the text of a user, and a terminal would obey its control characters.
+        let fields = debug_fn(|line, field, value| {
+            let value = escaped(&format!("{value:?}"), &[]);
+            match field.name() {
+                "message" => write!(line, "{value}"),
+                name => write!(line, "{name}={value}"),
+            }
+        });
+        builder
+            .with_ansi(colours)
+            .fmt_fields(fields.delimited(" "))
+            .finish()
+            .with(raft_until_the_end())
+            .try_init()
     };
     started.map_err(|error| {
         Coded::config("CONFIG_LOG", format!("logging was started twice: {error}"))

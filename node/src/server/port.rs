@@ -26,7 +26,7 @@ use tokio_util::either::Either;
 use tokio_util::sync::CancellationToken;
 
 use super::timed_body;
-use api::access::Visitor;
+use api::access::{Visitor, refuse_other_site};
 use cluster::config::Config;
 use cluster::peer;
 
@@ -67,6 +67,8 @@ pub(super) struct Listening {
     tls: Option<Arc<Tls>>,
     read_timeout: Duration,
     needs_sign_in: bool,
+    /// The origin of `console.url`, if nobody signs in.
+    open_console: Option<String>,
     connections: Seats,
     handshakes: Seats,
     answer: Answer,
@@ -77,6 +79,8 @@ pub(super) struct Listening {
 struct Requests {
     port: Arc<Listening>,
     visitor: Arc<Visitor>,
+    /// True if the port listens on loopback only.
+    is_local: bool,
 }
 
 impl hyper::service::Service<Request<Incoming>> for Requests {
@@ -89,7 +93,12 @@ impl hyper::service::Service<Request<Incoming>> for Requests {
             self.visitor.may_stay.store(true, Ordering::Relaxed);
         }
         let timeout = Some(self.port.read_timeout).filter(|_| self.port.port == Port::Public);
-        (self.port.answer)(&self.visitor, timed_body::of(request, timeout)).never_error()
+        let request = timed_body::of(request, timeout);
+        let console = self.port.open_console.as_ref().filter(|_| self.is_local);
+        if let Some(refusal) = console.and_then(|it| refuse_other_site(it, &request)) {
+            return std::future::ready(refusal).boxed().never_error();
+        }
+        (self.port.answer)(&self.visitor, request).never_error()
     }
 }
 
@@ -134,6 +143,7 @@ impl Listening {
             port,
             tls,
             needs_sign_in,
+            open_console: (!config.has_sign_in()).then(|| config.console.origin()),
             read_timeout,
             connections,
             handshakes,
@@ -145,18 +155,21 @@ impl Listening {
     /// Serves until the stop, then lets running requests finish for a while.
     pub(super) async fn serve(self: Arc<Self>, listener: TcpListener) {
         let (room, mut connections) = (Arc::new(Semaphore::new(connections_max())), JoinSet::new());
+        let is_local = listener.local_addr().is_ok_and(|it| it.ip().is_loopback());
         let next = async || (room.clone().acquire_owned().await, listener.accept().await);
         while let Some((seat, accepted)) = self.stop.run_until_cancelled(next()).await {
             // Removes finished connections from the list.
             while connections.try_join_next().is_some() {}
             match accepted {
                 Ok((stream, address)) => {
-                    connections.spawn(self.clone().connection(stream, address).map(move |ended| {
-                        drop(seat);
-                        if let Err(error) = ended {
-                            tracing::debug!(event = "connection_failed", %address, %error);
-                        }
-                    }));
+                    connections.spawn(self.clone().connection(stream, address, is_local).map(
+                        move |ended| {
+                            drop(seat);
+                            if let Err(error) = ended {
+                                tracing::debug!(event = "connection_failed", %address, %error);
+                            }
+                        },
+                    ));
                 }
                 Err(error) => {
                     tracing::warn!(event = "accept_failed", error = %error);
@@ -205,6 +218,7 @@ impl Listening {
         self: Arc<Self>,
         stream: TcpStream,
         address: SocketAddr,
+        is_local: bool,
     ) -> Result<(), axum::BoxError> {
         let _seat = self.connections.take(address.ip()).ok_or("its address has too many")?;
         // Otherwise small answers wait for an acknowledgement of the other side.
@@ -232,7 +246,7 @@ impl Listening {
         self.check(chain.as_ref())?;
         let certified = chain.iter().flatten().next().map(|it| Certified::by(it));
         let visitor = Arc::new(Visitor { address, certified, may_stay: AtomicBool::new(false) });
-        let service = Requests { port: self.clone(), visitor: visitor.clone() };
+        let service = Requests { port: self.clone(), visitor: visitor.clone(), is_local };
         let builder = self.builder();
         let mut connection = Box::pin(builder.serve_connection(TokioIo::new(stream), service));
         loop {

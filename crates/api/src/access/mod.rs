@@ -7,6 +7,7 @@
 mod door;
 mod keeper;
 mod strangers;
+mod sites;
 mod call;
 mod guard;
 mod censor;
@@ -23,6 +24,7 @@ pub use keeper::Keeper;
 pub(super) use keeper::{Pass, Proof, settle};
 pub(super) use kept::Listener;
 pub(super) use process_draft::Part;
+pub use sites::refuse_other_site;
 
 use crate::error::ApiError;
 

@@ -188,8 +188,33 @@ async fn check_files(
     for other in all.iter().filter(|it| it.created && it.key != draft.key) {
         check_other(api, draft, other, &drafts)?;
     }
+    for changed in all.iter().filter(|it| it.created) {
+        check_agreements(api, draft, &changed.key, &drafts)?;
+    }
     check_reach(api, draft, files, &drafts).await?;
     Ok(all.into_iter().map(|it| (it.key, it.version - u32::from(it.created))).collect())
+}
+
+/// Whoever changes the process in which people agree could leave them out. So an owner does that only with the
+/// same agreement.
+fn check_agreements(
+    api: &Api,
+    own: &ProcessDraft,
+    changed: &str,
+    drafts: &[DraftState],
+) -> Answered<()> {
+    let mut agreed = drafts
+        .iter()
+        .map(|it| &it.draft)
+        .filter(|it| it.rights.agreement_key.as_deref() == Some(changed));
+    let may = |it: &ProcessDraft| {
+        own.rights.keep_agreement_of(&it.rights)
+            || [changed, &it.key].iter().any(|key| api.has_any(&[Right::Deploy], key))
+    };
+    agreed.find(|it| !may(it)).map_or(Ok(()), |it| {
+        let right = format!("deploy for {}, whose publications are agreed in {changed}", it.key);
+        Err(lacks(api.caller_name(), &right))
+    })
 }
 
 /// Messages and signals go by name to every process of the tenant. So an owner may share a name only with
@@ -228,14 +253,15 @@ async fn check_reach(
 }
 
 /// An owner changes other things only with the right to deploy them, or if they have come with this process.
-/// A decision that does not exist yet takes nothing from anybody.
+/// A decision or form that does not exist yet takes nothing from anybody.
 fn check_other(
     api: &Api,
     own: &ProcessDraft,
     other: &Deployed,
     drafts: &[DraftState],
 ) -> Answered<()> {
-    let (key, latest, decision) = (&other.key, other.version - 1, decisions::id_of(&other.key));
+    let (key, latest) = (&other.key, other.version - 1);
+    let decision = decisions::id_of(key).or(actors::forms::id_of(key));
     let holders = drafts.iter().map(|it| &it.draft);
     let holders = Vec::from_iter(holders.filter(|it| it.key != own.key && it.holds(key, latest)));
     let name = decision.unwrap_or(key);

@@ -4,7 +4,6 @@
 //! and the best answers are combined.
 
 use std::collections::BTreeMap;
-use std::io::IsTerminal as _;
 use std::time::Duration;
 
 use clap::Args;
@@ -13,7 +12,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use crate::cli::flags::Flags;
-use crate::cli::print::{out, show, table, with_progress};
+use crate::cli::print::{clear_screen, show, table, with_progress};
 use crate::cli::report::Failure;
 use crate::{Client, Error, Options};
 
@@ -53,9 +52,7 @@ pub(super) async fn status(command: Status, flags: &Flags) -> Result<(), Failure
     }
     loop {
         let view = look(flags).await?;
-        if std::io::stdout().is_terminal() {
-            out("\u{1b}[2J\u{1b}[H");
-        }
+        clear_screen();
         show(flags, &view.document(), status_text)?;
         tokio::time::sleep(WATCH_PAUSE).await;
     }

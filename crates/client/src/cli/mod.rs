@@ -23,6 +23,7 @@ use std::process::ExitCode;
 use clap::{ArgMatches, Args as _, FromArgMatches, Subcommand};
 
 pub use flags::{Flags, OutputFormat};
+pub use print::escaped;
 
 use crate::Client;
 use report::Failure;
@@ -157,7 +158,7 @@ async fn carry_out(Command { flags, deed, matches }: &Command) -> Result<(), Fai
     let client = flags.client().await?;
     match deed {
         Deed::Method(entry) => {
-            let request = fields::request(entry, matches)?;
+            let request = fields::request(entry, matches, &[])?;
             let members_wait =
                 request.get("wait_ms").filter(|_| entry.words.starts_with("cluster "));
             let awaits_members = members_wait.is_some_and(|ms| *ms != 0 && *ms != "0");
@@ -165,7 +166,7 @@ async fn carry_out(Command { flags, deed, matches }: &Command) -> Result<(), Fai
                 // The change would be tried for as long as it may take, also at a wrong address.
                 client.call(proto::v1::GetStatusRequest {}).await?;
             }
-            let reply = pages(&client, entry.method, request).await?;
+            let reply = Box::pin(answer(&client, entry, matches, request)).await?;
             print::say_notices(&reply);
             print::say_more(flags, &reply);
             let document = if entry.part.is_empty() { &reply } else { &reply[entry.part] };
@@ -193,6 +194,29 @@ async fn carry_out(Command { flags, deed, matches }: &Command) -> Result<(), Fai
         }
         Deed::Special(special) => (special.run)(matches, &client, flags).await,
     }
+}
+
+/// The answer to a command. `-v order=12345` is a number, and only the server knows whether the form
+/// wants a text. If it objects to the type, it has done nothing, and gets what was typed as a text.
+async fn answer(
+    client: &Client,
+    entry: &table::Entry,
+    matches: &ArgMatches,
+    request: serde_json::Map<String, serde_json::Value>,
+) -> Result<serde_json::Value, Failure> {
+    let first = pages(client, entry.method, request.clone()).await;
+    let problems = match &first {
+        Err(Failure::Call(error)) => proto::json::value(&*error.detail)["problems"].take(),
+        Ok(reply) if !fields::changes(entry) => reply["problems"].clone(),
+        _ => return first,
+    };
+    let mistyped = problems.as_array().into_iter().flatten().filter(|it| it["rule"] == "type");
+    let names = Vec::from_iter(mistyped.filter_map(|it| it["field"].as_str().map(str::to_owned)));
+    if names.is_empty() {
+        return first;
+    }
+    let second = fields::request(entry, matches, &names)?;
+    if second == request { first } else { pages(client, entry.method, second).await }
 }
 
 /// The answer to a request. A page of a list may have fewer entries than requested though there are

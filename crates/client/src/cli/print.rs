@@ -31,10 +31,16 @@ pub(crate) fn show(
 
 /// A text for people in which control characters of the data are written as `\u{1b}`, because a
 /// terminal would obey them.
-pub(crate) fn visible(text: &str) -> String {
+fn visible(text: &str) -> String {
+    escaped(text, &['\n'])
+}
+
+/// The same, but some control characters are kept.
+#[must_use]
+pub fn escaped(text: &str, kept: &[char]) -> String {
     let mut made = String::with_capacity(text.len());
     for character in text.chars() {
-        match character.is_control() && character != '\n' {
+        match is_obeyed(character) && !kept.contains(&character) {
             true => made.extend(character.escape_unicode()),
             false => made.push(character),
         }
@@ -42,9 +48,26 @@ pub(crate) fn visible(text: &str) -> String {
     made
 }
 
-/// A document with line breaks.
+/// Also the marks that turn the direction of writing, which can show 100 as 001.
+fn is_obeyed(character: char) -> bool {
+    character.is_control() || matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+}
+
+/// Data as a terminal gets it.
+fn for_terminal(data: &[u8]) -> String {
+    escaped(&String::from_utf8_lossy(data).replace("\r\n", "\n"), &['\n', '\t'])
+}
+
+/// A document with line breaks. JSON escapes only some control characters by itself.
 pub(crate) fn pretty(document: &Value) -> String {
-    format!("{document:#}")
+    let mut made = String::new();
+    for character in format!("{document:#}").chars() {
+        match is_obeyed(character) && character != '\n' {
+            true => made.push_str(&format!("\\u{:04x}", u32::from(character))),
+            false => made.push(character),
+        }
+    }
+    made
 }
 
 /// Writes a line of data.
@@ -52,9 +75,24 @@ pub(crate) fn out(text: &str) {
     write_out(format!("{text}\n").as_bytes());
 }
 
-/// Writes data. If the reader is gone, that is no error. If the data is lost, for example because
-/// the disk is full, the program ends.
+/// Writes data. A pipe or a file gets it byte for byte, and a terminal gets nothing that it would obey.
 pub(crate) fn write_out(data: &[u8]) {
+    match std::io::stdout().is_terminal() {
+        true => write_bytes(for_terminal(data).as_bytes()),
+        false => write_bytes(data),
+    }
+}
+
+/// Empties the screen, if there is one.
+pub(crate) fn clear_screen() {
+    if std::io::stdout().is_terminal() {
+        write_bytes(b"\x1b[2J\x1b[H\n");
+    }
+}
+
+/// If the reader is gone, that is no error. If the data is lost, for example because the disk is
+/// full, the program ends.
+fn write_bytes(data: &[u8]) {
     let mut out = std::io::stdout().lock();
     if let Err(error) = out.write_all(data).and_then(|()| out.flush())
         && error.kind() != ErrorKind::BrokenPipe
@@ -66,7 +104,16 @@ pub(crate) fn write_out(data: &[u8]) {
 
 /// Writes a message for people to standard error.
 pub(crate) fn talk(text: &str) {
-    let _gone = writeln!(std::io::stderr().lock(), "{text}");
+    let _gone = writeln!(std::io::stderr().lock(), "{}", visible(text));
+}
+
+/// Writes the first line about a failure to standard error.
+pub(crate) fn talk_error(code: &str, message: &str) {
+    let is_plain = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty())
+        || !std::io::stderr().is_terminal();
+    let error = if is_plain { "error" } else { "\u{1b}[31merror\u{1b}[0m" };
+    let _gone =
+        writeln!(std::io::stderr().lock(), "{error} {}", visible(&format!("{code}: {message}")));
 }
 
 /// Tells the user that the list has more entries, if the data itself does not show it.
@@ -274,6 +321,12 @@ mod tests {
     #[test]
     fn a_terminal_obeys_no_data() {
         assert_eq!(visible("\u{1b}[2Jé\n\t"), "\\u{1b}[2Jé\n\\u{9}");
+        assert_eq!(
+            for_terminal(b"a\tb\r\n\x1b]0;\x07\r\x9b"),
+            "a\tb\n\\u{1b}]0;\\u{7}\\u{d}\u{fffd}"
+        );
+        let title = json!("\u{9b}2J\u{7f}\u{202e}");
+        assert_eq!(pretty(&title), r#""\u009b2J\u007f\u202e""#);
     }
 
     #[test]

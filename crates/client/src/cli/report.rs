@@ -1,6 +1,5 @@
 //! Prints failures, and chooses the exit codes that the help explains.
 
-use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
 use proto::json;
@@ -8,7 +7,7 @@ use proto::v1::Finding;
 use serde_json::json;
 
 use crate::cli::flags::{Flags, OutputFormat};
-use crate::cli::print::{pretty, talk, visible};
+use crate::cli::print::{pretty, talk, talk_error};
 use crate::cli::views::state;
 use crate::{Error, ErrorKind};
 
@@ -63,7 +62,7 @@ pub(super) fn say(flags: &Flags, code: &str, message: &str, exit: u8) -> ExitCod
     if flags.output == OutputFormat::Json {
         talk(&pretty(&json!({"error": {"code": code, "message": message}})));
     } else {
-        talk(&format!("{} {code}: {message}", red("error")));
+        talk_error(code, message);
     }
     ExitCode::from(exit)
 }
@@ -75,7 +74,7 @@ fn document(error: &Error) -> serde_json::Value {
 }
 
 fn say_error(error: &Error) {
-    talk(&format!("{} {}: {}", red("error"), error.code, visible(&error.message)));
+    talk_error(&error.code, &error.message);
     for refused in &error.refused {
         talk(&format!("  {}: {}", refused.node, refused.reason));
     }
@@ -83,7 +82,7 @@ fn say_error(error: &Error) {
         say_finding(finding);
     }
     if let Some(standing) = &error.standing {
-        talk(&format!("  state: {}", visible(&state(&json::value(standing)))));
+        talk(&format!("  state: {}", state(&json::value(standing))));
     }
     if let Some(token) = &error.ack_token {
         talk(&format!("  hint: to go on, send the same command with --ack-token {token}"));
@@ -102,8 +101,7 @@ fn say_error(error: &Error) {
 pub(crate) fn say_finding(finding: &Finding) {
     let Finding { resource, line, column, rule, message, hint, severity, .. } = finding;
     let notice = if severity == "notice" { "notice: " } else { "" };
-    let message = visible(&format!("{resource}:{line}:{column}: {notice}{rule}: {message}"));
-    talk(&message);
+    talk(&format!("{resource}:{line}:{column}: {notice}{rule}: {message}"));
     if !hint.is_empty() {
         talk(&format!("  hint: {hint}"));
     }
@@ -160,14 +158,5 @@ fn unavailable(error: &Error) -> String {
             "{look}; the outcome may be open: the command can be repeated safely with --request-id {id}"
         ),
         None => look,
-    }
-}
-
-fn red(text: &str) -> String {
-    let plain = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
-    if plain || !std::io::stderr().is_terminal() {
-        text.to_owned()
-    } else {
-        format!("\u{1b}[31m{text}\u{1b}[0m")
     }
 }

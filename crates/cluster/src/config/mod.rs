@@ -290,6 +290,17 @@ pub struct ConsoleConfig {
     pub url: String,
 }
 
+impl ConsoleConfig {
+    /// The scheme, host and port of its URL, as a browser writes them in `Origin`. Empty without a URL.
+    #[must_use]
+    pub fn origin(&self) -> String {
+        let Some((scheme, rest)) = self.url.split_once("://") else { return String::new() };
+        let host = rest.split(['/', '?', '#']).next().unwrap_or_default();
+        let usual = if scheme == "https" { ":443" } else { ":80" };
+        format!("{scheme}://{}", host.trim_end_matches(usual)).to_ascii_lowercase()
+    }
+}
+
 /// `[log]`
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]

@@ -9,11 +9,13 @@ use super::{Answered, Reading};
 
 /// Definitions that are listed at a time.
 const DEFINITIONS_PAGE: usize = 1_000;
+/// The newest versions of a process that are looked at. Instances of older ones than the last may still wait.
+const VERSIONS_MAX: usize = 20;
 
 queries!(ListReached);
 
-/// The newest versions that the processes of these files would reach. What the newest version of such a process
-/// does already is left out.
+/// The processes that those of these files would reach, each in its newest version. What the newest version of a
+/// process of the files does already is left out.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ListReached {
     pub files: Vec<Vec<u8>>,
@@ -47,11 +49,7 @@ impl Query for ListReached {
             after = Some(last.key.clone());
             for it in page {
                 let definition = DefinitionRef { key: it.key.as_str().into(), version: it.version };
-                let others = match on.model(&definition) {
-                    // A version that no longer compiles takes and sends nothing.
-                    Err(actors::request::Failure::Quarantined { .. }) => continue,
-                    model => model?.reach(),
-                };
+                let others = places(on, &definition)?;
                 reached.extend(new.iter().filter(|own| own.meets(&it.key, &others)).map(|own| {
                     let (definition, name) = (definition.clone(), own.name().to_owned());
                     ReachedProcess { definition, way: own.way, name }
@@ -60,6 +58,19 @@ impl Query for ListReached {
         }
         Ok(reached)
     }
+}
+
+/// Where the last versions of a process reach others.
+fn places(on: &Reading<'_>, newest: &DefinitionRef) -> Answered<Vec<Reach>> {
+    let mut found = Vec::new();
+    for version in (1..=newest.version).rev().take(VERSIONS_MAX) {
+        match on.model(&DefinitionRef { version, ..newest.clone() }) {
+            // A version that no longer compiles takes and sends nothing.
+            Err(actors::request::Failure::Quarantined { .. }) => {}
+            model => found.extend(model?.reach()),
+        }
+    }
+    Ok(found)
 }
 
 impl ListReached {

@@ -260,3 +260,25 @@ fn a_node_that_caught_up_by_a_snapshot_has_the_drafts_and_ends_the_agreement() {
     third.decide("eve", &third.draft()["publication"]["instance_key"], "approve");
     assert_eq!(third.wait_for_end()["version"], 2);
 }
+
+#[test]
+fn an_owner_does_not_change_the_process_that_agrees_alone() {
+    let site = Site::start(1, "");
+    let (root, olga) = (site.root(), site.caller("olga", ""));
+    let board = |mut more: Value| {
+        more["definition_key"] = json!("board");
+        more
+    };
+    let owners = json!({"users": ["olga"]});
+    let agreed = json!({"rights": {"owners": owners, "agreement_key": "board"}});
+    root.good("Deploy", json!({"resources": [process("board", "bea")]}));
+    root.good("SetProcessRights", leave(agreed.clone()));
+    root.good("SetProcessRights", board(json!({"rights": {"owners": owners}})));
+    let files =
+        json!({"expected_version": 0, "base_version": 1, "files": [process("board", "olga")]});
+    olga.good("SaveProcessDraft", board(files));
+    assert_eq!(olga.code("PublishProcessDraft", board(json!({"version": 1}))), "NOT_AUTHORIZED");
+    root.good("SetProcessRights", board(agreed));
+    let asked = olga.good("PublishProcessDraft", board(json!({"version": 1})));
+    assert_eq!(asked["draft"]["publication"]["state"], "waiting");
+}
