@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{ElementIndex, ElementKind, Mapping};
 use expr::Value;
 
 use super::refusals::Read;
@@ -182,6 +182,26 @@ pub(super) fn has_changed_to(ctx: &Ctx<'_>, call: &Visit, change: &rests::Change
             && value.is_some_and(|it| change.was(it))
     };
     call.called.iter().any(|child| inside(ctx, *child, has_it) == Some(true))
+}
+
+/// True if the file, and no person, has given a variable its value at a visit: by a script, by a mapping that
+/// builds on the old value, or by such a step of a called instance.
+pub(crate) fn computes(ctx: &Ctx<'_>, visit: &Visit, name: &str) -> bool {
+    let source = ctx.element(visit.element);
+    let builds_on_it = |mapping: &[Mapping]| {
+        let mut read = ctx.model.read_by_mappings(mapping);
+        mapping[0].target == [name]
+            && read.any(|it| &**it == name)
+            && !ctx.model.copies(&mapping[0], name)
+    };
+    let has_computed = |there: &Ctx<'_>| {
+        let at = there.state().changed_at(name);
+        let mut visits = there.state().visits_that_stand().into_iter().map(|it| it.1);
+        visits.any(|it| (it.gave..it.left).contains(&at) && computes(there, it, name))
+    };
+    rests::is_script(&source.kind)
+        || source.extras().outputs.chunks(1).any(builds_on_it)
+        || visit.called.iter().any(|child| inside(ctx, *child, has_computed) == Some(true))
 }
 
 fn is_rejected(ctx: &Ctx<'_>) -> bool {

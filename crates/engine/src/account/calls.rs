@@ -12,6 +12,7 @@ use super::{Entry, Point, called, can_approve, locals, refusals, rests, way};
 use crate::back::{self, rules_of};
 use crate::command::{Command, DefinitionRef, Variables};
 use crate::ctx::Ctx;
+use crate::data::evaluate;
 use crate::element::compensation::has_own_handler;
 use crate::event::DebtKind;
 use crate::instance::{Activity, Instance};
@@ -31,15 +32,17 @@ pub(super) fn handed(model: &Model, element: ElementIndex, name: &str) -> Vec<St
     let ElementKind::CallActivity(call) = &source.kind else { return Vec::new() };
     let mut names = vec![name.to_owned()];
     let mut found = Vec::from_iter(call.all_in.then(|| name.to_owned()));
-    // A call gets its own local variables too.
+    let gets_locals = call.all_in || call.own.hands_over;
     let item = locals::item_of(model, element, name);
     names.extend(item.cloned());
-    found.extend(item.cloned());
-    for mapping in source.extras().inputs.iter().chain(&call.own.inputs).chain(&call.inputs) {
+    found.extend(item.filter(|_| gets_locals).cloned());
+    let locals = source.extras().inputs.iter().map(|it| (it, gets_locals));
+    let given = call.own.inputs.iter().chain(&call.inputs).map(|it| (it, true));
+    for (mapping, goes_in) in locals.chain(given) {
         let mut read = model.read_by_mappings(std::slice::from_ref(mapping));
         if read.any(|it| names.iter().any(|name| **it == **name)) {
             names.extend(mapping.target.first().cloned());
-            found.extend(mapping.target.first().cloned());
+            found.extend(mapping.target.first().filter(|_| goes_in).cloned());
         }
     }
     found
@@ -67,6 +70,7 @@ fn is_any_guarded(
     let Some(model) = (!names.is_empty()).then(|| ctx.library.model(called)).flatten() else {
         return false;
     };
+    let names: BTreeSet<String> = names.iter().flat_map(|it| model.made_of(it)).collect();
     let all = (0u32..).map(ElementIndex).zip(&model.definition().elements);
     all.into_iter().any(|(element, it)| match &it.kind {
         ElementKind::UserTask(task) if task.rules().guarded.is_empty() => {
@@ -74,7 +78,9 @@ fn is_any_guarded(
         }
         ElementKind::UserTask(task) => {
             let is_of_start = |name: &String| {
-                model.definition().form.is_empty() || model.field(name).is_some_and(|it| !it.later)
+                model.definition().form.is_empty()
+                    || model.is_in_start_form(name)
+                    || model.field(name).is_some_and(|it| !it.later)
             };
             let guarded = &task.rules().guarded;
             names.iter().any(|name| {
@@ -90,13 +96,19 @@ fn is_any_guarded(
     })
 }
 
-/// The newest version of the process that a call names.
+/// The newest version of the process that a call names, or would name now.
 fn newest_called(ctx: &Ctx<'_>, model: &Model, call: ElementIndex) -> Option<DefinitionRef> {
     let ElementKind::CallActivity(call) = &model.definition().element(call).kind else {
         return None;
     };
-    let Text::Literal(key) = &call.called else { return None };
-    let version = ctx.library.definition(key, &Pick::Latest)?;
+    let key = match &call.called {
+        Text::Literal(key) => key.clone(),
+        Text::Expression(which) if std::ptr::eq(model, ctx.model) => {
+            evaluate::value(ctx, Instance::ROOT_BRANCH, which).ok()?.to_text()
+        }
+        Text::Expression(_) => return None,
+    };
+    let version = ctx.library.definition(&key, &Pick::Latest)?;
     Some(DefinitionRef { key: key.as_str().into(), version })
 }
 

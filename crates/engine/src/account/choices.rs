@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, FlowIndex};
+use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex};
 use expr::Value;
 
-use super::{Point, calls, can_approve, can_reach, goes_out, locals, rests, way};
+use super::{Point, calls, can_approve, can_reach, goes_out, locals, refusals, rests, way};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed;
@@ -19,7 +19,9 @@ use crate::model;
 /// The variables because of which the lines of a visit would now lead to people whom they left out.
 pub(super) fn outdated_by(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
     let (mut names, seen) = inputs_now(ctx, branch, visit);
-    if names.is_empty() {
+    // Java code may have read any variable, and may answer anything now.
+    let is_unknown = visit.decision.is_some() && ctx.model.lines_call_beans(visit.element);
+    if names.is_empty() && !is_unknown {
         return names;
     }
     let state = ctx.state();
@@ -75,6 +77,7 @@ pub(super) fn would_take(
     visit: &Visit,
     values: Option<&Variables>,
 ) -> Vec<FlowIndex> {
+    let values = values.filter(|_| !ctx.model.lines_call_beans(visit.element));
     let now = values.and_then(|it| route::choose(ctx, branch, visit.element, it).ok().flatten());
     let mut flows = now.map_or_else(|| ctx.element(visit.element).outgoing.clone(), |it| it.flows);
     flows.retain(|flow| visit.decision.as_ref().is_some_and(|it| !it.flows.contains(flow)));
@@ -88,13 +91,38 @@ pub(super) struct LeftOut {
     /// passed since, or can't avoid.
     near: Vec<ElementIndex>,
     /// If either way sets variables or throws something, later choices may differ too. Then these are all others
-    /// that the flow could have come to.
+    /// that the flow could have come to, and those whose people or runs are chosen by a variable.
     far: Vec<ElementIndex>,
+    /// True if a refusal is among them.
+    refuses: bool,
 }
 
 impl LeftOut {
     pub(super) fn of(element: ElementIndex) -> Self {
-        Self { near: vec![element], far: Vec::new() }
+        Self { near: vec![element], ..Self::default() }
+    }
+
+    /// An end of a called instance that refuses the request.
+    pub(super) fn refusal() -> Self {
+        Self { refuses: true, ..Self::default() }
+    }
+
+    /// Those inside an element that may have run otherwise, and those who may have caught what it throws.
+    pub(super) fn steered(ctx: &Ctx<'_>, visit: &Visit) -> Self {
+        let element = visit.element;
+        let mut found = Self::of(element);
+        if matches!(
+            ctx.element(element).kind,
+            ElementKind::ThrowEvent(_) | ElementKind::EndEvent(_)
+        ) {
+            let catches = all(ctx).filter(|it| refusals::catches_thrown(ctx, *it)).map(Point::In);
+            found = Self::between(ctx, visit, &[Point::Out(element)], &catches.collect::<Vec<_>>());
+        }
+        found
+    }
+
+    pub(super) fn refuses(&self) -> bool {
+        self.refuses
     }
 
     /// Those behind flows that a visit has not taken.
@@ -123,15 +151,25 @@ impl LeftOut {
         };
         let is_wall = |at| matches!(at, Point::In(element) if is_met(element));
         let near = entered(way::reach_until(definition, others.iter().copied(), is_wall));
-        let [own, mut far] = [taken, others]
-            .map(|from| entered(can_reach(definition, from.iter().copied(), Some(visit.element))));
-        if own.difference(&far).chain(&near).any(|it| has_results(ctx, *it)) {
+        let ahead =
+            |from: &[Point], wall| entered(can_reach(definition, from.iter().copied(), wall));
+        let [own, other] = [taken, others].map(|from| ahead(from, Some(visit.element)));
+        let mut far = BTreeSet::new();
+        if own.difference(&other).chain(&near).any(|it| has_results(ctx, *it)) {
+            far = ahead(others, None);
             far.extend(all(ctx).filter(|it| ctx.element(*it).is_event_sub_process()));
-            far.retain(|it| !is_met(*it));
-        } else {
-            far.clear();
+            let is_chosen = |it: ElementIndex| {
+                passed.contains(&it) && ctx.model.asks_at(it).any(|it| reads_result(ctx, it))
+            };
+            far.retain(|it| !is_met(*it) || is_chosen(*it));
         }
-        Self { near: near.into_iter().collect(), far: far.into_iter().collect() }
+        let is_refusal = |it: &ElementIndex| {
+            matches!(&ctx.element(*it).kind, ElementKind::EndEvent(end) if end.rejected)
+                || way::fails(definition, *it)
+        };
+        let refuses = near.iter().any(is_refusal)
+            || far.iter().any(|it| is_refusal(it) && is_chosen_by_result(ctx, *it));
+        Self { near: near.into_iter().collect(), far: far.into_iter().collect(), refuses }
     }
 
     /// True if a task on the other way guards what a script or a mapping makes. Any variable may go into that.
@@ -152,11 +190,31 @@ impl LeftOut {
         name: &str,
         is_by_submit: Option<bool>,
     ) -> bool {
-        let refuses = |it: &ElementIndex| matches!(&ctx.element(*it).kind, ElementKind::EndEvent(end) if end.rejected);
+        let made = ctx.model.made_of(name);
+        let is_guarding = |at: &ElementIndex| made.iter().any(|it| concerns(ctx, *at, it, false));
         self.near.iter().any(|it| concerns(ctx, *it, name, is_by_submit == Some(true)))
-            || self.far.iter().any(|it| concerns(ctx, *it, name, false))
-            || (is_by_submit.is_some() && self.near.iter().any(refuses) && is_guarded(ctx, name))
+            || self.near.iter().chain(&self.far).any(is_guarding)
+            || (self.refuses && made.iter().any(|it| is_guarded(ctx, it)))
     }
+}
+
+/// True if an expression reads a variable that is neither a decision nor a field of the form.
+fn reads_result(ctx: &Ctx<'_>, expression: &Expression) -> bool {
+    let is_result = |name: &Arc<str>| {
+        ![DECISION, DECISIONS].contains(&&**name) && ctx.model.field(name).is_none()
+    };
+    ctx.model.read_by(expression).any(is_result)
+}
+
+/// True if such an expression is among the lines that can lead to an element.
+fn is_chosen_by_result(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
+    let definition = ctx.model.definition();
+    let lines = definition
+        .flows
+        .iter()
+        .filter(|it| it.condition.as_ref().is_some_and(|it| reads_result(ctx, it)));
+    let from = lines.map(|it| Point::Out(it.source));
+    can_reach(definition, from, None).contains(&Point::In(element))
 }
 
 /// True for an element that sets variables or throws something, or whose decision is read by its name.

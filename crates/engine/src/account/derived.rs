@@ -1,20 +1,21 @@
 //! Values that were derived from a variable before it changed, and the choices that rest on them.
 //!
 //! One walk along the way follows the change through everything that makes variables of variables
-//! ([`results`]). What the engine can compute again gets its present value. Anything else is unknown, and a
+//! ([`results`]). What the engine can compute again gets its present value. Anything else is [`unknown`], and a
 //! choice that reads an unknown value may come out in any way. If that would ask somebody who was left out,
 //! and whom the change concerns, the flow goes back to the first step that has read the old value.
 
 mod stale;
 mod results;
+mod unknown;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bpmn::{ElementKind, Repeat, Text};
+use bpmn::{ElementKind, Expression, FlowIndex, Repeat, Text};
 use expr::Value;
 
-use self::stale::{Stale, Values};
+use self::stale::{Made, Stale, Values};
 use super::choices::{self, LeftOut};
 use super::{Entry, calls, rests};
 use crate::back::Spot;
@@ -48,7 +49,8 @@ fn followed(ctx: &Ctx<'_>) -> BTreeSet<Arc<str>> {
     let (state, mut found) = (ctx.state(), BTreeMap::new());
     for change in state.account().changes_since(0) {
         let is_by_submit = change.writer.as_ref().is_some_and(|it| it.is_submit);
-        for (name, _) in change.before.iter().filter(|it| it.1.is_some()) {
+        let counts = |it: &&(Arc<str>, _)| Option::is_some(&it.1) || is_expected(ctx, &it.0);
+        for (name, _) in change.before.iter().filter(counts) {
             *found.entry(name.clone()).or_insert(false) |= is_by_submit;
         }
     }
@@ -69,6 +71,11 @@ fn followed(ctx: &Ctx<'_>) -> BTreeSet<Arc<str>> {
     found.into_keys().collect()
 }
 
+/// True for a variable whose first value is a change too: a node names it, or the start has left its field empty.
+fn is_expected(ctx: &Ctx<'_>, name: &str) -> bool {
+    ctx.model.guarded().contains(name) || ctx.model.field(name).is_some_and(|it| !it.later)
+}
+
 struct Walk<'w, 'a> {
     ctx: &'w Ctx<'a>,
     /// The variables whose changes are followed.
@@ -80,8 +87,14 @@ struct Walk<'w, 'a> {
     call: Option<usize>,
     /// The first step that has computed each variable.
     makers: BTreeMap<Arc<str>, usize>,
+    /// The variables that a step has set without reading any.
+    constants: BTreeSet<Arc<str>>,
     /// The cause of the first choice that may come out differently.
     turned: Option<Stale>,
+    /// That of the first step whose results are unknown.
+    lost: Option<Stale>,
+    /// That of the first choice that may lead to a refusal.
+    refused: Option<Stale>,
     /// The changes that have outdated a choice, by the first step that has to be done again.
     found: BTreeMap<usize, BTreeSet<Arc<str>>>,
 }
@@ -98,15 +111,47 @@ struct Step<'s> {
     until: u64,
 }
 
+/// A stale value that is older than steps before it on the way.
+struct Beside {
+    place: usize,
+    at: u64,
+    made: Made,
+}
+
 impl<'w, 'a> Walk<'w, 'a> {
     fn new(ctx: &'w Ctx<'a>, values: Values) -> Self {
-        let (changed, makers, found) = Default::default();
-        Self { ctx, changed, spots: &[], values, call: None, makers, turned: None, found }
+        let (changed, makers, constants, found) = Default::default();
+        let (call, turned, lost, refused) = (None, None, None, None);
+        Self {
+            ctx,
+            changed,
+            spots: &[],
+            values,
+            call,
+            makers,
+            constants,
+            turned,
+            lost,
+            refused,
+            found,
+        }
     }
 
-    /// Returns the visit of each step.
+    /// Returns the visit of each step. The way lists one branch after another. If one has made a stale value
+    /// before a step of an earlier branch, the way is walked once more, and that step sees the value.
     fn run(&mut self) -> Vec<Spot> {
+        let given = self.values.clone();
+        let (steps, beside) = self.pass(Vec::new());
+        if !beside.is_empty() {
+            self.values = given;
+            self.pass(beside);
+        }
+        steps
+    }
+
+    fn pass(&mut self, mut beside: Vec<Beside>) -> (Vec<Spot>, Vec<Beside>) {
         let (state, mut steps, mut hidden) = (self.ctx.state(), Vec::new(), Vec::new());
+        let (mut newest, mut found) = (0, Vec::new());
         for (branch, index, leaves) in state.passages() {
             let spot = Spot { branch, index };
             let (visit, number) = (spot.visit(state), self.call.unwrap_or(steps.len()));
@@ -115,19 +160,41 @@ impl<'w, 'a> Walk<'w, 'a> {
             let until = if leaves && visit.left == 0 { u64::MAX } else { at };
             let step = Step { number, spot, visit, at, until };
             steps.push(spot);
+            let is_due = |it: &mut Beside| it.at < at && it.place > steps.len();
+            self.values.set(beside.extract_if(.., is_due).map(|it| it.made));
             self.values.forget_replaced(state, at.min(visit.gave));
             if leaves {
-                self.leave(step, hidden.pop().unwrap_or_default());
+                let made = self.leave(step, hidden.pop().unwrap_or_default());
+                let stale = made.into_iter().filter(|it| at < newest && it.1.is_some());
+                found.extend(stale.map(|(name, it)| {
+                    let made = (name, it.as_ref().map(Stale::unknown));
+                    Beside { place: steps.len(), at, made }
+                }));
+                newest = newest.max(at);
             } else {
                 hidden.push(self.values.of(model::locals(self.ctx.element(visit.element))));
                 self.enter(step);
             }
         }
-        steps
+        (steps, found)
     }
 
     /// The stale values, with the variables themselves that have changed since a revision.
     fn seen(&self, step: Step<'_>, since: u64) -> Values {
+        self.with_changes(step, since, rests::Changed::was_set)
+    }
+
+    /// The same for the expressions of a step. These also read a variable that has no value yet.
+    fn read(&self, step: Step<'_>) -> Values {
+        self.with_changes(step, step.at, |it| it.was_set() || is_expected(self.ctx, &it.name))
+    }
+
+    fn with_changes(
+        &self,
+        step: Step<'_>,
+        since: u64,
+        counts: impl Fn(&rests::Changed) -> bool,
+    ) -> Values {
         let (state, branch, mut seen) = (self.ctx.state(), step.spot.branch, self.values.clone());
         let waived = state.account().waived_at(DebtKind::Value, step.visit.gave);
         let since = since.max(waived.unwrap_or(0));
@@ -136,7 +203,7 @@ impl<'w, 'a> Walk<'w, 'a> {
         }
         for it in rests::changed(state, branch, since, 0) {
             if self.changed.contains(&it.name)
-                && it.was_set()
+                && counts(&it)
                 && !computed::was_own(self.ctx, branch, &it.name)
             {
                 let value = state.variable(branch, &it.name).cloned().unwrap_or(Value::Null);
@@ -149,7 +216,7 @@ impl<'w, 'a> Walk<'w, 'a> {
     /// Makes the local variables of a visit, and judges who takes part in it.
     fn enter(&mut self, step: Step<'_>) {
         let (ctx, element) = (self.ctx, step.visit.element);
-        let (source, mut seen) = (ctx.element(element), self.seen(step, step.at));
+        let (source, mut seen) = (ctx.element(element), self.read(step));
         let is_run = computed::is_run(ctx.state(), step.spot.branch, element);
         self.judge_called(step, &seen);
         let mut made = Vec::new();
@@ -196,7 +263,8 @@ impl<'w, 'a> Walk<'w, 'a> {
         now.extend(self.values.known());
         for asked in ctx.model.asks_at(element) {
             let with = |more| evaluate::value_with(ctx, branch, asked, more).ok();
-            let differs = |it: &Stale| !it.is_known() || with(&now) != with(&then);
+            let is_unknown = ctx.model.has_bean_call(asked);
+            let differs = |it: &Stale| is_unknown || !it.is_known() || with(&now) != with(&then);
             causes.extend(self.values.cause(ctx.model.read_by(asked)).filter(differs));
         }
         let is_taken = |name: &str| {
@@ -219,17 +287,18 @@ impl<'w, 'a> Walk<'w, 'a> {
         let Some(cause) = cause.filter(|_| self.spots.contains(&step.spot)) else { return };
         let key = evaluate::value_with(ctx, step.spot.branch, which, &seen.known());
         let key = key.map(|it| it.to_text()).unwrap_or_default();
-        if ctx.state().account().called(element).is_some_and(|it| *it.key != *key) {
-            let names =
-                cause.sources.keys().filter(|it| calls::would_guard(ctx, element, &key, it));
-            for name in names {
-                self.found.entry(cause.first).or_default().insert(name.clone());
-            }
+        let is_other = ctx.state().account().called(element).is_some_and(|it| *it.key != *key);
+        let counts = |name: &&Arc<str>| match cause.is_known() {
+            true => is_other && calls::would_guard(ctx, element, &key, name),
+            false => choices::is_guarded(ctx, name),
+        };
+        for name in cause.sources.keys().filter(counts) {
+            self.found.entry(cause.first).or_default().insert(name.clone());
         }
     }
 
     /// Sets the results of a visit, and judges its approvals and its lines. Its local variables have hidden these.
-    fn leave(&mut self, step: Step<'_>, hidden: Vec<stale::Made>) {
+    fn leave(&mut self, step: Step<'_>, hidden: Vec<Made>) -> Vec<Made> {
         let (state, Step { spot, visit, .. }) = (self.ctx.state(), step);
         let branch = state.branch(spot.branch);
         let is_over = spot.index + 1 < branch.path.len() || branch.at.is_over();
@@ -241,10 +310,11 @@ impl<'w, 'a> Walk<'w, 'a> {
             self.judge_guards(step);
         }
         if !made.is_empty() {
-            self.values.set(made);
+            self.values.set(made.clone());
             self.calculate(step);
         }
         self.choose(step);
+        made
     }
 
     /// A task that guards a variable is asked again if that would have another value now.
@@ -260,18 +330,28 @@ impl<'w, 'a> Walk<'w, 'a> {
     }
 
     /// Judges the lines of a visit. Changes of the variables that they read themselves are judged in
-    /// [`choices::outdated_by`].
+    /// [`choices::outdated_by`], but those of a called instance concern its caller too.
     fn choose(&mut self, step: Step<'_>) {
         let (ctx, visit) = (self.ctx, step.visit);
         if visit.decision.is_none() {
             return;
         }
         let read = || choices::read_at(ctx, visit.element);
-        let Some(cause) = self.values.cause(read()) else { return };
+        let seen = self.seen(step, step.at);
+        let counting = if self.call.is_some() { &seen } else { &self.values };
+        let Some(cause) = counting.cause(read()) else { return };
         let (_, mut values) = choices::inputs_now(ctx, step.spot.branch, visit);
-        values.extend(self.seen(step, step.at).known());
-        let values = Some(&values).filter(|_| cause.is_known());
-        let flows = choices::would_take(ctx, step.spot.branch, visit, values);
+        values.extend(seen.known());
+        let known = Some(&values).filter(|_| cause.is_known());
+        let mut flows = choices::would_take(ctx, step.spot.branch, visit, known);
+        // A line that reads nothing unknown can still be ruled out.
+        let is_false = |it: &Expression| {
+            seen.cause(ctx.model.read_by(it)).is_none_or(|it| it.is_known())
+                && evaluate::value_with(ctx, step.spot.branch, it, &values).ok()
+                    == Some(Value::from(false))
+        };
+        let conditions = |it: &FlowIndex| ctx.model.definition().flow(*it).condition.as_ref();
+        flows.retain(|it| cause.is_known() || !conditions(it).is_some_and(is_false));
         if !flows.is_empty() {
             self.turned.get_or_insert_with(|| cause.clone());
             self.judge(step, Some(cause), &LeftOut::by_lines(ctx, visit, &flows));
@@ -281,6 +361,9 @@ impl<'w, 'a> Walk<'w, 'a> {
     /// A choice is outdated if its cause concerns somebody whom it has left out. So is one that has left out
     /// who guards a variable in between, if that is known to differ.
     fn judge(&mut self, step: Step<'_>, cause: Option<Stale>, left_out: &LeftOut) {
+        if self.refused.is_none() && left_out.refuses() {
+            self.refused.clone_from(&cause);
+        }
         let Some(cause) = cause.filter(|_| self.spots.contains(&step.spot)) else { return };
         let (ctx, is_known) = (self.ctx, cause.is_known());
         let guards = |name: &Arc<str>| left_out.is_concerned(ctx, name, None);

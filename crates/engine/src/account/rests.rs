@@ -24,6 +24,7 @@ use crate::instance::{
     ActivityState, DECISION, Holder, Instance, Measure, Opening, Place, Transition, Visit, kept,
 };
 use crate::key::LocalId;
+use crate::people;
 
 /// A variable that has another value now than at an earlier revision.
 #[derive(Debug)]
@@ -104,6 +105,9 @@ pub(crate) fn changed(state: &Instance, branch: LocalId, since: u64, own: u64) -
 /// True if a node guards a variable.
 pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     let is_of_start = || {
+        if ctx.model.is_in_start_form(name) {
+            return true;
+        }
         if !ctx.model.definition().form.is_empty() {
             return ctx.model.field(name).is_some_and(|field| !field.later);
         }
@@ -127,7 +131,9 @@ pub(super) fn guards_source_of(ctx: &Ctx<'_>, node: ElementIndex, name: &str) ->
 /// True if the people of a node saw a variable, if only as an empty field of the start.
 pub(crate) fn saw(ctx: &Ctx<'_>, node: ElementIndex, it: &Changed) -> bool {
     rules_of(ctx, node).fields.access(&it.name) != FieldAccess::Hidden
-        && (it.then.is_some() || ctx.model.field(&it.name).is_some_and(|field| !field.later))
+        && (it.then.is_some()
+            || ctx.model.is_in_start_form(&it.name)
+            || ctx.model.field(&it.name).is_some_and(|field| !field.later))
 }
 
 /// True if a change outdates the votes of a node.
@@ -173,9 +179,18 @@ pub(crate) fn of_choice(
             );
             evaluate::value_with(ctx, branch, asked, &more).ok()
         };
-        if !read.is_empty() && with(&then) != with(&Variables::new()) {
+        let is_same = || with(&then).is_some_and(|then| Some(then) == with(&Variables::new()));
+        if !read.is_empty() && (ctx.model.has_bean_call(asked) || !is_same()) {
             names.extend(read.into_iter().cloned());
         }
+    }
+    // Nobody knows whom a worker would name now.
+    let is_by_worker = people::has_resolver(rules_of(ctx, node))
+        || matches!(&ctx.element(node).kind, ElementKind::UserTask(task) if task.is_left_to_listener)
+        || ctx.model.asks_at(node).any(|it| ctx.model.has_bean_call(it));
+    if !was_skipped && is_by_worker {
+        let guarded = changed.iter().filter(|it| it.was_set() && guards(ctx, node, &it.name));
+        names.extend(guarded.map(|it| it.name.clone()));
     }
     names.extend(
         ctx.model.collection_of(node).and_then(|it| then.get_key_value(it)).map(|it| it.0.clone()),

@@ -56,7 +56,12 @@ pub(crate) fn holds_up(ctx: &Ctx<'_>, next: Move) -> bool {
         Move::Route { element, .. } => ctx.element(element).outgoing.is_empty(),
         _ => false,
     };
-    is_too_far && due(ctx).is_some()
+    is_too_far && is_going_back(ctx)
+}
+
+/// True if the flow goes back to a node as soon as nothing moves.
+pub(crate) fn is_going_back(ctx: &Ctx<'_>) -> bool {
+    due(ctx).is_some()
 }
 
 /// Goes back to the oldest node that is due. Returns the branch that went back.
@@ -149,11 +154,10 @@ fn would_repeat_work(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
     let is_same_move = |event: &Event| matches!(event, Event::Back(BackEvent::WentBack(it)) if it.to == element && it.operator.is_empty() && it.kind == BackKind::Return);
     let has_made_it = |spot: &Spot| {
         let visit = spot.visit(state);
-
         let is_open = visit.left == 0 && !state.branch(spot.branch).at.is_over();
         let made = visit.gave..if is_open { u64::MAX } else { visit.left };
-        rests::is_script(&ctx.element(visit.element).kind)
-            && entry.names.iter().any(|name| made.contains(&state.changed_at(name)))
+        let mut names = entry.names.iter().filter(|name| made.contains(&state.changed_at(name)));
+        names.any(|name| account::called::computes(ctx, visit, name))
     };
     let repeats = || {
         gone_out(ctx, to).is_some()

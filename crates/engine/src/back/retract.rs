@@ -10,7 +10,7 @@ use bpmn::{Approval, ElementIndex, ElementKind};
 
 use super::return_task::{open_for_initiator, rules_of};
 use super::target::Spot;
-use super::{later_work, leave, reopen_around, set_aside, undo};
+use super::{later_work, leave, reopen_around, set_aside, take_back_results, undo};
 use crate::approval;
 use crate::command::{Operator, TaskRef};
 use crate::ctx::{Ctx, Move};
@@ -223,7 +223,10 @@ fn carry_out(
     let own = visit.done.as_deref().filter(|done| !done.is_of_step());
     let vote = own.map(|done| approval::before(done, &operator.user));
     let way = set_aside::way_back(ctx.state(), spot.branch);
-    let path = leave::undone(ctx.model, ctx.state(), &way.undone(ctx.state(), spot), Some(spot));
+    let undone = way.undone(ctx.state(), spot);
+    let path = leave::undone(ctx.model, ctx.state(), &undone, Some(spot));
+    let visits = undone.iter().filter(|_| plan.is_none()).map(|it| it.visit(ctx.state()));
+    let flags = take_back_results::flags(ctx, visits, element);
     let went = WentBack {
         kind: BackKind::Retract,
         operator: operator.user.clone(),
@@ -239,6 +242,7 @@ fn carry_out(
     way.leave(ctx);
     leave::end_under(ctx, spot.branch, &way.stays);
     leave::cut(ctx, spot.branch, spot.index);
+    flags.give(ctx, &[]);
     let branch = spot.branch;
     let is_task = matches!(ctx.element(element).kind, ElementKind::UserTask(_));
     if is_task {

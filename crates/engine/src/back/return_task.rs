@@ -29,6 +29,7 @@ use crate::rejection::Rejection;
 use super::ended_sub_process::WayIn;
 use super::restore_variables::GivenBack;
 use super::set_aside::WayOut;
+use super::take_back_results;
 use super::target::{Candidate, Kind, Spot, open_task, targets};
 use super::{
     earlier_people, leave, passed_joins, previous_signer, return_to_caller, set_aside,
@@ -284,6 +285,11 @@ pub(crate) fn go_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) {
         warn_of_siblings(ctx, back.moved, way.leaves.first().copied().unwrap_or(branch));
     }
     let plan = plan_straight_back(ctx, back);
+    let undone =
+        way.undone(ctx.state(), way_in.outside).into_iter().chain(way_in.undone(ctx.state()));
+    // A flow that goes straight back keeps the way, with its flags.
+    let undone = undone.filter(|_| plan.is_none()).map(|it| it.visit(ctx.state()));
+    let flags = take_back_results::flags(ctx, undone, back.to.element);
     if let Some(item) = back.item {
         close_items(ctx, item, back.operator);
     }
@@ -309,6 +315,7 @@ pub(crate) fn go_back(ctx: &mut Ctx<'_>, back: &GoBack<'_>) {
     undo::hand_over(ctx, scope, ended);
     let again = way_in.scopes(ctx.state());
     if !is_there {
+        flags.give(ctx, &again);
         given.give(ctx, &again);
     }
     // The input mappings of sub-processes that open again read what the return brings.

@@ -66,10 +66,12 @@ pub(crate) fn resume(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
         && passed.any(|(_, it)| calls::sends(ctx, it.element));
     if let Some(why) = (!keeps_work).then(|| obstacle(ctx, branch, &plan, target)).flatten() {
         warn(ctx, target, &why);
-        if ctx.state().account().went_back_by_itself() {
-            let between = plan.between.iter().flat_map(|it| in_order(ctx.state(), branch, it));
-            take_back_results::of(ctx, between.map(|it| it.1)).give(ctx, &[]);
-        }
+        let between = plan.between.iter().flat_map(|it| in_order(ctx.state(), branch, it));
+        let results = match ctx.state().account().went_back_by_itself() {
+            true => take_back_results::of(ctx, between.map(|it| it.1)),
+            false => take_back_results::flags(ctx, between.map(|it| it.1), element),
+        };
+        results.give(ctx, &[]);
         return false;
     }
     ctx.emit(WentStraightBack { branch });

@@ -1,12 +1,18 @@
 //! A definition with its parsed expressions. [`crate::step`] works with it.
 
 pub(crate) mod form;
+mod node_forms;
 mod misspelt_names;
 pub(crate) mod readers;
 mod unknown_names;
+mod wrong_types;
 mod plain_ends;
+pub(crate) mod parallel_runs;
+mod unbound_verdicts;
+pub(crate) mod beans;
 pub(crate) mod reach;
 mod sources;
+mod dependence;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -21,6 +27,7 @@ use crate::data::computed;
 use crate::limits::Limits;
 
 use form::ReadyForm;
+use parallel_runs::RunNames;
 use readers::Reader;
 pub(crate) use sources::Role;
 
@@ -42,11 +49,16 @@ pub struct Model {
     main: BTreeSet<ElementIndex>,
     has_free_words: bool,
     has_calls: bool,
-    /// True if a node guards a variable that the file makes of others, such as the item of a run.
+    /// True if an expression calls Java code.
+    calls_beans: bool,
+    /// True if a node guards a variable that may be made of others, such as the item of a run or the result of a call.
     guards_derived: bool,
     /// True if a node restores variables when the flow returns to it.
     gives_back: bool,
+    /// The variables of each sub-process with parallel runs.
+    runs: BTreeMap<ElementIndex, RunNames>,
     form: ReadyForm,
+    node_forms: node_forms::ReadyNodeForms,
 }
 
 /// An expression of a file that has a syntax error, or probably does not mean what its author
@@ -78,7 +90,7 @@ impl ModelProblem {
     /// True if the file can be deployed in spite of it.
     #[must_use]
     pub fn is_notice(&self) -> bool {
-        self.rule != Self::RULE && !form::RULES.contains(&self.rule)
+        ![Self::RULE, Self::NEVER_BOOLEAN].contains(&self.rule) && !form::RULES.contains(&self.rule)
     }
 }
 
@@ -91,14 +103,16 @@ impl Model {
         let event_starts = event_starts(&definition);
         let (feel, uel) = (BTreeMap::new(), BTreeMap::new());
         let guarded = guarded(&definition);
-        let guards_derived = definition.elements.iter().any(|it| {
-            locals(it).map(String::as_str).chain(results(it)).any(|it| guarded.contains(it))
-        });
-        let gives_back = rules(&definition).any(|rules| rules.back.restore);
         let has_calls =
             definition.elements.iter().any(|it| matches!(it.kind, ElementKind::CallActivity(_)));
+        let guards_derived = (has_calls && !guarded.is_empty())
+            || definition.elements.iter().any(|it| {
+                locals(it).map(String::as_str).chain(results(it)).any(|it| guarded.contains(it))
+            });
+        let gives_back = rules(&definition).any(|rules| rules.back.restore);
         let (main, form) = (readers::main_flow(&definition), ReadyForm::default());
         let mut model = Self {
+            node_forms: node_forms::ReadyNodeForms::of(&definition, limits),
             definition,
             feel,
             uel,
@@ -109,13 +123,27 @@ impl Model {
             main,
             has_free_words: false,
             has_calls,
+            calls_beans: false,
             guards_derived,
-
+            runs: BTreeMap::new(),
             gives_back,
             form,
         };
+        let problems = model.parse(limits);
+        if !problems.is_empty() {
+            return Err(problems);
+        }
+        model.form = ReadyForm::of(&model)?;
+        model.runs = parallel_runs::of(&model);
+        model.readers = readers::of_decisions(&model, limits);
+        model.end_readers = readers::of_ends(&model, limits);
+        Ok(model)
+    }
+
+    /// Parses the expressions, and returns what is wrong with them.
+    fn parse(&mut self, limits: &Limits) -> Vec<ModelProblem> {
         let mut problems = Vec::new();
-        for (owner, expression) in sources::expressions(&model.definition) {
+        for (owner, expression) in sources::expressions(&self.definition) {
             let language = language(expression.language);
             let parsed = expr::parse(language, &expression.source, &limits.expr);
             let parsed = parsed.and_then(|program| match program.wrong_literal() {
@@ -125,8 +153,8 @@ impl Model {
             match parsed {
                 Ok(program) => {
                     let programs = match expression.language {
-                        ExpressionLanguage::Feel => &mut model.feel,
-                        ExpressionLanguage::Uel => &mut model.uel,
+                        ExpressionLanguage::Feel => &mut self.feel,
+                        ExpressionLanguage::Uel => &mut self.uel,
                     };
                     programs.insert(expression.source, program);
                 }
@@ -143,13 +171,11 @@ impl Model {
                 }),
             }
         }
-        if !problems.is_empty() {
-            return Err(problems);
+        if problems.is_empty() {
+            self.calls_beans = self.uel.values().any(|it| !it.bean_calls().is_empty());
+            problems.extend(beans::findings(self, limits).into_iter().filter(|it| !it.is_notice()));
         }
-        model.form = ReadyForm::of(&model)?;
-        model.readers = readers::of_decisions(&model, limits);
-        model.end_readers = readers::of_ends(&model, limits);
-        Ok(model)
+        problems
     }
 
     /// The same model, as if its file said `words="*"`. This is for definitions that release 0.1.0 stored.
@@ -160,6 +186,15 @@ impl Model {
 
     pub(crate) fn has_calls(&self) -> bool {
         self.has_calls
+    }
+
+    pub(crate) fn has_parallel_runs(&self) -> bool {
+        !self.runs.is_empty()
+    }
+
+    /// The variables of a sub-process, if it has parallel runs.
+    pub(crate) fn run_names(&self, element: ElementIndex) -> Option<&RunNames> {
+        self.runs.get(&element)
     }
 
     pub(crate) fn guards_derived(&self) -> bool {
@@ -350,6 +385,11 @@ impl Model {
         let choosers = sources::choosers(&self.definition).into_iter().map(|it| it.expression);
         let asked = self.definition.elements.iter().flat_map(sources::asked_at);
         choosers.chain(asked).flat_map(|it| self.read_by(it)).map(ToString::to_string).collect()
+    }
+
+    /// True if any expression may read a variable of this name.
+    pub(crate) fn reads(&self, name: &str) -> bool {
+        self.feel.values().chain(self.uel.values()).any(|it| it.names().contains(name))
     }
 
     /// Names of the variables that an expression may read.

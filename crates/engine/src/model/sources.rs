@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use crate::data::computed;
 use crate::time::timer::source_of;
 use bpmn::{
     Approval, Binding, CallActivity, Catch, Continuation, CopyRule, DeadlineAction, Definition,
@@ -15,10 +16,7 @@ use bpmn::{
 pub(super) fn expressions(definition: &Definition) -> Vec<(String, Expression)> {
     let mut found = Vec::new();
     for element in &definition.elements {
-        let mut own = Found::default();
-        own.kind(&element.kind);
-        own.extras(element.extras());
-        let named = own.expressions.into_iter().map(|it| (element.id.clone(), it.clone()));
+        let named = of_element(element).into_iter().map(|it| (element.id.clone(), it.clone()));
         found.extend(named);
     }
     let mut of_process = Found::default();
@@ -40,6 +38,29 @@ pub(super) fn expressions(definition: &Definition) -> Vec<(String, Expression)> 
     }
     found.sort_by_key(|(_, expression)| (expression.position.line, expression.position.column));
     found
+}
+
+/// The expressions of an element, without those of its lines.
+pub(super) fn of_element(element: &Element) -> Vec<&Expression> {
+    let mut own = Found::default();
+    own.kind(&element.kind);
+    own.extras(element.extras());
+    own.expressions
+}
+
+/// The conditions that an event waits for.
+pub(super) fn awaited_at(element: &Element) -> impl Iterator<Item = &Expression> {
+    let triggers: &[Trigger] = match &element.kind {
+        ElementKind::CatchEvent(catch) | ElementKind::BoundaryEvent { catch, .. } => {
+            &catch.triggers
+        }
+        ElementKind::StartEvent(start) => &start.triggers,
+        _ => &[],
+    };
+    triggers.iter().filter_map(|it| match it {
+        Trigger::Condition { condition, .. } => Some(condition),
+        _ => None,
+    })
 }
 
 /// Expressions that are evaluated after a call. If gateways follow the call, their lines count as
@@ -92,6 +113,119 @@ pub(super) fn asked_at(element: &Element) -> Vec<&Expression> {
         found.texts(&rules.collection);
     }
     found.results_of_runs(element.extras());
+    found.expressions
+}
+
+/// The expressions of an element that may change what it does, and whose effect the account can't compute
+/// again. These are all that are not known to be followed, or to be for display and delivery alone.
+pub(super) fn steering(element: &Element) -> Vec<&Expression> {
+    let (mut all, mut others, extras) = (Found::default(), Found::default(), element.extras());
+    all.kind(&element.kind);
+    all.extras(extras);
+    others.mappings(&extras.inputs);
+    others.mappings(&extras.outputs);
+    extras.handlers.iter().for_each(|handler| others.job(&handler.job));
+    others.texts(&extras.continuation.retry_cycle);
+    others.texts(&extras.continuation.priority);
+    if let Some(Repeat::MultiInstance(rules)) = &extras.repeat {
+        others.expressions.extend(&rules.output_element);
+        if computed::gives(element) {
+            others.texts(&rules.collection);
+            others.texts(&rules.cardinality);
+        }
+    }
+    match &element.kind {
+        ElementKind::UserTask(task) => {
+            others.user_task(task);
+            others.expressions.extend(asked_at(element));
+        }
+        ElementKind::CallActivity(call) => {
+            others.texts(&call.business_key);
+            let mappings = [&call.inputs, &call.outputs, &call.own.inputs, &call.own.outputs];
+            mappings.into_iter().for_each(|it| others.mappings(it));
+        }
+        ElementKind::EndEvent(EndEvent { throws, .. }) | ElementKind::ThrowEvent(throws) => {
+            let is_sent = |it: &&Throw| matches!(it, Throw::Message { .. } | Throw::Job(_));
+            throws.iter().filter(is_sent).for_each(|it| others.throw(it));
+        }
+        ElementKind::ServiceTask(_)
+        | ElementKind::PassThrough { .. }
+        | ElementKind::ReceiveTask { .. }
+        | ElementKind::StartEvent(_)
+        | ElementKind::CatchEvent(_)
+        | ElementKind::BoundaryEvent { .. } => others.kind(&element.kind),
+        _ => {}
+    }
+    all.expressions.retain(|it| !others.expressions.contains(it));
+    all.expressions
+}
+
+/// The expressions that say when an event happens.
+pub(super) fn of_event(event: &Element) -> Vec<&Expression> {
+    let mut found = Found::default();
+    found.kind(&event.kind);
+    found.expressions
+}
+
+/// The expressions that an element evaluates when it begins its own work.
+pub(super) fn at_work<'a>(definition: &'a Definition, element: &'a Element) -> Vec<&'a Expression> {
+    match element.kind {
+        // Their events are started from elsewhere.
+        ElementKind::StartEvent(_) | ElementKind::BoundaryEvent { .. } => Vec::new(),
+        ElementKind::EventBasedGateway { .. } => {
+            let events = element.outgoing.iter().map(|it| definition.flow(*it).target);
+            events.flat_map(|it| at_once(definition.element(it))).collect()
+        }
+        _ => at_once(element),
+    }
+}
+
+/// The expressions of an element's kind, without those that wait for something or read another instance.
+pub(super) fn at_once(element: &Element) -> Vec<&Expression> {
+    let (mut all, mut later) = (Found::default(), Found::default());
+    all.kind(&element.kind);
+    match &element.kind {
+        ElementKind::CatchEvent(catch) | ElementKind::BoundaryEvent { catch, .. } => {
+            for trigger in &catch.triggers {
+                if let Trigger::Condition { condition, .. } = trigger {
+                    later.expressions.push(condition);
+                }
+            }
+        }
+        ElementKind::UserTask(task) => {
+            task.rules().copies.iter().for_each(|copy| later.copy(copy));
+            for deadline in &task.rules().deadlines {
+                if let DeadlineAction::Transfer(to) = &deadline.action {
+                    later.text(to);
+                }
+            }
+        }
+        ElementKind::CallActivity(call) => {
+            later.mappings(&call.own.inputs);
+            later.mappings(&call.outputs);
+            later.mappings(&call.own.outputs);
+        }
+        ElementKind::ComplexGateway { activation } => later.expressions.push(activation),
+        ElementKind::SubProcess { kind: SubProcessKind::AdHoc(ad_hoc), .. } => {
+            later.expressions.extend(&ad_hoc.completion);
+        }
+        _ => {}
+    }
+    all.expressions.retain(|it| !later.expressions.contains(it));
+    all.expressions
+}
+
+/// The expressions of an element's runs and mappings, and the one that skips it.
+pub(super) fn around_work(element: &Element) -> Vec<&Expression> {
+    let (mut found, extras) = (Found::default(), element.extras());
+    if let Some(Repeat::MultiInstance(rules)) = &extras.repeat {
+        found.texts(&rules.cardinality);
+        found.texts(&rules.collection);
+    }
+    found.results_of_runs(extras);
+    found.mappings(&extras.inputs);
+    found.mappings(&extras.outputs);
+    found.expressions.extend(&extras.skip);
     found.expressions
 }
 
@@ -307,7 +441,7 @@ impl<'a> Found<'a> {
                 Trigger::Timer(Timer::Date(text) | Timer::Duration(text) | Timer::Cycle(text)) => {
                     self.text(text);
                 }
-                Trigger::Signal { name } => self.text(name),
+                Trigger::Signal { name, .. } => self.text(name),
                 Trigger::Condition { condition, .. } => self.expressions.push(condition),
                 Trigger::Error(_)
                 | Trigger::Escalation(_)
@@ -428,7 +562,8 @@ impl<'a> Found<'a> {
                 MappingSource::Text(text) => self.text(text),
                 MappingSource::List(items) => open.extend(items),
                 MappingSource::Map(entries) => {
-                    open.extend(entries.iter().map(|(_, source)| source))
+                    entries.iter().for_each(|(key, _)| self.text(key));
+                    open.extend(entries.iter().map(|(_, source)| source));
                 }
             }
         }

@@ -10,6 +10,7 @@ mod initiator_rule;
 mod earlier_work;
 mod repeated;
 mod resolver;
+pub(crate) mod listener;
 mod eligibility;
 mod skip_rule;
 pub(crate) mod starters;
@@ -35,7 +36,7 @@ pub(crate) use eligibility::{Opening, Seat, check_active, has_part};
 pub(crate) use leaders::{next_decides, next_leader};
 pub(crate) use named_people::{leaders_above, people_of};
 pub(crate) use repeated::{guarded_now, keep_guarded};
-pub(crate) use resolver::{answered, ask, forget, resolver_in, resolver_of};
+pub(crate) use resolver::{answered, ask, forget, has_resolver, resolver_in, resolver_of};
 
 /// Why the participants can't be found. The incident says this.
 pub(crate) type CantFind = (IncidentCode, String);

@@ -9,8 +9,10 @@ use bpmn::{Approval, ElementIndex, ElementKind, Who};
 use expr::Value;
 
 use super::Desk;
+use crate::account::rests;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
+use crate::data::evaluate;
 use crate::element::job::{self, JobFor};
 use crate::event::{IncidentCode, LocalsSet};
 use crate::key::LocalId;
@@ -35,11 +37,7 @@ pub(super) fn answer(desk: &Desk<'_, '_>, name: &str) -> Vec<String> {
 /// The names in an answer. None if it is no list of names.
 fn names(answer: &Value) -> Option<Vec<String>> {
     let Value::List(items) = answer else { return None };
-    let name = |item: &Value| match item {
-        Value::String(name) => Some(name.to_string()),
-        _ => None,
-    };
-    items.iter().map(name).collect()
+    items.iter().map(evaluate::as_name).collect()
 }
 
 /// The variable for the answer of a resolver. It is null once the answer must not be used again.
@@ -49,7 +47,7 @@ fn variable(name: &str) -> String {
 
 /// Asks the next resolver of a task that has not answered yet. True if one was asked. The task
 /// opens when all have answered. If a task opens again for its earlier people, no resolver is
-/// asked.
+/// asked, unless a value that it guards has changed.
 pub(crate) fn ask(
     ctx: &mut Ctx<'_>,
     branch: LocalId,
@@ -57,7 +55,9 @@ pub(crate) fn ask(
     rules: &Approval,
 ) -> bool {
     let state = ctx.state().branch(branch);
-    if state.readmission.as_ref().is_some_and(|it| it.vote.is_some()) {
+    if state.readmission.as_ref().is_some_and(|it| it.vote.is_some())
+        && rests::of_people(ctx, branch, element).is_empty()
+    {
         return false;
     }
     let has_answered = |name: &str| {
@@ -67,11 +67,15 @@ pub(crate) fn ask(
     let open = (0usize..).zip(resolvers(rules)).find(|(_, name)| !has_answered(name));
     let Some((at, name)) = open else { return false };
     let handler = ctx.element(element).extras().handlers.len() + at;
-    if let Err(message) = job::open(ctx, branch, element, JobFor::Resolver(variable(name), handler))
+    if let Err(message) = job::open(ctx, branch, element, JobFor::Question(variable(name), handler))
     {
         ctx.park(branch, element, IncidentCode::ExpressionFailed, message);
     }
     true
+}
+
+pub(crate) fn has_resolver(rules: &Approval) -> bool {
+    resolvers(rules).next().is_some()
 }
 
 /// Names of the resolvers of a task, in order.

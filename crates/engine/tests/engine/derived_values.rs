@@ -4,11 +4,12 @@
 use crate::computed_values::computes;
 use crate::one_account::Family;
 
-const THRESHOLD: &str = "xor g -> ceo [= big], b default\nuser ceo who=ceo +guarded=amount -> b";
-const BUY: &str = "user b assignee=bob -> pay\njob pay -> e\nend e";
-const IDLE: &str = "start s -> e\nend e";
+pub(crate) const THRESHOLD: &str =
+    "xor g -> ceo [= big], b default\nuser ceo who=ceo +guarded=amount -> b";
+pub(crate) const BUY: &str = "user b assignee=bob -> pay\njob pay -> e\nend e";
+pub(crate) const IDLE: &str = "start s -> e\nend e";
 
-fn mapping(kind: &str, source: &str, target: &str) -> String {
+pub(crate) fn mapping(kind: &str, source: &str, target: &str) -> String {
     format!(
         "<extensionElements><zeebe:ioMapping><zeebe:{kind} source=\"= {source}\" target=\"{target}\"/>\
          </zeebe:ioMapping></extensionElements>"
@@ -16,7 +17,7 @@ fn mapping(kind: &str, source: &str, target: &str) -> String {
 }
 
 /// Where the caller is once Bob has changed the amount of 100.
-fn after_change(family: &mut Family, amount: u32) -> String {
+pub(crate) fn after_change(family: &mut Family, amount: u32) -> String {
     family.caller(&format!("complete b user=bob $amount={amount}"));
     family.state()
 }

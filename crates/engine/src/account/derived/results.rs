@@ -1,29 +1,28 @@
-//! What a step would make of stale values: mappings, scripts, tables, calculated fields, workers and called
-//! instances.
+//! What a step would make of stale values: mappings, scripts, tables, calculated fields and called instances.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bpmn::{CallActivity, ElementKind, Mapping, Repeat, ServiceTask};
 use expr::Value;
 
-use super::stale::{Made, Stale, Values};
+use super::stale::{Made, Values};
 use super::{Step, Walk, entered_at};
 use crate::account::choices::LeftOut;
-use crate::account::{Point, called, calls, refusals};
+use crate::account::{called, calls, refusals};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed::{self, Anew};
 use crate::data::evaluate::{self, DECISIONS};
 use crate::element::{business_rule_task, io_mapping};
-use crate::instance::{DECISION, Doer, OUTCOME_VARIABLES};
+use crate::instance::{DECISION, OUTCOME_VARIABLES};
 use crate::model;
 
 impl Walk<'_, '_> {
     /// What a visit has set around itself.
     pub(super) fn results(&mut self, step: Step<'_>) -> Vec<Made> {
         let (ctx, element) = (self.ctx, step.visit.element);
-        let (source, mut seen) = (ctx.element(element), self.seen(step, step.at));
+        let (source, mut seen) = (ctx.element(element), self.read(step));
         let is_run = computed::is_run(ctx.state(), step.spot.branch, element);
         let later: Vec<Arc<str>> = seen.sources().cloned().collect();
         let mut made = if computed::gives(source) {
@@ -32,8 +31,9 @@ impl Walk<'_, '_> {
             let mut results = Variables::new();
             let mut made = match &source.kind {
                 ElementKind::CallActivity(call) => self.called(step, call, &mut results),
-                _ => self.answered(step),
+                _ => Vec::new(),
             };
+            made.splice(..0, self.answered(step));
             seen.set(made.clone());
             if is_run || source.extras().repeat.is_none() {
                 made.extend(self.mapped(step, &mut seen, &source.extras().outputs, Some(&results)));
@@ -47,10 +47,19 @@ impl Walk<'_, '_> {
             }
             made
         };
+        made.extend(self.steered(step));
         // Whoever has changed a variable since has replaced what the visit gave it.
         made.retain(|(name, _)| !later.contains(name));
-        for (name, _) in &made {
-            self.makers.entry(name.clone()).or_insert(step.number);
+        for name in model::results(source) {
+            self.makers.entry(name.into()).or_insert(step.number);
+        }
+        made.iter().for_each(|(name, _)| _ = self.constants.remove(name));
+        if computed::gives(source)
+            && let Some(Anew { read, gives: Ok(gives) }) =
+                computed::anew(ctx, step.spot.branch, element, &Variables::new())
+            && read.is_empty()
+        {
+            self.constants.extend(gives.into_keys());
         }
         made
     }
@@ -64,6 +73,10 @@ impl Walk<'_, '_> {
             ElementKind::BusinessRuleTask(rule) => business_rule_task::is_there(ctx, branch, rule),
             _ => true,
         };
+        // Nobody knows what a table that is gone has read.
+        if let Some(cause) = seen.cause(seen.names()).filter(|_| !is_there) {
+            return names.iter().map(|name| cause.makes(name, None, step.until)).collect();
+        }
         let anew = (is_there && !seen.is_empty())
             .then(|| computed::anew(ctx, branch, element, &seen.known()));
         let Some(Anew { mut read, gives }) = anew.flatten() else {
@@ -89,7 +102,7 @@ impl Walk<'_, '_> {
     }
 
     /// A variable that a step has made of those that it has read. Its value is unknown if one of them is a
-    /// decision, is gone, or was overwritten by the process. Then the way is walked again from where that was made.
+    /// result, is gone, or was overwritten by the process. Then the way is walked again from where that was made.
     fn made(
         &self,
         step: Step<'_>,
@@ -108,6 +121,7 @@ impl Walk<'_, '_> {
             }
             is_at_hand &= !is_overwritten
                 && ![DECISION, DECISIONS].contains(&&**it)
+                && !OUTCOME_VARIABLES.contains(&&**it)
                 && !computed::was_own(self.ctx, step.spot.branch, it);
         }
         cause.makes(name, value().filter(|_| is_at_hand), step.until)
@@ -131,24 +145,6 @@ impl Walk<'_, '_> {
         }
     }
 
-    /// The answer of a worker, which may depend on all that it saw.
-    fn answered(&self, step: Step<'_>) -> Vec<Made> {
-        let record = self.ctx.state().effects().get((step.visit.element, step.visit.number));
-        let Some(record) = record.filter(|it| matches!(it.work, Doer::Job(..))) else {
-            return Vec::new();
-        };
-        // What it has changed itself is no news to it.
-        let mut seen = self.seen(step, record.read_at);
-        seen.set(self.seen(step, step.at).of(&record.answered));
-        let differing = seen.differing(self.ctx.state(), step.spot.branch).map(|it| it.0);
-        let cause = seen.cause(differing.chain(seen.sources()));
-        let made = |name: &Arc<str>| match &cause {
-            Some(cause) => cause.makes(name, None, step.until),
-            None => (name.clone(), None),
-        };
-        record.answered.iter().map(made).collect()
-    }
-
     /// Walks the way of a called instance. `results` gets the variables that this has ended with.
     fn called(
         &mut self,
@@ -168,6 +164,7 @@ impl Walk<'_, '_> {
         self.mapped(step, &mut given, &call.own.inputs, None);
         self.mapped(step, &mut given, &call.inputs, None);
         let given = given.handed_in(&names);
+        let of_all = given.cause(given.names());
         let walk = |there: &Ctx<'_>| {
             let (changed, call) = (self.changed.clone(), Some(step.number));
             let mut walk = Walk { changed, call, ..Walk::new(there, given) };
@@ -175,46 +172,38 @@ impl Walk<'_, '_> {
                 walk.run();
                 walk.values.forget_replaced(there.state(), u64::MAX);
             }
-            (walk.values, walk.turned, walk.makers, there.state().variables())
+            let Walk { values, turned, lost, refused, makers, .. } = walk;
+            (values, [turned, lost, refused], makers, there.state().variables())
         };
         let broken_off = ctx.state().account().broken_off(step.visit).map(|it| it.child);
-        let child = broken_off.or(step.visit.called.last().copied());
-        let Some((mut values, turned, makers, variables)) =
-            child.and_then(|it| called::inside(ctx, it, walk))
-        else {
+        let Some(child) = broken_off.or(step.visit.called.last().copied()) else {
             return Vec::new();
         };
+        // An instance that is gone may have done anything with what it got.
+        let gone = || (Values::default(), [of_all, None, None], BTreeMap::new(), Variables::new());
+        let (mut values, [turned, lost, refused], makers, variables) =
+            called::inside(ctx, child, walk).unwrap_or_else(gone);
         *results = variables;
-        let mut made = values.handed_back(step.until);
-        let mut outcome = Vec::new();
+        let (mut made, mut outcome) = (Vec::new(), Vec::new());
+        if let Some(cause) = turned.as_ref().or(lost.as_ref()) {
+            made = self.may_have_set(step, cause);
+            self.judge_exits(step, cause, |it| refusals::catches_thrown(ctx, it));
+        }
+        made.extend(values.handed_back(step.until));
         // On another way, it could have computed anything, and could have ended in any way.
         if let Some(turned) = turned {
             let unknown = |name: Arc<str>| turned.makes(&name, None, step.until);
             outcome.extend(OUTCOME_VARIABLES.map(Arc::from).map(unknown));
             made.extend(makers.into_keys().map(unknown));
-            self.judge_exits(step, &turned);
+            self.turned.get_or_insert(turned);
         }
+        self.judge(step, refused.map(|it| it.unknown()), &LeftOut::refusal());
         values.set(made.iter().chain(&outcome).cloned());
         made.retain(|_| call.all_out || call.own.all_out || ctx.results_stay_local(element));
         made.extend(outcome);
         made.extend(self.mapped(step, &mut values, &call.own.outputs, Some(results)));
         made.extend(self.mapped(step, &mut values, &call.outputs, Some(results)));
         made
-    }
-
-    /// A call could have been left by another exit: its flows, or an event that catches what it throws.
-    fn judge_exits(&mut self, step: Step<'_>, turned: &Stale) {
-        let (ctx, element) = (self.ctx, step.visit.element);
-        let next = ctx.state().branch(step.spot.branch).path.get(step.spot.index + 1);
-        let events = &ctx.element(element).boundary;
-        let by_event = next.map(|it| it.element).filter(|it| events.contains(it));
-        let taken = by_event.map_or(Point::Out(element), Point::In);
-        let catches = events.iter().filter(|it| refusals::catches_thrown(ctx, **it));
-        let exits = catches.copied().map(Point::In).chain([Point::Out(element)]);
-        let others: Vec<Point> = exits.filter(|it| *it != taken).collect();
-        let cause = turned.makes(&OUTCOME_VARIABLES[0].into(), None, step.until).1;
-        self.turned.get_or_insert_with(|| turned.clone());
-        self.judge(step, cause, &LeftOut::between(ctx, step.visit, &[taken], &others));
     }
 
     /// The variables that mappings make. Each sees those before it. Output mappings also read `results`, and

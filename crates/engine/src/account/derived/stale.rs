@@ -6,7 +6,7 @@ use std::sync::Arc;
 use expr::Value;
 
 use crate::command::Variables;
-use crate::instance::Instance;
+use crate::instance::{Instance, kept};
 use crate::key::LocalId;
 
 /// A value that rests on the old value of a variable.
@@ -34,6 +34,11 @@ impl Stale {
         let mut made = Self { value: value.filter(|_| self.is_known()), since, ..self.clone() };
         made.through.insert(name.clone());
         (name.clone(), Some(made))
+    }
+
+    /// The same cause, for something that can't be computed again.
+    pub(super) fn unknown(&self) -> Self {
+        Self { value: None, ..self.clone() }
     }
 
     fn and(mut self, other: &Self) -> Self {
@@ -116,9 +121,17 @@ impl Values {
         self.0.entry(name).or_insert(Stale { sources, through, first, since: 0, value: Some(now) });
     }
 
-    /// Forgets the values that somebody has replaced before a revision.
+    /// Forgets the values that somebody has replaced before a revision, unless they have come back since.
     pub(super) fn forget_replaced(&mut self, state: &Instance, before: u64) {
-        self.0.retain(|name, it| !state.account().was_changed(name, it.since, before));
+        self.0.retain(|name, it| {
+            let has_come_back = || {
+                let changes = state.account().changes_since(it.since);
+                let first = changes.flat_map(|it| &it.before).find(|it| it.0 == *name);
+                let now = state.variable(Instance::ROOT_BRANCH, name).map(kept);
+                now.is_some() && first.is_some_and(|it| it.1 == now)
+            };
+            !state.account().was_changed(name, it.since, before) || has_come_back()
+        });
     }
 
     /// Those that a called instance gets.

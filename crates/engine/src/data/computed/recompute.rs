@@ -54,10 +54,15 @@ pub(crate) fn gives(element: &Element) -> bool {
 
 /// True for work outside of the instance that can use every variable.
 pub(super) fn is_opaque(element: &Element) -> bool {
+    has_worker(element) || matches!(&element.kind, ElementKind::CallActivity(call) if call.all_in)
+}
+
+/// True if a worker does the work of an element, or listens to it.
+pub(crate) fn has_worker(element: &Element) -> bool {
     let is_job = |throws: &[Throw]| throws.iter().any(|it| matches!(it, Throw::Job(_)));
     let is_work = match &element.kind {
         ElementKind::ServiceTask(service) => matches!(service.as_ref(), ServiceTask::Job(_)),
-        ElementKind::CallActivity(call) => call.all_in,
+
         ElementKind::ThrowEvent(throws) => is_job(throws),
         ElementKind::EndEvent(end) => is_job(&end.throws),
         _ => false,
@@ -255,5 +260,9 @@ impl Scope for Noted<'_> {
 
     fn now_millis(&self) -> Option<i64> {
         self.seen.now_millis()
+    }
+
+    fn draw(&self) -> Option<Vec<u64>> {
+        self.seen.draw()
     }
 }

@@ -1,0 +1,163 @@
+//! What the walk can't compute again: workers, loops, computed names, and the conditions and times of events.
+//!
+//! If such a step has read a stale value, it may have been left by another exit, and may have set other
+//! variables. An expression counts as such a step unless it is known to be followed or harmless, so a new kind
+//! of element stops a request instead of letting it pass.
+
+use std::sync::Arc;
+
+use bpmn::{ElementIndex, ElementKind, Expression};
+use expr::Value;
+
+use super::stale::{Made, Stale, Values};
+use super::{Step, Walk, entered_at};
+use crate::account::choices::LeftOut;
+use crate::account::{Point, refusals, rests};
+use crate::command::Variables;
+use crate::data::computed;
+use crate::data::evaluate::{self, DECISIONS};
+use crate::instance::{DECISION, Doer};
+
+impl Walk<'_, '_> {
+    /// The answer of a worker, which may depend on all that it saw.
+    pub(super) fn answered(&mut self, step: Step<'_>) -> Vec<Made> {
+        let (ctx, element) = (self.ctx, step.visit.element);
+        let source = ctx.element(element);
+        let record = ctx.state().effects().get((element, step.visit.number));
+        let record = record.filter(|it| matches!(it.work, Doer::Job(..)));
+        let has_runs = source.extras().repeat.is_some()
+            && !computed::is_run(ctx.state(), step.spot.branch, element);
+        if !computed::has_worker(source) || has_runs {
+            return Vec::new();
+        }
+        let answered = record.iter().flat_map(|it| &it.answered);
+        // What it has changed itself is no news to it.
+        let mut seen = self.seen(step, record.map_or(step.at, |it| it.read_at));
+        seen.set(self.seen(step, step.at).of(answered.clone()));
+        let differing = seen.differing(ctx.state(), step.spot.branch).map(|it| it.0);
+        let Some(cause) = seen.cause(differing.chain(seen.sources())) else {
+            return answered.map(|name| (name.clone(), None)).collect();
+        };
+        if !matches!(source.kind, ElementKind::UserTask(_)) {
+            self.judge_exits(step, &cause, |it| refusals::catches_thrown(ctx, it));
+        }
+        let mut made = self.may_have_set(step, &cause);
+        made.extend(answered.map(|name| cause.makes(name, None, step.until)));
+        made
+    }
+
+    /// The variables that an element may have set with other values, because what steers it reads a stale one.
+    pub(super) fn steered(&mut self, step: Step<'_>) -> Vec<Made> {
+        let (ctx, element) = (self.ctx, step.visit.element);
+        let (source, seen) = (ctx.element(element), self.seen(step, step.at));
+        if seen.is_empty() || computed::is_run(ctx.state(), step.spot.branch, element) {
+            return Vec::new();
+        }
+        let cause_of = |walk: &Self, all: Vec<&Expression>| {
+            let differing = all.into_iter().filter(|it| walk.may_differ(step, &seen, it));
+            seen.cause(differing.flat_map(|it| ctx.model.read_by(it)))
+        };
+        for event in self.exits(element) {
+            let Some(cause) = cause_of(self, ctx.model.trigger_of(event)) else { continue };
+            let was_taken = self.taken_exit(step) == Point::In(event);
+            self.judge_exits(step, &cause, |it| was_taken || it == event);
+            if was_taken {
+                self.judge(step, Some(cause.unknown()), &LeftOut::of(element));
+            }
+        }
+        let is_task = matches!(source.kind, ElementKind::UserTask(_));
+        let runs =
+            ctx.model.collection_of(element).filter(|_| !is_task && !computed::gives(source));
+        let Some(cause) = cause_of(self, ctx.model.steering_at(element)).or(seen.cause(runs))
+        else {
+            return Vec::new();
+        };
+        self.judge(step, Some(cause.unknown()), &LeftOut::steered(ctx, step.visit));
+        self.judge_exits(step, &cause, |it| refusals::catches_thrown(ctx, it));
+        let mut made = self.may_have_set(step, &cause);
+        let own = ctx.model.set_within(element);
+        made.extend(own.map(|name| cause.makes(&name.into(), None, step.until)));
+        made
+    }
+
+    /// False only if an expression is known to give what it gave.
+    fn may_differ(&self, step: Step<'_>, seen: &Values, expression: &Expression) -> bool {
+        let (ctx, state, branch) = (self.ctx, self.ctx.state(), step.spot.branch);
+        let Some(cause) = seen.cause(ctx.model.read_by(expression)) else { return false };
+        let entered = entered_at(state, step.spot);
+        let is_steady = |name: &Arc<str>| {
+            seen.has(name)
+                || (state.changed_at(name) <= entered && state.variable(branch, name).is_some())
+        };
+        let then = rests::changed(state, branch, step.at, 0).into_iter();
+        let then: Variables = then.filter_map(rests::Changed::into_old).collect();
+        let value = |more: &Variables| {
+            evaluate::value_with(ctx, branch, expression, more).ok().filter(|it| *it != Value::Null)
+        };
+        !cause.is_known()
+            || !ctx.model.read_by(expression).all(is_steady)
+            || value(&then).is_none_or(|then| Some(then) != value(&seen.known()))
+    }
+
+    /// The variables that a step of unknown results may have set: those that it did set, those that had no
+    /// value, and those that had only a constant of the file. Fields of the form are for people.
+    pub(super) fn may_have_set(&mut self, step: Step<'_>, cause: &Stale) -> Vec<Made> {
+        let (ctx, state, branch) = (self.ctx, self.ctx.state(), step.spot.branch);
+        self.lost.get_or_insert_with(|| cause.clone());
+        // Listeners also answer before the work of their element.
+        let has_listeners = !ctx.element(step.visit.element).extras().handlers.is_empty();
+        let from = if has_listeners { entered_at(state, step.spot) } else { step.visit.gave };
+        let later = rests::changed(state, branch, step.at, 0);
+        let is_open = |name: &&str| {
+            let is_own = (from..step.until).contains(&state.changed_at(name))
+                && state.writer_of(name).is_none_or(|it| it.person.is_empty())
+                && !self.makers.contains_key(*name);
+            let was_unset = match later.iter().find(|it| *it.name == **name) {
+                Some(change) => !change.was_set(),
+                None => state.variable(branch, name).is_none(),
+            };
+            ![DECISION, DECISIONS].contains(name)
+                && !self.changed.contains(*name)
+                && !self.values.has(name)
+                && ctx.model.field(name).is_none()
+                && (is_own || was_unset || self.constants.contains(*name))
+        };
+        let names = ctx.model.used_names().into_iter().filter(is_open);
+        names.map(|name| cause.makes(&name.into(), None, step.until)).collect()
+    }
+
+    /// The events by which an element can be left.
+    fn exits(&self, element: ElementIndex) -> Vec<ElementIndex> {
+        let (source, definition) = (self.ctx.element(element), self.ctx.model.definition());
+        let waits = matches!(source.kind, ElementKind::EventBasedGateway { .. });
+        let behind = source.outgoing.iter().filter(|_| waits).map(|it| definition.flow(*it).target);
+        source.boundary.iter().copied().chain(behind).collect()
+    }
+
+    fn taken_exit(&self, step: Step<'_>) -> Point {
+        let next = self.ctx.state().branch(step.spot.branch).path.get(step.spot.index + 1);
+        let mut exits = self.exits(step.visit.element).into_iter();
+        let by_event = exits.find(|event| next.is_some_and(|it| it.element == *event));
+        by_event.map_or(Point::Out(step.visit.element), Point::In)
+    }
+
+    /// An element could have been left by another exit: one of the events that count, or its flows if it was
+    /// left by such an event.
+    pub(super) fn judge_exits(
+        &mut self,
+        step: Step<'_>,
+        cause: &Stale,
+        counts: impl Fn(ElementIndex) -> bool,
+    ) {
+        let (element, taken) = (step.visit.element, self.taken_exit(step));
+        let events = self.exits(element).into_iter().filter(|it| counts(*it)).map(Point::In);
+        let mut others: Vec<Point> = events.collect();
+        others.extend(others.contains(&taken).then_some(Point::Out(element)));
+        others.retain(|it| *it != taken);
+        if !others.is_empty() {
+            self.turned.get_or_insert_with(|| cause.clone());
+            let left_out = LeftOut::between(self.ctx, step.visit, &[taken], &others);
+            self.judge(step, Some(cause.unknown()), &left_out);
+        }
+    }
+}

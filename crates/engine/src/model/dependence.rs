@@ -1,0 +1,106 @@
+//! Which variables the file makes of which, and which of its expressions the account can't compute again.
+
+use std::collections::BTreeSet;
+
+use bpmn::{Element, ElementIndex, ElementKind, Expression, Mapping, MappingSource, Repeat, Text};
+use expr::Value;
+
+use super::{Model, Role, locals, results, sources};
+use crate::command::Variables;
+
+impl Model {
+    /// A variable, with all that scripts, tables, mappings, runs and calculated fields may make of it.
+    pub(crate) fn made_of(&self, name: &str) -> BTreeSet<String> {
+        let definition = &self.definition;
+        let choosers = sources::choosers(definition).into_iter();
+        let choosers = choosers.chain(sources::results_of_calls(definition).into_iter().flatten());
+        let mut steps: Vec<(Vec<&str>, String)> = Vec::new();
+        let read = |it| self.read_by(it).map(|name| &**name);
+        for it in choosers {
+            if let Role::Computes(Some(made)) = &it.role {
+                steps.push((read(it.expression).collect(), made.to_string()));
+            }
+        }
+        for field in &definition.form {
+            let columns = field.columns.iter().filter_map(|it| it.calculate.as_ref());
+            let sources = field.calculate.iter().chain(columns).flat_map(read);
+            steps.push((sources.collect(), field.name.clone()));
+        }
+        for (at, it) in (0u32..).map(ElementIndex).zip(&definition.elements) {
+            // The file does not say what a table reads.
+            let is_table = matches!(it.kind, ElementKind::BusinessRuleTask(_));
+            let sources = if is_table { vec![name] } else { self.read_by_runs(at) };
+            let made = locals(it).map(String::as_str).chain(set_by(it));
+            steps.extend(made.map(|made| (sources.clone(), made.to_owned())));
+        }
+        let mut found = BTreeSet::from([name.to_owned()]);
+        while let Some(next) =
+            steps.iter().position(|(read, _)| read.iter().any(|it| found.contains(*it)))
+        {
+            found.insert(steps.swap_remove(next).1);
+        }
+        found
+    }
+
+    /// The variables that any expression reads, or any node guards.
+    pub(crate) fn used_names(&self) -> BTreeSet<&str> {
+        let programs = self.feel.values().chain(self.uel.values());
+        let read = programs.flat_map(|it| it.names().iter().chain(it.signed_names()));
+        let all = (0u32..).map(ElementIndex).take(self.definition.elements.len());
+        let collections = all.filter_map(|it| self.collection_of(it));
+        let guarded = self.guarded.iter().map(String::as_str);
+        read.map(|it| &**it).chain(collections).chain(guarded).collect()
+    }
+
+    /// The variables that the file sets at an element, or anywhere inside it.
+    pub(crate) fn set_within(&self, element: ElementIndex) -> impl Iterator<Item = &str> {
+        let all = (0u32..).map(ElementIndex).zip(&self.definition.elements);
+        let is_within = move |at: ElementIndex| {
+            std::iter::successors(Some(at), |it| self.definition.element(*it).parent)
+                .any(|it| it == element)
+        };
+        all.filter(move |(at, _)| is_within(*at)).flat_map(|(_, it)| set_by(it))
+    }
+
+    /// True if the file computes a variable from its own value.
+    pub(crate) fn builds_on(&self, name: &str) -> bool {
+        sources::choosers(&self.definition).iter().any(|it| {
+            matches!(&it.role, Role::Computes(Some(made)) if **made == *name)
+                && self.read_by(it.expression).any(|it| &**it == name)
+        })
+    }
+
+    /// True for a mapping that only hands a variable on.
+    pub(crate) fn copies(&self, mapping: &Mapping, name: &str) -> bool {
+        let marked = Value::from("\0");
+        let scope = Variables::from([(name.into(), marked.clone())]);
+        let gives = |it| expr::evaluate(self.program(it), &scope, &expr::Limits::default()).ok();
+        matches!(&mapping.source, MappingSource::Text(Text::Expression(it)) if gives(it) == Some(marked))
+    }
+
+    /// See [`sources::steering`].
+    pub(crate) fn steering_at(&self, element: ElementIndex) -> Vec<&Expression> {
+        let starts = self.event_starts(Some(element)).iter();
+        let mut found = sources::steering(self.definition.element(element));
+        found.extend(starts.flat_map(|it| self.trigger_of(*it)));
+        found
+    }
+
+    /// The expressions that say when an event happens.
+    pub(crate) fn trigger_of(&self, event: ElementIndex) -> Vec<&Expression> {
+        sources::of_event(self.definition.element(event))
+    }
+}
+
+fn set_by(element: &Element) -> impl Iterator<Item = &str> {
+    let collected = match &element.extras().repeat {
+        Some(Repeat::MultiInstance(rules)) => rules.output_collection.as_deref(),
+        _ => None,
+    };
+    let handed_back = match &element.kind {
+        ElementKind::CallActivity(call) => call.outputs.as_slice(),
+        _ => &[],
+    };
+    let handed_back = handed_back.iter().filter_map(|it| it.target.first()).map(String::as_str);
+    results(element).chain(collected).chain(handed_back)
+}
