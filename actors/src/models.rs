@@ -10,6 +10,7 @@ use engine::{DefinitionRef, Digest, Model};
 
 use crate::decisions::{bundled, is_dmn};
 use crate::failure;
+use crate::forms::Linker;
 use crate::options::Options;
 use crate::ports::Store;
 use crate::request::Failure;
@@ -64,6 +65,15 @@ impl Models {
         }
     }
 
+    /// What finds the forms that these files link.
+    pub fn linker<'f>(
+        &'f self,
+        store: &'f dyn Store,
+        files: &'f [(String, Vec<u8>)],
+    ) -> Linker<'f> {
+        Linker::new(store, (&self.import, self.versions_max), files)
+    }
+
     /// Compiles files that have passed the deployment check, and are not stored.
     ///
     /// # Errors
@@ -71,6 +81,9 @@ impl Models {
     pub fn unstored(&self, files: Vec<(String, Vec<u8>)>) -> Result<Unstored, Failure> {
         let (mut all, invalid) = (Unstored::default(), |message| Failure::Invalid { message });
         for (name, file) in bundled(&self.decisions, files) {
+            if bpmn::FormFile::is_meant(&name, &file) {
+                continue;
+            }
             if is_dmn(&name, &file) {
                 let import =
                     dmn::import(&file, &self.decisions).map_err(|it| invalid(first(&it)))?;
@@ -100,7 +113,8 @@ impl Models {
     }
 
     fn compile(&self, file: &[u8], has_free_words: bool) -> Result<(Processes, usize), String> {
-        let import = bpmn::import(file, &self.import).map_err(|found| first(&found))?;
+        let read = if has_free_words { bpmn::import_of_first_release } else { bpmn::import };
+        let import = read(file, &self.import).map_err(|found| first(&found))?;
         let compiled = import.definitions.into_iter().map(|definition| {
             let key = definition.key.clone();
             let freed = |model: Model| if has_free_words { model.with_free_words() } else { model };

@@ -32,6 +32,10 @@ pub(crate) struct Context<'a> {
     pub(crate) findings: Findings<'a>,
     /// Messages, signals and everything else outside the processes.
     pub(crate) roots: Roots<'a>,
+    /// True for a file that release 0.1.0 has stored. Its tasks keep their people and their runs.
+    pub(crate) is_of_first_release: bool,
+    /// The forms that are bundled with the file.
+    pub(crate) forms: &'a [u8],
     /// How many ids were made up.
     ids_made_up: u32,
 }
@@ -52,7 +56,7 @@ impl DerefMut for Context<'_> {
 
 impl<'a> Context<'a> {
     pub(crate) fn new(findings: Findings<'a>, roots: Roots<'a>) -> Self {
-        Self { findings, roots, ids_made_up: 0 }
+        Self { findings, roots, is_of_first_release: false, forms: &[], ids_made_up: 0 }
     }
 
     /// Makes an id such as `subProcess:1` for an element that needs none. No id of a file has a

@@ -12,7 +12,9 @@ use crate::extras::handler::is_listener;
 use crate::rules;
 
 /// Extensions that change nothing while an instance runs. They need no notice.
-const HARMLESS: [&str; 11] = [
+const HARMLESS: [&str; 13] = [
+    "formFieldValidation",
+    "diagramRelationId",
     "modelerTemplate",
     "modelerTemplateVersion",
     "modelerTemplateIcon",

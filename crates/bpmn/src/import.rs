@@ -10,6 +10,7 @@ use xml::{Findings, Limits, Problem, RuleId, Severity};
 use crate::check::compile;
 use crate::definition::Definition;
 use crate::dialect::{BPMN, Context, Spot, attribute, bpmn_name, elements, is_bpmn};
+use crate::form::link::own_file;
 use crate::read;
 use crate::roots::Roots;
 use crate::rules;
@@ -52,13 +53,29 @@ impl Examined {
     }
 }
 
-/// Reads, checks and compiles a BPMN 2.0 file.
+/// Reads, checks and compiles a BPMN 2.0 file, which may be [bundled](crate::bundle_form) with forms.
 ///
 /// # Errors
 ///
 /// If the file has an error: all its problems in document order, notices included.
 pub fn import(file: &[u8], limits: &Limits) -> Result<ImportedProcesses, Vec<Problem>> {
-    let found = examine(file, limits);
+    accepted(examine(file, limits))
+}
+
+/// Does the same as [`import`] for a file that release 0.1.0 has stored. Its instances have to go on, so
+/// no way to name people counts that this release did not know.
+///
+/// # Errors
+///
+/// As [`import`].
+pub fn import_of_first_release(
+    file: &[u8],
+    limits: &Limits,
+) -> Result<ImportedProcesses, Vec<Problem>> {
+    accepted(read_file(file, limits, true))
+}
+
+fn accepted(found: Examined) -> Result<ImportedProcesses, Vec<Problem>> {
     if found.has_errors() {
         return Err(found.problems);
     }
@@ -68,6 +85,11 @@ pub fn import(file: &[u8], limits: &Limits) -> Result<ImportedProcesses, Vec<Pro
 /// Reads a file as [`import`] does. Of a file with errors, it returns what could be read.
 #[must_use]
 pub fn examine(file: &[u8], limits: &Limits) -> Examined {
+    read_file(file, limits, false)
+}
+
+fn read_file(file: &[u8], limits: &Limits, is_of_first_release: bool) -> Examined {
+    let (file, forms) = file.split_at(own_file(file).len());
     let tree = match xml::read(file, limits, &rules::XML) {
         Ok(tree) => tree,
         Err(problems) => return Examined { definitions: Vec::new(), problems },
@@ -75,6 +97,8 @@ pub fn examine(file: &[u8], limits: &Limits) -> Examined {
     let root = tree.document.root_element();
     let findings = Findings::new(&tree.lines, limits, &rules::XML);
     let mut context = Context::new(findings, Roots::new(root));
+    context.is_of_first_release = is_of_first_release;
+    context.forms = forms;
     let definitions = read_root(&mut context, root);
     drop_follow_ups(&mut context.problems);
     Examined { definitions, problems: context.findings.in_order() }

@@ -17,6 +17,9 @@ pub(crate) struct Roots<'a> {
     /// True for files of the Java engines. They declare a namespace of these engines, but neither
     /// ours nor that of Camunda 8.
     pub(crate) is_java: bool,
+    /// True if the file was made for a Java engine, even if our extensions were added since. What these
+    /// engines only warn about is a notice then.
+    pub(crate) is_from_java: bool,
     by_id: BTreeMap<&'a str, Node<'a, 'a>>,
 }
 
@@ -28,6 +31,7 @@ impl<'a> Roots<'a> {
         Self {
             language: attribute(root, "expressionLanguage"),
             is_java: declares(&[CAMUNDA, FLOWABLE, ACTIVITI]) && !declares(&[QUORATE, ZEEBE]),
+            is_from_java: declares(&[CAMUNDA, FLOWABLE, ACTIVITI]) && !declares(&[ZEEBE]),
             by_id: with_id.filter_map(|node| Some((attribute(node, "id")?, node))).collect(),
         }
     }

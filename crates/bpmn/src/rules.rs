@@ -51,6 +51,7 @@ xml::rules! {
     DEFAULT_FLOW_UNKNOWN Error "default-flow-unknown" "The default flow is not one of the element's outgoing flows."
     DEFAULT_FLOW_IGNORED Notice "default-flow-ignored" "An element that can have no default flow names one."
     EXCLUSIVE_GATEWAY_CONDITION_MISSING Error "exclusive-gateway-condition-missing" "A flow that leaves an exclusive gateway has no condition and is not its default."
+    LINE_WITHOUT_CONDITION Notice "line-without-condition" "In a file of a Java engine, a flow has an empty condition, or leaves an exclusive gateway without one. It counts as true."
 
     // The graph.
     START_EVENT_MISSING Error "start-event-missing" "A process or sub-process has no start event."
@@ -69,8 +70,9 @@ xml::rules! {
     // Events and what they refer to.
     REFERENCE_MISSING Error "reference-missing" "An event or task does not name the message, signal, error or escalation it needs."
     REFERENCE_UNKNOWN Error "reference-unknown" "A message, signal, error, escalation or event definition that is named is not in the file."
-    ERROR_CODE_BY_REFERENCE Notice "error-code-by-reference" "An error that is named is not in the file: the reference is taken as its code."
-    NAME_MISSING Error "name-missing" "A message, signal or link has no name, or an error or escalation has no code."
+    ERROR_CODE_BY_REFERENCE Notice "error-code-by-reference" "An error or escalation that is named is not in the file: the reference is taken as its code."
+    CODE_MISSING Notice "code-missing" "An error or escalation has no code: it is thrown under its id, and an event that names it catches every code."
+    NAME_MISSING Error "name-missing" "A message, signal or link has no name."
     NAME_TOO_LONG Error "name-too-long" "A name or code has more bytes than an import accepts."
     NAME_NOT_CONSTANT Error "name-not-constant" "A starter, a name that starts a process, or a code that is caught, is an expression."
     TIME_TO_LIVE_INVALID Error "time-to-live-invalid" "The time a message waits is neither a duration nor an expression."
@@ -146,6 +148,7 @@ xml::rules! {
     FORM_NAME_DUPLICATE Error "form-name-duplicate" "Two fields of a form, or two columns of a table, have the same name."
     FORM_OPTION_INVALID Error "form-option-invalid" "An option of a choice has no value, or the value of another one."
     FORM_COUNT_INVALID Error "form-count-invalid" "A form has no fields, a table no columns or a choice no options, or there are more than an import accepts."
+    FORM_NOT_DEPLOYED Notice "form-not-deployed" "A node links a form of Camunda that is not deployed, so nothing shows or checks it."
     FORM_NOT_OBEYED Notice "form-not-obeyed" "A part of a form has no effect here."
 
     // Timers and tasks.
@@ -161,6 +164,8 @@ xml::rules! {
     DUE_DATE_INVALID Error "due-date-invalid" "A due date is neither a date-time, nor a duration, nor an expression."
     OUTCOME_CLASS_INVALID Error "outcome-class-invalid" "The outcome class of an end event is neither completed nor rejected."
     TASK_OPEN_TO_ALL Notice "task-open-to-all" "A user task says nothing about people, so everybody may do it."
+    PEOPLE_NOT_READ Notice "people-not-read" "A user task names people in a way that only its application knows, so a worker has to name them."
+    VERDICT_INVALID Error "verdict-invalid" "A verdict names no variable of its own, or has the same value for approve and reject."
     ASSIGNMENT_IGNORED Notice "assignment-ignored" "A performer names nobody in a way this engine understands."
     CALLED_ELEMENT_MISSING Error "called-element-missing" "A call activity does not name the process it calls by its id."
     CASE_NOT_EXECUTED Error "case-not-executed" "A call activity calls a case."

@@ -1,6 +1,6 @@
 //! The working state of one step: the instance so far, the facts so far, and the moves still to do.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, FlowIndex};
@@ -8,8 +8,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::{Command, Variables};
 use crate::data::data_object;
+use crate::data::dice::Dice;
 use crate::data::evaluate::DECISIONS;
 use crate::data::fields::calculate;
+use crate::data::run_copies;
+use crate::element::beans::Answers;
+use crate::element::throw_event::Unheard;
 use crate::event::{
     BranchStopped, Event, IncidentCode, IncidentRaised, IncidentResolved, LocalsCleared, LocalsSet,
     Parcel, ParcelQueued, Purpose, TaskEvent, ValuesKept, VariableEvent, VariablesSet, Wait,
@@ -46,6 +50,8 @@ pub(crate) enum Move {
     Route { branch: LocalId, element: ElementIndex },
     /// Go on routing, after a continuation.
     Depart { branch: LocalId, element: ElementIndex },
+    /// Go on ending a run of a repeated element, after the answer to a call of Java code.
+    EndRun { branch: LocalId, element: ElementIndex, has_worked: bool },
 }
 
 impl Move {
@@ -57,6 +63,7 @@ impl Move {
             | Self::Work { branch, .. }
             | Self::Begin { branch, .. }
             | Self::Depart { branch, .. }
+            | Self::EndRun { branch, .. }
             | Self::Leave { branch, .. }
             | Self::Finish { branch, .. }
             | Self::Route { branch, .. } => branch,
@@ -109,6 +116,7 @@ pub(crate) struct Ctx<'a> {
     pub(crate) now: Millis,
     /// The time that expressions read. It is earlier than `now` if a handler was asked about their values.
     pub(crate) clock: Millis,
+    pub(crate) dice: Dice,
     /// What happens if a service fails.
     pub(crate) on_failure: OnFailure,
     /// The reason why nothing may move, if there is one. Every branch that would move is parked.
@@ -120,6 +128,8 @@ pub(crate) struct Ctx<'a> {
     /// A stack, so that each branch is followed to its end before the next. Flows are pushed in
     /// reverse order.
     todo: Vec<Move>,
+    /// Thrown signals, oldest first. Their throwers are moving, but have no move on the list.
+    pub(crate) unheard: VecDeque<Unheard>,
     /// Variables that were set in this step, and conditions that it began to watch. They decide
     /// which conditions are checked once nothing moves.
     pub(crate) changes: Changes,
@@ -139,6 +149,8 @@ pub(crate) struct Ctx<'a> {
     pub(crate) warnings: Vec<Warning>,
     /// Variables that a target lacks. Only a plan continues without them.
     pub(crate) missing: Vec<String>,
+    /// The values of calls of Java code, for the next move.
+    pub(crate) answers: Answers,
 }
 
 /// A timer that two versions write alike.
@@ -183,6 +195,7 @@ impl<'a> Ctx<'a> {
             limits,
             now,
             clock: now,
+            dice: Dice::new(before),
             on_failure: if command.has_caller() { OnFailure::Refuse } else { OnFailure::Incident },
             held: None,
             stopped: BTreeMap::new(),
@@ -191,6 +204,7 @@ impl<'a> Ctx<'a> {
             events: Vec::new(),
             bytes: 0,
             todo: Vec::new(),
+            unheard: VecDeque::new(),
             changes: Changes::default(),
             first_id: before.next_id(),
             loop_runs: 0,
@@ -203,6 +217,7 @@ impl<'a> Ctx<'a> {
             is_preview: false,
             warnings: Vec::new(),
             missing: Vec::new(),
+            answers: Answers::default(),
         }
     }
 
@@ -407,6 +422,7 @@ impl<'a> Ctx<'a> {
         let mut by_holder: Vec<(Holder, Variables)> = Vec::new();
         for (name, value) in variables {
             let found = holder(&self.after, name).unwrap_or(Holder::Region(Instance::ROOT_REGION));
+            let found = run_copies::original(self, found, name);
             let (name, value) = (name.clone(), value.clone());
             match by_holder.iter_mut().find(|(holder, _)| *holder == found) {
                 Some((_, held)) => {
@@ -421,11 +437,18 @@ impl<'a> Ctx<'a> {
     }
 
     /// Sets variables in their holder. `by` is the branch, or none if they come from outside.
-    /// Calculated fields change with them.
+    /// Calculated fields change with them, and so do the copies of parallel runs.
     pub(crate) fn write(&mut self, by: Option<LocalId>, holder: Holder, mut variables: Variables) {
         if holder == Holder::Region(Instance::ROOT_REGION) {
             calculate::follow(self, &mut variables);
         }
+        self.put(by, holder, variables.clone());
+        for (run, copies) in run_copies::after_write(self, by, holder, &variables) {
+            self.put(by, Holder::Branch(run), copies);
+        }
+    }
+
+    fn put(&mut self, by: Option<LocalId>, holder: Holder, variables: Variables) {
         if self.model.gives_back() {
             let names = variables.keys().cloned().collect();
             self.emit(ValuesKept { by, holder, names });

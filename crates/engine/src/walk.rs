@@ -3,13 +3,14 @@
 use crate::back;
 use crate::back::effects::Watch;
 use crate::ctx::{Automatism, Ctx, Move};
-use crate::element;
+use crate::element::{self, beans::Answers};
 use crate::event::{FlowTaken, IncidentCode, NodeEntered};
 use crate::flow::{check_joins, route};
 use crate::instance::Stage;
 use crate::rejection::Rejection;
 
-/// Does all moves on the list, then checks the joins, and repeats this until nothing moves.
+/// Does all moves on the list, then delivers a thrown signal or checks the joins, and repeats this until
+/// nothing moves.
 pub(crate) fn run(ctx: &mut Ctx<'_>, effects: &mut Watch<'_>) -> Result<(), Rejection> {
     let (mut moves, mut held) = (0, Vec::new());
     loop {
@@ -29,7 +30,16 @@ pub(crate) fn run(ctx: &mut Ctx<'_>, effects: &mut Watch<'_>) -> Result<(), Reje
                 None if back::holds_up(ctx, next) => held.push(next),
                 None => carry_out(ctx, next)?,
             }
+            ctx.answers = Answers::default();
             effects.follow(ctx);
+        }
+        if !ctx.unheard.is_empty() && !back::is_going_back(ctx) && check_joins::fire_inclusive(ctx)
+        {
+            continue;
+        }
+        if let Some(signal) = ctx.unheard.pop_front() {
+            element::throw_event::hear(ctx, signal);
+            continue;
         }
         let went_back = back::go_back_if_due(ctx)?;
         if went_back.is_some() || !held.is_empty() {
@@ -62,6 +72,9 @@ fn carry_out(ctx: &mut Ctx<'_>, next: Move) -> Result<(), Rejection> {
         Move::Work { branch, element } => return element::work(ctx, branch, element),
         Move::Leave { branch, element } => element::leave(ctx, branch, element),
         Move::Finish { branch, element } => element::finish(ctx, branch, element),
+        Move::EndRun { branch, element, has_worked } => {
+            element::repetition::run_done(ctx, branch, element, has_worked);
+        }
         Move::Route { branch, element } => route::leave(ctx, branch, element),
     }
     Ok(())
@@ -85,9 +98,9 @@ fn park(ctx: &mut Ctx<'_>, next: Move, code: IncidentCode, message: String) {
             (branch, element, Stage::Entering)
         }
         Move::Work { branch, element } => (branch, element, Stage::Working),
-        Move::Leave { branch, element } | Move::Finish { branch, element } => {
-            (branch, element, Stage::Finishing)
-        }
+        Move::Leave { branch, element }
+        | Move::Finish { branch, element }
+        | Move::EndRun { branch, element, .. } => (branch, element, Stage::Finishing),
         Move::Depart { branch, element } | Move::Route { branch, element } => {
             (branch, element, Stage::Leaving)
         }

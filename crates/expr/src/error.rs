@@ -10,8 +10,7 @@ use crate::decimal::DecimalError;
 pub enum ParseErrorKind {
     /// The source is not an expression of the language.
     Syntax,
-    /// A UEL source calls a bean or a Java method. Java engines accept this, but there is no Java
-    /// here.
+    /// A UEL source has a call that no answer can replace, such as `execution.setVariable(…)`.
     ForeignCall,
     /// The source is longer, larger or deeper than the limits allow.
     TooLarge,
@@ -76,8 +75,10 @@ pub enum EvalErrorKind {
     DepthExceeded,
     /// A string, list or value became larger than its limit.
     SizeExceeded,
-    /// An operator does not take a value of this type. Only in UEL. FEEL gives null.
+    /// An operator does not take a value of this type. Only in UEL.
     Type,
+    /// An operator or function of FEEL cannot use a value that is not null.
+    Misfit,
     /// A division by zero, in both languages.
     DivisionByZero,
     /// A number too large for a decimal, in both languages.
@@ -112,6 +113,10 @@ impl EvalError {
 
     pub(crate) fn type_error(message: impl Into<String>) -> Self {
         EvalError::new(EvalErrorKind::Type, message)
+    }
+
+    pub(crate) fn misfit(message: impl Into<String>) -> Self {
+        EvalError::new(EvalErrorKind::Misfit, message)
     }
 
     /// Removes the place, because it is one in another text.

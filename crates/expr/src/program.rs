@@ -10,6 +10,7 @@ use crate::limits::Limits;
 use crate::meter::Fuel;
 use crate::parse::{feel, feel_tests, not_temporal, uel};
 use crate::scope::Scope;
+use crate::uel_methods::Method;
 use crate::value::Value;
 
 /// The language of an expression.
@@ -153,10 +154,32 @@ impl Program {
         found.into_iter().map(AsRef::as_ref).collect()
     }
 
-    /// The texts that are written in the expression.
+    /// The calls of Java code whose answers the expression may need, such as `${risk.of(order)}`. The
+    /// scope gives an answer under that name.
+    pub fn bean_calls(&self) -> Vec<&Arc<str>> {
+        let is_call = |node: &Node| matches!(node, Node::Method { method: Method::Bean, .. });
+        let mut found = Vec::new();
+        let mut todo = Vec::from_iter(self.nodes.iter().any(is_call).then_some(self.root));
+        while let Some(node) = todo.pop().map(|id| self.node(id)) {
+            let children = node.children();
+            match children.first().map(|it| self.node(*it)) {
+                Some(Node::Literal(Value::String(call))) if is_call(node) => found.push(call),
+                _ => todo.extend(children.into_iter().rev()),
+            }
+        }
+        found
+    }
+
+    /// The texts that are written in the expression as values, and not as the key of an entry or a call.
     pub fn texts(&self) -> impl Iterator<Item = &str> {
-        self.nodes.iter().filter_map(|node| match node {
-            Node::Literal(Value::String(text)) => Some(&**text),
+        let keys = self.nodes.iter().filter_map(|node| match node {
+            Node::Index { index, .. } => Some(*index),
+            Node::Method { method: Method::Bean, arguments } => arguments.first().copied(),
+            _ => None,
+        });
+        let keys: BTreeSet<NodeId> = keys.collect();
+        (0..).zip(self.nodes.iter()).filter_map(move |(id, node)| match node {
+            Node::Literal(Value::String(text)) if !keys.contains(&id) => Some(&**text),
             _ => None,
         })
     }

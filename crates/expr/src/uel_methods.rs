@@ -1,5 +1,5 @@
 //! The calls on plain data that `${}` expressions of the Java engines may have. There are no beans
-//! here, so the parser refuses every other call.
+//! here, so the caller has to know the answer to every other call.
 
 use crate::builtins;
 use crate::decimal::Rounding;
@@ -17,6 +17,8 @@ pub(crate) enum Method {
     Now,
     /// The variable of a name, or null.
     Variable,
+    /// The answer to a call of Java code, by the text of the call.
+    Bean,
     /// Whether there is a variable of a name.
     Exists,
     /// An entry of the variable `execution`, or else the variable of that name.
@@ -56,6 +58,7 @@ impl Method {
         match self {
             Method::Now
             | Method::Variable
+            | Method::Bean
             | Method::Exists
             | Method::OfExecution
             | Method::OrElse

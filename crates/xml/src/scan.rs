@@ -9,10 +9,13 @@ use crate::limits::NAMESPACES_MAX;
 use crate::problem::shown;
 use crate::rules::RuleId;
 
+/// Elements in which modelers keep notes and example data. Only the size of the file limits them.
+const NOTES: [&str; 2] = ["property", "documentation"];
+
 /// Reports every limit that `text` breaks, each at the first place.
 pub(crate) fn scan(text: &str, findings: &mut Findings<'_>) {
-    let mut scanner =
-        Scanner { text, findings, elements: 0, open: Vec::new(), reported: Vec::new() };
+    let (open, reported) = (Vec::new(), Vec::new());
+    let mut scanner = Scanner { text, findings, elements: 0, open, reported, is_note: false };
     let mut at = 0;
     while let Some(start) = scanner.find(at, "<") {
         scanner.check_text("text", at, start - at);
@@ -30,6 +33,8 @@ struct Scanner<'s, 'f, 'a> {
     /// For each open element, the namespace declarations in force inside it.
     open: Vec<usize>,
     reported: Vec<RuleId>,
+    /// True in one of the [`NOTES`], up to the next tag.
+    is_note: bool,
 }
 
 impl Scanner<'_, '_, '_> {
@@ -48,7 +53,7 @@ impl Scanner<'_, '_, '_> {
 
     fn check_text(&mut self, what: &str, at: usize, bytes: usize) {
         let bytes_max = self.findings.limits.text_bytes_max;
-        if bytes > bytes_max {
+        if bytes > bytes_max && !self.is_note {
             let message = format!("This {what} has {bytes} bytes.");
             self.report(
                 self.findings.rules.text_too_long,
@@ -85,6 +90,7 @@ impl Scanner<'_, '_, '_> {
         }
         if rest.starts_with("</") {
             self.open.pop();
+            self.is_note = false;
             return Some(self.find(start + 2, ">")? + 1);
         }
         self.tag(start)
@@ -106,6 +112,9 @@ impl Scanner<'_, '_, '_> {
         }
         let bytes = self.text.as_bytes();
         let mut at = start + 1;
+        let name = self.text[at..].split([' ', '\t', '\r', '\n', '/', '>']).next();
+        let name = name.and_then(|name| name.rsplit(':').next());
+        self.is_note = name.is_some_and(|name| NOTES.contains(&name));
         // Behind the value of the attribute before.
         let mut behind = at;
         let (mut attributes, mut namespaces) = (0, self.open.last().copied().unwrap_or_default());
@@ -126,7 +135,9 @@ impl Scanner<'_, '_, '_> {
             at += 1;
         }
         self.check_tag(start, attributes, namespaces);
-        if bytes[at - 1] != b'/' {
+        if bytes[at - 1] == b'/' {
+            self.is_note = false;
+        } else {
             self.open.push(namespaces);
         }
         Some(at + 1)

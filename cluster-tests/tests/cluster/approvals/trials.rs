@@ -332,7 +332,7 @@ fn a_check_tells_the_people_of_every_step_and_all_findings() {
     let sound = good(post("/v1/trials/check", &json!({ "resources": files })));
     assert_eq!(sound["deciding_fields"], json!(["price", "is_new", "region"]));
     assert_eq!(sound["form"][0]["name"], "subject");
-    assert!(each(&sound["findings"], "rule").contains(&"reject-ends-instance".to_owned()));
+    assert!(!each(&sound["findings"], "rule").contains(&"reject-ends-instance".to_owned()));
     files[0]["content"] = text(&files[0]["content"])
         .replace(r#"passAt="2""#, "")
         .replace("amount &gt; 100", "amount &gt;")

@@ -4,6 +4,9 @@
 
 pub(crate) mod user;
 pub(crate) mod approval;
+pub(crate) mod verdict;
+pub(crate) mod yudao;
+pub(crate) mod unread_people;
 pub(crate) mod service;
 mod way;
 mod job;

@@ -23,6 +23,8 @@ pub(crate) const UNDERSTOOD: Understood = Understood {
         "candidateGroups",
         "formKey",
         "formRef",
+        "formRefBinding",
+        "formRefVersion",
         "dueDate",
         "followUpDate",
         "priority",
@@ -35,6 +37,7 @@ pub(crate) const UNDERSTOOD: Understood = Understood {
         "formData",
         "formProperty",
         "priorityDefinition",
+        "verdict",
         approval::ELEMENTS[0],
         approval::ELEMENTS[1],
         approval::ELEMENTS[2],
@@ -60,6 +63,8 @@ pub(crate) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> UserT
         follow_up: None,
         priority: None,
         approval: None,
+        verdict: None,
+        is_left_to_listener: false,
         form: None,
     };
     read_performers(context, (node, spot), &mut task);

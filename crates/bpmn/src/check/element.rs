@@ -145,10 +145,16 @@ fn check_condition(
     let source = shown(&draft.element.id);
     if flow.condition.is_none() {
         if is_exclusive && !is_single && !is_default {
-            let message =
-                format!("This flow leaves the exclusive gateway {source} without a condition.");
+            let (rule, effect) = if context.roots.is_from_java {
+                (rules::LINE_WITHOUT_CONDITION, ", so no flow after it in the file is ever taken")
+            } else {
+                (rules::EXCLUSIVE_GATEWAY_CONDITION_MISSING, "")
+            };
+            let message = format!(
+                "This flow leaves the exclusive gateway {source} without a condition{effect}."
+            );
             let hint = "Add a conditionExpression, or make it the default flow of the gateway.";
-            context.report(rules::EXCLUSIVE_GATEWAY_CONDITION_MISSING, spot, message, hint);
+            context.report(rule, spot, message, hint);
         }
         return;
     }

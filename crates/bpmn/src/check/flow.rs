@@ -76,7 +76,10 @@ pub(super) fn resolve_defaults(
     flows: &[Flow],
 ) {
     for draft in elements.iter_mut().filter(|draft| !draft.refused) {
-        let Some(id) = draft.default else { continue };
+        let Some(id) = draft.default else {
+            draft.element.default_flow = implied_default(context, draft, flows);
+            continue;
+        };
         let may_have = is_activity(draft.tag)
             || matches!(
                 draft.element.kind,
@@ -116,6 +119,34 @@ pub(super) fn resolve_defaults(
         }
         draft.element.default_flow = found;
     }
+}
+
+/// In the Java engines, the last flow of an exclusive gateway works as its default if it alone has no
+/// condition.
+fn implied_default(
+    context: &mut Context<'_>,
+    draft: &ElementDraft<'_>,
+    flows: &[Flow],
+) -> Option<FlowIndex> {
+    let (last, others) = draft.element.outgoing.split_last()?;
+    let has_condition = |flow: &FlowIndex| flows[flow.0 as usize].condition.is_some();
+    let is_implied = context.roots.is_from_java
+        && matches!(draft.element.kind, ElementKind::ExclusiveGateway)
+        && !has_condition(last)
+        && !others.is_empty()
+        && others.iter().all(has_condition);
+    if !is_implied {
+        return None;
+    }
+    let flow = &flows[last.0 as usize];
+    let message = format!(
+        "This flow leaves the exclusive gateway {} without a condition, and counts as its default flow.",
+        shown(&draft.element.id)
+    );
+    let hint = "Make it the default flow of the gateway, or add a conditionExpression.";
+    let spot = Spot { id: Some(&flow.id), position: flow.position };
+    context.report(rules::LINE_WITHOUT_CONDITION, spot, message, hint);
+    Some(*last)
 }
 
 /// Removes conditions that the engine never evaluates.

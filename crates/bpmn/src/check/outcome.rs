@@ -13,7 +13,7 @@ use super::scope_of;
 pub(super) fn check(context: &mut Context<'_>, elements: &[ElementDraft<'_>], has_policies: bool) {
     let is_ours = has_policies
         || elements.iter().any(|draft| match &draft.element.kind {
-            ElementKind::UserTask(task) => task.approval.is_some(),
+            ElementKind::UserTask(task) => task.approval.as_ref().is_some_and(|it| !it.is_foreign),
             ElementKind::EndEvent(_) => draft.has_outcome,
             _ => false,
         });

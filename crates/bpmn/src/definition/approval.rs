@@ -168,6 +168,8 @@ pub struct Approval {
     /// How many levels of added approvers are allowed: an added approver may add another one. 0
     /// forbids it.
     pub add_depth_max: u32,
+    /// True if all of these rules were read from the extensions of another application.
+    pub is_foreign: bool,
 }
 
 impl Default for Approval {
@@ -219,6 +221,7 @@ impl Approval {
         resolves_stepwise: false,
         copies: Vec::new(),
         add_depth_max: 1,
+        is_foreign: false,
     };
 }
 
@@ -404,10 +407,11 @@ pub struct Fields {
 }
 
 impl Fields {
-    /// What may be done with a field. A column, such as `items.price`, follows its table unless it is named.
+    /// What may be done with a field. A column, such as `items.price`, follows its table unless it is named,
+    /// and a member follows its object.
     #[must_use]
     pub fn access(&self, name: &str) -> FieldAccess {
-        let inherited = || match name.split_once('.').map(|(table, _)| self.access(table)) {
+        let inherited = || match name.rsplit_once('.').map(|(table, _)| self.access(table)) {
             Some(FieldAccess::Required) => FieldAccess::Write,
             of_table => of_table.unwrap_or(self.others),
         };

@@ -124,6 +124,10 @@ pub struct UserTask {
     pub priority: Option<Text>,
     /// Approval rules. `None` if the file has none.
     pub approval: Option<Box<Approval>>,
+    /// The variable that stands for its decision, if the file binds one.
+    pub verdict: Option<Box<Verdict>>,
+    /// True if it names nobody itself, and has a `create` listener of a Java engine, which has to.
+    pub is_left_to_listener: bool,
     /// The rights on fields, if the task has a form of another engine. They include those of its rules.
     pub form: Option<super::Fields>,
 }
@@ -146,9 +150,40 @@ impl UserTask {
     #[must_use]
     pub fn names_people(&self) -> bool {
         self.assignee.is_some()
+            || self.is_left_to_listener
             || !self.candidate_users.is_empty()
             || !self.candidate_groups.is_empty()
             || !self.rules().participants.is_empty()
+    }
+}
+
+/// A variable that holds the decision of a task, as the lines of an imported file read it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Verdict {
+    /// Its name. The first output mapping of the task sets it.
+    pub variable: String,
+    /// Its value after an approval.
+    pub approve: VerdictValue,
+    /// Its value after a refusal.
+    pub reject: VerdictValue,
+}
+
+/// A value of a [`Verdict`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum VerdictValue {
+    /// True or false.
+    Flag(bool),
+    /// A whole number.
+    Number(i64),
+    /// A text.
+    Word(String),
+}
+
+impl Verdict {
+    /// True if its values are texts. Then it can hold any other word of a decision too.
+    #[must_use]
+    pub fn has_words(&self) -> bool {
+        matches!((&self.approve, &self.reject), (VerdictValue::Word(_), VerdictValue::Word(_)))
     }
 }
 
@@ -237,8 +272,9 @@ pub enum Binding {
 /// has. Its input and output parameters use these variables.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct OwnMappings {
-    /// Variables for the child. They are computed from the call's own variables, which the child
-    /// gets anyway.
+    /// True if the child gets all of the call's own variables: its inputs, and the item of its run.
+    pub hands_over: bool,
+    /// Variables for the child. They are computed from the call's own variables.
     pub inputs: Vec<Mapping>,
     /// True if all variables of the child become variables of the call.
     pub all_out: bool,

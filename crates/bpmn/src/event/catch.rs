@@ -146,11 +146,12 @@ fn trigger<'a>(
             Some(Trigger::Timer(timer))
         }
         "signalEventDefinition" => {
-            let (mut name, _) = reference::named(context, (definition, spot), SIGNAL)?;
+            let (mut name, found) = reference::named(context, (definition, spot), SIGNAL)?;
             if place.constant {
                 name = Text::Literal(reference::constant(context, name, spot)?);
             }
-            Some(Trigger::Signal { name })
+            let in_instance = reference::is_in_instance(context, definition, found);
+            Some(Trigger::Signal { name, in_instance })
         }
         "conditionalEventDefinition" => conditional(context, (definition, spot)),
         ERROR_DEFINITION => code(context, (definition, spot), ERROR).map(Trigger::Error),
@@ -168,7 +169,9 @@ fn understood(tag: &str) -> &'static Understood {
         "messageEventDefinition" => {
             &Understood { attributes: &["correlationKey", "messageExpression"], elements: &[] }
         }
-        "signalEventDefinition" => &Understood { attributes: &["signalExpression"], elements: &[] },
+        "signalEventDefinition" => {
+            &Understood { attributes: &["scope", "signalExpression"], elements: &[] }
+        }
         ERROR_DEFINITION => &Understood {
             attributes: &["errorCodeVariable", "errorMessageVariable", "errorVariableName"],
             elements: &[],
@@ -221,14 +224,7 @@ fn code<'a>(
     (definition, spot): At<'a>,
     target: Reference,
 ) -> Option<CodeTrigger> {
-    let code = match target.tag {
-        "error" => reference::error_code(context, (definition, spot)).ok()?,
-        _ => match reference::find(context, (definition, spot), target).ok()? {
-            Some(found) => Some(reference::name(context, (found, spot), target)?),
-            None => None,
-        },
-    };
-    let code = match code {
+    let code = match reference::code(context, (definition, spot), target, false).ok()? {
         Some(code) => Some(reference::constant(context, code, spot)?),
         None => None,
     };
@@ -277,7 +273,7 @@ fn conditional<'a>(context: &mut Context<'a>, (definition, spot): At<'a>) -> Opt
 pub(crate) fn trigger_names(trigger: &Trigger) -> Option<(&'static str, &str)> {
     match trigger {
         Trigger::Message(message) => Some(("message", literal(&message.name)?)),
-        Trigger::Signal { name } => Some(("signal", literal(name)?)),
+        Trigger::Signal { name, .. } => Some(("signal", literal(name)?)),
         Trigger::Error(code) => Some(("error", code.code.as_deref().unwrap_or_default())),
         Trigger::Escalation(code) => Some(("escalation", code.code.as_deref().unwrap_or_default())),
         Trigger::Cancel => Some(("cancel", "")),

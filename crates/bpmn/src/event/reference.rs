@@ -80,6 +80,16 @@ pub(super) fn named<'a>(
     Some((name(context, (found, spot), target)?, Some(found)))
 }
 
+/// True if an event definition, or else its signal, limits the signal to one instance.
+pub(super) fn is_in_instance<'a>(
+    context: &Context<'a>,
+    definition: Node<'a, 'a>,
+    signal: Option<Node<'a, 'a>>,
+) -> bool {
+    let scope = context.dialect(definition, "scope").or_else(|| context.dialect(signal?, "scope"));
+    scope.is_some_and(|scope| scope.value == "processInstance")
+}
+
 /// The name or code of what was found.
 pub(super) fn name<'a>(
     context: &mut Context<'a>,
@@ -105,24 +115,48 @@ pub(super) fn name<'a>(
     name
 }
 
-/// The code of the error that `node` refers to. `Ok(None)` if it names none, `Err` if there was a
-/// problem. If the file has no such error, the reference itself is the code.
-pub(super) fn error_code<'a>(
+/// The code of the error or escalation that `node` refers to. `Ok(None)` if it names none, `Err` if there
+/// was a problem. If the file has no such element, the reference itself is the code. An element without a
+/// code is thrown under its id, and stands for every code where it is caught.
+pub(super) fn code<'a>(
     context: &mut Context<'a>,
     (node, spot): At<'a>,
+    target: Reference,
+    is_thrown: bool,
 ) -> Result<Option<Text>, ()> {
-    let Some(reference) = attribute(node, ERROR.attribute) else { return Ok(None) };
+    let Some(reference) = attribute(node, target.attribute) else { return Ok(None) };
+    let (tag, code, id) = (target.tag, target.name, shown(reference));
+    let by_reference = Text::Literal(reference.to_owned());
     if context.roots.get(reference).is_none() {
-        let message = format!("The file has no error {0}, so its code is {0}.", shown(reference));
+        let message = format!("The file has no {tag} {id}, so its code is {id}.");
         let hint = format!(
-            "Add <error id={0} errorCode=\"…\"/> beside the processes to give it another code.",
-            shown(reference)
+            "Add <{tag} id={id} {code}=\"…\"/> beside the processes to give it another code."
         );
         context.report(rules::ERROR_CODE_BY_REFERENCE, spot, message, hint);
-        return Ok(Some(Text::Literal(reference.to_owned())));
+        return Ok(Some(by_reference));
     }
-    let Some(found) = find(context, (node, spot), ERROR)? else { return Ok(None) };
-    name(context, (found, spot), ERROR).map(Some).ok_or(())
+    let Some(found) = find(context, (node, spot), target)? else { return Ok(None) };
+    if context.plain(found, code).is_none() {
+        let effect = if is_thrown { "throws its id as the code" } else { "catches every code" };
+        let message = format!("The {tag} {id} has no {code}, so this event {effect}.");
+        let hint = format!("Add the attribute {code} to it.");
+        context.report(rules::CODE_MISSING, spot, message, hint);
+        return Ok(is_thrown.then_some(by_reference));
+    }
+    name(context, (found, spot), target).map(Some).ok_or(())
+}
+
+/// The code that an event throws. It has to refer to one.
+pub(super) fn thrown_code<'a>(
+    context: &mut Context<'a>,
+    at: At<'a>,
+    target: Reference,
+) -> Option<Text> {
+    let code = code(context, at, target, true).ok()?;
+    if code.is_none() {
+        require(context, at, target);
+    }
+    code
 }
 
 /// A name that must be the same for every instance: a literal, or a FEEL string.

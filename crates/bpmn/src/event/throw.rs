@@ -125,17 +125,13 @@ fn throw<'a>(
         }
         "signalEventDefinition" => signal(context, (definition, spot)),
         "errorEventDefinition" => {
-            let Some(code) = reference::error_code(context, (definition, spot)).ok()? else {
-                reference::require(context, (definition, spot), ERROR);
-                return None;
-            };
+            let code = reference::thrown_code(context, (definition, spot), ERROR)?;
             let found = attribute(definition, "errorRef").and_then(|it| context.roots.get(it));
             let message = found.and_then(|it| context.dialect(it, "errorMessage")).map(text);
             Some(Throw::Error { code, message })
         }
         "escalationEventDefinition" => {
-            let found = reference::require(context, (definition, spot), ESCALATION)?;
-            let code = reference::name(context, (found, spot), ESCALATION)?;
+            let code = reference::thrown_code(context, (definition, spot), ESCALATION)?;
             Some(Throw::Escalation { code })
         }
         "compensateEventDefinition" => compensation(context, (definition, spot)),
@@ -190,8 +186,7 @@ pub(crate) fn send<'a>(
 
 fn signal<'a>(context: &mut Context<'a>, (definition, spot): At<'a>) -> Option<Throw> {
     let (name, found) = reference::named(context, (definition, spot), SIGNAL)?;
-    let scope = context.dialect(definition, "scope").or_else(|| context.dialect(found?, "scope"));
-    let in_instance = scope.is_some_and(|scope| scope.value == "processInstance");
+    let in_instance = reference::is_in_instance(context, definition, found);
     let variables = mapping::payload(context, &[definition], spot);
     Some(Throw::Signal { name, in_instance, variables })
 }

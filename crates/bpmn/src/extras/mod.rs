@@ -5,6 +5,7 @@ pub(crate) mod handler;
 pub(crate) mod mapping;
 mod repeat;
 
+use crate::activity::yudao;
 use crate::condition;
 use crate::definition::{Expression, Extras};
 use crate::dialect::{At, Context, attribute};
@@ -35,7 +36,9 @@ pub(crate) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>, tag: &st
         Extras { continuation: continuation::read(context, (node, spot)), ..Extras::default() };
     mapping::read(context, (node, spot), tag, &mut extras);
     if is_activity(tag) {
-        extras.repeat = repeat::read(context, (node, spot));
+        if !yudao::has_votes(context, node) {
+            extras.repeat = repeat::read(context, (node, spot));
+        }
         extras.skip = skip(context, (node, spot));
         let undoes = attribute(node, "isForCompensation");
         extras.is_for_compensation = context.boolean(spot, "isForCompensation", undoes, false);

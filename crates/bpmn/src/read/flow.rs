@@ -6,7 +6,7 @@ use super::known_elements::{is_common, unknown};
 use super::name_of;
 use crate::condition;
 use crate::definition::Expression;
-use crate::dialect::{Context, QUORATE, Spot, attribute, bpmn_name, elements};
+use crate::dialect::{At, Context, QUORATE, Spot, attribute, bpmn_name, elements};
 use crate::extension::{self, Understood};
 use crate::rules;
 
@@ -49,6 +49,17 @@ pub(super) fn read<'a>(context: &mut Context<'a>, node: Node<'a, 'a>) -> FlowDra
         name: name_of(node),
         source: attribute(node, "sourceRef").unwrap_or_default(),
         target: attribute(node, "targetRef").unwrap_or_default(),
-        condition: conditions.first().map(|child| condition::read(context, (*child, spot))),
+        condition: conditions.first().and_then(|child| condition(context, (*child, spot))),
     }
+}
+
+/// The modelers of the Java engines leave an empty element where a condition was removed.
+fn condition<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Option<Expression> {
+    if context.roots.is_from_java && context.body(node).text.is_empty() {
+        let message = "The condition has no text, so the flow has no condition.";
+        let hint = "Write the condition, or remove the conditionExpression.";
+        context.report(rules::LINE_WITHOUT_CONDITION, spot, message, hint);
+        return None;
+    }
+    Some(condition::read(context, (node, spot)))
 }

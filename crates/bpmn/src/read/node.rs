@@ -5,8 +5,11 @@ use xml::SourcePosition;
 
 use super::known_elements::{self, is_activity, is_executed, is_gateway, is_sub_process};
 use super::{ElementDraft, Scope, name_of, without_expressions};
-use crate::activity::{approval, call, message, rule, script, service, sub_process, user};
-use crate::definition::{Element, ElementIndex, ElementKind, StartEvent, SubProcessKind};
+use crate::activity::approval::{self, Named};
+use crate::activity::{
+    call, message, rule, script, service, sub_process, unread_people, user, verdict, yudao,
+};
+use crate::definition::{Element, ElementIndex, ElementKind, StartEvent, SubProcessKind, UserTask};
 use crate::dialect::{At, Context, QUORATE, Spot, attribute, shown};
 use crate::event::{self, Defined};
 use crate::extension::{self, NOTHING, Understood};
@@ -30,9 +33,10 @@ pub(super) fn read<'a>(
         None => context.required_id(node).unwrap_or_default(),
     };
     let defined = event::definitions(context, (node, spot));
-    let mut kind = read_kind(context, node, tag, &defined, scope);
+    let copy = yudao::copy_node(context, (node, spot));
+    let mut kind = copy.or_else(|| read_kind(context, node, tag, &defined, scope));
     let named = match &mut kind {
-        Some(ElementKind::UserTask(task)) => approval::read(context, (node, spot), task),
+        Some(ElementKind::UserTask(task)) => read_rules(context, (node, spot), task),
         Some(ElementKind::PassThrough { copies }) => {
             approval::read_copies(context, (node, spot), copies)
         }
@@ -44,11 +48,12 @@ pub(super) fn read<'a>(
         known_elements::check_children(context, (node, spot), tag);
         known_elements::data_flow_notice(context, (node, spot));
         let foreign = if known_elements::is_event(tag) { &event::FOREIGN } else { &NOTHING };
-        let understood = [understood(tag, scope), &extras::ANY, foreign];
+        let of_yudao = yudao::understood(context, node);
+        let understood = [understood(tag, scope), &extras::ANY, foreign, of_yudao];
         extension::notices(context, (node, spot), &understood);
         let read = extras::read(context, (node, spot), tag);
         refused |= read.refused;
-        own = read.extras;
+        own = verdict::with_mapping(read.extras, kind.as_ref(), spot);
     }
     if is_activity(tag) {
         refused |= refuses_quantities(context, (node, spot));
@@ -75,6 +80,15 @@ pub(super) fn read<'a>(
         named,
         has_outcome: context.in_namespace(node, QUORATE, "outcome").is_some(),
     }
+}
+
+/// Reads the rules of a user task, in every dialect. Returns the nodes that they name.
+fn read_rules<'a>(context: &mut Context<'a>, at: At<'a>, task: &mut UserTask) -> Vec<Named<'a>> {
+    let mut named = approval::read(context, at, task);
+    named.extend(yudao::read(context, at, task));
+    unread_people::read(context, at, task);
+    task.verdict = verdict::read(context, at).map(Box::new);
+    named
 }
 
 fn read_kind<'a>(

@@ -81,7 +81,7 @@ fn decisions_are_called_and_mapped() {
 fn listeners_become_jobs_that_carry_their_scripts() {
     let xml = with(
         "userTask",
-        "",
+        "c:assignee='ann'",
         "<c:executionListener event='start' class='org.A'><c:field name='a' stringValue='1'/><c:field name='b'><c:string>2</c:string></c:field></c:executionListener><c:executionListener event='end' delegateExpression='${b}'/>
          <c:taskListener event='create'><c:script scriptFormat='JavaScript'>go()</c:script></c:taskListener>
          <c:taskListener event='complete' expression='${bean.done(task)}'/>",

@@ -9,6 +9,7 @@ mod lists;
 mod dialects;
 mod camunda;
 mod flowable;
+mod yudao;
 mod zeebe;
 mod models;
 mod rules;

@@ -6,6 +6,7 @@ mod reopened_task;
 mod approvers;
 mod copies;
 mod decide;
+pub(crate) mod verdict;
 pub(crate) mod valid_decisions;
 mod delegation;
 mod comments;

@@ -9,6 +9,8 @@ use expr::Value;
 use crate::account::words;
 use crate::command::Variables;
 use crate::ctx::Ctx;
+use crate::data::dice::Dice;
+use crate::element::beans::Answers;
 use crate::element::{io_mapping, repetition};
 use crate::instance::{DECISION, Instance};
 use crate::key::{LocalId, Millis};
@@ -37,6 +39,8 @@ pub(crate) struct Seen<'a> {
     from: From,
     more: &'a Variables,
     now: Millis,
+    answers: &'a Answers,
+    dice: &'a Dice,
 }
 
 /// The place of an expression.
@@ -51,11 +55,39 @@ impl expr::Scope for Seen<'_> {
         if let Some(value) = self.more.get(name) {
             return Some(value.clone());
         }
+        if name.starts_with("${") {
+            return self.answers.needed(name);
+        }
         self.variable(name).or_else(|| self.of_instance(name))
     }
 
     fn now_millis(&self) -> Option<i64> {
         i64::try_from(self.now.0).ok()
+    }
+
+    fn draw(&self) -> Option<Vec<u64>> {
+        let branch = match self.from {
+            From::Branch(branch) => Some(branch),
+            From::Scope(_) => None,
+        };
+        Some(self.dice.draw(self.state, branch, self.now))
+    }
+}
+
+/// Only these variables, with the time and the dice of a step.
+struct Only<'a>(&'a Ctx<'a>, &'a Variables);
+
+impl expr::Scope for Only<'_> {
+    fn get(&self, name: &str) -> Option<Value> {
+        self.1.get(name).cloned()
+    }
+
+    fn now_millis(&self) -> Option<i64> {
+        i64::try_from(self.0.clock.0).ok()
+    }
+
+    fn draw(&self) -> Option<Vec<u64>> {
+        Some(self.0.dice.draw(self.0.state(), None, self.0.clock))
     }
 }
 
@@ -195,8 +227,12 @@ fn raw(
     source: &Expression,
     more: &Variables,
 ) -> Result<Value, expr::EvalError> {
-    let seen = Seen { model: ctx.model, state: ctx.state(), from, more, now: ctx.clock };
-    expr::evaluate(ctx.model.program(source), &seen, &ctx.limits.expr)
+    expr::evaluate(ctx.model.program(source), &seen(ctx, from, more), &ctx.limits.expr)
+}
+
+fn seen<'a>(ctx: &'a Ctx<'_>, from: From, more: &'a Variables) -> Seen<'a> {
+    let (answers, dice) = (&ctx.answers, &ctx.dice);
+    Seen { model: ctx.model, state: ctx.state(), from, more, now: ctx.clock, answers, dice }
 }
 
 fn failed(source: &Expression, error: &expr::EvalError) -> String {
@@ -210,8 +246,7 @@ pub(crate) fn scope<'a>(ctx: &'a Ctx<'_>, branch: LocalId) -> Seen<'a> {
 
 /// Everything that a branch sees, and some more variables that hide those of the branch.
 pub(crate) fn scope_with<'a>(ctx: &'a Ctx<'_>, branch: LocalId, more: &'a Variables) -> Seen<'a> {
-    let from = From::Branch(branch);
-    Seen { model: ctx.model, state: ctx.state(), from, more, now: ctx.clock }
+    seen(ctx, From::Branch(branch), more)
 }
 
 /// The variable or decision that an expression in a branch reads by this name.
@@ -262,18 +297,44 @@ pub(crate) fn condition_with(
     source: &Expression,
     more: &Variables,
 ) -> Result<bool, String> {
-    answer(source, evaluated(ctx, From::Branch(branch), source, more)?)
+    let from = From::Branch(branch);
+    answer(ctx, &seen(ctx, from, more), source, evaluated(ctx, from, source, more)?)
 }
 
-fn answer(source: &Expression, value: Value) -> Result<bool, String> {
-    match value {
-        Value::Bool(answer) => Ok(answer),
-        other => Err(format!(
-            "condition `{}` gave {}, expected true or false",
-            source.source,
-            other.type_name()
-        )),
-    }
+/// Evaluates a condition with the variables of a scope.
+pub(crate) fn condition_in(
+    ctx: &Ctx<'_>,
+    scope: LocalId,
+    source: &Expression,
+) -> Result<bool, String> {
+    answer(ctx, &seen(ctx, From::Scope(scope), NOTHING), source, value_in(ctx, scope, source)?)
+}
+
+fn answer(
+    ctx: &Ctx<'_>,
+    seen: &Seen<'_>,
+    source: &Expression,
+    value: Value,
+) -> Result<bool, String> {
+    let answer = as_truth(ctx.model.program(source), &value, seen, ctx.limits);
+    answer.map_err(|why| format!("condition `{}` {why}", source.source))
+}
+
+/// The value of a condition. If it is neither true nor false, the error names the variables that
+/// have no value.
+pub(crate) fn as_truth(
+    program: &expr::Program,
+    value: &Value,
+    seen: &dyn expr::Scope,
+    limits: &Limits,
+) -> Result<bool, String> {
+    let lacking = match value {
+        Value::Bool(answer) => return Ok(*answer),
+        Value::Null => program.lacking(seen, &limits.expr).join(", "),
+        _ => String::new(),
+    };
+    let colon = if lacking.is_empty() { "" } else { ": " };
+    Err(format!("gave {}, expected true or false{colon}{lacking}", value.type_name()))
 }
 
 /// Evaluates a watched condition with the variables of a branch. It is false as long as a variable
@@ -294,7 +355,7 @@ pub(crate) fn watched_in(
 fn watched_from(ctx: &Ctx<'_>, from: From, source: &Expression) -> Result<bool, String> {
     match raw(ctx, from, source, NOTHING) {
         Ok(Value::Null) => Ok(false),
-        Ok(value) => answer(source, value),
+        Ok(value) => answer(ctx, &seen(ctx, from, NOTHING), source, value),
         Err(error) if error.kind == expr::EvalErrorKind::UnknownVariable => Ok(false),
         Err(error) => Err(failed(source, &error)),
     }
@@ -339,12 +400,13 @@ pub(crate) fn mappings_over(
 }
 
 fn over(ctx: &Ctx<'_>, variables: &Variables, source: &MappingSource) -> Result<Value, String> {
+    let value = |source: &Expression| {
+        expr::evaluate(ctx.model.program(source), &Only(ctx, variables), &ctx.limits.expr)
+            .map_err(|error| failed(source, &error))
+    };
     match source {
         MappingSource::Text(Text::Literal(literal)) => Ok(Value::from(literal.as_str())),
-        MappingSource::Text(Text::Expression(source)) => {
-            expr::evaluate(ctx.model.program(source), variables, &ctx.limits.expr)
-                .map_err(|error| failed(source, &error))
-        }
+        MappingSource::Text(Text::Expression(source)) => value(source),
         MappingSource::List(items) => {
             let items: Result<Vec<Value>, String> =
                 items.iter().map(|item| over(ctx, variables, item)).collect();
@@ -353,10 +415,21 @@ fn over(ctx: &Ctx<'_>, variables: &Variables, source: &MappingSource) -> Result<
         MappingSource::Map(entries) => {
             let mut map = BTreeMap::new();
             for (name, item) in entries {
-                map.insert(name.as_str().into(), over(ctx, variables, item)?);
+                map.insert(map_key(name, value)?, over(ctx, variables, item)?);
             }
             Ok(Value::Context(map.into()))
         }
+    }
+}
+
+/// Evaluates the key of an entry of a map.
+pub(crate) fn map_key(
+    key: &Text,
+    evaluate: impl FnOnce(&Expression) -> Result<Value, String>,
+) -> Result<Arc<str>, String> {
+    match key {
+        Text::Literal(literal) => Ok(literal.as_str().into()),
+        Text::Expression(source) => as_text(source, evaluate(source)?).map(Arc::from),
     }
 }
 
@@ -365,6 +438,30 @@ pub(crate) fn text(ctx: &Ctx<'_>, branch: LocalId, text: &Text) -> Result<String
     match text {
         Text::Literal(literal) => Ok(literal.clone()),
         Text::Expression(source) => as_text(source, value(ctx, branch, source)?),
+    }
+}
+
+/// Evaluates a text that may be missing, or be null.
+pub(crate) fn text_unless_null(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    text: Option<&Text>,
+) -> Result<Option<String>, String> {
+    match text {
+        None => Ok(None),
+        Some(Text::Literal(literal)) => Ok(Some(literal.clone())),
+        Some(Text::Expression(source)) => match value(ctx, branch, source)? {
+            Value::Null => Ok(None),
+            found => as_text(source, found).map(Some),
+        },
+    }
+}
+
+/// Evaluates a correlation key. A number is the same key with any count of zeros at its end.
+pub(crate) fn key(ctx: &Ctx<'_>, branch: LocalId, text: &Text) -> Result<String, String> {
+    match text {
+        Text::Literal(literal) => Ok(literal.clone()),
+        Text::Expression(source) => as_text(source, value(ctx, branch, source)?.canonical()),
     }
 }
 
@@ -444,27 +541,37 @@ pub(crate) fn names_in_order(
     let mut found = Vec::new();
     for text in texts {
         match text {
-            Text::Literal(literal) => add_names(&mut found, literal),
-            Text::Expression(source) => match value(ctx, branch, source)? {
-                Value::Null => {}
-                Value::String(text) => add_names(&mut found, &text),
-                Value::List(items) => {
-                    for item in items.iter() {
-                        let Value::String(text) = item else {
-                            return Err(wrong_names(source, item));
-                        };
-                        found.push(text.trim().to_owned());
-                    }
-                }
-                other => return Err(wrong_names(source, &other)),
-            },
+            Text::Literal(literal) => found.extend(bpmn::split_names(literal).map(str::to_owned)),
+            Text::Expression(source) => {
+                let value = value(ctx, branch, source)?;
+                found.extend(names_of(&value).map_err(|wrong| wrong_names(source, wrong))?);
+            }
         }
     }
     Ok(found)
 }
 
-fn add_names(found: &mut Vec<String>, list: &str) {
-    found.extend(bpmn::split_names(list).map(str::to_owned));
+/// The names in a value, or the part of it that is no name.
+pub(crate) fn names_of(value: &Value) -> Result<Vec<String>, &Value> {
+    match value {
+        Value::Null => Ok(Vec::new()),
+        Value::String(list) => Ok(bpmn::split_names(list).map(str::to_owned).collect()),
+        Value::List(items) => items.iter().map(|it| as_name(it).ok_or(it)).collect(),
+        other => Ok(vec![as_name(other).ok_or(other)?]),
+    }
+}
+
+/// One name. Many applications have whole numbers as ids.
+pub(crate) fn as_name(value: &Value) -> Option<String> {
+    match value {
+        Value::String(name) => Some(name.trim().to_owned()),
+        Value::Number(_) => {
+            let text = value.to_text();
+            let (whole, fraction) = text.split_once('.').unwrap_or((&text, ""));
+            fraction.bytes().all(|digit| digit == b'0').then(|| whole.to_owned())
+        }
+        _ => None,
+    }
 }
 
 fn wrong_names(source: &Expression, value: &Value) -> String {

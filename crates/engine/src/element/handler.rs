@@ -7,6 +7,7 @@ use crate::event::IncidentCode;
 use crate::instance::Stage;
 use crate::key::LocalId;
 
+use super::beans::Place;
 use super::job::{self, JobFor};
 
 /// Whether a handler runs before or after the work.
@@ -75,11 +76,15 @@ pub(crate) fn has(ctx: &Ctx<'_>, element: ElementIndex, phase: Phase) -> bool {
 /// The phase of a handler.
 pub(crate) fn phase(ctx: &Ctx<'_>, element: ElementIndex, handler: u32) -> Option<Phase> {
     let handlers = &ctx.element(element).extras().handlers;
-    handlers.get(handler as usize).map(|handler| Phase::of(handler.moment))
+    let of_listener = handlers.get(handler as usize).map(|handler| Phase::of(handler.moment));
+    of_listener.or_else(|| Place::of(Some(handler)).map(Place::phase))
 }
 
 /// True for the handler that runs first in its phase.
 pub(crate) fn is_first(ctx: &Ctx<'_>, element: ElementIndex, handler: u32) -> bool {
+    if let Some(place) = Place::of(Some(handler)) {
+        return place == Place::Entry || !has(ctx, element, place.phase());
+    }
     let first = phase(ctx, element, handler).map(|phase| in_order(ctx, element, phase));
     first.is_some_and(|order| order.first() == Some(&(handler as usize)))
 }

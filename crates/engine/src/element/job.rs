@@ -4,7 +4,7 @@ use bpmn::{Continuation, ElementIndex, JobTask};
 
 use crate::ctx::Ctx;
 use crate::data::evaluate::{number, optional, text};
-use crate::time::timer;
+use crate::time::schedule;
 use crate::{JobCreated, LocalId, NodeSide};
 
 /// The job type of continuations. No worker gets them.
@@ -24,8 +24,8 @@ pub(crate) enum JobFor<'a> {
     Node(&'a JobTask),
     /// The listener with this number.
     Listener(&'a JobTask, usize),
-    /// The resolver with this job type and number.
-    Resolver(String, usize),
+    /// A resolver or a call of Java code, with its job type and number.
+    Question(String, usize),
     /// It lets the token go on.
     Continuation(NodeSide),
 }
@@ -55,7 +55,7 @@ pub(super) fn planned(
         JobFor::Listener(task, at) => {
             (text(ctx, branch, &task.job_type)?, Some(task), Some(at), None)
         }
-        JobFor::Resolver(job_type, at) => (job_type, None, Some(at), None),
+        JobFor::Question(job_type, at) => (job_type, None, Some(at), None),
         JobFor::Continuation(side) => (CONTINUATION.to_owned(), None, None, Some(side)),
     };
     if job_type.is_empty() {
@@ -100,7 +100,7 @@ fn cycle(
             || format!("the retry cycle must be like R5/PT5M or PT10M,PT20M, found {found}");
         let (attempts, pauses) = Continuation::retries(&found).ok_or_else(wrong)?;
         let in_ms = |pause| {
-            timer::after_duration(pause, ctx.now).map(|it| it.due.0.saturating_sub(ctx.now.0))
+            schedule::after_duration(pause, ctx.now).map(|it| it.due.0.saturating_sub(ctx.now.0))
         };
         Ok((attempts, pauses.into_iter().map(in_ms).collect::<Result<_, _>>()?))
     })

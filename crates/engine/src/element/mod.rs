@@ -6,6 +6,7 @@
 //! finishes (output mappings, and remembering what can be undone), and takes the outgoing flows.
 
 pub(crate) mod ad_hoc;
+pub(crate) mod beans;
 pub(crate) mod boundary_event;
 pub(crate) mod business_rule_task;
 pub(crate) mod call_activity;
@@ -92,6 +93,9 @@ pub(crate) fn prepare(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex)
 
 /// Goes on with that, once nothing holds the branch up.
 pub(crate) fn begin(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
+    if beans::ask(ctx, branch, element, beans::Place::Entry) {
+        return;
+    }
     let is_run = repetition::is_run(ctx.state(), branch, element);
     if let Some(repeat) = &ctx.element(element).extras().repeat
         && !is_run
@@ -143,9 +147,12 @@ pub(crate) fn work(
     {
         return Ok(());
     }
+    if beans::ask(ctx, branch, element, beans::Place::Work) {
+        return Ok(());
+    }
     match &ctx.element(element).kind {
         ElementKind::StartEvent(_) => start_event::work(ctx, branch, element),
-        ElementKind::EndEvent(end) => end_event::work(ctx, branch, element, end),
+        ElementKind::EndEvent(end) => throw_event::work(ctx, branch, element, &end.throws),
         ElementKind::CatchEvent(catch) => catch_event::work(ctx, branch, element, catch),
         ElementKind::ThrowEvent(throws) => throw_event::work(ctx, branch, element, throws),
         ElementKind::BoundaryEvent { .. } => boundary_event::work(ctx, branch, element),
@@ -177,12 +184,18 @@ pub(crate) fn work(
 pub(crate) fn leave(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
     if let ElementKind::UserTask(_) = ctx.element(element).kind {
         people::keep_guarded(ctx, branch);
+        if handler::has(ctx, element, handler::Phase::After) {
+            approval::verdict::set(ctx, branch, element);
+        }
     }
     handler::next(ctx, branch, element, handler::Phase::After, 0);
 }
 
 /// Applies the output mappings, and remembers an activity that can be undone.
 pub(crate) fn finish(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
+    if beans::ask(ctx, branch, element, beans::Place::Outputs) {
+        return;
+    }
     if let Err(message) = io_mapping::give_out(ctx, branch, element) {
         let code = IncidentCode::ExpressionFailed;
         return ctx.stop(branch, element, Stage::Finishing, code, message);

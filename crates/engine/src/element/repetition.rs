@@ -13,7 +13,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, Expression, MultiInstance, Repeat};
 use expr::Value;
 
-use super::{boundary_event, user_task};
+use super::{beans, boundary_event, user_task};
 use crate::account::refusals;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
@@ -30,7 +30,7 @@ pub(crate) use reopen::{is_sequential, open_again, plan_again};
 
 /// The variable with the number of a run. It starts at 0 or 1, depending on the dialect of the
 /// file.
-const LOOP_COUNTER: &str = "loopCounter";
+pub(crate) const LOOP_COUNTER: &str = "loopCounter";
 
 /// Code of the warning that a large loop starts its runs in several steps.
 const RUNS_FOLLOW: &str = "RUNS_FOLLOW";
@@ -93,7 +93,11 @@ pub(super) fn open_loop(
     open_planned(ctx, branch, element, LoopPlan { total: None, items: None, sequential: true });
 }
 
-fn plan(ctx: &Ctx<'_>, branch: LocalId, rules: &MultiInstance) -> Result<LoopPlan, String> {
+pub(super) fn plan(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    rules: &MultiInstance,
+) -> Result<LoopPlan, String> {
     let runs_max = ctx.limits.loop_runs_max;
     let sequential = rules.sequential;
     if let Some(collection) = &rules.collection {
@@ -247,6 +251,9 @@ pub(crate) fn run_done(
     has_worked: bool,
 ) {
     let Some((activity, _)) = loop_of(ctx.state(), branch) else { return };
+    if beans::ask(ctx, branch, element, beans::Place::EndOfRun { has_worked }) {
+        return;
+    }
     match verdict(ctx, activity, branch, element) {
         Ok((output, is_over)) => {
             let can_be_undone = has_worked && super::compensation::remember(ctx, branch, element);
@@ -275,7 +282,7 @@ pub(crate) fn run_done(
 }
 
 /// The result of a run, and whether the loop ends with it.
-fn verdict(
+pub(super) fn verdict(
     ctx: &Ctx<'_>,
     activity: LocalId,
     branch: LocalId,

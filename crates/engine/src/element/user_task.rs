@@ -7,23 +7,27 @@ use crate::approval;
 use crate::ctx::Ctx;
 use crate::data::evaluate::{self, name, names, number, optional, text};
 use crate::event::{
-    IncidentCode, SkipFailed, TaskData, TaskFollowUp, TaskNamed, TaskOpened, VotePart,
+    IncidentCode, SkipFailed, TaskData, TaskFollowUp, TaskNamed, TaskOpened, TaskZoneUsed, VotePart,
 };
 use crate::instance::Place;
-use crate::key::{LocalId, Millis};
-use crate::people::{self, Opening, gaps};
+use crate::key::LocalId;
+use crate::people::{self, Opening, gaps, listener};
+use crate::time::schedule::Schedule;
 use crate::time::{deadline, timer};
 
 /// Priority of a task if the file does not set it.
 pub const PRIORITY_DEFAULT: i32 = 50;
 
 pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, task: &UserTask) {
-    if people::ask(ctx, branch, element, task.rules()) {
+    if people::ask(ctx, branch, element, task.rules())
+        || listener::stops(ctx, branch, element, task)
+    {
         return;
     }
-    let follow_up = moment(ctx, branch, task.follow_up.as_ref());
-    match task_data(ctx, branch, task).and_then(|data| Ok((data, follow_up?))) {
-        Ok((task_data, follow_up)) => {
+    let task = &*listener::with_named(ctx, branch, task);
+    let dates = Dates::of(ctx, branch, task);
+    match dates.and_then(|dates| Ok((task_data(ctx, branch, task, &dates)?, dates))) {
+        Ok((task_data, dates)) => {
             let not_skipped = people::why_not_skipped(ctx, branch, element, task.rules());
             let is_plain = task.approval.is_none()
                 && ctx.state().branch(branch).readmission.is_none()
@@ -46,9 +50,7 @@ pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, ta
                 return;
             };
             gaps::warn_of_unknown(ctx, opened, element);
-            if let Some(follow_up) = follow_up {
-                ctx.emit(TaskFollowUp { task: opened, follow_up });
-            }
+            dates.record(ctx, opened);
             give_name(ctx, opened, branch, element);
             if let Some(reason) = not_skipped {
                 ctx.emit(SkipFailed { task: opened, reason });
@@ -97,32 +99,36 @@ fn task_data(
     ctx: &Ctx<'_>,
     branch: LocalId,
     task: &UserTask,
+    dates: &Dates,
 ) -> Result<TaskData, (IncidentCode, String)> {
     let failed = |message| (IncidentCode::ExpressionFailed, message);
-    let due = moment(ctx, branch, task.due.as_ref())?;
-    let priority =
-        optional(task.priority.as_ref(), |it| number(ctx, branch, it)).map_err(failed)?;
+    let due = dates.due.as_ref().map(|it| it.due);
+    let priority = evaluate::text_unless_null(ctx, branch, task.priority.as_ref());
+    let priority = priority.map_err(failed)?.map(Text::Literal);
+    let priority = optional(priority.as_ref(), |it| number(ctx, branch, it)).map_err(failed)?;
     Ok(TaskData {
         assignee: optional(task.assignee.as_ref(), |it| name(ctx, branch, it))
             .map_err(failed)?
             .flatten(),
         candidate_users: names(ctx, branch, &task.candidate_users).map_err(failed)?,
         candidate_groups: names(ctx, branch, &task.candidate_groups).map_err(failed)?,
-        form_key: optional(task.form_key.as_ref(), |it| text(ctx, branch, it)).map_err(failed)?,
+        form_key: evaluate::text_unless_null(ctx, branch, task.form_key.as_ref())
+            .map_err(failed)?,
         due,
         priority: priority.unwrap_or(PRIORITY_DEFAULT),
     })
 }
 
 /// Sets the name of an open user task, if the file computes it. If it can't be computed, the name
-/// is shown without its expressions, and people can still work.
+/// is shown as written, and people can still work. A loop or a stopped branch then gets no name of its own.
 pub(super) fn give_name(ctx: &mut Ctx<'_>, task: LocalId, branch: LocalId, element: ElementIndex) {
     let ElementKind::UserTask(rules) = &ctx.element(element).kind else { return };
-    let Some(Ok(name)) = rules.title.as_ref().map(|title| evaluate::value(ctx, branch, title))
-    else {
-        return;
+    let Some(title) = &rules.title else { return };
+    let mut name = match evaluate::value(ctx, branch, title) {
+        Ok(name) => name.to_text(),
+        Err(_) if ctx.state().task(task).is_some() => title.source.clone(),
+        Err(_) => return,
     };
-    let mut name = name.to_text();
     name.truncate(name.floor_char_boundary(ctx.limits.id_bytes_max));
     ctx.emit(TaskNamed { task, name });
 }
@@ -134,15 +140,40 @@ pub(crate) fn form_key(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) ->
     optional(task.form_key.as_ref(), |it| text(ctx, branch, it)).ok().flatten()
 }
 
+/// The dates of a task.
+struct Dates {
+    due: Option<Schedule>,
+    follow_up: Option<Schedule>,
+}
+
+impl Dates {
+    fn of(ctx: &Ctx<'_>, branch: LocalId, task: &UserTask) -> Result<Self, (IncidentCode, String)> {
+        let due = moment(ctx, branch, task.due.as_ref())?;
+        Ok(Self { due, follow_up: moment(ctx, branch, task.follow_up.as_ref())? })
+    }
+
+    /// Records what the fact that opens a task does not say.
+    fn record(&self, ctx: &mut Ctx<'_>, task: LocalId) {
+        if let Some(follow_up) = &self.follow_up {
+            ctx.emit(TaskFollowUp { task, follow_up: follow_up.due });
+        }
+        let zone = self.due.as_ref().or(self.follow_up.as_ref()).and_then(Schedule::zone);
+        if let Some(zone) =
+            zone.filter(|it| *it != "UTC" && ctx.library.level() >= TaskZoneUsed::LEVEL)
+        {
+            ctx.emit(TaskZoneUsed { task, zone: zone.to_owned() });
+        }
+    }
+}
+
 /// A date of a task: a date-time, or a duration from now.
 fn moment(
     ctx: &Ctx<'_>,
     branch: LocalId,
     source: Option<&Text>,
-) -> Result<Option<Millis>, (IncidentCode, String)> {
+) -> Result<Option<Schedule>, (IncidentCode, String)> {
     let failed = |message| (IncidentCode::ExpressionFailed, message);
-    let found = optional(source, |date| text(ctx, branch, date)).map_err(failed)?;
+    let found = evaluate::text_unless_null(ctx, branch, source).map_err(failed)?;
     let Some(found) = found.filter(|found| !found.is_empty()) else { return Ok(None) };
-    let date = timer::date_or_duration(&found, ctx.now, &ctx.library.directory().calendar);
-    date.map(Some).map_err(|message| (IncidentCode::TimerInvalid, message))
+    timer::read(ctx, |present| present.once(&found)).map(Some)
 }

@@ -9,7 +9,7 @@ use crate::back;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate;
-use crate::element::{continuation, end_event};
+use crate::element::{beans, continuation, end_event};
 use crate::event::{BranchEnded, IncidentCode, RegionOpened, RouteDecided};
 use crate::flow::{join, region};
 use crate::instance::{Region, Stage};
@@ -43,6 +43,9 @@ pub(crate) fn depart(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
     let source = ctx.element(element);
     if let ElementKind::EndEvent(end) = &source.kind {
         return end_event::end(ctx, branch, element, end);
+    }
+    if beans::ask(ctx, branch, element, beans::Place::Lines) {
+        return;
     }
     match choose(ctx, branch, element, &Variables::new()) {
         Ok(None) => fork(ctx, branch, element, &source.outgoing),
@@ -182,6 +185,10 @@ pub(crate) fn is_open(
         if let Some(value) = more.get(name).cloned().or_else(|| evaluate::read(ctx, branch, name)) {
             inputs.insert(name.clone(), value);
         }
+    }
+    for call in program.bean_calls() {
+        let answer = more.get(call).cloned().or_else(|| ctx.answers.known(call));
+        inputs.extend(answer.map(|answer| (call.clone(), answer)));
     }
     evaluate::condition_with(ctx, branch, condition, more)
 }

@@ -13,6 +13,7 @@ use bpmn::{
 use expr::{Program, Value};
 
 use super::{Model, ModelProblem, plain_ends, sources, unknown_names};
+use crate::data::node_form::root_of;
 use crate::limits::Limits;
 
 impl Model {
@@ -43,8 +44,12 @@ impl Model {
             });
         }
         doubts.extend(unknown_names::notices(self));
+        doubts.extend(super::wrong_types::notices(self));
+        doubts.extend(self.node_form_notices());
         doubts.extend(plain_ends::notices(self, limits));
-        doubts.extend(self.refusals());
+        doubts.extend(super::parallel_runs::notices(self));
+        doubts.extend(super::unbound_verdicts::notices(self, limits));
+        doubts.extend(super::beans::findings(self, limits));
         doubts
     }
 }
@@ -75,15 +80,22 @@ pub(super) fn written(definition: &Definition) -> BTreeSet<&str> {
     names.extend(definition.data_objects.iter().map(|object| object.name.as_str()));
     let fields = definition.form.iter().flat_map(|it| it.columns.iter().chain([it]));
     names.extend(fields.map(|field| field.name.as_str()));
-    for element in &definition.elements {
-        of_kind(element, &mut names);
-        let extras = element.extras();
-        names.extend(targets(&extras.inputs).chain(targets(&extras.outputs)));
-        names.extend(extras.handlers.iter().filter_map(|handler| handler.job.result.as_deref()));
-        if let Some(Repeat::MultiInstance(rules)) = &extras.repeat {
-            let own = [&rules.element_variable, &rules.output_collection, &rules.index_variable];
-            names.extend(own.into_iter().filter_map(|name| name.as_deref()));
-        }
+    let of_nodes = definition.node_forms.iter().flat_map(|it| it.fields.iter());
+    names.extend(of_nodes.map(|it| root_of(&it.field.name)).filter(|it| !it.is_empty()));
+    names.extend(definition.elements.iter().flat_map(written_by));
+    names
+}
+
+/// The variables that an element sets, as far as the file names them.
+pub(super) fn written_by(element: &Element) -> BTreeSet<&str> {
+    let mut names = BTreeSet::new();
+    of_kind(element, &mut names);
+    let extras = element.extras();
+    names.extend(targets(&extras.inputs).chain(targets(&extras.outputs)));
+    names.extend(extras.handlers.iter().filter_map(|handler| handler.job.result.as_deref()));
+    if let Some(Repeat::MultiInstance(rules)) = &extras.repeat {
+        let own = [&rules.element_variable, &rules.output_collection, &rules.index_variable];
+        names.extend(own.into_iter().filter_map(|name| name.as_deref()));
     }
     names
 }

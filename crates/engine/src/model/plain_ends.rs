@@ -11,6 +11,7 @@ use bpmn::{Element, ElementIndex, ElementKind, FlowIndex, OnReject, Throw};
 use expr::Value;
 
 use super::{Model, ModelProblem};
+use crate::approval::verdict;
 use crate::command::Variables;
 use crate::data::evaluate::DECISIONS;
 use crate::instance::DECISION;
@@ -93,7 +94,10 @@ fn ends_after_reject(
         let [approved, rejected] = [0, 1].map(|word| {
             let last = if token.is_past_people { APPROVE } else { [APPROVE, REJECT][word] };
             let known = [(DECISION, Value::from(last)), (DECISIONS, seen_by[word].clone())];
-            let known = Variables::from(known.map(|(name, value)| (name.into(), value)));
+            let mut known = Variables::from(known.map(|(name, value)| (name.into(), value)));
+            if !token.is_past_people {
+                known.extend(verdict::variable(definition.element(task), last));
+            }
             possible(model, element, &known, limits)
         });
         for flow in rejected {

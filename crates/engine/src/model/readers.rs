@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{Definition, Element, ElementIndex, ElementKind, Expression, OnReject};
+use bpmn::{Definition, Element, ElementIndex, ElementKind, Expression};
 use expr::{Program, Value};
 
 use super::sources::{Chooser, Role, choosers, results_of_calls};
@@ -269,12 +269,9 @@ impl Model {
         self.main.contains(&element)
     }
 
-    /// The notice that names the tasks whose reject may end the instance although the file does not
-    /// say so. None if there are none.
-    pub(super) fn refusals(&self) -> Option<ModelProblem> {
-        let is_unsaid = |it: &ElementIndex| matches!(&self.definition.element(*it).kind, ElementKind::UserTask(task) if task.rules().on_reject == OnReject::Unsaid);
-        let tasks = self.main.iter().copied().filter(is_unsaid);
-        let tasks: Vec<ElementIndex> = tasks.filter(|it| self.has_way_unread(*it)).collect();
+    /// The notice that names those of some tasks whose reject may end the instance. None if there are none.
+    pub(super) fn refusals(&self, mut tasks: Vec<ElementIndex>) -> Option<ModelProblem> {
+        tasks.retain(|it| self.has_way_unread(*it));
         let first = tasks.first()?;
         let id = |index: &ElementIndex| self.definition.element(*index).id.as_str();
         let nodes: Vec<&str> = tasks.iter().map(id).collect();

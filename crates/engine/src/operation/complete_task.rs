@@ -7,7 +7,7 @@ use super::{
     check_bytes, check_candidate, check_operator, check_text, check_variables, check_version,
     find_item, may_act,
 };
-use crate::approval;
+use crate::approval::{self, verdict};
 use crate::command::{CompleteTask, Variables};
 use crate::ctx::Ctx;
 use crate::data::data_object::Place;
@@ -16,20 +16,11 @@ use crate::data::{fields, form};
 use crate::event::TaskDecided;
 use crate::flow::region;
 use crate::instance::DECISION;
+use crate::key::LocalId;
 use crate::rejection::Rejection;
 
 pub(crate) fn complete(ctx: &mut Ctx<'_>, command: &CompleteTask) -> Result<(), Rejection> {
-    let CompleteTask {
-        task,
-        operator,
-        decision,
-        opinion,
-        signature,
-        variables,
-        expected_version,
-        batch,
-        dry_run: _,
-    } = command;
+    let CompleteTask { task, operator, expected_version, batch, .. } = command;
     check_version(ctx, *expected_version)?;
     check_operator(ctx, operator)?;
     let id = find_item(ctx, task, Some(operator))?;
@@ -37,16 +28,31 @@ pub(crate) fn complete(ctx: &mut Ctx<'_>, command: &CompleteTask) -> Result<(), 
     may_act(&item.data, operator)?;
     approval::check_owner(item)?;
     let activity = ctx.state().activity(task).ok_or(Rejection::TaskNotOpen(id))?;
-    let (branch, element) = (activity.branch, activity.element);
     check_candidate(ctx, id, operator)?;
     if *batch {
-        check_batchable(ctx, element)?;
+        check_batchable(ctx, activity.element)?;
     }
+    let bound = verdict::as_decision(ctx, task, command)?;
+    decide(ctx, task, id, bound.as_ref().unwrap_or(command))
+}
+
+/// Decides a work item of a task. The operator may do that.
+fn decide(
+    ctx: &mut Ctx<'_>,
+    task: LocalId,
+    id: LocalId,
+    command: &CompleteTask,
+) -> Result<(), Rejection> {
+    let CompleteTask {
+        operator, decision, opinion, signature, variables, expected_version, ..
+    } = command;
+    let activity = &ctx.state().activities()[&task];
+    let (branch, element) = (activity.branch, activity.element);
     let decision_bytes = decision.as_ref().map_or(0, String::len);
     check_bytes("the decision", decision_bytes, ctx.limits.id_bytes_max)?;
     check_text(ctx, "the opinion", opinion.as_deref().unwrap_or(""))?;
     form::check_places(ctx, id, variables, *expected_version)?;
-    let variables = &form::written(ctx, task, variables)?;
+    let (entered, variables) = &entered(ctx, task, decision.as_deref(), variables)?;
     let place = match approval::step_of(ctx.state(), task) {
         Some(_) => Place::Seen(branch),
         None => ctx.place_of_results(branch, element),
@@ -56,14 +62,16 @@ pub(crate) fn complete(ctx: &mut Ctx<'_>, command: &CompleteTask) -> Result<(), 
     if approval::is_approval(word) {
         form::check_seen(ctx, task, &command.variables, variables)?;
     }
-    let checked = fields::check_work(ctx, task, Occasion::Change, variables);
+    let checked = fields::check_work(ctx, task, Occasion::Change, entered);
     unless_planned(ctx, element, checked)?;
     check_variables(ctx, place, variables)?;
     fields::put_off::check_put_off(ctx, element, word, variables)?;
     let checked = approval::check_decision(ctx, task, word, opinion.as_deref());
     unless_planned(ctx, element, checked)?;
     if approval::step_of(ctx.state(), task).is_none() {
-        let checked = form::check_required(ctx, branch, element, word, variables);
+        let mut filled = variables.clone();
+        filled.extend(verdict::variable(ctx.element(element), word.unwrap_or(crate::APPROVE)));
+        let checked = form::check_required(ctx, branch, element, word, &filled);
         unless_planned(ctx, element, checked)?;
     }
     let signature = signature.as_ref();
@@ -86,6 +94,29 @@ pub(crate) fn complete(ctx: &mut Ctx<'_>, command: &CompleteTask) -> Result<(), 
     ctx.bring(branch, element, &brought);
     approval::leave(ctx, branch, element, word, Some(&operator.user), opinion.as_deref());
     Ok(())
+}
+
+/// What the form of a task judges, and what is written. The two differ if the form of the node asks for the variable
+/// that is bound to the decision: its conditions read that, but only the mapping sets it.
+fn entered(
+    ctx: &mut Ctx<'_>,
+    task: LocalId,
+    decision: Option<&str>,
+    sent: &Variables,
+) -> Result<(Variables, Variables), Rejection> {
+    let element = ctx.state().activities()[&task].element;
+    let is_asked = |name: &str| {
+        approval::step_of(ctx.state(), task).is_none()
+            && ctx.model.node_form(element).iter().any(|it| it.field.name == name)
+            && form::fields_of(ctx.model, element).access(name).may_write()
+    };
+    let bound = verdict::variable(ctx.element(element), decision.unwrap_or(crate::APPROVE));
+    let (bound, mut sent) = (bound.filter(|it| is_asked(&it.0)), sent.clone());
+    sent.extend(bound.clone());
+    let judged = form::written(ctx, task, &sent)?;
+    let mut written = judged.clone();
+    written.retain(|name, _| bound.as_ref().is_none_or(|it| it.0 != *name));
+    Ok((judged, written))
 }
 
 /// The word of a decision, and the other variables. A variable `decision` is the word if no decision is

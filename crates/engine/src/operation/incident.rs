@@ -7,7 +7,7 @@ use crate::account::{Entry, last_check, refusals, waivers};
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move, OnFailure};
 use crate::data::data_object::Place;
-use crate::element::{ad_hoc, boundary_event, continuation, event_sub_process};
+use crate::element::{ad_hoc, beans, boundary_event, continuation, event_sub_process};
 use crate::event::{BranchUnparked, IncidentResolved, JobRetried};
 use crate::flow::region;
 use crate::instance::{ActivityState, Instance};
@@ -156,7 +156,9 @@ fn skip(ctx: &mut Ctx<'_>, incident: &Incident, variables: &Variables) -> Result
             ctx.on_failure = OnFailure::Skip;
             continuation::run(ctx, id);
         }
-        Some(ActivityState::Job(job)) if resolver_in(&job.job_type).is_none() => {
+        Some(ActivityState::Job(job))
+            if resolver_in(&job.job_type).is_none() && beans::Place::of(job.handler).is_none() =>
+        {
             dispatch::skip_job(ctx, id, variables)?
         }
         Some(ActivityState::Parked { stage })

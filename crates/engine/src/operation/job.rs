@@ -11,7 +11,7 @@ use crate::back::effects::awaited;
 use crate::command::{FailJob, Variables};
 use crate::ctx::{Ctx, Move, OnFailure};
 use crate::data::data_object::Place;
-use crate::element::{continuation, handler, job};
+use crate::element::{beans, continuation, handler, job};
 use crate::event::{IncidentCode, JobActivated, JobCompleted, JobFailed, JobReleased};
 use crate::flow::region;
 use crate::instance::Job;
@@ -49,17 +49,23 @@ pub(crate) fn complete(
 ) -> Result<(), Rejection> {
     let job = of_workers(ctx, id)?;
     check_attempt(job, attempt)?;
-    let handler = job.handler;
+    let (handler, job_type) = (job.handler, job.job_type.clone());
     let activity = ctx.state().activity(id).ok_or(Rejection::JobNotOpen(id))?;
     let (branch, element) = (activity.branch, activity.element);
-    let variables = renamed(ctx, element, handler, variables);
+    let mut variables = renamed(ctx, element, handler, variables);
     check_variables(ctx, ctx.place_of_results(branch, element), &variables)?;
+    let named = people::listener::take(ctx, branch, element, handler, &mut variables)?;
 
     if awaited::complete(ctx, id, &variables) {
         return Ok(());
     }
     ctx.emit(JobCompleted { job: id, at: ctx.now });
     region::close_attached(ctx, id);
+    if let Some(place) = beans::Place::of(handler) {
+        beans::answered(ctx, (branch, element, place), &job_type, variables);
+        return Ok(());
+    }
+    people::listener::keep(ctx, branch, named);
     if let Some(handler) = handler
         && people::answered(ctx, branch, element, handler, &variables)
     {
@@ -75,7 +81,7 @@ pub(crate) fn complete(
 
 /// The variable in which a worker returns the single result of work that a Java engine would have
 /// evaluated.
-const RESULT: &str = "result";
+pub(crate) const RESULT: &str = "result";
 
 /// The variables of a worker, with its result under the name that the file uses.
 fn renamed(

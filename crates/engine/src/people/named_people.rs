@@ -65,7 +65,7 @@ pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Named, Cant
         let ElementKind::UserTask(task) = &desk.ctx.element(desk.element).kind else {
             return Ok(Named::default());
         };
-        return candidates(desk, task);
+        return candidates(desk, &super::listener::with_named(desk.ctx, desk.branch, task));
     }
     let has_lead = rules.participants.iter().any(|it| it.part == ParticipantPart::Lead);
     let all_count = !has_lead && gaps::counts_everybody(rules);

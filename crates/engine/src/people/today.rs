@@ -152,7 +152,8 @@ fn deciders(desk: &Desk<'_, '_>, task: &UserTask, told: &mut Vec<Reason>) -> Peo
     let mut people = People::default();
     let texts = task.assignee.iter().chain(&task.candidate_users).chain(&task.candidate_groups);
     let mut texts = texts.filter(|_| task.rules().participants.is_empty());
-    if let Some(unknown) = texts.find_map(|it| unknown_in(ctx, it)) {
+    let of_listener = task.is_left_to_listener.then_some(Unknown::Worker);
+    if let Some(unknown) = texts.find_map(|it| unknown_in(ctx, it)).or(of_listener) {
         return People { depends_on: Some(unknown), ..people };
     }
     for participant in &mut rules.participants {
@@ -239,11 +240,18 @@ fn keep_known(ctx: &Ctx<'_>, who: &mut Who) -> Option<Unknown> {
 
 fn unknown_in(ctx: &Ctx<'_>, text: &Text) -> Option<Unknown> {
     let Text::Expression(source) = text else { return None };
+    if ctx.model.has_bean_call(source) {
+        return Some(Unknown::Worker);
+    }
     // The other names that it may read are guesses at names with a sign in them.
     ctx.model.program(source).names().iter().find_map(|name| {
         if reasons::is_initiator(ctx.model, name) {
             return ctx.state().initiator().is_none().then_some(Unknown::Initiator);
         }
-        Some(if ctx.model.field(name).is_some() { Unknown::Form } else { Unknown::EarlierStep })
+        Some(if ctx.model.field(name).is_some() || ctx.model.is_in_node_form(name) {
+            Unknown::Form
+        } else {
+            Unknown::EarlierStep
+        })
     })
 }

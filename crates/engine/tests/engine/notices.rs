@@ -34,7 +34,8 @@ fn a_name_that_is_no_field_gets_a_notice() {
         ("<quorate:approval signatureFor='aprove'/>", "Write approve,"),
         ("<quorate:field name='Salary' access='hidden'/>", "Write salary,"),
         ("<quorate:field name='Salary' access='required'/>", "Write salary,"),
-        ("<quorate:approval guarded='items.price'/>", "Write items,"),
+        ("<quorate:approval guarded='items.prize'/>", "Write items.price,"),
+        ("<quorate:approval requires='items.price'/>", "Write items,"),
         (
             "<quorate:handler events='task.submitted' jobType='j' variables='items.prize'/>",
             "Write items.price,",
@@ -101,4 +102,123 @@ fn the_end_of_the_line_for_a_reject_gets_a_notice_unless_it_refuses() {
     }
     assert_eq!(ends("tell [= note = \"reject\"], yes default", ""), [""; 0]);
     assert_eq!(ends("a [= decision = \"reject\"], tell [= amount > 5], yes default", ""), [""; 0]);
+}
+
+#[test]
+fn a_verdict_in_a_variable_gets_its_binding() {
+    let file = |lines: &str| {
+        format!("start s -> a\nuser a assignee=ann -> x\nxor x -> {lines}\nend yes\nend no")
+    };
+    for (lines, binding) in [
+        ("no [${!pass}], yes [${pass}]", r#""pass" approve="true" reject="false""#),
+        ("no [${rejected}], yes default", r#""rejected" approve="false" reject="true""#),
+        ("yes [${hrPass == 'true'}], no default", r#""hrPass" approve="'true'" reject="'false'""#),
+        ("yes [${msg == '同意'}], no [${msg == '驳回'}]", r#""msg" approve="同意" reject="驳回""#),
+        ("yes [${auditResult == 1}], no default", r#""auditResult" approve="1" reject="0""#),
+    ] {
+        let found = notices("verdict-not-bound", &file(lines));
+        assert!(matches!(&found[..], [only] if only.contains(binding)), "{lines}: {found:?}");
+    }
+    for lines in ["no [${urgent}], yes default", "no [${days > 0}], yes default"] {
+        assert_eq!(notices("verdict-not-bound", &file(lines)), [""; 0], "{lines}");
+    }
+}
+
+#[test]
+fn a_reject_that_ends_the_instance_gets_a_notice_only_if_a_way_is_drawn_for_it() {
+    let count = |behind: &str| {
+        let file = format!("start s -> a\nuser a assignee=ann -> {behind}\nend yes outcome=yes");
+        notices("reject-ends-instance", &file).len()
+    };
+    let (no, read) = ("end no outcome=no rejected", "[= decision = \"reject\"], yes default");
+    assert_eq!(count("yes"), 0);
+    assert_eq!(count(&format!("x\nxor x -> no {read}\n{no}")), 0);
+    assert_eq!(count(&format!("x\nxor x -> no [= score < 5], yes default\n{no}")), 1);
+    assert_eq!(count(&format!("x\nxor x -> y [= big], yes default\nxor y -> no {read}\n{no}")), 1);
+}
+
+#[test]
+fn a_call_of_a_bean_gets_a_notice_or_is_refused_where_nothing_can_wait() {
+    let file = "start s -> x\nxor x -> e [${risk.isLow(order)}], e default\nend e";
+    let found = notices("bean-call-becomes-job", file);
+    assert!(matches!(&found[..], [only] if only.contains("expression:${risk.isLow(order)}")));
+    let file = crate::support::notation::to_xml(
+        "start s -> c\n<intermediateCatchEvent id='c'><conditionalEventDefinition>\
+         <condition>${stock.has(item)}</condition></conditionalEventDefinition></intermediateCatchEvent>\n\
+         flow c -> e\nend e",
+    );
+    let mut read = bpmn::import(file.as_bytes(), &bpmn::Limits::default()).unwrap();
+    let problems = engine::Model::new(read.definitions.remove(0), &Limits::default()).unwrap_err();
+    assert_eq!(problems[0].rule, "expression-invalid");
+}
+
+#[test]
+fn a_variable_that_parallel_runs_share_gets_a_notice() {
+    let found = |outside: &str, runs: &str, sets: &str| {
+        let file = format!(
+            "{outside}\nstart s -> p\nsub p -> e {{\n\
+             <multiInstanceLoopCharacteristics {runs}><loopCardinality>2</loopCardinality></multiInstanceLoopCharacteristics>\n\
+             start ps -> set\neval set {sets} -> u\nuser u assignee=${{owner}} -> pe\nend pe\n}}\nend e"
+        );
+        notices("runs-share-variable", &file).concat()
+    };
+    let declared = "<dataObject id='d' name='owner'/>";
+    let (plain, built) = ("do=${item} result=owner", "do=${owner.boss+1} result=owner");
+    assert!(found(declared, "", plain).contains("read owner, which is one variable"));
+    assert!(found("", "", built).contains("each run builds on its value"));
+    assert_eq!(found("", "", plain), "", "each run keeps its own");
+    assert_eq!(found("", "", "do=${sum+1} result=sum"), "", "nothing else reads the sum");
+    assert_eq!(found(declared, "isSequential='true'", plain), "");
+}
+
+#[test]
+fn a_date_field_that_is_used_as_a_date_gets_a_notice() {
+    let form = FORM.replace("name='salary' type='number'", "name='day' type='date'");
+    let found = |condition: &str| {
+        let text = format!("{form}start s -> x\nxor x -> e [= {condition}], e default\nend e");
+        notices("date-is-text", &text)
+    };
+    for wrong in
+        ["day > today()", "day.year = 2027", "(day - day).days > 1", "day of week(day) = 1"]
+    {
+        assert!(
+            found(wrong)[0].ends_with("a date field holds a text. Write date(day)."),
+            "{wrong}"
+        );
+    }
+    for right in ["date(day) > today()", "day > \"2027-01-01\"", "day != null", "other > today()"] {
+        assert_eq!(found(right), [""; 0], "{right}");
+    }
+}
+
+#[test]
+fn a_condition_that_is_never_true_or_false_is_refused() {
+    let refusal = |condition: &str| {
+        let text = format!(
+            "start s -> x\nuser x -> e\n<sequenceFlow id='f' sourceRef='x' targetRef='e'>\
+             <conditionExpression>{condition}</conditionExpression></sequenceFlow>\nend e"
+        );
+        let stored = engine::Model::new(model(&text).definition().clone(), &Limits::default());
+        stored.unwrap().with_sound_conditions().err().map(|it| (it[0].rule, it[0].is_notice()))
+    };
+    for wrong in ["${days > 3} and ${paid}", "${days} > 3", "= days + 1", "= if a then 1 else 0"] {
+        assert_eq!(refusal(wrong), Some(("condition-never-boolean", false)), "{wrong}");
+    }
+    for right in ["${days > 3 and paid}", "= paid", "= is-paid", "= if a then b else 0"] {
+        assert_eq!(refusal(right), None, "{right}");
+    }
+}
+
+#[test]
+fn an_expression_of_a_camunda_form_that_has_no_effect_gets_a_notice() {
+    let form = r#"<extensionElements><zeebe:userTaskForm id='f'>{"components": [
+        <!---->{"type": "textfield", "key": "a", "conditional": {"hide": "=1 +"}, "validate": {"pattern": "("}},
+        <!---->{"type": "number", "key": "b", "validate": {"max": "=salary"}}]}</zeebe:userTaskForm></extensionElements>
+        "#;
+    let link = "<zeebe:formDefinition formKey='camunda-forms:bpmn:f'/><quorate:field name='salary' access='hidden'/>";
+    let found = notices("form-not-obeyed", &with_rules(form, link)).join("\n");
+    for expected in ["`1 +` of a", "its pattern can't be read", "it reads salary, which is hidden"]
+    {
+        assert!(found.contains(expected), "{found}");
+    }
 }

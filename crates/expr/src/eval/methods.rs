@@ -3,7 +3,7 @@
 use super::Evaluator;
 use crate::ast::NodeId;
 use crate::builtins;
-use crate::error::Answer;
+use crate::error::{Answer, EvalError, EvalErrorKind};
 use crate::uel_methods::{self, Method};
 use crate::uel_operators as uel;
 use crate::value::Value;
@@ -17,6 +17,10 @@ impl<'p> Evaluator<'p> {
                 let name = uel::text(&mut self.meter, name)?;
                 Ok(self.scope.get(&name).unwrap_or_default())
             }
+            (Method::Bean, [Value::String(call)]) => self.scope.get(call).ok_or_else(|| {
+                let message = format!("no worker has answered the call `{call}`");
+                EvalError::new(EvalErrorKind::UnknownVariable, message)
+            }),
             (Method::Exists, [name]) => {
                 let name = uel::text(&mut self.meter, name)?;
                 Ok(Value::Bool(self.scope.get(&name).is_some()))

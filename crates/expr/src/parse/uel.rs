@@ -209,11 +209,12 @@ impl Parser<'_> {
     }
 
     fn uel_postfix(&mut self) -> Parsed<NodeId> {
+        let start = self.offset();
         let mut base = self.uel_primary()?;
         loop {
             let offset = self.offset();
             if self.take_symbol(".") {
-                base = self.uel_member(base, offset)?;
+                base = self.uel_member(base, start, offset)?;
             } else if self.take_symbol("[") {
                 let index = self.uel_expression()?;
                 self.expect_symbol("]")?;

@@ -1,5 +1,5 @@
-//! Calls in UEL. The few that make sense on plain data are allowed. All others are calls of beans
-//! and are refused.
+//! Calls in UEL. The few that make sense on plain data are evaluated. All others are calls of beans,
+//! whose answers come from the scope.
 
 use std::sync::Arc;
 
@@ -17,8 +17,13 @@ const EXECUTION: &str = "execution";
 const VARIABLES: &[&str] = &["variables", "vars", "var"];
 
 impl Parser<'_> {
-    /// `.name` or `.name(…)` after `base`. The point is already read.
-    pub(super) fn uel_member(&mut self, base: NodeId, point: usize) -> Parsed<NodeId> {
+    /// `.name` or `.name(…)` after `base`, which begins at `start`. The point is already read.
+    pub(super) fn uel_member(
+        &mut self,
+        base: NodeId,
+        start: usize,
+        point: usize,
+    ) -> Parsed<NodeId> {
         let name = self.expect_name(&[])?;
         let of_execution =
             matches!(&self.nodes[base as usize], Node::Name(name) if **name == *EXECUTION);
@@ -33,7 +38,7 @@ impl Parser<'_> {
             return self.uel_execution_call(&name, &arguments, point);
         }
         let Some(method) = uel_methods::find(&name, arguments.len()) else {
-            return Err(self.foreign_call(&name, point));
+            return self.add_bean_call(start);
         };
         let arguments = std::iter::once(base).chain(arguments).collect();
         self.add(Node::Method { method, arguments }, point)
@@ -43,12 +48,21 @@ impl Parser<'_> {
     pub(super) fn uel_name_or_call(&mut self, word: &str) -> Parsed<NodeId> {
         let offset = self.offset();
         self.advance();
+        if let Some(call) = self.uel_function(word, offset)? {
+            return Ok(call);
+        }
         if VARIABLES.contains(&word)
             && self.at_symbol(":")
             && self.word_ahead(1).is_some()
             && *self.kind_ahead(2) == TokenKind::Symbol("(")
         {
             return self.uel_variables_call(offset);
+        }
+        if self.at_prefixed_call(offset, word) {
+            self.advance();
+            self.advance();
+            self.uel_arguments()?;
+            return self.add_bean_call(offset);
         }
         if !self.at_symbol("(") {
             return self.add_name(word, offset);
@@ -58,8 +72,28 @@ impl Parser<'_> {
             ("now" | "dateTime", []) => {
                 self.add(Node::Method { method: Method::Now, arguments: Box::default() }, offset)
             }
-            _ => Err(self.foreign_call(word, offset)),
+            _ => self.add_bean_call(offset),
         }
+    }
+
+    /// True behind the `fn` of `fn:name(…)`. In `a ? b:c(d)` the colon belongs to the question mark.
+    fn at_prefixed_call(&self, offset: usize, prefix: &str) -> bool {
+        let count = |symbol| {
+            let before = &self.tokens[..self.position];
+            before.iter().filter(|it| it.kind == TokenKind::Symbol(symbol)).count()
+        };
+        self.source[offset + prefix.len()..].starts_with(':')
+            && self.word_ahead(1).is_some()
+            && *self.kind_ahead(2) == TokenKind::Symbol("(")
+            && count("?") <= count(":")
+    }
+
+    /// The call that begins at `start` and was just read. Calls inside of it are part of its text,
+    /// because their values may be objects that only Java has.
+    fn add_bean_call(&mut self, start: usize) -> Parsed<NodeId> {
+        let call = format!("${{{}}}", &self.source[start..self.tokens[self.position - 1].end]);
+        let call = self.add(Node::Literal(Value::from(call.as_str())), start)?;
+        self.add(Node::Method { method: Method::Bean, arguments: [call].into() }, start)
     }
 
     pub(super) fn foreign_call(&self, name: &str, offset: usize) -> ParseError {
@@ -68,7 +102,7 @@ impl Parser<'_> {
         self.error_at(offset, message).kind(ParseErrorKind::ForeignCall).hint(hint)
     }
 
-    fn uel_arguments(&mut self) -> Parsed<Vec<NodeId>> {
+    pub(super) fn uel_arguments(&mut self) -> Parsed<Vec<NodeId>> {
         self.expect_symbol("(")?;
         let mut arguments = Vec::new();
         while !self.at_symbol(")") {
@@ -161,6 +195,8 @@ impl Parser<'_> {
         };
         let node = match (&*function, others.len()) {
             ("get", 0) => return Ok(variable),
+            // yudao converts a constant to the type of the variable. A comparison does that anyway.
+            ("convertByType", 1) => return Ok(others[0]),
             ("getOrDefault", 1) => with(Method::OrElse),
             ("isEmpty" | "empty", 0) => Some(Node::Empty(variable)),
             ("isNotEmpty" | "notEmpty", 0) => {

@@ -295,17 +295,7 @@ fn a_call_that_could_be_a_beans_is_told_from_a_value() {
 fn a_call_of_a_bean_is_told_from_a_mistake() {
     let kind =
         |source: &str| parse(Language::Uel, source, &Limits::default()).expect_err(source).kind;
-    for source in [
-        "${bean.run()}",
-        "${bean.run(execution)}",
-        "${a.b.c(1, x + 2)}",
-        "${run()}",
-        "#{service.doIt(order.id, 'x')}",
-        "${execution.setVariable('a', 1)}",
-        "${variables:remove(a)}",
-        "${list[0](1)}",
-        "${list.size(1)}",
-    ] {
+    for source in ["${execution.setVariable('a', 1)}", "${variables:remove(a)}", "${list[0](1)}"] {
         assert_eq!(kind(source), ParseErrorKind::ForeignCall, "{source}");
     }
     for source in ["${a +}", "${bean.run(}", "${a b}", "${", "${bean.run(1}", "${now(1}"] {
@@ -314,6 +304,26 @@ fn a_call_of_a_bean_is_told_from_a_mistake() {
     let deep = format!("${{{}1{}}}", "(".repeat(100), ")".repeat(100));
     assert_eq!(kind(&deep), ParseErrorKind::TooLarge);
     assert_eq!(kind(&" ".repeat(9_000)), ParseErrorKind::TooLarge);
+}
+
+#[test]
+fn the_scope_answers_a_call_of_a_bean() {
+    let limits = Limits::default();
+    for (source, calls) in [
+        ("#{bean.run(execution, 'x')}", &["${bean.run(execution, 'x')}"][..]),
+        ("${!a.b.c(1, d.e()) && run()}", &["${a.b.c(1, d.e())}", "${run()}"]),
+        ("Dear ${staff.find(id).getName().trim()}", &["${staff.find(id).getName()}"]),
+        ("${fn:length(a) > 1}", &["${fn:length(a)}"]),
+        ("${a ? b:c(d)}", &["${c(d)}"]),
+        ("${list.size() > var:convertByType(list, 3)}", &[]),
+    ] {
+        let program = parse(Language::Uel, source, &limits).expect(source);
+        assert_eq!(Vec::from_iter(program.bean_calls().iter().map(|it| &***it)), calls);
+    }
+    let program = parse(Language::Uel, "${risk.of(order) + 1}", &limits).expect("an expression");
+    let answers = |name: &str| (name == "${risk.of(order)}").then(|| expr::Value::from(2));
+    assert_eq!(expr::evaluate(&program, &answers, &limits), Ok(expr::Value::from(3)));
+    assert!(expr::evaluate(&program, &(), &limits).is_err());
 }
 
 #[test]
@@ -329,12 +339,8 @@ fn parse_errors_say_where_and_what_to_do() {
     let hint = "let a worker do the work and read its result, or write the expression in FEEL";
     let rows = [
         (
-            "${bean.run(1)}",
-            format!("column 7: `run` is a call, and there is no Java here to run it ({hint})"),
-        ),
-        (
-            "${run()}",
-            format!("column 3: `run` is a call, and there is no Java here to run it ({hint})"),
+            "${execution.run(1)}",
+            format!("column 12: `run` is a call, and there is no Java here to run it ({hint})"),
         ),
         ("${a", "column 1: `${` without its `}`".to_string()),
         ("x ${}", "column 5: there is no expression between the braces".to_string()),

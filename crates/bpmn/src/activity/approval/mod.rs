@@ -39,7 +39,7 @@ const RESOLVE_TO: [(&str, bool); 2] = [("owner", false), ("asker", true)];
 /// A hundred percent, in hundredths of a percent.
 const RATIO_MAX: u32 = 10_000;
 /// Stands in the definition until `check` knows the index.
-const UNRESOLVED: ElementIndex = ElementIndex(0);
+pub(super) const UNRESOLVED: ElementIndex = ElementIndex(0);
 
 /// A node that a rule names.
 pub(crate) struct Named<'a> {
@@ -187,7 +187,7 @@ fn read_approval<'a>(
     rules.opinion_for = names(context, node, "opinionFor");
     rules.signature_for = names(context, node, "signatureFor");
     rules.requires = names(context, node, "requires");
-    rules.guarded = names(context, node, "guarded");
+    rules.guarded = with_variables(names(context, node, "guarded"));
     rules.transferable = flag(context, (node, spot), "transferable", true);
     rules.reassignable = flag(context, (node, spot), "reassignable", true);
     rules.batchable = flag(context, (node, spot), "batchable", true);
@@ -387,6 +387,16 @@ fn on_empty<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Vec<OnEmpty>
         }
     }
     steps
+}
+
+/// Changes are known by whole variables. So a path such as `address.city` guards all of `address`.
+fn with_variables(mut paths: Vec<String>) -> Vec<String> {
+    for path in paths.clone() {
+        let variable = path.split_once('.').map(|it| it.0.to_owned());
+        let new = variable.filter(|it| !paths.contains(it));
+        paths.extend(new);
+    }
+    paths
 }
 
 #[cfg(test)]

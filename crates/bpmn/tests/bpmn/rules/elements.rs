@@ -33,12 +33,12 @@ pub(super) fn rows() -> Vec<(Expected, String)> {
         (&[("handler-invalid", "x")], through("<userTask id='x'><extensionElements><q:handler endpoint='e' events='task.before_submit' retries='1' pause='P1D'/></extensionElements></userTask>")),
         (&[("listener-not-executed", "x"), ("java-reference-becomes-job", "x")], through("<userTask id='x'><extensionElements><c:taskListener event='timeout' class='A'/></extensionElements></userTask>")),
         (&[("listener-not-executed", "x")], through("<task id='x'><extensionElements><z:executionListeners><z:executionListener eventType='start'/></z:executionListeners></extensionElements></task>")),
-        (&[("java-reference-becomes-job", "x")], through("<userTask id='x'><extensionElements>\n<f:taskListener event='all' class='A'/></extensionElements></userTask>")),
+        (&[("people-not-read", "x"), ("java-reference-becomes-job", "x")], through("<userTask id='x'><extensionElements>\n<f:taskListener event='all' class='A'/></extensionElements></userTask>")),
         (&[("data-flow-not-executed", "x")], through("<task id='x'><ioSpecification/><dataInputAssociation/></task>")),
         (&[("lane-node-unknown", "p")], process(&format!("<laneSet><lane id='l'><flowNodeRef>s</flowNodeRef><flowNodeRef>no</flowNodeRef></lane></laneSet>{SMALL}"))),
         (&[("element-not-executed", "g")], file(&format!("<globalUserTask id='g'/><process id='p'>{SMALL}</process>"))),
         (&[("element-not-executed", "g")], file(&format!("<choreography id='g'/><process id='p'>{SMALL}</process>"))),
-        (&[("attribute-without-prefix", "x")], through("<userTask id='x' assignee='ann'/>")),
+        (&[("people-not-read", "x"), ("attribute-without-prefix", "x")], through("<userTask id='x' assignee='ann'/>")),
     ];
     for tag in ["choreographyTask", "subChoreography", "callChoreography", "implicitThrowEvent"] {
         rows.push((&[("element-not-executed", "x")], through(&format!("<{tag} id='x'/>"))));

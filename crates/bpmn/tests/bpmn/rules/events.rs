@@ -143,8 +143,13 @@ fn reference_rows() -> Vec<(Expected, String)> {
         (&[("reference-unknown", "x")], catch("<eventDefinitionRef>m</eventDefinitionRef>")),
         (&[("name-missing", "x")], catch("<messageEventDefinition messageRef='m0'/>")),
         (&[("name-missing", "x")], throw("<signalEventDefinition signalRef='sg0'/>")),
-        (&[("name-missing", "e")], end("<errorEventDefinition errorRef='er0'/>")),
-        (&[("name-missing", "x")], throw("<escalationEventDefinition escalationRef='es0'/>")),
+        (&[("code-missing", "e")], end("<errorEventDefinition errorRef='er0'/>")),
+        (&[("code-missing", "x")], throw("<escalationEventDefinition escalationRef='es0'/>")),
+        (&[("code-missing", "b")], boundary("", "<errorEventDefinition errorRef='er0'/>", "")),
+        (
+            &[("error-code-by-reference", "x")],
+            throw("<escalationEventDefinition escalationRef='no'/>"),
+        ),
         (&[("name-missing", "x")], catch("<linkEventDefinition/>")),
         (
             &[("name-too-long", "x")],

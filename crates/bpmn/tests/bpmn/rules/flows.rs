@@ -14,6 +14,7 @@ fn gateway(attributes: &str, a: &str, b: &str) -> String {
 
 pub(super) fn rows() -> Vec<(Expected, String)> {
     let yes = "<conditionExpression>${yes}</conditionExpression>";
+    let of_java = |file: String| file.replace("http://camunda.org/schema/zeebe/1.0", "urn:other");
     let gate = |condition: &str| {
         gateway("", yes, &format!("<conditionExpression {condition}</conditionExpression>"))
     };
@@ -68,5 +69,11 @@ pub(super) fn rows() -> Vec<(Expected, String)> {
         (&[("default-flow-ignored", "x")], through("<parallelGateway id='x' default='f2'/>")),
         (&[("exclusive-gateway-condition-missing", "b")], gateway("", yes, "")),
         (&[("exclusive-gateway-condition-missing", "b")], gateway("default='a'", "", "")),
+        (&[("line-without-condition", "b")], of_java(gateway("", yes, ""))),
+        (&[("line-without-condition", "a")], of_java(gateway("", "", yes))),
+        (
+            &[("line-without-condition", "a")],
+            of_java(gateway("default='a'", "<conditionExpression/>", yes)),
+        ),
     ]
 }

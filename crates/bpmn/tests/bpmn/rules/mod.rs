@@ -34,6 +34,7 @@ fn rows() -> Vec<(Expected, String)> {
         events::rows(),
         scopes::rows(),
         tasks::rows(),
+        tasks::foreign_rows(),
         activities::rows(),
         approvals::rows(),
         forms::rows(),

@@ -56,3 +56,31 @@ pub(super) fn rows() -> Vec<(Expected, String)> {
         ),
     ]
 }
+
+/// Rules of people and verdicts in the files of other applications.
+pub(super) fn foreign_rows() -> Vec<(Expected, String)> {
+    let user = |inside: &str| {
+        through(&format!(
+            "<userTask id='x'><extensionElements>{inside}</extensionElements></userTask>"
+        ))
+    };
+    vec![
+        (&[("people-not-read", "x")], through("<userTask id='x' x:approverIds='4,7'/>")),
+        (&[("people-not-read", "x")], through("<userTask id='x' f:candidateStrategy='39'/>")),
+        (&[("people-not-read", "x")], through("<userTask id='x' f:candidateStrategy='30'/>")),
+        (&[("people-not-read", "x")], user("<x:assigneeRule kind='boss'/>")),
+        (
+            &[("people-not-read", "x")],
+            user("<c:properties><c:property name='role' value='hr'/></c:properties>"),
+        ),
+        (
+            &[("task-open-to-all", "x")],
+            user(&format!(
+                "<c:properties><c:property name='example' value='{}'/></c:properties>",
+                "x".repeat(70_000)
+            )),
+        ),
+        (&[("verdict-invalid", "x")], user("<q:verdict variable='decision'/>")),
+        (&[("verdict-invalid", "x")], user("<q:verdict variable='pass' approve='1'/>")),
+    ]
+}

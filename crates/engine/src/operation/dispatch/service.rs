@@ -172,7 +172,9 @@ fn participants(body: &str) -> Result<Served, String> {
     const NAME: &str = "participants";
     let found = answer::members(body, &[NAME])?.remove(NAME).unwrap_or_default();
     let bytes_max = crate::DIRECTORY_TEXT_BYTES_MAX;
-    let is_name = |name: &Json| name.as_str().is_some_and(|it| (1..=bytes_max).contains(&it.len()));
+    let is_name = |name: &Json| {
+        name.is_u64() || name.as_str().is_some_and(|it| (1..=bytes_max).contains(&it.len()))
+    };
     if !found.as_array().is_some_and(|names| names.iter().all(is_name)) {
         return Err(format!(
             "`{NAME}` of the answer is no list of names of 1 to {bytes_max} bytes"

@@ -10,9 +10,10 @@ use crate::command::{
 };
 use crate::element::waiting;
 use crate::event::{ChildNews, IncidentCode, Outcome, OutcomeClass, Wait};
+use crate::flow::signal::hears_broadcast;
 use crate::instance::{ActivityState, Job, Place, Task};
 use crate::key::LocalId;
-use crate::people::resolver_in;
+use crate::people::{listener, resolver_in};
 
 /// The name of a person who is not known.
 pub(super) const NOBODY: &str = "-";
@@ -105,6 +106,9 @@ impl Walk<'_> {
                 self.now = self.now.max(*due);
                 Ok((Command::ReleaseJob { job: id, due: *due }, None))
             }
+            ActivityState::Job(job) if listener::has_to_name(self.model, activity.element, job) => {
+                Err(format!("who takes part is asked of the listener {}", job.job_type))
+            }
             ActivityState::Job(job) => of_job(id, job, &node),
             ActivityState::Timer(timer) => {
                 let due = timer.due;
@@ -116,6 +120,9 @@ impl Walk<'_> {
                     let doubt = format!("message {name} has to come at {node}");
                     let (name, variables) = (name.to_string(), Variables::new());
                     Ok((Command::CatchMessage { subscription: id, name, variables }, Some(doubt)))
+                }
+                Wait::Signal { name } if !hears_broadcast(self.model, activity.element, name) => {
+                    Err(format!("it waits for the signal {name} of the instance itself"))
                 }
                 Wait::Signal { name } => {
                     let doubt = format!("signal {name} has to come at {node}");
@@ -220,6 +227,9 @@ fn approval(task: &Task, somebody: impl Fn(LocalId) -> Operator) -> Result<Comma
 fn of_job(id: LocalId, job: &Job, node: &str) -> Result<Pretended, String> {
     if let Some(resolver) = resolver_in(&job.job_type) {
         return Err(format!("who takes part is asked of the resolver {resolver}"));
+    }
+    if crate::element::beans::Place::of(job.handler).is_some() {
+        return Err(format!("a worker has to answer the job {}", job.job_type));
     }
     if job.attempts_left == 0 {
         return Err("its job has failed and no attempts are left".to_owned());

@@ -1,0 +1,90 @@
+//! A variable that the file binds to the decision of a task.
+//!
+//! An output mapping sets it, so nobody else does. A caller may send it in the place of a decision, but it
+//! never turns a refusal into an approval.
+
+use std::sync::Arc;
+
+use bpmn::{Element, ElementIndex, ElementKind, Verdict, VerdictValue};
+use expr::Value;
+
+use crate::account::words::is_yes;
+use crate::command::CompleteTask;
+use crate::ctx::Ctx;
+use crate::element::io_mapping;
+use crate::key::LocalId;
+use crate::model::readers;
+use crate::rejection::Rejection;
+use crate::{APPROVE, REJECT, is_refusal};
+
+fn of(element: &Element) -> Option<&Verdict> {
+    let ElementKind::UserTask(task) = &element.kind else { return None };
+    task.verdict.as_deref()
+}
+
+fn value(bound: &VerdictValue) -> Value {
+    match bound {
+        VerdictValue::Flag(flag) => Value::Bool(*flag),
+        VerdictValue::Number(number) => Value::from(*number),
+        VerdictValue::Word(word) => Value::from(word.as_str()),
+    }
+}
+
+/// The bound variable of a task, with its value after this decision.
+pub(crate) fn variable(element: &Element, word: &str) -> Option<(Arc<str>, Value)> {
+    let verdict = of(element)?;
+    let bound = if is_refusal(word) { &verdict.reject } else { &verdict.approve };
+    Some((verdict.variable.as_str().into(), value(bound)))
+}
+
+/// A completion of a task with a bound variable, with that variable turned into its decision. None for
+/// other tasks. Refuses a value that is no decision, and an approval with the value of a refusal.
+pub(crate) fn as_decision(
+    ctx: &Ctx<'_>,
+    task: LocalId,
+    command: &CompleteTask,
+) -> Result<Option<CompleteTask>, Rejection> {
+    let element = ctx.state().activities()[&task].element;
+    let is_step = super::step_of(ctx.state(), task).is_some();
+    let Some(verdict) = of(ctx.element(element)).filter(|_| !is_step) else { return Ok(None) };
+    let [approve, reject] = [&verdict.approve, &verdict.reject].map(|it| value(it).to_text());
+    let name = verdict.variable.as_str();
+    let refuse = |why: String| {
+        let reason = format!(
+            "{why}; {name} stands for the decision of this node: {approve} approves, and {reject} rejects"
+        );
+        Rejection::OperationNotPossible { operation: "complete_task", reason }
+    };
+    let has_own_line = |word: &str| {
+        verdict.has_words() && readers::words_behind(ctx.model, element).contains(word)
+    };
+    let plain = |word: String| match word {
+        _ if word == approve => Ok(APPROVE.to_owned()),
+        _ if word == reject => Ok(REJECT.to_owned()),
+        _ if is_yes(&word) && !has_own_line(&word) => Ok(APPROVE.to_owned()),
+        _ if verdict.has_words() || is_refusal(&word) => Ok(word),
+        _ => Err(refuse(format!("`{word}` is no decision"))),
+    };
+    let mut command = command.clone();
+    let sent = command.variables.remove(name).filter(|it| *it != Value::Null);
+    let sent = sent.map(|it| it.to_text()).filter(|it| !it.is_empty());
+    let said = command.decision.take().map(plain).transpose()?;
+    command.decision = match (said, sent) {
+        (Some(said), _) if is_refusal(&said) => Some(said),
+        (Some(said), Some(sent)) if plain(sent.clone())? != said => {
+            return Err(refuse(format!("the decision is `{said}`, but {name} is {sent}")));
+        }
+        (None, Some(sent)) => Some(plain(sent)?),
+        (said, _) => said,
+    };
+    Ok(Some(command))
+}
+
+/// Sets the bound variable for the listeners that come before the output mappings.
+pub(crate) fn set(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
+    let source = ctx.element(element);
+    let mapping = of(source).and(source.extras().outputs.get(..1));
+    if let Some(Ok(variables)) = mapping.map(|it| io_mapping::evaluated(ctx, branch, it)) {
+        ctx.set_variables_around(branch, &variables);
+    }
+}
