@@ -1,7 +1,7 @@
 //! A command that waits for a handler gives its permit back, because the handler may need one to call back.
 //!
 //! The command may be with a leader on another node. So this node looks into its own rows, which have the try as
-//! soon as it is written.
+//! soon as it is written. It looks only while a request waits for a permit, since nobody else gains by it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,14 +12,22 @@ use reads::queries::{AsksHandler, Read};
 use reads::request::{Consistency, DefinitionName, Freshness};
 use tokio::sync::Notify;
 
+use super::Permits;
 use crate::backend::Backend;
 
 /// Pauses before each look. Most commands end before the first one.
 const LOOK_PAUSES_MS: [u64; 7] = [25, 25, 50, 100, 200, 400, 800];
 
+/// The permit of a request.
+pub(super) struct Held {
+    pub(super) permits: Arc<Permits>,
+    /// Tells it that the request waits for a handler.
+    pub(super) asks: Notify,
+}
+
 tokio::task_local! {
-    /// Tells the permit of the present request that it waits for a handler.
-    pub(super) static ASKS: Arc<Notify>;
+    /// That of the present request.
+    pub(super) static HELD: Arc<Held>;
 }
 
 /// Sends a request, and gives the permit back if it turns out to wait for a handler.
@@ -32,10 +40,10 @@ pub(crate) async fn ask(backend: &dyn Backend, ask: Ask) -> Result<(Partition, A
         _ => return backend.ask(ask).await,
     };
     let watch = async {
-        if let Ok(permit) = ASKS.try_with(Arc::clone)
-            && comes_to_ask(backend, which).await
+        if let Ok(held) = HELD.try_with(Arc::clone)
+            && comes_to_ask(backend, &held.permits, which).await
         {
-            permit.notify_one();
+            held.asks.notify_one();
         }
         std::future::pending().await
     };
@@ -46,8 +54,9 @@ pub(crate) async fn ask(backend: &dyn Backend, ask: Ask) -> Result<(Partition, A
     }
 }
 
-async fn comes_to_ask(backend: &dyn Backend, which: DefinitionName) -> bool {
+async fn comes_to_ask(backend: &dyn Backend, permits: &Permits, which: DefinitionName) -> bool {
     for pause_ms in LOOK_PAUSES_MS {
+        permits.wanted().await;
         tokio::time::sleep(Duration::from_millis(pause_ms)).await;
         let stale = Freshness { consistency: Consistency::Stale, ..Freshness::default() };
         let read = backend.read(Read::new(AsksHandler { which: which.clone() }, stale)).await;

@@ -86,6 +86,8 @@ pub(super) struct Permits {
     /// Requests that have ended, without polls.
     ended: AtomicUsize,
     callers: RandomState,
+    /// Rings when a request begins to wait.
+    queued: Notify,
 }
 
 /// Says of a request whose share it uses. A request without one needs no permit.
@@ -99,7 +101,8 @@ pub(super) struct Share {
 impl Permits {
     pub(super) fn new(count: usize) -> Arc<Self> {
         let queues = Mutex::new(Queues::new(count, Instant::now()));
-        Arc::new(Self { queues, count, ended: AtomicUsize::new(0), callers: RandomState::new() })
+        let (ended, callers, queued) = (AtomicUsize::new(0), RandomState::new(), Notify::new());
+        Arc::new(Self { queues, count, ended, callers, queued })
     }
 
     pub(super) fn share(self: &Arc<Self>, caller: impl Hash, connection: SocketAddr) -> Share {
@@ -118,6 +121,14 @@ impl Permits {
                 return;
             }
             before = now;
+        }
+    }
+
+    /// Ends when a request waits for a permit.
+    async fn wanted(&self) {
+        let queued = self.queued.notified();
+        if !self.queues().has_waiting() {
+            queued.await;
         }
     }
 
@@ -148,11 +159,11 @@ pub(super) async fn in_turn<F: Future>(
             return Err(ApiError::from(Failure::Overloaded { retry_after_ms }));
         }
     };
-    let asks = Arc::new(Notify::new());
+    let held = Arc::new(asking::Held { permits: permits.clone(), asks: Notify::new() });
     let hold = async {
         tokio::select! {
             biased;
-            () = asks.notified() => {}
+            () = held.asks.notified() => {}
             () = sleep(POLL_HOLD_MAX), if treatment.polls => {}
             () = permits.stuck(), if !treatment.polls => {}
         }
@@ -161,7 +172,7 @@ pub(super) async fn in_turn<F: Future>(
     };
     let done = tokio::select! {
         biased;
-        done = asking::ASKS.scope(asks.clone(), work(request)) => done,
+        done = asking::HELD.scope(held.clone(), work(request)) => done,
         never = hold => never,
     };
     permits.ended.fetch_add(usize::from(!treatment.polls), Ordering::Relaxed);
@@ -184,6 +195,7 @@ impl Ticket {
         match arrival {
             Arrival::Works => Ok(Self { permits, from, number: None }),
             Arrival::Waits(number) => {
+                permits.queued.notify_waiters();
                 let ticket = Self { permits, from, number: Some(number) };
                 timeout(WAIT_MAX, woken).await.map(|_| ticket).map_err(|_| WAIT_MAX)
             }
@@ -217,6 +229,18 @@ mod tests {
         for name in ["ActivateJobs", "ReadFeed", "StreamJobs", "WatchChanges"] {
             assert!(of(name).polls, "{name}");
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_permit_is_wanted_only_while_a_request_waits() {
+        let permits = Permits::new(1);
+        let arrive = || Ticket::permit(permits.share(0, ([127, 0, 0, 1], 1).into()), Class::Start);
+        let is_wanted = async || timeout(WAIT_MAX / 4, permits.wanted()).await.is_ok();
+        let _works = arrive().await.unwrap();
+        assert!(!is_wanted().await);
+        let (before, second, after) = tokio::join!(biased; is_wanted(), arrive(), is_wanted());
+        assert!(before && after && second.is_err());
+        assert!(!is_wanted().await);
     }
 
     /// Seconds until a request counts as stuck, on a node with ten permits where so many others end in a second.

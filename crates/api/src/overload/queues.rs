@@ -78,6 +78,10 @@ impl<W> Queues<W> {
         Self { permits_free: permits, waiting: 0, last_number: 0, classes, turns, turned_at }
     }
 
+    pub(super) fn has_waiting(&self) -> bool {
+        self.waiting > 0
+    }
+
     /// Takes a request. Unless it is turned away, [`Self::leave`] must follow.
     pub(super) fn arrive(&mut self, from: Sender, now: Instant, waker: W) -> Arrival {
         if self.permits_free > 0 {
