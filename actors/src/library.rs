@@ -2,7 +2,7 @@
 //!
 //! It only reads. If a read fails, the step must not be used; [`Deployed::outcome`] says so.
 
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::sync::Arc;
 
 use engine::{
@@ -21,6 +21,8 @@ pub struct Deployed<'a> {
     models: &'a Models,
     outside: Option<&'a dyn Outside>,
     unstored: Option<&'a Unstored>,
+    /// Read once, so that all rules of a step see the same people.
+    directory: OnceCell<Arc<Directory>>,
     failed: RefCell<Option<Failure>>,
 }
 
@@ -28,7 +30,8 @@ impl<'a> Deployed<'a> {
     /// The library of a partition.
     #[must_use]
     pub fn new(store: &'a dyn Store, models: &'a Models) -> Self {
-        Self { store, models, outside: None, unstored: None, failed: RefCell::new(None) }
+        let (directory, failed) = (OnceCell::new(), RefCell::new(None));
+        Self { store, models, outside: None, unstored: None, directory, failed }
     }
 
     /// The library as it would be if these files had just been deployed.
@@ -143,9 +146,6 @@ impl Library for Deployed<'_> {
     }
 
     fn directory(&self) -> Arc<Directory> {
-        self.store.directory().unwrap_or_else(|error| {
-            self.failed.replace(Some(failure::unreadable(error)));
-            Arc::default()
-        })
+        self.directory.get_or_init(|| self.read(self.store.directory()).unwrap_or_default()).clone()
     }
 }
