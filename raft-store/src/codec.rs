@@ -3,6 +3,8 @@
 //! A value is one byte of format version and then bincode. No other module may name the encoding,
 //! so that it can be replaced behind a new version byte.
 
+use bincode::enc::write::Writer;
+use bincode::error::EncodeError;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -46,9 +48,23 @@ pub enum CodecError {
 pub fn encode<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(512);
     bytes.push(VERSION);
-    bincode::serde::encode_into_std_write(value, &mut bytes, bincode::config::standard())
+    bincode::serde::encode_into_writer(value, Appending(&mut bytes), bincode::config::standard())
         .expect("our own types are plain data and a Vec takes every write");
     bytes
+}
+
+/// Most writes are one byte: a small number, a length or a variant. They need no call of `memcpy`.
+struct Appending<'a>(&'a mut Vec<u8>);
+
+impl Writer for Appending<'_> {
+    #[inline]
+    fn write(&mut self, bytes: &[u8]) -> Result<(), EncodeError> {
+        match bytes {
+            [byte] => self.0.push(*byte),
+            _ => self.0.extend_from_slice(bytes),
+        }
+        Ok(())
+    }
 }
 
 /// Decodes what [`encode`] made.

@@ -77,8 +77,12 @@ impl<'a> Rows<'a> {
         let mut changes = changes.take_while(|(key, _)| key.starts_with(prefix.bytes())).peekable();
         let gaps = self.gaps.filter(|_| gaps::is_queue(from));
         let behind_gap = gaps.map(|gaps| gaps.skip(self.stored, from)).transpose()?;
+        let end = keys::after_prefix(prefix.bytes());
+        if behind_gap.as_ref().is_some_and(|first| *first >= end) && changes.peek().is_none() {
+            return Ok(());
+        }
         let mut options = ReadOptions::default();
-        options.set_iterate_upper_bound(keys::after_prefix(prefix.bytes()));
+        options.set_iterate_upper_bound(end);
 
         let mut stored = self.stored.raw_iterator_opt(options);
         stored.seek(behind_gap.as_deref().unwrap_or(from));

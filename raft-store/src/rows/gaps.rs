@@ -46,6 +46,9 @@ impl Gaps {
             None => (from.to_vec(), from.to_vec()),
         };
         let table_end = keys::after_prefix(&from[..PREFIX_BYTES]);
+        if known == table_end {
+            return Ok(known);
+        }
         let mut options = rocksdb::ReadOptions::default();
         options.set_iterate_upper_bound(table_end.clone());
         let mut rows = db.raw_iterator_opt(options);
