@@ -4,19 +4,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bpmn::{Definition, Problem, Severity, SourcePosition};
+use bpmn::{Definition, FormFile, Problem, Severity, SourcePosition};
 use engine::mailbox::{StartRow, starts_of, timers_of};
 use engine::{Digest, Millis, Model, ModelProblem};
 
-use super::receivers;
+use super::{linked, receivers};
 use crate::context::Context;
 use crate::request::{Failure, Finding};
-use crate::{decisions, encoding};
+use crate::{decisions, encoding, forms};
 
 /// Rule: two processes of one deployment have the same definition key.
 const KEY_DUPLICATE: &str = "definition-key-duplicate";
+/// Rule: a file that is meant as a form is none.
+const FORM_INVALID: &str = "form-file-invalid";
 
-/// A checked process or decision of a deployment.
+/// A checked process, decision or form of a deployment.
 pub(super) struct Candidate {
     pub(super) key: String,
     pub(super) name: Option<String>,
@@ -38,7 +40,9 @@ pub(super) fn check(
     for (index, (resource, xml)) in resources.iter().enumerate() {
         let digest = encoding::digest_of_bytes(xml);
         let file = File { context, index, resource, xml, digest, now };
-        if decisions::is_dmn(resource, xml) {
+        if FormFile::is_meant(resource, xml) {
+            file.form(&mut checked);
+        } else if decisions::is_dmn(resource, xml) {
             file.decisions(&mut checked);
         } else {
             file.processes(&mut checked);
@@ -136,8 +140,15 @@ impl File<'_> {
             let (key, name) = (definition.key.clone(), definition.name.clone());
             let version_tag = definition.version_tag.clone();
             let model = Model::new(definition, &options.limits);
-            let starts = model.and_then(|model| {
-                let timers = timers_of(&model, &options.limits, self.now);
+            let starts = model.and_then(Model::with_sound_conditions).and_then(|model| {
+                // Whether a time is valid does not depend on its zone.
+                let timers = timers_of(
+                    &model,
+                    &options.limits,
+                    self.now,
+                    &engine::Calendar::default(),
+                    engine::LEVEL,
+                );
                 let starts = match (timers, starts_of(&model, &options.limits)) {
                     (Err(timers), Err(starts)) => Err([timers, starts].concat()),
                     (timers, starts) => timers.and(starts),
@@ -194,6 +205,34 @@ impl File<'_> {
         }
     }
 
+    fn form(&self, checked: &mut Checked) {
+        let refusal = |(position, message): (SourcePosition, String)| Finding {
+            is_notice: false,
+            line: position.line,
+            column: position.column,
+            ..linked::notice(
+                self.resource,
+                FORM_INVALID,
+                message,
+                "Save it with Camunda's modeler, as a form.",
+            )
+        };
+        let longest = self.context.options.limits.id_bytes_max;
+        let form = FormFile::read(self.xml).and_then(|form| {
+            let is_long = form.id.iter().chain(&form.version_tag).any(|it| it.len() > longest);
+            let message = format!("The id or the tag of the form has more than {longest} bytes.");
+            if is_long { Err((SourcePosition { line: 1, column: 1 }, message)) } else { Ok(form) }
+        });
+        match form {
+            Ok(form) => {
+                let key = forms::key_of(&form, self.resource);
+                let candidate = self.candidate(key, None, form.version_tag, Vec::new(), Vec::new());
+                checked.add(self.resource, candidate);
+            }
+            Err(why) => checked.findings.push(refusal(why)),
+        }
+    }
+
     fn candidate(
         &self,
         key: String,
@@ -240,9 +279,10 @@ impl File<'_> {
 }
 
 fn duplicate(resource: &str, key: &str, first: &str) -> Finding {
-    let (what, id) = match decisions::id_of(key) {
-        Some(id) => ("decision", id),
-        None => ("process", key),
+    let (what, id) = match (decisions::id_of(key), forms::id_of(key)) {
+        (Some(id), _) => ("decision", id),
+        (_, Some(id)) => ("form", id),
+        _ => ("process", key),
     };
     Finding {
         is_notice: false,

@@ -72,11 +72,14 @@ fn timers(
 ) -> Vec<engine::mailbox::StartTimer> {
     let pinned = DefinitionRef { key: definition.clone(), version };
     let now = context.now();
-    let read = context.ports.models.get(context.ports.store.as_ref(), &pinned);
+    let store = context.ports.store.as_ref();
+    let read = context.ports.models.get(store, &pinned);
     let timers = read.map_err(|failure| retry::text_of(&failure)).and_then(|model| {
-        timers_of(&model, &context.options.limits, now).map_err(|problems| {
-            problems.first().map(|problem| problem.message.clone()).unwrap_or_default()
-        })
+        let directory = store.directory().map_err(|error| error.to_string())?;
+        let level = store.level().map_err(|error| error.to_string())?;
+        timers_of(&model, &context.options.limits, now, &directory.calendar, level).map_err(
+            |problems| problems.first().map(|problem| problem.message.clone()).unwrap_or_default(),
+        )
     });
     timers.unwrap_or_else(|why| {
         tracing::error!("the start timers of {definition} version {version} are not set: {why}");

@@ -42,6 +42,7 @@ export function detailsOf(fact: Fact, definition?: Definition) {
     labelsOf(fact.names ?? [], definition),
     fact.attempt && t(`attempt ${fact.attempt}`, `第${fact.attempt}次`),
     fact.due_at && t(`until ${when(fact.due_at)}`, `到${when(fact.due_at)}`),
+    fact.time_zone,
     fact.variables && JSON.stringify(fact.variables),
     fact.value != null && JSON.stringify(fact.value),
     fact.correlation_key,

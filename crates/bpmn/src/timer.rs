@@ -8,6 +8,7 @@ use crate::dialect::{At, Context, Found, bpmn_name, elements, shown, text_of};
 use crate::extension::{self, NOTHING};
 use crate::rules;
 use crate::text::text;
+use crate::time_zone::{split_zone, zone_named};
 
 /// Longest duration, in years. It keeps every sum within the range of a calendar.
 const DURATION_YEARS_MAX: u64 = 1000;
@@ -15,10 +16,12 @@ const SECONDS_PER_DAY: u64 = 24 * 60 * 60;
 /// Most digits of one number of a duration.
 const DIGITS_MAX: usize = 12;
 
-const DATE_HINT: &str = "Write a date-time such as 2030-01-31T09:30:00Z, with an offset such as +08:00 or none for local time, or an expression.";
+const DATE_HINT: &str = "Write a date-time such as 2030-01-31T09:30:00, or an expression. An offset such as +08:00 or a zone such as [Asia/Shanghai] may follow; without either, the calendar's zone counts.";
 const DURATION_HINT: &str =
     "Write an ISO 8601 duration such as PT15M, P3D or P1Y2M10DT2H30M, or an expression.";
 const CYCLE_HINT: &str = "Write a repeated ISO 8601 duration such as R3/PT10M or R/PT1H, a cron expression such as 0 0 9 * * MON-FRI, or an expression.";
+const ZONE_HINT: &str =
+    "Write a name of the IANA time zone database, such as Europe/Berlin or Asia/Shanghai.";
 const ONE_HINT: &str = "Give it one timeDate, timeDuration or timeCycle.";
 
 /// Reads a `timerEventDefinition`. It must have exactly one valid time. Otherwise this is reported
@@ -60,12 +63,21 @@ fn read_time<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Option<Time
     let (is_valid, hint): (fn(&str) -> bool, &str) = match name {
         "timeDate" => (|text| is_date_time(text) || is_duration(text), DATE_HINT),
         "timeDuration" => (is_duration, DURATION_HINT),
-        _ => (|text| is_cycle(text) || Cron::parse(text).is_some(), CYCLE_HINT),
+        _ => (
+            |text| is_cycle(text) || without_zone(text).and_then(Cron::parse).is_some(),
+            CYCLE_HINT,
+        ),
     };
     if let Text::Literal(literal) = &text
         && !is_valid(literal)
     {
-        let message = format!("The {name} is {}.", shown(literal));
+        let with_zone = parts_of_cycle(literal).and_then(|it| it.1).unwrap_or(literal);
+        let (message, hint) = match split_zone(with_zone).1.filter(|it| zone_named(it).is_none()) {
+            Some(zone) => {
+                (format!("The time zone {} of the {name} is not known.", shown(zone)), ZONE_HINT)
+            }
+            None => (format!("The {name} is {}.", shown(literal)), hint),
+        };
         context.report(rules::TIMER_INVALID, spot, message, hint);
         return None;
     }
@@ -79,17 +91,29 @@ fn read_time<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Option<Time
 /// Whether `text` is a cycle: `Rn/duration` or `R/duration`. A date-time between them says when it
 /// begins. It must fire at least once, and needs a pause.
 fn is_cycle(text: &str) -> bool {
-    let Some((count, rest)) = text.strip_prefix('R').and_then(|rest| rest.split_once('/')) else {
-        return false;
-    };
-    let duration = match rest.split_once('/') {
-        Some((start, duration)) if is_date_time(start) => duration,
-        Some(_) => return false,
-        None => rest,
-    };
+    let Some((count, start, duration)) = parts_of_cycle(text) else { return false };
     let is_count = count.is_empty()
         || count.bytes().all(|b| b.is_ascii_digit()) && count.parse::<u32>().is_ok_and(|n| n > 0);
-    is_count && duration_seconds(duration).is_some_and(|seconds| seconds > 0.0)
+    is_count
+        && start.is_none_or(is_date_time)
+        && duration_seconds(duration).is_some_and(|seconds| seconds > 0.0)
+}
+
+/// The count, the start and the duration of a text such as `R3/2030-01-31T09:30:00Z/PT1H`, unchecked.
+#[must_use]
+pub fn parts_of_cycle(text: &str) -> Option<(&str, Option<&str>, &str)> {
+    let (count, rest) = text.strip_prefix('R')?.split_once('/')?;
+    // The name of a zone has slashes too.
+    Some(match rest.rsplit_once('/') {
+        Some((start, duration)) => (count, Some(start), duration),
+        None => (count, None, rest),
+    })
+}
+
+/// A text without the zone that it names. `None` if that zone is not known.
+fn without_zone(text: &str) -> Option<&str> {
+    let (rest, zone) = split_zone(text);
+    zone.is_none_or(|name| zone_named(name).is_some()).then_some(rest)
 }
 
 /// Whether `text` is a duration: `PnYnMnWnDTnHnMnS`. Each part stands at most once, in this order.
@@ -150,9 +174,11 @@ fn number(text: &str, fraction_allowed: bool) -> Option<f64> {
 }
 
 /// Whether `text` is a date-time: `YYYY-MM-DDThh:mm`, with optional seconds and fraction, then `Z`,
-/// an offset or nothing.
+/// an offset or nothing, and perhaps the name of a zone.
 pub(crate) fn is_date_time(text: &str) -> bool {
-    let Some((date, time)) = text.split_once('T') else { return false };
+    let Some((date, time)) = without_zone(text).and_then(|it| it.split_once('T')) else {
+        return false;
+    };
     let (clock, offset) = match time.find(['Z', '+', '-']) {
         Some(at) => time.split_at(at),
         None => (time, "Z"),
@@ -258,6 +284,8 @@ mod tests {
             "2028-02-29T00:00:00",
             "2030-01-31T09:30:00-0330",
             "2030-01-31T09:30:00+08",
+            "2030-01-31T09:30:00+08:00[Asia/Shanghai]",
+            "2030-01-31T09:30@America/Argentina/Salta",
         ] {
             assert!(is_date_time(good), "{good}");
         }
@@ -269,7 +297,7 @@ mod tests {
             "2030-00-10T00:00",
             "2030-01-31T24:00:00Z",
             "2030-01-31 09:30",
-            "2030-01-31T09:30:00+08:00[Asia/Shanghai]",
+            "2030-01-31T09:30:00+08:00[Asia/Peking]",
             "2030-01-31T09",
             "30-01-31T09:30",
             "2030-01-31T09:30.5",

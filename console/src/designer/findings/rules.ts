@@ -164,6 +164,11 @@ const RULES: Record<string, string | ((found: Found) => Said)> = {
     'It has a pause between its attempts, but makes only one.',
     '设置了重试间隔，但只会尝试一次。',
   ),
+  'runs-share-variable': ({ names: [name] }) =>
+    t(
+      `Its runs share ${quoted(name)}, so one may read what another has written.`,
+      `各次执行共用${quoted(name)}，可能读到其他执行写入的值。`,
+    ),
   'reject-ends-completed': ({ process, elements: [task] }) =>
     t(
       `A rejection at ${quoted(stepName(process, task))} leads to this end, which counts as approved.`,

@@ -1,10 +1,14 @@
 //! Call activities: which process is called, and which variables go in and come back.
 
+use roxmltree::Node;
+
 use super::rule::{binding, zeebe_binding};
 use crate::definition::{
     Binding, CallActivity, ElementKind, Expression, ExpressionLanguage, OwnMappings, Text,
 };
-use crate::dialect::{At, Context, attribute, shown, zeebe};
+use crate::dialect::{
+    ACTIVITI, At, CAMUNDA, Context, FLOWABLE, attribute, extensions, shown, zeebe,
+};
 use crate::extension::Understood;
 use crate::extras::mapping::in_out;
 use crate::rules;
@@ -75,12 +79,23 @@ pub(crate) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Optio
         all_out: outputs.all || propagates(context, (node, spot), "propagateAllChildVariables"),
         outputs: outputs.mappings,
         own: OwnMappings {
+            hands_over: inputs.all_local || !names_its_inputs(node),
             inputs: inputs.local,
             all_out: outputs.all_local,
             outputs: outputs.local,
         },
     };
     Some(ElementKind::CallActivity(Box::new(call)))
+}
+
+/// True for a call that is mapped as in the Java engines. There the child gets only what `in` names.
+fn names_its_inputs(node: Node<'_, '_>) -> bool {
+    let is_java = |it: Node<'_, '_>| {
+        matches!(it.tag_name().namespace(), Some(CAMUNDA | FLOWABLE | ACTIVITI))
+            && matches!(it.tag_name().name(), "in" | "inputOutput")
+    };
+    let is_zeebe = zeebe(node, "calledElement").or_else(|| zeebe(node, "ioMapping")).is_some();
+    !is_zeebe && extensions(node).any(is_java)
 }
 
 /// Whether all variables are passed on. Camunda 8 does so by default, the other engines do not.

@@ -33,6 +33,8 @@ pub enum Trigger {
     Signal {
         /// Its name.
         name: Text,
+        /// True if only a signal of this instance, or of one that it has called, is heard.
+        in_instance: bool,
     },
     /// A business error inside the activity or scope.
     Error(CodeTrigger),
@@ -101,7 +103,7 @@ pub enum Throw {
     Signal {
         /// Its name.
         name: Text,
-        /// True if only this instance hears it.
+        /// True if only this instance and its callers hear it.
         in_instance: bool,
         /// What it carries.
         variables: Vec<Mapping>,

@@ -52,6 +52,8 @@ pub struct Definition {
     pub data_objects: Vec<DataObject>,
     /// The fields of its form, in order. Most processes have none.
     pub form: Vec<FormField>,
+    /// The forms of Camunda that its nodes have, in document order.
+    pub node_forms: Vec<NodeForm>,
     /// True if a person's start and new submit bring no variable that the form lacks.
     pub is_form_closed: bool,
     /// Rules for the whole process.
@@ -226,8 +228,8 @@ pub enum MappingSource {
     Text(Text),
     /// A list of these.
     List(Vec<MappingSource>),
-    /// A context of these, in document order.
-    Map(Vec<(String, MappingSource)>),
+    /// A context of these, each after its key, in document order.
+    Map(Vec<(Text, MappingSource)>),
 }
 
 /// A listener that its element waits for: a job that runs at a certain moment of the element.

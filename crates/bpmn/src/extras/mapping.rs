@@ -189,7 +189,8 @@ fn structured<'a>(
         "map" => {
             let mut entries = Vec::new();
             for entry in elements(node) {
-                let key = attribute(entry, "key").unwrap_or_default().to_owned();
+                let key = context.plain(entry, "key").map(|it| text(Found { feel: false, ..it }));
+                let key = key.unwrap_or_else(|| Text::Literal(String::new()));
                 entries.push((key, parameter(context, (entry, spot), depth + 1)?));
             }
             Some(MappingSource::Map(entries))

@@ -194,7 +194,7 @@ fn expressions_name_messages_and_signals() {
         ("uel:${m}".into(), "uel:${k}".into())
     );
     let signal = catch("<signalEventDefinition f:signalExpression='${g}'/>");
-    assert!(matches!(&signal[..], [Trigger::Signal { name }] if short(name) == "uel:${g}"));
+    assert!(matches!(&signal[..], [Trigger::Signal { name, .. }] if short(name) == "uel:${g}"));
 }
 
 #[test]

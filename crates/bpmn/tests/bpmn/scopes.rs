@@ -19,7 +19,7 @@ fn a_process_starts_by_any_of_several_events() {
     ));
     assert_eq!(model.start, model.find("none"));
     let ElementKind::StartEvent(start) = &element(&model, "s").kind else { panic!() };
-    let [Trigger::Message(message), Trigger::Signal { name }] = &start.triggers[..] else {
+    let [Trigger::Message(message), Trigger::Signal { name, .. }] = &start.triggers[..] else {
         panic!("{start:?}")
     };
     assert_eq!(

@@ -11,13 +11,14 @@ use uuid::Uuid;
 
 use crate::Client;
 use crate::cli::access::{self, Audit, SetPassword, SignIn};
-use crate::cli::arguments::{json_of, read_file, resource};
+use crate::cli::arguments::{json_of, read_file, read_text, resource};
 use crate::cli::cluster::{self, Status, Wait};
 use crate::cli::files::{self, Get, Put};
 use crate::cli::flags::{Flags, OutputFormat};
 use crate::cli::print::{out, pretty, show, table, talk, with_progress, write_out};
 use crate::cli::report::{Failure, say_finding};
 use crate::cli::trial::{self, Try};
+use crate::cli::views;
 
 /// Entries of one request for a trace.
 const TRACE_PAGE: u32 = 1_000;
@@ -111,7 +112,7 @@ fn read<A: FromArgMatches>(matches: &ArgMatches) -> A {
 /// Check BPMN and DMN files and deploy every process and decision in them
 #[derive(Args)]
 struct Deploy {
-    /// BPMN 2.0 and DMN files; all of them are deployed, or none
+    /// BPMN 2.0 and DMN files, or ZIP archives of them; all of them are deployed, or none
     #[arg(required = true)]
     files: Vec<PathBuf>,
     /// Report the result and every finding as a deployment would, but store nothing
@@ -131,11 +132,13 @@ async fn deploy(command: Deploy, client: &Client, flags: &Flags) -> Result<(), F
     let request = v1::DeployRequest { resources, dry_run: command.dry_run };
     let reply = with_progress(format!("deploying {what}"), client.call(request)).await?;
     let notices = reply.definitions.iter().flat_map(|it| &it.notices);
-    notices.chain(reply.decisions.iter().flat_map(|it| &it.notices)).for_each(say_finding);
+    let notices = notices.chain(reply.decisions.iter().flat_map(|it| &it.notices));
+    notices.chain(reply.forms.iter().flat_map(|it| &it.notices)).for_each(say_finding);
     show(flags, &json::value(&reply), |document| {
         let definitions = "key, version, created as new, name, resource as file";
         let decisions = "id as decision, version, created as new, name, resource as file";
-        let tables = [("definitions", definitions), ("decisions", decisions)];
+        let forms = "id as form, version, created as new, resource as file";
+        let tables = [("definitions", definitions), ("decisions", decisions), ("forms", forms)];
         let filled = tables.iter().filter(|(name, _)| document[*name] != json!([]));
         let texts = filled.map(|(name, columns)| table(&document[*name], columns));
         texts.collect::<Vec<_>>().join("\n\n")
@@ -232,6 +235,7 @@ fn detail(entry: &Value) -> String {
         "variables",
         "attempt",
         "due_at",
+        "time_zone",
     ];
     let found = names.iter().filter_map(|name| match &entry[*name] {
         Value::Null => None,
@@ -242,10 +246,10 @@ fn detail(entry: &Value) -> String {
 }
 
 /// Take people, departments and the calendar in from a JSON file, or people and departments from
-/// CSV
+/// CSV or an Excel workbook
 #[derive(Args)]
 struct Import {
-    /// The file; CSV if its name ends in .csv, else JSON
+    /// The file: JSON, CSV or .xlsx
     file: PathBuf,
     /// Remove people and departments that are not in the file: at most a tenth of them
     #[arg(long)]
@@ -253,12 +257,15 @@ struct Import {
     /// How many people and departments may be removed, if that is more than a tenth
     #[arg(long, value_name = "COUNT", requires = "replace", default_value_t = 0)]
     removes_max: u32,
+    /// List what the import would change, but change nothing
+    #[arg(long)]
+    dry_run: bool,
 }
 
 async fn import(command: Import, client: &Client, flags: &Flags) -> Result<(), Failure> {
-    let Import { file, replace, removes_max } = command;
-    let is_csv = file.extension().is_some_and(|it| it.eq_ignore_ascii_case("csv"));
-    let format = if is_csv { v1::DirectoryFormat::Csv } else { v1::DirectoryFormat::Json };
+    let Import { file, replace, removes_max, dry_run } = command;
+    let is_json = file.extension().is_some_and(|it| it.eq_ignore_ascii_case("json"));
+    let format = if is_json { v1::DirectoryFormat::Json } else { v1::DirectoryFormat::Csv };
     let (resource, content) = (file.display().to_string(), read_file(&file)?);
     let request = v1::ImportDirectoryRequest {
         resource,
@@ -266,11 +273,13 @@ async fn import(command: Import, client: &Client, flags: &Flags) -> Result<(), F
         format: format.into(),
         replace,
         removes_max,
+        dry_run,
     };
     let said = format!("importing {}", file.display());
     let reply = json::value(&with_progress(said, client.call(request)).await?);
     crate::cli::print::say_notices(&reply);
-    show(flags, &reply, crate::cli::views::directory_change)
+    let view = if dry_run { views::directory_plan } else { views::directory_change };
+    show(flags, &reply, view)
 }
 
 /// Give all open work of one person to another
@@ -448,7 +457,7 @@ struct Call {
 async fn call(command: Call, client: &Client, flags: &Flags) -> Result<(), Failure> {
     let request = command.request.as_deref().unwrap_or("{}");
     let request = match request.strip_prefix('@') {
-        Some(file) => String::from_utf8_lossy(&read_file(Path::new(file))?).into_owned(),
+        Some(file) => read_text(Path::new(file))?,
         None => request.to_owned(),
     };
     let reply = client.call_json(&command.method, json_of("the request", &request)?).await?;

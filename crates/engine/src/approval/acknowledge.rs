@@ -11,7 +11,7 @@ use crate::event::{
 use crate::instance::{ActivityState, Instance, Measure};
 use crate::key::{LocalId, Millis};
 use crate::rejection::Rejection;
-use crate::time::timer;
+use crate::time::schedule;
 use bpmn::ElementIndex;
 
 /// Outcome code of an instance whose start was not acknowledged.
@@ -22,7 +22,7 @@ pub(crate) fn acknowledge_due(ctx: &Ctx<'_>) -> Result<Option<Millis>, Rejection
     let Some(within) = &ctx.model.definition().policies.acknowledge_within else {
         return Ok(None);
     };
-    match timer::after_duration(within, ctx.now) {
+    match schedule::after_duration(within, ctx.now) {
         Ok(schedule) => Ok(Some(schedule.due)),
         Err(message) => Err(Rejection::StartNotPossible {
             reason: format!("the time to acknowledge the start in: {message}"),

@@ -103,10 +103,12 @@ fn wrong<'a>(
 pub(super) fn scope_of(ctx: &Ctx<'_>, place: Place, name: &str) -> Option<Option<ElementIndex>> {
     let state = ctx.state();
     let process = Holder::Region(Instance::ROOT_REGION);
+    let original =
+        |it: Option<Holder>| super::run_copies::original(ctx, it.unwrap_or(process), name);
     let holder = match place {
         Place::Scope(region) => Holder::Region(region),
-        Place::Seen(branch) => state.holder_of(branch, name).unwrap_or(process),
-        Place::Around(branch) => state.holder_around(branch, name).unwrap_or(process),
+        Place::Seen(branch) => original(state.holder_of(branch, name)),
+        Place::Around(branch) => original(state.holder_around(branch, name)),
         Place::Own(branch) => Holder::Branch(branch),
     };
     match holder {

@@ -16,6 +16,7 @@ use crate::event::{
     OutcomeClass, Parcel,
 };
 use crate::flow::region;
+use crate::flow::signal::{self, Origin};
 use crate::flow::throw::{self, Kind, Thrown};
 use crate::instance::{Call, OUTCOME_VARIABLES};
 use crate::key::LocalId;
@@ -71,12 +72,12 @@ pub(crate) fn prepare(
     // Everything that belongs to a business object can be found by its key, however deeply it was
     // called.
     let business_key = named.or_else(|| ctx.state().business_key().map(str::to_owned));
-    let mut variables = if call.all_in {
-        ctx.state().variables_seen(branch)
-    } else {
-        ctx.state().branch(branch).locals.clone()
-    };
     let own = &ctx.state().branch(branch).locals;
+    let mut variables = match (call.all_in, call.own.hands_over) {
+        (true, _) => ctx.state().variables_seen(branch),
+        (false, true) => own.clone(),
+        (false, false) => Variables::new(),
+    };
     variables.extend(evaluate::mappings_over(ctx, own, &call.own.inputs).map_err(failed)?);
     variables.extend(io_mapping::evaluated(ctx, branch, &call.inputs).map_err(failed)?);
     let definition = DefinitionRef { key: key.as_str().into(), version };
@@ -129,6 +130,10 @@ pub(crate) fn news(ctx: &mut Ctx<'_>, id: LocalId, call: &Call, news: &ChildNews
         ChildNews::Worked => ctx.emit(ChildWorked { activity: id }),
         ChildNews::Escalation { code, variables } => {
             throw::escalate(ctx, branch, element, code.clone(), variables.clone());
+        }
+        ChildNews::Signal { name, variables } => {
+            signal::tell_caller(ctx, name, variables);
+            signal::deliver(ctx, name, variables, Origin::Inside);
         }
         ChildNews::NotStarted { message } => {
             close(ctx, id);

@@ -4,20 +4,11 @@
 use bpmn::{ElementIndex, EndEvent, Throw};
 
 use super::compensation;
-use super::throw_event::{self, After};
-
 use crate::account::refusals;
-use crate::ctx::{Ctx, Move};
+use crate::ctx::Ctx;
 use crate::event::BranchEnded;
 use crate::flow::region;
 use crate::key::LocalId;
-
-pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, end: &EndEvent) {
-    match throw_event::throw_all(ctx, branch, element, &end.throws) {
-        After::GoOn => ctx.push(Move::Leave { branch, element }),
-        After::Waits | After::Gone => {}
-    }
-}
 
 /// Ends the branch of an end event after its work.
 pub(crate) fn end(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, end: &EndEvent) {

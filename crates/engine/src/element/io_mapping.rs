@@ -90,8 +90,9 @@ fn source(
         }
         MappingSource::Map(entries) => {
             let mut map = std::collections::BTreeMap::new();
-            for (name, item) in entries {
-                map.insert(name.as_str().into(), self::source(ctx, branch, item, made)?);
+            for (key, item) in entries {
+                let key = evaluate::map_key(key, |it| evaluate::value_with(ctx, branch, it, made))?;
+                map.insert(key, self::source(ctx, branch, item, made)?);
             }
             Ok(Value::Context(map.into()))
         }

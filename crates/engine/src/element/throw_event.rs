@@ -1,4 +1,9 @@
 //! Throwing events, and send tasks that send a message: they throw everything in order.
+//!
+//! The instance hears its own signal once its other tokens have come to rest, so the order of the lines
+//! of a fork does not decide who hears it. Until then the thrower does not go on.
+
+use std::collections::VecDeque;
 
 use bpmn::{ElementIndex, JobTask, Text, Throw};
 
@@ -6,13 +11,14 @@ use super::job::{self, JobFor};
 use super::{compensation, io_mapping, service_task};
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
-use crate::data::evaluate::{optional, text};
+use crate::data::evaluate::{self, optional, text};
 use crate::event::{IncidentCode, Parcel};
-use crate::flow::catch::{self, own_key};
+use crate::flow::catch::own_key;
+use crate::flow::signal::{self, Origin};
 use crate::flow::throw::{self, Kind, Thrown};
 use crate::instance::Place;
 use crate::key::LocalId;
-use crate::time::timer;
+use crate::time::schedule;
 
 /// What happens to a branch after throwing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,44 +31,61 @@ pub(crate) enum After {
     Gone,
 }
 
-pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, throws: &[Throw]) {
-    match throw_all(ctx, branch, element, throws) {
-        After::GoOn => ctx.push(Move::Leave { branch, element }),
-        After::Waits | After::Gone => {}
-    }
+/// A signal that was thrown in this step, and that the instance has not heard yet.
+pub(crate) struct Unheard {
+    branch: LocalId,
+    element: ElementIndex,
+    name: String,
+    variables: Variables,
+    /// What the event throws after it.
+    rest: VecDeque<Ready>,
 }
 
 /// Throws in order until the branch is gone or has to wait. Events that make it wait come last. All
 /// expressions are evaluated first, so a failed event has thrown nothing and can be tried again.
-pub(super) fn throw_all(
-    ctx: &mut Ctx<'_>,
-    branch: LocalId,
-    element: ElementIndex,
-    throws: &[Throw],
-) -> After {
+pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, throws: &[Throw]) {
     let ready = throws.iter().map(|throw| prepare(ctx, branch, element, throw));
-    let ready = match ready.collect::<Result<Vec<Ready<'_>>, String>>() {
-        Ok(ready) => ready,
-        Err(message) => {
-            ctx.park(branch, element, IncidentCode::ExpressionFailed, message);
-            return After::Waits;
+    match ready.collect::<Result<Vec<Ready>, String>>() {
+        Ok(mut ready) => {
+            ready.sort_by_key(|it| matches!(it, Ready::Job(_) | Ready::Compensation(_)));
+            throw_all(ctx, branch, element, ready.into());
         }
-    };
-    let waits = |ready: &Ready<'_>| matches!(ready, Ready::Job(_) | Ready::Compensation(_));
-    let (last, first): (Vec<Ready<'_>>, Vec<Ready<'_>>) = ready.into_iter().partition(waits);
-    for ready in first.into_iter().chain(last) {
-        match one(ctx, branch, element, ready) {
-            After::GoOn => {}
-            after => return after,
+        Err(message) => ctx.park(branch, element, IncidentCode::ExpressionFailed, message),
+    }
+}
+
+/// The instance hears a signal that it has thrown, and the thrower goes on if it is still there.
+pub(crate) fn hear(ctx: &mut Ctx<'_>, unheard: Unheard) {
+    let Unheard { branch, element, name, variables, rest } = unheard;
+    signal::deliver(ctx, &name, &variables, Origin::Inside);
+    if lives(ctx, branch) {
+        throw_all(ctx, branch, element, rest);
+    }
+}
+
+fn throw_all(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, mut rest: VecDeque<Ready>) {
+    while let Some(ready) = rest.pop_front() {
+        if one(ctx, branch, element, &ready) != After::GoOn {
+            return;
+        }
+        if let Ready::Signal { name, variables, .. } = ready
+            && signal::is_awaited_in(ctx.model)
+        {
+            return ctx.unheard.push_back(Unheard { branch, element, name, variables, rest });
         }
     }
-    After::GoOn
+    ctx.push(Move::Leave { branch, element });
+}
+
+/// False if an interrupting event or another token has ended the branch.
+fn lives(ctx: &Ctx<'_>, branch: LocalId) -> bool {
+    ctx.state().branch(branch).at == Place::Moving
 }
 
 /// Something to throw, with evaluated expressions.
-enum Ready<'a> {
+enum Ready {
     Message(Parcel),
-    Job(&'a JobTask),
+    Job(Box<JobTask>),
     Signal {
         name: String,
         in_instance: bool,
@@ -76,15 +99,15 @@ enum Ready<'a> {
     AtTheEnd,
 }
 
-fn prepare<'a>(
+fn prepare(
     ctx: &Ctx<'_>,
     branch: LocalId,
     element: ElementIndex,
-    throw: &'a Throw,
-) -> Result<Ready<'a>, String> {
+    throw: &Throw,
+) -> Result<Ready, String> {
     Ok(match throw {
         Throw::Message { name, correlation_key, time_to_live, variables } => {
-            let key = optional(correlation_key.as_ref(), |key| text(ctx, branch, key))?;
+            let key = optional(correlation_key.as_ref(), |key| evaluate::key(ctx, branch, key))?;
             Ready::Message(Parcel::Message {
                 name: text(ctx, branch, name)?.into(),
                 correlation_key: key.unwrap_or_else(|| own_key(ctx)).into(),
@@ -94,7 +117,7 @@ fn prepare<'a>(
         }
         Throw::Job(job) => {
             job::planned(ctx, branch, element, JobFor::Node(job))?;
-            Ready::Job(job)
+            Ready::Job(job.clone())
         }
         Throw::Signal { name, in_instance, variables } => Ready::Signal {
             name: text(ctx, branch, name)?,
@@ -114,47 +137,43 @@ fn prepare<'a>(
     })
 }
 
-fn one(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, ready: Ready<'_>) -> After {
+fn one(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, ready: &Ready) -> After {
     match ready {
-        Ready::Message(parcel) => ctx.post(parcel),
+        Ready::Message(parcel) => ctx.post(parcel.clone()),
         Ready::Job(job) => {
             service_task::offer(ctx, branch, element, job);
             return After::Waits;
         }
-        Ready::Signal { name, in_instance, variables } => {
-            if !in_instance {
-                let (name, variables) = (name.as_str().into(), variables.clone());
-                ctx.post(Parcel::Signal { name, variables });
-            }
-            // Subscriptions of this instance get it now, because what follows may end them.
-            catch::signal(ctx, &name, &variables);
+        Ready::Signal { name, in_instance: true, variables } => {
+            signal::tell_caller(ctx, name, variables);
+        }
+        Ready::Signal { name, in_instance: false, variables } => {
+            ctx.post(Parcel::Signal { name: name.as_str().into(), variables: variables.clone() });
         }
         Ready::Error(thrown) => {
-            throw::throw_or_stop(ctx, branch, element, &thrown);
+            throw::throw_or_stop(ctx, branch, element, thrown);
             return After::Gone;
         }
         Ready::Escalation(code) => {
-            throw::escalate(ctx, branch, element, code, Variables::new());
+            throw::escalate(ctx, branch, element, code.clone(), Variables::new());
         }
         Ready::Compensation(activity) => {
-            return compensation::throw(ctx, branch, element, activity);
+            return compensation::throw(ctx, branch, element, *activity);
         }
         Ready::Link(target) => {
-            ctx.push(Move::Enter { branch, element: target });
+            ctx.push(Move::Enter { branch, element: *target });
             return After::Gone;
         }
         Ready::AtTheEnd => {}
     }
-    // An interrupting event of the same scope may have ended this branch.
-    let lives = ctx.state().branch(branch).at == Place::Moving;
-    if lives { After::GoOn } else { After::Gone }
+    if lives(ctx, branch) { After::GoOn } else { After::Gone }
 }
 
 fn lifetime(ctx: &Ctx<'_>, branch: LocalId, source: Option<&Text>) -> Result<u64, String> {
     match optional(source, |it| text(ctx, branch, it))? {
         None => Ok(0),
         Some(duration) => {
-            let end = timer::after_duration(&duration, ctx.now)?;
+            let end = schedule::after_duration(&duration, ctx.now)?;
             Ok(end.due.0.saturating_sub(ctx.now.0))
         }
     }

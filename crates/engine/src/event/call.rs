@@ -268,4 +268,16 @@ pub enum ChildNews {
     },
     /// A person has decided something in it, or work has gone out. This is sent once.
     Worked,
+    /// It threw a signal that is limited to its instance, or has heard one from an instance that it called.
+    Signal {
+        /// Name.
+        name: String,
+        /// Its variables.
+        variables: Variables,
+    },
+}
+
+impl ChildNews {
+    /// The level from which a called instance passes signals on to its caller.
+    pub const SIGNAL_LEVEL: u32 = 2;
 }

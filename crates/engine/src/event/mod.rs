@@ -146,6 +146,11 @@ impl Event {
                 content: Parcel::ToChild { .. },
                 ..
             })) => EffectEvent::LEVEL,
+            Self::Task(TaskEvent::ZoneUsed(_)) => TaskZoneUsed::LEVEL,
+            Self::Call(CallEvent::ParcelQueued(ParcelQueued {
+                content: Parcel::ToParent { news: ChildNews::Signal { .. }, .. },
+                ..
+            })) => ChildNews::SIGNAL_LEVEL,
             _ => 1,
         }
     }

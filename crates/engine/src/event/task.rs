@@ -23,6 +23,7 @@ facts! {
         StepRemoved(StepRemoved),
         StepTaken(StepTaken),
         SkipFailed(SkipFailed at task),
+        ZoneUsed(TaskZoneUsed),
     }
 }
 
@@ -232,4 +233,19 @@ pub struct InsertedStep {
     pub reason: Option<String>,
     /// When it happened.
     pub at: Millis,
+}
+
+/// The due date of a task, or else its follow-up date, was read in another zone than UTC. Only the trace
+/// uses this.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TaskZoneUsed {
+    /// The task.
+    pub task: LocalId,
+    /// The name of the zone, or an offset.
+    pub zone: String,
+}
+
+impl TaskZoneUsed {
+    /// The level of this fact.
+    pub const LEVEL: u32 = 2;
 }

@@ -36,12 +36,24 @@ pub struct TimerArmed {
     pub due: Millis,
     /// Number of firings after this one. `None` means without end.
     pub repeats_left: Option<u32>,
-    /// Time between firings, as ISO 8601 duration.
+    /// How its times are found: `rule[zone]`. The rule is a cron expression, a duration, or a local
+    /// start and a duration. It is empty for a time that comes once. Without a zone, a rule is in UTC.
     pub every: Option<String>,
     /// Purpose of the timer.
     pub purpose: Purpose,
     /// When it was set.
     pub at: Millis,
+}
+
+impl TimerArmed {
+    /// The level from which a cycle may keep its zone and its start. Release 0.1.0 can't read them.
+    pub const ZONES_LEVEL: u32 = 2;
+
+    /// The zone in which its time was read: a name, or an offset. None if no zone matters.
+    #[must_use]
+    pub fn time_zone(&self) -> Option<&str> {
+        bpmn::split_zone(self.every.as_deref()?).1
+    }
 }
 
 /// A timer fired.

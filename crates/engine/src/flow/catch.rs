@@ -18,7 +18,8 @@ use crate::event::{
 use crate::flow::region;
 use crate::instance::ActivityState;
 use crate::key::LocalId;
-use crate::time::timer::{self, Schedule};
+use crate::time::schedule::Schedule;
+use crate::time::timer;
 
 /// True for an event that only happens at a time, and only once.
 pub(crate) fn happens_once(triggers: &[Trigger]) -> bool {
@@ -47,7 +48,7 @@ pub(crate) fn watch_all(
         watches.push(match trigger {
             Trigger::Message(trigger) => message(ctx, branch, trigger)?,
             Trigger::Timer(timer) => Watch::Time(timer::schedule_of(ctx, branch, timer)?),
-            Trigger::Signal { name } => {
+            Trigger::Signal { name, .. } => {
                 let name = evaluate::text(ctx, branch, name).map_err(failed)?;
                 Watch::Event(Wait::Signal { name: name.into() })
             }
@@ -70,7 +71,7 @@ pub(crate) fn message(
 ) -> Result<Watch, CantWait> {
     let name = evaluate::text(ctx, branch, &trigger.name).map_err(failed)?;
     let key = trigger.correlation_key.as_ref();
-    let correlation_key = evaluate::optional(key, |key| evaluate::text(ctx, branch, key));
+    let correlation_key = evaluate::optional(key, |key| evaluate::key(ctx, branch, key));
     let correlation_key = correlation_key.map_err(failed)?.unwrap_or_else(|| own_key(ctx));
     let bytes = name.len().max(correlation_key.len());
     if bytes > ctx.limits.id_bytes_max {
@@ -205,29 +206,4 @@ fn pass_gate(ctx: &mut Ctx<'_>, gate: LocalId, element: ElementIndex, variables:
     }
     ctx.bring(branch, element, variables);
     ctx.push(Move::Leave { branch, element });
-}
-
-/// Every open subscription of the instance to a signal, oldest first.
-pub(crate) fn listeners(ctx: &Ctx<'_>, signal: &str) -> Vec<LocalId> {
-    let hears = |state: &ActivityState| match state {
-        ActivityState::Subscription(subscription) => match &subscription.wait {
-            Wait::Signal { name } => name.as_ref() == signal,
-            Wait::Message { .. } | Wait::Condition { .. } => false,
-        },
-        _ => false,
-    };
-    let activities = ctx.state().activities().iter();
-    activities.filter(|(_, activity)| hears(&activity.state)).map(|(id, _)| *id).collect()
-}
-
-/// The instance gets a signal: everything that waits for it now goes on.
-pub(crate) fn signal(ctx: &mut Ctx<'_>, name: &str, variables: &Variables) {
-    ctx.in_order(|ctx| {
-        for id in listeners(ctx, name) {
-            // An earlier subscription may have ended a later one.
-            if ctx.state().activity(id).is_some() {
-                happened(ctx, id, variables);
-            }
-        }
-    });
 }

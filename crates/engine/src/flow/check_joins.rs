@@ -24,13 +24,9 @@ pub(crate) fn settle(ctx: &mut Ctx<'_>) -> bool {
         return true;
     }
     let joins: BTreeSet<(ElementIndex, LocalId)> = waiting_joins(ctx.state());
-    let mut inclusive = Vec::new();
     for (element, scope) in &joins {
         let fired = match ctx.element(*element).kind {
-            ElementKind::InclusiveGateway => {
-                inclusive.push((*element, *scope));
-                false
-            }
+            ElementKind::InclusiveGateway => false,
             ElementKind::ComplexGateway { .. } => complex_gateway::try_fire(ctx, *element, *scope),
             _ => parallel_gateway::try_fire(ctx, *element, *scope),
         };
@@ -38,7 +34,7 @@ pub(crate) fn settle(ctx: &mut Ctx<'_>) -> bool {
             return true;
         }
     }
-    if inclusive_gateway::fire_one(ctx, &inclusive) {
+    if fire_inclusive(ctx) {
         return true;
     }
     for (element, scope) in joins {
@@ -47,6 +43,15 @@ pub(crate) fn settle(ctx: &mut Ctx<'_>) -> bool {
         }
     }
     false
+}
+
+/// True if an inclusive join went on.
+pub(crate) fn fire_inclusive(ctx: &mut Ctx<'_>) -> bool {
+    let is_inclusive = |(element, _): &(ElementIndex, LocalId)| {
+        matches!(ctx.element(*element).kind, ElementKind::InclusiveGateway)
+    };
+    let joins = Vec::from_iter(waiting_joins(ctx.state()).into_iter().filter(is_inclusive));
+    inclusive_gateway::fire_one(ctx, &joins)
 }
 
 fn waiting_joins(state: &Instance) -> BTreeSet<(ElementIndex, LocalId)> {

@@ -11,4 +11,5 @@ pub(crate) mod region;
 pub(crate) mod condition;
 pub(crate) mod catch;
 pub(crate) mod throw;
+pub(crate) mod signal;
 pub(crate) mod reason;

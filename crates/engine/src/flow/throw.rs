@@ -2,7 +2,8 @@
 //!
 //! At each level, an event sub-process of the scope comes before a boundary event of the activity
 //! around it. An event that names the code comes before one that catches any. An event sub-process
-//! never catches what it throws itself.
+//! never catches what it throws itself. The others of its scope catch its escalations, but not its
+//! errors.
 
 use bpmn::{CodeTrigger, ElementIndex, ElementKind, Trigger};
 use expr::Value;
@@ -68,17 +69,18 @@ pub(crate) fn catcher(ctx: &Ctx<'_>, branch: LocalId, kind: Kind, code: &str) ->
         return Some(found);
     }
     let mut region = state.branch(branch).region;
-    let mut inside_handler = false;
+    // The event sub-process of this scope that it comes from.
+    let mut thrower = None;
     loop {
         // Nothing starts the flow of a finished instance again.
         if region == Instance::ROOT_REGION && state.outcome().is_some() {
             return None;
         }
         let visit = state.region(region);
-        if !inside_handler && let Some(event) = in_scope(ctx, region, kind, code) {
+        if let Some(event) = in_scope(ctx, region, thrower, kind, code) {
             return Some(Catcher::SubProcess { scope: region, event });
         }
-        inside_handler = visit.element.is_some_and(|it| ctx.element(it).is_event_sub_process());
+        thrower = visit.element.filter(|it| ctx.element(*it).is_event_sub_process());
         if let Some(host) = visit.activity
             && let Some(found) = at_boundary(ctx, host, kind, code)
         {
@@ -107,12 +109,20 @@ fn at_boundary(ctx: &Ctx<'_>, host: LocalId, kind: Kind, code: &str) -> Option<C
     Some(Catcher::Boundary { host, event })
 }
 
-fn in_scope(ctx: &Ctx<'_>, region: LocalId, kind: Kind, code: &str) -> Option<ElementIndex> {
+fn in_scope(
+    ctx: &Ctx<'_>,
+    region: LocalId,
+    thrower: Option<ElementIndex>,
+    kind: Kind,
+    code: &str,
+) -> Option<ElementIndex> {
     let visit = ctx.state().region(region);
-    if !event_sub_process::is_scope(ctx, region) {
+    if !event_sub_process::is_scope(ctx, region) || (thrower.is_some() && kind != Kind::Escalation)
+    {
         return None;
     }
     let starts = ctx.model.event_starts(visit.element).iter().copied();
+    let starts = starts.filter(|start| ctx.element(*start).parent != thrower);
     let triggers = |event: ElementIndex| match &ctx.element(event).kind {
         ElementKind::StartEvent(start) => start.triggers.as_slice(),
         _ => &[],
@@ -199,7 +209,8 @@ fn brought(ctx: &Ctx<'_>, event: ElementIndex, thrown: &Thrown) -> Variables {
             variables.insert(name.as_str().into(), Value::from(thrown.code.as_str()));
         }
         if let Some(name) = &trigger.message_variable {
-            variables.insert(name.as_str().into(), Value::from(thrown.message.as_str()));
+            let message = Some(thrown.message.as_str()).filter(|it| !it.is_empty());
+            variables.insert(name.as_str().into(), message.map_or(Value::Null, Value::from));
         }
     }
     variables

@@ -479,7 +479,7 @@ pub struct TimerState {
     pub host: Option<LocalId>,
     /// Number of firings after this one. `None` means without end.
     pub repeats_left: Option<u32>,
-    /// ISO 8601 duration between firings, for a cycle.
+    /// See [`crate::TimerArmed::every`].
     pub every: Option<String>,
     /// Purpose of the timer.
     pub purpose: Purpose,

@@ -109,7 +109,7 @@ pub struct StartTimer {
     pub due: Millis,
     /// Number of firings after this one. None means without end.
     pub repeats_left: Option<u32>,
-    /// Source of the repetition, for a cycle.
+    /// See [`crate::TimerArmed::every`].
     pub every: Option<String>,
 }
 

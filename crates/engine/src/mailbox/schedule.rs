@@ -1,20 +1,19 @@
 //! Finds the times at which the timer start events of a definition fire.
 
-use bpmn::{ElementKind, Timer, Trigger};
+use bpmn::{ElementKind, Trigger};
 
 use super::facts::StartTimer;
 use super::starts::problem;
 use crate::data::evaluate;
+use crate::directory::Calendar;
 use crate::key::Millis;
 use crate::limits::Limits;
 use crate::model::{Model, ModelProblem};
-use crate::time::timer::{self, Schedule};
-
-/// Most missed firings that a late timer skips. Beyond this number it continues from now.
-const MISSED_MAX: u32 = 100_000;
+use crate::time::schedule::{Present, Schedule};
+use crate::time::timer;
 
 /// The timer start events of a definition, from `now` on. Expressions are evaluated without
-/// variables, because there is no instance yet.
+/// variables, because there is no instance yet. `level` is that of the partition that keeps them.
 ///
 /// # Errors
 /// If a text can't be evaluated or is no date, duration or cycle.
@@ -22,13 +21,17 @@ pub fn timers_of(
     model: &Model,
     limits: &Limits,
     now: Millis,
+    calendar: &Calendar,
+    level: u32,
 ) -> Result<Vec<StartTimer>, Vec<ModelProblem>> {
+    let present = Present { now, calendar, level };
     let (mut timers, mut problems) = (Vec::new(), Vec::new());
     for element in model.definition().elements.iter().filter(|element| element.parent.is_none()) {
         let ElementKind::StartEvent(start) = &element.kind else { continue };
         for trigger in &start.triggers {
             let Trigger::Timer(timer) = trigger else { continue };
-            match first(model, limits, timer, now) {
+            let text = evaluate::text_over_nothing(model, limits, timer::source_of(timer), now);
+            match text.and_then(|text| present.first_firing(timer, &text)) {
                 Ok(schedule) => timers.push(StartTimer::of(element.id.clone(), schedule)),
                 Err(why) => problems.push(problem(element, why)),
             }
@@ -37,26 +40,13 @@ pub fn timers_of(
     if problems.is_empty() { Ok(timers) } else { Err(problems) }
 }
 
-fn first(model: &Model, limits: &Limits, timer: &Timer, now: Millis) -> Result<Schedule, String> {
-    let text = evaluate::text_over_nothing(model, limits, timer::source_of(timer), now)?;
-    timer::first_firing(timer, &text, now)
-}
-
 /// The next firing of a timer after one that was done at `now`. None if that was the last. Firings
 /// that were missed because no node was running are skipped.
 #[must_use]
 pub fn next_firing(fired: &StartTimer, now: Millis) -> Option<StartTimer> {
     let StartTimer { element, due, repeats_left, every } = fired.clone();
-    let mut next = Schedule { due, repeats_left, every };
-    for _ in 0..MISSED_MAX {
-        // A time beyond the range of the calendar means that there is no further firing.
-        next = timer::next_firing(&next).ok()??;
-        if next.due > now {
-            return Some(StartTimer::of(element, next));
-        }
-    }
-    next.due = now;
-    timer::next_firing(&next).ok()?.map(|next| StartTimer::of(element, next))
+    let next = Schedule { due, repeats_left, every }.after(now.max(due)).ok()??;
+    Some(StartTimer::of(element, next))
 }
 
 impl StartTimer {

@@ -64,7 +64,7 @@ fn add(
             Ok(name) => rows.push(StartRow::Message { element: id, name }),
             Err(why) => problems.push(problem(element, why)),
         },
-        Trigger::Signal { name: of } => match text(model, limits, of) {
+        Trigger::Signal { name: of, .. } => match text(model, limits, of) {
             Ok(name) => rows.push(StartRow::Signal { element: id, name }),
             Err(why) => problems.push(problem(element, why)),
         },

@@ -139,7 +139,7 @@ impl Model {
 fn taken(triggers: &[Trigger]) -> impl Iterator<Item = (Reaching, &Text)> {
     triggers.iter().filter_map(|it| match it {
         Trigger::Message(message) => Some((Reaching::TakesMessage, &message.name)),
-        Trigger::Signal { name } => Some((Reaching::TakesSignal, name)),
+        Trigger::Signal { name, .. } => Some((Reaching::TakesSignal, name)),
         _ => None,
     })
 }

@@ -8,11 +8,13 @@ use crate::approval::valid_decisions;
 use crate::back;
 use crate::command::HearChild;
 use crate::ctx::Ctx;
+use crate::data::data_object::Place;
 use crate::element::call_activity;
 use crate::event::{
     BackEvent, CallEvent, CallerOrder, Cause, ChildNews, ChildStarted, Event, ItemChange, JobEvent,
     OutcomeClass, Parcel, ParcelDelivered, Parent, TaskEvent,
 };
+use crate::flow::signal::{self, Origin};
 use crate::instance::{ActivityState, Call, Doer, Instance};
 use crate::key::{Key, LocalId};
 use crate::rejection::Rejection;
@@ -57,6 +59,11 @@ fn cancel_late(ctx: &mut Ctx<'_>, call: LocalId, child: Key) {
 pub(crate) fn news(ctx: &mut Ctx<'_>, command: &HearChild) -> Result<(), Rejection> {
     let HearChild { call, child, news, decided: _ } = command;
     let open = open_call(ctx, *call).ok_or(Rejection::CallNotOpen(*call))?;
+    if let ChildNews::Signal { name, variables } = news
+        && !signal::listeners(ctx.model, ctx.state(), name, Origin::Inside).is_empty()
+    {
+        super::check_variables(ctx, Place::PROCESS, variables)?;
+    }
     match (open.child, child) {
         (Some(known), Some(child)) if known != *child => return Err(Rejection::CallNotOpen(*call)),
         (None, Some(child)) => ctx.emit(ChildStarted { activity: *call, child: *child }),

@@ -6,6 +6,7 @@ use crate::ctx::Ctx;
 use crate::data::data_object::Place;
 use crate::event::Wait;
 use crate::flow::catch;
+use crate::flow::signal::{self, Origin};
 use crate::instance::ActivityState;
 use crate::key::LocalId;
 use crate::rejection::Rejection;
@@ -35,16 +36,16 @@ pub(crate) fn message(
     Ok(())
 }
 
-/// A signal for everything in the instance that waits for it.
+/// A signal that was sent to everybody, for everything in the instance that waits for it.
 pub(crate) fn signal(
     ctx: &mut Ctx<'_>,
     name: &str,
     variables: &Variables,
 ) -> Result<(), Rejection> {
-    if catch::listeners(ctx, name).is_empty() {
+    if signal::listeners(ctx.model, ctx.state(), name, Origin::Broadcast).is_empty() {
         return Err(Rejection::SignalNotAwaited { name: name.to_owned() });
     }
     check_variables(ctx, Place::PROCESS, variables)?;
-    catch::signal(ctx, name, variables);
+    signal::deliver(ctx, name, variables, Origin::Broadcast);
     Ok(())
 }

@@ -1,17 +1,48 @@
-//! Finds the times at which a cron expression fires, in UTC. It checks day after day, up to the
-//! last possible year, so the search also ends if the expression never fires.
+//! Finds the times at which a cron expression fires in a time zone. It checks day after day, up to
+//! the last possible year, so the search also ends if the expression never fires.
+//!
+//! A time that a change of the clocks skips fires later by that change. A time that comes twice fires
+//! the first time only, unless the expression fires in every hour.
 
 use bpmn::{Cron, DayOfMonth, DayOfWeek};
-use jiff::Timestamp;
 use jiff::civil::{Date, DateTime, Time};
-use jiff::tz::TimeZone;
+use jiff::tz::{AmbiguousOffset, TimeZone};
+use jiff::{SignedDuration, Timestamp};
 
+use super::iso;
 use crate::key::Millis;
 
+/// No clocks are changed by more than this.
+const CLOCK_CHANGE_MAX: SignedDuration = SignedDuration::from_hours(2);
+
 /// The first firing after a moment. None if there is none any more.
-pub(crate) fn next(cron: &Cron, after: Millis) -> Option<Millis> {
-    let start = i64::try_from(after.0 / 1_000).ok()?.checked_add(1)?;
-    let start = Timestamp::from_second(start).ok()?.to_zoned(TimeZone::UTC).datetime();
+pub(super) fn next(cron: &Cron, zone: &TimeZone, after: Millis) -> Option<Millis> {
+    let after = Timestamp::from_second(i64::try_from(after.0 / 1_000).ok()?).ok()?;
+    // Around a change of the clocks, an earlier local time can be a later moment.
+    let around =
+        [after.checked_sub(CLOCK_CHANGE_MAX).ok()?, after.checked_add(CLOCK_CHANGE_MAX).ok()?];
+    let mut clock = around.map(|it| zone.to_offset(it)).into_iter().min()?.to_datetime(after);
+    let is_hourly = (0..24).all(|hour| cron.hours.has(hour));
+    let mut first: Option<Timestamp> = None;
+    while let Some(found) = next_on_the_clock(cron, clock) {
+        let time = zone.to_ambiguous_timestamp(found);
+        let again = match time.offset() {
+            AmbiguousOffset::Fold { .. } if is_hourly => time.later().ok(),
+            _ => None,
+        };
+        let moments = time.compatible().ok().into_iter().chain(again);
+        first = moments.filter(|it| *it > after).chain(first).min();
+        if first.is_some() && !time.is_ambiguous() {
+            break;
+        }
+        clock = found;
+    }
+    iso::millis(first?)
+}
+
+/// The first local time after this one that fits.
+fn next_on_the_clock(cron: &Cron, after: DateTime) -> Option<DateTime> {
+    let start = after.checked_add(SignedDuration::from_secs(1)).ok()?;
     let mut date = start.date();
     let mut from = start.time();
     loop {
@@ -26,16 +57,11 @@ pub(crate) fn next(cron: &Cron, after: Millis) -> Option<Millis> {
         } else if is_day(cron, date)
             && let Some(time) = first_time(cron, from)
         {
-            return millis(date.to_datetime(time));
+            return Some(date.to_datetime(time));
         }
         date = date.tomorrow().ok()?;
         from = Time::midnight();
     }
-}
-
-fn millis(at: DateTime) -> Option<Millis> {
-    let at = at.to_zoned(TimeZone::UTC).ok()?.timestamp();
-    u64::try_from(at.as_millisecond()).ok().map(Millis)
 }
 
 /// Days, months and clock times are never negative.
@@ -122,7 +148,7 @@ mod tests {
         let mut at = NOW;
         let mut found = Vec::new();
         while found.len() < 3
-            && let Some(next) = next(&cron, at)
+            && let Some(next) = next(&cron, &TimeZone::UTC, at)
         {
             let zoned = Timestamp::from_millisecond(next.0 as i64).unwrap();
             found.push(zoned.to_string());

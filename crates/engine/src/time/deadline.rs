@@ -14,8 +14,9 @@ use crate::event::{
     AssignedHow, Automatic, IncidentCode, ItemChange, ItemChanged, Purpose, TimerArmed, TimerFired,
 };
 use crate::instance::WorkItem;
-use crate::key::{LocalId, Millis};
+use crate::key::LocalId;
 use crate::people::{self, Opening, Seat};
+use crate::time::schedule::Schedule;
 use crate::time::timer;
 use crate::{REJECT, approval, is_refusal};
 
@@ -33,9 +34,8 @@ pub(crate) fn arm(
         .map(|(index, it)| (Purpose::Deadline(index), due(ctx, branch, it)));
     let here = Some(ctx.element(element).position);
     let timeouts = ctx.model.definition().handlers.iter().enumerate().filter_map(|(index, it)| {
-        let schedule =
-            timer::schedule_of(ctx, branch, it.timer.as_ref().filter(|_| it.owner == here)?);
-        Some((Purpose::Timeout(index), schedule.map(|it| it.due)))
+        let timer = it.timer.as_ref().filter(|_| it.owner == here)?;
+        Some((Purpose::Timeout(index), timer::schedule_of(ctx, branch, timer)))
     });
     for (purpose, due) in deadlines.chain(timeouts).collect::<Vec<_>>() {
         arm_one(ctx, task, branch, element, purpose, due);
@@ -48,10 +48,10 @@ fn arm_one(
     branch: LocalId,
     element: ElementIndex,
     purpose: Purpose,
-    due: Result<Millis, (IncidentCode, String)>,
+    due: Result<Schedule, (IncidentCode, String)>,
 ) {
     match due {
-        Ok(due) => {
+        Ok(Schedule { due, every, .. }) => {
             let (timer, at) = (ctx.next_id(), ctx.now);
             timer::arm(
                 ctx,
@@ -62,7 +62,7 @@ fn arm_one(
                     host: Some(task),
                     due,
                     repeats_left: Some(0),
-                    every: None,
+                    every,
                     purpose,
                     at,
                 },
@@ -79,16 +79,13 @@ fn due(
     ctx: &Ctx<'_>,
     branch: LocalId,
     deadline: &Deadline,
-) -> Result<Millis, (IncidentCode, String)> {
+) -> Result<Schedule, (IncidentCode, String)> {
     let after = text(ctx, branch, &deadline.after)
         .map_err(|message| (IncidentCode::ExpressionFailed, message))?;
-    let calendar = &ctx.library.directory().calendar;
-    let due = if deadline.business_time && timer::is_duration(&after) {
-        timer::span(&after).and_then(|span| calendar.due(ctx.now, &span))
-    } else {
-        timer::date_or_duration(&after, ctx.now, calendar)
-    };
-    due.map_err(|message| (IncidentCode::TimerInvalid, message))
+    timer::read(ctx, |present| match deadline.business_time {
+        true => present.once_in_business_time(&after),
+        false => present.once(&after),
+    })
 }
 
 /// A deadline has passed. The caller has checked that its timer is open and due.

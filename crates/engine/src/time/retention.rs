@@ -2,7 +2,7 @@
 
 use bpmn::{FOREVER, Policies};
 
-use super::timer;
+use super::{iso, schedule};
 use crate::key::Millis;
 
 /// Every instance stays this long, so that a caller who waits for its end can read it.
@@ -27,14 +27,14 @@ impl Retention {
     /// True if a text says how long instances are kept.
     #[must_use]
     pub fn is_valid(text: &str) -> bool {
-        text == FOREVER || (text.starts_with('P') && timer::span(text).is_ok())
+        text == FOREVER || (text.starts_with('P') && iso::span(text).is_ok())
     }
 
     /// True if an instance may be removed now. It stays at least as long as it can be revoked.
     #[must_use]
     pub fn is_over(&self, finished_at: Millis, now: Millis) -> bool {
         let has_passed =
-            |time: &str| timer::after_duration(time, finished_at).is_ok_and(|end| end.due < now);
+            |time: &str| schedule::after_duration(time, finished_at).is_ok_and(|end| end.due < now);
         self.keep != FOREVER
             && has_passed(&self.keep)
             && has_passed(KEEP_MIN)

@@ -1,14 +1,14 @@
 //! Timers of start events, which fire before any instance is there.
 
 use engine::mailbox::{StartTimer, next_firing, timers_of};
-use engine::{Limits, Millis};
+use engine::{Calendar, LEVEL, Limits, Millis};
 
 use crate::support::{EPOCH, model};
 
 /// The timers of the start events of a process, as they fire from `now` on.
 fn timers(start: &str, now: Millis) -> Result<Vec<StartTimer>, String> {
     let model = model(&format!("start t {start} -> e\nend e"));
-    let found = timers_of(&model, &Limits::default(), now);
+    let found = timers_of(&model, &Limits::default(), now, &Calendar::default(), LEVEL);
     found.map_err(|problems| problems[0].message.clone())
 }
 

@@ -133,7 +133,8 @@ impl Tracer<'_> {
                     }
                 };
                 let (branch, due_at_ms) = (Some(it.branch.0), Some(millis(it.due)));
-                TraceEntry { branch, due_at_ms, ..self.at_place(it.timer, kind) }
+                let time_zone = it.time_zone().map(str::to_owned);
+                TraceEntry { branch, due_at_ms, time_zone, ..self.at_place(it.timer, kind) }
             }
             WaitEvent::TimerFired(it) => self.at_place(it.timer, "timer.fired"),
             WaitEvent::SubscriptionOpened(it) => {

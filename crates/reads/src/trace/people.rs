@@ -73,6 +73,10 @@ impl Tracer<'_> {
                 due_at_ms: Some(millis(it.follow_up)),
                 ..self.at_place(it.task, "task.follow_up_set")
             },
+            TaskEvent::ZoneUsed(it) => TraceEntry {
+                time_zone: Some(it.zone.clone()),
+                ..self.at_place(it.task, "task.zone_used")
+            },
             TaskEvent::Named(it) => self.at_place(it.task, "task.named"),
             TaskEvent::SkipFailed(it) => TraceEntry {
                 message: Some(it.reason.clone()),

@@ -122,7 +122,8 @@ pub(crate) fn source(value: &MappingSource) -> String {
             format!("[{}]", items.iter().map(source).collect::<Vec<_>>().join(", "))
         }
         MappingSource::Map(entries) => {
-            let entries = entries.iter().map(|(key, value)| format!("{key}: {}", source(value)));
+            let entries =
+                entries.iter().map(|(key, value)| format!("{}: {}", short(key), source(value)));
             format!("{{{}}}", entries.collect::<Vec<_>>().join(", "))
         }
     }

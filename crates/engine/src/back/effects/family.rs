@@ -139,7 +139,10 @@ fn commands<'a>(
 fn may_drop(news: &ChildNews) -> bool {
     match news {
         ChildNews::Finished { outcome, .. } => outcome.class != OutcomeClass::Completed,
-        ChildNews::Returned { .. } | ChildNews::Error { .. } | ChildNews::Escalation { .. } => true,
+        ChildNews::Returned { .. }
+        | ChildNews::Error { .. }
+        | ChildNews::Escalation { .. }
+        | ChildNews::Signal { .. } => true,
         ChildNews::NotStarted { .. } | ChildNews::Results { .. } | ChildNews::Worked => false,
     }
 }

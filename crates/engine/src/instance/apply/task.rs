@@ -21,6 +21,7 @@ impl Instance {
             TaskEvent::Unclaimed(unclaimed) => {
                 self.item_mut(unclaimed.task).data.assignee = None;
             }
+            TaskEvent::ZoneUsed(_) => {}
             TaskEvent::FollowUp(set) => {
                 self.activity_mut(set.task).follow_up = Some(set.follow_up);
             }

@@ -59,7 +59,7 @@ fn words(source: &MappingSource) -> String {
         }
         MappingSource::List(all) => format!("{:?}", Vec::from_iter(all.iter().map(words))),
         MappingSource::Map(all) => {
-            format!("{:?}", Vec::from_iter(all.iter().map(|(name, it)| (name, words(it)))))
+            format!("{:?}", Vec::from_iter(all.iter().map(|(name, it)| (written(name), words(it)))))
         }
     }
 }

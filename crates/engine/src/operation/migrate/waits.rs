@@ -290,7 +290,7 @@ fn awaited(model: &Model, element: &Element) -> Vec<String> {
     let words = triggers.iter().map(|trigger| match trigger {
         Trigger::Message(it) => message(it),
         Trigger::Timer(it) => format!("time {}", time(it)),
-        Trigger::Signal { name } => format!("signal {}", written(name)),
+        Trigger::Signal { name, .. } => format!("signal {}", written(name)),
         Trigger::Condition { condition, .. } => format!("condition {}", condition.source),
         _ => String::new(),
     });

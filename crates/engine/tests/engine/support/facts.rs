@@ -142,6 +142,7 @@ fn task(driver: &Driver, event: &TaskEvent) -> String {
         TaskEvent::Unclaimed(TaskUnclaimed { task, user }) => {
             format!("task #{task} given back by {user}")
         }
+        TaskEvent::ZoneUsed(it) => format!("task #{} has its dates in {}", it.task, it.zone),
         TaskEvent::FollowUp(TaskFollowUp { task, follow_up }) => {
             format!("task #{task} follow-up at {}", since(*follow_up))
         }
@@ -254,12 +255,14 @@ fn job(driver: &Driver, event: &JobEvent) -> String {
 
 fn wait(driver: &Driver, event: &WaitEvent) -> String {
     match event {
-        WaitEvent::TimerArmed(TimerArmed { timer, element, due, purpose, .. }) => {
+        WaitEvent::TimerArmed(armed @ TimerArmed { timer, element, due, purpose, .. }) => {
+            let zone = armed.time_zone().filter(|it| *it != "UTC");
+            let zone = zone.map(|it| format!(" in {it}")).unwrap_or_default();
             let purpose = match purpose {
                 Purpose::Event => String::new(),
                 other => format!(" {other:?}"),
             };
-            format!("timer #{timer} {}{purpose} at {}", node(driver, *element), since(*due))
+            format!("timer #{timer} {}{purpose} at {}{zone}", node(driver, *element), since(*due))
         }
 
         WaitEvent::TimerFired(TimerFired { timer, .. }) => format!("timer #{timer} fired"),
@@ -515,6 +518,9 @@ fn parcel_text(parcel: &Parcel) -> String {
             ChildNews::Returned { to, .. } => format!("tell {parent}: returned to {to}"),
             ChildNews::NotStarted { message } => format!("tell {parent}: {message}"),
             ChildNews::Results { variables } => format!("tell {parent}: has{}", names(variables)),
+            ChildNews::Signal { name, variables } => {
+                format!("tell {parent}: signal {name}{}", names(variables))
+            }
             ChildNews::Worked => format!("tell {parent}: worked"),
         },
         Parcel::Message { name, correlation_key, variables, time_to_live_ms } => format!(

@@ -339,7 +339,7 @@ fn id_of(driver: &Driver, word: &str) -> Result<LocalId, String> {
 }
 
 /// `finished`, with `class=` and `outcome=` if it did not complete, `error=CODE`, `escalation=CODE`, `has`, `worked`,
-/// `not-started`.
+/// `signal=NAME`, `not-started`.
 fn news(words: &[&str], variables: Variables) -> Result<ChildNews, String> {
     let get = |name: &str| words.iter().find_map(|word| word.strip_prefix(name)?.strip_prefix('='));
     if let Some(code) = get("error") {
@@ -348,6 +348,9 @@ fn news(words: &[&str], variables: Variables) -> Result<ChildNews, String> {
     }
     if let Some(code) = get("escalation") {
         return Ok(ChildNews::Escalation { code: code.to_owned(), variables });
+    }
+    if let Some(name) = get("signal") {
+        return Ok(ChildNews::Signal { name: name.to_owned(), variables });
     }
     if let Some(to) = get("returned") {
         let operator = get("user").unwrap_or("anna").to_owned();
