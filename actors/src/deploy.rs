@@ -7,6 +7,7 @@
 //! revision.
 
 mod check;
+mod linked;
 mod directory;
 mod receivers;
 
@@ -18,6 +19,7 @@ use engine::{Applied, DefinitionRow, Deploy, Digest, DraftChange, KeptChange, Pa
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tokio::sync::oneshot;
 
+pub use self::directory::decide_directory;
 use crate::admission::Permit;
 use crate::context::{Answered, Context, Outcome};
 use crate::decisions::bundled;
@@ -165,7 +167,7 @@ async fn store_new(
     let store = context.ports.store.as_ref();
     let now = context.now();
     let resources = bundled(&context.options.decisions, resources);
-    let candidates = check::check(context, &resources, now)?;
+    let (resources, candidates) = linked::checked(context, &resources, now)?;
     let (names, contents): (Vec<String>, Vec<Vec<u8>>) = resources.into_iter().unzip();
     let mut contents: Vec<Option<Vec<u8>>> = contents.into_iter().map(Some).collect();
     let mut deployed = Vec::new();

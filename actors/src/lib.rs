@@ -19,6 +19,7 @@ mod size;
 mod lease;
 mod models;
 pub mod decisions;
+pub mod forms;
 mod unstored;
 mod words;
 mod library;
@@ -35,6 +36,7 @@ mod effect;
 mod mailbox;
 
 pub use cause::SpanCause;
+pub use deploy::decide_directory;
 pub use encoding::MailReply;
 pub use failure::rejected;
 pub use figures::Figures;

@@ -104,6 +104,12 @@ test('people, a file and the calendar are kept', async t => {
   await click(page, 'Import');
   await sees(page, '1,200 new or changed');
   await click(page.getByRole('dialog'), 'Close');
+  await click(page, 'Import…');
+  await file('工号;姓名\nlin;林一诺\n');
+  await click(page, 'Import');
+  await sees(page, 'department: sales → (none)');
+  await click(page.getByRole('dialog'), 'Cancel');
+  assert.equal((await person('lin')).department, 'sales');
   await page.getByLabel('Search').fill('person 999');
   await sees(page, 'Person 999');
 

@@ -38,13 +38,9 @@ pub(super) async fn change(context: &Context, asked: DirectoryAsk) -> Outcome {
         }
     };
     check_handlers(context, &edit)?;
-    let decided = directory.change(&edit, context.now()).map_err(too_much)?;
-    let Some(change) = decided else {
+    let Some(change) = decide_directory(&directory, edit, context.now())? else {
         return Ok(answered(None, &directory, (0, 0), None));
     };
-    if let Some(many) = directory.removes_too_many(&edit, &change) {
-        return Err(removes_many(&many));
-    }
     let circle = match directory.new_circle(&change) {
         Some(message) if refuses_circle => return Err(Failure::Invalid { message }),
         circle => circle,
@@ -55,6 +51,22 @@ pub(super) async fn change(context: &Context, asked: DirectoryAsk) -> Outcome {
     let position = propose(context, change).await?;
     let directory = context.ports.store.directory().map_err(failure::unreadable)?;
     Ok(answered(Some(position), &directory, (written, removed), circle))
+}
+
+/// The change that an edit makes. None if the directory would stay the same.
+///
+/// # Errors
+/// If the directory would get too large, or would lose too much.
+pub fn decide_directory(
+    directory: &Directory,
+    edit: DirectoryEdit,
+    now: Millis,
+) -> Result<Option<DirectoryChange>, Failure> {
+    let change = directory.change(&edit, now).map_err(too_much)?;
+    match change.as_ref().and_then(|it| directory.removes_too_many(&edit, it)) {
+        Some(many) => Err(removes_many(&many)),
+        None => Ok(change),
+    }
 }
 
 fn check_handlers(context: &Context, edit: &DirectoryEdit) -> Result<(), Failure> {

@@ -19,6 +19,8 @@ use crate::messages::DistributeMsg;
 use crate::ports::{Shared, StoreError};
 use crate::request::Install;
 
+/// A change of a larger directory goes to one partition after another, because each holds copies of it.
+const PEOPLE_AT_ONCE_MAX: usize = 10_000;
 /// Most definitions in one note that every partition has them.
 const NOTED_MAX: usize = 1_000;
 
@@ -145,7 +147,15 @@ impl State {
                 install_missing(self.context.clone(), partition, missing)
             })
             .collect();
-        let inflight_max = self.context.options.installs_inflight_max.max(1);
+        let is_large = pending.iter().any(|it| matches!(it, Shared::Directory { .. }))
+            && self
+                .context
+                .ports
+                .store
+                .directory()
+                .is_ok_and(|it| it.people.len() > PEOPLE_AT_ONCE_MAX);
+        let inflight_max =
+            if is_large { 1 } else { self.context.options.installs_inflight_max.max(1) };
         let mut done = stream::iter(tasks).buffer_unordered(inflight_max);
         let mut results = Vec::new();
         while let Some((partition, shared)) = done.next().await {

@@ -8,7 +8,7 @@ import { all, isLine, isNode, parse, processOf, titleOf } from '../diagram/model
 import { toast, toastProblem } from '../kit/dialog';
 import { Icon } from '../kit/icons';
 import { capOf, useKeys } from '../kit/keys';
-import { Tabs, Waiting } from '../kit/parts';
+import { Empty, Tabs, Waiting } from '../kit/parts';
 import { go } from '../route';
 import { count, joined, t } from '../words';
 import { Compare } from './compare';
@@ -25,6 +25,9 @@ export interface Dropped {
   bytes: ArrayBuffer;
   xml: string;
   isDecision: boolean;
+  isForm: boolean;
+  /** The server unpacks it. */
+  isArchive: boolean;
   /** Of its first process or decision. */
   key?: string;
 }
@@ -39,6 +42,8 @@ export async function read(file: File): Promise<Dropped> {
     bytes,
     xml,
     isDecision,
+    isForm: /\.form$/i.test(file.name) || xml.trimStart().startsWith('{'),
+    isArchive: xml.startsWith('PK\x03\x04'),
     key: (isDecision ? all(parsed, 'decision')[0] : processOf(parsed))?.id,
   };
 }
@@ -52,6 +57,7 @@ function deploy(files: Dropped[], isDry: boolean) {
 const resultsOf = (reply?: DeployReply) => [
   ...(reply?.definitions.map(it => ({ ...it, isDecision: false })) ?? []),
   ...(reply?.decisions.map(it => ({ ...it, key: it.id, isDecision: true })) ?? []),
+  ...(reply?.forms.map(it => ({ ...it, key: it.id, name: null, isDecision: false, isForm: true })) ?? []),
 ];
 
 /** Errors first. A notice about a whole file comes with each process in it, and counts once. */
@@ -74,7 +80,11 @@ function marksOf(findings: Finding[], files: Dropped[]): Mark[] {
     // A timer or a field has no shape, but the node around it has.
     let shape: Element | null | undefined = parsed.get(it.resource)?.getElementById(it.element ?? '');
     while (shape && !isNode(shape) && !isLine(shape)) shape = shape.parentElement;
-    const place = [files.length > 1 && it.resource, shape ? titleOf(shape) : it.element, `${it.line}:${it.column}`];
+    const place = [
+      (files.length > 1 || files[0].isArchive) && it.resource,
+      shape ? titleOf(shape) : it.element,
+      `${it.line}:${it.column}`,
+    ];
     const words = (
       <>
         <p class="strong">{sentence(it.message)}</p>
@@ -127,12 +137,22 @@ function Findings({
   useEffect(() => void (choice.chosen && onFile(resourceOf(choice.chosen))), [choice.chosen]);
   return (
     <>
-      <Picture
-        xml={file.xml}
-        of={file.isDecision ? { isDecision: true } : file}
-        marks={marks.filter(it => resourceOf(it) === file.name)}
-        {...choice}
-      />
+      {file.isForm ? (
+        <Empty title={t('A form of Camunda', 'Camunda 表单')}>
+          {t('It is shown at the nodes that link it.', '它会显示在引用它的节点上。')}
+        </Empty>
+      ) : file.isArchive ? (
+        <Empty title={t('A ZIP archive', 'ZIP 压缩包')}>
+          {t('The models in it are shown once they are deployed.', '其中的模型在部署后显示。')}
+        </Empty>
+      ) : (
+        <Picture
+          xml={file.xml}
+          of={file.isDecision ? { isDecision: true } : file}
+          marks={marks.filter(it => resourceOf(it) === file.name)}
+          {...choice}
+        />
+      )}
       <Cards marks={marks} label={t('Findings', '检查结果')} {...choice} />
     </>
   );
@@ -152,7 +172,7 @@ function useDeployment(files: Dropped[], onDone: () => void) {
       const names = joined(results.map(it => `${it.name ?? it.key} v${it.version}`));
       toast({ words: t(`Deployed: ${names}`, `已部署：${names}`) });
       ownChanges.value++;
-      go(pathOf(results[0]));
+      if (!('isForm' in results[0])) go(pathOf(results[0]));
       onDone();
     } catch (error) {
       toastProblem(error);
@@ -165,7 +185,7 @@ function useDeployment(files: Dropped[], onDone: () => void) {
 
 export function Draft({ files, shelf, onClose }: { files: Dropped[]; shelf: Deployed[]; onClose(): void }) {
   const { reply, problem, created, isReady, submit } = useDeployment(files, onClose);
-  const [name, setName] = useState(files[0].name);
+  const [name, setName] = useState((files.find(it => !it.isForm) ?? files[0]).name);
   const [against, setAgainst] = useState<number>();
   const file = files.find(it => it.name === name) ?? files[0];
   const deployed = shelf.find(it => isSame(it, { key: '', ...file }));

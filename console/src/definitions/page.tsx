@@ -115,7 +115,9 @@ function useDrop() {
     onDragLeave: () => setOver(false),
     onDrop: (event: DragEvent) => (event.preventDefault(), setOver(false), take([...event.dataTransfer!.files])),
   };
-  const input = <input ref={field} type="file" accept=".bpmn,.dmn,.xml" multiple hidden onChange={onChange} />;
+  const input = (
+    <input ref={field} type="file" accept=".bpmn,.dmn,.form,.xml,.zip" multiple hidden onChange={onChange} />
+  );
   return { draft, isOver, handlers, input, choose: () => field.current!.click(), close: () => setDraft(undefined) };
 }
 

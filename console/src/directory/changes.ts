@@ -8,7 +8,7 @@ export type Person = Schema['Person'];
 export async function importFile(content: Blob | string, type: string, query: Record<string, string>) {
   const init = { method: 'POST', headers: { 'content-type': type }, body: content };
   const reply = await send<Schema['ChangeDirectoryReply']>(`/v1/directory?${new URLSearchParams(query)}`, init);
-  ownChanges.value++;
+  if (!query.dry_run) ownChanges.value++;
   return reply;
 }
 

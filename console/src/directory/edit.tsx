@@ -1,15 +1,14 @@
-// The dialogs of those who keep the directory: a person, a department, and a whole file.
+// The dialogs of those who keep the directory: a person and a department.
 
 import { useState } from 'preact/hooks';
 import { change, get, type Schema } from '../api/client';
 import { nameOf } from '../api/known';
-import { Asking, Entry, listIn, refusal, Telling, textIn } from '../kit/asking';
-import { openDialog } from '../kit/dialog';
-import { Labelled, Note } from '../kit/parts';
+import { Asking, Entry, listIn, refusal, textIn } from '../kit/asking';
+import { Labelled } from '../kit/parts';
 import { Picker } from '../kit/picker';
 import { go } from '../route';
-import { number, t } from '../words';
-import { changed, ifAny, importFile, readPerson, write, type Person } from './changes';
+import { t } from '../words';
+import { changed, ifAny, readPerson, write, type Person } from './changes';
 
 export const CHANNELS = {
   mail: t('Mail', '邮件'),
@@ -184,62 +183,6 @@ export function EditDepartment({ department }: { department?: Schema['Department
         />
         <One label={t('Leader', '负责人')} name="leader" value={department?.leader} />
       </div>
-    </Asking>
-  );
-}
-
-const NOTICES_MAX = 20;
-
-export function Import() {
-  const [replaces, setReplaces] = useState(false);
-  const act = async (fields: FormData) => {
-    const file = fields.get('file') as File;
-    const query = { resource: file.name, replace: String(replaces), removes_max: textIn(fields, 'removes_max') || '0' };
-    const { written, removed, people, departments, notices } = await importFile(
-      file,
-      /\.csv$/i.test(file.name) ? 'text/csv' : 'application/json',
-      query,
-    );
-    openDialog(
-      <Telling title={t(`${file.name} is imported`, `已导入${file.name}`)}>
-        <p>
-          {t(
-            `${number(written)} new or changed, ${number(removed)} removed. People now: ${number(people)}; departments: ${number(departments)}.`,
-            `新增或修改${number(written)}项，删除${number(removed)}项。现有${number(people)}人、${number(departments)}个部门。`,
-          )}
-        </p>
-        {notices.length > 0 && (
-          <Note tone="ga">
-            {notices.slice(0, NOTICES_MAX).map(it => (
-              <p>{it}</p>
-            ))}
-            {notices.length > NOTICES_MAX && '…'}
-          </Note>
-        )}
-      </Telling>,
-    );
-  };
-  return (
-    <Asking title={t('Import a file', '导入文件')} confirm={t('Import', '导入')} destroys={replaces} act={act}>
-      <p class="q">
-        {t(
-          'Each entry of the file replaces the one with its id. If anything is wrong, nothing is imported. A CSV file begins with the names of its columns:',
-          '文件中的每一项替换同一标识的原有内容；只要有错误，就不导入任何内容。CSV文件的第一行是列名：',
-        )}
-      </p>
-      <p class="verbatim">{'kind,id,name,department,leader,groups\nperson,ann,Ann Lee,sales,bob,clerks;board'}</p>
-      <Labelled label={t('JSON or CSV, in UTF-8', 'JSON或CSV，UTF-8编码')}>
-        <input class="in" type="file" name="file" accept=".json,.csv" required />
-      </Labelled>
-      <label class="ticked">
-        <input type="checkbox" checked={replaces} onChange={it => setReplaces(it.currentTarget.checked)} />
-        {t('Remove people and departments that are not in the file', '删除文件中没有的人员和部门')}
-      </label>
-      {replaces && (
-        <Labelled label={t('How many may be removed, if more than a tenth', '超过十分之一时，最多允许删除的数量')}>
-          <input class="in" type="number" min={0} name="removes_max" />
-        </Labelled>
-      )}
     </Asking>
   );
 }

@@ -12,7 +12,8 @@ import { Empty, Search, Tabs, Waiting } from '../kit/parts';
 import { go, parameter, setParameters, useTitle } from '../route';
 import { number, t } from '../words';
 import { Calendar } from './calendar';
-import { EditDepartment, EditPerson, Import, personPath } from './edit';
+import { EditDepartment, EditPerson, personPath } from './edit';
+import { Import } from './import';
 import { PersonPane } from './person';
 import { Departments, Groups, NARROWING, People } from './tables';
 

@@ -69,7 +69,7 @@ pub fn read(setting: &str, file: &Path) -> Result<Option<String>, String> {
     }
     let text = std::fs::read_to_string(file)
         .map_err(|error| format!("the file of {setting} can't be read: {error}"))?;
-    match text.trim() {
+    match text.trim_start_matches('\u{feff}').trim() {
         "" => Err(format!("the file of {setting} is empty")),
         text => Ok(Some(text.to_owned())),
     }

@@ -1,8 +1,15 @@
 //! Converts people and departments between the API, files and the directory.
 
 mod calendar;
-mod csv;
 mod file;
+mod json;
+mod staff;
+mod columns;
+mod cells;
+mod names;
+pub(crate) mod plan;
+#[cfg(test)]
+mod tests;
 
 use actors::request::Finding;
 use engine::{Absence, Department, Millis, Person};
@@ -11,10 +18,32 @@ use proto::v1;
 use reads::convert;
 
 pub(crate) use self::calendar::calendar;
-pub(crate) use self::file::read;
+pub(crate) use self::file::{Asked, read};
 
 /// Most findings in one reply.
 const FINDINGS_MAX: usize = 1_000;
+/// Most ids in a message.
+const LISTED_MAX: usize = 10;
+
+impl Asked {
+    /// Gives the names of a table their ids, and notes what its missing columns would empty.
+    pub(crate) fn compare(&mut self, stored: &engine::Directory) -> Result<(), Vec<Finding>> {
+        if let Some(origin) = self.origin.take() {
+            self.notices.extend(names::resolve(&mut self.edit, &origin, stored)?);
+            self.notices.extend(plan::losses(&self.edit, &origin, stored));
+        }
+        Ok(())
+    }
+}
+
+/// The first of these ids, and how many more there are.
+fn listed(ids: &[impl AsRef<str>]) -> String {
+    let first = Vec::<&str>::from_iter(ids.iter().take(LISTED_MAX).map(AsRef::as_ref)).join(", ");
+    match ids.len().saturating_sub(LISTED_MAX) {
+        0 => first,
+        more => format!("{first} and {more} more"),
+    }
+}
 
 /// A person in the form of the directory, with the id.
 pub(crate) fn person_of(person: v1::Person) -> (String, Person) {

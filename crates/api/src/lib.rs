@@ -10,6 +10,7 @@ pub mod backend;
 mod check;
 pub mod orders;
 mod cursor;
+mod input;
 mod directory;
 pub mod error;
 #[cfg(test)]

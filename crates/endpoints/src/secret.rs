@@ -39,7 +39,7 @@ impl SecretSource {
                 std::env::var(env).map_err(|_| format!("the variable {env} is not set"))?
             }
         };
-        let text = text.trim();
+        let text = text.trim_start_matches('\u{feff}').trim();
         if text.is_empty() || text.contains(char::is_control) {
             return Err("it must be one line that is not empty".to_owned());
         }

@@ -10,6 +10,7 @@ pub mod json;
 mod nearest_name;
 mod openapi;
 mod status;
+pub mod text;
 
 pub use nearest_name::{distance, near};
 pub use openapi::{comment, openapi};

@@ -14,6 +14,7 @@ mod failover;
 mod figure;
 mod fill;
 mod idle;
+mod import;
 mod inbox;
 mod jobs;
 mod lists;
@@ -128,6 +129,8 @@ enum What {
     Removal,
     /// Memory of waiting instances.
     Idle,
+    /// Memory of an import of 100,000 people, and the refusal of a longer list.
+    Import,
     /// Time until a fresh node serves.
     Ready,
     /// Time until a wiped node of three votes again, under load.
@@ -192,6 +195,7 @@ fn measure(what: What, options: &Options) -> Result<(), String> {
             What::Disk => disk::measure(options).await,
             What::Removal => removal::measure(options).await,
             What::Idle => idle::measure(options).await,
+            What::Import => import::measure(options).await,
             What::Ready => ready::measure(options).await,
             What::Rejoin => rejoin::measure(options).await,
         }

@@ -145,7 +145,12 @@ impl Servers {
 
     /// Resident memory of all servers, in MiB.
     pub(crate) fn resident_mib(&self) -> f64 {
-        self.children.iter().map(|child| resident_mib_of(child.id())).sum()
+        self.children.iter().map(|child| mib_of(child.id(), "VmRSS:")).sum()
+    }
+
+    /// The most resident memory that each server has had so far, together, in MiB.
+    pub(crate) fn peak_mib(&self) -> f64 {
+        self.children.iter().map(|child| mib_of(child.id(), "VmHWM:")).sum()
     }
 }
 
@@ -248,9 +253,9 @@ fn cpu_of(pid: u32) -> Duration {
     Duration::from_secs_f64(ticks / TICKS_PER_S)
 }
 
-fn resident_mib_of(pid: u32) -> f64 {
+fn mib_of(pid: u32, name: &str) -> f64 {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap_or_default();
+    let line = status.lines().find_map(|line| line.strip_prefix(name)).unwrap_or_default();
     let kib: f64 = line.trim().trim_end_matches("kB").trim().parse().unwrap_or(0.0);
     kib / 1024.0
 }

@@ -6,6 +6,7 @@ use proto::v1;
 use super::instance::lines;
 use super::{Answered, Methods, version};
 use crate::error::ApiError;
+use crate::input::models;
 use crate::{Api, check, cursor, reply};
 use reads::convert;
 use reads::queries::{
@@ -24,14 +25,21 @@ pub(super) fn methods(to: &mut Methods) {
 }
 
 async fn deploy(api: Api, request: v1::DeployRequest) -> Answered<v1::DeployReply> {
-    let (position, body) = api.ask(deployment(request)?).await?;
-    let AnswerBody::Deployed(deployed) = body else { return Err(reply::mismatch()) };
-    let is_process = |deployed: &Deployed| actors::decisions::id_of(&deployed.key).is_none();
+    let (resources, left_out) = models::unpacked(request.resources)?;
+    let (position, body) = api.ask(deployment(v1::DeployRequest { resources, ..request })?).await?;
+    let AnswerBody::Deployed(mut deployed) = body else { return Err(reply::mismatch()) };
+    if let Some(first) = deployed.first_mut() {
+        first.notices.extend(left_out);
+    }
+    let is_form = |deployed: &Deployed| actors::forms::id_of(&deployed.key).is_some();
+    let (forms, deployed): (Vec<_>, Vec<_>) = deployed.into_iter().partition(is_form);
+    let is_process = |deployed: &Deployed| actors::forms::is_process(&deployed.key);
     let (processes, decisions): (Vec<_>, Vec<_>) = deployed.into_iter().partition(is_process);
     Ok(v1::DeployReply {
         position,
         definitions: processes.into_iter().map(convert::deployed).collect(),
         decisions: decisions.into_iter().map(convert::deployed_decision).collect(),
+        forms: forms.into_iter().map(convert::form::deployed).collect(),
     })
 }
 
@@ -49,6 +57,7 @@ pub(super) fn deployment(request: v1::DeployRequest) -> Answered<Ask> {
     if bytes > check::MODEL_BYTES_MAX {
         return Err(ApiError::too_large("resources", bytes, check::MODEL_BYTES_MAX));
     }
+    models::check(&resources)?;
     let file = |resource: v1::Resource| {
         let name = check::id("resources.name", resource.name)?;
         if resource.content.is_empty() {

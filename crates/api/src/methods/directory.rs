@@ -1,18 +1,20 @@
 //! `quorate.v1.DirectoryService`: reading and changing the directory.
 
+use std::sync::Arc;
+
 use actors::request::{AnswerBody, Ask, DirectoryAsk, Finding};
 use engine::{ADMIN_GROUP, DirectoryEdit, problems_of_absences};
 use proto::v1;
 
 use super::{Answered, Methods};
 use crate::access::rows;
-use crate::directory::{self, finding};
+use crate::directory::{self, Asked, finding, plan};
 use crate::error::ApiError;
 use crate::{Api, check, cursor, reply};
-use reads::queries::{GetDepartment, GetPerson, ListDirectory};
+use reads::queries::{GetDepartment, GetDirectory, GetPerson, ListDirectory};
 
 pub(super) fn methods(to: &mut Methods) {
-    to.method(async |api, request| change(api, import(request)?).await)
+    to.method(import)
         .method(async |api, request| change(api, absences(request)?).await)
         .method(async |api, request: v1::RemovePersonRequest| {
             let removed_people = vec![check::id("person_id", request.person_id)?];
@@ -47,13 +49,53 @@ async fn change(api: Api, ask: Ask) -> Answered<v1::ChangeDirectoryReply> {
         people: changed.people,
         departments: changed.departments,
         notices: changed.notices,
+        changes: Vec::new(),
     })
 }
 
 /// Imports people and departments from a file. With `replace`, entries that are not in the file are
 /// removed, but not more than `removes_max` allows.
-fn import(request: v1::ImportDirectoryRequest) -> Answered<Ask> {
-    let v1::ImportDirectoryRequest { resource, content, format, replace, removes_max } = request;
+async fn import(
+    api: Api,
+    request: v1::ImportDirectoryRequest,
+) -> Answered<v1::ChangeDirectoryReply> {
+    let dry_run = request.dry_run;
+    let mut asked = aside(move || asked(request)).await?;
+    if dry_run || asked.origin.is_some() {
+        let (position, stored) = stored(&api).await?;
+        let shared = stored.clone();
+        let compare = move || asked.compare(&shared).map(|()| asked);
+        asked = aside(move || compare().map_err(ApiError::directory_invalid)).await?;
+        if dry_run {
+            let (Asked { edit, notices, .. }, now) = (asked, api.now()?);
+            let reply = aside(move || Ok(plan::dry_run(edit, &stored, now)?)).await?;
+            let notices = [notices, reply.notices].concat();
+            return Ok(v1::ChangeDirectoryReply { position, notices, ..reply });
+        }
+    }
+    let reply = change(api, Ask::Directory(DirectoryAsk::Edit(asked.edit))).await?;
+    Ok(v1::ChangeDirectoryReply { notices: [asked.notices, reply.notices].concat(), ..reply })
+}
+
+/// Does work that may take seconds, without holding up other requests.
+async fn aside<T: Send + 'static>(
+    work: impl FnOnce() -> Answered<T> + Send + 'static,
+) -> Answered<T> {
+    let done = tokio::task::spawn_blocking(work).await;
+    done.map_err(|error| ApiError::internal(format!("read the file: {error}")))?
+}
+
+/// The newest directory, from the memory of this node.
+async fn stored(api: &Api) -> Answered<(Option<v1::Position>, Arc<engine::Directory>)> {
+    let (newest, _) = api.read(ListDirectory { after: None, entries_max: 1 }, None).await?;
+    let consistency = v1::Consistency::Stale.into();
+    let own = v1::Freshness { consistency, at_least: Vec::from_iter(newest) };
+    api.read(GetDirectory {}, Some(own)).await
+}
+
+fn asked(request: v1::ImportDirectoryRequest) -> Answered<Asked> {
+    let v1::ImportDirectoryRequest { resource, content, format, replace, removes_max, .. } =
+        request;
     let bytes_max = check::DIRECTORY_BYTES_MAX;
     if content.len() > bytes_max {
         return Err(ApiError::too_large("the directory", content.len(), bytes_max));
@@ -68,7 +110,7 @@ fn import(request: v1::ImportDirectoryRequest) -> Answered<Ask> {
     }
     asked.edit.replace |= replace;
     asked.edit.removes_max = removes_max;
-    Ok(Ask::Directory(DirectoryAsk::Edit(asked.edit)))
+    Ok(asked)
 }
 
 fn muted(mut request: v1::MuteNoticesRequest) -> Answered<Ask> {
@@ -138,8 +180,8 @@ mod tests {
     use super::*;
     use crate::error::class_of;
 
-    fn file(content: &str) -> Answered<Ask> {
-        import(v1::ImportDirectoryRequest {
+    fn file(content: &str) -> Answered<Asked> {
+        asked(v1::ImportDirectoryRequest {
             resource: "people.json".into(),
             content: content.as_bytes().to_vec(),
             ..Default::default()
@@ -166,7 +208,7 @@ mod tests {
         assert!(refusal.findings.iter().all(|it| it.resource == "people.json" && it.line == 1));
         let large = vec![b' '; check::DIRECTORY_BYTES_MAX + 1];
         let large = v1::ImportDirectoryRequest { content: large, ..Default::default() };
-        let error = import(large).unwrap_err();
+        let error = asked(large).unwrap_err();
         assert_eq!(error.refusal().code, "TOO_LARGE");
     }
 

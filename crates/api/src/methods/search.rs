@@ -155,7 +155,7 @@ pub(super) fn search(
     let comparison = |text: &String| {
         FieldComparison::parse(text).ok_or_else(|| {
             ApiError::invalid(format!(
-                "`{text}` is no condition; write a name, one of = < <= > >=, and a value. Send each condition by itself, write numbers without commas, and put a value with such a sign in double quotes"
+                "`{text}` is no condition; write a name, one of = < <= > >=, and a value. Send each condition by itself, write numbers without commas or units and dates as in 2027-12-31, and put a value with such a sign in double quotes"
             ))
         })
     };

@@ -1,7 +1,6 @@
 //! The part of `quorate.v1.PreviewService` about files that are not deployed. These are reads, so they
 //! keep nothing.
 
-use actors::decisions;
 use actors::request::{AnswerBody, Deployed};
 use engine::{Case, Expectation, MoveKind, TrialMove, TriedStart};
 use proto::v1;
@@ -37,6 +36,7 @@ struct Sound {
 impl Sound {
     /// Checks files as a deployment does. Without files, the key names a deployed process.
     async fn of(api: &Api, key: Option<String>, resources: Vec<v1::Resource>) -> Answered<Self> {
+        let (resources, _) = crate::input::models::unpacked(resources)?;
         let files: Vec<_> =
             resources.iter().map(|it| (it.name.clone(), it.content.clone())).collect();
         let mut all: Vec<Deployed> = Vec::new();
@@ -47,7 +47,7 @@ impl Sound {
             };
             all = found;
         }
-        let first = all.iter().map(|it| &it.key).find(|it| decisions::id_of(it).is_none());
+        let first = all.iter().map(|it| &it.key).find(|it| actors::forms::is_process(it));
         let key = check::optional_id("definition_key", key)?.or(first.cloned());
         let key =
             key.ok_or_else(|| ApiError::invalid("send definition_key, or a file with a process"))?;

@@ -13,6 +13,15 @@ use super::{bytes, invalid, is_of_type, members};
 use crate::check;
 use crate::error::{ApiError, UNSUPPORTED_MEDIA_TYPE};
 
+/// Media type of an `.xlsx` file.
+const WORKBOOK: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
+/// Media types of a ZIP archive. The last one leaves it to the content.
+const ARCHIVES: [&str; 3] =
+    ["application/zip", "application/x-zip-compressed", "application/octet-stream"];
+/// Media types of a table. Browsers on Windows give the third to CSV.
+const TABLES: [&str; 4] =
+    ["text/csv", "text/tab-separated-values", "application/vnd.ms-excel", WORKBOOK];
+
 /// Largest body of an operation that receives files. None for all others.
 pub(crate) fn file_bytes_max(path: &str) -> Option<usize> {
     match path.rsplit('/').next()? {
@@ -45,10 +54,11 @@ pub(super) async fn read(
     }
     let format = if is_of_type(&request, &["application/json"]) {
         "json"
-    } else if is_of_type(&request, &["text/csv"]) {
+    } else if is_of_type(&request, &TABLES) || is_of_type(&request, &ARCHIVES) {
         "csv"
     } else {
-        let message = "send JSON with Content-Type: application/json, or CSV with text/csv";
+        let message = "send JSON with Content-Type: application/json, CSV with text/csv, or a workbook \
+            with application/octet-stream";
         return Err(ApiError::new(UNSUPPORTED_MEDIA_TYPE, message).into());
     };
     json::put(&mut message, "format", format).map_err(invalid)?;
@@ -90,14 +100,17 @@ async fn models(
         return Err(invalid(message));
     }
     let files = if is_form {
-        parts(request).await?
+        parts(request, bytes_max).await?
     } else if is_of_type(&request, &["application/json"]) {
         return json::fill(message, members(request, bytes_max).await?).map_err(invalid);
-    } else if is_of_type(&request, &["application/xml", "text/xml"]) {
+    } else if is_of_type(&request, &["application/xml", "text/xml"])
+        || is_of_type(&request, &ARCHIVES)
+    {
         let name = name.ok_or_else(|| invalid("name the file: /v1/definitions?resource=NAME"))?;
         vec![v1::Resource { name, content: bytes(request, bytes_max).await?.into() }]
     } else {
         let message = "the body must be a BPMN or DMN file, sent with Content-Type: application/xml, \
+            a ZIP archive of them, with application/zip, \
             several in JSON, with application/json, or several in a form, with multipart/form-data";
         return Err(ApiError::new(UNSUPPORTED_MEDIA_TYPE, message).into());
     };
@@ -107,9 +120,11 @@ async fn models(
 }
 
 /// The files of a form.
-async fn parts(request: Request) -> Result<Vec<v1::Resource>, Status> {
+async fn parts(request: Request, bytes_max: usize) -> Result<Vec<v1::Resource>, Status> {
     let broken = |error: String| invalid(format!("the form could not be read: {error}"));
-    let form = Multipart::from_request(request, &()).await;
+    let (head, body) = request.into_parts();
+    let body = bytes(Request::from_parts(head.clone(), body), bytes_max).await?;
+    let form = Multipart::from_request(Request::from_parts(head, body.into()), &()).await;
     let mut form = form.map_err(|error| broken(error.to_string()))?;
     let mut found = Vec::new();
     while let Some(part) = form.next_field().await.map_err(|error| broken(error.to_string()))? {
@@ -135,6 +150,8 @@ pub(super) fn describe(description: &mut serde_json::Value) {
         "description": "Answers as the deployment would, with every finding, and stores nothing" });
     deploy["parameters"] = json!([resource, dry_run]);
     deploy["requestBody"]["content"]["application/xml"] = text.clone();
+    let binary = json!({ "schema": { "type": "string", "format": "binary" } });
+    deploy["requestBody"]["content"]["application/zip"] = binary.clone();
     deploy["requestBody"]["content"]["multipart/form-data"] = form;
 
     let import = &mut description["paths"]["/v1/directory"]["post"];
@@ -143,6 +160,7 @@ pub(super) fn describe(description: &mut serde_json::Value) {
         parameter("replace", "boolean", "Removes whoever and whatever is not in the file"),
         parameter("removes_max", "integer", "How many `replace` may remove, if more than a tenth"),
         resource,
+        parameter("dry_run", "boolean", "Lists what the import would change, and changes nothing"),
     ]);
     let list = |of: &str| {
         let one = json!({ "$ref": format!("#/components/schemas/{of}") });
@@ -159,5 +177,5 @@ pub(super) fn describe(description: &mut serde_json::Value) {
         "calendar": { "$ref": "#/components/schemas/Calendar" },
     } });
     import["requestBody"]["content"] =
-        json!({ "application/json": { "schema": document }, "text/csv": text });
+        json!({ "application/json": { "schema": document }, "text/csv": text, WORKBOOK: binary });
 }

@@ -1,6 +1,7 @@
 //! REST: JSON over the gRPC services of this program. The `.proto` files define the paths and their
 //! parameters. So this module names no operation, except those whose bodies are not JSON.
 
+mod encoding;
 mod files;
 mod raw;
 pub(super) mod problem;
@@ -22,6 +23,7 @@ use proto::json;
 use proto::reflect::{DynamicMessage, MethodDescriptor};
 use tonic::{Code, Status};
 
+use self::encoding::Packing;
 pub(crate) use self::files::file_bytes_max;
 use self::problem::problem;
 use crate::check;
@@ -127,23 +129,27 @@ async fn members(
         return Err(ApiError::new(UNSUPPORTED_MEDIA_TYPE, message).into());
     }
     let body = bytes(request, bytes_max).await?;
-    match serde_json::from_slice(&body) {
+    match serde_json::from_slice(proto::text::unmarked(&body)) {
         Ok(serde_json::Value::Object(members)) => Ok(members),
         Ok(_) => Err(invalid("the body must be a JSON object")),
         Err(error) => Err(invalid(format!("the body is not valid JSON: {error}"))),
     }
 }
 
-/// The bytes of a body.
+/// The bytes of a body, unpacked.
 pub(super) async fn bytes(request: Request, bytes_max: usize) -> Result<Bytes, Status> {
+    let packing = Packing::of(request.headers())?;
     let read = Bytes::from_request(request, &()).await;
-    read.map_err(|rejection| match rejection.status().as_u16() {
+    let body = read.map_err(|rejection| match rejection.status().as_u16() {
         413 => {
             let message = format!("the body is larger than {bytes_max} bytes");
             ApiError::new(TOO_LARGE, message).into()
         }
         _ => invalid(format!("the body could not be read: {rejection}")),
-    })
+    })?;
+    let Some(packing) = packing else { return Ok(body) };
+    let unpacked = tokio::task::spawn_blocking(move || packing.unpack(&body, bytes_max)).await;
+    Ok(unpacked.map_err(|error| broken(error.to_string()))??)
 }
 
 /// True if the body has one of these media types.

@@ -42,7 +42,9 @@ fn ask(what: &str) -> Result<String, Failure> {
     } else {
         std::io::stdin().lines().next()
     };
+    // PowerShell puts a byte order mark before what it pipes.
     line.and_then(Result::ok)
+        .map(|line| line.trim_start_matches('\u{feff}').to_owned())
         .ok_or_else(|| Failure::Usage(format!("the {what} is missing on standard input")))
 }
 

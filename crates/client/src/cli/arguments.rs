@@ -14,9 +14,11 @@ const DURATION_MAX: Duration = Duration::from_secs(3_660 * 24 * 60 * 60);
 /// Most bytes that a server takes as the name of a file.
 const NAME_BYTES_MAX: usize = 256;
 
-/// The variables in the arguments. If a name comes twice, the later value counts.
+/// The variables in the arguments. If a name comes twice, the later value counts. For the names in
+/// `texts`, a number, `true` or `false` is taken as the text that was typed.
 pub(super) fn variables_of<'a>(
     arguments: impl IntoIterator<Item = &'a String>,
+    texts: &[String],
 ) -> Result<Variables, Failure> {
     let mut variables = Variables::new();
     for argument in arguments {
@@ -33,7 +35,15 @@ pub(super) fn variables_of<'a>(
                 format!("variable `{argument}`: write NAME=VALUE, such as amount=120 or who=ann");
             return Err(Failure::Usage(message));
         };
-        variables.insert(name.to_owned(), value(name, text)?);
+        let value = match value(name, text)? {
+            Value::Number(_) | Value::Bool(_)
+                if texts.iter().any(|it| it == name) && !text.starts_with('@') =>
+            {
+                text.into()
+            }
+            value => value,
+        };
+        variables.insert(name.to_owned(), value);
     }
     Ok(variables)
 }
@@ -60,9 +70,15 @@ fn value(name: &str, text: &str) -> Result<Value, Failure> {
 }
 
 fn json_file(file: &str) -> Result<Value, Failure> {
-    let text = read_file(Path::new(file))?;
-    serde_json::from_slice(&text)
-        .map_err(|problem| Failure::Usage(format!("{file} is not JSON: {problem}")))
+    json_of(file, &read_text(Path::new(file))?)
+}
+
+/// The text of a file named on the command line, however Windows has saved it.
+pub(super) fn read_text(file: &Path) -> Result<String, Failure> {
+    let content = read_file(file)?;
+    let decoded = proto::text::decode(&content)
+        .map_err(|problem| Failure::Usage(format!("{}: {problem}", file.display())))?;
+    Ok(decoded.text.into_owned())
 }
 
 /// The content of a file named on the command line.
@@ -110,7 +126,7 @@ mod tests {
     use super::*;
 
     fn read(arguments: &[&str]) -> Result<Variables, Failure> {
-        variables_of(&arguments.iter().map(|&it| it.to_owned()).collect::<Vec<_>>())
+        variables_of(&arguments.iter().map(|&it| it.to_owned()).collect::<Vec<_>>(), &[])
     }
 
     #[test]
@@ -119,6 +135,14 @@ mod tests {
             read(&["n=12.50", "t=PT2S", "q=\"12\"", "l=[1,2]", "e=a=b", "n2=null"]).unwrap();
         let text = Value::Object(variables).to_string();
         assert_eq!(text, r#"{"e":"a=b","l":[1,2],"n":12.50,"n2":null,"q":"12","t":"PT2S"}"#);
+    }
+
+    #[test]
+    fn a_field_of_text_gets_what_was_typed() {
+        let typed = ["order=1E5", "agreed=true", "days=3", "tags=[1]"].map(str::to_owned);
+        let variables = variables_of(&typed, &["order", "agreed", "tags"].map(str::to_owned));
+        let text = Value::Object(variables.unwrap()).to_string();
+        assert_eq!(text, r#"{"agreed":"true","days":3,"order":"1E5","tags":[1]}"#);
     }
 
     #[test]

@@ -307,7 +307,7 @@ fn variables(arg: Arg) -> Arg {
     if arg.get_id() != "variables" {
         return arg.value_name("NAME=VALUE").action(ArgAction::Append);
     }
-    let how = "A variable, as NAME=VALUE: the value is JSON, or else taken as a text; NAME=@FILE reads the \
+    let how = "A variable, as NAME=VALUE: the value is JSON, or else taken as a text, as it is for a text field of the form; NAME=@FILE reads the \
         JSON from a file, and @FILE alone reads an object with several variables";
     arg.long("variable").short('v').value_name("NAME=VALUE").action(ArgAction::Append).help(how)
 }
@@ -318,12 +318,21 @@ fn about(comment: &str) -> String {
     text.to_owned()
 }
 
-/// The request that the flags make.
-pub(super) fn request(entry: &Entry, matches: &ArgMatches) -> Result<Map<String, Value>, Failure> {
-    object(&fields(entry), matches)
+/// The request that the flags make. The variables in `as_text` are texts, even if they look like
+/// numbers.
+pub(super) fn request(
+    entry: &Entry,
+    matches: &ArgMatches,
+    as_text: &[String],
+) -> Result<Map<String, Value>, Failure> {
+    object(&fields(entry), matches, as_text)
 }
 
-fn object(fields: &[Field], matches: &ArgMatches) -> Result<Map<String, Value>, Failure> {
+fn object(
+    fields: &[Field],
+    matches: &ArgMatches,
+    as_text: &[String],
+) -> Result<Map<String, Value>, Failure> {
     let mut object = Map::new();
     for field in fields {
         if let Form::WordOr(other) = field.form {
@@ -333,20 +342,24 @@ fn object(fields: &[Field], matches: &ArgMatches) -> Result<Map<String, Value>, 
             let value = text.strip_prefix("node:").unwrap_or(text);
             let name = if is_word { field.name.as_str() } else { other };
             object.insert(name.to_owned(), value.into());
-        } else if let Some(value) = value(field, matches)? {
+        } else if let Some(value) = value(field, matches, as_text)? {
             object.insert(field.name.clone(), value);
         }
     }
     Ok(object)
 }
 
-fn value(field: &Field, matches: &ArgMatches) -> Result<Option<Value>, Failure> {
+fn value(
+    field: &Field,
+    matches: &ArgMatches,
+    as_text: &[String],
+) -> Result<Option<Value>, Failure> {
     let flag = field.flag.as_str();
     let texts = || matches.get_many::<String>(flag).into_iter().flatten();
     let text = || matches.get_one::<String>(flag);
     Ok(match &field.form {
         Form::Message(inner) => {
-            let inner = object(inner, matches)?;
+            let inner = object(inner, matches, as_text)?;
             let is_empty = inner.is_empty();
             let inner = Value::Object(inner);
             let inner = if field.of.is_list() { Value::Array(vec![inner]) } else { inner };
@@ -354,7 +367,9 @@ fn value(field: &Field, matches: &ArgMatches) -> Result<Option<Value>, Failure> 
         }
         Form::Variables => {
             let texts: Vec<&String> = texts().collect();
-            (!texts.is_empty()).then(|| variables_of(texts).map(Value::Object)).transpose()?
+            (!texts.is_empty())
+                .then(|| variables_of(texts, as_text).map(Value::Object))
+                .transpose()?
         }
         Form::Json => text().map(|text| json_of(&format!("--{flag}"), text)).transpose()?,
         Form::Files => {

@@ -50,10 +50,9 @@ pub(super) async fn run(command: Try, client: &Client, flags: &Flags) -> Result<
 
 /// The cases of a file. One without cases is refused, because it could never fail.
 fn cases_in(content: &[u8]) -> Result<Vec<v1::Case>, String> {
-    // Some editors begin a file with a byte order mark.
-    let content = content.strip_prefix("\u{feff}".as_bytes()).unwrap_or(content);
+    let text = proto::text::decode(content).map_err(|it| it.to_string())?.text;
     let mut members: Map<String, Value> =
-        serde_json::from_slice(content).map_err(|it| it.to_string())?;
+        serde_json::from_str(&text).map_err(|it| it.to_string())?;
     let given = members.remove("cases").filter(|_| members.is_empty());
     let Some(Value::Array(given)) = given else {
         return Err("write {\"cases\": [...]} and nothing else".to_owned());

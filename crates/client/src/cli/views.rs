@@ -239,6 +239,30 @@ pub(super) fn directory_change(reply: &Value) -> String {
     list(reply, "revision, written, removed, people, departments")
 }
 
+/// What an import would change: a line for each entry, and the sums.
+pub(super) fn directory_plan(reply: &Value) -> String {
+    let rows = reply["changes"].as_array().into_iter().flatten().map(|change| {
+        let fields = change["fields"].as_array().into_iter().flatten().map(|it| {
+            let value =
+                |name: &str| it[name].as_str().filter(|it| !it.is_empty()).unwrap_or("(none)");
+            match change["action"] == "add" {
+                true => format!("{}: {}", value("name"), value("after")),
+                false => format!("{}: {} → {}", value("name"), value("before"), value("after")),
+            }
+        });
+        let mut row = change.clone();
+        row["fields"] = Vec::from_iter(fields).join(", ").into();
+        row
+    });
+    let rows = Vec::from_iter(rows);
+    let count = |name: &str| reply[name].as_u64().unwrap_or(0);
+    let mut lines = vec!["dry run, nothing was changed".to_owned(), directory_change(reply)];
+    let more = (count("written") + count("removed")).saturating_sub(rows.len() as u64);
+    lines.extend((!rows.is_empty()).then(|| table(&rows.into(), "action, kind, id, fields")));
+    lines.extend((more > 0).then(|| format!("and {more} more")));
+    lines.join("\n")
+}
+
 /// An order with its progress, and the results of its items.
 pub(super) fn order(reply: &Value) -> String {
     let it = &reply["order"];

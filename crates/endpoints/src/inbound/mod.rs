@@ -166,12 +166,16 @@ impl Inbound {
     /// What the event lacks.
     pub fn message(&self, id: Option<&str>, body: &[u8]) -> Result<InboundMessage, String> {
         let config = &self.config;
-        let event: Value = serde_json::from_slice(body)
+        let event: Value = serde_json::from_slice(proto::text::unmarked(body))
             .map_err(|error| format!("the event is no JSON: {error}"))?;
         let text = |pointer: &String| match event.pointer(pointer) {
             Some(Value::String(text)) if !text.is_empty() => Ok(text.clone()),
             Some(Value::Number(number)) => Ok(number.to_string()),
             _ => Err(format!("the event has no text or number at {pointer}")),
+        };
+        let key = |pointer: &String| match event.pointer(pointer) {
+            Some(Value::Number(number)) => Ok(key_of(&number.to_string()).to_owned()),
+            _ => text(pointer),
         };
         let own = config.event_id.as_ref().map(text).transpose()?;
         let id = own
@@ -197,10 +201,25 @@ impl Inbound {
             } else {
                 config.message.clone()
             },
-            correlation_key: config.correlation_key.as_ref().map(text).transpose()?,
+            correlation_key: config.correlation_key.as_ref().map(key).transpose()?,
             variables_json: variables.to_string(),
             time_to_live_ms: config.time_to_live_ms.unwrap_or(TIME_TO_LIVE_MS),
             message_id: None,
         })
+    }
+}
+
+/// The correlation key of a number. An instance waits for 1000, also if its variable is 1000.0.
+fn key_of(number: &str) -> &str {
+    let has_fraction = number.contains('.') && !number.contains(['e', 'E']);
+    if has_fraction { number.trim_end_matches('0').trim_end_matches('.') } else { number }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_number_is_a_key_without_the_zeros_of_its_fraction() {
+        let keys = ["1000", "1000.0", "10.50", "1.0e10"].map(super::key_of);
+        assert_eq!(keys, ["1000", "1000", "10.5", "1.0e10"]);
     }
 }

@@ -104,15 +104,17 @@ impl Directory {
         edit: &DirectoryEdit,
         now: Millis,
     ) -> Result<Option<DirectoryChange>, String> {
-        let people: Vec<(String, Person)> =
-            edit.people.iter().map(|(id, person)| self.with_absences(edit, id, person)).collect();
-        let (people, removed_people) =
-            difference(&self.people, &people, &edit.removed_people, edit.replace);
+        let (people, removed_people) = difference(
+            &self.people,
+            (&edit.people, &edit.removed_people),
+            edit.replace,
+            |id, it| self.with_absences(edit, id, it),
+        );
         let (departments, removed_departments) = difference(
             &self.departments,
-            &edit.departments,
-            &edit.removed_departments,
+            (&edit.departments, &edit.removed_departments),
             edit.replace,
+            |_, it| it.clone(),
         );
         let calendar = edit.calendar.clone().filter(|wanted| *wanted != self.calendar);
         let revision = self.revision + 1;
@@ -126,7 +128,8 @@ impl Directory {
             forgotten_people,
             removed_departments,
             calendar,
-            handlers: difference(&self.handlers, &edit.handlers, &[], false).0,
+            handlers: difference(&self.handlers, (&edit.handlers, &[]), false, |_, it| it.clone())
+                .0,
         };
         if change.rows() == 0 {
             return Ok(None);
@@ -153,13 +156,13 @@ impl Directory {
     }
 
     /// A person of an edit, with the absences and choices that stay.
-    fn with_absences(&self, edit: &DirectoryEdit, id: &str, person: &Person) -> (String, Person) {
+    fn with_absences(&self, edit: &DirectoryEdit, id: &str, person: &Person) -> Person {
         let mut person = person.clone();
         person.muted = person.muted.or_else(|| self.people.get(id)?.muted.clone());
         if edit.keep_absences.contains(id) {
             person.absences = self.people.get(id).map(|it| it.absences.clone()).unwrap_or_default();
         }
-        (id.to_owned(), person)
+        person
     }
 
     /// Applies a change.
@@ -227,16 +230,16 @@ impl Directory {
 }
 
 /// The changed rows and the removed ids. If an id comes twice, the last row counts. An id with a
-/// new row is not removed.
-fn difference<T: Clone + PartialEq>(
+/// new row is not removed. `stored` gives a row as it would be stored.
+fn difference<T: PartialEq>(
     found: &BTreeMap<String, T>,
-    wanted: &[(String, T)],
-    removed: &[String],
+    (wanted, removed): (&[(String, T)], &[String]),
     replace: bool,
+    stored: impl Fn(&str, &T) -> T,
 ) -> (Vec<(String, T)>, Vec<String>) {
     let wanted: BTreeMap<&String, &T> = wanted.iter().map(|(id, row)| (id, row)).collect();
-    let rows = wanted.iter().filter(|(id, row)| found.get(**id) != Some(**row));
-    let rows = rows.map(|(id, row)| ((*id).clone(), (*row).clone())).collect();
+    let rows = wanted.iter().map(|(id, row)| ((*id).clone(), stored(id, row)));
+    let rows = rows.filter(|(id, row)| found.get(id) != Some(row)).collect();
     let removed: BTreeSet<&String> = removed.iter().collect();
     let goes = |id: &&String| !wanted.contains_key(*id) && (replace || removed.contains(*id));
     (rows, found.keys().filter(goes).cloned().collect())

@@ -1,6 +1,7 @@
 //! Reads the directory.
 
 use std::ops::Bound;
+use std::sync::Arc;
 
 use actors::request::Failure;
 use engine::Directory;
@@ -11,7 +12,7 @@ use super::query::{Query, Subject, queries};
 use super::{Answered, Reading, unreadable};
 use crate::request::{DirectoryView, EntryName};
 
-queries!(GetPerson, GetDepartment, ListDirectory);
+queries!(GetPerson, GetDepartment, GetDirectory, ListDirectory);
 
 /// A person, or `PERSON_NOT_FOUND`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -53,6 +54,22 @@ impl Query for GetDepartment {
         let found = found.ok_or_else(|| missing("DEPARTMENT_NOT_FOUND", "department", &self.id))?;
         let departments = vec![(self.id.clone(), found.clone())];
         Ok(DirectoryView { departments, ..empty(&directory) })
+    }
+}
+
+/// The whole directory. Ask for it with a stale read: then it is shared, and does not travel.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct GetDirectory {}
+
+impl Query for GetDirectory {
+    type Answer = Arc<Directory>;
+
+    fn subject(&self) -> Subject<'_> {
+        Subject::Tenant
+    }
+
+    fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
+        on.reader.directory().map_err(unreadable)
     }
 }
 

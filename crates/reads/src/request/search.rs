@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use engine::Key;
-use expr::{Decimal, Value};
+use expr::{Date, Decimal, Value};
 use proto::v1;
 use raft_store::{CardKind, Scale, Term};
 use serde::{Deserialize, Serialize};
@@ -76,7 +76,7 @@ impl FieldComparison {
         let value = match serde_json::from_str(value) {
             Ok(quoted) => quoted,
             Err(_)
-                if value.contains(['<', '=', '>']) || (sign != "=" && is_grouped(value.trim())) =>
+                if value.contains(['<', '=', '>']) || (sign != "=" && is_unclear(value.trim())) =>
             {
                 return None;
             }
@@ -91,18 +91,28 @@ impl FieldComparison {
 
     /// The first and the last term that can fit. Another one of `all` may close an open end.
     pub(crate) fn terms(&self, all: &[Self]) -> (Term, Term) {
-        let term = |it: &Self| Term::field(&it.name, &it.value);
+        // A date is kept in one spelling, and a text as it was typed. Both must be inside.
+        let term = |it: &Self, open| {
+            let both = [iso_date(&it.value).unwrap_or_else(|| it.value.clone()), it.value.clone()];
+            let end = if open == '<' { both.iter().min() } else { both.iter().max() };
+            Term::field(&it.name, end.expect("there are two"))
+        };
         let bound = |open| {
             let mut same = std::iter::once(self).chain(all).filter(|it| it.name == self.name);
-            same.find(|it| !it.sign.contains(open)).map_or_else(|| term(self).any_value(), term)
+            let closing = same.find(|it| !it.sign.contains(open));
+            closing.map_or_else(|| term(self, open).any_value(), |it| term(it, open))
         };
         (bound('<'), bound('>'))
     }
 
     /// Numbers are compared with numbers, and texts with texts. The text `007` does not equal 7.
+    /// A date is compared with a date however that is spelled.
     pub(crate) fn holds(&self, found: &Value) -> bool {
         let text = found.to_text();
+        let is_date = |_: &String| text.get(..10).is_some_and(|it| it.parse::<Date>().is_ok());
+        let date = iso_date(&self.value).filter(is_date);
         let order = match (text.parse::<Decimal>(), self.value.parse::<Decimal>()) {
+            _ if date.is_some() => Some(&text).cmp(&date.as_ref()),
             _ if self.sign == "=" && !matches!(found, Value::Number(_)) => text.cmp(&self.value),
             (Ok(found), Ok(wanted)) => found.cmp(&wanted),
             (Err(_), Err(_)) => text.cmp(&self.value),
@@ -116,7 +126,60 @@ impl FieldComparison {
     }
 }
 
-/// True for a number such as `1,000`, which would be compared as a text.
-fn is_grouped(text: &str) -> bool {
-    text.contains(',') && text.replace(',', "").parse::<Decimal>().is_ok()
+/// True for what is meant as a number or date, but would be compared as a text: `1,000`, `¥500`,
+/// `1万`, or `1/2/2027`, whose day and month may be either way round.
+fn is_unclear(text: &str) -> bool {
+    let bare = text.replace([',', '，', ' ', '¥', '￥', '$', '€', '£', '%', '万', '元'], "");
+    let is_date = match date_parts(text.split(' ').next().unwrap_or(text))[..] {
+        [_, _, year] if year.len() == 4 => true,
+        [year, _, _] if year.len() == 4 => iso_date(text).is_none() && !text.contains('-'),
+        [_, _, _] | [_, _] => text.contains(['/', '年', '月']),
+        _ => false,
+    };
+    is_date || (bare != text && bare.parse::<Decimal>().is_ok())
+}
+
+/// The numbers of a text that has nothing else but the signs of dates.
+fn date_parts(text: &str) -> Vec<&str> {
+    let parts =
+        Vec::from_iter(text.trim_end_matches(['日', '月']).split(['/', '.', '-', '年', '月']));
+    let is_number =
+        |it: &&str| matches!(it.len(), 1..=4) && it.bytes().all(|it| it.is_ascii_digit());
+    if parts.iter().all(is_number) { parts } else { Vec::new() }
+}
+
+/// A date that begins with its year, such as `2027/1/1` or `2027年1月1日`, as `2027-01-01`.
+fn iso_date(text: &str) -> Option<String> {
+    let [year, month, day] = date_parts(text)[..] else { return None };
+    let iso = format!("{year}-{month:0>2}-{day:0>2}");
+    (year.len() == 4 && iso.parse::<Date>().is_ok()).then_some(iso)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_date_is_found_however_it_is_spelled() {
+        let holds = |text, found: &str| FieldComparison::parse(text).unwrap().holds(&found.into());
+        for text in ["day>=2027/1/1", "day=2027.3.5", "day<2027年10月1日", "day<=2027-3-5"] {
+            assert!(holds(text, "2027-03-05"), "{text}");
+        }
+        assert!(!holds("day>=2027/3/6", "2027-03-05"));
+        assert!(holds("release=2027.3.5", "2027.3.5"), "a text is still found as it was typed");
+        let (first, last) = FieldComparison::parse("day=2027/3/5").unwrap().terms(&[]);
+        assert_eq!([first, last], ["2027-03-05", "2027/3/5"].map(|it| Term::field("day", it)));
+    }
+
+    #[test]
+    fn what_would_be_compared_as_a_text_by_mistake_is_refused() {
+        for value in
+            ["1/2/2027", "01.02.2027", "2027/2/30", "2027/1", "2027/1/1 9:00", "1,000", "1万"]
+        {
+            assert_eq!(FieldComparison::parse(&format!("x>={value}")), None, "{value}");
+        }
+        for value in ["2027-01", "1.5", "2027-01-01T09:00", "\"1/2/2027\"", "1.2.3"] {
+            assert!(FieldComparison::parse(&format!("x>={value}")).is_some(), "{value}");
+        }
+    }
 }

@@ -1,0 +1,123 @@
+//! What the cells of a staff list say, and what a spreadsheet has spoiled in them.
+
+use super::columns::Column;
+use crate::input::shown;
+use crate::input::table::{Cell, Flaw};
+
+const YES: &str = "true yes y 1 x 是 √ ✓ wahr vrai";
+const NO: &str = "false no n 0 否 falsch faux";
+/// A digit is in neither list, because systems differ in which one means what.
+const PRESENT: &str =
+    "active enabled employed probation 在职 在職 正式 试用 试用期 实习 待离职 正常 启用 已激活";
+const GONE: &str = "inactive disabled terminated left resigned retired suspended 离职 離職 已离职 停用 \
+    已停用 禁用 已禁用 退休";
+/// What people and databases write into a cell that has no value.
+const NOTHING: [&str; 9] = ["-", "--", "—", "/", "无", "N/A", "NULL", "null", "\\N"];
+/// The errors of formulas.
+const ERRORS: [&str; 8] =
+    ["#N/A", "#REF!", "#VALUE!", "#NAME?", "#DIV/0!", "#NULL!", "#NUM!", "#SPILL!"];
+
+fn is_among(words: &str, text: &str) -> bool {
+    words.split(' ').any(|it| it.eq_ignore_ascii_case(text))
+}
+
+/// The text of a cell. None if it says that it has none.
+///
+/// # Errors
+/// It is not what somebody typed, and that can't be restored.
+pub(super) fn text_of(column: Column, cell: Cell<'_>) -> Result<Option<&str>, String> {
+    const AS_TEXT: &str = "format the column as text, and fill it again from its source";
+    let (name, text) = (column.name(), cell.text);
+    let is_id = matches!(column, Column::Id | Column::Leader | Column::LeaderId);
+    let cause = match cell.flaw {
+        Some(Flaw::Date) => return Err(format!("{name} has become a date; {AS_TEXT}")),
+        Some(Flaw::NoResult) => {
+            return Err(format!(
+                "{name} is a formula without a result; open the file, and save it"
+            ));
+        }
+        None if is_rounded(text) => format!("a number that has lost digits; {AS_TEXT}"),
+        None if is_id && is_formatted(text) => format!("written like an amount; {AS_TEXT}"),
+        None if ERRORS.contains(&text) => "the error of a formula; mend that".to_owned(),
+        None if text.contains(char::REPLACEMENT_CHARACTER) || text.starts_with("??") => {
+            "a text that has lost characters; save the original as .xlsx or as UTF-8".to_owned()
+        }
+        None if is_id && text.contains(char::is_control) => "more than one line".to_owned(),
+        None => {
+            let is_own = matches!(column, Column::Id | Column::Name);
+            return Ok((is_own || !NOTHING.contains(&text)).then_some(text));
+        }
+    };
+    Err(format!("{name} is {}, {cause}", shown(text)))
+}
+
+fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|it| it.is_ascii_digit())
+}
+
+/// True for `1.35728E+18` and `1E+18`, but not for `1E18`, which may be a code.
+fn is_rounded(text: &str) -> bool {
+    let Some((digits, power)) = text.split_once(['E', 'e']) else { return false };
+    match (digits.split_once(['.', ',']), power.strip_prefix('+')) {
+        (Some((whole, rest)), plus) => {
+            [whole, rest, plus.unwrap_or(power)].into_iter().all(is_digits)
+        }
+        (None, plus) => is_digits(digits) && plus.is_some_and(is_digits),
+    }
+}
+
+/// True for `1001.0` and `1,001`.
+fn is_formatted(text: &str) -> bool {
+    let is_grouped = |(first, rest): (&str, &str)| {
+        is_digits(first) && rest.split(',').all(|it| it.len() == 3 && is_digits(it))
+    };
+    text.split_once('.').is_some_and(|it| is_digits(it.0) && matches!(it.1, "0" | "00"))
+        || text.split_once(',').is_some_and(is_grouped)
+}
+
+/// True if a cell of `disabled`, `active` or `status` says that the person gets no work.
+pub(super) fn says_disabled(column: Column, text: Option<&str>) -> Result<bool, String> {
+    let (disabled, enabled, words) = match column {
+        Column::Disabled if text.is_none() => return Ok(false),
+        Column::Disabled => (YES, NO, "true or false, or 是 or 否"),
+        Column::Active => (NO, YES, "true or false, or 是 or 否"),
+        _ => ("", "", "active or inactive, or 在职 or 离职"),
+    };
+    match text {
+        Some(text) if is_among(disabled, text) || is_among(GONE, text) => Ok(true),
+        Some(text) if is_among(enabled, text) || is_among(PRESENT, text) => Ok(false),
+        _ => {
+            let found = text.map_or_else(|| "empty".to_owned(), shown);
+            Err(format!("{} is {found}; write {words}", column.name()))
+        }
+    }
+}
+
+/// True for the word for a department, false for that for a person, and None for any other.
+pub(super) fn says_department(text: &str) -> Option<bool> {
+    let is_department = is_among("department departments dept 部门 部門 部门表 组织架构", text);
+    (is_department || is_among("person user employee 人员 员工 用户 成员", text))
+        .then_some(is_department)
+}
+
+/// `en` or `zh` for the usual ways to write them. Any other text stays, and is refused later.
+pub(super) fn language(text: &str) -> &str {
+    match text.split(['-', '_']).next().unwrap_or(text) {
+        first if is_among("en english 英文 英语", first) => "en",
+        first if is_among("zh chinese 中文 简体中文 汉语", first) => "zh",
+        _ => text,
+    }
+}
+
+/// The names in a cell. A plain comma is part of a name.
+pub(super) fn list(text: &str) -> Vec<String> {
+    text.split([';', '\n', '\r']).flat_map(bpmn::split_keeping_commas).map(str::to_owned).collect()
+}
+
+/// True for the first cell of a row that sums a list up, or signs it.
+pub(super) fn is_footer(text: &str) -> bool {
+    let (word, rest) = text.split_at(text.find([' ', ':', '：']).unwrap_or(text.len()));
+    is_among("合计 总计 小计 Total Subtotal TOTAL", word) && text != "total"
+        || (!rest.is_empty()
+            && is_among("制表 制表人 制表日期 导出时间 备注 说明 注 note notes source #", word))
+}

@@ -1,0 +1,217 @@
+//! The columns of a staff list, under the names that spreadsheets and HR systems give them.
+
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+use crate::input::shown;
+use crate::input::table::Row;
+
+/// What a column holds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Column {
+    Kind,
+    Id,
+    Name,
+    FirstName,
+    LastName,
+    Disabled,
+    Active,
+    Status,
+    Groups,
+    Roles,
+    Posts,
+    Department,
+    DepartmentId,
+    Leader,
+    LeaderId,
+    Title,
+    Mail,
+    Dingtalk,
+    Wecom,
+    Feishu,
+    Language,
+    Parent,
+    ParentId,
+}
+
+/// Every column in the order of the enum, with its own name and its other names.
+#[rustfmt::skip]
+pub(super) const COLUMNS: [(Column, &str, &str); 23] = [
+    (Column::Kind, "kind", "type 类型 种类"),
+    (Column::Id, "id", "user userid username login loginname account personid employeeid \
+        employeeno employeenumber empid empno staffid staffno staffnumber 工号 工號 员工工号 员工编号 \
+        員工編號 员工号 职工号 人员编号 编号 账号 帐号 帳號 登录名 登录账号 用户名 用户账号 用户id 员工id 员工userid 标识"),
+    (Column::Name, "name", "fullname displayname employeename staffname realname 姓名 员工姓名 名称 名字"),
+    (Column::FirstName, "first name", "givenname 名"),
+    (Column::LastName, "last name", "surname familyname 姓"),
+    (Column::Disabled, "disabled", "isdisabled inactive 停用 禁用 离职 已停用 已禁用 已离职 是否停用 是否禁用 是否离职"),
+    (Column::Active, "active", "isactive enabled accountenabled 在职 启用 是否在职 是否启用"),
+    (Column::Status, "status", "employeestatus employmentstatus 状态 狀態 员工状态 在职状态 人员状态 账号状态"),
+    (Column::Groups, "groups", "group 组 用户组 群组 分组"),
+    (Column::Roles, "roles", "role 角色"),
+    (Column::Posts, "posts", "post 岗位 崗位"),
+    (Column::Department, "department", "dept departmentname deptname departmentpath 部门 部門 部门名称 \
+        所属部门 所在部门 部门路径 部门全路径"),
+    (Column::DepartmentId, "department id", "deptid departmentcode deptcode 部门id 部门编号 部门编码 部门代码"),
+    (Column::Leader, "leader", "manager linemanager supervisor reportsto head leadername managername \
+        manageremail 上级 上級 直属上级 直接上级 上级领导 直属领导 领导 主管 直属主管 汇报对象 负责人 部门负责人 上级姓名"),
+    (Column::LeaderId, "leader id", "managerid supervisorid 上级id 上级工号 上级账号 直属上级工号 主管工号 负责人工号"),
+    (Column::Title, "title", "jobtitle position 职位 職位 职务 头衔 職稱"),
+    (Column::Mail, "mail", "email emailaddress mailaddress workemail 邮箱 郵箱 邮件 电子邮箱 电子邮件 邮箱地址 工作邮箱 企业邮箱"),
+    (Column::Dingtalk, "dingtalk", "dingtalkid 钉钉 钉钉id 钉钉账号"),
+    (Column::Wecom, "wecom", "wecomid 企业微信 企业微信id 企业微信账号"),
+    (Column::Feishu, "feishu", "feishuid lark 飞书 飞书id 飞书账号"),
+    (Column::Language, "language", "locale 语言 語言"),
+    (Column::Parent, "parent", "parentdepartment parentname 上级部门 父部门 上级部门名称"),
+    (Column::ParentId, "parent id", "parentdepartmentid 上级部门id 上级部门编号 上级部门编码 父部门id"),
+];
+
+static BY_NAME: LazyLock<HashMap<String, Column>> = LazyLock::new(|| {
+    let named = COLUMNS.into_iter().flat_map(|(column, own, others)| {
+        others.split(' ').chain([own]).map(move |name| (plain(name), column))
+    });
+    named.collect()
+});
+
+/// A longer cell is no name of a column.
+const NAME_BYTES_MAX: usize = 120;
+
+impl Column {
+    pub(super) fn name(self) -> &'static str {
+        COLUMNS[self as usize].1
+    }
+}
+
+/// True if a cell names a column.
+pub(super) fn is_column(cell: &str) -> bool {
+    exactly(cell).or_else(|| loosely(cell)).is_some()
+}
+
+/// A name in small letters, without blanks and signs. A colon stays, since it marks a label in a
+/// title.
+fn plain(cell: &str) -> String {
+    let narrow = |it: char| match it {
+        '！'..='～' => char::from_u32(it as u32 - '！' as u32 + '!' as u32).unwrap_or(it),
+        _ => it,
+    };
+    let kept = cell.chars().map(narrow).filter(|it| it.is_alphanumeric() || *it == ':');
+    kept.flat_map(char::to_lowercase).collect()
+}
+
+fn exactly(cell: &str) -> Option<Column> {
+    // Such a cell is a whole row that was cut at the wrong separator.
+    if cell.len() > NAME_BYTES_MAX || cell.contains([',', ';', '\t', '|', '，']) {
+        return None;
+    }
+    BY_NAME.get(&plain(cell)).copied()
+}
+
+/// The column of a name with a remark, as in `姓名（必填）`, or with its translation, as in `姓名 Name`.
+fn loosely(cell: &str) -> Option<Column> {
+    let remarked = cell.split_once(['(', '（', '[', '【', '\n', '\r']).and_then(|it| exactly(it.0));
+    remarked.or_else(|| {
+        let (latin, chinese): (String, String) = cell.chars().partition(char::is_ascii);
+        exactly(&chinese).filter(|it| exactly(&latin) == Some(*it))
+    })
+}
+
+/// Which column stands where in a table.
+pub(super) struct Header {
+    /// For each place up to the last one with a name.
+    pub(super) places: Vec<Option<Column>>,
+    /// The names that are not known, each with its place.
+    pub(super) others: Vec<(usize, String)>,
+}
+
+impl Header {
+    /// # Errors
+    /// A column is there twice, or a name is nearly that of a missing column.
+    pub(super) fn of(row: Row<'_>) -> Result<Self, String> {
+        let width = row.cells().last().map_or(0, |it| it.column + 1);
+        let mut header = Self { places: vec![None; width], others: Vec::new() };
+        let ways: [fn(&str) -> Option<Column>; 2] = [exactly, loosely];
+        for way in ways {
+            let mut found: Vec<(Column, usize, &str)> = Vec::new();
+            for cell in row.cells() {
+                let is_free =
+                    |it: &Column| header.places[cell.column].is_none() && !header.has(*it);
+                let Some(column) = way(cell.text).filter(is_free) else { continue };
+                if let Some((_, place, text)) = found.iter().find(|it| it.0 == column) {
+                    return Err(format!(
+                        "the column {} is there twice, as {} (column {}) and as {} (column {}); \
+                         delete or rename the one that is not meant",
+                        column.name(),
+                        shown(text),
+                        place + 1,
+                        shown(cell.text),
+                        cell.column + 1
+                    ));
+                }
+                found.push((column, cell.column, cell.text));
+            }
+            found.into_iter().for_each(|(column, place, _)| header.places[place] = Some(column));
+        }
+        for cell in row.cells().filter(|it| header.places[it.column].is_none()) {
+            let mut missing = COLUMNS.iter().filter(|it| !header.places.contains(&Some(it.0)));
+            if let Some((_, meant, _)) = missing.find(|it| is_slip(cell.text, it.1)) {
+                return Err(format!(
+                    "there is no column {}; write `{meant}`, or another name if it is something else",
+                    shown(cell.text)
+                ));
+            }
+            header.others.push((cell.column, shown(cell.text)));
+        }
+        Ok(header)
+    }
+
+    pub(super) fn has(&self, column: Column) -> bool {
+        self.places.contains(&Some(column))
+    }
+
+    /// True for a row that names all columns again, as where two files were joined.
+    pub(super) fn is_repeated_in(&self, row: Row<'_>) -> bool {
+        let place = |column: usize| self.places.get(column).copied().flatten();
+        let known = || row.cells().filter(|it| place(it.column).is_some());
+        known().all(|it| exactly(it.text).or_else(|| loosely(it.text)) == place(it.column))
+            && known().count() == self.places.iter().flatten().count().max(2)
+    }
+
+    /// True for a row that is a header by itself. A person may be called `user`, but is not also
+    /// called `name`.
+    pub(super) fn is_another(row: Row<'_>) -> bool {
+        let names = |all: [Column; 2]| {
+            row.cells().any(|it| exactly(it.text).is_some_and(|it| all.contains(&it)))
+        };
+        row.cells().take(2).all(|it| is_column(it.text))
+            && names([Column::Id, Column::DepartmentId])
+            && names([Column::Name, Column::Parent])
+    }
+}
+
+/// True if a name has one wrong letter, or the right ones in another order. To leave such a column
+/// out would empty its field for everybody.
+fn is_slip(cell: &str, name: &str) -> bool {
+    let [mut typed, mut meant] = [cell, name].map(|it| plain(it).into_bytes());
+    if meant.len() < 4 || typed.len() > meant.len() + 1 || typed.ends_with(b"1") {
+        return false;
+    }
+    let is_near = proto::distance(&typed, &meant) <= 1;
+    typed.sort_unstable();
+    meant.sort_unstable();
+    is_near || typed == meant
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_name_finds_its_own_column() {
+        for (at, (column, own, others)) in COLUMNS.into_iter().enumerate() {
+            assert_eq!(column as usize, at);
+            for name in others.split(' ').chain([own]) {
+                assert_eq!(exactly(name), Some(column), "{name}");
+            }
+        }
+    }
+}

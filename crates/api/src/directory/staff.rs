@@ -1,0 +1,293 @@
+//! Turns the rows of tables into people and departments. What it leaves out gets a notice, and what
+//! it would have to guess is refused.
+
+use engine::{DEPARTMENTS_MAX, PEOPLE_MAX};
+use proto::v1;
+
+use super::cells::{self, says_department};
+use super::columns::{COLUMNS, Column, Header};
+use super::file::Entries;
+use crate::input::table::{Row, Table};
+use crate::input::{Unreadable, shown};
+
+/// Most columns that a message names.
+const NAMED_MAX: usize = 20;
+/// The columns that fill a field of a person. The first of each has the name of the field.
+const OF_PERSON: [&[Column]; 13] = [
+    &[Column::Name, Column::FirstName, Column::LastName],
+    &[Column::Disabled, Column::Active, Column::Status],
+    &[Column::Groups],
+    &[Column::Roles],
+    &[Column::Posts],
+    &[Column::Department, Column::DepartmentId],
+    &[Column::Leader, Column::LeaderId],
+    &[Column::Title],
+    &[Column::Mail],
+    &[Column::Dingtalk],
+    &[Column::Wecom],
+    &[Column::Feishu],
+    &[Column::Language],
+];
+/// The same for a department.
+const OF_DEPARTMENT: [&[Column]; 3] =
+    [&[Column::Name], &[Column::Parent, Column::ParentId], &[Column::Leader, Column::LeaderId]];
+
+/// Reads the sheets of a file. Only one may have people, because another may list those who left.
+pub(super) fn read(entries: &mut Entries, tables: &[Table]) -> Result<(), Unreadable> {
+    let (known, others): (Vec<&Table>, Vec<&Table>) =
+        tables.iter().partition(|it| it.header().is_some());
+    let name = |table: &Table| shown(table.sheet.as_deref().unwrap_or_default());
+    if known.is_empty() {
+        return Err(no_id(tables.iter().flat_map(Table::rows).next()));
+    }
+    for table in others.into_iter().filter(|it| it.rows().next().is_some()) {
+        entries.notice(format!("the sheet {} has no known columns, and is left out", name(table)));
+    }
+    let (resource, mut with_people) = (entries.origin.resources[0].clone(), None);
+    for table in &known {
+        if let (Some(sheet), 2..) = (&table.sheet, known.len()) {
+            entries.origin.resources.push(format!("{resource}[{sheet}]"));
+        }
+        let sheet = Sheet::of(table)?;
+        let people = sheet.count_people()?;
+        if let Some(first) = (people > 0).then(|| with_people.replace(name(table))).flatten() {
+            let second = name(table);
+            return Err(Unreadable::whole(format!(
+                "the sheets {first} and {second} both list people; join them, or hide the one \
+                 that is not meant"
+            )));
+        }
+        entries.asked.edit.people.reserve_exact(people);
+        sheet.read(entries);
+    }
+    Ok(())
+}
+
+/// The refusal of a table whose header, or first row, names no id.
+fn no_id(row: Option<Row<'_>>) -> Unreadable {
+    let Some(row) = row else { return Unreadable::whole("the file is empty") };
+    let found = Vec::from_iter(row.cells().take(NAMED_MAX).map(|it| shown(it.text))).join(", ");
+    let message = format!(
+        "there is no column `id` (or username, employee id, 工号, 账号) among {found}; a table \
+         needs a row that names its columns, separated by commas, semicolons or tabs"
+    );
+    Unreadable::at(row.line(), message)
+}
+
+/// A table whose columns are known.
+struct Sheet<'a> {
+    table: &'a Table,
+    header: Header,
+    /// True if a row without a kind is a department.
+    has_departments: bool,
+}
+
+/// The cells of a row, in the order of [`COLUMNS`].
+struct Values<'a>([Option<&'a str>; COLUMNS.len()]);
+
+impl<'a> Sheet<'a> {
+    fn of(table: &'a Table) -> Result<Self, Unreadable> {
+        let row = table.header().expect("only such tables are read");
+        let mut header = Header::of(row).map_err(|it| Unreadable::at(row.line(), it))?;
+        let is_named_so = table.sheet.as_deref().and_then(says_department) == Some(true);
+        let has_parent = header.has(Column::Parent) || header.has(Column::ParentId);
+        // A list of departments has their ids and names where a staff list has those of people.
+        let is_list = header.has(Column::DepartmentId)
+            && !header.has(Column::Id)
+            && !header.has(Column::Name)
+            && (has_parent || is_named_so || header.has(Column::Department));
+        for place in header.places.iter_mut().filter(|_| is_list) {
+            *place = match *place {
+                Some(Column::DepartmentId) => Some(Column::Id),
+                Some(Column::Department) => Some(Column::Name),
+                other => other,
+            };
+        }
+        if !header.has(Column::Id) {
+            return Err(no_id(Some(row)));
+        }
+        Ok(Self { table, header, has_departments: is_list || is_named_so })
+    }
+
+    fn is_department(&self, row: Row<'_>) -> Result<bool, String> {
+        let Some(kind) = row.cells().find(|it| self.column(it.column) == Some(Column::Kind)) else {
+            return Ok(self.has_departments);
+        };
+        says_department(kind.text).ok_or_else(|| {
+            let kind = shown(kind.text);
+            format!("kind is {kind}; write person or department, or give the column another name")
+        })
+    }
+
+    fn column(&self, place: usize) -> Option<Column> {
+        self.header.places.get(place).copied().flatten()
+    }
+
+    /// Counts before any entry is made, because an entry takes ten times the memory of its row.
+    fn count_people(&self) -> Result<usize, Unreadable> {
+        let mut counts = [("people", 0, PEOPLE_MAX), ("departments", 0, DEPARTMENTS_MAX)];
+        for row in self.table.rows() {
+            let (what, count, max) = &mut counts[usize::from(self.is_department(row) == Ok(true))];
+            if *count < *max {
+                *count += 1;
+            } else if !is_footer(row) {
+                let message = format!("the file has more than {max} {what}, the limit");
+                return Err(Unreadable::at(row.line(), message));
+            }
+        }
+        Ok(counts[0].1)
+    }
+
+    fn read(&self, entries: &mut Entries) {
+        if !self.header.others.is_empty() {
+            let names = self.header.others.iter().take(NAMED_MAX).map(|it| it.1.as_str());
+            let names = Vec::from_iter(names).join(", ");
+            entries.notice(format!("these columns are not known, and are left out: {names}"));
+        }
+        let count = |it: &Entries| [it.asked.edit.people.len(), it.asked.edit.departments.len()];
+        let before = count(entries);
+        for row in self.table.rows() {
+            if let Err(message) = self.row(entries, row) {
+                let id = row.cells().find(|it| self.column(it.column) == Some(Column::Id));
+                entries.wrong(id.map(|it| it.text), row.line(), message);
+            }
+            if entries.is_full() {
+                break;
+            }
+        }
+        let after = count(entries);
+        for (kind, fields) in [&OF_PERSON[..], &OF_DEPARTMENT].into_iter().enumerate() {
+            let lacked = fields.iter().filter(|all| !all.iter().any(|it| self.header.has(*it)));
+            let lacked = lacked.map(|all| all[0]).filter(|_| after[kind] > before[kind]);
+            entries.origin.missing[kind].extend(lacked);
+        }
+    }
+
+    fn row(&self, entries: &mut Entries, row: Row<'_>) -> Result<(), String> {
+        let line = row.line();
+        if is_footer(row) {
+            entries.notice(format!("line {line} is a sum or a remark, and is left out"));
+            return Ok(());
+        }
+        if self.header.is_repeated_in(row) {
+            return Ok(());
+        }
+        if Header::is_another(row) {
+            return Err("another table begins here; import each table by itself".to_owned());
+        }
+        let mut values = self.values(entries, row)?;
+        let id = values.take(Column::Id).ok_or("id is empty; every row needs one")?;
+        let is_alone = row.cells().count() == 1 && self.header.places.len() > 1;
+        if is_alone && id.contains([' ', '：', '，', '。']) {
+            return Err(format!("{} looks like a remark, not an id; delete the row", shown(&id)));
+        }
+        values.take(Column::Kind);
+        let kind = if self.is_department(row)? {
+            let (name, parent) =
+                (values.take(Column::Name), values.either([Column::Parent, Column::ParentId]));
+            let leader = values.either([Column::Leader, Column::LeaderId]);
+            entries.department(v1::Department { id, name, parent, leader }, line);
+            "department"
+        } else {
+            let person = self.person(id, &mut values)?;
+            let lists = [&person.groups, &person.roles, &person.posts];
+            if let Some(name) = lists.into_iter().flatten().find(|it| it.contains(',')) {
+                entries.notice(format!("{} is one name; separate several with `;`", shown(name)));
+            }
+            entries.person(person, true, line);
+            "person"
+        };
+        for (_, (_, name, _)) in values.0.iter().zip(&COLUMNS).filter(|it| it.0.is_some()) {
+            entries.notice(format!(
+                "a {kind} has no {name}, so it is left out; the column `kind` says what a row is"
+            ));
+        }
+        Ok(())
+    }
+
+    fn values<'r>(&self, entries: &mut Entries, row: Row<'r>) -> Result<Values<'r>, String> {
+        let named = self.header.places.len();
+        let filled = row.cells().last().map_or(0, |it| it.column + 1);
+        match row.width() {
+            Some(width) if width < named => {
+                return Err(format!(
+                    "the row has {width} cell(s), but the header names {named}; give every row \
+                     all its separators, also for empty cells"
+                ));
+            }
+            Some(_) if filled > named => {
+                return Err(format!(
+                    "the row has {filled} cells, but the header names {named}; put a cell that \
+                     contains the separator in double quotes"
+                ));
+            }
+            _ => {}
+        }
+        let mut values = Values([None; COLUMNS.len()]);
+        for cell in row.cells() {
+            match self.column(cell.column) {
+                Some(column) => values.0[column as usize] = cells::text_of(column, cell)?,
+                None if self.header.others.iter().any(|it| it.0 == cell.column) => {}
+                None => {
+                    entries
+                        .notice(format!("column {} has no name, and is left out", cell.column + 1));
+                }
+            }
+        }
+        Ok(values)
+    }
+
+    fn person(&self, id: String, values: &mut Values<'_>) -> Result<v1::Person, String> {
+        let mut disabled = false;
+        for column in [Column::Disabled, Column::Active, Column::Status] {
+            if self.header.has(column) {
+                disabled |= cells::says_disabled(column, values.0[column as usize].take())?;
+            }
+        }
+        let name = match (values.take(Column::FirstName), values.take(Column::LastName)) {
+            (Some(first), Some(last))
+                if last.starts_with(|it: char| ('一'..='鿿').contains(&it)) =>
+            {
+                Some(last + &first)
+            }
+            (Some(first), Some(last)) => Some(format!("{first} {last}")),
+            (first, last) => first.or(last),
+        };
+        let mut list = |column| values.take(column).map(|it| cells::list(&it)).unwrap_or_default();
+        let [groups, roles, posts] = [Column::Groups, Column::Roles, Column::Posts].map(&mut list);
+        Ok(v1::Person {
+            id,
+            name: values.take(Column::Name).or(name),
+            disabled,
+            groups,
+            roles,
+            posts,
+            department: values.either([Column::Department, Column::DepartmentId]),
+            leader: values.either([Column::Leader, Column::LeaderId]),
+            title: values.take(Column::Title),
+            muted: Vec::new(),
+            mail: values.take(Column::Mail),
+            dingtalk: values.take(Column::Dingtalk),
+            wecom: values.take(Column::Wecom),
+            feishu: values.take(Column::Feishu),
+            language: values.take(Column::Language).map(|it| cells::language(&it).to_owned()),
+            absences: Vec::new(),
+        })
+    }
+}
+
+impl Values<'_> {
+    fn take(&mut self, column: Column) -> Option<String> {
+        self.0[column as usize].take().map(str::to_owned)
+    }
+
+    /// The id if the row has one, and else the name.
+    fn either(&mut self, [name, id]: [Column; 2]) -> Option<String> {
+        let name = self.take(name);
+        self.take(id).or(name)
+    }
+}
+
+fn is_footer(row: Row<'_>) -> bool {
+    row.cells().next().is_some_and(|it| cells::is_footer(it.text))
+}
