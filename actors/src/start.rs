@@ -16,7 +16,7 @@ use crate::admission::Permit;
 use crate::context::{Beginning, Context, Outcome, Task, Work, replied};
 use crate::messages::SupervisorMsg;
 use crate::request::{Failure, Start};
-use crate::{decisions, encoding, failure, family, payload};
+use crate::{encoding, failure, family, forms, payload};
 
 /// Everything that must be equal for two starts to be the same: all but the request id.
 #[derive(Serialize)]
@@ -263,10 +263,9 @@ fn version(context: &Context, start: &Start) -> Result<u32, Failure> {
     let store = context.ports.store.as_ref();
     let not_found =
         |message: String| Failure::NotFound { code: "DEFINITION_NOT_FOUND".to_owned(), message };
-    // A key of a decision does not name a process.
-    let latest = match decisions::id_of(key) {
-        Some(_) => None,
-        None => store.latest(key).map_err(failure::unreadable)?,
+    let latest = match forms::is_process(key) {
+        false => None,
+        true => store.latest(key).map_err(failure::unreadable)?,
     };
     let Some(latest) = latest else {
         return Err(not_found(format!(

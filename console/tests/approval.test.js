@@ -247,3 +247,57 @@ test('a task for everybody takes a No and a word of its own, and an initiator wh
   await page.getByLabel('Is it safe').selectOption('Yes');
   await button(page, 'Reject').waitFor();
 });
+
+test('forms of Camunda are dropped beside their process, and are filled in at the start and at a task', async t => {
+  const form = (id, components) => JSON.stringify({ type: 'default', id, components });
+  const link = id => `<extensionElements><zeebe:formDefinition formId="${id}"/></extensionElements>`;
+  const required = { required: true };
+  const files = {
+    'visit.bpmn': `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="urn:visit"
+      xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" xmlns:quorate="https://quorate.dev/bpmn">
+      <process id="visit" name="Visit" isExecutable="true"><startEvent id="s">${link('ask')}</startEvent>
+      <userTask id="host" name="Host" quorate:assignee="ines">${link('host')}</userTask><endEvent id="e"/>
+      <sequenceFlow id="f" sourceRef="s" targetRef="host"/><sequenceFlow id="g" sourceRef="host" targetRef="e"/>
+      </process></definitions>`,
+    'ask.form': form('ask', [
+      { type: 'textfield', key: 'address.city', label: 'City', validate: required },
+      { type: 'dynamiclist', path: 'guests', label: 'Guests', components: [{ type: 'textfield', key: 'name' }] },
+    ]),
+    'host.form': form('host', [
+      { type: 'text', text: '# A visit from {{address.city}}\nPlease say **who** leads it.' },
+      { type: 'textfield', key: 'address.city', label: 'City', disabled: true },
+      { type: 'select', key: 'leader', label: 'Leader', valuesExpression: '=guests.name', validate: required },
+      { type: 'number', key: 'address.floor', label: 'Floor', defaultValue: 2 },
+      { type: 'checkbox', key: 'lunch', label: 'Lunch' },
+      { type: 'datetime', subtype: 'time', key: 'at', timeLabel: 'Served at', conditional: { hide: '=not(lunch)' } },
+    ]),
+  };
+  const admin = await server.open(t, '/definitions', { user: 'root' });
+  const dropped = Object.entries(files).map(([name, it]) => ({ name, mimeType: 'text/xml', buffer: Buffer.from(it) }));
+  await admin.locator('input[type=file]').setInputFiles(dropped);
+  await button(admin, /^Deploy$/).click();
+  await sees(admin, 'Deployed: Visit v1, ask v1, host v1');
+
+  const page = await server.open(t, '/start/visit', { user: 'ines' });
+  await page.getByLabel('City').fill('Bonn');
+  await page.getByLabel('name 1').fill('Kim');
+  await button(page, 'Submit').click();
+  await sees(page, 'A visit from Bonn');
+  await page.getByLabel('Leader').selectOption('Kim');
+  assert.equal(await page.getByLabel('Served at').count(), 0);
+  await page.getByLabel('Lunch').selectOption('Yes');
+  await page.getByLabel('Served at').fill('12:30');
+  await isAccessible(page);
+  const key = page.url().match(/instances\/(\d+)/)[1];
+  await button(page, /^Approve/).click();
+  const ended = await until('it has ended', async () => (await read(key)).standing.outcome && read(key));
+  const address = { city: 'Bonn', floor: 2 };
+  assert.deepEqual(ended.variables, {
+    address,
+    guests: [{ name: 'Kim' }],
+    leader: 'Kim',
+    lunch: true,
+    at: '12:30',
+    decision: 'approve',
+  });
+});

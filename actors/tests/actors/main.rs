@@ -6,6 +6,7 @@ mod world;
 
 mod commands;
 mod deployments;
+mod forms;
 mod directory;
 mod dispatches;
 mod events;

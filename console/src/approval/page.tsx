@@ -146,10 +146,12 @@ function Head({ of, definition }: Props) {
 }
 
 function Opened({ of, definition }: Props) {
-  const fields = of.work
-    ? fieldsOfWork(definition.form, of.work, isOwnRequest(of.work))
-    : fieldsAt(fieldsOf(definition.form, of.variables), () => 'read');
-  const typing = useTyping(of, fields);
+  const typing = useTyping(of, ofNode =>
+    of.work
+      ? fieldsOfWork(definition.form, of.work, isOwnRequest(of.work), ofNode)
+      : fieldsAt(fieldsOf(definition.form, of.variables), () => 'read'),
+  );
+  const { fields } = typing;
   const [problem, setProblem] = useState<Problem>();
   const tab = parameter('tab') || 'form';
   const setTab = (id: string) => setParameters({ tab: id === 'form' ? '' : id });
@@ -251,6 +253,7 @@ function Document({
         instance={standing.instance_key}
         title={of.title}
         isRequest={Boolean(work && isOwnRequest(work))}
+        isInOrder={typing.hasNodeForm}
         problems={problemsOf(problem?.body)}
         onChange={(name, value) => (typing.set(name, value), onEdit())}
       />

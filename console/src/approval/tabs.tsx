@@ -8,7 +8,7 @@ import { nameOf, type Definition } from '../api/known';
 import { asMe } from '../api/session';
 import { useUnsent } from '../api/unsent';
 import { Diagram, statesOf } from '../diagram/diagram';
-import { fieldsOf, isEmpty, type Attachment } from '../form/fields';
+import { fieldsOf, isEmpty, valueOf, type Attachment } from '../form/fields';
 import { addressOf, Files, uploads } from '../form/files';
 import { Form } from '../form/form';
 import { Face, Refusal } from '../kit/parts';
@@ -141,7 +141,7 @@ export function RecordOfActs({ of, definition }: Props) {
 /** The approval on paper. Only a printer sees it. */
 export function Sheet({ of, definition }: Props) {
   const { standing, variables } = of;
-  const fields = fieldsOf(definition.form, variables).filter(it => !isEmpty(variables[it.name]));
+  const fields = fieldsOf(definition.form, variables).filter(it => !isEmpty(valueOf(variables, it.name)));
   return (
     <article class="sheet">
       <p class="q">

@@ -5,8 +5,9 @@ import { ask, newId, type Variables } from '../api/client';
 import { useLoad } from '../api/live';
 import { asMe, session } from '../api/session';
 import { dropUnsent, useUnsent } from '../api/unsent';
-import { typedOf, type Field } from '../form/fields';
+import { typedOf, valueOf, type Field } from '../form/fields';
 import type { Case } from './case';
+import { isOwnRequest } from './decide';
 
 const DRAFT_MS = 1000;
 const READ_MS = 2000;
@@ -44,7 +45,34 @@ function useEdits(work: Case['work'], fields: Field[]) {
   return [fitting(all), set] as const;
 }
 
-export function useTyping({ work, variables, standing }: Case, fields: Field[]) {
+/** The defaults of the form of a node, for the variables that have no value yet. */
+const defaultsOf = (fields: Field[], held: Variables): Variables =>
+  Object.fromEntries(
+    fields
+      .filter(it => it.of_node && !it.later && valueOf(held, it.name) == null && it.default != null)
+      .map(it => [it.name, it.default]),
+  );
+
+/** The form of the node of a task. Only the engine can say what its texts, options and conditions give. */
+function useNodeForm({ work, standing }: Case, typed: Variables) {
+  const task = work?.task;
+  const load = () =>
+    task && (task.form_key || isOwnRequest(work!))
+      ? ask('/v1/tasks/{task_key}/form', { task_key: task.key, user: session.value.user, variables: typed })
+      : null;
+  const found = useLoad(load, [task?.key, typed, standing.version], { delayMs: 150 });
+  // Half a value may be refused. The form stays as it was then.
+  const last = useRef<Field[]>(undefined);
+  last.current = found.data?.fields ?? last.current;
+  return { fields: last.current, isAwaited: Boolean(task?.form_key) && !last.current && !found.problem };
+}
+
+/** `fieldsWith` gives the fields of the page, once the form of the node is known. */
+export function useTyping(of: Case, fieldsWith: (ofNode?: Field[]) => Field[]) {
+  const { work, variables, standing } = of;
+  const [asked, setAsked] = useState<Variables>({});
+  const ofNode = useNodeForm(of, asked);
+  const fields = ofNode.isAwaited ? [] : fieldsWith(ofNode.fields);
   const [edits, set] = useEdits(work, fields);
   const [opinion, setOpinion] = useUnsent(`opinion ${work?.task!.key}`, work?.draft?.opinion ?? '');
   const [isSaved, setSaved] = useState(Boolean(work?.draft));
@@ -52,10 +80,13 @@ export function useTyping({ work, variables, standing }: Case, fields: Field[]) 
   const [first] = useState(variables);
   const task = work?.task;
   const isHeld = task?.assignee === session.value.user;
-  const typed = typedOf(fields, edits);
+  const entered = { ...defaultsOf(fields, variables), ...edits };
+  const typed = typedOf(fields, entered);
+
+  useEffect(() => void (ofNode.fields?.length && setAsked(typed)), [JSON.stringify(typed), ofNode.fields?.length]);
 
   const save = useRef<() => void>(undefined);
-  const words = JSON.stringify([typed, opinion]);
+  const words = JSON.stringify([typedOf(fields, edits), opinion]);
   const latest = useRef(words);
   latest.current = words;
   const forget = () => dropUnsent(`opinion ${task?.key}`, `edits ${task?.key}`, `rows ${task?.key}`);
@@ -106,8 +137,11 @@ export function useTyping({ work, variables, standing }: Case, fields: Field[]) 
     [typed, version],
     { delayMs: 150 },
   ).data;
+  const locked = fields.filter(it => it.of_node && it.isLocked).map(it => [it.name, valueOf(variables, it.name)]);
   return {
-    values: { ...variables, ...edits },
+    fields,
+    hasNodeForm: Boolean(ofNode.fields?.length),
+    values: { ...variables, ...entered, ...Object.fromEntries(locked) },
     typed,
     set: (name: string, value: unknown) => (set(name, value), setEditCount(it => it + 1)),
     editCount,

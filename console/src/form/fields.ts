@@ -2,7 +2,7 @@
 
 import type { Schema, Variables } from '../api/client';
 import { departmentName, nameOf } from '../api/known';
-import { date, joined, money, number, t } from '../words';
+import { clock, date, joined, money, number, t } from '../words';
 
 export type Right = 'read' | 'write' | 'required' | 'hidden';
 export interface Field extends Omit<Schema['FormField'], 'columns'> {
@@ -16,6 +16,22 @@ export type Attachment = Schema['Attachment'];
 
 export const isEmpty = (value: unknown) => value == null || value === '' || (Array.isArray(value) && !value.length);
 
+/** The value of a field. Its name may be a path such as `address.city`, under which it is also typed and sent. */
+export const valueOf = (values: Variables | undefined, name: string): unknown =>
+  values && Object.hasOwn(values, name)
+    ? values[name]
+    : name.split('.').reduce<unknown>((it, part) => (it as Variables | null)?.[part], values);
+
+/** An object with another value at a path. */
+export function withValue(object: unknown, path: string, value: unknown): Variables {
+  const [name, ...rest] = path.split('.');
+  const members = (typeof object === 'object' ? object : null) as Variables | null;
+  return { ...members, [name]: rest.length ? withValue(members?.[name], rest.join('.'), value) : value };
+}
+
+/** The text by which the value of an option is known. */
+export const optionOf = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value));
+
 /** A field for a variable that the file does not describe. A value that no control can edit gets no type. */
 export function guessed(name: string, value: unknown): Field {
   const types: Record<string, Field['type']> = { string: 'text', number: 'number', boolean: 'yes_no' };
@@ -28,21 +44,22 @@ export function guessed(name: string, value: unknown): Field {
   } as unknown as Field;
 }
 
-/** The form of the file, and what a task names beside it. Without a form, each variable is a field. */
+/** The form of the file, and what a task names beside it. Without a form of the process, each variable is a field. */
 export function fieldsOf(form: Field[], variables: Variables, named: string[] = []) {
-  const others = new Set([...(form.length ? [] : Object.keys(variables)), ...named]);
+  const others = new Set([...(form.some(it => !it.of_node) ? [] : Object.keys(variables)), ...named]);
   others.delete('decision');
-  form.forEach(it => others.delete(it.name));
-  return [...form, ...[...others].map(name => guessed(name, variables[name]))];
+  form.forEach(it => (others.delete(it.name), others.delete(it.name.split('.')[0])));
+  return [...form, ...[...others].map(name => guessed(name, valueOf(variables, name)))];
 }
 
 /** The right to a field, or to a column such as `items.price`, by what a task says. */
 export function rightsOf(task: { fields: { name: string; access: string | null }[]; other_fields: string | null }) {
   const named = new Map(task.fields.map(it => [it.name, it.access]));
-  return (path: string) => {
-    const ofTable = named.get(path.split('.')[0]) ?? task.other_fields;
-    return (named.get(path) ?? (ofTable === 'required' ? 'write' : ofTable)) as Right;
+  const rightOf = (path: string): Right => {
+    const around = path.includes('.') ? rightOf(path.slice(0, path.lastIndexOf('.'))) : task.other_fields;
+    return (named.get(path) ?? (around === 'required' ? 'write' : around)) as Right;
   };
+  return rightOf;
 }
 
 export const mayWrite = (right: Right) => right === 'write' || right === 'required';
@@ -52,18 +69,18 @@ export function fieldsAt(form: Field[], rightOf: (path: string, field: Field) =>
   const seen = (field: Field, right: Right) =>
     right === 'hidden'
       ? []
-      : [{ ...field, isLocked: !mayWrite(right), required: field.required || right === 'required' }];
+      : [{ ...field, isLocked: !mayWrite(right) || field.read_only, required: field.required || right === 'required' }];
   return form.flatMap(field => {
-    const right = rightOf(field.name, field);
+    const right = field.type === 'note' ? 'read' : rightOf(field.name, field);
     const rightTo = (column: Field) => rightOf(`${field.name}.${column.name}`, column);
     const columns = field.columns.flatMap(it => seen(it, rightTo(it)));
     const kept = field.columns.filter(it => !it.calculate && !mayWrite(rightTo(it)));
-    const isLocked = !mayWrite(right) && columns.every(it => it.isLocked || it.calculate);
+    const isLocked = field.read_only || (!mayWrite(right) && columns.every(it => it.isLocked || it.calculate));
     const mayRemove = mayWrite(right);
     const places =
       held && field.type === 'table' && !isLocked && (kept.length || !mayRemove)
         ? {
-            held: (held[field.name] ?? []) as Variables[],
+            held: (valueOf(held, field.name) ?? []) as Variables[],
             mayAdd: mayRemove && !kept.some(it => it.required),
             mayRemove,
           }
@@ -72,19 +89,28 @@ export function fieldsAt(form: Field[], rightOf: (path: string, field: Field) =>
   });
 }
 
-/** The fields of an open task. `isRequest` is true if the initiator submits again. */
+/** The fields of an open task. `isRequest` is true if the initiator submits again. `ofNode` is the form of its node. */
 export function fieldsOfWork(
   form: Field[],
   work: Pick<Schema['GetTaskReply'], 'fields' | 'other_fields' | 'variables'>,
   isRequest: boolean,
+  ofNode: Field[] = [],
 ) {
   const isColumn = (name: string) => form.some(it => it.type === 'table' && name.startsWith(`${it.name}.`));
   const written = work.fields.filter(it => mayWrite(it.access as Right) && !isColumn(it.name)).map(it => it.name);
-  const fields = fieldsOf(form, work.variables, written);
+  const isMeant = (it: Field) =>
+    !it.of_node || (isRequest && !it.later) || written.includes(it.name) || !isEmpty(valueOf(work.variables, it.name));
+  const fields = ofNode.length ? withNodeForm(form, ofNode) : fieldsOf(form.filter(isMeant), work.variables, written);
   return isRequest
     ? fieldsAt(fields, (_, field) => (field.later ? 'read' : 'write'))
     : fieldsAt(fields, rightsOf(work), work.variables);
 }
+
+/** The form of a node without its results, then the other fields of the form of the process. */
+export const withNodeForm = (form: Field[], ofNode: Field[]) => [
+  ...ofNode.filter(it => !it.calculate),
+  ...form.filter(it => !it.of_node && !ofNode.some(own => own.name === it.name)),
+];
 
 /** The rows of a table with what was typed into them. Where rows are known by their places, a removed one is null. */
 export function rowsOf({ places }: Field, value: unknown): (Variables | null)[] {
@@ -97,15 +123,18 @@ export function rowsOf({ places }: Field, value: unknown): (Variables | null)[] 
 export function textOf(field: Field, value: unknown): string {
   if (isEmpty(value)) return '';
   if (field.type === 'table' && Array.isArray(value))
-    return joined(value.flatMap(row => field.columns.slice(0, 1).map(it => textOf(it, row?.[it.name]))));
+    return joined(value.flatMap(row => field.columns.slice(0, 1).map(it => textOf(it, valueOf(row, it.name)))));
   if (Array.isArray(value) && field.type) return joined(value.map(it => textOf(field, it)));
+  const option = field.options.find(it => it.value === optionOf(value));
+  if (option) return option.label;
   if (typeof value === 'number') return field.type === 'money' ? money(value, field.currency) : number(value);
   if (typeof value === 'boolean') return value ? t('Yes', '是') : t('No', '否');
   if (typeof value !== 'string') return field.type === 'files' ? (value as Attachment).name : JSON.stringify(value);
   if (field.type === 'date' && !isNaN(Date.parse(`${value}T00:00`))) return date(`${value}T00:00`);
+  if (field.type === 'date_time' && !isNaN(Date.parse(value))) return `${date(value)} ${clock(Date.parse(value))}`;
   if (field.type === 'people') return nameOf(value);
   if (field.type === 'department') return departmentName(value);
-  return field.options.find(it => it.value === value)?.label ?? value;
+  return value;
 }
 
 /** The amount that a row of a list shows: its first field of money. */
@@ -119,11 +148,12 @@ export function amountOf(form: Field[] | undefined, values: Variables) {
 export function typedOf(fields: Field[], values: Variables): Variables {
   const kept = Object.entries(values).flatMap(([name, value]): [string, unknown][] => {
     const field = fields.find(it => it.name === name);
-    if (field?.calculate) return [];
+    if (field?.calculate || (field?.of_node && field.isLocked)) return [];
     if (field?.type !== 'table' || !Array.isArray(value)) return [[name, value]];
     const sent = field.columns.filter(it => !it.calculate && !(it.isLocked && field.places));
     const cellsOf = (row: Variables) => sent.filter(it => it.name in row).map(it => [it.name, row[it.name]]);
-    const rows = rowsOf(field, value).map(row => row && Object.fromEntries(cellsOf(row)));
+    // A row of a form of Camunda may have more members than columns.
+    const rows = rowsOf(field, value).map(row => row && (field.of_node ? row : Object.fromEntries(cellsOf(row))));
     // New rows at the end in which nothing was typed are not meant.
     const meant = rows.findLastIndex(row => row && !Object.values(row).every(isEmpty)) + 1;
     return [[name, rows.slice(0, Math.max(meant, field.places?.held.length ?? 0))]];
@@ -134,6 +164,7 @@ export function typedOf(fields: Field[], values: Variables): Variables {
 const CHINESE: Record<string, string> = {
   type: '格式不正确，请检查数字、小数位或日期。',
   option: '请从可选项中选择。',
+  read_only: '这一项不能修改。',
   calculated: '这一项是自动计算的。',
 };
 

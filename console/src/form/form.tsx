@@ -7,7 +7,7 @@ import { Icon } from '../kit/icons';
 import { IconButton } from '../kit/parts';
 import { Picker } from '../kit/picker';
 import { t } from '../words';
-import { isEmpty, rowsOf, textOf, type Attachment, type Field } from './fields';
+import { isEmpty, optionOf, rowsOf, textOf, valueOf, withValue, type Attachment, type Field } from './fields';
 import { Files } from './files';
 
 export interface FormProps {
@@ -39,11 +39,31 @@ export function Form(props: FormProps) {
   return (
     <div class={`form ${props.onChange ? 'edits' : ''}`}>
       {fields.map((field, at) => (
-        <Fragment key={field.name}>
+        <Fragment key={fields.findIndex(it => it.name === field.name) === at ? field.name : at}>
           {field.section && field.section !== fields[at - 1]?.section && <h2 class="all">{field.section}</h2>}
-          <Row {...props} field={field} />
+          {field.type === 'note' ? <Words text={field.label} /> : <Row {...props} field={field} />}
         </Fragment>
       ))}
+    </div>
+  );
+}
+
+/** Markdown as plain text, with its headings and its emphasis. */
+function Words({ text }: { text: string }) {
+  const line = (words: string) => {
+    const parts = words
+      .replace(/^#+\s*/, '')
+      .replace(/^\s*[*-]\s+/, '• ')
+      .split(/\*\*|__/);
+    const shown = parts.map((it, at) => (at % 2 ? <span class="strong">{it}</span> : it));
+    return words.startsWith('#') ? <h2>{shown}</h2> : <p class="value">{shown}</p>;
+  };
+  return (
+    <div class="all">
+      {text
+        .split('\n')
+        .filter(it => it.trim())
+        .map(line)}
     </div>
   );
 }
@@ -54,14 +74,16 @@ function Row({
   calculated = values,
   onChange,
   problems = {},
+  absent,
   changed,
   marks,
   instance,
   fields,
 }: FormProps & { field: Field }) {
   const id = useId();
-  const set = onChange && !field.calculate && field.type ? (value: unknown) => onChange(field.name, value) : undefined;
-  const value = field.calculate ? calculated[field.name] : values[field.name];
+  const isTyped = !field.calculate && field.type && !(field.of_node && field.isLocked);
+  const set = onChange && isTyped ? (value: unknown) => onChange(field.name, value) : undefined;
+  const value = valueOf(field.calculate ? calculated : values, field.name);
   const [problem, isFigure] = [problems[field.name], field === fields.find(it => it.type === 'money')];
   return (
     <div class={isWide(field) ? 'all' : ''}>
@@ -79,7 +101,8 @@ function Row({
         <Table
           field={field}
           rows={rowsOf(field, value)}
-          calculated={listOf(calculated[field.name])}
+          calculated={listOf(valueOf(calculated, field.name))}
+          absent={absent}
           set={set}
           problems={problems}
           instance={instance}
@@ -145,6 +168,19 @@ function Control(props: ControlProps) {
           onBlur={it => it.currentTarget.validity.badInput && set(HALF_A_DATE)}
         />
       );
+    case 'time':
+      return <input {...text} type="time" value={text.value.slice(0, 5)} />;
+    case 'date_time':
+      return (
+        <input
+          {...shared}
+          type="datetime-local"
+          max="9999-12-31T23:59"
+          value={localTime(text.value)}
+          onInput={it => set(withOffset(it.currentTarget.value))}
+          onBlur={it => it.currentTarget.validity.badInput && set(HALF_A_DATE)}
+        />
+      );
     case 'yes_no':
       return (
         <select {...text} onInput={it => set(JSON.parse(it.currentTarget.value || 'null'))}>
@@ -168,10 +204,10 @@ function Control(props: ControlProps) {
     case 'files':
       return <Files label={label ?? field.label} files={listOf(value)} instance={props.instance} onChange={set} />;
     case 'choice': {
-      const chosen = listOf<string>(value);
+      const chosen = listOf(value).map(optionOf);
       if (!field.multiple)
         return (
-          <select {...text}>
+          <select {...text} value={chosen[0] ?? ''}>
             <option />
             {field.options.map(it => (
               <option value={it.value}>{it.label}</option>
@@ -193,6 +229,18 @@ function Control(props: ControlProps) {
     default:
       return <input {...text} />;
   }
+}
+
+/** A moment as the clock of this browser shows it. */
+function localTime(moment: string) {
+  const at = new Date(moment);
+  return isNaN(+at) ? '' : new Date(+at - at.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+}
+
+function withOffset(local: string) {
+  const minutes = -new Date(local).getTimezoneOffset();
+  const [hours, rest] = [Math.abs(minutes) / 60, Math.abs(minutes) % 60].map(it => `${it | 0}`.padStart(2, '0'));
+  return local ? `${local}${minutes < 0 ? '-' : '+'}${hours}:${rest}` : null;
 }
 
 /** What is no number is sent as it was typed, so that the engine refuses it and nothing else counts in its place. */
@@ -225,34 +273,51 @@ interface TableProps {
   calculated: Variables[];
   set?(rows: (Variables | null)[]): void;
   problems: Record<string, string>;
+  absent?: string[];
   instance?: string;
 }
 
-function Table({ field, rows, calculated, set, problems, instance }: TableProps) {
-  const [mayAdd, mayRemove] = [field.places?.mayAdd, field.places?.mayRemove].map(it => set && (it ?? true));
-  const all = mayAdd && !rows.length ? [{}] : rows;
+function Table({ field, rows, calculated, set, problems, absent, instance }: TableProps) {
+  const [mayAdd, mayRemove] = [field.places?.mayAdd, field.places?.mayRemove].map(
+    it => set && (it ?? true) && !(field.fixed_rows && rows.length),
+  );
+  const fresh = field.columns
+    .filter(it => it.default != null)
+    .reduce((row, it) => withValue(row, it.name, it.default), {} as Variables);
+  const all = mayAdd && !rows.length ? [fresh] : rows;
   const shown = all.flatMap((row, place) => (row ? [{ row, place }] : []));
   // To a reader, a column that no row has is hidden or not filled in yet.
   const columns = field.columns.filter(
-    it => set || !shown.length || [...rows, ...calculated].some(row => row && it.name in row),
+    it => set || !shown.length || [...rows, ...calculated].some(row => row && valueOf(row, it.name) !== undefined),
   );
   const remove = (place: number) => set!(field.places ? all.with(place, null) : all.toSpliced(place, 1));
   const cell = ({ row, place }: (typeof shown)[0], at: number, column: Field) => {
-    const problem = problems[`${field.name}.${at}.${column.name}`];
-    const change = (value: unknown) => set!(all.with(place, { ...row, [column.name]: value }));
+    const name = `${field.name}.${at}.${column.name}`;
+    const [problem, value] = [problems[name], valueOf(column.calculate ? calculated[at] : row, column.name)];
+    const change = (value: unknown) => set!(all.with(place, withValue(row, column.name, value)));
+    const isTyped = set && !column.calculate && !column.isLocked && !column.read_only;
+    if (absent?.includes(name)) return <td />;
     return (
       <td class={isNumeric(column) ? 'r' : ''} data-label={column.label}>
-        {set && !column.calculate && !column.isLocked ? (
+        {column.type === 'table' ? (
+          <Table
+            field={{ ...column, name }}
+            rows={rowsOf(column, value)}
+            calculated={listOf(valueOf(calculated[at], column.name))}
+            set={isTyped ? change : undefined}
+            {...{ problems, absent, instance }}
+          />
+        ) : isTyped ? (
           <Control
             label={`${column.label} ${at + 1}`}
             field={column}
-            value={row?.[column.name]}
+            value={value}
             set={change}
             problem={problem}
             instance={instance}
           />
         ) : (
-          <Shown field={column} value={(column.calculate ? calculated[at] : row)?.[column.name]} instance={instance} />
+          <Shown field={column} value={value} instance={instance} />
         )}
         {problem && <p class="hint ci">{problem}</p>}
       </td>
@@ -287,7 +352,7 @@ function Table({ field, rows, calculated, set, problems, instance }: TableProps)
         </tbody>
       </table>
       {mayAdd && (
-        <button type="button" class="btn bare sm" onClick={() => set!([...all, {}])}>
+        <button type="button" class="btn bare sm" onClick={() => set!([...all, fresh])}>
           <Icon name="plus" />
           {t('Add a row', '添加一行')}
         </button>

@@ -2,7 +2,7 @@
 
 import type { Variables } from '../api/client';
 import { t } from '../words';
-import { isEmpty, type Field } from './fields';
+import { isEmpty, valueOf, type Field } from './fields';
 import { Form, type FormProps } from './form';
 
 interface Props extends FormProps {
@@ -12,12 +12,16 @@ interface Props extends FormProps {
   title?: string | null;
   /** True for the initiator, who reads the results among the fields that give them. */
   isRequest?: boolean;
+  /** True for the form of a node, which keeps the order that its author gave it. */
+  isInOrder?: boolean;
 }
 
 /** Its `fields` come from `fieldsAt`. */
-export function WorkForm({ held, title, isRequest, ...props }: Props) {
+export function WorkForm({ held, title, isRequest, isInOrder, ...props }: Props) {
+  if (isInOrder) return <Form {...props} fields={props.fields.map(it => ({ ...it, of_node: true }))} />;
   const isTyped = (field: Field) => !field.isLocked && field.type && (!field.calculate || isRequest);
-  const hasValue = (it: Field) => !isEmpty(held[it.name]) || (it.calculate && !isEmpty(props.calculated?.[it.name]));
+  const hasValue = (it: Field) =>
+    !isEmpty(valueOf(held, it.name)) || (it.calculate && !isEmpty(props.calculated?.[it.name]));
   const read = props.fields.filter(
     it =>
       !isTyped(it) && (props.marks?.[it.name] || (hasValue(it) && !(it.type === 'text' && held[it.name] === title))),

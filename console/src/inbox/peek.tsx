@@ -21,7 +21,7 @@ import { AboutPublication } from '../approval/publication';
 import { useSeen } from '../approval/seen';
 import { Now, PastList, pastOf } from '../approval/timeline';
 import { changedSince } from '../approval/typing';
-import { fieldsOf, isEmpty, textOf, type Field } from '../form/fields';
+import { fieldsOf, isEmpty, textOf, valueOf, type Field } from '../form/fields';
 import { toast, toastProblem } from '../kit/dialog';
 import { useKeys } from '../kit/keys';
 import { lateWords } from '../kit/owed';
@@ -83,7 +83,7 @@ function Summary({ of }: { of: Case }) {
   const { variables } = of;
   const late = lateWords(of.standing.changed_after_approval);
   const fields = fieldsOf(definitionOf(of.standing)?.form ?? [], variables).filter(
-    it => it.name in late || (!isEmpty(variables[it.name]) && variables[it.name] !== of.title),
+    it => it.name in late || (!isEmpty(valueOf(variables, it.name)) && variables[it.name] !== of.title),
   );
   const changed = changedSince(useState(variables)[0], variables);
   const weightOf = (it: Field) => (it.name in changed || it.name in late ? 2 : Number(it.type === 'money'));
@@ -98,7 +98,7 @@ function Summary({ of }: { of: Case }) {
               {it.label}
             </dt>
             <dd class={it.type === 'money' ? 'strong' : ''}>
-              {textOf(it, variables[it.name])}{' '}
+              {textOf(it, valueOf(variables, it.name))}{' '}
               {it.name in changed && <span class="tag ga">{t('changed', '已被修改')}</span>}
               {it.name in late && <p class="ga">{late[it.name]}</p>}
             </dd>
@@ -135,7 +135,7 @@ function Deciding({ of, item, open }: { of: Case; item: Item; open: preact.VNode
   const needsForm =
     isOwnRequest(work) ||
     hasDraft ||
-    work.fields.some(it => it.access === 'required' && isEmpty(work.variables[it.name]));
+    work.fields.some(it => it.access === 'required' && isEmpty(valueOf(work.variables, it.name)));
   const leave = () => markDecided([item.key]);
   const before = { opinion, onDone: () => (dropUnsent(`opinion ${item.key}`), leave()) };
   const send = async (decision: string, isByKey = false) => {

@@ -16,6 +16,9 @@ export function firstStepOf(xml: string, key: string) {
   const all = (name: string) => [...step.getElementsByTagNameNS(QUORATE, name)];
   const people = all('participant');
   if (step.localName !== 'userTask' || people.length !== 1 || people[0].getAttribute('initiator') !== 'true') return;
+  // A step with a form of Camunda shows it on its own page.
+  const links = [...step.attributes].some(it => it.localName === 'formRef' || it.value.startsWith('camunda-forms:'));
+  if (links || step.getElementsByTagNameNS('*', 'formDefinition').length) return;
   const fields = all('field').flatMap(it =>
     it
       .getAttribute('name')!

@@ -8,7 +8,18 @@ import { useLoad } from '../api/live';
 import { asMe, me } from '../api/session';
 import { dropUnsent, useUnsent } from '../api/unsent';
 import { Ahead } from '../approval/timeline';
-import { fieldsAt, guessed, isEmpty, mayWrite, problemsOf, rowsOf, typedOf, type Field } from '../form/fields';
+import {
+  fieldsAt,
+  guessed,
+  isEmpty,
+  mayWrite,
+  problemsOf,
+  rowsOf,
+  typedOf,
+  valueOf,
+  withNodeForm,
+  type Field,
+} from '../form/fields';
 import { uploads } from '../form/files';
 import { Form, showFirstProblem } from '../form/form';
 import { toast, toastProblem } from '../kit/dialog';
@@ -99,6 +110,9 @@ export function Start({ id }: { id: string }) {
   );
 }
 
+/** The forms of tasks say nothing about the start. */
+const asksAtStart = (definition: Definition) => definition.form.some(it => !it.of_node || !it.later);
+
 function Chosen({ id }: { id: string }) {
   const from = parameter('from');
   const loaded = useLoad(
@@ -114,16 +128,19 @@ function Chosen({ id }: { id: string }) {
   if (!loaded.data || !kept) return <Waiting of={loaded} />;
   const [definition, before] = loaded.data;
   const asked = fieldsAt(definition.form, (path, field) => {
-    if (!step) return field.later ? 'hidden' : 'write';
+    if (!step || field.of_node) return field.later ? 'hidden' : 'write';
     const right = step.rightOf(path);
     return mayWrite(right) ? right : field.required || (field.calculate && right === 'read') ? 'write' : 'hidden';
   });
   const defaults = Object.fromEntries(asked.map(it => [it.name, it.default]));
-  const again = before && (definition.form.length ? before.variables : eachValue(before.variables, textOfValue));
+  const valuesOf = (held: Variables) =>
+    Object.fromEntries(asked.map(it => [it.name, valueOf(held, it.name) ?? it.default]));
+  const again =
+    before && (asksAtStart(definition) ? valuesOf(before.variables) : eachValue(before.variables, textOfValue));
   const given = (again ?? kept[`draft:${id}`] ?? {}) as Variables;
   // An older version of the form may have had other fields.
   const first = Object.entries({ ...defaults, ...given }).filter(
-    ([name, value]) => value != null && (!definition.form.length || asked.some(it => it.name === name)),
+    ([name, value]) => value != null && (!asksAtStart(definition) || asked.some(it => it.name === name)),
   );
   // What was withdrawn starts again under its own number.
   const businessKey = before?.standing!.outcome?.class === 'withdrawn' ? before.standing.business_key : null;
@@ -186,7 +203,7 @@ function Filling({
   const [isBusy, setBusy] = useState(false);
   // Once the server has the draft, a newer one from another browser must win over the copy of this tab.
   const draft = useDraft(`draft:${definition.key}`, values, () => isAgain || dropUnsent(unsentName));
-  const hasForm = definition.form.length > 0;
+  const hasForm = asksAtStart(definition);
   const variables = hasForm ? typedOf(asked, values) : eachValue(values, valueOfText);
   const start = {
     definition_key: definition.key,
@@ -240,7 +257,9 @@ function Filling({
         },
   );
   const set = (name: string, value: unknown) => (setValues(old => ({ ...old, [name]: value })), setProblem(undefined));
-  const fields = hasForm ? asked : Object.keys(values).map(it => guessed(it, ''));
+  const ofNode = fieldsAt(preview.data?.fields ?? [], () => 'write');
+  const ofForm = ofNode.length ? withNodeForm(asked, ofNode) : asked.filter(it => !(it.of_node && it.calculate));
+  const fields = hasForm ? ofForm : [...ofNode, ...Object.keys(values).map(it => guessed(it, ''))];
   return (
     <div class="fill">
       <div class="page scroll">

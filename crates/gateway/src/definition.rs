@@ -46,12 +46,6 @@ pub(crate) async fn named_by(
 
 pub(crate) async fn deploy(engine: Engine, asked: wire::Files) -> Answered<wire::Deployment> {
     engine.check_tenant(&asked.tenant)?;
-    if let Some(form) = asked.files.iter().find(|it| it.name.ends_with(".form")) {
-        return Err(Status::invalid_argument(format!(
-            "{} is a form; deploy only BPMN and DMN files",
-            form.name
-        )));
-    }
     let resources = asked
         .files
         .into_iter()
@@ -72,11 +66,20 @@ pub(crate) async fn deploy(engine: Engine, asked: wire::Files) -> Answered<wire:
         name: it.name.unwrap_or_default(),
         tenant: engine.tenant().into(),
     });
-    let processes = processes.map(|it| wire::Deployed { process: Some(it), decision: None });
-    let decisions = decisions.map(|it| wire::Deployed { process: None, decision: Some(it) });
+    let forms = reply.forms.into_iter().map(|it| wire::Form {
+        key: key_of(&it.id, it.version),
+        id: it.id,
+        version: it.version.cast_signed(),
+        file: it.resource,
+        tenant: engine.tenant().into(),
+    });
+    let none = wire::Deployed::default;
+    let processes = processes.map(|it| wire::Deployed { process: Some(it), ..none() });
+    let decisions = decisions.map(|it| wire::Deployed { decision: Some(it), ..none() });
+    let forms = forms.map(|it| wire::Deployed { form: Some(it), ..none() });
     Ok(wire::Deployment {
         key: number_of(reply.position),
-        deployed: processes.chain(decisions).collect(),
+        deployed: processes.chain(decisions).chain(forms).collect(),
         tenant: engine.tenant().into(),
     })
 }

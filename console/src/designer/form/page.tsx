@@ -10,18 +10,16 @@ import { fieldsOf, type Field } from './fields';
 import { Grid } from './grid';
 import { Pane } from './pane';
 
-/** The fields of forms that Camunda 8 keeps as JSON in the file. Only the engine reads these. */
+/** The fields of the forms that Camunda keeps as JSON. Only the engine reads these. */
 function embeddedFields(): Field[] {
-  if (!process.value.xml.includes('userTaskForm')) return [];
   const known = new Set(fieldsOf(process.value).map(it => it.name));
-  const isEmbedded = (name: string) => !known.has(name) && process.value.xml.includes(name);
   return (checked.value?.form ?? [])
-    .filter(it => isEmbedded(it.name))
+    .filter(it => it.of_node && !known.has(it.name))
     .map(({ name, label, type, options, multiple, required, later }) => ({
       name,
       path: name,
       label,
-      type: type!.replace('_', ''),
+      type: (type ?? 'text').replace('_', '').replace(/^(date)?time$/, 'text'),
       attributes: { multiple: `${multiple}`, required: `${required}`, later: `${later}` },
       options,
       columns: [],

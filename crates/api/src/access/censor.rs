@@ -211,12 +211,10 @@ fn shown(sight: &Sight, json: &str) -> String {
         if sight.shown.has_whole(name) || sight.own.contains(&(name.clone(), value.to_string())) {
             return true;
         }
-        let rows = value.as_array_mut().into_iter().flatten();
-        for row in rows.filter_map(serde_json::Value::as_object_mut) {
-            row.retain(|column, _| sight.shown.left_out(name).all(|it| it != column));
-        }
-        // A searchable table is a text, from which no column can be taken out.
-        sight.shown.has(name) && (value.is_array() || value.is_null())
+        // A searchable table or object is a text, from which nothing can be taken out.
+        let whole = expr::Value::parse_json(value.to_string()).ok().filter(|_| !value.is_string());
+        let part = whole.and_then(|it| sight.shown.part_of(name, &it));
+        part.map(|part| *value = part.to_json()).is_some()
     });
     serde_json::Value::Object(variables).to_string()
 }

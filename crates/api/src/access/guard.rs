@@ -335,7 +335,10 @@ impl Call {
         else {
             return Err(reply::mismatch());
         };
-        all.iter().try_for_each(|it| self.need(Some(decisions::id_of(&it.key).unwrap_or(&it.key))))
+        all.iter().try_for_each(|it| {
+            let id = decisions::id_of(&it.key).or(actors::forms::id_of(&it.key));
+            self.need(Some(id.unwrap_or(&it.key)))
+        })
     }
 
     /// Answers a query as far as the caller may see it.

@@ -29,6 +29,7 @@ async fn preview_start(
         variables_json: convert::json::text(std::mem::take(&mut found.variables)),
         problems: convert::form::problems(std::mem::take(&mut found.problems)),
         absent: std::mem::take(&mut found.absent),
+        fields: convert::form::of_node(std::mem::take(&mut found.fields)),
         way: Some(way(found)),
     })
 }

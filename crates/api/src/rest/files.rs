@@ -94,16 +94,20 @@ async fn models(
     bytes_max: usize,
 ) -> Result<(), Status> {
     let is_form = is_of_type(&request, &["multipart/form-data"]);
-    if let (Some(_), true) = (&name, is_form || is_of_type(&request, &["application/json"])) {
+    let is_json = is_of_type(&request, &["application/json"]);
+    // A form of Camunda is JSON itself.
+    let is_json_file = is_json && name.as_ref().is_some_and(|it| it.ends_with(".form"));
+    if name.is_some() && !is_json_file && (is_form || is_json) {
         let message = "these files have their own names; leave out resource, or send the file \
             itself with Content-Type: application/xml";
         return Err(invalid(message));
     }
     let files = if is_form {
         parts(request, bytes_max).await?
-    } else if is_of_type(&request, &["application/json"]) {
+    } else if is_json && !is_json_file {
         return json::fill(message, members(request, bytes_max).await?).map_err(invalid);
-    } else if is_of_type(&request, &["application/xml", "text/xml"])
+    } else if is_json_file
+        || is_of_type(&request, &["application/xml", "text/xml"])
         || is_of_type(&request, &ARCHIVES)
     {
         let name = name.ok_or_else(|| invalid("name the file: /v1/definitions?resource=NAME"))?;

@@ -72,6 +72,7 @@ pub(crate) fn compile<'a>(
         lanes,
         data_objects: process.data_objects,
         form: process.form.fields,
+        node_forms: process.form.of_nodes,
         is_form_closed: process.form.is_closed,
         policies,
         handlers: process.handlers,

@@ -1,5 +1,8 @@
 //! The form of a process: how its variables are shown, and which values they take.
 
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
 use xml::SourcePosition;
 
 use super::Expression;
@@ -46,7 +49,7 @@ pub struct FormField {
 }
 
 /// What values a field takes. Every field may be null.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum FieldType {
     /// A text that is shown in one line.
     #[default]
@@ -71,6 +74,14 @@ pub enum FieldType {
     Files,
     /// A list of rows.
     Table,
+    /// A text such as 09:30. This and the following types are only in the forms of nodes.
+    Time,
+    /// A text such as 2027-12-31T09:30+08:00.
+    DateTime,
+    /// No value: its label is a text to read.
+    Note,
+    /// Any value.
+    Any,
 }
 
 /// Something that may be chosen.
@@ -80,4 +91,71 @@ pub struct FieldOption {
     pub value: String,
     /// Words for people.
     pub label: String,
+}
+
+/// The form of one start event or user task, as Camunda has it.
+#[derive(Debug, Clone, PartialEq)]
+pub struct NodeForm {
+    /// Id of the node.
+    pub node: String,
+    /// Its fields, in order.
+    pub fields: Arc<[NodeField]>,
+}
+
+/// A field of the form of a node, or a column of a list. Its expressions are sources of FEEL.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub struct NodeField {
+    /// What it shares with the fields of a process. Its name is a path, such as `address.city`.
+    pub field: FormField,
+    /// Where its value comes from.
+    pub role: FieldRole,
+    /// The expression for its label, if that depends on variables.
+    pub words: Option<String>,
+    /// It does not appear while one of these is true.
+    pub hidden_if: Vec<String>,
+    /// It is only read while one of these is true.
+    pub locked_if: Vec<String>,
+    /// True if it is always only read.
+    pub is_locked: bool,
+    /// The expression for its options, if the file does not list them.
+    pub options_from: Option<String>,
+    /// What must hold for its value.
+    pub checks: Vec<NodeCheck>,
+    /// True for a number that is stored as a text.
+    pub is_number_in_text: bool,
+    /// True for a list to which nobody adds a row, and from which nobody removes one.
+    pub has_fixed_rows: bool,
+    /// The columns of a list.
+    pub columns: Vec<NodeField>,
+}
+
+impl NodeField {
+    /// All its expressions, without those of its columns.
+    pub fn expressions(&self) -> impl Iterator<Item = &String> {
+        let result = if let FieldRole::Calculated(it) = &self.role { Some(it) } else { None };
+        let checks = self.checks.iter().flat_map(|it| [&it.test, &it.words]);
+        let conditions = self.hidden_if.iter().chain(&self.locked_if);
+        conditions.chain(&self.words).chain(&self.options_from).chain(result).chain(checks)
+    }
+}
+
+/// Where the value of a field comes from.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub enum FieldRole {
+    /// A person enters it.
+    #[default]
+    Entered,
+    /// This expression gives it.
+    Calculated(String),
+    /// It only shows something, and says nothing about who may write that.
+    Shown,
+}
+
+/// A constraint of a field.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NodeCheck {
+    /// What must be true. It reads the value as `_value_`.
+    pub test: String,
+    /// The expression for what people read if it is not.
+    pub words: String,
 }

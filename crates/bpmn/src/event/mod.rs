@@ -24,7 +24,14 @@ use catch::{EventPosition, triggers};
 
 /// What the start event of a process understands of the dialects.
 pub(crate) const START: Understood = Understood {
-    attributes: &["initiator", "formKey", "formRef", "correlationKey"],
+    attributes: &[
+        "initiator",
+        "formKey",
+        "formRef",
+        "formRefBinding",
+        "formRefVersion",
+        "correlationKey",
+    ],
     elements: &["formDefinition", "formData", "formProperty"],
 };
 /// What the start event of a sub-process understands.

@@ -1,13 +1,13 @@
-//! Reads the forms that other engines put on start events and user tasks. They become fields of the
-//! form of the process, and rights of their node.
+//! Reads the forms that other engines put on start events and user tasks. Those in XML become fields of
+//! the form of the process, and those in JSON stay with their node. Both give it rights.
 //!
 //! Nothing here is an error. What can't be obeyed gets a notice.
 
 use roxmltree::Node;
 
-use super::{FIELDS_MAX, NAME_BYTES_MAX, OPTIONS_MAX, RESERVED, default_json, embedded, option};
+use super::{FIELDS_MAX, NAME_BYTES_MAX, OPTIONS_MAX, RESERVED, camunda, default_json, option};
 use crate::condition;
-use crate::definition::{Element, ElementKind, FieldAccess, FieldType, FormField};
+use crate::definition::{Element, ElementKind, FieldAccess, FieldType, FormField, NodeForm};
 use crate::dialect::{At, Context, Spot, attribute, elements, extensions, shown};
 use crate::rules;
 use crate::uel::has_uel;
@@ -18,6 +18,8 @@ pub(crate) struct FormDraft {
     pub(crate) fields: Vec<FormField>,
     /// True for `form:fields` with `closed="true"`.
     pub(crate) is_closed: bool,
+    pub(crate) of_nodes: Vec<NodeForm>,
+    known: camunda::Known,
     /// So many of the first fields are from `form:fields`. No other form changes them.
     own: usize,
     /// Names that have different types at different nodes.
@@ -25,20 +27,20 @@ pub(crate) struct FormDraft {
 }
 
 /// A field as the form of one node has it.
-pub(super) struct Asked {
-    pub(super) field: FormField,
-    pub(super) access: FieldAccess,
+struct Asked {
+    field: FormField,
+    access: FieldAccess,
     /// False if its type is none of ours. Then only its rights count.
-    pub(super) is_typed: bool,
-    pub(super) default: Option<String>,
+    is_typed: bool,
+    default: Option<String>,
     /// What must hold: FEEL with `?` for the value, and the same in words.
     bounds: Vec<(String, String)>,
     /// What has no effect.
-    pub(super) ignored: Vec<String>,
+    ignored: Vec<String>,
 }
 
 impl Asked {
-    pub(super) fn new(name: &str, label: Option<&str>, spot: Spot<'_>) -> Self {
+    fn new(name: &str, label: Option<&str>, spot: Spot<'_>) -> Self {
         let (label, position) = (label.unwrap_or(name).to_owned(), spot.position);
         Self {
             field: FormField {
@@ -57,7 +59,7 @@ impl Asked {
     }
 
     /// Adds a constraint such as `min` with its number.
-    pub(super) fn constrain(&mut self, name: &str, number: &str) {
+    fn constrain(&mut self, name: &str, number: &str) {
         let is_number = self.field.kind == FieldType::Number;
         let is_text = matches!(self.field.kind, FieldType::Text | FieldType::LongText);
         let bound = match (name.to_lowercase().as_str(), number.parse::<i64>()) {
@@ -145,6 +147,10 @@ fn is_plain_value(field: &FormField, text: &str) -> bool {
         FieldType::Choice => field.options.iter().any(|it| it.value == text),
         FieldType::Money
         | FieldType::Date
+        | FieldType::Time
+        | FieldType::DateTime
+        | FieldType::Note
+        | FieldType::Any
         | FieldType::People
         | FieldType::Department
         | FieldType::Files
@@ -201,7 +207,7 @@ fn form_property((node, spot): At<'_>) -> Asked {
 impl FormDraft {
     /// Begins with the fields of `form:fields`.
     pub(super) fn of(fields: Vec<FormField>, is_closed: bool) -> Self {
-        Self { own: fields.len(), fields, is_closed, untyped: Vec::new() }
+        Self { own: fields.len(), fields, is_closed, ..Self::default() }
     }
 
     /// Reads the form of a start event of the process, or of a user task.
@@ -217,7 +223,13 @@ impl FormDraft {
             _ => return,
         };
         let (node, spot) = at;
-        let mut all = embedded::read(context, at);
+        if let Some(fields) = camunda::read(context, at, &mut self.known) {
+            if let ElementKind::UserTask(task) = &mut element.kind {
+                camunda::give_rights(task, &fields);
+            }
+            self.of_nodes.push(NodeForm { node: element.id.clone(), fields });
+        }
+        let mut all = Vec::new();
         for extension in extensions(node) {
             let placed = |it| (it, spot.at(context.position(it)));
             match extension.tag_name().name() {

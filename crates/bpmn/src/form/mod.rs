@@ -3,7 +3,10 @@
 //! It never looks into an expression. The engine parses them, and checks defaults and circles.
 
 pub(crate) mod foreign;
-mod embedded;
+pub(crate) mod link;
+mod camunda;
+pub(crate) mod components;
+mod constraints;
 
 use std::collections::BTreeSet;
 
@@ -230,6 +233,10 @@ fn default_json(field: &FormField, text: &str) -> String {
         FieldType::Text
         | FieldType::LongText
         | FieldType::Date
+        | FieldType::Time
+        | FieldType::DateTime
+        | FieldType::Note
+        | FieldType::Any
         | FieldType::Choice
         | FieldType::People
         | FieldType::Department => Json::from(text),

@@ -17,6 +17,7 @@ use sha2::{Digest, Sha256};
 use super::fields::calculate::{absent, add_calculated};
 use super::fields::columns;
 use super::fields::types::is_empty;
+use super::node_form::{self, Demand, Sheet, handed_in, value_at};
 
 use crate::account::rests;
 use crate::command::Variables;
@@ -71,7 +72,7 @@ pub fn visible(model: &Model, instance: &Instance, item: LocalId) -> Option<Vari
     if instance.variable(activity.branch, DECISION).is_none() {
         seen.remove(DECISION);
     }
-    columns::hide(model, fields, &mut seen);
+    columns::hide(fields, &mut seen);
     Some(seen)
 }
 
@@ -85,9 +86,10 @@ pub(crate) fn visible_with(
     let activity = instance.activity(instance.item(item)?.0)?;
     let rules = fields_of(model, activity.element);
     let held = instance.variables_seen(activity.branch);
-    let mut set = entered(model, rules, &held, variables);
+    let sheet = Sheet::of_task(model, activity.element, || held.clone(), None);
+    let mut set = entered(model, rules, &held, &handed_in(sheet.as_ref(), variables));
     add_calculated(model, &Limits::default(), &held, &mut set);
-    columns::hide(model, rules, &mut set);
+    columns::hide(rules, &mut set);
     let mut seen = visible(model, instance, item)?;
     seen.extend(set);
     Some(seen)
@@ -105,9 +107,11 @@ pub fn absent_with(
     let activity = instance.activity(instance.item(item)?.0)?;
     let (rules, held) =
         (fields_of(model, activity.element), instance.variables_seen(activity.branch));
-    let set = entered(model, rules, &held, variables);
+    let sheet = Sheet::of_task(model, activity.element, || held.clone(), None);
+    let set = entered(model, rules, &held, &handed_in(sheet.as_ref(), variables));
     let mut names = absent(model, &Limits::default(), &[&set, &held]);
     names.retain(|name| rules.access(name) != FieldAccess::Hidden);
+    names.extend(sheet.iter().flat_map(|it| it.absent(&set)));
     Some(names)
 }
 
@@ -202,6 +206,7 @@ pub(crate) fn written(
 ) -> Result<Variables, Rejection> {
     let activity = ctx.state().activity(task).ok_or(Rejection::TaskNotOpen(task))?;
     let (branch, element) = (activity.branch, activity.element);
+    let variables = &*handed_in(Sheet::at(ctx, branch, element).as_ref(), variables);
     let is_newer = |name: &str| {
         let mut names = ctx.state().changed_since(activity.revision);
         names.any(|changed| changed.as_ref() == name)
@@ -210,7 +215,7 @@ pub(crate) fn written(
     let is_calculated = |name: &str| ctx.model.field(name).is_some_and(|it| it.calculate.is_some());
     let held = ctx.state().variables_seen(branch);
     let mut seen = held.clone();
-    columns::hide(ctx.model, fields, &mut seen);
+    columns::hide(fields, &mut seen);
     let (mut written, mut changed, mut refused) = (Variables::new(), Vec::new(), Vec::new());
     for (name, value) in variables {
         if let Some(table) = columns::merged(ctx.model, fields, &held, (name, value)) {
@@ -250,7 +255,7 @@ pub(crate) fn written(
     Ok(written)
 }
 
-/// Refuses to approve a task while a required field has no value.
+/// Refuses to approve a task while a required field has no value, or the form of its node breaks a rule.
 pub(crate) fn check_required(
     ctx: &Ctx<'_>,
     branch: LocalId,
@@ -258,9 +263,13 @@ pub(crate) fn check_required(
     decision: Option<&str>,
     variables: &Variables,
 ) -> Result<(), Rejection> {
-    let missing = missing(ctx, branch, element, variables);
-    if decision.is_some_and(crate::is_refusal) || missing.is_empty() {
+    if decision.is_some_and(crate::is_refusal) {
         return Ok(());
+    }
+    let missing = missing(ctx, branch, element, variables);
+    if missing.is_empty() {
+        let sheet = Sheet::at(ctx, branch, element);
+        return node_form::check(ctx, sheet.as_ref(), variables, Demand::Whole);
     }
     Err(Rejection::FieldRequired { node: ctx.element(element).id.clone(), fields: missing })
 }
@@ -274,7 +283,8 @@ pub(crate) fn check_seen(
     written: &Variables,
 ) -> Result<(), Rejection> {
     let (state, Some(open)) = (ctx.state(), ctx.state().activity(task)) else { return Ok(()) };
-    if sent.len() == written.len() {
+    let sent = handed_in(Sheet::at(ctx, open.branch, open.element).as_ref(), sent);
+    if sent.keys().all(|name| written.contains_key(name)) {
         return Ok(());
     }
     let changed = rests::changed(state, open.branch, open.revision, 0);
@@ -308,7 +318,11 @@ fn missing(
         add_calculated(ctx.model, ctx.limits, &held, set.to_mut());
         gone = absent(ctx.model, ctx.limits, &[&set, &held]);
     }
-    let value = |name: &str| set.get(name).or_else(|| ctx.state().variable(branch, name));
+    let whole = |name: &str| set.get(name).or_else(|| ctx.state().variable(branch, name));
+    let value = |name: &str| {
+        whole(name)
+            .or_else(|| name.split_once('.').and_then(|it| Some(value_at(whole(it.0)?, it.1))))
+    };
     let has_value = |name: &str| match value(name) {
         Some(value) if ctx.model.field(name).is_some() => !is_empty(value),
         value => !matches!(value, None | Some(Value::Null)) && value != Some(&Value::from("")),
@@ -319,5 +333,11 @@ fn missing(
     };
     let named = fields_of(ctx.model, element).named.iter();
     let required = named.filter(|(_, access)| **access == FieldAccess::Required);
-    required.filter_map(|(name, _)| lacking(name)).collect()
+    let mut names: Vec<String> = required.filter_map(|(name, _)| lacking(name)).collect();
+    for name in Sheet::at(ctx, branch, element).iter().flat_map(|it| it.missing(variables)) {
+        if !names.contains(&name) {
+            names.push(name);
+        }
+    }
+    names
 }

@@ -162,7 +162,8 @@ impl Checker<'_> {
             let mut names = self.model.program(expression).names().iter().map(|it| &**it);
             let tight = expression.source.replace(' ', "");
             let clock = ["now()", "today()"].into_iter().find(|it| !is_check && tight.contains(it));
-            if let Some(name) = names.find(|name| !is_known(name)).or(clock) {
+            let chance = ["uuid()", "randomnumber()"].into_iter().find(|it| tight.contains(it));
+            if let Some(name) = names.find(|name| !is_known(name)).or(clock).or(chance) {
                 let message =
                     format!("an expression of {} reads {name}, which is no field", field.name);
                 let hint = "Name a field, or a column of the same row. A value that comes from the \
@@ -264,9 +265,15 @@ impl Checker<'_> {
         let model = self.model;
         for element in &model.definition.elements {
             let Some(rights) = checked_rights(element) else { continue };
-            for (name, access) in &rights.named {
+            let ElementKind::UserTask(task) = &element.kind else { continue };
+            for (name, access) in &task.rules().fields.named {
                 let Some((variable, _)) = name.split_once('.') else { continue };
-                let table = model.field(variable).filter(|it| it.kind == FieldType::Table);
+                let is_of_form = model.node_fields().any(|it| it.field.name == *name)
+                    || model.field(name).is_some();
+                if is_of_form || model.is_member(name) {
+                    continue;
+                }
+                let table = model.table(variable).filter(|it| it.kind == FieldType::Table);
                 let is_hidden = rights.access(variable) == FieldAccess::Hidden;
                 let (why, hint) = match columns::meant(model, name) {
                     None if table.is_none() => (
@@ -280,7 +287,8 @@ impl Checker<'_> {
                     Some(_) => continue,
                 };
                 let message = format!("{} has a right to {name}, but {why}", element.id);
-                let position = table.map_or(element.position, |it| it.position);
+                let own = table.filter(|it| !it.is_foreign);
+                let position = own.map_or(element.position, |it| it.position);
                 self.report(COLUMN_INVALID, position, message, hint);
             }
         }

@@ -74,13 +74,16 @@ impl Lookup<'_> {
     fn rules(&mut self, at: ElementIndex, rules: &Approval) {
         let element = self.model.definition.element(at);
         let place = (element.id.as_str(), element.position);
-        for (rule, names) in [("guarded", &rules.guarded), ("requires", &rules.requires)] {
-            for name in names.iter().filter(|name| *name != "*") {
-                // These rules look at whole variables.
-                match name.split_once('.').filter(|_| !self.written.contains(name.as_str())) {
-                    Some((head, _)) => self.report(place, rule, name, "whole variable", Some(head)),
-                    None => self.variable(place, rule, name),
+        for name in rules.guarded.iter().filter(|name| *name != "*") {
+            self.variable(place, "guarded", name);
+        }
+        for name in rules.requires.iter().filter(|name| *name != "*") {
+            // This rule looks at whole variables.
+            match name.split_once('.').filter(|_| !self.written.contains(name.as_str())) {
+                Some((head, _)) => {
+                    self.report(place, "requires", name, "whole variable", Some(head))
                 }
+                None => self.variable(place, "requires", name),
             }
         }
         for (name, access) in &rules.fields.named {

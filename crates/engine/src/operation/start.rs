@@ -9,6 +9,7 @@ use crate::command::{StartInstance, Variables};
 use crate::ctx::{Ctx, Move};
 use crate::data::data_object;
 use crate::data::fields::{self, calculate};
+use crate::data::node_form::{self, Demand, Sheet};
 use crate::element::event_sub_process;
 use crate::event::{
     InstanceRestarted, InstanceStarted, LocalsSet, NodeEntered, RootCaller, VariablesSet,
@@ -38,9 +39,12 @@ pub(crate) fn start(ctx: &mut Ctx<'_>, command: &StartInstance) -> Result<(), Re
     check_bytes("the business key", bytes(business_key), id_bytes_max)?;
     check_bytes("the initiator", bytes(initiator), id_bytes_max)?;
     let element = entrance(ctx, at.as_deref())?;
-    let given = completed(ctx.model, initiator.as_deref(), variables);
+    let mut given = completed(ctx.model, initiator.as_deref(), variables);
     // Nobody could fill in the form for an event or a call.
     if parent.is_none() && (at.is_none() || ctx.model.definition().start == Some(element)) {
+        let sheet = Sheet::of_start(ctx.model, Some(ctx.now));
+        given = node_form::handed_in(sheet.as_ref(), &given).into_owned();
+        node_form::check(ctx, sheet.as_ref(), &given, Demand::Whole)?;
         fields::check_start(ctx, initiator.as_deref(), &given)?;
     }
     check_variables(ctx, data_object::Place::PROCESS, variables)?;
@@ -76,6 +80,7 @@ pub(crate) fn completed(model: &Model, initiator: Option<&str>, given: &Variable
     for (name, value) in &model.form().defaults {
         variables.entry(name.clone()).or_insert_with(|| value.clone());
     }
+    node_form::add_defaults(model, &mut variables);
     if let (Some(name), Some(user)) = (&model.definition().initiator_variable, initiator) {
         variables.insert(name.as_str().into(), Value::from(user));
     }

@@ -60,6 +60,7 @@ pub(crate) fn has_own_form(model: &Model) -> bool {
 /// True for a field that the start asks for. The form itself compares a calculated one with its result.
 pub(super) fn is_asked(model: &Model, name: &str) -> bool {
     model.field(name).is_some_and(|it| !it.later || it.calculate.is_some())
+        || (model.field(name).is_none() && model.is_in_start_form(name))
 }
 
 /// Why the start does not take a variable. None if it does.
@@ -119,7 +120,10 @@ pub(super) fn is_named_at(model: &Model, element: ElementIndex, name: &str) -> b
 pub(super) fn is_deciding(model: &Model, name: &str) -> bool {
     let is_initiator =
         name == INITIATOR || model.definition().initiator_variable.as_deref() == Some(name);
-    !is_initiator && model.field(name).is_none() && model.deciding_names().contains(name)
+    !is_initiator
+        && model.field(name).is_none()
+        && !model.is_in_start_form(name)
+        && model.deciding_names().contains(name)
 }
 
 /// True if a value changes nothing. A form may send an empty text for null.

@@ -7,6 +7,7 @@ use bpmn::{ElementIndex, FieldAccess, Fields};
 use expr::Value;
 use serde::{Deserialize, Serialize};
 
+use crate::command::Variables;
 use crate::data::form::fields_of;
 use crate::model::Model;
 
@@ -55,41 +56,45 @@ impl Shown {
         names: impl Iterator<Item = &'n String>,
         has: impl Fn(&str) -> bool,
     ) -> Self {
-        let inherited = |path: &str| path.split_once('.').map_or(others, |(name, _)| has(name));
+        let inherited = |path: &str| path.rsplit_once('.').map_or(others, |(name, _)| has(name));
         Self { others, named: names.filter(|it| has(it) != inherited(it)).cloned().collect() }
     }
 
     /// True for a variable of the set, or an entry of one such as `supplier.name` or `items.price`.
     #[must_use]
     pub fn has(&self, path: &str) -> bool {
-        let inherited = path.split_once('.').map_or(self.others, |(name, _)| self.has(name));
+        let inherited = path.rsplit_once('.').map_or(self.others, |(name, _)| self.has(name));
         inherited != self.named.contains(path)
     }
 
-    /// The columns of a variable of the set that are not in the set.
-    pub fn left_out<'s>(&'s self, name: &'s str) -> impl Iterator<Item = &'s str> {
-        self.named.iter().filter_map(move |it| it.strip_prefix(name)?.strip_prefix('.'))
+    /// True if the set has some members or columns of a path, and lacks others.
+    #[must_use]
+    pub fn splits(&self, path: &str) -> bool {
+        self.named.iter().any(|it| it.strip_prefix(path).is_some_and(|it| it.starts_with('.')))
     }
 
-    /// True for a variable that is in the set with all its columns.
+    /// True for a variable that is in the set with all its members and columns.
     #[must_use]
     pub fn has_whole(&self, name: &str) -> bool {
-        self.has(name) && self.left_out(name).next().is_none()
+        self.has(name) && !self.splits(name)
     }
 
-    /// The part of a variable that is in the set. None if no part is.
+    /// The part of a variable, or of the value at a path, that is in the set. None if no part is.
     #[must_use]
-    pub fn part_of(&self, name: &str, value: &Value) -> Option<Value> {
-        let mut part = self.has(name).then(|| value.clone())?;
-        for column in self.left_out(name) {
-            let Value::List(rows) = &mut part else { break };
-            for row in Arc::make_mut(rows).iter_mut() {
-                if let Value::Context(cells) = row {
-                    Arc::make_mut(cells).remove(column);
-                }
+    pub fn part_of(&self, path: &str, value: &Value) -> Option<Value> {
+        match value {
+            Value::Context(members) if self.splits(path) => {
+                let part = |(name, it): (&Arc<str>, &Value)| {
+                    Some((name.clone(), self.part_of(&format!("{path}.{name}"), it)?))
+                };
+                let parts: Variables = members.iter().filter_map(part).collect();
+                (self.has(path) || !parts.is_empty()).then(|| Value::Context(Arc::new(parts)))
             }
+            Value::List(rows) if self.splits(path) && self.has(path) => Some(Value::List(
+                Arc::new(rows.iter().filter_map(|it| self.part_of(path, it)).collect()),
+            )),
+            _ => self.has(path).then(|| value.clone()),
         }
-        Some(part)
     }
 
     fn combined(&self, other: &Self, rule: fn(bool, bool) -> bool) -> Self {

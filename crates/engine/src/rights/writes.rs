@@ -14,6 +14,7 @@ use crate::approval::step_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::fields::columns::{Refused, path};
+use crate::data::fields::members;
 use crate::data::fields::types::{items, member};
 use crate::data::form::fields_of;
 use crate::event::InsertedStep;
@@ -119,8 +120,11 @@ impl Change<'_> {
     /// What of it a holder with these rights could not make.
     fn beyond(self, model: &Model, rights: &Fields) -> Option<Refused> {
         let is_written = rights.access(self.name).may_write() || is_calculated(model, self.name);
-        let Some(table) = model.field(self.name).filter(|it| !it.columns.is_empty()) else {
-            return (!is_written).then(|| (self.name.to_owned(), BEYOND_INSERTER));
+        let Some(table) = model.table(self.name).filter(|it| !it.columns.is_empty()) else {
+            let part = members::first_beyond(rights, self.name, self.held, self.sent);
+            return part
+                .filter(|_| !is_calculated(model, self.name))
+                .map(|it| (it, BEYOND_INSERTER));
         };
         let (old, new) = (items(self.held), items(self.sent));
         if !is_written && old.len() != new.len() {

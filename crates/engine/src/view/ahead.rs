@@ -76,6 +76,9 @@ pub struct Way {
     pub problems: Vec<FieldProblem>,
     /// The fields of its form that do not appear.
     pub absent: Vec<String>,
+    /// The form of the start event, if a start is tried.
+    #[serde(default)]
+    pub fields: Vec<crate::ShownField>,
 }
 
 /// A node on the way.

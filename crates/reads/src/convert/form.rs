@@ -1,12 +1,50 @@
 //! Converts the fields of a form, and what is wrong with their values.
 
+use actors::request::Deployed;
 use bpmn::{FieldType, FormField};
-use engine::FieldProblem;
+use engine::{FieldProblem, Model, ShownField};
 use proto::v1;
 
-/// A field with its columns.
-pub(crate) fn field(of: &FormField) -> v1::FormField {
-    let kind = match of.kind {
+/// The fields of the form of a process, and those that the forms of its nodes add.
+pub(crate) fn of_process(model: &Model) -> Vec<v1::FormField> {
+    let own = model.definition().form.iter().map(field);
+    own.chain(of_node(engine::fields_of_nodes(model))).collect()
+}
+
+/// The fields of the form of a node.
+pub fn of_node(all: Vec<ShownField>) -> Vec<v1::FormField> {
+    let option = |(value, label)| v1::FieldOption { value, label };
+    let field = |of: ShownField| v1::FormField {
+        name: of.name,
+        label: of.label,
+        r#type: kind(of.kind).into(),
+        section: of.section,
+        help: of.help,
+        options: of.options.into_iter().map(option).collect(),
+        multiple: of.multiple,
+        required: of.required,
+        later: of.later,
+        calculate: of.calculate,
+        default_json: of.default,
+        columns: of_node(of.columns),
+        of_node: true,
+        read_only: of.is_locked,
+        fixed_rows: of.has_fixed_rows,
+        ..v1::FormField::default()
+    };
+    all.into_iter().map(field).collect()
+}
+
+/// A form that was deployed.
+pub fn deployed(of: Deployed) -> v1::DeployedForm {
+    let v1::DeployedDefinition { key, version, resource, created, notices, .. } =
+        super::deployed(of);
+    let id = actors::forms::id_of(&key).unwrap_or(&key).to_owned();
+    v1::DeployedForm { id, version, resource, created, notices }
+}
+
+fn kind(of: FieldType) -> v1::FieldType {
+    match of {
         FieldType::Text => v1::FieldType::Text,
         FieldType::LongText => v1::FieldType::LongText,
         FieldType::Number => v1::FieldType::Number,
@@ -18,7 +56,15 @@ pub(crate) fn field(of: &FormField) -> v1::FormField {
         FieldType::Department => v1::FieldType::Department,
         FieldType::Files => v1::FieldType::Files,
         FieldType::Table => v1::FieldType::Table,
-    };
+        FieldType::Time => v1::FieldType::Time,
+        FieldType::DateTime => v1::FieldType::DateTime,
+        FieldType::Note => v1::FieldType::Note,
+        FieldType::Any => v1::FieldType::Unspecified,
+    }
+}
+
+/// A field with its columns.
+fn field(of: &FormField) -> v1::FormField {
     let option = |it: &bpmn::FieldOption| v1::FieldOption {
         value: it.value.clone(),
         label: it.label.clone(),
@@ -26,7 +72,7 @@ pub(crate) fn field(of: &FormField) -> v1::FormField {
     v1::FormField {
         name: of.name.clone(),
         label: of.label.clone(),
-        r#type: kind.into(),
+        r#type: kind(of.kind).into(),
         section: of.section.clone(),
         help: of.help.clone(),
         options: of.options.iter().map(option).collect(),
@@ -39,6 +85,7 @@ pub(crate) fn field(of: &FormField) -> v1::FormField {
         show: of.show.as_ref().map(|it| it.source.clone()),
         default_json: of.default.clone(),
         columns: of.columns.iter().map(field).collect(),
+        ..v1::FormField::default()
     }
 }
 

@@ -1,7 +1,7 @@
 //! Reads deployed definitions.
 
-use actors::decisions;
 use actors::request::Failure;
+use actors::{decisions, forms};
 use engine::{DefinitionRef, DefinitionRow};
 use proto::v1;
 use raft_store::StateReader;
@@ -90,8 +90,7 @@ pub(super) fn resolve(
     version: Option<u32>,
 ) -> Answered<DefinitionRef> {
     let version = match version {
-        // A key of a decision does not name a process.
-        _ if decisions::id_of(key).is_some() => None,
+        _ if !forms::is_process(key) => None,
         Some(version) => Some(version),
         None => reader.latest(key).map_err(unreadable)?,
     };
@@ -123,12 +122,12 @@ impl Reading<'_> {
             return Ok(DefinitionView { definition: view(row), file: None, form: Vec::new() });
         }
         let form = match self.model(&definition) {
-            Ok(model) => model.definition().form.iter().map(convert::form::field).collect(),
+            Ok(model) => convert::form::of_process(&model),
             // The file of a version that no longer compiles can still be read.
             Err(Failure::Quarantined { .. }) => Vec::new(),
             Err(failure) => return Err(failure),
         };
-        let file = file(self.reader, &row)?;
+        let file = bpmn::own_file(&file(self.reader, &row)?).to_vec();
         Ok(DefinitionView { definition: view(row), file: Some(file), form })
     }
 }
@@ -185,7 +184,10 @@ impl Kind {
 
     /// True if `key` belongs to something of this kind.
     fn owns(self, key: &str) -> bool {
-        (decisions::id_of(key).is_some()) == (self == Self::Decision)
+        match self {
+            Self::Process => forms::is_process(key),
+            Self::Decision => decisions::id_of(key).is_some(),
+        }
     }
 }
 

@@ -170,6 +170,13 @@ impl Reading<'_> {
         task_view(&model, &instance, task).ok_or_else(missing)?;
         let form = engine::form_of(&model, &instance, task.local(), user, decision, variables);
         let engine::Form { text, sha256 } = form.ok_or_else(missing)?;
-        Ok(v1::GetFormReply { text, sha256, position: None })
+        let tried = (variables, self.reads.clock.now());
+        let fields = engine::node_fields_with(&model, &instance, task.local(), tried);
+        Ok(v1::GetFormReply {
+            text,
+            sha256,
+            fields: convert::form::of_node(fields),
+            position: None,
+        })
     }
 }

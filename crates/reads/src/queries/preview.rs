@@ -118,7 +118,7 @@ impl Query for CheckFiles {
             let votes = engine::votes_today(model, library, today, now, &limits);
             let advice = engine::advice(model, &library.directory(), &people, &votes);
             v1::CheckFilesReply {
-                form: model.definition().form.iter().map(convert::form::field).collect(),
+                form: convert::form::of_process(model),
                 deciding_fields: engine::deciding_fields(model, library, &limits),
                 ..convert::trial::checked(people, &votes, advice)
             }
@@ -235,7 +235,8 @@ impl Reading<'_> {
         question: impl FnOnce(&Arc<Model>, DefinitionRef, &dyn Library) -> T,
     ) -> Answered<T> {
         let TriedFiles { key, files } = of;
-        let files = self.reads.models.unstored(files.clone())?;
+        let (store, models) = (GroupStore(self.reader.clone()), &self.reads.models);
+        let files = models.unstored(models.linker(&store, files).bundled(files)?)?;
         let (model, definition) = match files.process(key) {
             Some(own) => {
                 (own.clone(), DefinitionRef { key: key.as_str().into(), version: UNSTORED_VERSION })
@@ -245,8 +246,7 @@ impl Reading<'_> {
                 (self.model(&definition)?, definition)
             }
         };
-        let store = GroupStore(self.reader.clone());
-        let library = Deployed::new(&store, &self.reads.models).with(&files);
+        let library = Deployed::new(&store, models).with(&files);
         let found = question(&model, definition, &library);
         library.outcome()?;
         Ok(found)

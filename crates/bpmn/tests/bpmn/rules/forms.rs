@@ -48,6 +48,10 @@ pub(crate) fn rows() -> Vec<(Expected, String)> {
         (&[("form-not-obeyed", "x")], task("<f:formProperty id='a' type='myType'/>")),
         (&[("form-not-obeyed", "x")], task("<f:formProperty id='a' type='long'/><f:formProperty id='a'/>")),
         (&[("form-not-obeyed", "x")], task("<z:formDefinition formKey='camunda-forms:bpmn:gone'/>")),
+        (&[("form-not-deployed", "x")], task("<z:formDefinition formId='ask'/>")),
+        (&[("form-not-deployed", "x")], through("<userTask id='x' c:formRef='ask' c:formRefBinding='latest'/>")),
+        (&[("form-not-deployed", "x")], through("<userTask id='x' c:formKey='camunda-forms:deployment:a.form'/>")),
+        (&[("form-not-obeyed", "x")], through("<userTask id='x' c:formKey='embedded:app:forms/a.html'/>")),
     ]
 }
 
@@ -66,12 +70,14 @@ fn forms_of_other_engines_become_fields_and_rights() {
     );
     let found = definition(&xml.replace(r#"<startEvent id="s"/>"#, embedded));
     let fields = found.form.iter().map(|it| (it.name.as_str(), it.kind, it.required, it.later));
-    let expected = [
-        ("days", FieldType::Number, true, false),
-        ("tags", FieldType::Choice, false, true),
-        ("ok", FieldType::YesNo, false, true),
-    ];
+    let expected =
+        [("days", FieldType::Number, true, false), ("ok", FieldType::YesNo, false, true)];
     assert_eq!(Vec::from_iter(fields), expected);
+    let tags = &found.node_forms[0].fields[0].field;
+    assert_eq!(
+        (&*found.node_forms[0].node, &*tags.name, tags.kind),
+        ("x", "tags", FieldType::Choice)
+    );
     let days = &found.form[0];
     assert_eq!(days.check.as_ref().unwrap().source, "`days` = floor(`days`) and `days` <= 30");
     assert_eq!(days.default.as_deref(), Some("1"));

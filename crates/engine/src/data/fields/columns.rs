@@ -9,9 +9,11 @@ use bpmn::{FieldAccess, Fields, FormField};
 use expr::Value;
 
 use super::examine::{Examined, Examiner};
+use super::members;
 use super::types::{is_empty, items, member};
 use crate::command::Variables;
 use crate::model::Model;
+use crate::rights::Shown;
 
 /// What may not be set, and why.
 pub(crate) type Refused = (String, &'static str);
@@ -24,22 +26,16 @@ pub(crate) fn path(table: &FormField, column: &FormField) -> String {
 /// The table and the column that a name such as `items.price` means.
 pub(crate) fn meant<'m>(model: &'m Model, name: &str) -> Option<(&'m FormField, &'m FormField)> {
     let (table, column) = name.split_once('.')?;
-    let table = model.field(table)?;
+    let table = model.table(table)?;
     Some((table, table.columns.iter().find(|it| it.name == column)?))
 }
 
-/// Takes out of the variables what a node hides: fields, and the cells of columns.
-pub(crate) fn hide(model: &Model, rules: &Fields, variables: &mut Variables) {
-    variables.retain(|name, _| rules.access(name) != FieldAccess::Hidden);
-    let hidden = rules.named.iter().filter(|(_, access)| **access == FieldAccess::Hidden);
-    for (table, column) in hidden.filter_map(|(name, _)| meant(model, name)) {
-        let Some(Value::List(rows)) = variables.get_mut(table.name.as_str()) else { continue };
-        for row in Arc::make_mut(rows).iter_mut() {
-            if let Value::Context(cells) = row {
-                Arc::make_mut(cells).remove(column.name.as_str());
-            }
-        }
-    }
+/// Takes out of the variables what a node hides: fields, members, and the cells of columns.
+pub(crate) fn hide(rules: &Fields, variables: &mut Variables) {
+    let shown = Shown::by(rules);
+    variables.retain(|name, value| {
+        shown.has_whole(name) || shown.part_of(name, value).map(|part| *value = part).is_some()
+    });
 }
 
 /// The first empty cell of a column, as `items.0.price`.
@@ -58,15 +54,19 @@ pub(crate) fn is_sent(model: &Model, rules: &Fields, sent: &Variables, name: &st
 }
 
 /// The table as it is once the holder of a node has sent these rows. None unless the node has rights
-/// for columns of this variable, and lets its holder write something in it.
+/// for columns of this variable, and lets its holder write something in it. The same goes for an object
+/// and its members.
 pub(crate) fn merged(
     model: &Model,
     rules: &Fields,
     held: &Variables,
     (name, sent): (&str, &Value),
 ) -> Option<Result<Value, Refused>> {
-    let held = held.get(name).map_or(&[][..], items);
-    Some(Table::of(model, rules, name)?.merged(held, sent))
+    let held = held.get(name).unwrap_or(&Value::Null);
+    if model.table(name).is_none_or(|it| it.columns.is_empty()) {
+        return members::merged(rules, name, held, sent);
+    }
+    Some(Table::of(model, rules, name)?.merged(items(held), sent))
 }
 
 /// True for a table whose rows a node knows by their places.
@@ -84,7 +84,7 @@ struct Table<'a> {
 
 impl<'a> Table<'a> {
     fn of(model: &'a Model, rules: &Fields, name: &str) -> Option<Self> {
-        let table = model.field(name)?;
+        let table = model.table(name)?;
         if !table.columns.iter().any(|it| rules.named.contains_key(&path(table, it))) {
             return None;
         }

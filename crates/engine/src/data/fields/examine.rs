@@ -24,9 +24,9 @@ use crate::rights::reserved::{
 };
 
 /// The list of problems ends with the one that brings so many bytes. It travels in a header of gRPC.
-const PROBLEMS_BYTES_MAX: usize = 4 * 1024;
+pub(crate) const PROBLEMS_BYTES_MAX: usize = 4 * 1024;
 /// The rule of a field without a value.
-pub(super) const REQUIRED: &str = "required";
+pub(crate) const REQUIRED: &str = "required";
 
 /// Why values are sent. This decides which rules hold.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -7,6 +7,7 @@ pub(crate) mod types;
 pub(crate) mod calculate;
 pub(crate) mod examine;
 pub(crate) mod columns;
+pub(crate) mod members;
 pub(crate) mod put_off;
 
 use bpmn::{ElementKind, FieldAccess};
@@ -15,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use self::examine::{Examiner, Occasion, REQUIRED};
 use super::data_object::{Place, scope_of};
 use super::form::fields_of;
+use super::node_form::{self, Demand, Sheet};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::instance::{Holder, Instance};
@@ -28,7 +30,7 @@ use crate::rights::writes::check_writes;
 pub struct FieldProblem {
     /// Name of the field. In a table it is written as `items.0.price`.
     pub field: String,
-    /// `required`, `type`, `option`, `check`, `calculated` or `reserved`.
+    /// `required`, `type`, `option`, `check`, `calculated`, `reserved` or `read_only`.
     pub rule: String,
     /// What to do. It never quotes a value.
     pub message: String,
@@ -58,10 +60,13 @@ pub(crate) fn check_work(
         return Ok(());
     }
     check_writes(ctx, task, variables)?;
+    let activity = ctx.state().activity(task).ok_or(Rejection::TaskNotOpen(task))?;
+    let demand = if occasion == Occasion::Types { Demand::Types } else { Demand::Changes };
+    let sheet = Sheet::at(ctx, activity.branch, activity.element);
+    node_form::check(ctx, sheet.as_ref(), variables, demand)?;
     if is_unchecked(ctx) {
         return Ok(());
     }
-    let activity = ctx.state().activity(task).ok_or(Rejection::TaskNotOpen(task))?;
     let (model, element) = (ctx.model, activity.element);
     let is_secret = |name: &str| match ctx.element(element).kind {
         ElementKind::UserTask(_) => fields_of(model, element).access(name) == FieldAccess::Hidden,

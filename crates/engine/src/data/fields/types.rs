@@ -37,7 +37,7 @@ pub(crate) fn member<'v>(row: &'v Value, name: &str) -> &'v Value {
 }
 
 /// True if a value has the type of a field. This does not look at the cells of a table.
-pub(super) fn fits(field: &FormField, value: &Value) -> bool {
+pub(crate) fn fits(field: &FormField, value: &Value) -> bool {
     let is_list = field.multiple || matches!(field.kind, FieldType::Files | FieldType::Table);
     match value {
         Value::Null => true,
@@ -52,6 +52,8 @@ fn fits_one(field: &FormField, value: &Value) -> bool {
     let is_text = |value: &Value| matches!(value, Value::String(_));
     match field.kind {
         FieldType::Text | FieldType::LongText | FieldType::Choice => is_text(value),
+        FieldType::Time | FieldType::DateTime => is_text(value),
+        FieldType::Note | FieldType::Any => true,
         FieldType::People | FieldType::Department => is_text(value) && !is_empty(value),
         FieldType::Number => matches!(value, Value::Number(_)),
         FieldType::Money => matches!(value, Value::Number(_)) && rounded(value) == *value,
@@ -119,11 +121,15 @@ pub(crate) fn expected(field: &FormField) -> String {
         FieldType::Number => "a number",
         FieldType::Money => "a number with at most two decimals",
         FieldType::Date => "a date such as 2027-12-31",
+        FieldType::Time => "a time such as 09:30",
+        FieldType::DateTime => "a date and a time such as 2027-12-31T09:30Z",
+        FieldType::Note | FieldType::Any => "a value",
         FieldType::YesNo => "true or false",
         FieldType::Choice => "the value of an option",
         FieldType::People => "the id of a person",
         FieldType::Department => "the id of a department",
         FieldType::Files => "an object with a name and a reference",
+        FieldType::Table if field.is_foreign => "an object",
         FieldType::Table => "an object with no other members than the columns",
     };
     if field.multiple || matches!(field.kind, FieldType::Files | FieldType::Table) {

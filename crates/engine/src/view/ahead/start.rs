@@ -9,6 +9,7 @@ use crate::command::{Command, DefinitionRef, StartInstance, TaskRef, Variables};
 use crate::data::fields::calculate::{absent, add_calculated};
 use crate::data::fields::examine::{Examined, Examiner, Occasion};
 use crate::data::form::fields_of;
+use crate::data::node_form::{self, Demand, Sheet};
 use crate::flow::reason::{Reason, ReasonKind};
 use crate::instance::Instance;
 use crate::key::{Key, Millis, Partition};
@@ -62,13 +63,22 @@ impl<'a> Walk<'a> {
         let (occasion, is_secret) = (Occasion::Start, &|_: &str| false);
         let examiner = Examiner { model, library, limits, now, initiator, occasion, is_secret };
         let given = start::completed(model, initiator, &tried.variables);
-        let Examined { problems, sound } = examiner.examine(&Variables::new(), &given);
+        let sheet = Sheet::of_start(model, Some(now));
+        let given = node_form::handed_in(sheet.as_ref(), &given);
+        let Examined { mut problems, mut sound } = examiner.examine(&Variables::new(), &given);
+        let of_node = sheet.as_ref().map_or_else(Vec::new, |it| it.problems(&given, Demand::Whole));
+        node_form::leave_out(&mut sound, &of_node);
+        problems.extend(of_node);
         let mut variables = start::completed(model, initiator, &sound);
         add_calculated(model, limits, &Variables::new(), &mut variables);
         let key = Key::instance_of(Partition(0), 1);
         let mut walk = Walk::new(model, library, Instance::unborn(key), now, limits);
         (walk.way.problems, walk.way.variables) = (problems, variables.clone());
         walk.way.absent = absent(model, limits, &[&variables]);
+        if let Some(sheet) = sheet {
+            walk.way.absent.extend(sheet.absent(&given));
+            walk.way.fields = sheet.shown(&given);
+        }
         let command = Command::Start(StartInstance {
             key,
             definition,
@@ -122,7 +132,16 @@ impl<'a> Walk<'a> {
         let initiator = self.state.initiator();
         let examiner = Examiner { model, library, limits, now, initiator, occasion, is_secret };
         let held = self.state.variables_seen(activity.branch);
-        let examined = examiner.examine_at(fields_of(model, activity.element), &held, variables);
+        let rights = fields_of(model, activity.element);
+        let mut examined = examiner.examine_at(rights, &held, variables);
+        // The form of a node may read any variable, so it says nothing to somebody who does not see them all.
+        let mut names = held.keys().map(|it| &**it).chain(node_form::named_by_rights(model));
+        let sheet = Sheet::of_task(model, activity.element, || held.clone(), Some(now));
+        if let Some(sheet) = sheet.filter(|_| !names.any(is_secret)) {
+            let of_node = sheet.problems(&sheet.handed_in(&examined.sound), Demand::Changes);
+            node_form::leave_out(&mut examined.sound, &of_node);
+            examined.problems.extend(of_node);
+        }
         self.way.problems.extend(examined.problems);
         examined.sound
     }
