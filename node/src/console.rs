@@ -1,6 +1,7 @@
 //! Serves the pages of the console from the files that the build has packed. They are the same for
 //! everybody, so they need no credentials. It must never answer a call of the API.
 
+use axum::body::Body;
 use axum::extract::Request;
 use axum::http::header::{
     ACCEPT, ACCEPT_ENCODING, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_SECURITY_POLICY,
@@ -21,7 +22,7 @@ const NOT_BUILT: &str = "<!doctype html><html lang=en><meta charset=utf-8><title
     <h1>This program was built without its console</h1>\
     <p>Install Node 18 or newer with npm. Then run <code>cargo install</code> again with \
     <code>--force</code>, or <code>make build</code> in the checkout. \
-    The API works without it: see <a href=/reference/api>its reference</a>.";
+    The API works without it: see <a href=\"/reference/api\">its reference</a>.";
 
 /// The viewer of diagrams needs inline styles.
 const POLICY: &str = "default-src 'none'; script-src 'self'; connect-src 'self'; img-src 'self' data:; \
@@ -30,18 +31,20 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; connect-src 'self';
 /// False if the program was built without Node.
 pub(crate) const IS_BUILT: bool = !FILES.is_empty();
 
-/// The answer, if the request is one for a page or a file of the console.
-pub(super) fn answer(request: &Request) -> Option<Response> {
-    answer_from(FILES, request)
+/// The answer, if the request is one for a page or a file of the console. Browsers reach that below `path`.
+pub(super) fn answer(request: &Request, path: &str) -> Option<Response> {
+    answer_from(FILES, request, path)
 }
 
-fn answer_from(files: &Files, request: &Request) -> Option<Response> {
+fn answer_from(files: &Files, request: &Request, path: &str) -> Option<Response> {
     if ![Method::GET, Method::HEAD].contains(request.method()) {
         return None;
     }
     let name = file_of(request)?;
     let find = |ending: &str| files.iter().find(|it| it.0.strip_suffix(ending) == Some(name));
-    let mut packings = PACKINGS.into_iter().filter(|it| accepts(request, ACCEPT_ENCODING, it.0));
+    let is_moved = name == PAGE && !path.is_empty();
+    let mut packings =
+        PACKINGS.into_iter().filter(|it| !is_moved && accepts(request, ACCEPT_ENCODING, it.0));
     let (packing, content) = match packings.find_map(|it| Some((it.0, find(it.1)?.1))) {
         Some((packing, content)) => (Some((CONTENT_ENCODING, packing)), content),
         None => (None, find("").map(|it| it.1).or((name == PAGE).then_some(NOT_BUILT.as_bytes()))?),
@@ -63,6 +66,13 @@ fn answer_from(files: &Files, request: &Request) -> Option<Response> {
         (X_CONTENT_TYPE_OPTIONS, "nosniff"),
         (REFERRER_POLICY, "same-origin"),
     ];
+    // The scripts find each other, and the API, from their own address.
+    let content = match is_moved {
+        true => {
+            Body::from(String::from_utf8_lossy(content).replace("=\"/", &format!("=\"{path}/")))
+        }
+        false => Body::from(content),
+    };
     Some((headers, AppendHeaders(packing), content).into_response())
 }
 
@@ -94,7 +104,7 @@ mod tests {
 
     async fn body(files: &Files, path: &str, header: (HeaderName, &str)) -> Option<String> {
         let request = Request::get(path).header(header.0, header.1).body(().into()).unwrap();
-        let body = axum::body::to_bytes(answer_from(files, &request)?.into_body(), 999).await;
+        let body = axum::body::to_bytes(answer_from(files, &request, "")?.into_body(), 999).await;
         Some(String::from_utf8(body.unwrap().into()).unwrap())
     }
 
@@ -113,6 +123,14 @@ mod tests {
             assert_eq!(body(BUILT, path, (ACCEPT, accept)).await.as_deref(), wanted, "{path}");
         }
         assert!(body(&[], "/", (ACCEPT, "*/*")).await.unwrap().contains("make build"));
+    }
+
+    #[tokio::test]
+    async fn below_a_path_the_page_names_its_files_there() {
+        let files: &Files = &[("index.html", b"src=\"/assets/a.js\""), ("index.html.gz", b"gz")];
+        let request = Request::get("/").header(ACCEPT_ENCODING, "gzip").body(().into()).unwrap();
+        let page = answer_from(files, &request, "/desk").unwrap().into_body();
+        assert_eq!(axum::body::to_bytes(page, 999).await.unwrap(), "src=\"/desk/assets/a.js\"");
     }
 
     #[tokio::test]

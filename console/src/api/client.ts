@@ -1,6 +1,7 @@
 // Calls the API. Paths, arguments and answers get their types from its OpenAPI document.
 
 import { signal } from '@preact/signals';
+import { outer } from './base';
 import { parseExact } from './exact';
 import type { components, paths } from './schema';
 
@@ -59,10 +60,12 @@ export async function send<R>(url: string, init: RequestInit = {}): Promise<R> {
   let answer, body;
   try {
     const headers = { 'x-requested-with': 'console', ...init.headers };
-    answer = await fetch(url, { signal: AbortSignal.timeout(ANSWER_MS_MAX), ...init, headers });
+    answer = await fetch(outer(url), { signal: AbortSignal.timeout(ANSWER_MS_MAX), ...init, headers });
     body = answer.status === 204 ? null : parseExact(await answer.text());
   } catch {
-    body = { code: 'UNAVAILABLE' };
+    // A proxy refuses a large body with a page of its own. Another attempt would not help.
+    const detail = 'the request is larger than the proxy before the server allows';
+    body = answer?.status === 413 ? { code: 'TOO_LARGE', detail } : { code: 'UNAVAILABLE' };
   }
   const problem =
     answer?.ok && body?.code !== 'UNAVAILABLE' ? null : new Problem(body?.code ? body : { code: 'UNAVAILABLE' });

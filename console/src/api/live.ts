@@ -1,6 +1,7 @@
 // Keeps what a page shows fresh: it is read again when the server's stream says that something has changed.
 
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { base } from './base';
 import { get, ownChanges, problemOf, type Problem, type Schema } from './client';
 
 /** Gets the keys of the instances that have changed; null if anything may have. */
@@ -22,7 +23,7 @@ export function followChanges() {
     stream?.close();
     clearTimeout(retry);
     if (document.hidden) return;
-    stream = new EventSource(`/v1/changes${cursor && `?cursor=${encodeURIComponent(cursor)}`}`);
+    stream = new EventSource(`${base}/v1/changes${cursor && `?cursor=${encodeURIComponent(cursor)}`}`);
     stream.onmessage = event => {
       const changes: Schema['Changes'] = JSON.parse(event.data);
       // What happened between the first read of a page and the begin of the stream is not in the stream.

@@ -1,6 +1,7 @@
 // The lists of operators: instances, incidents, jobs and dispatches, with one search line and acts on many.
 
 import { signal } from '@preact/signals';
+import { base } from '../api/base';
 import { awaySince } from '../api/client';
 import { explain } from '../api/explain';
 import { may } from '../api/session';
@@ -96,7 +97,7 @@ function countOf({ items, cursor, groups }: Found) {
 function save(kind: Kind, { filter, items }: Found) {
   const instance: Column<Item> = {
     label: t('Address', '地址'),
-    value: it => `${location.origin}/operate/instances/${it.instance_key}`,
+    value: it => `${location.origin}${base}/operate/instances/${it.instance_key}`,
   };
   const code: Column<Incident> = { label: t('Code', '错误码'), value: it => it.code };
   saveCsv(

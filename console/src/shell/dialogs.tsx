@@ -1,6 +1,7 @@
 // The dialogs of every page: find and do, all keys, and the person's own settings.
 
 import { useState } from 'preact/hooks';
+import { outer } from '../api/base';
 import { get, send } from '../api/client';
 import { nameOf } from '../api/known';
 import { useLoad } from '../api/live';
@@ -176,7 +177,7 @@ export function Myself() {
   const { user, rights } = session.value;
   const signOut = () =>
     send<{ location: string } | null>('/auth/sign-out', { method: 'POST' }).then(
-      next => (sessionStorage.clear(), location.assign(next?.location ?? '/')),
+      next => (sessionStorage.clear(), location.assign(next?.location ?? outer('/'))),
       toastProblem,
     );
   return (

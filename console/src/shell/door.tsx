@@ -1,11 +1,13 @@
 // The first page: signing in. On a server without sign-in, the person chooses who to be.
 
 import { useState } from 'preact/hooks';
+import { outer } from '../api/base';
 import { get, mustSignIn, problemOf, send, type Problem, type Schema } from '../api/client';
 import { directory } from '../api/known';
 import { useLoad } from '../api/live';
 import { Logo } from '../kit/icons';
 import { Face, Labelled, Note, Refusal, Waiting } from '../kit/parts';
+import { address } from '../route';
 import { count, t } from '../words';
 
 const PEOPLE_SHOWN_MAX = 12;
@@ -28,9 +30,9 @@ export function Door() {
 function SignIn() {
   const [problem, setProblem] = useState<Problem>();
   const tenant = new URLSearchParams(location.search).get('tenant') ?? '';
-  const provider = `/auth/sign-in?${new URLSearchParams({ tenant, then: location.pathname + location.search })}`;
+  const provider = `/auth/sign-in?${new URLSearchParams({ tenant, then: address.value.pathname + location.search })}`;
   const hasProvider = useLoad(
-    async () => (await fetch(provider, { redirect: 'manual' })).type === 'opaqueredirect',
+    async () => (await fetch(outer(provider), { redirect: 'manual' })).type === 'opaqueredirect',
     [],
   ).data;
   const submit = (event: SubmitEvent) => {

@@ -5,6 +5,7 @@
 mod rights;
 pub mod secret;
 mod rate;
+mod proxies;
 pub mod certificate;
 mod tls;
 mod oidc;
@@ -12,6 +13,7 @@ mod ldap;
 
 pub use ldap::{Company, Employee, LdapConfig, OrgUnit};
 pub use oidc::{Claims, CodeFlow, OidcConfig, OidcFailed, Provider, provider_reason};
+pub use proxies::Proxies;
 pub use rate::Rate;
 pub use rights::{Right, Rights};
 pub use tls::{Chain, Port, Tls, TlsConfig};

@@ -34,7 +34,8 @@ pub(crate) fn answer(request: &Request) -> Option<Response> {
         return None;
     }
     let name = match request.uri().path().strip_prefix("/reference")? {
-        "" | "/" => return Some(Redirect::temporary("/reference/api").into_response()),
+        "" => return Some(Redirect::temporary("reference/api").into_response()),
+        "/" => return Some(Redirect::temporary("api").into_response()),
         rest => rest.strip_prefix('/')?,
     };
     let (page, written) = PAGES.into_iter().zip(&WRITTEN).find(|(page, _)| page.0 == name)?;
@@ -60,7 +61,7 @@ fn document((own, title, write): Page) -> String {
         "<!doctype html><html lang=en><meta charset=utf-8><title>{title} · Quorate</title>\
          <meta name=viewport content=\"width=device-width, initial-scale=1\">\
          <link rel=icon href=\"data:,\"><style>{}</style><nav><p>Quorate {}</p><ul>{}\
-         <li><a href=\"/v1/openapi.json\">OpenAPI</a></ul></nav><main>",
+         <li><a href=\"../v1/openapi.json\">OpenAPI</a></ul></nav><main>",
         include_str!("style.css"),
         env!("CARGO_PKG_VERSION"),
         menu.concat(),
@@ -130,7 +131,7 @@ mod tests {
         for (name, html) in &pages {
             assert!(!html.contains(" src=") && !html.contains("<script"), "{name}");
             let own = values(html, " href=\"");
-            for target in own.filter(|it| !["data:,", "/v1/openapi.json"].contains(it)) {
+            for target in own.filter(|it| !["data:,", "../v1/openapi.json"].contains(it)) {
                 let (page, id) = target.split_once('#').unwrap_or((target, ""));
                 let known = ids.get(if page.is_empty() { name } else { &page });
                 assert!(known.is_some_and(|ids| ids.contains(id)), "{name}: {target}");

@@ -108,7 +108,9 @@ impl Server {
         let keepers = tenants.iter().map(|it| {
             Keeper::new(it.router.config.clone(), it.api.clone(), it.router.accounts.clock.clone())
         });
-        let pages = |it: &_| crate::reference::answer(it).or_else(|| crate::console::answer(it));
+        let pages = |it: &_, path: &_| {
+            crate::reference::answer(it).or_else(|| crate::console::answer(it, path))
+        };
         let door = Arc::new(Door::new(keepers.collect::<Result<_, _>>()?, pages));
         tasks.peers.spawn(
             listen(Port::Public, &tasks.stop_peers, admin::answer(door.clone(), &tenants))

@@ -9,7 +9,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use access::certificate::Certified;
-use access::{Chain, Port, Tls};
+use access::{Chain, Port, Proxies, Tls};
 use axum::extract::Request;
 use axum::response::Response;
 use futures::FutureExt;
@@ -69,6 +69,7 @@ pub(super) struct Listening {
     needs_sign_in: bool,
     /// The origin of `console.url`, if nobody signs in.
     open_console: Option<String>,
+    proxies: Proxies,
     connections: Seats,
     handshakes: Seats,
     answer: Answer,
@@ -98,7 +99,19 @@ impl hyper::service::Service<Request<Incoming>> for Requests {
         if let Some(refusal) = console.and_then(|it| refuse_other_site(it, &request)) {
             return std::future::ready(refusal).boxed().never_error();
         }
-        (self.port.answer)(&self.visitor, request).never_error()
+        let client = self.behind_proxy(&request);
+        (self.port.answer)(client.as_ref().unwrap_or(&self.visitor), request).never_error()
+    }
+}
+
+impl Requests {
+    /// The client for whom a proxy asks. The certificate of the proxy says nothing about it.
+    fn behind_proxy(&self, request: &Request) -> Option<Arc<Visitor>> {
+        let Visitor { address, may_stay, .. } = &*self.visitor;
+        let client = self.port.proxies.client(address.ip(), request.headers())?;
+        may_stay.store(true, Ordering::Relaxed);
+        let address = SocketAddr::new(client, address.port());
+        Some(Arc::new(Visitor { address, certified: None, may_stay: AtomicBool::new(true) }))
     }
 }
 
@@ -111,9 +124,10 @@ struct Seats {
 struct Seat<'a>(&'a Seats, IpAddr);
 
 impl Seats {
-    fn take(&self, address: IpAddr) -> Option<Seat<'_>> {
+    /// A proxy has the connections of many people, so it always gets a seat.
+    fn take(&self, address: IpAddr, is_proxy: bool) -> Option<Seat<'_>> {
         let mut taken = self.taken.lock().unwrap_or_else(PoisonError::into_inner);
-        *Some(taken.entry(address).or_default()).filter(|it| **it < self.max)? += 1;
+        *Some(taken.entry(address).or_default()).filter(|it| is_proxy || **it < self.max)? += 1;
         Some(Seat(self, address))
     }
 }
@@ -145,6 +159,7 @@ impl Listening {
             needs_sign_in,
             open_console: (!config.has_sign_in()).then(|| config.console.origin()),
             read_timeout,
+            proxies: config.proxies().expect("the configuration was checked"),
             connections,
             handshakes,
             answer,
@@ -220,7 +235,9 @@ impl Listening {
         address: SocketAddr,
         is_local: bool,
     ) -> Result<(), axum::BoxError> {
-        let _seat = self.connections.take(address.ip()).ok_or("its address has too many")?;
+        let is_proxy = self.proxies.has(address.ip());
+        let _seat =
+            self.connections.take(address.ip(), is_proxy).ok_or("its address has too many")?;
         // Otherwise small answers wait for an acknowledgement of the other side.
         stream.set_nodelay(true)?;
         let (chain, stream) = match &self.tls {
@@ -228,7 +245,7 @@ impl Listening {
             Some(tls) => {
                 let _seat = self
                     .handshakes
-                    .take(address.ip())
+                    .take(address.ip(), is_proxy)
                     .ok_or("its address has too many handshakes")?;
                 let handshake = Box::pin(tokio::time::timeout(
                     self.read_timeout,

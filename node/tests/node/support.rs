@@ -76,6 +76,7 @@ impl Cluster {
                 client: addresses.client.to_string(),
                 peer: addresses.peer.to_string(),
                 admin: addresses.admin.to_string(),
+                proxies: Vec::new(),
             },
             raft: self.raft.clone(),
             ..Config::default()

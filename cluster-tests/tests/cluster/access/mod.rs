@@ -8,6 +8,7 @@ mod wire;
 mod forms;
 mod writers;
 mod ldap;
+mod proxy;
 mod files;
 mod drafts;
 mod backup;

@@ -9,9 +9,9 @@ use access::certificate::Certified;
 use access::{Rate, Right, secret};
 use axum::body::{Body, HttpBody};
 use axum::extract::Request;
-use axum::http::HeaderValue;
 use axum::http::header::{AUTHORIZATION, CACHE_CONTROL, CONTENT_TYPE, ORIGIN};
 use axum::http::request::Parts;
+use axum::http::{HeaderValue, Uri};
 use axum::response::{IntoResponse, Response};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use futures::FutureExt;
@@ -43,11 +43,14 @@ pub struct Visitor {
 
 type Service = Box<dyn Fn(Request) -> BoxFuture<'static, Response> + Send + Sync>;
 
-/// Answers a request for a page of the console, which needs no credentials.
-pub(crate) type Pages = fn(&Request) -> Option<Response>;
+/// Answers a request for a page of the console, which needs no credentials. The text is the path under which
+/// browsers reach the console.
+pub(crate) type Pages = fn(&Request, &str) -> Option<Response>;
 
 pub struct Door {
     pages: Pages,
+    /// The path of `console.url` of each tenant.
+    paths: Vec<String>,
     /// That of the server itself comes first.
     tenants: Vec<(Arc<Keeper>, Service)>,
     pub(super) sign_ins: Rate,
@@ -69,6 +72,22 @@ fn refusal(error: ApiError, request: &Parts) -> Response {
     }
 }
 
+/// Takes the path of a console off the front of an address, and returns it. If the address has none, a proxy may
+/// have taken it off, and the first one counts.
+fn take_path<'a>(paths: &'a [String], uri: &mut Uri) -> &'a str {
+    let is_below = |path: &&String| {
+        let rest = uri.path().strip_prefix(path.as_str());
+        !path.is_empty() && rest.is_some_and(|it| it.is_empty() || it.starts_with('/'))
+    };
+    let Some(path) = paths.iter().filter(is_below).max_by_key(|it| it.len()) else {
+        return &paths[0];
+    };
+    let rest = &uri.path_and_query().expect("it has a path").as_str()[path.len()..];
+    let rest = format!("/{}", rest.strip_prefix('/').unwrap_or(rest));
+    *uri = Uri::builder().path_and_query(rest).build().expect("the end of a path is a path");
+    path
+}
+
 impl Door {
     pub fn new(keepers: Vec<Arc<Keeper>>, pages: Pages) -> Self {
         let served = |keeper: Arc<Keeper>| {
@@ -82,6 +101,7 @@ impl Door {
         };
         Self {
             pages,
+            paths: keepers.iter().map(|it| it.config.console.path()).collect(),
             permits: Permits::new(keepers[0].config.limits.requests_at_once as usize),
             tenants: keepers.into_iter().map(served).collect(),
             sign_ins: Rate::new(SIGN_INS_MAX, Duration::from_secs(60)),
@@ -103,7 +123,8 @@ impl Door {
         visitor: &Arc<Visitor>,
         mut request: Request,
     ) -> BoxFuture<'static, Response> {
-        if let Some(page) = (self.pages)(&request) {
+        let console_path = take_path(&self.paths, request.uri_mut());
+        if let Some(page) = (self.pages)(&request, console_path) {
             return std::future::ready(page).boxed();
         }
         if !self.is_guarded() {
@@ -299,5 +320,25 @@ impl Door {
         let proof = proof.ok_or_else(wrong)?;
         self.sign_ins.give_back(&address);
         Ok((keeper, proof))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_path_of_a_console_is_taken_off_and_nothing_else_changes() {
+        let paths = ["/desk", "", "/desk/acme"].map(str::to_owned);
+        for (sent, path, rest) in [
+            ("/desk/v1/a%2Fb?c=d", "/desk", "/v1/a%2Fb?c=d"),
+            ("/desk?tenant=a", "/desk", "/?tenant=a"),
+            ("/desk/acme/done", "/desk/acme", "/done"),
+            ("/desks", "/desk", "/desks"),
+            ("/v1/me", "/desk", "/v1/me"),
+        ] {
+            let mut uri = Uri::from_static(sent);
+            assert_eq!([take_path(&paths, &mut uri), &uri.to_string()], [path, rest]);
+        }
     }
 }

@@ -16,6 +16,8 @@ pub const NODES_MAX: usize = 9;
 const REQUESTS_KEPT_HOURS: RangeInclusive<u64> = 1..=366 * 24;
 /// Longest cluster id.
 const CLUSTER_ID_BYTES_MAX: usize = 128;
+/// What the path of the console can't begin with.
+const OWN_PATHS: [&str; 5] = ["v1", "auth", "assets", "inbound", "reference"];
 
 impl Config {
     /// Checks everything that can be checked without opening anything.
@@ -34,6 +36,7 @@ impl Config {
             admin: address("listen.admin", &self.listen.admin)?,
         };
         apart(&addresses)?;
+        self.proxies()?;
         let is_secure = self.tls()?.is_some() && self.has_sign_in();
         if !is_secure && !insecure {
             loopback(&addresses)?;
@@ -57,7 +60,11 @@ impl Config {
                 "console.url must begin with http:// or https://",
             ));
         }
-        Ok(())
+        let path = self.console.path();
+        let first = path.split('/').nth(1).unwrap_or_default();
+        let message =
+            format!("the node has paths of its own below /{first}; give console.url another path");
+        need(!OWN_PATHS.contains(&first), "CONFIG_INVALID", message)
     }
 
     /// The sources of events, with their secrets.

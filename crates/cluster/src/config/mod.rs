@@ -149,6 +149,8 @@ pub struct ListenConfig {
     pub peer: String,
     /// `ip:port` for health and metrics.
     pub admin: String,
+    /// The addresses and networks of proxies whose `X-Forwarded-For` counts.
+    pub proxies: Vec<String>,
 }
 
 impl Default for ListenConfig {
@@ -157,6 +159,7 @@ impl Default for ListenConfig {
             client: "127.0.0.1:7400".into(),
             peer: "127.0.0.1:7401".into(),
             admin: "127.0.0.1:7402".into(),
+            proxies: Vec::new(),
         }
     }
 }
@@ -286,7 +289,7 @@ impl Default for EngineConfig {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConsoleConfig {
-    /// The beginning of the links in notices. Empty if they have none.
+    /// Where browsers reach it, and so the beginning of the links in notices. Empty if they have none.
     pub url: String,
 }
 
@@ -298,6 +301,18 @@ impl ConsoleConfig {
         let host = rest.split(['/', '?', '#']).next().unwrap_or_default();
         let usual = if scheme == "https" { ":443" } else { ":80" };
         format!("{scheme}://{}", host.trim_end_matches(usual)).to_ascii_lowercase()
+    }
+
+    /// The path of its URL as a browser sends it, without a slash at its end. Empty at the root of a host.
+    #[must_use]
+    pub fn path(&self) -> String {
+        let url = self.url.split(['?', '#']).next().unwrap_or_default();
+        let path = url.match_indices('/').nth(2).map_or("", |(at, _)| &url[at..]);
+        let encoded = |byte: u8| match byte.is_ascii_graphic() && !b"\"<>`{}".contains(&byte) {
+            true => char::from(byte).to_string(),
+            false => format!("%{byte:02X}"),
+        };
+        path.trim_end_matches('/').bytes().map(encoded).collect()
     }
 }
 
@@ -344,6 +359,7 @@ impl Config {
                 client: client.into(),
                 peer: "127.0.0.1:0".into(),
                 admin: admin.into(),
+                proxies: Vec::new(),
             },
             ..Self::default()
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use access::secret::{self, Fingerprint};
-use access::{Provider, Tls};
+use access::{Provider, Proxies, Tls};
 use serde::{Deserialize, Serialize};
 
 use super::Config;
@@ -68,6 +68,10 @@ impl Config {
 
     pub fn provider(&self) -> Result<Option<Provider>, Coded> {
         Provider::new(&self.oidc).map_err(wrong)
+    }
+
+    pub fn proxies(&self) -> Result<Proxies, Coded> {
+        Proxies::new(&self.listen.proxies).map_err(|why| Coded::config("CONFIG_ADDRESS", why))
     }
 
     pub fn tls(&self) -> Result<Option<Tls>, Coded> {

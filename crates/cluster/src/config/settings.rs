@@ -45,6 +45,11 @@ pub const SETTINGS: &[Setting] = &[
     of("listen.client", ADDRESS, "for clients: gRPC and REST"),
     of("listen.peer", ADDRESS, "for the other nodes"),
     of("listen.admin", ADDRESS, "for health and metrics"),
+    of(
+        "listen.proxies",
+        "a list of addresses or networks such as `10.1.0.0/16`",
+        "proxies whose `X-Forwarded-For` names the client, for limits and the audit",
+    ),
     of("raft.heartbeat_ms", "at least 10", "time between two heartbeats of a leader"),
     of("raft.election_min_ms", "at least three heartbeats", "shortest silence before an election"),
     of("raft.election_max_ms", "more than `raft.election_min_ms`", "longest such silence"),
@@ -120,7 +125,11 @@ pub const SETTINGS: &[Setting] = &[
         "`true` or `false`",
         "whether only the starters of a definition may start it",
     ),
-    of("console.url", "a URL; empty for no links", "where the links in notices lead"),
+    of(
+        "console.url",
+        "a URL; empty for no links",
+        "where browsers reach the console and the links in notices lead; may have a path",
+    ),
     of("log.level", "levels as in `info,node=debug`", "what is logged"),
     of(
         "log.format",
