@@ -21,7 +21,7 @@ use crate::error::{Answered, ApiError};
 use crate::{Api, check};
 use cluster::config::Config;
 use cluster::exit_error::Coded;
-use reads::queries::{GetAccessRevision, NamedPerson};
+use reads::queries::{GetAccessRevision, MeantPerson};
 
 /// How long a node trusts what it knows, and how long a call trusts its pass.
 pub(super) const LEASE: Duration = Duration::from_millis(200);
@@ -207,7 +207,7 @@ impl Keeper {
             }
             known.revision
         };
-        let NamedPerson { id, groups } = rows::person(&self.api, user).await?;
+        let MeantPerson { id, groups } = rows::person(&self.api, user).await?;
         let mut known = self.known();
         if groups.is_some() && known.revision == revision {
             known.active.insert(user.to_owned(), id.clone());
@@ -291,7 +291,7 @@ impl Keeper {
         expires_ms: u64,
     ) -> Answered<Caller> {
         let name = check::id("user", user).map_err(|_| not_valid())?;
-        let NamedPerson { id: user, groups: listed } = rows::person(&self.api, &name).await?;
+        let MeantPerson { id: user, groups: listed } = rows::person(&self.api, &name).await?;
         let (mut groups, mut rights) =
             (BTreeSet::from_iter(listed.ok_or_else(not_valid)?), Rights::default());
         let roles = if let Origin::Made(_) = origin {

@@ -16,7 +16,7 @@ use crate::Api;
 use crate::error::{Answered, ApiError, TOO_LARGE};
 use cluster::codec;
 use reads::queries::{
-    EditEffect, GetEditEffect, GetGroups, GetNamedPerson, ListAccessRows, NamedPerson,
+    EditEffect, GetEditEffect, GetGroups, GetMeantPerson, ListAccessRows, MeantPerson,
 };
 use reads::request::HOLDS;
 
@@ -155,11 +155,11 @@ pub(super) async fn fitting<R: Row>(
 }
 
 /// The person whom a name means. A leader of release 0.1.0 knows only exact names.
-pub(super) async fn person(api: &Api, name: &str) -> Answered<NamedPerson> {
-    match api.find(GetNamedPerson { name: name.to_owned() }).await {
+pub(super) async fn person(api: &Api, name: &str) -> Answered<MeantPerson> {
+    match api.find(GetMeantPerson { name: name.to_owned() }).await {
         Err(error) if error.refusal().code == "LEVEL_TOO_LOW" => {
             let groups = api.find(GetGroups { user: name.to_owned() }).await?;
-            Ok(NamedPerson { id: name.to_owned(), groups })
+            Ok(MeantPerson { id: name.to_owned(), groups })
         }
         answered => answered,
     }

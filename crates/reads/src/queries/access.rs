@@ -20,7 +20,7 @@ queries!(
     ListAccessRows,
     ReadAudit,
     GetGroups,
-    GetNamedPerson,
+    GetMeantPerson,
     GetEditEffect,
     GetRemoval
 );
@@ -109,21 +109,21 @@ impl Query for GetGroups {
 
 /// Whom a name means, in whatever letter case it is written.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct GetNamedPerson {
+pub struct GetMeantPerson {
     pub name: String,
 }
 
 /// The person whom a name means.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct NamedPerson {
+pub struct MeantPerson {
     /// The name as the directory spells it.
     pub id: String,
     /// See [`GetGroups`]. None also if the name fits several people.
     pub groups: Option<Vec<String>>,
 }
 
-impl Query for GetNamedPerson {
-    type Answer = NamedPerson;
+impl Query for GetMeantPerson {
+    type Answer = MeantPerson;
 
     fn subject(&self) -> Subject<'_> {
         Subject::Tenant
@@ -132,8 +132,8 @@ impl Query for GetNamedPerson {
     fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
         let directory = on.reader.directory().map_err(unreadable)?;
         Ok(match directory.id_of(&self.name).map(str::to_owned) {
-            Some(id) => NamedPerson { groups: GetGroups { user: id.clone() }.find(on)?, id },
-            None => NamedPerson { id: self.name.clone(), groups: None },
+            Some(id) => MeantPerson { groups: GetGroups { user: id.clone() }.find(on)?, id },
+            None => MeantPerson { id: self.name.clone(), groups: None },
         })
     }
 }
