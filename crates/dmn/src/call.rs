@@ -27,6 +27,10 @@ impl Scope for Arguments<'_> {
     fn now_millis(&self) -> Option<i64> {
         self.caller.now_millis()
     }
+
+    fn draw(&self) -> Option<Vec<u64>> {
+        self.caller.draw()
+    }
 }
 
 impl Evaluation<'_> {

@@ -1,12 +1,50 @@
 //! Converts variables to their declared types. Processes and requests have JSON, in which dates are
 //! text.
 //!
-//! Text becomes a date, a time or a duration if the type says so. Nothing else is converted: the
-//! text "5" never becomes a number.
+//! Text becomes a date, a time or a duration if the type says so. Only the input of a table is
+//! converted further, as the Java engines do: there the text "5" becomes a number.
 
 use std::sync::Arc;
 
 use expr::{Date, DateTime, DayTimeDuration, Time, Type, Value, YearMonthDuration};
+
+use crate::model::Input;
+
+/// The value as the cells of a column need it. What they test counts before the declared type, which
+/// is often just the default of a modeler. A value that cannot be converted stays as it is.
+pub(crate) fn for_column(input: &Input, value: Value) -> Value {
+    let tested: &[Type] = if input.has_only_constants { &input.tested } else { &[] };
+    let takes_item = !tested.is_empty() && !matches!(input.kind, Type::List(_));
+    let value = match value {
+        Value::Null => return input.missing.clone(),
+        Value::List(items) if items.len() == 1 && takes_item => items[0].clone(),
+        other => other,
+    };
+    let value = from_text(&input.kind, value);
+    if input.tested.iter().any(|kind| kind.has(&value)) {
+        return value;
+    }
+    let converted = match &value {
+        Value::String(text) => {
+            tested.iter().chain([&input.kind]).find_map(|kind| scalar(kind, text.trim()))
+        }
+        Value::Number(_) | Value::Bool(_) if tested == [Type::String] => {
+            Some(Value::from(value.canonical().to_text().as_str()))
+        }
+        _ => None,
+    };
+    converted.unwrap_or(value)
+}
+
+/// Reads a text as a value of the type `kind`.
+fn scalar(kind: &Type, text: &str) -> Option<Value> {
+    match kind {
+        Type::Number => text.parse().ok().map(Value::Number),
+        Type::Boolean => text.to_ascii_lowercase().parse().ok().map(Value::Bool),
+        Type::DateTime => temporal(&Type::Date, text),
+        other => temporal(other, text),
+    }
+}
 
 /// Converts a JSON value to the type. Text that does not fit stays as it is. Missing entries of a
 /// context become null. The function calls itself once per level of the value.

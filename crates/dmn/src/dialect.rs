@@ -12,17 +12,42 @@ use crate::doubts::Names;
 use crate::limits::Limits;
 use crate::rules;
 
-/// Namespaces of DMN 1.1 to 1.6, without `http://` or `https://`. Tools write either.
-const VERSIONS: [&str; 7] = [
+/// Namespaces of DMN 1.1 to 1.6, without `http://` or `https://` and a last slash. Tools write either.
+const VERSIONS: [&str; 8] = [
+    "20151101",
     "20151101/dmn.xsd",
     "20151101/dmn11.xsd",
-    "20180521/MODEL/",
-    "20191111/MODEL/",
-    "20211108/MODEL/",
-    "20230324/MODEL/",
-    "20240513/MODEL/",
+    "20180521/MODEL",
+    "20191111/MODEL",
+    "20211108/MODEL",
+    "20230324/MODEL",
+    "20240513/MODEL",
 ];
 const CAMUNDA: &str = "http://camunda.org/schema/1.0/dmn";
+
+/// The engine that a file was written for, as far as this changes how its texts are read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Origin {
+    /// Flowable or Activiti. All their texts are JUEL.
+    Flowable,
+    /// Another file of DMN 1.1. In Camunda 7, all its texts but the input cells are JUEL.
+    Early,
+    Standard,
+}
+
+impl Origin {
+    fn of(root: Node<'_, '_>) -> Self {
+        let version = root.tag_name().namespace().unwrap_or_default().trim_end_matches('/');
+        let mut named = root.namespaces().map(|it| it.uri()).chain(attribute(root, "namespace"));
+        let is_flowable =
+            |uri: &str| uri.contains("flowable.org/") || uri.contains("activiti.org/");
+        match version.ends_with("/20151101") || named.any(is_flowable) {
+            true => Self::Flowable,
+            false if version.contains("/20151101/") => Self::Early,
+            false => Self::Standard,
+        }
+    }
+}
 
 /// How many problems and errors there were at some point.
 pub(crate) struct Mark {
@@ -36,6 +61,7 @@ pub(crate) struct Context<'a> {
     pub(crate) limits: &'a Limits,
     /// `expressionLanguage` of the `definitions`.
     pub(crate) language: Option<&'a str>,
+    pub(crate) origin: Origin,
     /// The names that FEEL texts can read.
     pub(crate) names: Names<'a>,
 }
@@ -60,6 +86,7 @@ impl<'a> Context<'a> {
             findings: Findings::new(&tree.lines, &limits.xml, &rules::XML),
             limits,
             language: attribute(tree.document.root_element(), "expressionLanguage"),
+            origin: Origin::of(tree.document.root_element()),
             names: Names::default(),
         }
     }
@@ -112,7 +139,7 @@ pub(crate) fn dmn_name<'i>(node: Node<'_, 'i>) -> Option<&'i str> {
     let uri = node.tag_name().namespace()?;
     let path = uri.strip_prefix("https://").or_else(|| uri.strip_prefix("http://"))?;
     let version = path.strip_prefix("www.omg.org/spec/DMN/")?;
-    VERSIONS.contains(&version).then(|| node.tag_name().name())
+    VERSIONS.contains(&version.trim_end_matches('/')).then(|| node.tag_name().name())
 }
 
 /// The attribute `name` of Camunda 7, trimmed. `None` if it is absent or empty.

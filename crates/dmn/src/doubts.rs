@@ -61,6 +61,10 @@ impl<'a> Names<'a> {
         names
     }
 
+    pub(crate) fn has(&self, name: &str) -> bool {
+        self.known.contains_key(name)
+    }
+
     /// The first unknown name in a text, and the known name that is probably meant.
     fn misspelt(&mut self, program: &Program) -> Option<(Arc<str>, &'a str)> {
         let read = program.signed_names().iter().chain(program.names());

@@ -27,7 +27,7 @@ pub enum DecisionErrorCode {
     Faulty,
     /// A value is not of its declared type. It is null because of this.
     TypeMismatch,
-    /// An input of a table is not of its declared type. The table uses its value nevertheless.
+    /// An input of a table is of a type that a cell cannot test.
     InputMismatch,
     /// The decision took more steps than allowed.
     TooMuchWork,
@@ -115,6 +115,7 @@ impl Failure {
                 DecisionErrorCode::TooLarge
             }
             EvalErrorKind::Type
+            | EvalErrorKind::Misfit
             | EvalErrorKind::DivisionByZero
             | EvalErrorKind::Overflow
             | EvalErrorKind::UnknownVariable

@@ -207,6 +207,7 @@ fn plain(value: Value) -> Value {
             Value::List(Arc::new(items.iter().map(|item| plain(item.clone())).collect()))
         }
         Value::Function(_) => Value::Null,
+        Value::Range(range) => Value::from(range.stored()),
         data => data,
     }
 }

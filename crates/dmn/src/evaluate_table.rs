@@ -1,14 +1,16 @@
 //! Evaluates decision tables by their hit policies.
 
+use std::cell::Cell;
 use std::cmp::Ordering;
 
-use expr::Value;
+use expr::{EvalError, EvalErrorKind, Value};
 use xml::cut;
 
-use crate::convert::from_text;
+use crate::convert::for_column;
 use crate::error::{Answer, DecisionErrorCode, Failure};
-use crate::evaluate::Evaluation;
+use crate::evaluate::{Evaluation, kind_of};
 use crate::frame::Frame;
+use crate::juel;
 use crate::model::{Aggregation, HitPolicy, Table};
 use crate::outcome::TableHits;
 
@@ -16,6 +18,8 @@ use crate::outcome::TableHits;
 struct Looked<'e> {
     value: Value,
     frame: Frame<'e>,
+    /// True once it is noted that a cell cannot test the value.
+    is_told: Cell<bool>,
 }
 
 impl Evaluation<'_> {
@@ -25,14 +29,12 @@ impl Evaluation<'_> {
         for (at, input) in table.inputs.iter().enumerate() {
             let place = format_args!("input {}", at + 1);
             let value = self.text(&input.expression, frame).map_err(|failure| failure.at(place))?;
-            let value = from_text(&input.kind, value);
-            if value != Value::Null && input.kind.coerce(value.clone()) == Value::Null {
-                let what = cut(input.expression.source());
-                let code = DecisionErrorCode::InputMismatch;
-                self.note(Failure::mismatch(code, what, &value, &input.kind).at(place));
+            let value = for_column(input, value);
+            let mut frame = Frame::with(frame, &input.variable, value.clone());
+            if &*input.variable != juel::INPUT {
+                frame.bind(&juel::INPUT.into(), value.clone());
             }
-            let frame = Frame::with(frame, &input.variable, value.clone());
-            looked.push(Looked { value, frame });
+            looked.push(Looked { value, frame, is_told: Cell::new(false) });
         }
         let hits = self.hits(table, &looked)?;
         let (value, hits) = match hits.is_empty() {
@@ -70,18 +72,34 @@ impl Evaluation<'_> {
         Ok(hits)
     }
 
+    /// Whether a rule matches. A cell that cannot test its input is noted, unless another cell rules
+    /// the match out.
     fn holds(&self, table: &Table, rule: usize, looked: &[Looked<'_>]) -> Answer<bool> {
         self.charge(1)?;
+        let (mut holds, mut misfits) = (true, Vec::new());
         for (at, (cell, looked)) in table.rules[rule].cells.iter().zip(looked).enumerate() {
             let held = cell.holds(&looked.value, &looked.frame, self.limits, &self.fuel);
-            let held = held.map_err(|error| {
-                Failure::of(error).at(format!("rule {}, input {}", number(rule), at + 1))
-            })?;
-            if !held {
-                return Ok(false);
+            let (held, misfit) = held.map_err(|error| in_cell(error, rule, at))?;
+            // A column may test values of several types, each in its own rules.
+            let is_for_others = || {
+                let tested = &table.inputs[at].tested;
+                tested.len() > 1
+                    && tested.iter().any(|kind| kind.has(&looked.value))
+                    && cell.tested_types().is_some()
+            };
+            match misfit.filter(|_| !is_for_others()) {
+                Some(misfit) => misfits.push((at, misfit)),
+                None if !held => return Ok(false),
+                None => {}
+            }
+            holds &= held;
+        }
+        for (at, misfit) in misfits {
+            if !looked[at].is_told.replace(true) {
+                self.note(untested(table, (rule, at), &looked[at].value, misfit));
             }
         }
-        Ok(true)
+        Ok(holds)
     }
 
     /// The value if no rule matches: the default outputs, or null.
@@ -181,7 +199,11 @@ impl Evaluation<'_> {
         let Some(program) = &table.aggregate else { return Ok(list) };
         let find = |name: &str| (name == "outputs").then(|| list.clone());
         let scope: &dyn expr::Scope = &find;
-        match self.text(program, scope)? {
+        let is_misfit = |it: &Failure| {
+            it.cause.as_ref().is_some_and(|cause| cause.kind == EvalErrorKind::Misfit)
+        };
+        let value = self.text(program, scope);
+        match value.or_else(|it| if is_misfit(&it) { Ok(Value::Null) } else { Err(it) })? {
             Value::Null => {
                 let message = "the outputs of the matching rules cannot be aggregated: one of \
                                them is null or of another type";
@@ -236,6 +258,32 @@ impl Evaluation<'_> {
             Failure::new(DecisionErrorCode::PriorityUnknown, message)
         })
     }
+}
+
+fn in_cell(error: EvalError, rule: usize, at: usize) -> Failure {
+    Failure::of(error).at(format_args!("rule {}, input {}", number(rule), at + 1))
+}
+
+/// The failure of a cell that has met a value which it cannot use.
+fn untested(
+    table: &Table,
+    (rule, at): (usize, usize),
+    value: &Value,
+    misfit: EvalError,
+) -> Failure {
+    let (input, cell) = (&table.inputs[at], &table.rules[rule].cells[at]);
+    let (code, what) = (DecisionErrorCode::InputMismatch, cut(input.expression.source()));
+    let failure = match (cell.tested_types().as_deref(), cell.program()) {
+        (Some(_), _) if input.kind.coerce(value.clone()) == Value::Null => {
+            Failure::mismatch(code, what, value, &input.kind)
+        }
+        (Some(types), Some(tests)) if !types.iter().any(|kind| kind.has(value)) => {
+            let (found, rule, tests) = (kind_of(value), number(rule), cut(tests.source()));
+            Failure::new(code, format!("{what} is {found}, but rule {rule} tests {tests}"))
+        }
+        _ => return in_cell(misfit, rule, at),
+    };
+    failure.at(format_args!("input {}", at + 1))
 }
 
 /// Checks that all matching rules of an ANY table give the same value.

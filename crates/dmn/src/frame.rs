@@ -92,6 +92,10 @@ impl Scope for Frame<'_> {
         self.base().caller.now_millis()
     }
 
+    fn draw(&self) -> Option<Vec<u64>> {
+        self.base().caller.draw()
+    }
+
     fn call(&self, function: &Foreign, arguments: Vec<Value>) -> Result<Value, EvalError> {
         let base = self.base();
         base.evaluation.call(function, arguments, base.caller)

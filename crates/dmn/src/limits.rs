@@ -34,7 +34,7 @@ impl Default for Limits {
         Self {
             // A table has an element for each of its cells.
             xml: xml::Limits { elements_max: 250_000, ..xml::Limits::default() },
-            decisions_max: 1_000,
+            decisions_max: 5_000,
             rules_max: 10_000,
             columns_max: 100,
             boxed_depth_max: 32,

@@ -236,6 +236,12 @@ pub(crate) struct Input {
     /// The name of the input's value in its cells. They can also use `?`.
     pub(crate) variable: Arc<str>,
     pub(crate) kind: Type,
+    /// The types of the constants that its cells compare the value with, each once.
+    pub(crate) tested: Vec<Type>,
+    /// True if its cells do nothing else with the value.
+    pub(crate) has_only_constants: bool,
+    /// What stands for a value that is missing. Flowable takes false for a boolean.
+    pub(crate) missing: Value,
 }
 
 /// A column of results.

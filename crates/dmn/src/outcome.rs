@@ -17,8 +17,8 @@ pub struct DecisionOutcome {
     pub value: Value,
     /// The rules that made the value, table by table. Tables of required decisions come first.
     pub matched: Vec<TableHits>,
-    /// Everything that failed: why the value or a part of it is null, and inputs of tables that are
-    /// not of their type.
+    /// Everything that failed: why the value or a part of it is null, and inputs of tables that
+    /// their cells cannot test.
     pub failures: Vec<DecisionError>,
     /// True if the value is a list with one result for each matching rule.
     pub is_list: bool,
@@ -29,17 +29,13 @@ pub struct DecisionOutcome {
 }
 
 impl DecisionOutcome {
-    /// The outcome, if nothing failed. Use it if a null by mistake must not be accepted. An input
-    /// of another type counts as a failure only if no rule matched.
+    /// The outcome, if nothing failed. Use it if a null by mistake must not be accepted.
     ///
     /// # Errors
     ///
     /// The first failure.
     pub fn sound(self) -> Result<Self, DecisionError> {
-        let counts = |failure: &&DecisionError| {
-            failure.code != DecisionErrorCode::InputMismatch || !self.has_result
-        };
-        match self.failures.iter().find(counts) {
+        match self.failures.first() {
             None => Ok(self),
             Some(failure) => Err(failure.clone()),
         }

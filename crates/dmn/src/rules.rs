@@ -43,8 +43,8 @@ xml::rules! {
 
     // FEEL.
     TYPE_UNKNOWN Notice "dmn-type-unknown" "A type is neither built into FEEL nor defined in the file. It allows any value."
-    LANGUAGE_NOT_EXECUTED Error "dmn-language-not-executed" "A text is written in a language other than FEEL."
-    JUEL_NOT_EXECUTED Error "dmn-juel-not-executed" "A text is written as the Java engines' expression language has it, not in FEEL."
+    LANGUAGE_NOT_EXECUTED Error "dmn-language-not-executed" "A text is written in a language other than FEEL and JUEL."
+    JUEL_NOT_EXECUTED Error "dmn-juel-not-executed" "A text is in JUEL, the Java engines' expression language, and calls Java or has a syntax error."
     NAME_UNKNOWN Notice "dmn-name-unknown" "A text reads an unknown name that is similar to a known one."
     LITERAL_INVALID Notice "dmn-literal-invalid" "The text after @ is not a date, time or duration. Its value is null."
     EXPRESSION_INVALID Error "dmn-expression-invalid" "A text is not valid FEEL."
@@ -54,12 +54,14 @@ xml::rules! {
     HIT_POLICY_UNKNOWN Error "dmn-hit-policy-unknown" "DMN has no such hit policy."
     AGGREGATION_UNKNOWN Error "dmn-aggregation-unknown" "DMN has no such aggregation."
     AGGREGATION_NOT_ALLOWED Error "dmn-aggregation-not-allowed" "An aggregation is used with a hit policy other than COLLECT, or with several outputs."
-    INPUT_EXPRESSION_MISSING Error "dmn-input-expression-missing" "An input of a decision table has no expression."
+    INPUT_EXPRESSION_MISSING Error "dmn-input-expression-missing" "An input of a decision table has neither an expression nor an `inputVariable`, but its cells test its value."
     OUTPUT_MISSING Error "dmn-output-missing" "A decision table has no output."
     OUTPUT_NAME_MISSING Error "dmn-output-name-missing" "A decision table has several outputs, and one has no name."
     RULES_TOO_MANY Error "dmn-rules-too-many" "A decision table has more rules than an import accepts."
     COLUMNS_TOO_MANY Error "dmn-columns-too-many" "A decision table, relation or function has more columns or parameters than an import accepts."
     RULE_WIDTH Error "dmn-rule-width" "A rule has another number of entries than the table has inputs or outputs."
+    CELL_MISWRITTEN Notice "dmn-cell-miswritten" "A cell such as `> 5,000`, `5000-9999` or `[5000,9999]` is valid FEEL, but not the number, range or date that it looks like."
+    QUOTES_MISSING Notice "dmn-quotes-missing" "A cell or output is a word without quotes. It reads a variable that the file does not declare."
     OUTPUT_VALUES_MISSING Notice "dmn-output-values-missing" "A table that ranks its outputs has no output values: it fails as soon as two rules match."
     INPUT_VALUES_NOT_ENFORCED Notice "dmn-input-values-not-enforced" "The table does not refuse values that are missing in the list of an input."
 }

@@ -2,16 +2,13 @@
 
 use std::sync::Arc;
 
-use expr::{Program, Type};
+use expr::{Program, Type, Value};
 use roxmltree::Node;
 
-use crate::dialect::{At, Spot, attribute, camunda, child, children, shown, text_of};
+use crate::dialect::{At, Origin, Spot, attribute, camunda, child, children, shown, text_of};
 use crate::model::{Aggregation, Expression, HitPolicy, Input, Output, Rule, Table};
 use crate::reader::Reader;
-use crate::rules;
-
-/// The default name of an input's value in its cells, as in the Java engine.
-const INPUT_VARIABLE: &str = "cellInput";
+use crate::{juel, rules};
 
 impl<'a> Reader<'_, 'a> {
     /// Reads a `decisionTable`. `None` after a problem.
@@ -37,14 +34,16 @@ impl<'a> Reader<'_, 'a> {
         if self.context.errors > errors_before {
             return None;
         }
-        Some(Expression::Table(Box::new(Table {
+        let mut table = Table {
             id: attribute(node, "id").unwrap_or_default().into(),
             aggregate: aggregate(hit_policy),
             hit_policy,
             inputs: inputs.into_iter().flatten().collect(),
             outputs,
             rules,
-        })))
+        };
+        self.columns(&mut table, (node, spot));
+        Some(Expression::Table(Box::new(table)))
     }
 
     fn check_orientation(&mut self, (node, spot): At<'a>) {
@@ -129,28 +128,30 @@ impl<'a> Reader<'_, 'a> {
     fn input(&mut self, (node, owner): At<'a>) -> Option<Input> {
         let spot = self.context.spot(node).or(owner);
         let holder = child(node, "inputExpression");
-        let has_text = holder
-            .and_then(|holder| child(holder, "text"))
-            .is_some_and(|text| !text_of(text).is_empty());
-        let Some(holder) = holder.filter(|_| has_text) else {
-            let message = "This input has no expression.";
-            let hint = "Say what is looked up: the name of a variable, or another expression.";
-            self.context.report(rules::INPUT_EXPRESSION_MISSING, spot, message, hint);
-            return None;
-        };
         let values = child(node, "inputValues").and_then(|values| child(values, "text"));
         if values.is_some_and(|values| !text_of(values).is_empty()) {
             let message = "The input lists its values.";
             let hint = "Add a rule for other values, if they should be refused.";
             self.context.report(rules::INPUT_VALUES_NOT_ENFORCED, spot, message, hint);
         }
-        let variable = camunda(node, "inputVariable").or(attribute(node, "inputVariable"));
-        let type_ref = attribute(holder, "typeRef");
+        let variable = variable_of_input(node);
+        let type_ref = holder.and_then(|holder| attribute(holder, "typeRef"));
         let kind = type_ref.map_or(Type::Any, |type_ref| self.declared(type_ref, spot));
+        // Without an expression, Camunda 7 tests the variable that the input names.
+        let expression = match (expression_of_input(node), variable) {
+            (Some(holder), _) => self.text((holder, spot))?,
+            (None, Some(path)) if path.contains('.') => self.part((node, spot), path)?,
+            (None, Some(name)) => self.part((node, spot), &format!("`{name}`"))?,
+            (None, None) => self.part((node, spot), "null")?,
+        };
+        let is_false = self.context.origin == Origin::Flowable && kind == Type::Boolean;
         Some(Input {
-            expression: self.text((holder, spot))?,
-            variable: variable.unwrap_or(INPUT_VARIABLE).into(),
+            expression,
+            variable: variable.unwrap_or(juel::INPUT).into(),
             kind,
+            tested: Vec::new(),
+            has_only_constants: true,
+            missing: if is_false { Value::Bool(false) } else { Value::Null },
         })
     }
 
@@ -237,6 +238,17 @@ impl<'a> Reader<'_, 'a> {
         }
         made
     }
+}
+
+/// The `inputExpression` of an input, if it has a text.
+pub(crate) fn expression_of_input<'a>(input: Node<'a, 'a>) -> Option<Node<'a, 'a>> {
+    let holder = child(input, "inputExpression")?;
+    (!text_of(child(holder, "text")?).is_empty()).then_some(holder)
+}
+
+/// The name that an input gives its value.
+pub(crate) fn variable_of_input<'a>(input: Node<'a, 'a>) -> Option<&'a str> {
+    camunda(input, "inputVariable").or(attribute(input, "inputVariable"))
 }
 
 /// The expression that makes one value of `outputs`, which are the outputs of the matching rules.

@@ -1,4 +1,4 @@
-//! Parses the FEEL texts of a file and reports those that are not valid.
+//! Parses the texts of a file, which are FEEL or else JUEL, and reports those that are not valid.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -8,9 +8,8 @@ use roxmltree::Node;
 use xml::SourcePosition;
 
 use crate::cell::Cell;
-use crate::dialect::{At, Context, Spot, attribute, camunda, child, shown, text_of};
-use crate::doubts;
-use crate::rules;
+use crate::dialect::{At, Context, Origin, Spot, attribute, camunda, child, shown, text_of};
+use crate::{doubts, juel, rules};
 
 /// The names that texts know at one place, and the texts that were parsed there. Tables repeat
 /// their texts, so equal texts share one program.
@@ -24,14 +23,24 @@ pub(crate) struct Texts {
 struct TextKind<T> {
     parse: fn(&str, &KnownNames, &Limits) -> Result<T, ParseError>,
     program: fn(&T) -> Option<&Program>,
+    /// The source in JUEL of a text that is no FEEL, and what its program becomes.
+    juel: fn(&str, Origin) -> Option<String>,
+    of_juel: fn(Program) -> T,
 }
 
 const FEEL: TextKind<Program> = TextKind {
     parse: |text, known, limits| expr::parse_with(Language::Feel, text, known, limits),
     program: |program| Some(program),
+    juel: juel::expression,
+    of_juel: |program| program,
 };
 
-const CELL: TextKind<Cell> = TextKind { parse: Cell::parse, program: Cell::program };
+const CELL: TextKind<Cell> = TextKind {
+    parse: Cell::parse,
+    program: Cell::program,
+    juel: juel::cell,
+    of_juel: Cell::Condition,
+};
 
 impl Texts {
     pub(crate) fn new(known: KnownNames) -> Self {
@@ -62,7 +71,7 @@ impl Texts {
         context: &mut Context<'a>,
         at: At<'a>,
     ) -> Option<Program> {
-        let (text, place) = source(context, at)?;
+        let (text, place) = declared(context, at)?;
         let text = if text.is_empty() { "null" } else { &text };
         parsed((&mut self.programs, &self.known), context, place, text, FEEL)
     }
@@ -92,7 +101,7 @@ impl Texts {
 
     /// The unary tests in the `text` of `node`. `None` after a problem.
     pub(crate) fn cell<'a>(&mut self, context: &mut Context<'a>, at: At<'a>) -> Option<Cell> {
-        let (text, place) = source(context, at)?;
+        let (text, place) = declared(context, at)?;
         parsed((&mut self.cells, &self.known), context, place, &text, CELL)
     }
 }
@@ -107,19 +116,29 @@ fn parsed<T: Clone>(
     if let Some(found) = parsed.get(text) {
         return Some(found.clone());
     }
-    match (kind.parse)(text, known, &context.limits.expressions) {
-        Ok(made) => {
-            if let Some(program) = (kind.program)(&made) {
-                doubts::report(context, at.spot, text, program);
-            }
-            parsed.insert(text.to_owned(), made.clone());
-            Some(made)
-        }
+    let limits = &context.limits.expressions;
+    let made = match (kind.parse)(text, known, limits) {
+        Ok(made) => made,
         Err(error) => {
-            report(context, at, text, &error);
-            None
+            let source = (kind.juel)(text, context.origin);
+            match source.map(|source| juel::parse(&source, limits)) {
+                Some(Ok(program)) => (kind.of_juel)(program),
+                Some(Err(why)) if juel::sign(text).is_some() || text.starts_with('.') => {
+                    report_juel(context, at, text, &why);
+                    return None;
+                }
+                Some(Err(_)) | None => {
+                    report(context, at, text, &error);
+                    return None;
+                }
+            }
         }
+    };
+    if let Some(program) = (kind.program)(&made) {
+        doubts::report(context, at.spot, text, program);
     }
+    parsed.insert(text.to_owned(), made.clone());
+    Some(made)
 }
 
 /// True if a name is one plain word.
@@ -135,14 +154,32 @@ struct TextPlace<'a> {
     is_plain: bool,
 }
 
-/// The text of `node`, trimmed, and its place. `None` if its language is not FEEL.
+/// Like [`source`]. A text that is declared as JUEL gets its braces.
+fn declared<'a>(context: &mut Context<'a>, at: At<'a>) -> Option<(Cow<'a, str>, TextPlace<'a>)> {
+    let (text, place) = source(context, at)?;
+    Some(match language(context, at.0).is_some_and(is_juel) {
+        true => (juel::declared(&text).into(), TextPlace { is_plain: false, ..place }),
+        false => (text, place),
+    })
+}
+
+/// The `expressionLanguage` of `node`, or else of its file.
+fn language<'a>(context: &Context<'a>, node: Node<'a, 'a>) -> Option<&'a str> {
+    let own = attribute(node, "expressionLanguage").or(camunda(node, "expressionLanguage"));
+    own.or(context.language)
+}
+
+fn is_juel(language: &str) -> bool {
+    language.eq_ignore_ascii_case("juel")
+}
+
+/// The text of `node`, trimmed, and its place. `None` if its language is neither FEEL nor JUEL.
 fn source<'a>(
     context: &mut Context<'a>,
     (node, owner): At<'a>,
 ) -> Option<(Cow<'a, str>, TextPlace<'a>)> {
     let spot = context.spot(node).or(owner);
-    let own = attribute(node, "expressionLanguage").or(camunda(node, "expressionLanguage"));
-    if let Some(language) = own.or(context.language).filter(|name| !is_feel(name)) {
+    if let Some(language) = language(context, node).filter(|it| !is_feel(it) && !is_juel(it)) {
         let message = format!("The text is written in {}.", shown(language));
         let hint = "Write it in FEEL, and remove expressionLanguage or set it to feel.";
         context.report(rules::LANGUAGE_NOT_EXECUTED, spot, message, hint);
@@ -178,14 +215,14 @@ fn is_feel(language: &str) -> bool {
     is_address || last.eq_ignore_ascii_case("feel")
 }
 
+fn report_juel(context: &mut Context<'_>, at: TextPlace<'_>, text: &str, why: &str) {
+    let message = format!("{} is JUEL that cannot be run: {why}.", shown(text));
+    let hint = "Write it in FEEL: a plain value means equality, not(…) excludes, variables stand \
+                without ${}. Pass what Java computes as a variable.";
+    context.report(rules::JUEL_NOT_EXECUTED, at.spot, message, hint);
+}
+
 fn report(context: &mut Context<'_>, at: TextPlace<'_>, text: &str, error: &ParseError) {
-    if let Some(sign) = juel_sign(text) {
-        let message = format!("{} is not FEEL: it has {}.", shown(text), shown(sign));
-        let hint = "Write it in FEEL: a plain value means equality, not(…) excludes, variables \
-                    stand without ${}.";
-        context.report(rules::JUEL_NOT_EXECUTED, at.spot, message, hint);
-        return;
-    }
     let message = format!("{} is not valid FEEL: {error}.", shown(text));
     let position = match at.is_plain && !text.contains('\n') {
         true => inside(at.spot.position, text, error.offset),
@@ -202,14 +239,6 @@ fn inside(start: SourcePosition, text: &str, offset: usize) -> SourcePosition {
         column: start.column.saturating_add(u32::try_from(before).unwrap_or(0)),
         ..start
     }
-}
-
-/// The sign that shows that a text was written for a Java engine.
-fn juel_sign(text: &str) -> Option<&'static str> {
-    if text.starts_with("==") {
-        return Some("==");
-    }
-    ["${", "#{", "&&", "||", ".equals("].into_iter().find(|sign| text.contains(sign))
 }
 
 #[cfg(test)]

@@ -77,8 +77,10 @@ impl<'a> Types<'a> {
         let short = type_ref.rsplit(':').next().unwrap_or_default().trim();
         match short {
             // Number types of the Java engines.
-            "integer" | "long" | "double" | "short" | "decimal" => Some(Type::Number),
-            "list" => Some(Type::List(Arc::new(Type::Any))),
+            "integer" | "int" | "long" | "double" | "float" | "short" | "decimal" => {
+                Some(Type::Number)
+            }
+            "list" | "collection" => Some(Type::List(Arc::new(Type::Any))),
             "context" => Some(Type::Context([].into())),
             "function" => {
                 Some(Type::Function(Arc::new(FunctionType { parameters: None, result: None })))

@@ -124,12 +124,17 @@ pub(crate) enum Node {
         value: NodeId,
         tests: Box<[NodeId]>,
     },
-    /// `< 10` behind `in`. It is never evaluated on its own.
+    /// `< 10` behind `in` or in a cell. As a value it is `(= 10)` or `(!= 10)`.
     Test {
         op: CompareOp,
         operand: NodeId,
     },
-    /// `[low..high]`, or `low..high` in a `for`. `None` is an open end.
+    /// `from..to` in a `for`. Unlike a range, it may count down.
+    Steps {
+        from: NodeId,
+        to: NodeId,
+    },
+    /// `[low..high]`. `None` is an open end.
     Range {
         low: Option<NodeId>,
         high: Option<NodeId>,
@@ -237,6 +242,7 @@ impl Node {
             Node::If { condition, then, otherwise } => vec![*condition, *then, *otherwise],
             Node::Between { value, low, high } => vec![*value, *low, *high],
             Node::In { value, tests } => std::iter::once(*value).chain(tests.to_vec()).collect(),
+            Node::Steps { from, to } => vec![*from, *to],
             Node::Range { low, high, .. } => low.iter().chain(high).copied().collect(),
             Node::Context(entries) => entries.iter().map(|(_, value)| *value).collect(),
             Node::For { iterations, body, .. } | Node::Quantified { iterations, body, .. } => {

@@ -7,7 +7,7 @@ use crate::ast::{ArithmeticOp, CompareOp};
 use crate::error::Answer;
 use crate::feel_temporal;
 use crate::meter::Meter;
-use crate::range::Range;
+use crate::range::{Form, Range};
 use crate::value::Value;
 
 /// A power with a whole exponent takes up to 128 multiplications.
@@ -136,6 +136,9 @@ pub(crate) fn equal(meter: &mut Meter, left: &Value, right: &Value) -> Answer<bo
             meter.charge_bytes(left.len().min(right.len()))?;
             Ok(left == right)
         }
+        (Value::Time(_), Value::Time(_)) | (Value::DateTime(_), Value::DateTime(_)) => {
+            Ok(feel_temporal::order(left, right).is_some_and(|order| order.is_eq()))
+        }
         _ => Ok(left == right),
     }
 }
@@ -151,6 +154,9 @@ pub(crate) fn both(left: &Value, right: &Value) -> Value {
 
 /// `value in range`: null if the value cannot be compared with the ends.
 pub(crate) fn in_range(meter: &mut Meter, value: &Value, range: &Range) -> Answer<Value> {
+    if range.form() == Form::AllBut {
+        return compare(meter, CompareOp::NotEqual, value, range.start());
+    }
     let from = if range.start_included() { CompareOp::GreaterOrEqual } else { CompareOp::Greater };
     let to = if range.end_included() { CompareOp::LessOrEqual } else { CompareOp::Less };
     let above = match range.start() {

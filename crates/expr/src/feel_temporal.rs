@@ -10,18 +10,25 @@ use crate::range::Range;
 use crate::temporal::{Date, DayTimeDuration, Time, YearMonthDuration, Zone};
 use crate::value::Value;
 
+const NANOS_PER_MILLI: i128 = 1_000_000;
 const NANOS_PER_SECOND: i64 = 1_000_000_000;
 const NANOS_PER_DAY: i128 = 86_400 * NANOS_PER_SECOND as i128;
 
 /// The order of two temporal values. Values of one type can be compared, and a date with a date and
 /// time. A date then begins at midnight UTC. Times must both have a zone or both have none.
+/// Parts of a millisecond do not count.
 pub(crate) fn order(left: &Value, right: &Value) -> Option<Ordering> {
+    let by_millis = |distance: i128, right: &Time| {
+        (distance + right.nanos_of_day() % NANOS_PER_MILLI).div_euclid(NANOS_PER_MILLI).cmp(&0)
+    };
     match (left, right) {
         (Value::Date(left), Value::Date(right)) => Some(left.cmp(right)),
-        (Value::Time(left), Value::Time(right)) => Some(left.nanos_since(right)?.cmp(&0)),
-        (Value::DateTime(left), Value::DateTime(right)) => Some(left.nanos_since(right)?.cmp(&0)),
+        (Value::Time(left), Value::Time(right)) => Some(by_millis(left.nanos_since(right)?, right)),
+        (Value::DateTime(left), Value::DateTime(right)) => {
+            Some(by_millis(left.nanos_since(right)?, &right.time()))
+        }
         (Value::Date(left), Value::DateTime(right)) => {
-            Some(left.midnight(Some(Zone::UTC))?.nanos_since(right)?.cmp(&0))
+            Some(by_millis(left.midnight(Some(Zone::UTC))?.nanos_since(right)?, &right.time()))
         }
         (Value::DateTime(_), Value::Date(_)) => order(right, left).map(Ordering::reverse),
         (Value::DayTimeDuration(left), Value::DayTimeDuration(right)) => Some(left.cmp(right)),

@@ -55,7 +55,7 @@ pub(crate) fn result_type(
 }
 
 /// The type of a literal.
-fn type_of(value: &Value) -> Type {
+pub(crate) fn type_of(value: &Value) -> Type {
     match value {
         Value::Null => Type::Null,
         Value::Bool(_) => Type::Boolean,

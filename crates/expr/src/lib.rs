@@ -8,9 +8,9 @@
 //! This crate must never read a clock, a file or anything else outside. Variables and the time come
 //! in through [`Scope`].
 //!
-//! FEEL differs from DMN 1.5 here: a division by zero and a number that is too large are null with
-//! a reason, which [`evaluate`] returns as an error. A pattern cannot refer to a group inside this
-//! group. Functions cannot be `external`.
+//! FEEL differs from DMN 1.5 here: a division by zero, a number that is too large, and a value that
+//! an operator or function cannot use give null with a reason, which [`evaluate`] returns as an
+//! error. A pattern cannot refer to a group inside this group. Functions cannot be `external`.
 //!
 //! `a-b` is a name if the caller says so ([`KnownNames`]), or if there is such a variable when the
 //! expression is evaluated ([`Program::among`]). Otherwise it is a subtraction.
@@ -26,7 +26,9 @@
 
 mod ast;
 mod builtins;
+mod cells;
 mod decimal;
+mod diagnose;
 mod error;
 mod eval;
 mod feel_operators;
@@ -50,6 +52,7 @@ mod value_decode;
 mod value_json;
 mod value_text;
 
+pub use cells::Slip;
 pub use decimal::{Decimal, DecimalError, Rounding};
 pub use error::{EvalError, EvalErrorKind, ParseError, ParseErrorKind};
 pub use eval::pieces::{Piece, pieces};

@@ -22,6 +22,8 @@ pub struct Fuel {
     left_steps: Cell<u64>,
     open_levels: Cell<usize>,
     failure: RefCell<Option<EvalError>>,
+    /// It is kept apart from other failures, because an expression can deal with it.
+    misfit: RefCell<Option<Box<EvalError>>>,
 }
 
 impl Fuel {
@@ -31,17 +33,29 @@ impl Fuel {
             left_steps: Cell::new(limits.fuel_steps_max),
             open_levels: Cell::new(0),
             failure: RefCell::new(None),
+            misfit: RefCell::new(None),
         }
     }
 
-    /// Why something such as `1 / 0` is null: the first reason since the last call.
+    /// Why something such as `1 / 0` is null: the first reason since the last call. A misfit
+    /// counts only if nothing else has failed.
     pub fn take_failure(&self) -> Option<EvalError> {
-        self.failure.take()
+        let misfit = self.misfit.take();
+        self.failure.take().or(misfit.map(|it| *it))
     }
 
     /// Keeps why something is null.
     pub(crate) fn note(&self, failure: EvalError) {
-        self.failure.borrow_mut().get_or_insert(failure);
+        if failure.kind == EvalErrorKind::Misfit {
+            self.misfit.borrow_mut().get_or_insert_with(|| Box::new(failure));
+        } else {
+            self.failure.borrow_mut().get_or_insert(failure);
+        }
+    }
+
+    /// Puts another misfit in the place of the one that is kept, and returns that one.
+    pub(crate) fn swap_misfit(&self, other: Option<Box<EvalError>>) -> Option<Box<EvalError>> {
+        self.misfit.replace(other)
     }
 
     /// How many steps are left.

@@ -109,7 +109,8 @@ impl Program {
         Some(Outline::Equals(subject, Value::Bool(true)))
     }
 
-    fn subject(&self, id: NodeId) -> Option<String> {
+    /// The variable or path that a node reads, if it does nothing else.
+    pub(crate) fn subject(&self, id: NodeId) -> Option<String> {
         match self.node(id) {
             Node::Name(name) => Some(name.to_string()),
             Node::Path { base, name } => Some(format!("{}.{name}", self.subject(*base)?)),

@@ -13,6 +13,18 @@ pub struct Range {
     end: Value,
     start_included: bool,
     end_included: bool,
+    form: Form,
+}
+
+/// How a range is written. Only intervals are stored. See [`Range::stored`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Form {
+    /// `[1..5]` or `(< 5)`
+    Interval,
+    /// `(= 5)`. It has the same values as `[5..5]`, but is not equal to it.
+    Only,
+    /// `(!= 5)`. Both ends are the value that it leaves out.
+    AllBut,
 }
 
 impl Range {
@@ -32,7 +44,22 @@ impl Range {
         };
         let start_included = start_included && start != Value::Null;
         let end_included = end_included && end != Value::Null;
-        fits.then_some(Range { start, end, start_included, end_included })
+        fits.then_some(Range { start, end, start_included, end_included, form: Form::Interval })
+    }
+
+    /// `(= value)` or `(!= value)`. `None` if the value has no order.
+    pub(crate) fn around(value: Value, is_included: bool) -> Option<Range> {
+        let form = if is_included { Form::Only } else { Form::AllBut };
+        Some(Range { form, ..Range::new(value.clone(), value, is_included, is_included)? })
+    }
+
+    pub(crate) fn form(&self) -> Form {
+        self.form
+    }
+
+    /// The interval with the same values, as a result may hold it. `(!= 5)` has none.
+    pub fn stored(&self) -> Option<Range> {
+        (self.form != Form::AllBut).then(|| Range { form: Form::Interval, ..self.clone() })
     }
 
     /// The start. Null if it is open.
@@ -66,7 +93,7 @@ impl Range {
     }
 
     pub(crate) fn total_cmp(&self, other: &Range) -> Ordering {
-        let included = |range: &Range| (range.start_included, range.end_included);
+        let included = |range: &Range| (range.start_included, range.end_included, range.form);
         self.start
             .total_cmp(&other.start)
             .then_with(|| self.end.total_cmp(&other.end))

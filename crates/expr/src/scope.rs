@@ -19,6 +19,12 @@ pub trait Scope {
         None
     }
 
+    /// The numbers of which one call of `uuid()` or `random number()` makes its value. They must
+    /// differ from those of every other call. If they are `None`, both functions fail.
+    fn draw(&self) -> Option<Vec<u64>> {
+        None
+    }
+
     /// Runs a function of the caller. The arguments have the order and the types of the parameters.
     /// The work must be paid with the [`Fuel`](crate::Fuel) of the evaluation. By default such
     /// functions give null.

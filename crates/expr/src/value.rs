@@ -178,11 +178,12 @@ impl Value {
         }
     }
 
-    /// Replaces every function by null. Calls itself once per level of the value. The levels are
-    /// limited where values are made.
+    /// Replaces every function by null, and every range by its [stored form](Range::stored). Calls
+    /// itself once per level of the value. The levels are limited where values are made.
     pub fn without_functions(self) -> Value {
         match self {
             Value::Function(_) => Value::Null,
+            Value::Range(range) => Value::from(range.stored()),
             Value::List(items) => {
                 let items = items.iter().map(|item| item.clone().without_functions());
                 Value::List(Arc::new(items.collect()))

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Write};
 
-use crate::range::Range;
+use crate::range::{Form, Range};
 use crate::value::Value;
 
 impl Value {
@@ -80,6 +80,11 @@ fn write_quoted(text: &mut String, content: &str) -> fmt::Result {
 fn write_range(text: &mut String, range: &Range) -> fmt::Result {
     let equals = |included: bool| if included { "=" } else { "" };
     match (range.start(), range.end()) {
+        (value, _) if range.form() != Form::Interval => {
+            text.push_str(if range.form() == Form::Only { "(=" } else { "(!=" });
+            write_literal(text, value)?;
+            text.write_char(')')
+        }
         (Value::Null, end) => {
             write!(text, "(<{}", equals(range.end_included()))?;
             write_literal(text, end)?;

@@ -217,7 +217,7 @@ fn a_text_calls_functions_whose_body_is_a_table() {
     assert_eq!(json(&xml("rate(other: 1, amount: n)"), "d", r#"{"n":10}"#), "1");
     // What does not fit is not called.
     for text in ["rate(1)", "rate(1, 2, 3)", "rate(else: 1, amount: 1)"] {
-        assert_eq!(json(&xml(text), "d", r#"{"n":10}"#), "null", "{text}");
+        assert_eq!(code(&xml(text), "d", r#"{"n":10}"#), "DMN_EXPRESSION_FAILED", "{text}");
     }
     assert_eq!(
         common::run(&xml("rats(1)")).unwrap().notices[0].rule.as_str(),

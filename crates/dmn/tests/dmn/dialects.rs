@@ -1,10 +1,11 @@
 //! Files as the modelers of the market write them.
 
-use crate::common::{file, json, literal, run};
+use crate::common::{code, decision, file, json, literal, run, table};
 
 #[test]
 fn every_version_of_dmn_is_read() {
     for uri in [
+        "http://www.omg.org/spec/DMN/20151101",
         "http://www.omg.org/spec/DMN/20151101/dmn.xsd",
         "http://www.omg.org/spec/DMN/20151101/dmn11.xsd",
         "http://www.omg.org/spec/DMN/20180521/MODEL/",
@@ -92,11 +93,63 @@ fn flowable(cell: &str) -> String {
 }
 
 #[test]
-fn a_file_of_flowable_is_read_as_far_as_it_is_feel() {
-    assert_eq!(json(&flowable("<= 100"), "approval", r#"{"amount":100}"#), "\"lead\"");
-    let problems = run(&flowable("== 100")).unwrap().notices;
+fn the_cells_of_flowable_are_run() {
+    for (kind, cell, passes, fails) in [
+        ("number", "<= 100", "100", "101"),
+        ("number", "== 100", r#""100""#, "1"),
+        ("number", "> 1 && amount < 5", "4", "5"),
+        ("number", "${amount % 2 == 0}", "4", "5"),
+        ("string", "== \"trip\"", r#""trip""#, r#""fee""#),
+        ("string", "'trip'", r#""trip""#, r#""fee""#),
+        ("string", "!= 'trip'", r#""fee""#, r#""trip""#),
+        ("string", ".startsWith(\"tr\")", r#""trip""#, r#""fee""#),
+        ("boolean", "== false", "null", "true"),
+        ("date", "< date:toDate('2026-02-01')", r#""2026-01-31""#, r#""2026-02-01""#),
+        (
+            "date",
+            "== fn_addDate(fn_date('2026-01-31'), 1, 1, 1)",
+            r#""2027-03-01""#,
+            r#""2027-03-02""#,
+        ),
+        (
+            "date",
+            "== date:subtractDate('2026-01-31', 0, 0, 1)",
+            r#""2026-01-30""#,
+            r#""2026-01-31""#,
+        ),
+        ("string", r#"${collection:allOf('"a", "b,c"', amount)}"#, r#""a""#, r#""c""#),
+        ("collection", "${collection:allOf(amount, '1, 2')}", "[2,1,3]", "[1,3]"),
+        ("collection", "${collection:notAllOf(amount, '1, 2')}", "[1,3]", "[1,2]"),
+        ("collection", r#"${collection:anyOf(amount, '"a", "b"')}"#, r#"["b"]"#, r#"["c"]"#),
+        ("collection", r#"${collection:noneOf(amount, "a")}"#, "[]", r#"["a"]"#),
+    ] {
+        let xml = flowable(cell).replace("typeRef=\"number\"", &format!("typeRef=\"{kind}\""));
+        assert_eq!(run(&xml).unwrap().notices, [], "{cell}");
+        let result = |given| json(&xml, "approval", &format!(r#"{{"amount":{given}}}"#));
+        assert_eq!([result(passes), result(fails)], ["\"lead\"", "null"], "{cell}");
+    }
+    for output in ["'lead'", "${amount > 1 ? 'lead' : 'clerk'}"] {
+        let xml = flowable("-").replace("\"lead\"", output);
+        assert_eq!(json(&xml, "approval", r#"{"amount":2}"#), "\"lead\"");
+    }
+    assert_eq!(
+        code(&flowable("== 1"), "approval", r#"{"amount":"many"}"#),
+        "DMN_EXPRESSION_FAILED"
+    );
+}
+
+#[test]
+fn a_cell_that_calls_java_is_a_fault() {
+    let problems = run(&flowable("${limits.allow(amount)}")).unwrap().notices;
     assert_eq!(problems.len(), 1);
     assert_eq!(problems[0].rule.as_str(), "dmn-juel-not-executed");
     assert_eq!(problems[0].element.as_deref(), Some("i1"));
     assert_eq!(problems[0].position.line, 10);
+}
+
+#[test]
+fn the_juel_of_camunda_7_is_run() {
+    let xml = decision(&table("", &["in n", "out r"], &["cellInput gt 1 | n / 2"]));
+    let xml = xml.replace("namespace=", "expressionLanguage='juel' namespace=");
+    assert_eq!([json(&xml, "d", r#"{"n":"4"}"#), json(&xml, "d", r#"{"n":1}"#)], ["2", "null"]);
 }

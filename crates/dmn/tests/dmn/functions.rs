@@ -1,6 +1,6 @@
 //! Functions as values: of texts, boxed ones, business knowledge models and decision services.
 
-use crate::common::{decide, file, json, literal, model, scope};
+use crate::common::{code, decide, file, json, literal, model, scope};
 
 fn knowledge(name: &str, parameters: &[(&str, &str)], body: &str) -> String {
     let parameters: String = parameters
@@ -70,10 +70,11 @@ fn functions_of_every_kind_are_arguments() {
         ("apply(abs, -5)", "5"),
         ("apply(function(x) x + own, 5)", "8"),
         ("sort([1, 3, 2], before)", "[3,2,1]"),
-        ("apply(before, 5)", "null"),
-        ("apply(1, 5)", "null"),
     ] {
         assert_eq!(json(&xml(text), "d", r#"{"own":3}"#), value, "{text}");
+    }
+    for text in ["apply(before, 5)", "apply(1, 5)"] {
+        assert_eq!(code(&xml(text), "d", "{}"), "DMN_EXPRESSION_FAILED", "{text}");
     }
 }
 
@@ -89,7 +90,7 @@ fn an_argument_that_does_not_fit_is_not_given() {
     assert_eq!(json(&xml("is null(\"a\")"), "d", "{}"), "false");
     assert_eq!(json(&xml("is null(null)"), "d", "{}"), "true");
     assert_eq!(json(&xml("is null([\"a\"])"), "d", "{}"), "false");
-    assert_eq!(json(&xml("is null(5)"), "d", "{}"), "null");
+    assert_eq!(code(&xml("is null(5)"), "d", "{}"), "DMN_EXPRESSION_FAILED");
 }
 
 #[test]
@@ -133,11 +134,12 @@ fn a_service_takes_data_and_then_results() {
         ("Greet(\"Ann\", \"Bye\")", "\"Bye Ann\""),
         ("Greet(word: \"Bye\", person: \"Ann\")", "\"Bye Ann\""),
         ("[Greet(\"Ann\", \"Bye\"), word, person]", "[\"Bye Ann\",\"Hello\",\"Bob\"]"),
-        ("Greet(\"Ann\")", "null"),
-        ("Greet(1, \"Bye\")", "null"),
         ("Both(\"Ann\")", "{\"greeting\":\"Hello Ann\",\"word\":\"Hello\"}"),
     ] {
         assert_eq!(json(&xml(text), "d", r#"{"person":"Bob"}"#), value, "{text}");
+    }
+    for text in ["Greet(\"Ann\")", "Greet(1, \"Bye\")"] {
+        assert_eq!(code(&xml(text), "d", "{}"), "DMN_EXPRESSION_FAILED", "{text}");
     }
 }
 

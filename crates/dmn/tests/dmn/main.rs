@@ -4,6 +4,7 @@ mod common;
 mod large_files;
 
 mod tables;
+mod columns;
 mod hit_policies;
 mod requirements;
 mod boxed;

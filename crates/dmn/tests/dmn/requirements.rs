@@ -184,3 +184,10 @@ fn a_model_is_shared_between_threads() {
     shared::<dmn::DecisionModel>();
     shared::<dmn::DecisionError>();
 }
+
+#[test]
+fn a_file_may_have_five_thousand_decisions() {
+    let one = literal("1");
+    let all: String = (0..5_000).map(|n| format!("<decision id='d{n}'>{one}</decision>")).collect();
+    assert_eq!(json(&file(&all), "d4999", "{}"), "1");
+}

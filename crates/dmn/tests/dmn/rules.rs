@@ -82,7 +82,7 @@ fn graph_rows() -> Vec<(Expected, String)> {
     };
     let with = |inner: &str| decision(&format!("{inner}{}", literal("1")));
     let many: String =
-        (0..1_001).map(|n| format!("<decision id='d{n}'>{}</decision>", literal("1"))).collect();
+        (0..5_001).map(|n| format!("<decision id='d{n}'>{}</decision>", literal("1"))).collect();
     let cycle = format!(
         "<decision id='a'>{}{}</decision><decision id='b'>{}{}</decision><decision id='c'>{}{}</decision>",
         requires("requiredDecision", "#b"),
@@ -127,7 +127,7 @@ fn boxed_rows() -> Vec<(Expected, String)> {
     let one = literal("1");
     vec![
         (&[("dmn-columns-too-many", "d")], decision(&format!("<relation>{}</relation>", "<column name='a'/>".repeat(101)))),
-        (&[("dmn-decisions-too-many", "d")], decision(&format!("<context>{}</context>", (0..1_001).map(|n| format!("<contextEntry><variable name='f{n}'/><functionDefinition>{one}</functionDefinition></contextEntry>")).collect::<String>()))),
+        (&[("dmn-decisions-too-many", "d")], decision(&format!("<context>{}</context>", (0..5_001).map(|n| format!("<contextEntry><variable name='f{n}'/><functionDefinition>{one}</functionDefinition></contextEntry>")).collect::<String>()))),
         (&[("dmn-decision-without-logic", "d")], decision("<description>later</description>")),
         (
             &[("dmn-logic-missing", "k")],
@@ -209,7 +209,6 @@ fn feel_rows() -> Vec<(Expected, String)> {
         input("1").replace("<inputEntry>", &format!("<inputEntry expressionLanguage='{name}'>"))
     };
     vec![
-        (&[("dmn-language-not-executed", "rule1")], language("juel")),
         (&[("dmn-language-not-executed", "rule1")], language("javascript")),
         (
             &[("dmn-language-not-executed", "rule1")],
@@ -219,10 +218,10 @@ fn feel_rows() -> Vec<(Expected, String)> {
             &[("dmn-language-not-executed", "d")],
             decision(&literal("1")).replace("namespace=", "expressionLanguage='groovy' namespace="),
         ),
-        (&[("dmn-juel-not-executed", "rule1")], input("== \"a\"")),
-        (&[("dmn-juel-not-executed", "rule1")], input("${n > 1}")),
-        (&[("dmn-juel-not-executed", "d")], decision(&literal("#{a.b}"))),
-        (&[("dmn-juel-not-executed", "d")], decision(&literal("a && b"))),
+        (&[("dmn-juel-not-executed", "rule1")], input("> 1 && < 5")),
+        (&[("dmn-juel-not-executed", "d")], decision(&literal("#{a.b()}"))),
+        (&[("dmn-cell-miswritten", "rule1")], input("> 5,000")),
+        (&[("dmn-quotes-missing", "rule1")], input("travel")),
         (&[("dmn-expression-invalid", "rule1")], input("> ")),
         (&[("dmn-expression-invalid", "d")], decision(&literal("1 +"))),
         (&[("dmn-literal-invalid", "d")], decision(&literal("@\"2024-13-01\""))),
@@ -388,7 +387,7 @@ fn notices_do_not_refuse_the_file() {
 
 #[test]
 fn hints_say_what_to_write_instead() {
-    let problems = run(&one("", &["in n", "out r"], &["== \"a\" | 1"])).unwrap().notices;
+    let problems = run(&one("", &["in n", "out r"], &["== a.b() | 1"])).unwrap().notices;
     assert!(problems[0].hint.contains("a plain value means equality"), "{}", problems[0]);
 }
 

@@ -39,13 +39,13 @@ fn an_invoice_goes_to_the_groups_of_its_amount_and_category() {
 }
 
 #[test]
-fn text_is_no_number_and_an_unknown_variable_matches_only_a_dash() {
+fn text_becomes_a_number_and_an_unknown_variable_matches_only_a_dash() {
     let xml = decision(&table(
         "hitPolicy=\"COLLECT\"",
         &["in amount : number", "out r"],
         &["5 | \"equal\"", "> 1 | \"greater\"", "- | \"any\"", " | \"empty\"", "null | \"null\""],
     ));
-    assert_eq!(json(&xml, "d", r#"{"amount":"5"}"#), r#"["any","empty"]"#);
+    assert_eq!(json(&xml, "d", r#"{"amount":"5"}"#), r#"["equal","greater","any","empty"]"#);
     assert_eq!(json(&xml, "d", r#"{"amount":5.0}"#), r#"["equal","greater","any","empty"]"#);
     assert_eq!(json(&xml, "d", "{}"), r#"["any","empty","null"]"#);
 }
@@ -110,8 +110,7 @@ fn text_becomes_a_date_where_the_column_is_one() {
     assert_eq!(json(&xml, "d", r#"{"day":"2023-12-31"}"#), "\"before\"");
     assert_eq!(json(&xml, "d", r#"{"day":"2024-02-29"}"#), "\"in\"");
     assert_eq!(json(&xml, "d", r#"{"day":"2025-01-01"}"#), "\"other\"");
-    // What is no date stays text, which no date is less than.
-    assert_eq!(json(&xml, "d", r#"{"day":"soon"}"#), "\"other\"");
+    assert_eq!(code(&xml, "d", r#"{"day":"soon"}"#), "DMN_INPUT_MISMATCH");
     assert_eq!(json(&xml.replace(": date", ""), "d", r#"{"day":"2023-12-31"}"#), "\"before\"");
 }
 
@@ -150,9 +149,9 @@ fn cells_see_the_variables_the_question_mark_and_the_input_variable() {
     ));
     assert_eq!(json(&xml, "d", r#"{"n":5,"limit":3}"#), "[1,2,3]");
     let named = xml.replace("<input>", "<input camunda:inputVariable=\"own\">");
-    assert_eq!(json(&named, "d", r#"{"n":5,"limit":3}"#), "[1,2,4]");
+    assert_eq!(json(&named, "d", r#"{"n":5,"limit":3}"#), "[1,2,3,4]");
     let plain = xml.replace("<input>", "<input inputVariable=\"own\">");
-    assert_eq!(json(&plain, "d", r#"{"n":5,"limit":3}"#), "[1,2,4]");
+    assert_eq!(json(&plain, "d", r#"{"n":5,"limit":3}"#), "[1,2,3,4]");
 }
 
 #[test]

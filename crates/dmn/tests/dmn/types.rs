@@ -136,13 +136,13 @@ fn what_is_of_another_type_is_told_with_its_name_and_the_type() {
         let expected = ("null".to_owned(), vec![message.to_owned()], Some("DMN_TYPE_MISMATCH"));
         assert_eq!(found, expected);
     }
-    // An input of a table keeps its value. Whoever must not go on with a null stops if no rule matches.
+    // An input of a table keeps its value. It is a failure only if no cell tests values of its type.
     let columns = ["in day : date", "out r"];
     let xml = decision(&common::table("", &columns, &["date(\"2024-01-31\") | 1", "5 | 2"]));
     let message = |kind| vec![format!("input 1: day is {kind}, but its declared type is date")];
     let found = told(&xml, r#"{"day":"tomorrow"}"#);
     assert_eq!(found, ("null".to_owned(), message("a string"), Some("DMN_INPUT_MISMATCH")));
-    assert_eq!(told(&xml, r#"{"day":5}"#), ("2".to_owned(), message("a number"), None));
+    assert_eq!(told(&xml, r#"{"day":5}"#), ("2".to_owned(), vec![], None));
     assert_eq!(told(&xml, r#"{"day":"2024-01-31"}"#), ("1".to_owned(), vec![], None));
     assert_eq!(told(&xml, "{}"), ("null".to_owned(), vec![], None));
 }

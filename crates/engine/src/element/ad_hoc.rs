@@ -2,7 +2,6 @@
 //! when its condition is true. Without a condition, it ends when nothing is open in it any more.
 
 use bpmn::{AdHoc, ElementIndex, ElementKind, SubProcessKind, Text};
-use expr::Value;
 
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate;
@@ -89,18 +88,13 @@ pub(crate) fn branch_ended(ctx: &mut Ctx<'_>, scope: LocalId, ad_hoc: &AdHoc) {
         }
         return;
     };
-    match evaluate::value_in(ctx, scope, condition) {
-        Ok(Value::Bool(true)) if lives && !ad_hoc.cancel_remaining => {}
-        Ok(Value::Bool(true)) => {
+    match evaluate::condition_in(ctx, scope, condition) {
+        Ok(true) if lives && !ad_hoc.cancel_remaining => {}
+        Ok(true) => {
             region::empty(ctx, scope);
             region::complete_scope(ctx, scope, element);
         }
-        Ok(Value::Bool(false)) => {}
-        Ok(other) => {
-            let (source, found) = (&condition.source, other.type_name());
-            let message = format!("condition `{source}` gave {found}, expected true or false");
-            ctx.raise(Some(activity), parent, element, IncidentCode::ExpressionFailed, message);
-        }
+        Ok(false) => {}
         Err(message) => {
             ctx.raise(Some(activity), parent, element, IncidentCode::ExpressionFailed, message);
         }

@@ -102,6 +102,11 @@ impl Instance {
         self.changed.get(name).copied().unwrap_or(0)
     }
 
+    /// The latest revision up to this one at which a variable got its present value.
+    pub(crate) fn last_change_until(&self, revision: u64) -> u64 {
+        self.changed.values().copied().filter(|at| *at <= revision).max().unwrap_or(0)
+    }
+
     /// All variables as a branch sees them: inner ones hide outer ones. A job of which only the answer is
     /// still wanted keeps those of its request.
     #[must_use]

@@ -3,6 +3,7 @@
 use bpmn::{ElementIndex, ElementKind, FlowIndex};
 
 use crate::command::Variables;
+use crate::data::evaluate;
 use crate::limits::Limits;
 use crate::model::Model;
 
@@ -44,11 +45,10 @@ pub fn lines(
         }
         let open = match condition {
             Some(condition) if !ignores_conditions => {
-                match expr::evaluate(model.program(condition), variables, &limits.expr) {
-                    Ok(expr::Value::Bool(open)) => Ok(open),
-                    Ok(other) => Err(format!("gave {}", other.type_name())),
-                    Err(error) => Err(error.to_string()),
-                }
+                let program = model.program(condition);
+                let value = expr::evaluate(program, variables, &limits.expr);
+                let value = value.map_err(|error| error.to_string());
+                value.and_then(|value| evaluate::as_truth(program, &value, variables, limits))
             }
             _ => Ok(true),
         };

@@ -1,7 +1,8 @@
 //! The built-in functions of FEEL.
 //!
-//! A function gives null if an argument has the wrong type. Where it takes a list, a single value
-//! counts as a list with one item. Every function charges fuel in proportion to its input.
+//! A function gives null if it cannot use an argument. The evaluator then notes a failure, unless
+//! [`Builtin::means_null`]. Where a function takes a list, a single value counts as a list with one
+//! item, and the other way round. Every function charges fuel in proportion to its input.
 
 mod table;
 mod lists;
@@ -13,6 +14,10 @@ mod patterns;
 mod regexes;
 mod temporal;
 mod ranges;
+mod chance;
+pub(crate) mod flowable;
+
+use std::sync::Arc;
 
 use crate::error::Answer;
 use crate::meter::Meter;
@@ -38,7 +43,20 @@ pub(crate) enum Work {
     Now,
     /// The day of the evaluation.
     Today,
+    /// Numbers that no other call gets.
+    Draw(fn(&[u64]) -> Value),
 }
+
+/// Parameters that take a list as it is.
+const OF_LISTS: [&str; 8] =
+    ["list", "item", "element", "newItem", "value", "default", "key", "keys"];
+
+/// `context put` if its argument is named `key`, which is no path.
+static PUT_ONE_KEY: Builtin = Builtin {
+    name: "context put",
+    signatures: "context, key, value",
+    work: Work::Plain(objects::put_one),
+};
 
 /// One function.
 #[derive(Debug)]
@@ -72,6 +90,68 @@ impl Builtin {
     /// The parameters, as they are shown to a person.
     pub(crate) fn signatures(&self) -> &'static str {
         self.signatures
+    }
+
+    /// The function that a call with these names of arguments means.
+    pub(crate) fn with_names(&'static self, names: &[Arc<str>]) -> &'static Builtin {
+        let is_one_key = *self == PUT_ONE_KEY && names.iter().any(|name| &**name == "key");
+        if is_one_key { &PUT_ONE_KEY } else { self }
+    }
+
+    /// The parameter of each of `count` arguments, as the table writes it.
+    fn parameters(&self, count: usize) -> impl Iterator<Item = &'static str> {
+        let mut forms = self.signatures.split(" | ").zip(self.counts());
+        let form = forms.find(|(_, (min, max))| (*min..=*max).contains(&count));
+        let names = form.map_or("", |(form, _)| form).split(", ");
+        let last = names.clone().last().unwrap_or_default();
+        names.chain(std::iter::repeat(last)).take(count)
+    }
+
+    /// The arguments, with the item in the place of each list of one item that stands for a single
+    /// value. `None` if there is no such list.
+    pub(crate) fn singled(&self, arguments: &[Value]) -> Option<Vec<Value>> {
+        let mut singled = None;
+        for (at, name) in self.parameters(arguments.len()).enumerate() {
+            if let Value::List(items) = &arguments[at]
+                && let [item] = items.as_slice()
+                && !OF_LISTS.contains(&name.trim_end_matches('.'))
+            {
+                singled.get_or_insert_with(|| arguments.to_vec())[at] = item.clone();
+            }
+        }
+        singled
+    }
+
+    /// True if null is the proper result for these arguments: one that is needed has no value, or
+    /// there is nothing to find.
+    pub(crate) fn means_null(&self, arguments: &[Value]) -> bool {
+        let mut given = self.parameters(arguments.len()).zip(arguments);
+        if given.any(|(name, value)| *value == Value::Null && !name.ends_with('?')) {
+            return true;
+        }
+        let items = match arguments {
+            [Value::List(items)] => items.as_slice(),
+            _ => arguments,
+        };
+        match (self.name, arguments) {
+            ("now" | "today", _) => true,
+            ("min" | "max" | "sum" | "mean" | "median" | "product", _) => items.is_empty(),
+            ("stddev", _) => matches!(items, [] | [Value::Number(_)]),
+            ("all" | "any" | "and" | "or", _) => {
+                items.iter().all(|item| matches!(item, Value::Null | Value::Bool(_)))
+            }
+            ("get value", [Value::Context(_), Value::String(_)]) => true,
+            ("get value", [Value::Context(_), Value::List(keys)]) => {
+                !keys.is_empty() && keys.iter().all(|key| matches!(key, Value::String(_)))
+            }
+            ("from json", [Value::String(text)]) => text.trim() == "null",
+            _ => false,
+        }
+    }
+
+    /// True if the function is there to deal with a first argument that is null.
+    pub(crate) fn expects_null(&self) -> bool {
+        matches!(self.name, "get or else" | "is defined")
     }
 
     /// The lowest and the highest number of arguments of each form.
@@ -187,7 +267,7 @@ mod tests {
             near("stringLength"),
             "did you mean `string length` or `string` or `string join`?"
         );
-        assert_eq!(near("cuont"), "did you mean `count` or `not` or `sort`?");
+        assert_eq!(near("cuont"), "did you mean `count` or `not` or `put`?");
         assert_eq!(near("x".repeat(50).as_str()), "use the built-in functions");
     }
 }

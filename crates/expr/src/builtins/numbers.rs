@@ -122,7 +122,7 @@ pub(super) fn exp(meter: &mut Meter<'_>, arguments: &[Value]) -> Answer<Value> {
 pub(super) fn number(meter: &mut Meter<'_>, arguments: &[Value]) -> Answer<Value> {
     let (text, grouping, point) = match arguments {
         [Value::Number(number)] => return Ok(Value::Number(*number)),
-        [Value::String(text)] => (text, "", "."),
+        [Value::String(text)] => (text, "", ""),
         [Value::String(text), grouping, rest @ ..] => {
             let point = rest.first().unwrap_or(&Value::Null);
             let grouping = match grouping {
@@ -131,7 +131,7 @@ pub(super) fn number(meter: &mut Meter<'_>, arguments: &[Value]) -> Answer<Value
                 _ => return Ok(Value::Null),
             };
             let point = match point {
-                Value::Null => ".",
+                Value::Null => "",
                 Value::String(mark) if matches!(&**mark, "," | ".") => mark,
                 _ => return Ok(Value::Null),
             };
@@ -139,11 +139,11 @@ pub(super) fn number(meter: &mut Meter<'_>, arguments: &[Value]) -> Answer<Value
         }
         _ => return Ok(Value::Null),
     };
-    if grouping == point {
+    if grouping == point && !point.is_empty() {
         return Ok(Value::Null);
     }
     meter.check_text(text.len())?;
     let plain = if grouping.is_empty() { text.to_string() } else { text.replace(grouping, "") };
-    let plain = if point == "." { plain } else { plain.replace(point, ".") };
+    let plain = if point.is_empty() { plain } else { plain.replace(point, ".") };
     Ok(plain.parse().map_or(Value::Null, Value::Number))
 }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::error::{Answer, EvalError, EvalErrorKind};
 use crate::feel_operators;
 use crate::meter::Meter;
+use crate::temporal::{Time, Zone};
 use crate::value::{VALUE_DEPTH_MAX, Value};
 
 /// False for null. An unknown variable is null, too.
@@ -22,7 +23,7 @@ pub(super) fn get_value(meter: &mut Meter<'_>, arguments: &[Value]) -> Answer<Va
     let [context, path] = arguments else { return Ok(Value::Null) };
     let keys = match path {
         Value::String(_) => std::slice::from_ref(path),
-        Value::List(keys) => keys.as_slice(),
+        Value::List(keys) if !keys.is_empty() => keys.as_slice(),
         _ => return Ok(Value::Null),
     };
     let mut found = context;
@@ -61,6 +62,14 @@ pub(super) fn context_put(meter: &mut Meter<'_>, arguments: &[Value]) -> Answer<
         Value::List(keys) if !keys.is_empty() && keys.len() <= VALUE_DEPTH_MAX => {
             put(meter, context, keys, value)
         }
+        _ => Ok(Value::Null),
+    }
+}
+
+/// The context with one changed entry, which a key names.
+pub(super) fn put_one(meter: &mut Meter<'_>, arguments: &[Value]) -> Answer<Value> {
+    match arguments {
+        [_, Value::String(_), _] => context_put(meter, arguments),
         _ => Ok(Value::Null),
     }
 }
@@ -122,18 +131,23 @@ pub(super) fn context(meter: &mut Meter<'_>, arguments: &[Value]) -> Answer<Valu
     meter.context(context)
 }
 
-/// Whether two values are identical. Dates and times must also have the same offset. `1.0` and
-/// `1.00` are identical.
+/// Whether two values are identical. Dates and times must also have the same offset and the same
+/// name of a zone. `1.0` and `1.00` are identical.
 pub(super) fn is(meter: &mut Meter<'_>, arguments: &[Value]) -> Answer<Value> {
     let (left, right) = match arguments {
         [left, right] => (left, right),
         [left] => (left, &Value::Null),
         _ => return Ok(Value::Null),
     };
+    let same_zone =
+        |left: &Time, right: &Time| left.zone().map(Zone::name) == right.zone().map(Zone::name);
     let same_form = match (left, right) {
-        (Value::Time(left), Value::Time(right)) => left.offset_seconds() == right.offset_seconds(),
+        (Value::Time(left), Value::Time(right)) => {
+            left.offset_seconds() == right.offset_seconds() && same_zone(left, right)
+        }
         (Value::DateTime(left), Value::DateTime(right)) => {
             left.offset_seconds() == right.offset_seconds()
+                && same_zone(&left.time(), &right.time())
         }
         _ => std::mem::discriminant(left) == std::mem::discriminant(right),
     };

@@ -7,7 +7,7 @@ use super::lists::natural_order;
 use super::temporal;
 use crate::error::Answer;
 use crate::meter::Meter;
-use crate::range::Range;
+use crate::range::{Form, Range};
 use crate::value::Value;
 
 /// A range. A point is a range with only this value.
@@ -18,6 +18,7 @@ struct Span {
 
 fn span(value: &Value) -> Option<Span> {
     match value {
+        Value::Range(range) if range.form() == Form::AllBut => None,
         Value::Range(range) => Some(Span { range: Range::clone(range), is_point: false }),
         point => {
             let range = Range::new(point.clone(), point.clone(), true, true)?;

@@ -1,6 +1,9 @@
 //! Functions on strings. Positions count characters from 1. These functions search for plain text,
 //! not for patterns.
 
+use base64::Engine;
+use base64::prelude::{BASE64_STANDARD, BASE64_STANDARD_NO_PAD};
+
 use super::numbers::truncated;
 use crate::error::Answer;
 use crate::meter::Meter;
@@ -12,8 +15,8 @@ pub(super) fn string_length(meter: &mut Meter<'_>, arguments: &[Value]) -> Answe
     Ok(Value::Number(text.chars().count().into()))
 }
 
-/// `substring(text, start, length)`: a negative start counts from the end. Null if the start is not
-/// within the text.
+/// `substring(text, start, length)`: a negative start counts from the end. Behind the end there is
+/// the empty text. Null if the start is before the text.
 pub(super) fn substring(meter: &mut Meter<'_>, arguments: &[Value]) -> Answer<Value> {
     let (text, start, length) = match arguments {
         [Value::String(text), Value::Number(start)] => (text, truncated(*start), Some(i64::MAX)),
@@ -26,11 +29,11 @@ pub(super) fn substring(meter: &mut Meter<'_>, arguments: &[Value]) -> Answer<Va
     meter.charge_bytes(text.len())?;
     let characters = text.chars().count() as i64;
     let skip = if start > 0 { start - 1 } else { characters.saturating_add(start) };
-    if start == 0 || !(0..characters).contains(&skip) || length < 1 {
+    if start == 0 || skip < 0 || length < 0 {
         return Ok(Value::Null);
     }
     // Both numbers are at most the count of characters, so the conversion is exact.
-    let skip = skip as usize;
+    let skip = skip.min(characters) as usize;
     let take = length.min(characters) as usize;
     meter.text(text.chars().skip(skip).take(take).collect::<String>())
 }
@@ -129,4 +132,19 @@ pub(super) fn is_blank(meter: &mut Meter<'_>, arguments: &[Value]) -> Answer<Val
     let [Value::String(text)] = arguments else { return Ok(Value::Null) };
     meter.charge_bytes(text.len())?;
     Ok(Value::Bool(text.trim().is_empty()))
+}
+
+pub(super) fn to_base64(meter: &mut Meter<'_>, arguments: &[Value]) -> Answer<Value> {
+    let [Value::String(text)] = arguments else { return Ok(Value::Null) };
+    meter.check_text(text.len())?;
+    meter.text(BASE64_STANDARD.encode(text.as_bytes()))
+}
+
+/// The text that is encoded, with or without padding. Null if the bytes are no UTF-8.
+pub(super) fn from_base64(meter: &mut Meter<'_>, arguments: &[Value]) -> Answer<Value> {
+    let [Value::String(text)] = arguments else { return Ok(Value::Null) };
+    meter.charge_bytes(text.len())?;
+    let bytes = BASE64_STANDARD_NO_PAD.decode(text.trim_end_matches('=')).ok();
+    let text = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
+    text.map_or(Ok(Value::Null), |text| meter.text(text))
 }

@@ -1,9 +1,11 @@
 //! The table of all functions, with the names of their parameters.
 
-use super::Work::{self, Now, Plain, Replace, Sort, Today};
-use super::{Builtin, lists, numbers, objects, ranges, regexes, statistics, strings, temporal};
+use super::Work::{self, Draw, Now, Plain, Replace, Sort, Today};
+use super::{
+    Builtin, chance, lists, numbers, objects, ranges, regexes, statistics, strings, temporal,
+};
 
-const fn f(name: &'static str, signatures: &'static str, work: Work) -> Builtin {
+pub(super) const fn f(name: &'static str, signatures: &'static str, work: Work) -> Builtin {
     Builtin { name, signatures, work }
 }
 
@@ -15,6 +17,7 @@ pub(super) static BUILTINS: &[Builtin] = &[
     f("abs", "n", Plain(numbers::abs)),
     f("after", POINTS_OR_RANGES, Plain(ranges::after)),
     f("all", "list | list...", Plain(lists::all)),
+    f("and", "list | list...", Plain(lists::all)),
     f("any", "list | list...", Plain(lists::any)),
     f("append", "list, item...", Plain(lists::append)),
     f("assert", "value, condition, cause?", Plain(objects::assert)),
@@ -49,6 +52,7 @@ pub(super) static BUILTINS: &[Builtin] = &[
     f("finishes", POINTS_OR_RANGES, Plain(ranges::finishes)),
     f("flatten", "list", Plain(lists::flatten)),
     f("floor", "n, scale?", Plain(numbers::floor)),
+    f("from base64", "value", Plain(strings::from_base64)),
     f("from json", "value", Plain(objects::from_json)),
     f("get entries", "m | context", Plain(objects::get_entries)),
     f("get or else", "value, default", Plain(objects::get_or_else)),
@@ -79,11 +83,15 @@ pub(super) static BUILTINS: &[Builtin] = &[
     f("now", "", Now),
     f("number", "from, grouping separator?, decimal separator?", Plain(numbers::number)),
     f("odd", "number", Plain(numbers::odd)),
+    f("or", "list | list...", Plain(lists::any)),
     f("overlaps", POINTS_OR_RANGES, Plain(ranges::overlaps)),
     f("overlaps after", POINTS_OR_RANGES, Plain(ranges::overlaps_after)),
     f("overlaps before", POINTS_OR_RANGES, Plain(ranges::overlaps_before)),
     f("partition", "list, size", Plain(lists::partition)),
     f("product", "list | list...", Plain(statistics::product)),
+    f("put", "context, key, value", Plain(objects::put_one)),
+    f("put all", "contexts | contexts...", Plain(objects::context_merge)),
+    f("random number", "", Draw(chance::fraction)),
     f("range", "from", Plain(ranges::range)),
     f("remove", "list, position", Plain(lists::remove)),
     f("replace", "input, pattern, replacement, flags?", Plain(regexes::replace)),
@@ -113,11 +121,13 @@ pub(super) static BUILTINS: &[Builtin] = &[
     f("substring before", "string, match", Plain(strings::substring_before)),
     f("sum", "list | list...", Plain(statistics::sum)),
     f("time", "from | hour, minute, second, offset?", Plain(temporal::time)),
+    f("to base64", "value", Plain(strings::to_base64)),
     f("to json", "value", Plain(objects::to_json)),
     f("today", "", Today),
     f("trim", "string", Plain(strings::trim)),
     f("union", "list...", Plain(lists::union)),
     f("upper case", "string", Plain(strings::upper_case)),
+    f("uuid", "", Draw(chance::uuid)),
     f("week of year", "date", Plain(temporal::week_of_year)),
     f("years and months duration", "from, to", Plain(temporal::years_and_months_duration)),
 ];

@@ -99,8 +99,9 @@ pub(super) fn time(meter: &mut Meter<'_>, arguments: &[Value]) -> Answer<Value> 
     Ok(match arguments {
         [Value::String(text)] => {
             meter.charge_bytes(text.len())?;
-            Value::from(text.parse::<Time>().ok())
+            Value::from(text.strip_prefix('T').unwrap_or(text).parse::<Time>().ok())
         }
+        [Value::Date(_)] => Value::from(Time::new(civil::Time::midnight(), Some(Zone::UTC))),
         [Value::Time(time)] => Value::Time(time.clone()),
         [Value::DateTime(moment)] => Value::from(moment.time()),
         [hour, minute, second, offset @ ..] if offset.len() < 2 => {

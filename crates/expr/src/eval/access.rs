@@ -8,11 +8,11 @@ use crate::decimal::Decimal;
 use crate::error::Answer;
 use crate::program::Language;
 use crate::value::Value;
-use crate::{feel_temporal, uel_operators as uel};
+use crate::{builtins, feel_temporal, uel_operators as uel};
 
 impl Evaluator<'_> {
-    pub(super) fn path(&mut self, base: NodeId, name: &str) -> Answer<Value> {
-        let base = self.eval(base)?;
+    pub(super) fn path(&mut self, id: NodeId, name: &str) -> Answer<Value> {
+        let base = self.eval(id)?;
         if self.language == Language::Uel {
             return uel::path(&base, name);
         }
@@ -21,6 +21,9 @@ impl Evaluator<'_> {
             Value::List(items) => {
                 self.meter.charge(items.len())?;
                 self.meter.list(items.iter().map(|item| part_of(item, name)).collect())
+            }
+            Value::String(text) if is_part_of_time(text, name) => {
+                Err(self.cannot_use(&format!("`.{name}`"), &[(Some(id), &base)]))
             }
             other => Ok(part_of(other, name)),
         }
@@ -77,7 +80,7 @@ impl Evaluator<'_> {
         for (at, item) in items.iter().enumerate() {
             match self.with_item(item.clone(), condition)? {
                 Value::Number(position) if at == 0 => return Ok(item_at(&items, position)),
-                Value::Bool(true) => kept.push(item.clone()),
+                value if self.truth(condition, &value) == Some(true) => kept.push(item.clone()),
                 _ => {}
             }
         }
@@ -90,6 +93,13 @@ impl Evaluator<'_> {
         self.frames.pop();
         result
     }
+}
+
+/// True if a text would have this property, had it been converted to a date, time or duration.
+fn is_part_of_time(text: &str, name: &str) -> bool {
+    const TIME_BYTES_MAX: usize = 80;
+    let time = (text.len() <= TIME_BYTES_MAX).then(|| builtins::temporal_literal(text)).flatten();
+    time.is_some_and(|time| feel_temporal::property(&time, name) != Value::Null)
 }
 
 /// The entry of a context, or a property of a range or temporal value.

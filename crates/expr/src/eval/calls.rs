@@ -15,6 +15,9 @@ use crate::value::Value;
 /// A function that the caller runs counts as this many levels.
 const FOREIGN_LEVELS: usize = 16;
 
+/// A value that looks random costs this many steps.
+const DRAW_STEPS: usize = 8;
+
 impl<'p> Evaluator<'p> {
     /// Makes a function from its definition. It captures the values that it reads from outside.
     pub(super) fn close(&mut self, definition: NodeId, captures: &'p [Arc<str>]) -> Answer<Value> {
@@ -57,26 +60,64 @@ impl<'p> Evaluator<'p> {
         Ok(Value::Function(Arc::new(Function { kind: FunctionKind::Builtin(builtin) })))
     }
 
-    pub(super) fn call_builtin(
+    /// Calls a built-in function with the values of these nodes.
+    pub(super) fn call_by_name(
         &mut self,
         builtin: &'static Builtin,
-        arguments: Vec<Value>,
+        nodes: &'p [NodeId],
     ) -> Answer<Value> {
+        let mut arguments = Vec::with_capacity(nodes.len());
+        for node in nodes {
+            let may_be_null = arguments.is_empty() && builtin.expects_null();
+            arguments.push(if may_be_null { self.or_null(*node)? } else { self.eval(*node)? });
+        }
+        self.call_builtin(builtin, &arguments, nodes)
+    }
+
+    /// Fails if the function cannot use its arguments. `nodes` gave them, if that is known.
+    fn call_builtin(
+        &mut self,
+        builtin: &'static Builtin,
+        arguments: &[Value],
+        nodes: &[NodeId],
+    ) -> Answer<Value> {
+        let mut value = self.work(builtin, arguments)?;
+        if value != Value::Null {
+            return Ok(value);
+        }
+        let singled = builtin.singled(arguments);
+        if let Some(singled) = &singled {
+            value = self.work(builtin, singled)?;
+        }
+        if value != Value::Null || builtin.means_null(singled.as_deref().unwrap_or(arguments)) {
+            return Ok(value);
+        }
+        let operands = arguments.iter().enumerate().map(|(at, it)| (nodes.get(at).copied(), it));
+        Err(self.cannot_use(&format!("`{}`", builtin.name()), &operands.collect::<Vec<_>>()))
+    }
+
+    fn work(&mut self, builtin: &'static Builtin, arguments: &[Value]) -> Answer<Value> {
         match builtin.work {
-            Work::Plain(run) => run(&mut self.meter, &arguments),
-            Work::Sort => match arguments.as_slice() {
+            Work::Plain(run) => run(&mut self.meter, arguments),
+            Work::Sort => match arguments {
                 [list, Value::Function(precedes)] => self.sort(list, precedes),
                 [_, _] => Ok(Value::Null),
-                _ => builtins::natural_sort(&mut self.meter, &arguments),
+                _ => builtins::natural_sort(&mut self.meter, arguments),
             },
-            Work::Replace => match arguments.as_slice() {
+            Work::Replace => match arguments {
                 [Value::List(items), Value::Function(matches), new] => {
                     self.replace_matching(items, matches, new)
                 }
-                _ => builtins::replace_at(&mut self.meter, &arguments),
+                _ => builtins::replace_at(&mut self.meter, arguments),
             },
             Work::Now => Ok(builtins::now(self.scope.now_millis())),
             Work::Today => Ok(builtins::today(self.scope.now_millis())),
+            Work::Draw(make) => {
+                self.meter.charge(DRAW_STEPS)?;
+                let lacking =
+                    || EvalError::misfit(format!("`{}` has no value here", builtin.name()));
+                self.scope.draw().map(|drawn| make(&drawn)).ok_or_else(lacking)
+            }
         }
     }
 
@@ -90,7 +131,7 @@ impl<'p> Evaluator<'p> {
         let function = match (self.eval(callee)?, fallback) {
             (Value::Function(function), _) => function,
             (_, Some(fallback)) => return self.eval(fallback),
-            (_, None) => return Ok(Value::Null),
+            (other, None) => return Err(self.cannot_use("a call", &[(Some(callee), &other)])),
         };
         let arguments = self.all(arguments)?;
         if names.is_empty() {
@@ -98,7 +139,7 @@ impl<'p> Evaluator<'p> {
         }
         match Self::in_order(&function, arguments, names) {
             Some(arguments) => self.call(&function, arguments),
-            None => Ok(Value::Null),
+            None => Err(EvalError::misfit("the function has no parameters with these names")),
         }
     }
 
@@ -129,27 +170,24 @@ impl<'p> Evaluator<'p> {
         Some(ordered)
     }
 
-    /// Calls a function. Arguments that do not fit give null.
+    /// Calls a function. Fails if the arguments do not fit.
     fn call(&mut self, function: &Arc<Function>, arguments: Vec<Value>) -> Answer<Value> {
         self.meter.charge(1)?;
         match &function.kind {
             FunctionKind::Builtin(builtin) => match builtin.refuses_count(arguments.len()) {
-                None => self.call_builtin(builtin, arguments),
-                Some(_) => Ok(Value::Null),
+                None => self.call_builtin(builtin, &arguments, &[]),
+                Some(_) => Err(wrong_count(arguments.len())),
             },
             FunctionKind::Closure { program, definition, .. } => {
                 self.call_closure(function, program, *definition, arguments)
             }
             FunctionKind::Foreign(foreign) => {
                 if foreign.parameters.len() != arguments.len() {
-                    return Ok(Value::Null);
+                    return Err(wrong_count(arguments.len()));
                 }
                 let mut fitting = Vec::with_capacity(arguments.len());
-                for ((_, kind), argument) in foreign.parameters.iter().zip(arguments) {
-                    let Some(argument) = self.fit(Some(kind), argument)? else {
-                        return Ok(Value::Null);
-                    };
-                    fitting.push(argument);
+                for ((name, kind), argument) in foreign.parameters.iter().zip(arguments) {
+                    fitting.push(self.fit(name, Some(kind), argument)?);
                 }
                 self.functions_made = true;
                 self.meter.fuel.deeper(FOREIGN_LEVELS, || self.scope.call(foreign, fitting))
@@ -170,15 +208,12 @@ impl<'p> Evaluator<'p> {
             return Ok(Value::Null);
         };
         if parameters.len() != arguments.len() {
-            return Ok(Value::Null);
+            return Err(wrong_count(arguments.len()));
         }
         let mut frames = Vec::with_capacity(arguments.len() + 1);
         frames.push(Frame::Function(function.clone()));
         for ((name, kind), argument) in parameters.iter().zip(arguments) {
-            let Some(argument) = self.fit(kind.as_deref(), argument)? else {
-                return Ok(Value::Null);
-            };
-            frames.push(Frame::Named(name, argument));
+            frames.push(Frame::Named(name, self.fit(name, kind.as_deref(), argument)?));
         }
         let mut inner = Evaluator {
             program,
@@ -198,14 +233,17 @@ impl<'p> Evaluator<'p> {
         }
     }
 
-    /// Converts an argument to the type of its parameter. `None` if it does not fit. Then the
-    /// function is not called.
-    fn fit(&mut self, kind: Option<&Type>, argument: Value) -> Answer<Option<Value>> {
-        let Some(kind) = kind else { return Ok(Some(argument)) };
+    /// Converts an argument to the type of its parameter. Fails if it does not fit. Then the function
+    /// is not called.
+    fn fit(&mut self, name: &str, kind: Option<&Type>, argument: Value) -> Answer<Value> {
+        let Some(kind) = kind else { return Ok(argument) };
         self.meter.charge(2 * kind.steps(&argument))?;
-        let is_null = argument == Value::Null;
-        let fitting = kind.coerce(argument);
-        Ok((is_null || fitting != Value::Null).then_some(fitting))
+        match kind.coerce(argument.clone()) {
+            Value::Null if argument != Value::Null => {
+                Err(self.cannot_use(&format!("the parameter {name}: {kind}"), &[(None, &argument)]))
+            }
+            fitting => Ok(fitting),
+        }
     }
 
     /// Replaces every item for which `matches(item, new)` is true by `new`. Null if the result of
@@ -277,6 +315,10 @@ impl<'p> Evaluator<'p> {
         let goes_first = self.call(precedes, vec![right.clone(), left.clone()])?;
         Ok(if goes_first == Value::Bool(true) { Ordering::Greater } else { Ordering::Equal })
     }
+}
+
+fn wrong_count(count: usize) -> EvalError {
+    EvalError::misfit(format!("the function takes another number of arguments than {count}"))
 }
 
 /// The positions of named arguments among the parameters. `None` if a parameter does not exist.

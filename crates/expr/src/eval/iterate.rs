@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use super::{Evaluator, Frame};
 use crate::ast::{Node, NodeId};
-use crate::error::Answer;
+use crate::error::{Answer, EvalError};
+use crate::range::Form;
 use crate::temporal::Date;
 use crate::value::Value;
 
@@ -59,13 +60,14 @@ impl<'p> Evaluator<'p> {
     ) -> Answer<Value> {
         let mut result = Value::Bool(every);
         let end = self.iterate(iterations, &mut |evaluator| {
-            match evaluator.eval(body)? {
-                Value::Bool(flag) if flag != every => {
+            let value = evaluator.eval(body)?;
+            match evaluator.truth(body, &value) {
+                Some(flag) if flag != every => {
                     result = Value::Bool(flag);
                     return Ok(false);
                 }
-                Value::Bool(_) => {}
-                _ => result = Value::Null,
+                Some(_) => {}
+                None => result = Value::Null,
             }
             Ok(true)
         })?;
@@ -96,19 +98,25 @@ impl<'p> Evaluator<'p> {
     }
 
     /// The items of an iteration: a list, or a range of integers or days. Any other value counts as
-    /// a list with one item. Null cannot be iterated.
+    /// a list with one item. Null cannot be iterated. Fails for any other range, and for one that
+    /// ends before its start.
     fn domain(&mut self, id: NodeId) -> Answer<Option<Domain>> {
-        if let Node::Range { low: Some(low), high: Some(high), low_included, high_included } =
-            self.program.node(id)
-        {
-            let low = self.look(*low)?;
-            let high = self.look(*high)?;
-            return Ok(steps((&low, *low_included), (&high, *high_included)));
+        if let Node::Steps { from, to } = self.program.node(id) {
+            let (first, last) = (self.look(*from)?, self.look(*to)?);
+            let found = steps((&first, true), (&last, true));
+            if found.is_none() {
+                self.usable(Value::Null, "..", &[(Some(*from), &first), (Some(*to), &last)])?;
+            }
+            return Ok(found);
         }
         Ok(match self.eval(id)? {
             Value::List(items) => Some(Domain::Items(items)),
             Value::Range(range) => {
-                steps((range.start(), range.start_included()), (range.end(), range.end_included()))
+                let (start, end) = (range.start(), range.end());
+                let rises = range.form() != Form::AllBut && start.total_cmp(end).is_le();
+                let found = steps((start, range.start_included()), (end, range.end_included()));
+                let message = "a loop needs a range of whole numbers or days that counts up";
+                Some(found.filter(|_| rises).ok_or_else(|| EvalError::misfit(message))?)
             }
             Value::Null => None,
             single => Some(Domain::Items(Arc::new(vec![single]))),

@@ -5,6 +5,7 @@ mod access;
 mod calls;
 mod iterate;
 mod methods;
+mod misfits;
 pub(crate) mod pieces;
 mod tests;
 
@@ -35,8 +36,8 @@ pub fn evaluate(program: &Program, scope: &dyn Scope, limits: &Limits) -> Answer
 /// Like [`evaluate`], but other evaluations can share the fuel, and functions in the result stay.
 /// They can be variables of other evaluations.
 ///
-/// In FEEL, a division by zero, a number that is too large and a literal that is no date or time
-/// are null. [`Fuel::take_failure`] says why.
+/// In FEEL, a division by zero, a number that is too large, a literal that is no date or time, and
+/// a value that an operator or function cannot use give null. [`Fuel::take_failure`] says why.
 pub fn evaluate_with(
     program: &Program,
     scope: &dyn Scope,
@@ -65,7 +66,7 @@ fn run(program: &Program, scope: &dyn Scope, meter: Meter<'_>) -> Answer<(Value,
 ///
 /// A comparison, or an expression that reads `?`, passes if it is true. Any other value passes if
 /// it equals the input, or if it is a list or range that contains the input. If the input is no
-/// boolean, the value `true` passes as well. Errors as [`evaluate`].
+/// boolean, a computed `true` passes as well. Errors as [`evaluate`].
 pub fn evaluate_unary_tests(
     program: &Program,
     input: &Value,
@@ -115,7 +116,7 @@ struct Evaluator<'p> {
     frames: Vec<Frame<'p>>,
     /// False in the body of a function. It reads captured values instead of variables.
     sees_variables: bool,
-    /// True if the result may contain functions.
+    /// True if the result may contain functions, or ranges that are never stored.
     functions_made: bool,
 }
 
@@ -142,7 +143,10 @@ impl<'p> Evaluator<'p> {
         let error = self.placed(error, id);
         let is_null = matches!(
             error.kind,
-            EvalErrorKind::DivisionByZero | EvalErrorKind::Overflow | EvalErrorKind::NotTemporal
+            EvalErrorKind::DivisionByZero
+                | EvalErrorKind::Overflow
+                | EvalErrorKind::NotTemporal
+                | EvalErrorKind::Misfit
         );
         if !is_null || self.language != Language::Feel {
             return Err(error);
@@ -191,12 +195,13 @@ impl<'p> Evaluator<'p> {
             Node::Empty(operand) => Ok(Value::Bool(uel::is_empty(&*self.look(*operand)?))),
             Node::If { condition, then, otherwise } => self.choice(*condition, *then, *otherwise),
             Node::Between { value, low, high } => {
-                let value = self.eval(*value)?;
-                self.within(&value, (Some(*low), true), (Some(*high), true))
+                let found = self.eval(*value)?;
+                self.within((Some(*value), &found), (Some(*low), true), (Some(*high), true))
             }
             Node::In { value, tests } => self.member(*value, tests),
-            // Only tests contain it. They read it without evaluating it.
-            Node::Test { .. } => Ok(Value::Null),
+            Node::Test { op, operand } => self.around(*op, *operand),
+            // Only iterations contain it. They read it without evaluating it.
+            Node::Steps { .. } => Ok(Value::Null),
             Node::Condition(condition) => self.eval(*condition),
             Node::Range { low, high, low_included, high_included } => {
                 self.range((*low, *low_included), (*high, *high_included))
@@ -211,14 +216,11 @@ impl<'p> Evaluator<'p> {
                 self.quantify(*every, iterations, *body)
             }
             Node::InstanceOf { value, kind } => {
-                let value = self.look(*value)?;
+                let value = self.or_null(*value)?;
                 self.meter.charge(kind.steps(&value))?;
                 Ok(Value::Bool(kind.has(&value)))
             }
-            Node::Call { builtin, arguments } => {
-                let arguments = self.all(arguments)?;
-                self.call_builtin(builtin, arguments)
-            }
+            Node::Call { builtin, arguments } => self.call_by_name(builtin, arguments),
             Node::Function { captures, .. } => self.close(id, captures),
             Node::FunctionName { name, builtin } => self.variable_or_builtin(name, builtin),
             Node::Invoke { callee, arguments, names, fallback } => {
@@ -279,10 +281,10 @@ impl<'p> Evaluator<'p> {
         Ok(None)
     }
 
-    fn negate(&mut self, operand: NodeId) -> Answer<Value> {
-        let operand = self.look(operand)?;
+    fn negate(&mut self, id: NodeId) -> Answer<Value> {
+        let operand = self.look(id)?;
         match self.language {
-            Language::Feel => Ok(feel::negate(&operand)),
+            Language::Feel => self.usable(feel::negate(&operand), "-", &[(Some(id), &operand)]),
             Language::Uel => uel::negate(&operand),
         }
     }
@@ -297,10 +299,15 @@ impl<'p> Evaluator<'p> {
 
     fn arithmetic(&mut self, first: NodeId, rest: &'p [(ArithmeticOp, NodeId)]) -> Answer<Value> {
         let mut result = self.look(first)?;
-        for (op, operand) in rest {
-            let operand = self.look(*operand)?;
+        let mut left = Some(first);
+        for (op, id) in rest {
+            let operand = self.look(*id)?;
             let value = match self.language {
-                Language::Feel => feel::arithmetic(&mut self.meter, *op, &result, &operand)?,
+                Language::Feel => {
+                    let value = feel::arithmetic(&mut self.meter, *op, &result, &operand)?;
+                    let operands = [(left.take(), &*result), (Some(*id), &*operand)];
+                    self.usable(value, op.symbol(), &operands)?
+                }
                 Language::Uel => uel::arithmetic(&mut self.meter, *op, &result, &operand)?,
             };
             result = Cow::Owned(value);
@@ -309,34 +316,30 @@ impl<'p> Evaluator<'p> {
     }
 
     fn compare(&mut self, op: CompareOp, left: NodeId, right: NodeId) -> Answer<Value> {
-        let left = self.look(left)?;
-        let right = self.look(right)?;
+        let asks_for_null = self.is_null(left) || self.is_null(right);
+        let mut side = |id| match asks_for_null {
+            true => self.or_null(id).map(Cow::Owned),
+            false => self.look(id),
+        };
+        let (one, other) = (side(left)?, side(right)?);
         match self.language {
-            Language::Feel => feel::compare(&mut self.meter, op, &left, &right),
-            Language::Uel => uel::compare(&mut self.meter, op, &left, &right),
+            Language::Feel => self.compared(op, (Some(left), &one), (right, &other)),
+            Language::Uel => uel::compare(&mut self.meter, op, &one, &other),
         }
     }
 
     /// `and` or `or`. The first false decides `and`, the first true decides `or`. In FEEL, a part
     /// that is neither true nor false makes the result null, unless another part decides.
     fn junction(&mut self, parts: &'p [NodeId], decides: bool) -> Answer<Value> {
-        let mut result = Value::Bool(!decides);
+        if self.language == Language::Feel {
+            return self.decided(parts, decides, Self::eval);
+        }
         for part in parts {
-            let part = self.eval(*part)?;
-            match self.language {
-                Language::Uel => {
-                    if uel::boolean(&part, if decides { "||" } else { "&&" })? == decides {
-                        return Ok(Value::Bool(decides));
-                    }
-                }
-                Language::Feel => match part {
-                    Value::Bool(flag) if flag == decides => return Ok(Value::Bool(decides)),
-                    Value::Bool(_) => {}
-                    _ => result = Value::Null,
-                },
+            if uel::boolean(&self.eval(*part)?, if decides { "||" } else { "&&" })? == decides {
+                return Ok(Value::Bool(decides));
             }
         }
-        Ok(result)
+        Ok(Value::Bool(!decides))
     }
 
     fn choice(&mut self, condition: NodeId, then: NodeId, otherwise: NodeId) -> Answer<Value> {
@@ -344,10 +347,10 @@ impl<'p> Evaluator<'p> {
         self.eval(chosen)
     }
 
-    fn holds(&mut self, condition: NodeId) -> Answer<bool> {
-        let condition = self.eval(condition)?;
+    fn holds(&mut self, id: NodeId) -> Answer<bool> {
+        let condition = self.eval(id)?;
         match self.language {
-            Language::Feel => Ok(condition == Value::Bool(true)),
+            Language::Feel => Ok(self.truth(id, &condition) == Some(true)),
             Language::Uel => uel::boolean(&condition, "?:"),
         }
     }

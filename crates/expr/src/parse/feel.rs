@@ -167,7 +167,7 @@ impl Parser<'_> {
             return Ok(low);
         }
         let high = self.feel_expression()?;
-        self.add_range((Some(low), true), (Some(high), true), offset)
+        self.add(Node::Steps { from: low, to: high }, offset)
     }
 
     fn feel_or(&mut self) -> Parsed<NodeId> {

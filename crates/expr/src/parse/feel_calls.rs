@@ -117,6 +117,7 @@ impl Parser<'_> {
         arguments: Arguments,
         offset: usize,
     ) -> Parsed<NodeId> {
+        let builtin = builtin.with_names(&arguments.names);
         let mut values = match arguments.names.is_empty() {
             true => arguments.values,
             false => self.in_order(builtin, arguments, offset)?,
@@ -164,9 +165,9 @@ impl Parser<'_> {
     /// If nothing defines a name, it may mean the built-in function with this name.
     pub(super) fn or_builtin(&mut self, id: NodeId) -> Parsed<NodeId> {
         let Node::Name(name) = &self.nodes[id as usize] else { return Ok(id) };
-        let Some(builtin) = builtins::find(name).filter(|_| !self.is_known(name)) else {
-            return Ok(id);
-        };
+        // `uuid` is far more often a variable that is missing.
+        let is_meant = |it: &&Builtin| !matches!(it.work, Work::Draw(_)) && !self.is_known(name);
+        let Some(builtin) = builtins::find(name).filter(is_meant) else { return Ok(id) };
         let node = Node::FunctionName { name: name.clone(), builtin };
         self.add(node, self.offsets[id as usize] as usize)
     }

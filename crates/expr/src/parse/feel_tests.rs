@@ -171,7 +171,8 @@ impl Parser<'_> {
     pub(super) fn feel_unary_range(&mut self) -> Parsed<Option<NodeId>> {
         let offset = self.offset();
         let Some(op) = self.take_comparison() else { return Ok(None) };
-        let bound = Some(self.feel_arithmetic(0)?);
+        let operand = self.feel_arithmetic(0)?;
+        let bound = Some(operand);
         self.expect_symbol(")")?;
         let open = (None, false);
         match op {
@@ -179,11 +180,7 @@ impl Parser<'_> {
             CompareOp::LessOrEqual => self.add_range(open, (bound, true), offset),
             CompareOp::Greater => self.add_range((bound, false), open, offset),
             CompareOp::GreaterOrEqual => self.add_range((bound, true), open, offset),
-            CompareOp::Equal => self.add_range((bound, true), (bound, true), offset),
-            CompareOp::NotEqual => {
-                let error = self.error_at(offset, "a range cannot leave one value out");
-                return Err(error.hint("use not(x = 1)"));
-            }
+            CompareOp::Equal | CompareOp::NotEqual => self.add(Node::Test { op, operand }, offset),
         }
         .map(Some)
     }

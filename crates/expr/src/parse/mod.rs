@@ -12,6 +12,7 @@ mod feel_types;
 mod lex;
 pub(crate) mod uel;
 mod uel_calls;
+mod uel_functions;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -266,7 +267,7 @@ pub(crate) fn not_temporal(text: &str) -> String {
 }
 
 /// The start of a text, for a message.
-fn shorten(text: &str) -> String {
+pub(crate) fn shorten(text: &str) -> String {
     const CHARACTERS_MAX: usize = 40;
     match text.char_indices().nth(CHARACTERS_MAX) {
         Some((end, _)) => format!("{}…", &text[..end]),

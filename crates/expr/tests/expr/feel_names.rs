@@ -5,7 +5,7 @@ use expr::{
     parse_unary_tests_with, parse_with,
 };
 
-use crate::common::{Error, Expected, Json, check};
+use crate::common::{Error, Expected, Json, Misfit, check};
 
 const SCOPE: &str = r#"{
     "total price": 12, "line 2 amount": 7, "订单 金额": 99, "a": 5, "b": 3, "a-b": 1000,
@@ -78,7 +78,7 @@ fn a_variable_with_signs_is_found_when_the_expression_is_evaluated() {
         ("customer's age >= 18", Json("true")),
         ("in stock - 1", Json("4")),
         ("days in month / 3", Json("10")),
-        ("days in month and true", Json("null")),
+        ("days in month and true", Misfit("null")),
         ("days in (month)", Json("true")),
         ("pre-bureau risk+x", Json("17")),
         ("order.net-total", Json("9")),
@@ -240,9 +240,9 @@ fn functions_can_be_defined_and_called() {
         // The place of the definition counts, not that of the call.
         ("{k: 1, f: function() k, g: function(k) f(), r: g(2)}.r", Json("1")),
         ("{f: function(x) y, g: function(y) f(0), r: g(2)}.r", Json("null")),
-        ("{f: function(x) x, r: f(1, 2)}.r", Json("null")),
-        ("{f: function(x) x, r: f(y: 1)}.r", Json("null")),
-        ("{f: 3, r: f(1)}.r", Json("null")),
+        ("{f: function(x) x, r: f(1, 2)}.r", Misfit("null")),
+        ("{f: function(x) x, r: f(y: 1)}.r", Misfit("null")),
+        ("{f: 3, r: f(1)}.r", Misfit("null")),
         ("for f in [abs, floor] return f(-1.5)", Json("[1.5,-2]")),
         ("[function(x) x] [item(1) = 1][1] instance of function", Json("true")),
     ]);
@@ -252,16 +252,16 @@ fn functions_can_be_defined_and_called() {
 fn arguments_are_made_to_fit_their_types() {
     feel(&[
         ("{f: function(x: number) x + 1, r: f(2)}.r", Json("3")),
-        ("{f: function(x: number) x = null, r: f(\"a\")}.r", Json("null")),
+        ("{f: function(x: number) x = null, r: f(\"a\")}.r", Misfit("null")),
         ("{f: function(x: number) x + 1, r: f([2])}.r", Json("3")),
         ("{f: function(x: list<number>) count(x), r: f(2)}.r", Json("1")),
-        ("{f: function(x: list<number>) x = null, r: f([\"a\"])}.r", Json("null")),
+        ("{f: function(x: list<number>) x = null, r: f([\"a\"])}.r", Misfit("null")),
         (
             "{f: function(x: date and time) string(x), r: f(@\"2024-02-29\")}.r",
             Json("\"2024-02-29T00:00:00Z\""),
         ),
         ("{f: function(x: context<y: number>) x.y, r: f({y: 1, z: 2})}.r", Json("1")),
-        ("{f: function(x: context<y: number>) x = null, r: f({z: 2})}.r", Json("null")),
+        ("{f: function(x: context<y: number>) x = null, r: f({z: 2})}.r", Misfit("null")),
         ("{f: function(x: string, y: Any) x, r: f(\"a\", 1)}.r", Json("\"a\"")),
     ]);
 }
@@ -330,7 +330,7 @@ fn types() {
         ("{} instance of context<a: number>", Json("false")),
         ("{} instance of context", Json("true")),
         ("\"a\" instance of string and true instance of boolean", Json("true")),
-        ("1 + 2 instance of number", Json("null")),
+        ("1 + 2 instance of number", Misfit("null")),
         ("(1 + 2) instance of number", Json("true")),
     ]);
 }

@@ -2,7 +2,7 @@
 
 use expr::Language;
 
-use crate::common::{Expected, Json, check};
+use crate::common::{Expected, Json, Misfit, check};
 
 fn feel(rows: &[(&str, Expected)]) {
     check(Language::Feel, r#"{"low": 1, "high": 5, "nothing": null}"#, rows);
@@ -21,10 +21,10 @@ fn ranges_are_values() {
         ),
         ("string((< 10))", Json("\"(<10)\"")),
         ("string((>= 10))", Json("\"(>=10)\"")),
-        ("string((= 10))", Json("\"[10..10]\"")),
-        ("[1..\"a\"]", Json("null")),
+        ("string((= 10))", Json("\"(=10)\"")),
+        ("[1..\"a\"]", Misfit("null")),
         ("[nothing..5]", Json("null")),
-        ("[true..false]", Json("null")),
+        ("[true..false]", Misfit("null")),
         ("[1..5] = [1..5]", Json("true")),
         ("[1..5] = [1..5)", Json("false")),
         ("[1..5] = 1", Json("null")),
@@ -65,13 +65,13 @@ fn membership() {
         ("3 in [[1..2], [4..5]]", Json("false")),
         ("[1..2] in [[1..2], [4..5]]", Json("true")),
         ("\"b\" in [\"a\"..\"c\"]", Json("true")),
-        ("\"b\" in [1..5]", Json("null")),
+        ("\"b\" in [1..5]", Misfit("null")),
         ("3 in [5..1]", Json("false")),
         ("null in [1..5]", Json("null")),
         ("for i in [1..3] return i", Json("[1,2,3]")),
         ("{r: [1..3], all: for i in r return i * 2}.all", Json("[2,4,6]")),
         ("some i in (1..3) satisfies i = 3", Json("false")),
-        ("for i in [1.5..3] return i", Json("null")),
+        ("for i in [1.5..3] return i", Misfit("null")),
     ]);
 }
 
@@ -85,16 +85,16 @@ fn ranges_from_text() {
         ("range(\"[date(\\\"2024-01-01\\\")..date(\\\"2024-02-01\\\")]\").end.month", Json("2")),
         ("string(range(\"(>= 5)\"))", Json("\"(>=5)\"")),
         ("string(range(\"(..5]\"))", Json("\"(<=5)\"")),
-        ("range(\"[..5]\")", Json("null")),
-        ("range(\"[5..]\")", Json("null")),
+        ("range(\"[..5]\")", Misfit("null")),
+        ("range(\"[5..]\")", Misfit("null")),
         ("range(\"[5..)\") = (>= 5)", Json("true")),
-        ("range(\"[2..1]\")", Json("null")),
-        ("range(\"[1..\\\"a\\\"]\")", Json("null")),
-        ("range(\"[1+1..3]\")", Json("null")),
-        ("range(\"1..3\")", Json("null")),
-        ("range(\"\")", Json("null")),
-        ("range(\"中\")", Json("null")),
-        ("range(5)", Json("null")),
+        ("range(\"[2..1]\")", Misfit("null")),
+        ("range(\"[1..\\\"a\\\"]\")", Misfit("null")),
+        ("range(\"[1+1..3]\")", Misfit("null")),
+        ("range(\"1..3\")", Misfit("null")),
+        ("range(\"\")", Misfit("null")),
+        ("range(\"中\")", Misfit("null")),
+        ("range(5)", Misfit("null")),
     ]);
 }
 
@@ -112,8 +112,8 @@ fn before_and_after() {
         ("before([1..10], [10..20])", Json("false")),
         ("before((< 5), 7)", Json("true")),
         ("before((> 5), 7)", Json("false")),
-        ("before(\"a\", 1)", Json("null")),
-        ("before(true, false)", Json("null")),
+        ("before(\"a\", 1)", Misfit("null")),
+        ("before(true, false)", Misfit("null")),
         ("before(point1: 1, point2: 2)", Json("true")),
         ("before(range: [1..2], point: 3)", Json("true")),
         ("after(10, 5)", Json("true")),
@@ -134,7 +134,7 @@ fn meeting_and_overlapping() {
         ("meets([1..5], (5..10])", Json("false")),
         ("met by([5..10], [1..5])", Json("true")),
         ("met by([5..10], [1..5))", Json("false")),
-        ("meets(5, [5..10])", Json("null")),
+        ("meets(5, [5..10])", Misfit("null")),
         ("overlaps([1..5], [3..8])", Json("true")),
         ("overlaps([3..8], [1..5])", Json("true")),
         ("overlaps([1..5], [6..8])", Json("false")),
@@ -161,7 +161,7 @@ fn finishing_starting_and_including() {
         ("finishes([5..10], [1..10])", Json("true")),
         ("finishes([5..10), [1..10])", Json("false")),
         ("finishes([1..10], [5..10])", Json("false")),
-        ("finishes([1..10], 10)", Json("null")),
+        ("finishes([1..10], 10)", Misfit("null")),
         ("finished by([1..10], 10)", Json("true")),
         ("finished by([1..10], [5..10])", Json("true")),
         ("finished by([1..10), [5..10))", Json("true")),
@@ -171,7 +171,7 @@ fn finishing_starting_and_including() {
         ("includes([1..10], (1..10))", Json("true")),
         ("includes((1..10), [1..10])", Json("false")),
         ("includes((< 10), [1..5])", Json("true")),
-        ("includes(5, [1..10])", Json("null")),
+        ("includes(5, [1..10])", Misfit("null")),
         ("during(5, [1..10])", Json("true")),
         ("during([4..6], [1..10))", Json("true")),
         ("during([1..10], (1..10])", Json("false")),
@@ -186,6 +186,6 @@ fn finishing_starting_and_including() {
         ("coincides(3, 4)", Json("false")),
         ("coincides([1..5], [1..5])", Json("true")),
         ("coincides([1..5], [1..5))", Json("false")),
-        ("coincides(5, [5..5])", Json("null")),
+        ("coincides(5, [5..5])", Misfit("null")),
     ]);
 }

@@ -2,7 +2,7 @@
 
 use expr::{EvalErrorKind, Language, Limits, Scope, Value, evaluate, parse};
 
-use crate::common::{Error, Expected, Json, check};
+use crate::common::{Error, Expected, Json, Misfit, check};
 
 fn feel(rows: &[(&str, Expected)]) {
     check(Language::Feel, "{}", rows);
@@ -69,7 +69,6 @@ const WRONG: &[(&str, &[&str])] = &[
             "13:30:00@Nowhere/City",
             "13:30:00@europe/paris",
             "13:30:00+01:00@Europe/Paris",
-            "T13:30:00",
         ],
     ),
     (
@@ -110,12 +109,13 @@ const WRONG: &[(&str, &[&str])] = &[
 ];
 
 #[test]
-fn text_that_is_no_such_value_gives_null() {
+fn text_that_is_no_such_value_is_a_misfit() {
     for (function, texts) in WRONG {
         for text in *texts {
             let source = format!("{function}(\"{text}\")");
             let program = parse(Language::Feel, &source, &Limits::default()).expect(&source);
-            assert_eq!(evaluate(&program, &(), &Limits::default()), Ok(Value::Null), "{source}");
+            let found = evaluate(&program, &(), &Limits::default()).map_err(|error| error.kind);
+            assert_eq!(found, Err(EvalErrorKind::Misfit), "{source}");
         }
     }
 }
@@ -125,19 +125,19 @@ fn conversions() {
     feel(&[
         (r#"date("2024-02-29")"#, Json(r#""2024-02-29""#)),
         ("date(2024, 2, 29)", Json(r#""2024-02-29""#)),
-        ("date(2023, 2, 29)", Json("null")),
-        ("date(2024, 2.5, 1)", Json("null")),
+        ("date(2023, 2, 29)", Misfit("null")),
+        ("date(2024, 2.5, 1)", Misfit("null")),
         ("date(year: 2024, month: 2, day: 1)", Json(r#""2024-02-01""#)),
         (r#"date(date and time("2024-02-29T23:00:00-05:00"))"#, Json(r#""2024-02-29""#)),
         (r#"time("13:30:00")"#, Json(r#""13:30:00""#)),
         ("time(13, 30, 0)", Json(r#""13:30:00""#)),
         ("time(13, 30, 1.5)", Json(r#""13:30:01.5""#)),
         (r#"time(13, 30, 0, duration("-PT5H30M"))"#, Json(r#""13:30:00-05:30""#)),
-        (r#"time(13, 30, 0, duration("PT19H"))"#, Json("null")),
+        (r#"time(13, 30, 0, duration("PT19H"))"#, Misfit("null")),
         ("time(13, 30, 0, null)", Json(r#""13:30:00""#)),
-        ("time(24, 0, 0)", Json("null")),
+        ("time(24, 0, 0)", Misfit("null")),
         (r#"time(@"2024-02-29T13:30:00Z")"#, Json(r#""13:30:00Z""#)),
-        (r#"time(@"2024-02-29")"#, Json("null")),
+        (r#"time(@"2024-02-29")"#, Json(r#""00:00:00Z""#)),
         (r#"duration("PT7.S")"#, Json(r#""PT7S""#)),
         (r#"date and time("2024-02-29")"#, Json(r#""2024-02-29T00:00:00""#)),
         (
@@ -178,7 +178,7 @@ fn conversions() {
         ),
         (r#"string(@"2024-02-29") + "!""#, Json(r#""2024-02-29!""#)),
         (r#"string([@"2024-02-29"])"#, Json(r#""[@\"2024-02-29\"]""#)),
-        ("date(1)", Json("null")),
+        ("date(1)", Misfit("null")),
         ("date(null)", Json("null")),
     ]);
 }
@@ -223,8 +223,8 @@ fn arithmetic() {
     feel(&[
         (r#"@"2024-03-01" - @"2024-02-28""#, Json(r#""P2D""#)),
         (r#"@"2024-02-28T00:00:00Z" - @"2024-02-27T23:00:00-02:00""#, Json(r#""-PT1H""#)),
-        (r#"@"2024-02-28T00:00:00" - @"2024-02-28T00:00:00Z""#, Json("null")),
-        (r#"@"2024-02-28" - @"2024-02-27T12:00:00""#, Json("null")),
+        (r#"@"2024-02-28T00:00:00" - @"2024-02-28T00:00:00Z""#, Misfit("null")),
+        (r#"@"2024-02-28" - @"2024-02-27T12:00:00""#, Misfit("null")),
         (r#"@"2024-02-28" - @"2024-02-27T12:00:00Z""#, Json(r#""PT12H""#)),
         (r#"@"2024-02-28T12:00:00Z" - @"2024-02-28""#, Json(r#""PT12H""#)),
         (r#"@"13:00:00" - @"12:30:00""#, Json(r#""PT30M""#)),
@@ -241,47 +241,47 @@ fn arithmetic() {
         (r#"@"00:30:00Z" - @"P1DT1H""#, Json(r#""23:30:00Z""#)),
         (r#"@"P1D" + @"PT1H""#, Json(r#""P1DT1H""#)),
         (r#"@"P1Y" - @"P13M""#, Json(r#""-P1M""#)),
-        (r#"@"P1D" + @"P1M""#, Json("null")),
-        (r#"@"P1D" - @"P1M""#, Json("null")),
-        (r#"@"P1D" - @"2024-01-01""#, Json("null")),
-        (r#"@"2024-01-01" + @"2024-01-01""#, Json("null")),
-        (r#"@"2024-01-01" + 1"#, Json("null")),
-        (r#"@"12:00:00" + @"P1M""#, Json("null")),
+        (r#"@"P1D" + @"P1M""#, Misfit("null")),
+        (r#"@"P1D" - @"P1M""#, Misfit("null")),
+        (r#"@"P1D" - @"2024-01-01""#, Misfit("null")),
+        (r#"@"2024-01-01" + @"2024-01-01""#, Misfit("null")),
+        (r#"@"2024-01-01" + 1"#, Misfit("null")),
+        (r#"@"12:00:00" + @"P1M""#, Misfit("null")),
         (r#"@"P1D" * 1.5"#, Json(r#""P1DT12H""#)),
         (r#"2 * @"P1M""#, Json(r#""P2M""#)),
         (r#"@"P1Y" * 0.3"#, Json(r#""P3M""#)),
         (r#"@"P1D" / 2"#, Json(r#""PT12H""#)),
         (r#"@"P1D" / @"PT6H""#, Json("4")),
         (r#"@"P1Y" / @"P5M""#, Json("2.4")),
-        (r#"@"P1Y" / @"P5D""#, Json("null")),
-        (r#"1 / @"P5D""#, Json("null")),
+        (r#"@"P1Y" / @"P5D""#, Misfit("null")),
+        (r#"1 / @"P5D""#, Misfit("null")),
         (r#"@"P1D" / 0"#, Error(EvalErrorKind::DivisionByZero)),
         (r#"@"P1D" / @"PT0S""#, Error(EvalErrorKind::DivisionByZero)),
         (r#"-@"P1DT1H""#, Json(r#""-P1DT1H""#)),
         (r#"-@"P1M""#, Json(r#""-P1M""#)),
-        (r#"-@"2024-01-01""#, Json("null")),
+        (r#"-@"2024-01-01""#, Misfit("null")),
         (r#"abs(@"-P1D")"#, Json(r#""P1D""#)),
         (r#"abs(@"-P1M")"#, Json(r#""P1M""#)),
         (r#"sum([@"P1D", @"PT1H"])"#, Json(r#""P1DT1H""#)),
         (r#"mean(@"P1M", @"P3M")"#, Json(r#""P2M""#)),
-        (r#"sum([@"P1D", @"P1M"])"#, Json("null")),
+        (r#"sum([@"P1D", @"P1M"])"#, Misfit("null")),
     ]);
 }
 
 #[test]
 fn what_leaves_the_range_is_null() {
     feel(&[
-        (r#"@"999999999-12-31" + @"P1D""#, Json("null")),
-        (r#"@"-999999999-01-01" - @"P1M""#, Json("null")),
-        (r#"@"999999999-12-31T23:59:59" + @"PT1S""#, Json("null")),
-        (r#"@"2024-01-01" + @"P99999999999999D""#, Json("null")),
-        (r#"@"2024-01-01" + @"P99999999999999Y""#, Json("null")),
-        (r#"@"P99999999999999D" * 10000"#, Json("null")),
-        (r#"@"P99999999999999999M" * 1e20"#, Json("null")),
+        (r#"@"999999999-12-31" + @"P1D""#, Misfit("null")),
+        (r#"@"-999999999-01-01" - @"P1M""#, Misfit("null")),
+        (r#"@"999999999-12-31T23:59:59" + @"PT1S""#, Misfit("null")),
+        (r#"@"2024-01-01" + @"P99999999999999D""#, Misfit("null")),
+        (r#"@"2024-01-01" + @"P99999999999999Y""#, Misfit("null")),
+        (r#"@"P99999999999999D" * 10000"#, Misfit("null")),
+        (r#"@"P99999999999999999M" * 1e20"#, Misfit("null")),
         (r#"@"999999999-12-31T23:59:59-14:00".value > 0"#, Json("true")),
-        (r#"@"999999999-12-30T00:00:00@America/New_York" + @"P3D""#, Json("null")),
-        ("date(99999999999999999999, 1, 1)", Json("null")),
-        ("date(1e6000, 1, 1)", Json("null")),
+        (r#"@"999999999-12-30T00:00:00@America/New_York" + @"P3D""#, Misfit("null")),
+        ("date(99999999999999999999, 1, 1)", Misfit("null")),
+        ("date(1e6000, 1, 1)", Misfit("null")),
     ]);
 }
 
@@ -310,13 +310,13 @@ fn a_day_ends_at_24_and_digits_beyond_nanoseconds_are_dropped() {
 }
 
 #[test]
-fn is_asks_for_the_same_offset_too() {
+fn is_asks_for_the_same_zone_too() {
     feel(&[
-        (r#"is(@"12:00:00@Europe/Paris", @"12:00:00+01:00")"#, Json("true")),
-        (r#"is(@"12:00:00@Europe/Paris", @"12:00:00@Europe/Berlin")"#, Json("true")),
+        (r#"is(@"12:00:00@Europe/Paris", @"12:00:00+01:00")"#, Json("false")),
+        (r#"is(@"12:00:00@Europe/Paris", @"12:00:00@Europe/Berlin")"#, Json("false")),
         (r#"is(@"12:00:00Z", @"13:00:00+01:00")"#, Json("false")),
         (r#"is(@"12:00:00Z", @"12:00:00")"#, Json("false")),
-        (r#"is(@"2024-07-01T12:00:00@Europe/Paris", @"2024-07-01T12:00:00+02:00")"#, Json("true")),
+        (r#"is(@"2024-07-01T12:00:00@Europe/Paris", @"2024-07-01T12:00:00+02:00")"#, Json("false")),
         (r#"is(value1: @"2024-07-01")"#, Json("false")),
         ("is(null, null)", Json("true")),
     ]);
@@ -328,10 +328,10 @@ fn comparisons() {
         (r#"@"2024-02-28" < @"2024-02-29""#, Json("true")),
         (r#"@"2024-02-29" = date(2024, 2, 29)"#, Json("true")),
         (r#"@"2024-02-29" != date(2024, 2, 28)"#, Json("true")),
-        (r#"@"2024-02-29" < @"2024-02-29T00:00:01""#, Json("null")),
-        (r#"@"2024-02-29" = "2024-02-29""#, Json("null")),
+        (r#"@"2024-02-29" < @"2024-02-29T00:00:01""#, Misfit("null")),
+        (r#"@"2024-02-29" = "2024-02-29""#, Misfit("null")),
         (r#"@"13:00:00Z" = @"14:00:00+01:00""#, Json("true")),
-        (r#"@"13:00:00" < @"13:00:00Z""#, Json("null")),
+        (r#"@"13:00:00" < @"13:00:00Z""#, Misfit("null")),
         (r#"@"13:00:00" = @"13:00:00Z""#, Json("false")),
         (r#"@"2024-02-29T13:00:00" != @"2024-02-29T13:00:00Z""#, Json("true")),
         (r#"@"2024-02-29" = @"2024-02-29T01:00:00+01:00""#, Json("true")),
@@ -345,7 +345,7 @@ fn comparisons() {
         (r#"is(@"2024-02-29T12:00:00Z", @"2024-02-29T12:00:00+00:00")"#, Json("true")),
         (r#"@"PT60M" = @"PT1H""#, Json("true")),
         (r#"@"P12M" >= @"P1Y""#, Json("true")),
-        (r#"@"P1M" < @"P60D""#, Json("null")),
+        (r#"@"P1M" < @"P60D""#, Misfit("null")),
         (r#"@"2024-02-29" between @"2024-01-01" and @"2024-12-31""#, Json("true")),
         (r#"@"2024-02-29" in [@"2024-01-01"..@"2024-02-29")"#, Json("false")),
         (r#"@"2024-02-29" in (> @"2024-01-01")"#, Json("true")),
@@ -401,7 +401,7 @@ fn functions_on_days() {
         (r#"week of year(date: @"2005-01-03T10:00:00")"#, Json("1")),
         (r#"last day of month(@"2024-02-03")"#, Json(r#""2024-02-29""#)),
         ("day of year(null)", Json("null")),
-        ("day of week(\"2019-09-17\")", Json("null")),
+        ("day of week(\"2019-09-17\")", Misfit("null")),
     ]);
 }
 
@@ -414,7 +414,7 @@ fn days_can_be_gone_through() {
             Json(r#"["2024-03-01","2024-02-29"]"#),
         ),
         (r#"for d in (@"2024-02-28"..@"2024-03-01") return d"#, Json(r#"["2024-02-29"]"#)),
-        (r#"for d in @"12:00:00"..@"13:00:00" return d"#, Json("null")),
+        (r#"for d in @"12:00:00"..@"13:00:00" return d"#, Misfit("null")),
         (r#"some d in @"2024-02-28"..@"2024-03-01" satisfies d.day = 29"#, Json("true")),
     ]);
 }

@@ -171,8 +171,7 @@ fn regular_expressions_are_bounded() {
     let deep = format!("matches(\"a\", \"{}a{}\")", "(".repeat(1_000), ")".repeat(1_000));
     // Patterns that are far too large have no value.
     for source in ["matches(\"a\", \"(a{1000}){1000}\")", &deep] {
-        let program = parse(Language::Feel, source, &limits).expect(source);
-        assert_eq!(evaluate(&program, &(), &limits), Ok(Value::Null), "{source}");
+        assert_eq!(kind(source, &limits), Some(EvalErrorKind::Misfit), "{source}");
     }
     for source in [
         r#"for i in 1..1000 return matches("aaaaaaaa", "(\\w{10}){10}")"#,

@@ -36,6 +36,17 @@ fn everything_passes_a_dash() {
 }
 
 #[test]
+fn an_input_of_another_type_is_a_misfit() {
+    let limits = Limits::default();
+    for (cell, value) in [("\"1\"", "1"), ("< 10", "\"a\""), ("?", "1"), ("true", "\"no\"")] {
+        let program = parse_unary_tests(cell, &limits).expect(cell);
+        let found = evaluate_unary_tests(&program, &input(value), &(), &limits);
+        assert_eq!(found.map_err(|error| error.kind), Err(EvalErrorKind::Misfit), "{cell}");
+    }
+    check(&[("true", "null", false), ("\"\"", "1", false), ("\"a\", 1", "1", true)]);
+}
+
+#[test]
 fn values_and_lists() {
     check(&[
         ("10", "10.0", true),
@@ -62,7 +73,6 @@ fn values_and_lists() {
         ("date(\"2024-02-29\")", "date(2024, 2, 28)", false),
         ("unknown", "1", false),
         ("unknown", "null", true),
-        ("\"1\"", "1", false),
     ]);
 }
 
@@ -82,7 +92,6 @@ fn comparisons_and_ranges() {
         ("]1..5]", "1", false),
         ("(1..5), [7..9]", "8", true),
         ("[1..limit]", "100", true),
-        ("< 10", "\"a\"", false),
         ("< 10", "null", false),
         ("[1..5]", "null", false),
         ("[@\"2024-01-01\"..@\"2024-12-31\"]", "@\"2024-02-29\"", true),
@@ -135,7 +144,6 @@ fn expressions_with_the_input() {
         ("list contains(allowed, ?)", "\"a\"", true),
         ("?", "true", true),
         ("?", "false", false),
-        ("?", "1", false),
         ("? = false", "false", true),
         ("if ? > 1 then true else false", "2", true),
         ("< 3, ? = 7", "7", true),

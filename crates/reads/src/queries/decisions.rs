@@ -98,6 +98,11 @@ impl Scope for Asked<'_> {
     fn now_millis(&self) -> Option<i64> {
         self.now_millis
     }
+
+    fn draw(&self) -> Option<Vec<u64>> {
+        let (high, low) = uuid::Uuid::new_v4().as_u64_pair();
+        Some(vec![high, low])
+    }
 }
 
 impl Reading<'_> {

@@ -120,7 +120,7 @@ const ALLOWED: &[Allowed] = &[
 ];
 
 /// External crates that a pure crate may use. None of them does I/O by itself.
-const PURE_OUTSIDE: [&str; 12] = [
+const PURE_OUTSIDE: [&str; 13] = [
     "serde",
     "serde_bytes",
     "serde_json",
@@ -133,6 +133,7 @@ const PURE_OUTSIDE: [&str; 12] = [
     "fancy-regex",
     "regex",
     "sha2",
+    "base64",
 ];
 
 /// The crates that do no I/O, read no clock and use no random numbers.

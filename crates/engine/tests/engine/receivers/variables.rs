@@ -57,6 +57,16 @@ fn the_time_that_was_asked_about_is_the_one_that_is_written() {
 }
 
 #[test]
+fn the_uuid_that_was_asked_about_is_the_one_that_is_written() {
+    let both = ["name='one'", "name='two'"].map(|it| format!("{it} {RESERVES}"));
+    let both = both.map(|it| handler("process.before_finish", &it)).concat();
+    let mut case = Case::new(&both, &STAMPS.replace("string(now())", "uuid()"));
+    case.run("start; complete a");
+    let written = case.instance().variables()["stamp"].to_json();
+    assert_eq!(case.seen("variables/stamp"), [written.as_str().unwrap(); 4]);
+}
+
+#[test]
 fn an_old_try_does_not_hold_the_clock() {
     let mut case = Case::new(&handler("process.before_finish", RESERVES), STAMPS);
     case.rule = |_| says(r#"{"alertMessage": "sure?", "weakBlock": true}"#);
