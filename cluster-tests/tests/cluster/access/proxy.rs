@@ -8,7 +8,7 @@ fn nginx(site: &Site, port: u16) -> Helper {
     site.cert("node 1 --cluster secure --host 127.0.0.1,work.example.com");
     let example = EXAMPLE
         .replace("127.0.0.1:7400", &site.cluster.endpoint(1).to_string())
-        .replace("443", &format!("127.0.0.1:{port}"))
+        .replace("listen 443", &format!("listen 127.0.0.1:{port}"))
         .replace("/etc/nginx/work", "@/node-1")
         .replace("/etc/quorate/", "@/");
     let folders = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
