@@ -9,7 +9,7 @@ export const outer = (url: string) => (/^\/(?!\/)/.test(url) ? base + url : url)
 /** The other way. Null for an address outside the console. */
 export function inner(href: string) {
   const url = new URL(href);
-  if (url.origin !== location.origin || !`${url.pathname}/`.startsWith(`${base}/`)) return null;
+  if (url.origin !== new URL(location.href).origin || !`${url.pathname}/`.startsWith(`${base}/`)) return null;
   url.pathname = url.pathname.slice(base.length) || '/';
   return url;
 }
