@@ -250,6 +250,7 @@ fn go_on(
     }
     account::calls::check_writes(ctx, before)?;
     account::locals::check_writes(ctx, before)?;
+    account::waivers::check_writes(ctx, before)?;
     let mut effects = Watch::new(before, command);
     settle(ctx, before, &mut effects)?;
     for call in answered {

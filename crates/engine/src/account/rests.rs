@@ -1,6 +1,6 @@
 //! The values that votes, skips and choices rest on. [`changed`] is the one comparison.
 //!
-//! A vote is outdated by a change of what its node guards. If the node guards nothing, it is
+//! A vote is outdated by a change of what its node guards. If the node names no variable, it is
 //! outdated by what the initiator changes in a new submit. A skip, a choice of people and a choice of
 //! lines are outdated by the same changes, but only if they would come out differently.
 
@@ -117,8 +117,18 @@ pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
             then.is_some() || it.writer.as_ref().is_some_and(|it| it.is_submit)
         })
     };
+    // What the initiator enters in a task before the node, such as a draft, is her request too.
+    let is_of_initiator = || {
+        let (state, account) = (ctx.state(), ctx.state().account());
+        let until = account.opening(node).map_or(u64::MAX, |it| it.at);
+        let mut changes = account.changes_at(0).take_while(|it| it.0 < until).map(|it| it.1);
+        changes.any(|it| {
+            it.writer.as_ref().is_some_and(|it| Some(&*it.person) == state.initiator())
+                && it.before.iter().any(|it| &*it.0 == name)
+        })
+    };
     let guarded = &rules_of(ctx, node).guarded;
-    guarded.iter().any(|it| it == name || (it == EVERY && is_of_start()))
+    guarded.iter().any(|it| it == name || (it == EVERY && (is_of_start() || is_of_initiator())))
         || locals::is_guarded_as_local(ctx, node, name)
 }
 
@@ -138,8 +148,8 @@ pub(crate) fn saw(ctx: &Ctx<'_>, node: ElementIndex, it: &Changed) -> bool {
 
 /// True if a change outdates the votes of a node.
 pub(crate) fn outdates(ctx: &Ctx<'_>, node: ElementIndex, it: &Changed) -> bool {
-    guards(ctx, node, &it.name)
-        || (rules_of(ctx, node).guarded.is_empty() && saw(ctx, node, it) && it.is_submitted(ctx))
+    let names_none = rules_of(ctx, node).guarded.iter().all(|it| it == EVERY);
+    guards(ctx, node, &it.name) || (names_none && saw(ctx, node, it) && it.is_submitted(ctx))
 }
 
 /// The variables that outdate a vote at a node.

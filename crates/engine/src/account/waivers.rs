@@ -1,10 +1,13 @@
 //! Only an administrator ends a debt without a decision. The plan and the trace name each one.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind};
 
-use super::{Entry, Point, calls, can_approve, refusals, still_to_come, tokens, way};
+use super::{
+    Entry, Point, calls, can_approve, choices, refusals, rests, still_to_come, tokens, way,
+};
 use crate::ctx::Ctx;
 use crate::event::{
     BackEvent, DebtKind, DebtsWaived, Event, IncidentCode, IncidentEvent, TokenEvent, Waived,
@@ -12,6 +15,7 @@ use crate::event::{
 };
 use crate::instance::{Instance, Place, Visit};
 use crate::key::LocalId;
+use crate::rejection::Rejection;
 use crate::{back, is_refusal};
 
 /// Code of the warning that a debt is waived.
@@ -21,6 +25,37 @@ pub(crate) const WAIVED: &str = "WAIVED";
 pub(crate) fn waive(ctx: &mut Ctx<'_>, by: &str, missing: &[Entry]) {
     let debts = missing.iter().map(|it| named(ctx, it)).collect();
     ctx.emit(DebtsWaived { by: by.to_owned(), debts, is_of_move: false, at: ctx.now });
+}
+
+/// The nodes that an administrator has passed over, each with what it guards and has changed since a revision, or
+/// since that move. The waiver was for the old values.
+pub(crate) fn outgrown(ctx: &Ctx<'_>, since: u64) -> Vec<(ElementIndex, Vec<Arc<str>>)> {
+    let state = ctx.state();
+    let found = state.account().passed_over().map(|(node, at)| {
+        let changed = rests::changed(state, Instance::ROOT_BRANCH, at, 0).into_iter();
+        let names = changed.filter(rests::Changed::was_set).map(|it| it.name);
+        let counts = |name: &Arc<str>| {
+            state.changed_at(name) > since
+                && state.writer_of(name).is_some_and(|it| !it.person.is_empty())
+                && choices::concerns(ctx, node, name, false)
+        };
+        (node, names.filter(counts).collect::<Vec<_>>())
+    });
+    found.filter(|it| !it.1.is_empty()).collect()
+}
+
+/// Refuses what a person has just changed behind such a node.
+pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejection> {
+    let is_behind = |node: &ElementIndex| {
+        let places: Vec<Point> = tokens(before).into_iter().map(|it| it.1).collect();
+        !still_to_come(ctx.model.definition(), &places).contains(node)
+    };
+    let found = outgrown(ctx, before.revision()).into_iter().find(|it| is_behind(&it.0));
+    found.map_or(Ok(()), |(node, names)| {
+        let why = "an administrator has waived this node for the old value; return to before it, or ask an administrator to change the value";
+        let fields = names.iter().map(|it| (it.to_string(), why)).collect();
+        Err(Rejection::FieldNotAllowed { node: ctx.element(node).id.clone(), fields })
+    })
 }
 
 fn named(ctx: &mut Ctx<'_>, it: &Entry) -> Waived {

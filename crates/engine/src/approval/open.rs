@@ -124,7 +124,8 @@ pub(crate) fn drafted(
     let mut draft = Task { items: BTreeMap::new(), units: Vec::new(), origin: TaskOrigin::Flow };
     for (spec, id) in specs.iter().zip((1..).map(LocalId)) {
         let mut item = WorkItem::of(data_of(data, spec));
-        item.has_veto = item.data.assignee.as_deref().is_some_and(|it| vote::has_veto(rules, it));
+        item.has_veto = spec.inherits_veto
+            || item.data.assignee.as_deref().is_some_and(|it| vote::has_veto(rules, it));
         draft.items.insert(id, Arc::new(item));
         let (weight, part) = (spec.weight, spec.part.into());
         draft.units.push(ItemUnit { items: vec![id], weight, part });

@@ -279,7 +279,7 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
         .then(|| straight_back::plan(ctx, to, open.map(approval::put_aside)));
     let repeated = gone_out(ctx, to).filter(|_| plan.is_none());
     let vote = match entry.kind {
-        DebtKind::Value => earlier_people::of(ctx, to, rules_of(ctx, element)),
+        DebtKind::Value => earlier_people::for_new_value(ctx, to, rules_of(ctx, element)),
         // The votes stay, and those who were left out are asked.
         DebtKind::Decision => to
             .visit(state)

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
 
-use crate::account::{calls, rests, words};
+use crate::account::{calls, rests, waivers, words};
 use crate::approval::is_approval;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
@@ -106,12 +106,8 @@ fn obstacle(
     plan: &StraightBack,
     target: ElementIndex,
 ) -> Option<String> {
-    if plan.between.iter().any(|it| ctx.state().is_of_earlier_version(it)) {
-        return Some("the instance has another version now".to_owned());
-    }
-    let node = plan.between[0].element;
-    if ctx.state().inserted().values().any(|it| it.element == node && !it.before) {
-        return Some("a temporary step follows the node".to_owned());
+    if let Some(why) = overtaken(ctx, plan) {
+        return Some(why);
     }
     let state = ctx.state();
     let skipped = plan.between.get(1..plan.between.len() - 1).unwrap_or_default();
@@ -168,6 +164,19 @@ fn obstacle(
         }
     }
     None
+}
+
+/// The reason if the plan is for a way that is no longer the way of the instance.
+fn overtaken(ctx: &Ctx<'_>, plan: &StraightBack) -> Option<String> {
+    if plan.between.iter().any(|it| ctx.state().is_of_earlier_version(it)) {
+        return Some("the instance has another version now".to_owned());
+    }
+    let node = plan.between[0].element;
+    if ctx.state().inserted().values().any(|it| it.element == node && !it.before) {
+        return Some("a temporary step follows the node".to_owned());
+    }
+    let (waived, names) = waivers::outgrown(ctx, plan.between[0].gave).into_iter().next()?;
+    Some(format!("{} has changed since {} was waived", names[0], ctx.element(waived).id))
 }
 
 /// The reason if the target guards a variable that has another value than when the flow left it.

@@ -76,6 +76,8 @@ struct Seldom {
     came_back: BTreeMap<(ElementIndex, u32), u64>,
     /// Nodes that were undone when the flow went back by itself, and not passed since.
     asked_again: BTreeSet<ElementIndex>,
+    /// When an administrator passed over a node that has not opened since.
+    passed_over: BTreeMap<ElementIndex, u64>,
 }
 
 /// A call that did not wait for the end of its instance.
@@ -188,6 +190,10 @@ impl Account {
         self.seldom.iter().flat_map(|it| it.asked_again.iter().copied())
     }
 
+    pub(crate) fn passed_over(&self) -> impl Iterator<Item = (ElementIndex, u64)> {
+        self.seldom.iter().flat_map(|it| it.passed_over.iter().map(|(node, at)| (*node, *at)))
+    }
+
     /// True while a write would count as that of the last vote.
     pub(crate) fn is_writing(&self) -> bool {
         self.writer.is_some()
@@ -250,6 +256,9 @@ impl Account {
             seldom.came_back = moves
                 .filter_map(|((node, visit), at)| Some(((new.element(node)?, visit), at)))
                 .collect();
+            let nodes = seldom.passed_over.iter();
+            seldom.passed_over =
+                nodes.filter_map(|(it, at)| Some((new.element(*it)?, *at))).collect();
             seldom.asked_again =
                 seldom.asked_again.iter().filter_map(|it| new.element(*it)).collect();
         }
@@ -356,6 +365,9 @@ impl Instance {
                 account.rested_at = revision;
                 let debts = waived.debts.iter().map(|debt| ((debt.kind, debt.id), revision));
                 account.seldom().waived.extend(debts);
+                let nodes =
+                    waived.debts.iter().filter(|it| (it.kind, it.id) == (DebtKind::Decision, 0));
+                account.seldom().passed_over.extend(nodes.map(|it| (it.element, revision)));
             }
             _ => {}
         }
@@ -440,6 +452,9 @@ impl Instance {
     fn enter_opening(&mut self, node: ElementIndex, chooses: bool) {
         let revision = self.revision;
         self.account.rested_at = revision;
+        if self.account.passed_over().any(|it| it.0 == node) {
+            self.account.seldom().passed_over.remove(&node);
+        }
         let opening = Arc::make_mut(&mut self.account.nodes).entry(node).or_default();
         (opening.at, opening.chosen_before) = (revision, opening.chosen_at);
         if chooses || opening.chosen_at == 0 {

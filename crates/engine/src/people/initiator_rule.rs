@@ -37,6 +37,7 @@ pub(super) fn apply(
     } else if !is_skipped || desk.needs_signature() {
         let superior = leaders::superior(desk);
         named.add_gaps(superior.gaps);
+        named.replaced.push((initiator.to_owned(), superior.users.first().cloned()));
         superior.users
     } else if let Some(why) = desk.ctx.why_not_passed(desk.element) {
         // The initiator may not vote in person, and the vote must not get lost.
@@ -79,5 +80,10 @@ fn would_decide_for_others(rules: &Approval, named: &Named, own: &UnitSpec) -> b
             Threshold::Ratio(ratio) => (ratio as usize).saturating_mul(others + 1) <= WHOLE,
         },
     };
-    is_enough && (others > 0 || named.gaps.iter().any(Gap::forbids_pass))
+    if others > 0 {
+        return is_enough;
+    }
+    // She may be alone only because somebody has left.
+    own.part != ParticipantPart::Assist
+        && (!named.replaced.is_empty() || (is_enough && named.gaps.iter().any(Gap::forbids_pass)))
 }

@@ -44,8 +44,14 @@ pub(super) fn up_to(
     for at in 0..level.map_or(usize::MAX, levels).min(to_title) {
         take_first(directory, &chain[at..], &mut found);
     }
-    if chain.is_empty() {
-        found.gaps.extend(end_of(directory, &person, &chain));
+    let is_reached = chain.iter().any(has_title)
+        || level.map_or(title.is_none(), |it| levels(it) <= chain.len());
+    match chain.last() {
+        None => found.gaps.extend(end_of(directory, &person, &chain)),
+        Some(last) if !is_reached && directory.is_active(last) => {
+            found.gaps.push(Gap::new(GapKind::Settled, format!("{last} has no leader")));
+        }
+        Some(_) => {}
     }
     Ok(found)
 }
@@ -123,6 +129,8 @@ fn take_first(directory: &Directory, chain: &[&str], found: &mut Names) {
     let Some(meant) = chain.first() else { return };
     let next = chain.iter().find(|leader| directory.is_active(leader));
     found.users.extend(next.map(|it| (*it).to_owned()));
+    let left = chain.iter().take_while(|it| Some(*it) != next);
+    found.replaced.extend(left.map(|it| ((*it).to_owned(), next.map(|it| (*it).to_owned()))));
     found.gaps.extend(match next {
         Some(next) if next == meant => None,
         Some(next) => Some(Gap::new(GapKind::Settled, next_decides(meant, next))),

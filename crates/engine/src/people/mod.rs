@@ -25,12 +25,15 @@ use std::sync::Arc;
 use bpmn::{Approval, ElementIndex, Mode, OnSelf, ParticipantPart};
 
 use crate::APPROVE;
+use crate::approval::vote;
 use crate::ctx::Ctx;
 use crate::data::form::lacks_fields;
 use crate::directory::Directory;
 use crate::event::{Automatic, IncidentCode};
 use crate::key::LocalId;
 use crate::rejection::Rejection;
+
+use named_people::Named;
 
 pub(crate) use eligibility::{Opening, Seat, check_active, has_part};
 pub(crate) use leaders::{next_decides, next_leader};
@@ -68,6 +71,8 @@ pub(crate) struct UnitSpec {
     pub(crate) part: ParticipantPart,
     /// Set if it counts as approved without asking its only person.
     pub(crate) approved: Option<Automatic>,
+    /// True if its person decides in the place of somebody with a veto.
+    pub(crate) inherits_veto: bool,
 }
 
 /// How a node is passed without a task.
@@ -170,12 +175,41 @@ pub(crate) fn participants(
         && named.units.iter().flat_map(|it| &it.users).any(is_initiator);
     initiator_rule::apply(&desk, rules, &mut named)?;
     named.units = one_unit_each(named.units);
+    for (_, heir) in named.replaced.iter().filter(|it| vote::has_veto(rules, &it.0)) {
+        let own =
+            named.units.iter_mut().filter(|it| heir.is_some() && it.person() == heir.as_deref());
+        own.for_each(|it| it.inherits_veto = true);
+    }
     let mut found = nobody_left::fill(&desk, rules, named)?;
     if found.automatic.is_none() {
         repeated::apply(&desk, rules, &mut found.units);
         found.automatic = outcome(rules, &found.units);
     }
     Ok(Found { has_spared_initiator, ..found })
+}
+
+/// True if the rules of a node find somebody now, but not one of these people: a substitute, somebody who got the
+/// work from another, or one who is in another place of the directory now.
+pub(crate) fn mean_others_than(
+    ctx: &Ctx<'_>,
+    (branch, element): (LocalId, ElementIndex),
+    rules: &Approval,
+    people: &[String],
+) -> bool {
+    let desk = Desk { ctx, branch, element, directory: ctx.library.directory() };
+    let Ok(Named { units, gaps, .. }) = named_people::units(&desk, rules) else { return false };
+    let mut meant: Vec<String> = Vec::new();
+    for unit in &units {
+        let members: Vec<String> = reasons::members(&desk.directory, &unit.groups).collect();
+        // Groups may also come with the caller's token.
+        if unit.is_everybody() || (members.is_empty() && !unit.groups.is_empty()) {
+            return false;
+        }
+        meant.extend(unit.users.iter().cloned().chain(members));
+    }
+    !meant.is_empty()
+        && !gaps.iter().any(gaps::Gap::forbids_pass)
+        && people.iter().any(|it| !meant.contains(it))
 }
 
 /// Keeps only the first unit of each person, because nobody votes twice in one task.

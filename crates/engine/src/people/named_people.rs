@@ -19,7 +19,11 @@ pub(super) struct Names {
     pub(super) groups: Vec<String>,
     /// Whom it means and does not find.
     pub(super) gaps: Vec<Gap>,
+    pub(super) replaced: Vec<Replaced>,
 }
+
+/// A leader or a member who does not take part, with the person who decides instead.
+pub(super) type Replaced = (String, Option<String>);
 
 impl Names {
     pub(super) fn is_nobody(&self) -> bool {
@@ -38,6 +42,7 @@ pub(super) struct Named {
     pub(super) units: Vec<UnitSpec>,
     /// Who is missing.
     pub(super) gaps: Vec<Gap>,
+    pub(super) replaced: Vec<Replaced>,
     /// The entry of `onEmpty` that has filled the place of a participant, if one did.
     pub(super) fallback: Option<&'static str>,
 }
@@ -88,6 +93,7 @@ pub(super) fn units(desk: &Desk<'_, '_>, rules: &Approval) -> Result<Named, Cant
             lost_lead.get_or_insert(Lack { participant, at, is_owed: true });
         }
         named.gaps.append(&mut found.gaps);
+        named.replaced.append(&mut found.replaced);
         add(&mut named.units, participant, found);
     }
     if named.units.iter().all(|unit| unit.part != ParticipantPart::Lead) {
@@ -144,6 +150,7 @@ fn add(units: &mut Vec<UnitSpec>, participant: &Participant, found: Names) {
         weight: participant.weight,
         part: participant.part,
         approved: None,
+        inherits_veto: false,
     };
     let Names { users, groups, .. } = found;
     if participant.as_one {
@@ -174,6 +181,7 @@ fn candidates(desk: &Desk<'_, '_>, task: &UserTask) -> Result<Named, CantFind> {
         weight: 1,
         part: ParticipantPart::Voter,
         approved: None,
+        inherits_veto: false,
     };
     if unit.users.is_empty() {
         unit.users = names(ctx, branch, &task.candidate_users).map_err(failed)?;
@@ -182,7 +190,7 @@ fn candidates(desk: &Desk<'_, '_>, task: &UserTask) -> Result<Named, CantFind> {
     }
     let has_somebody = !unit.is_everybody();
     let units = if has_somebody || !task.names_people() { vec![unit] } else { Vec::new() };
-    Ok(Named { units, gaps, fallback: None })
+    Ok(Named { units, gaps, ..Named::default() })
 }
 
 pub(super) fn failed(message: String) -> CantFind {
@@ -227,7 +235,7 @@ fn meant(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names, CantFind
                 let gap = lacks_members(desk, Belonging::Group, group);
                 gap.map(|gap| gaps.push(gap)).is_none()
             });
-            Names { users: Vec::new(), groups, gaps }
+            Names { groups, gaps, ..Names::default() }
         }
         Who::Groups(texts) => members(desk, Belonging::Group, texts)?,
         Who::Roles(texts) => members(desk, Belonging::Role, texts)?,
@@ -286,9 +294,10 @@ fn members(desk: &Desk<'_, '_>, belonging: Belonging, texts: &[Text]) -> Result<
         return Ok(Names { groups: of, ..Names::default() });
     }
     let members = of.iter().flat_map(|it| desk.directory.members(belonging, it));
-    let members = members.filter(|user| desk.directory.is_active(user));
+    let (members, left): (Vec<_>, Vec<_>) =
+        members.map(str::to_owned).partition(|user| desk.directory.is_active(user));
     let gaps = of.iter().filter_map(|it| lacks_members(desk, belonging, it)).collect();
-    Ok(Names { gaps, ..users(members.map(str::to_owned).collect()) })
+    Ok(Names { gaps, replaced: left.into_iter().map(|it| (it, None)).collect(), ..users(members) })
 }
 
 /// The gap of a group in which nobody may act. None if the directory has no people.

@@ -106,7 +106,8 @@ fn outright(desk: &Desk<'_, '_>, word: &'static str, decision: &str) -> Result<F
 }
 
 fn stand_in(users: Vec<String>, groups: Vec<String>) -> UnitSpec {
-    UnitSpec { users, groups, weight: 1, part: ParticipantPart::Voter, approved: None }
+    let part = ParticipantPart::Voter;
+    UnitSpec { users, groups, weight: 1, part, approved: None, inherits_veto: false }
 }
 
 /// The groups whose members may administer the instance.

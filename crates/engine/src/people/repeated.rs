@@ -4,11 +4,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use bpmn::{Approval, Dedupe};
+use bpmn::{Approval, Dedupe, FieldAccess};
 
 use super::earlier_work::{self, Passed};
 use super::{Desk, UnitSpec};
 use crate::account::rests;
+use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::event::{Automatic, GuardedKept};
@@ -72,6 +73,16 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
     let vote = votes.filter(|it| it.revision <= first.revision).max_by_key(|it| it.revision);
     // Another word than a plain yes is meant for the lines of its own node.
     if vote.and_then(|it| it.decision.as_deref()).is_some_and(|it| !crate::is_yes(it)) {
+        return None;
+    }
+    // Nobody has approved what was hidden from them.
+    let rights = &rules_of(desk.ctx, vote.map_or(found.element(), |it| it.element)).fields;
+    let was_hidden = |name: &Arc<str>| {
+        rights.access(name) == FieldAccess::Hidden
+            && rules.fields.access(name) != FieldAccess::Hidden
+            && rests::guards(desk.ctx, desk.element, name)
+    };
+    if !rules.guarded.is_empty() && state.variables_seen(desk.branch).keys().any(was_hidden) {
         return None;
     }
     let vote = vote.map_or(first.revision, |it| it.revision);

@@ -111,3 +111,96 @@ fn only_a_plain_yes_counts_for_a_later_task() {
     says(&after(process, "start; complete a user=u1 decision=abstain"), "= b");
     says(&after(process, "start; complete a user=u1 decision=ok"), "finished Completed");
 }
+
+/// A task `a` with these rules and this participant, before these lines.
+fn task(rules: &str, participants: &[&str], then: &str) -> String {
+    let participants: String =
+        participants.iter().flat_map(|it| ["<quorate:participant ", it, "/>"]).collect();
+    format!(
+        "start s -> a\n<userTask id=\"a\"><extensionElements><quorate:approval {rules}>{participants}\
+         </quorate:approval></extensionElements></userTask>\nflow a -> {then}"
+    )
+}
+
+const END: &str = "e\nend e";
+const BUY: &str = "b\nuser b assignee=bob -> pay\njob pay -> e\nend e";
+
+#[test]
+fn a_leaver_does_not_leave_the_initiator_alone_with_her_request() {
+    let people = "person ines groups=finance; person fin groups=finance off; start by=ines";
+    for mode in ["any", "all"] {
+        let rules = format!("onSelf=\"skip\" mode=\"{mode}\"");
+        says(&after(&task(&rules, &["groups=\"finance\""], END), people), "NO_PARTICIPANT");
+    }
+    let process = task("onSelf=\"skip\"", &["leader=\"1\" of=\"bob\""], END);
+    let people = "person ines; person mia leader=ines off; person bob leader=mia; start by=ines";
+    says(&after(&process, people), "NO_PARTICIPANT");
+}
+
+#[test]
+fn who_decides_in_the_place_of_another_has_their_veto() {
+    let voters = ["leader=\"1\"", "users=\"u1, u2\""];
+    let process = task("mode=\"vote\" passAt=\"2\" veto=\"mia\"", &voters, END);
+    let people = "person u1; person u2; person dora; person mia leader=dora off; \
+                  person ines leader=mia; start by=ines; complete a user=dora decision=reject";
+    says(&after(&process, people), "finished Rejected");
+    let rules = "mode=\"vote\" passAt=\"2\" veto=\"ines\" onSelf=\"superior\"";
+    let people = "person u1; person u2; person dora; person ines leader=dora; start by=ines; \
+                  complete a user=dora decision=reject";
+    says(&after(&task(rules, &["users=\"ines, u1, u2\""], END), people), "finished Rejected");
+}
+
+#[test]
+fn a_chain_that_ends_before_its_title_says_so() {
+    let process = task("mode=\"all\"", &["leadersUpTo=\"top\" title=\"director\""], END);
+    let people = "person mia; person ines leader=mia; start by=ines";
+    says(&after(&process, people), "PARTICIPANT_MISSING: mia has no leader");
+}
+
+#[test]
+fn a_new_value_is_for_those_whom_the_rules_mean() {
+    let process = task("guarded=\"amount\"", &["users=\"cfo\""], BUY);
+    let acts = "start $amount=100; transfer a user=cfo to=bob; complete a user=bob; \
+                complete b user=bob $amount=90000";
+    says(&after(&process, &format!("{acts}; complete a user=bob")), "! ");
+    says(&after(&process, &format!("{acts}; complete a user=cfo")), "= pay");
+}
+
+#[test]
+fn a_star_guards_what_the_initiator_has_entered_before_the_node() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> a\nuser a who=cfo +guarded=* -> r
+        user r assignee=ines -> {BUY}"
+    );
+    let acts = "start by=ines; complete d user=ines $amount=100; complete a user=cfo; \
+                complete r user=ines $receipt=1";
+    says(&after(&process, acts), "= b");
+    says(&after(&process, &format!("{acts}; complete b user=bob $receipt=2")), "= pay");
+    let raised = format!("{acts}; complete b user=bob $amount=90000");
+    says(&after(&process, &raised), "VOTES_ASKED_AGAIN");
+}
+
+#[test]
+fn an_approval_does_not_count_again_for_what_was_hidden_from_it() {
+    let process = "start s -> a\n<userTask id=\"a\" quorate:assignee=\"mia\"><extensionElements>\
+        <quorate:field name=\"salary\" access=\"hidden\"/></extensionElements></userTask>
+        flow a -> c\nuser c who=mia +dedupe=all +guarded=salary -> e\nend e";
+    says(&after(process, "start $salary=9000; complete a user=mia"), "= c");
+    says(&after(process, "start; complete a user=mia"), "finished Completed");
+}
+
+#[test]
+fn a_waiver_is_for_the_values_of_its_time() {
+    let process =
+        format!("start s -> d\nuser d assignee=ines -> a\nuser a who=cfo +guarded=amount -> {BUY}")
+            .replace("=bob", "=bob back.resubmit=straight_back");
+    let waived = "start by=ines $amount=100; complete d user=ines; \
+                  reroute to=b user=root groups=admin reason=r";
+    says(&after(&process, &format!("{waived}; complete b user=bob $note=1")), "= pay");
+    let raised = format!("{waived}; complete b user=bob $amount=90000");
+    says(&after(&process, &raised), "! FIELD_NOT_ALLOWED");
+    for (amount, wanted) in [(100, "= b"), (90_000, "= a")] {
+        let again = format!("return b to=d user=bob; complete d user=ines $amount={amount}");
+        says(&after(&process, &format!("{waived}; {again}")), wanted);
+    }
+}
