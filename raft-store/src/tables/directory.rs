@@ -47,9 +47,13 @@ fn rows<T: DeserializeOwned>(
     let mut options = ReadOptions::default();
     options.set_iterate_lower_bound(prefix.bytes());
     options.set_iterate_upper_bound(keys::after_prefix(prefix.bytes()));
-    // Rows that are inserted one by one, in order, would leave the map half empty.
-    let rows = moment.iterator_opt(IteratorMode::Start, options);
-    rows.map(|row| Ok(codec::decode::<(String, T)>(&row?.1)?)).collect()
+    let mut found = BTreeMap::new();
+    for row in moment.iterator_opt(IteratorMode::Start, options) {
+        let (_, value) = row?;
+        let (id, row): (String, T) = codec::decode(&value)?;
+        found.insert(id, row);
+    }
+    Ok(found)
 }
 
 /// Writes a change.

@@ -12,7 +12,7 @@ const PRESENT: &str =
 const GONE: &str = "inactive disabled terminated left resigned retired suspended 离职 離職 已离职 停用 \
     已停用 禁用 已禁用 退休";
 /// What people and databases write into a cell that has no value.
-const NOTHING: [&str; 9] = ["-", "--", "—", "/", "无", "N/A", "NULL", "null", "\\N"];
+const NOTHING: &str = "- -- — / 无 n/a null \\N";
 /// The errors of formulas.
 const ERRORS: [&str; 8] =
     ["#N/A", "#REF!", "#VALUE!", "#NAME?", "#DIV/0!", "#NULL!", "#NUM!", "#SPILL!"];
@@ -45,7 +45,7 @@ pub(super) fn text_of(column: Column, cell: Cell<'_>) -> Result<Option<&str>, St
         None if is_id && text.contains(char::is_control) => "more than one line".to_owned(),
         None => {
             let is_own = matches!(column, Column::Id | Column::Name);
-            return Ok((is_own || !NOTHING.contains(&text)).then_some(text));
+            return Ok((is_own || !is_among(NOTHING, text)).then_some(text));
         }
     };
     Err(format!("{name} is {}, {cause}", shown(text)))

@@ -191,5 +191,6 @@ impl Table {
 /// True for white space, and for the invisible signs that come with copied text.
 fn is_blank(sign: char) -> bool {
     sign.is_whitespace()
-        || matches!(sign, '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{feff}' | '\u{1a}')
+        || matches!(sign, '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{feff}')
+        || matches!(sign, '\0' | '\u{1a}')
 }

@@ -30,7 +30,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use actors::SpanCause;
-use actors::request::{Answer, Ask, Failure, MailAsk, home_of};
+use actors::request::{Answer, Ask, DirectoryAsk, Failure, Install, MailAsk, home_of};
 use engine::Partition;
 use futures::future::try_join_all;
 use opentelemetry::trace::SpanKind;
@@ -95,6 +95,13 @@ fn partition_of(definition: &str, business_key: &str, partitions: u16) -> Partit
     let digest = Uuid::new_v5(&BUSINESS_KEYS, &name).as_u128();
     let number = digest % u128::from(partitions);
     Partition(u16::try_from(number).expect("the number of partitions is a u16"))
+}
+
+/// True for a change of the directory that takes many megabytes.
+fn is_bulky(ask: &Ask) -> bool {
+    const PEOPLE_MIN: usize = 10_000;
+    matches!(ask, Ask::Directory(DirectoryAsk::Edit(it)) if it.people.len() >= PEOPLE_MIN)
+        || matches!(ask, Ask::Install(Install::Directory(it)) if it.people.len() >= PEOPLE_MIN)
 }
 
 /// True if a repeat can't carry out the request twice.
@@ -234,7 +241,17 @@ impl Router {
 
     /// Carries out a request at the leader of a partition.
     pub async fn ask_partition(&self, partition: Partition, ask: Ask) -> Result<Answer, Failure> {
-        self.ask_until(partition, &ask, Instant::now() + self.config.request_timeout()).await
+        let (group, left) = (self.group(partition)?, self.config.request_timeout());
+        if !is_bulky(&ask) || group.actors().is_none() {
+            return self.ask_until(partition, &ask, Instant::now() + left).await;
+        }
+        // A copy for a second attempt would double its memory. The caller can send it again.
+        let reason = match attempt_here(left, Box::pin(self.ask_here(group, ask))).await {
+            Attempt::Done(outcome) => return outcome,
+            Attempt::ElseWhere(_) => "the leader has changed".to_owned(),
+            Attempt::Unknown(reason) => reason,
+        };
+        Err(Failure::Unavailable { message: timed_out(partition, Some(reason)) })
     }
 
     async fn ask_until(

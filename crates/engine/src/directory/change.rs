@@ -238,8 +238,10 @@ fn difference<T: PartialEq>(
     stored: impl Fn(&str, &T) -> T,
 ) -> (Vec<(String, T)>, Vec<String>) {
     let wanted: BTreeMap<&String, &T> = wanted.iter().map(|(id, row)| (id, row)).collect();
-    let rows = wanted.iter().map(|(id, row)| ((*id).clone(), stored(id, row)));
-    let rows = rows.filter(|(id, row)| found.get(id) != Some(row)).collect();
+    // A list that grew step by step would leave its shorter copies behind.
+    let mut rows = Vec::with_capacity(wanted.len());
+    let all = wanted.iter().map(|(id, row)| ((*id).clone(), stored(id, row)));
+    rows.extend(all.filter(|(id, row)| found.get(id) != Some(row)));
     let removed: BTreeSet<&String> = removed.iter().collect();
     let goes = |id: &&String| !wanted.contains_key(*id) && (replace || removed.contains(*id));
     (rows, found.keys().filter(goes).cloned().collect())
