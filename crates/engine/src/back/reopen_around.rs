@@ -8,8 +8,9 @@ use bpmn::{ElementIndex, ElementKind};
 use super::leave;
 use super::target::Spot;
 use crate::ctx::{Ctx, Move};
+use crate::data::run_copies;
 use crate::element::{repetition, sub_process};
-use crate::event::BranchEnded;
+use crate::event::{BranchEnded, LocalsSet};
 use crate::instance::{Instance, Place};
 use crate::key::LocalId;
 
@@ -128,9 +129,13 @@ impl Around {
         let (branch, element, nothing) =
             (self.at.branch, self.element(ctx.state()), BTreeSet::new());
         if !ctx.state().region(self.region).open {
+            let variables = run_copies::of(ctx, branch);
             leave::end_under(ctx, branch, &nothing);
             leave::cut(ctx, branch, self.at.index + 1);
             repetition::give_item(ctx, branch);
+            if !variables.is_empty() {
+                ctx.emit(LocalsSet { branch, variables });
+            }
         }
         if !self.holds_runs(ctx) {
             return sub_process::open_again(ctx, branch, element, (self.region, self.inner));

@@ -10,7 +10,7 @@ use crate::account::{calls, choices};
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::element::repetition;
-use crate::instance::{Holder, Instance};
+use crate::instance::{Holder, Instance, Measure};
 use crate::key::LocalId;
 use crate::model::parallel_runs::RunNames;
 
@@ -54,6 +54,20 @@ pub(crate) fn after_write(
     };
     copies.retain(|(_, variables)| !variables.is_empty());
     copies
+}
+
+/// The copies that an ending run keeps, for a return that opens it again. They never crowd out variables
+/// that are in use: it keeps none once those fill half of their limit.
+pub(crate) fn at_the_end(ctx: &Ctx<'_>, run: LocalId) -> Variables {
+    let (state, bytes) = (ctx.state(), Measure::VariableBytes);
+    let used = state.regions().sum(bytes) + state.branches().sum(bytes);
+    if used <= ctx.limits.variables_bytes_max / 2 { of(ctx, run) } else { Variables::new() }
+}
+
+/// The copies that a branch has, if it is a parallel run.
+pub(crate) fn of(ctx: &Ctx<'_>, run: LocalId) -> Variables {
+    let copies = |names: &RunNames| only(&ctx.state().branch(run).locals, |it| !names.is_own(it));
+    names_of(ctx, run).map(copies).unwrap_or_default()
 }
 
 /// The parallel runs that a branch is in, and that share a holder around them.

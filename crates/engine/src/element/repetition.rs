@@ -18,6 +18,7 @@ use crate::account::refusals;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
 use crate::data::evaluate::{self, Counters};
+use crate::data::run_copies;
 use crate::event::{
     BranchEnded, BranchOpened, IncidentCode, LocalsSet, LoopCompleted, LoopOpened, LoopPaused,
     LoopPlan, LoopRunDone, RegionOpened,
@@ -257,14 +258,17 @@ pub(crate) fn run_done(
     match verdict(ctx, activity, branch, element) {
         Ok((output, is_over)) => {
             let can_be_undone = has_worked && super::compensation::remember(ctx, branch, element);
-            let variables = ctx.state().branch(branch).locals.clone();
+            // A handler that undoes the run needs its item.
+            let variables = match can_be_undone {
+                true => ctx.state().branch(branch).locals.clone(),
+                false => run_copies::at_the_end(ctx, branch),
+            };
             let region = ctx.state().branch(branch).region;
             let branches = &ctx.state().region(region).branches;
             let index = branches.binary_search(&branch).unwrap_or(0);
             let index = u32::try_from(index).expect("runs are counted in 32 bits");
             ctx.emit(BranchEnded { branch });
-            if can_be_undone {
-                // A handler that undoes the run needs its item.
+            if can_be_undone || !variables.is_empty() {
                 ctx.emit(LocalsSet { branch, variables });
             }
             ctx.emit(LoopRunDone { activity, index, output });

@@ -106,7 +106,9 @@ fn tokens(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
                 let can_be_undone = run.is_some_and(|element| {
                     model.definition().element(element).extras().compensated_by.is_some()
                 });
-                if !branch.locals.is_empty() && !can_be_undone {
+                let names = run.and_then(|element| model.run_names(element));
+                let is_copy = |name: &str| names.is_some_and(|names| !names.is_own(name));
+                if !branch.locals.keys().all(|it| is_copy(it)) && !can_be_undone {
                     wrong.push(format!("branch {id} holds nothing but variables of its own"));
                 }
             }
