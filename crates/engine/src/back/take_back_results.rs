@@ -1,15 +1,15 @@
 //! When the flow walks a way again, what the process has computed on the undone way is taken back. Otherwise a
 //! flag or a count of the first round would decide the second.
 
-use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
 use bpmn::{ElementIndex, ElementKind};
 
 use super::restore_variables::GivenBack;
-use crate::account::{Point, can_approve, choices, rests};
+use crate::account::{Point, can_approve, can_reach, choices, rests};
 use crate::ctx::Ctx;
-use crate::instance::{Holder, Visit, is_digest};
+use crate::data::evaluate::DECISIONS;
+use crate::instance::{DECISION, Holder, Visit, is_digest};
 use crate::model;
 
 /// The values from before these visits, of the variables that nobody else has changed since. What people and
@@ -18,21 +18,34 @@ pub(super) fn of<'v>(ctx: &Ctx<'_>, undone: impl Iterator<Item = &'v Visit>) -> 
     such(ctx, undone, |_| true)
 }
 
-/// The same when a person goes back to a node. Then results stay, but for the flags: those that choose lines or
-/// people, and whose step the new way may pass by. A step that reads its own result counts the rounds.
+/// The same when a person goes back to a node, if the process has guards, or lines on that way have read a
+/// decision. Then results stay, but for the flags: those that choose lines or people behind a step which the new
+/// way may pass by. A result that is read before its step, or by it, is meant for the next round.
 pub(super) fn flags<'v>(
     ctx: &Ctx<'_>,
     undone: impl Iterator<Item = &'v Visit>,
     to: ElementIndex,
 ) -> GivenBack {
-    let (model, deciding) = (ctx.model, OnceCell::new());
-    let may_be_passed_by = |it: &&Visit| {
+    let (model, definition) = (ctx.model, ctx.model.definition());
+    let mut undone: Vec<&Visit> = undone.collect();
+    let mut read = undone.iter().flat_map(|it| &it.decision).flat_map(|it| it.inputs.keys());
+    if model.guarded().is_empty() && !read.any(|it| [DECISION, DECISIONS].contains(&&**it)) {
+        return GivenBack::default();
+    }
+    undone.retain(|it| {
         model::results(ctx.element(it.element)).next().is_some()
-            && can_approve(model.definition(), Point::In(to), Some(it.element))
+            && can_approve(definition, Point::In(to), Some(it.element))
+    });
+    let is_flag = |name: &str| {
+        let makers = undone.iter().map(|it| it.element);
+        let makers = makers.filter(|it| model::results(ctx.element(*it)).any(|it| it == name));
+        let behind = can_reach(definition, makers.map(Point::Out), Some(to));
+        let readers = model.choosing_by(name);
+        !readers.is_empty()
+            && readers.iter().all(|it| behind.contains(&Point::Out(*it)))
+            && !model.builds_on(name)
     };
-    such(ctx, undone.filter(may_be_passed_by), |name| {
-        deciding.get_or_init(|| model.deciding_names()).contains(name) && !model.builds_on(name)
-    })
+    such(ctx, undone.iter().copied(), is_flag)
 }
 
 fn such<'v>(

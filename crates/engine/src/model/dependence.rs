@@ -62,6 +62,15 @@ impl Model {
         all.filter(move |(at, _)| is_within(*at)).flat_map(|(_, it)| set_by(it))
     }
 
+    /// The elements whose lines, people or results are chosen by a variable.
+    pub(crate) fn choosing_by(&self, name: &str) -> Vec<ElementIndex> {
+        let choosers = sources::choosers(&self.definition).into_iter();
+        let all = (0u32..).map(ElementIndex).take(self.definition.elements.len());
+        let asked = all.flat_map(|at| self.asks_at(at).map(move |it| (at, it)));
+        let all = choosers.map(|it| (it.element, it.expression)).chain(asked);
+        all.filter(|it| self.read_by(it.1).any(|it| &**it == name)).map(|it| it.0).collect()
+    }
+
     /// True if the file computes a variable from its own value.
     pub(crate) fn builds_on(&self, name: &str) -> bool {
         sources::choosers(&self.definition).iter().any(|it| {

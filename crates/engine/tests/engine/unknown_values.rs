@@ -213,3 +213,16 @@ fn a_count_of_rounds_outlives_a_return() {
     family.caller("complete a user=cfo; return b to=a user=bob; complete a user=cfo");
     assert_eq!(family.state(), "ceo");
 }
+
+#[test]
+fn a_flag_for_the_next_round_outlives_a_return() {
+    let process = format!(
+        "start s -> a\nuser a who=cfo -> g\n{}
+        xor h -> l [= amount > 0], b default\n{}\nflow l -> b\n{BUY}",
+        THRESHOLD.replace("big", "again = true").replace("b default", "h default"),
+        computes("l", "again", "true")
+    );
+    let mut family = Family::start(&process, IDLE);
+    family.caller("complete a user=cfo; return b to=a user=bob; complete a user=cfo");
+    assert_eq!(family.state(), "ceo");
+}
