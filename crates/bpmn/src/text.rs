@@ -57,6 +57,11 @@ pub(crate) fn person(text: Text, position: SourcePosition) -> Text {
     if !matches!(&text, Text::Literal(name) if name == "$INITIATOR") {
         return text;
     }
+    initiator(position)
+}
+
+/// The text that names the initiator.
+pub(crate) fn initiator(position: SourcePosition) -> Text {
     let (language, source) = (ExpressionLanguage::Feel, "initiator".to_owned());
     Text::Expression(Expression { language, source, position })
 }

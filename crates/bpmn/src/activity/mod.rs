@@ -6,6 +6,7 @@ pub(crate) mod user;
 pub(crate) mod approval;
 pub(crate) mod verdict;
 pub(crate) mod yudao;
+pub(crate) mod ruoyi;
 pub(crate) mod unread_people;
 pub(crate) mod service;
 mod way;

@@ -1,6 +1,6 @@
 //! User tasks that seem to name nobody, because only their application knows how they do it.
 //!
-//! Such a task must never be open to everybody. A worker names its people.
+//! Such a task must never be open to everybody. Unless it is the initiator's, a worker names its people.
 
 use roxmltree::Node;
 
@@ -10,6 +10,7 @@ use crate::dialect::{
     shown, text_of,
 };
 use crate::rules;
+use crate::text::initiator;
 
 /// The resolver that is asked.
 pub(super) const RESOLVER: &str = "people";
@@ -40,7 +41,9 @@ pub(crate) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>, task: &m
     if task.names_people() || context.is_of_first_release {
         return;
     }
-    if extensions(node).any(is_create_listener) {
+    if is_marked_for_initiator(context, node) {
+        task.assignee = Some(initiator(spot.position));
+    } else if extensions(node).any(is_create_listener) {
         task.is_left_to_listener = true;
         let message = "It names nobody, so its create listener has to.";
         let hint = "Let the worker answer with assignee, candidateUsers or candidateGroups, or name people in the file.";
@@ -49,6 +52,14 @@ pub(crate) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>, task: &m
         let who = ask_worker(context, spot, &shown(name), RESOLVER);
         rules_of(task).participants.push(participant(who, true));
     }
+}
+
+/// True if a designer has noted that the task is the initiator's.
+fn is_marked_for_initiator<'a>(context: &Context<'a>, task: Node<'a, '_>) -> bool {
+    let is_mark = |it: Node<'_, '_>| {
+        it.tag_name().name() == "activiti-idm-initiator" && text_of(it) == "true"
+    };
+    all_extensions(task).any(is_mark) || super::ruoyi::data_type(context, task) == "INITIATOR"
 }
 
 fn is_create_listener(node: Node<'_, '_>) -> bool {

@@ -55,12 +55,27 @@ pub(crate) fn understood<'a>(context: &Context<'a>, node: Node<'a, '_>) -> &'sta
 /// True for a user task whose people yudao finds. Its loop characteristics say how they vote: its
 /// collection is only there to satisfy Flowable.
 pub(crate) fn has_votes<'a>(context: &Context<'a>, node: Node<'a, '_>) -> bool {
-    let is_participant = |it: Node<'_, '_>| it.has_tag_name((QUORATE, "participant"));
     is_bpmn(node, "userTask")
         && !context.is_of_first_release
         && (setting(context, node, "candidateStrategy").is_some()
-            || matches!(value(context, node, "approveType"), "2" | "3"))
-        && !extensions(node).flat_map(elements).any(is_participant)
+            || matches!(value(context, node, "approveType"), "2" | "3")
+            || is_bare_start_node(context, node))
+        && !has_participants(node)
+}
+
+/// True for a task with participants of our own.
+pub(super) fn has_participants(node: Node<'_, '_>) -> bool {
+    extensions(node).flat_map(elements).any(|it| it.has_tag_name((QUORATE, "participant")))
+}
+
+/// True for the task behind the start if it names nobody. yudao knows it by its id.
+fn is_bare_start_node<'a>(context: &Context<'a>, node: Node<'a, '_>) -> bool {
+    let has = |name: &&str| context.dialect(node, name).is_some() || child(node, name).is_some();
+    let ways =
+        ["assignee", "candidateUsers", "candidateGroups", "humanPerformer", "potentialOwner"];
+    attribute(node, "id") == Some(START_NODE)
+        && extension(node, "assignmentDefinition").is_none()
+        && !ways.iter().any(has)
 }
 
 /// Reads the rules of a user task. Returns the node to which a reject leads, if it names one.
@@ -139,8 +154,9 @@ fn strategy<'a>(context: &Context<'a>, (node, spot): At<'a>) -> Option<Who> {
         "34" => chosen("PROCESS_APPROVE_USER_SELECT_ASSIGNEES"),
         "35" => chosen("PROCESS_START_USER_SELECT_ASSIGNEES"),
         "36" => Who::Initiator,
-        "37" => Who::Leader { of: None, level: level()? },
-        "38" => Who::LeadersUpTo { of: None, level: Some(level()?), title: None },
+        "" if spot.id == Some(START_NODE) => Who::Initiator,
+        "37" => Who::DepartmentHeads { level: level()?, with_lower: false },
+        "38" => Who::DepartmentHeads { level: level()?, with_lower: true },
         "40" => Who::Groups(ids()?),
         "50" => Who::Users(field(parameter?)),
         "51" => Who::LeadersOfDepartments(field(of_first_level()?)),
@@ -168,7 +184,7 @@ fn read_vote<'a>(context: &mut Context<'a>, (node, spot): At<'a>, rules: &mut Ap
 }
 
 /// The vote that a completion condition describes. In yudao, one reject ends every vote.
-fn mode(condition: &str) -> Option<Mode> {
+pub(super) fn mode(condition: &str) -> Option<Mode> {
     let bare: String = condition.chars().filter(|it| !it.is_whitespace()).collect();
     if bare.is_empty() {
         return Some(Mode::All);

@@ -345,6 +345,13 @@ pub enum Who {
         /// The first leader with this title is the last one.
         title: Option<String>,
     },
+    /// Leaders of the initiator's department and of those above it. Personal leaders do not count.
+    DepartmentHeads {
+        /// Levels up: 1 is the initiator's own department. A level above the top means the top.
+        level: u32,
+        /// True if those of the lower levels take part too, nearest first.
+        with_lower: bool,
+    },
     /// The initiator.
     Initiator,
     /// The person who handled the task of this node. `None` means the task directly before.

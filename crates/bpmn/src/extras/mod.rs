@@ -5,7 +5,7 @@ pub(crate) mod handler;
 pub(crate) mod mapping;
 mod repeat;
 
-use crate::activity::yudao;
+use crate::activity::{ruoyi, yudao};
 use crate::condition;
 use crate::definition::{Expression, Extras};
 use crate::dialect::{At, Context, attribute};
@@ -36,7 +36,7 @@ pub(crate) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>, tag: &st
         Extras { continuation: continuation::read(context, (node, spot)), ..Extras::default() };
     mapping::read(context, (node, spot), tag, &mut extras);
     if is_activity(tag) {
-        if !yudao::has_votes(context, node) {
+        if !yudao::has_votes(context, node) && !ruoyi::has_votes(context, node) {
             extras.repeat = repeat::read(context, (node, spot));
         }
         extras.skip = skip(context, (node, spot));

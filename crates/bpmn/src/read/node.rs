@@ -7,7 +7,7 @@ use super::known_elements::{self, is_activity, is_executed, is_gateway, is_sub_p
 use super::{ElementDraft, Scope, name_of, without_expressions};
 use crate::activity::approval::{self, Named};
 use crate::activity::{
-    call, message, rule, script, service, sub_process, unread_people, user, verdict, yudao,
+    call, message, rule, ruoyi, script, service, sub_process, unread_people, user, verdict, yudao,
 };
 use crate::definition::{Element, ElementIndex, ElementKind, StartEvent, SubProcessKind, UserTask};
 use crate::dialect::{At, Context, QUORATE, Spot, attribute, shown};
@@ -49,7 +49,8 @@ pub(super) fn read<'a>(
         known_elements::data_flow_notice(context, (node, spot));
         let foreign = if known_elements::is_event(tag) { &event::FOREIGN } else { &NOTHING };
         let of_yudao = yudao::understood(context, node);
-        let understood = [understood(tag, scope), &extras::ANY, foreign, of_yudao];
+        let of_ruoyi = ruoyi::understood(context, node);
+        let understood = [understood(tag, scope), &extras::ANY, foreign, of_yudao, of_ruoyi];
         extension::notices(context, (node, spot), &understood);
         let read = extras::read(context, (node, spot), tag);
         refused |= read.refused;
@@ -86,6 +87,7 @@ pub(super) fn read<'a>(
 fn read_rules<'a>(context: &mut Context<'a>, at: At<'a>, task: &mut UserTask) -> Vec<Named<'a>> {
     let mut named = approval::read(context, at, task);
     named.extend(yudao::read(context, at, task));
+    ruoyi::read(context, at.0, task);
     unread_people::read(context, at, task);
     task.verdict = verdict::read(context, at).map(Box::new);
     named

@@ -10,6 +10,7 @@ mod dialects;
 mod camunda;
 mod flowable;
 mod yudao;
+mod ruoyi;
 mod zeebe;
 mod models;
 mod rules;

@@ -44,8 +44,8 @@ fn each_strategy_names_its_people() {
         ("23", "4,7|2", Who::Resolver("strategy-23".into())),
         ("30", "4,7", Who::Users(ids())),
         ("36", "", Who::Initiator),
-        ("37", "2", Who::Leader { of: None, level: 2 }),
-        ("38", "3", Who::LeadersUpTo { of: None, level: Some(3), title: None }),
+        ("37", "2", Who::DepartmentHeads { level: 2, with_lower: false }),
+        ("38", "3", Who::DepartmentHeads { level: 3, with_lower: true }),
         ("40", "4,7", Who::Groups(ids())),
     ] {
         let elements =

@@ -13,6 +13,8 @@ use std::sync::Arc;
 
 use bpmn::{Definition, ElementIndex, FlowIndex};
 
+use crate::APPROVE;
+use crate::approval::verdict;
 use crate::command::{Command, CompleteTask, SetVariables, Variables};
 use crate::ctx::Ctx;
 use crate::data::computed::ByNow;
@@ -73,7 +75,14 @@ pub(crate) fn warn(ctx: &mut Ctx<'_>, before: &Instance, command: &Command) {
     let calculated: Vec<Arc<str>> =
         order.iter().map(|it| fields[it.0].name.as_str().into()).collect();
     let names = variables.keys().chain(&calculated).filter(|name| name.as_ref() != DECISION);
-    let written: BTreeSet<Arc<str>> = names.filter(is_written).cloned().collect();
+    let mut written: BTreeSet<Arc<str>> = names.filter(is_written).cloned().collect();
+    // Like `decision`, a bound verdict is meant to change with each task.
+    if matches!(command, Command::CompleteTask(_)) && !written.is_empty() {
+        let elements = ctx.model.definition().elements.iter();
+        for (name, _) in elements.filter_map(|it| verdict::variable(it, APPROVE)) {
+            written.remove(&name);
+        }
+    }
     if written.is_empty() {
         return;
     }

@@ -1,6 +1,6 @@
 //! Conditional events. They are checked once nothing moves, if a variable was set in the step or
-//! the event has just begun to wait. An event fires when its condition becomes true, not while it
-//! stays true.
+//! the event has just begun to wait. Those of a scope are also checked when its last token ends. An
+//! event fires when its condition becomes true, not while it stays true.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -8,6 +8,7 @@ use std::sync::Arc;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate;
+use crate::element::repetition;
 use crate::event::{ConditionChanged, IncidentCode, Wait};
 use crate::flow::catch;
 use crate::instance::{ActivityState, Measure};
@@ -31,6 +32,29 @@ pub(crate) fn look(ctx: &mut Ctx<'_>) -> bool {
         }
     });
     fired
+}
+
+/// Checks the conditions that would end with a scope whose last token has ended: its event
+/// sub-processes and its boundary events. True if one has interrupted the scope or given it new work.
+pub(crate) fn look_before_end(ctx: &mut Ctx<'_>, scope: LocalId) -> bool {
+    let (state, visit) = (ctx.state(), ctx.state().region(scope));
+    let own = visit.activity;
+    // The boundary events of a repeated sub-process watch all of its runs.
+    let run = visit.parent.zip(visit.element).filter(|it| repetition::is_run(state, it.0, it.1));
+    let runs = run.and_then(|(branch, _)| state.region(state.branch(branch).region).activity);
+    let mut fired = false;
+    ctx.in_order(|ctx| {
+        for (id, trigger) in waiting(ctx) {
+            let host = ctx.state().activity(id).and_then(|it| it.state.host());
+            let is_due = host.is_some()
+                && [Some(scope), own, runs].contains(&host)
+                && (ctx.changes.opened.contains(&id)
+                    || concerns(ctx, id, trigger, &ctx.changes.names));
+            fired |= is_due && look_at(ctx, id, trigger);
+        }
+    });
+    let state = ctx.state();
+    fired && (state.is_alive(scope) || own.is_some_and(|it| state.activity(it).is_none()))
 }
 
 fn waiting(ctx: &Ctx<'_>) -> Vec<(LocalId, u32)> {

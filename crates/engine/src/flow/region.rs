@@ -15,7 +15,7 @@ use crate::event::{
     ActivityCancelled, BackEvent, BackKind, BranchEnded, Cause, Event, IncidentCode,
     InstanceFinished, Outcome, OutcomeClass, Parcel, RegionClosed, SubProcessCompleted, Wait,
 };
-use crate::flow::join;
+use crate::flow::{condition, join};
 use crate::instance::{Activity, ActivityState, Instance, Measure, Place};
 use crate::key::LocalId;
 
@@ -52,9 +52,21 @@ pub(crate) fn branch_ended(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementI
             (_, Some(activity)) if undoes(ctx.state(), activity) => {
                 return compensation::advance(ctx, region);
             }
+            _ if is_kept_by_condition(ctx, region, element) => return,
             _ => return complete_scope(ctx, region, element),
         }
     }
+}
+
+/// True if a conditional event keeps a scope from completing. None does where an operation has ended
+/// the instance, or has led the token to this end.
+fn is_kept_by_condition(ctx: &mut Ctx<'_>, scope: LocalId, end: ElementIndex) -> bool {
+    let state = ctx.state();
+    state.activities().having(Measure::Subscriptions).next().is_some()
+        && state.ending().is_none()
+        && !state.undoes_after_its_end()
+        && corrected(ctx, end).is_none()
+        && condition::look_before_end(ctx, scope)
 }
 
 pub(crate) fn undoes(state: &Instance, activity: LocalId) -> bool {

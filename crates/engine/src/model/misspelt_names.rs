@@ -46,9 +46,10 @@ impl Model {
         doubts.extend(unknown_names::notices(self));
         doubts.extend(super::wrong_types::notices(self));
         doubts.extend(self.node_form_notices());
-        doubts.extend(plain_ends::notices(self, limits));
+        let unbound = super::unbound_verdicts::notices(self, limits);
+        doubts.extend(plain_ends::notices(self, &unbound, limits));
         doubts.extend(super::parallel_runs::notices(self));
-        doubts.extend(super::unbound_verdicts::notices(self, limits));
+        doubts.extend(unbound);
         doubts.extend(super::beans::findings(self, limits));
         doubts
     }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use bpmn::{Element, ElementIndex, ElementKind, FlowIndex, OnReject, Throw};
 use expr::Value;
 
-use super::{Model, ModelProblem};
+use super::{Model, ModelProblem, unbound_verdicts};
 use crate::approval::verdict;
 use crate::command::Variables;
 use crate::data::evaluate::DECISIONS;
@@ -36,8 +36,12 @@ struct Token {
     is_past_people: bool,
 }
 
-/// One notice for each such end.
-pub(super) fn notices(model: &Model, limits: &Limits) -> Vec<ModelProblem> {
+/// One notice for each such end. A verdict that `unbound` suggests to bind counts as bound.
+pub(super) fn notices(
+    model: &Model,
+    unbound: &[ModelProblem],
+    limits: &Limits,
+) -> Vec<ModelProblem> {
     let definition = &model.definition;
     let (mut ends, mut steps_left) = (BTreeMap::new(), WALK_STEPS_MAX);
     let goes_on = |it: &Element| {
@@ -46,7 +50,10 @@ pub(super) fn notices(model: &Model, limits: &Limits) -> Vec<ModelProblem> {
     };
     for (task, element) in (0u32..).map(ElementIndex).zip(&definition.elements) {
         if goes_on(element) && steps_left > 0 {
-            for end in ends_after_reject(model, task, limits, &mut steps_left) {
+            let bound = [APPROVE, REJECT].map(|word| verdict::variable(element, word));
+            let verdict = unbound_verdicts::suggested(unbound, &element.id);
+            let verdict = verdict.map_or(bound, |it| it.map(Some));
+            for end in ends_after_reject(model, task, &verdict, limits, &mut steps_left) {
                 ends.entry(end).or_insert(&element.id);
             }
         }
@@ -71,6 +78,7 @@ pub(super) fn notices(model: &Model, limits: &Limits) -> Vec<ModelProblem> {
 fn ends_after_reject(
     model: &Model,
     task: ElementIndex,
+    verdict: &[Option<(Arc<str>, Value)>; 2],
     limits: &Limits,
     steps_left: &mut usize,
 ) -> Vec<ElementIndex> {
@@ -96,7 +104,7 @@ fn ends_after_reject(
             let known = [(DECISION, Value::from(last)), (DECISIONS, seen_by[word].clone())];
             let mut known = Variables::from(known.map(|(name, value)| (name.into(), value)));
             if !token.is_past_people {
-                known.extend(verdict::variable(definition.element(task), last));
+                known.extend(verdict[word].clone());
             }
             possible(model, element, &known, limits)
         });

@@ -522,7 +522,7 @@ impl<'a> Found<'a> {
             | Who::Departments(texts)
             | Who::LeadersOfDepartments(texts) => texts.iter().for_each(|text| self.text(text)),
             Who::Leader { of, .. } | Who::LeadersUpTo { of, .. } => self.texts(of),
-            Who::Initiator | Who::Handler(_) | Who::Resolver(_) => {}
+            Who::DepartmentHeads { .. } | Who::Initiator | Who::Handler(_) | Who::Resolver(_) => {}
         }
     }
 

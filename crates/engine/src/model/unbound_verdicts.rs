@@ -4,6 +4,7 @@
 //! The engine itself never acts on such a guess.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, Flow, OnReject, Particulars};
 use expr::{Program, Value};
@@ -58,6 +59,16 @@ pub(super) fn notices(model: &Model, limits: &Limits) -> Vec<ModelProblem> {
     }
     found.extend(model.refusals(drawn));
     found
+}
+
+/// The variable that one of these notices suggests to bind at a task, with its value after an approval and
+/// after a refusal.
+pub(super) fn suggested(notices: &[ModelProblem], task: &str) -> Option<[(Arc<str>, Value); 2]> {
+    let is_it = |it: &&ModelProblem| {
+        it.rule == ModelProblem::VERDICT && it.element.as_deref() == Some(task)
+    };
+    let [name, approve, reject] = &notices.iter().find(is_it)?.about.names[..] else { return None };
+    Some([approve, reject].map(|it| (name.as_str().into(), read(it))))
 }
 
 /// The lines of the choices that follow a task before other people have decided.
@@ -166,6 +177,13 @@ fn written(value: &Value) -> String {
     let text = value.to_text();
     let is_unclear = text.parse::<bool>().is_ok() || text.parse::<i64>().is_ok();
     if is_unclear && matches!(value, Value::String(_)) { format!("'{text}'") } else { text }
+}
+
+/// The value that [`written`] has written.
+fn read(written: &str) -> Value {
+    let flag = written.parse().map(Value::Bool).ok();
+    let number = || written.parse::<i64>().map(Value::from).ok();
+    flag.or_else(number).unwrap_or_else(|| Value::from(written.trim_matches('\'')))
 }
 
 /// A value for the decision that the lines do not name.

@@ -61,7 +61,7 @@ pub(super) fn listed<'g>(gaps: impl IntoIterator<Item = &'g Gap>) -> String {
     joined(gaps.into_iter().map(|gap| gap.words.as_str()), "; ")
 }
 
-fn joined<'w>(mut words: impl Iterator<Item = &'w str>, between: &str) -> String {
+pub(super) fn joined<'w>(mut words: impl Iterator<Item = &'w str>, between: &str) -> String {
     let first = words.by_ref().take(LISTED_MAX).collect::<Vec<_>>().join(between);
     match words.count() {
         0 => first,

@@ -35,7 +35,7 @@ pub(super) fn apply(
     let instead = if is_skipped && would_decide_for_others(rules, named, own) {
         Vec::new()
     } else if !is_skipped || desk.needs_signature() {
-        let superior = leaders::superior(desk);
+        let superior = leaders::instead_of(desk, rules, initiator);
         named.add_gaps(superior.gaps);
         named.replaced.push((initiator.to_owned(), superior.users.first().cloned()));
         superior.users

@@ -7,7 +7,7 @@ use super::named_people::{Names, evaluated, failed};
 use super::{CantFind, Desk};
 use crate::ctx::Ctx;
 use crate::data::evaluate::{name, optional};
-use crate::directory::{Directory, Person};
+use crate::directory::{Department, Directory, Person};
 use crate::key::LocalId;
 
 /// The leader of a person at a level, from 1.
@@ -72,6 +72,57 @@ pub(super) fn of_departments(desk: &Desk<'_, '_>, texts: &[Text]) -> Result<Name
     Ok(found)
 }
 
+/// The leader of the initiator's department at a level, from 1, or those of all levels up to it. A
+/// department without a leader has that of the one around it.
+pub(super) fn heads(desk: &Desk<'_, '_>, level: u32, with_lower: bool) -> Result<Names, CantFind> {
+    let (directory, mut found) = (&desk.directory, Names::default());
+    let person = subject(desk, None, &mut found)?.filter(|_| !directory.is_unknown());
+    let Some(person) = person else { return Ok(found) };
+    let departments = departments_of(directory, &person);
+    let Some(top) = departments.last() else {
+        let words = format!("the directory does not know the department of {person}");
+        found.gaps.push(Gap::new(GapKind::Lost, words));
+        return Ok(found);
+    };
+    if let Some(parent) = top.parent.as_ref().filter(|_| levels(level) > departments.len()) {
+        let words = format!("the directory does not know the department {parent}");
+        found.gaps.push(Gap::new(GapKind::Lost, words));
+    }
+    let last = levels(level).clamp(1, departments.len()) - 1;
+    let first = if with_lower { 0 } else { last };
+    for at in first..=last {
+        take_first(directory, &heads_of(&departments[at..]), &mut found);
+    }
+    if heads_of(&departments[last..]).is_empty() {
+        let words = format!("the department of {person} has no leader at level {}", last + 1);
+        found.gaps.push(Gap::new(GapKind::Settled, words));
+    }
+    Ok(found)
+}
+
+/// The department of a person and those above it, nearest first.
+fn departments_of<'d>(directory: &'d Directory, person: &str) -> Vec<&'d Department> {
+    let own = directory.people.get(person).and_then(|it| it.department.as_deref());
+    own.into_iter().flat_map(|it| directory.upward(it)).collect()
+}
+
+fn heads_of<'d>(departments: &[&'d Department]) -> Vec<&'d str> {
+    departments.iter().filter_map(|it| it.leader.as_deref()).collect()
+}
+
+/// Who decides in the place of the initiator. yudao, whose rules are the only foreign ones to ask this,
+/// means the leader of a department. Without one, it is the initiator's own leader.
+pub(super) fn instead_of(desk: &Desk<'_, '_>, rules: &Approval, initiator: &str) -> Names {
+    let mut chain = heads_of(&departments_of(&desk.directory, initiator));
+    chain.retain(|it| *it != initiator);
+    if !rules.is_foreign || chain.is_empty() {
+        return superior(desk);
+    }
+    let mut found = Names::default();
+    take_first(&desk.directory, &chain, &mut found);
+    found
+}
+
 /// The nearest leader of the initiator who may act.
 pub(super) fn superior(desk: &Desk<'_, '_>) -> Names {
     at_level(desk, None, 1).expect("no expression is evaluated")
@@ -95,6 +146,9 @@ pub(crate) fn next_leader(
         Who::Leader { of, .. } | Who::LeadersUpTo { of, .. } => {
             let person = subject(&desk, of.as_ref(), &mut Names::default()).ok()??;
             above(directory.leaders_above(&person))
+        }
+        Who::DepartmentHeads { .. } => {
+            above(heads_of(&departments_of(directory, ctx.state().initiator()?)))
         }
         Who::LeadersOfDepartments(texts) => {
             let departments = evaluated(&desk, texts).ok()?;

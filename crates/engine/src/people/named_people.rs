@@ -246,6 +246,7 @@ fn meant(desk: &Desk<'_, '_>, who: &Who, as_one: bool) -> Result<Names, CantFind
         Who::LeadersUpTo { of, level, title } => {
             leaders::up_to(desk, of.as_ref(), *level, title.as_deref())?
         }
+        Who::DepartmentHeads { level, with_lower } => leaders::heads(desk, *level, *with_lower)?,
         Who::Initiator => {
             users(desk.ctx.state().initiator().map(str::to_owned).into_iter().collect())
         }

@@ -1,6 +1,6 @@
 //! What happens if a task has nobody who could decide it.
 
-use bpmn::{Approval, OnEmpty, OnSelf, ParticipantPart};
+use bpmn::{Approval, ElementKind, OnEmpty, OnSelf, ParticipantPart, Text, Who};
 
 use super::gaps::{self, Gap};
 use super::named_people::Named;
@@ -24,7 +24,7 @@ pub(super) fn fill(
     }
     named.units.retain(assists);
     let node = &desk.ctx.element(desk.element).id;
-    let mut why = "its participants are nobody, or may not act".to_owned();
+    let mut why = why_nobody(desk, rules, &named);
     for fallback in &rules.on_empty {
         if let Some((word, found)) = stand_ins(desk, rules, fallback, &mut named) {
             named.units.splice(0..0, found);
@@ -56,6 +56,37 @@ pub(super) fn fill(
          incident, or give the node an onEmpty rule"
     );
     Err((IncidentCode::NoParticipant, message))
+}
+
+/// Says who is missing, or else which expressions and resolvers have named nobody who may act.
+fn why_nobody(desk: &Desk<'_, '_>, rules: &Approval, named: &Named) -> String {
+    let mut texts: Vec<&Text> = Vec::new();
+    if let ElementKind::UserTask(task) = &desk.ctx.element(desk.element).kind
+        && rules.participants.is_empty()
+    {
+        texts.extend(task.assignee.iter().chain(&task.candidate_users));
+        texts.extend(&task.candidate_groups);
+    }
+    let mut asked = Vec::new();
+    for participant in &rules.participants {
+        if let Who::Users(users) = &participant.who {
+            texts.extend(users);
+        } else if let Who::Resolver(name) = &participant.who {
+            asked.push(format!("the resolver {name}"));
+        }
+    }
+    asked.extend(texts.into_iter().filter_map(|text| match text {
+        Text::Expression(it) => Some(format!("`{}`", it.source)),
+        Text::Literal(_) => None,
+    }));
+    let why = "its participants are nobody, or may not act";
+    if !named.gaps.is_empty() {
+        format!("{why} ({})", gaps::listed(&named.gaps))
+    } else if asked.is_empty() {
+        why.to_owned()
+    } else {
+        format!("{why} (they come from {})", gaps::joined(asked.iter().map(String::as_str), ", "))
+    }
 }
 
 /// The units that a fallback brings, with its word. None if it brings nobody. Whom it means and does

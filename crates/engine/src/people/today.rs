@@ -228,9 +228,10 @@ fn keep_known(ctx: &Ctx<'_>, who: &mut Who) -> Option<Unknown> {
         Who::Leader { of: Some(of), .. } | Who::LeadersUpTo { of: Some(of), .. } => {
             unknown_in(ctx, of)?
         }
-        Who::Leader { of: None, .. } | Who::LeadersUpTo { of: None, .. } | Who::Initiator => {
-            ctx.state().initiator().is_none().then_some(Unknown::Initiator)?
-        }
+        Who::Leader { of: None, .. }
+        | Who::LeadersUpTo { of: None, .. }
+        | Who::DepartmentHeads { .. }
+        | Who::Initiator => ctx.state().initiator().is_none().then_some(Unknown::Initiator)?,
         Who::Handler(_) => Unknown::EarlierStep,
         Who::Resolver(_) => Unknown::Worker,
     };

@@ -100,7 +100,10 @@ fn the_end_of_the_line_for_a_reject_gets_a_notice_unless_it_refuses() {
         assert_eq!(ends(lines, ""), ["no"], "{lines}");
         assert_eq!(ends(lines, "rejected"), [""; 0], "{lines}");
     }
-    assert_eq!(ends("tell [= note = \"reject\"], yes default", ""), [""; 0]);
+    assert_eq!(ends("tell [${!pass}], yes [${pass}]", ""), ["no"]);
+    assert_eq!(ends("yes [${auditResult == 1}], tell default", ""), ["no"]);
+    assert_eq!(ends("tell [= amount > 5], yes default", ""), [""; 0]);
+    assert_eq!(ends("tell [= note = \"reject\"], yes default", ""), ["no"]);
     assert_eq!(ends("a [= decision = \"reject\"], tell [= amount > 5], yes default", ""), [""; 0]);
 }
 

@@ -7,7 +7,7 @@ fn last(rules: &str, commands: &str) -> String {
     after(&format!("start s -> a\nuser a {rules} -> e\nend e"), commands)
 }
 
-fn after(process: &str, commands: &str) -> String {
+pub(crate) fn after(process: &str, commands: &str) -> String {
     let (mut driver, mut printed) = (Driver::new(model(process)), String::new());
     for line in commands.split("; ") {
         assert!(!printed.starts_with('!'), "before {line}: {printed}");
@@ -24,7 +24,7 @@ fn after(process: &str, commands: &str) -> String {
 }
 
 #[track_caller]
-fn says(printed: &str, wanted: &str) {
+pub(crate) fn says(printed: &str, wanted: &str) {
     assert!(printed.contains(wanted), "{printed}");
 }
 
