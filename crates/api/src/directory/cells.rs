@@ -7,10 +7,11 @@ use crate::input::table::{Cell, Flaw};
 const YES: &str = "true yes y 1 x 是 √ ✓ wahr vrai";
 const NO: &str = "false no n 0 否 falsch faux";
 /// A digit is in neither list, because systems differ in which one means what.
-const PRESENT: &str =
-    "active enabled employed probation 在职 在職 正式 试用 试用期 实习 待离职 正常 启用 已激活";
+const PRESENT: &str = "active enabled employed probation 在职 在職 正式 试用 试用期 实习 待离职 正常 启用 已激活 开启 已启用 \
+    未禁用 未停用";
 const GONE: &str = "inactive disabled terminated left resigned retired suspended 离职 離職 已离职 停用 \
-    已停用 禁用 已禁用 退休";
+    已停用 禁用 已禁用 退休 已暂停 暂停 未激活 未启用 冻结 已冻结 锁定 关闭 已退出 退出企业 待入职 \
+    deactivated locked blocked deleted";
 /// What people and databases write into a cell that has no value.
 const NOTHING: &str = "- -- — / 无 n/a null \\N";
 /// The errors of formulas.
@@ -93,6 +94,16 @@ pub(super) fn says_disabled(column: Column, text: Option<&str>) -> Result<bool, 
     }
 }
 
+/// True if a cell of a column that only looks like a status gives no reason for doubt.
+pub(super) fn is_harmless(cell: Cell<'_>) -> bool {
+    is_among(PRESENT, cell.text) || is_nothing(cell.text)
+}
+
+/// True for a text that stands for no value.
+pub(super) fn is_nothing(text: &str) -> bool {
+    is_among(NOTHING, text)
+}
+
 /// True for the word for a department, false for that for a person, and None for any other.
 pub(super) fn says_department(text: &str) -> Option<bool> {
     let is_department = is_among("department departments dept 部门 部門 部门表 组织架构", text);
@@ -116,8 +127,20 @@ pub(super) fn list(text: &str) -> Vec<String> {
 
 /// True for the first cell of a row that sums a list up, or signs it.
 pub(super) fn is_footer(text: &str) -> bool {
+    const SUMS: &str = "合计 总计 小计 共计 总人数 总数 共 Total TOTAL Subtotal";
+    const UNITS: &str = "人 名 条 人数 名员工 条记录 条数据 rows records people employees users";
+    const LABELS: &str = "制表 制表人 制表日期 导出时间 导出日期 导出人 打印时间 备注 说明 注";
+    let is_sum = |rest: &str| {
+        let unit = rest.trim_matches(|it: char| !it.is_alphabetic());
+        unit.is_empty() || is_among(UNITS, unit)
+    };
+    // `Total1` may be a user name.
+    let is_whole =
+        |sum: &str, rest: &str| !sum.is_ascii() || !rest.starts_with(char::is_alphanumeric);
+    let sums = |sum: &str| text.strip_prefix(sum).is_some_and(|it| is_whole(sum, it) && is_sum(it));
     let (word, rest) = text.split_at(text.find([' ', ':', '：']).unwrap_or(text.len()));
-    is_among("合计 总计 小计 Total Subtotal TOTAL", word) && text != "total"
-        || (!rest.is_empty()
-            && is_among("制表 制表人 制表日期 导出时间 备注 说明 注 note notes source #", word))
+    SUMS.split(' ').chain(["Grand Total"]).any(sums)
+        || is_among(LABELS, word)
+        || (rest.starts_with([':', '：']) && is_among("note notes source total", word))
+        || text.starts_with("# ")
 }

@@ -152,11 +152,17 @@ impl Tree {
         if let Some(id) = only(text, &self.fitting(text))? {
             return Ok(id);
         }
-        let path = steps(text, &STEPS);
+        let path = steps(text, if text.contains('>') { &['>'][..] } else { &STEPS[..] });
         if !text.contains(STEPS) || path.is_empty() {
             return Ok(text.to_owned());
         }
         let (depth, ids) = self.walk(&path);
+        if !text.contains('>') && path[depth.saturating_sub(1)..].windows(2).any(is_one_word) {
+            return Err(format!(
+                "{} may be a name or a path; write `>` before each name, as in `> I/O Team`",
+                shown(text)
+            ));
+        }
         let (rest, ids_of_rest) = self.walk(&path[1..]);
         if depth == 0 && rest > 0 && ids_of_rest.iter().any(|it| !self.added.contains(it)) {
             let (text, first, second) = (shown(text), shown(path[0]), shown(path[1]));
@@ -191,6 +197,7 @@ impl Tree {
             (depth > 0 && depth == path.len()).then_some(ids)
         };
         whole(vec![text])
+            .or_else(|| whole(steps(text, &['>'])))
             .or_else(|| whole(steps(text, &STEPS)))
             .or_else(|| whole(steps(text, &['-'])))
             .unwrap_or_default()
@@ -247,6 +254,12 @@ impl Tree {
         let notice = || format!("paths add {} department(s): {}", added.len(), listed(&added));
         Vec::from_iter((!added.is_empty()).then(notice))
     }
+}
+
+/// True if the sign between two names may belong to an abbreviation, as in `I/O` and `UI/UX`.
+fn is_one_word(pair: &[&str]) -> bool {
+    let words = [pair[0].rsplit(' ').next(), pair[1].split(' ').next()];
+    words.into_iter().flatten().all(|it| it.len() <= 2)
 }
 
 fn steps<'a>(text: &'a str, signs: &[char]) -> Vec<&'a str> {

@@ -29,8 +29,11 @@ const OF_PERSON: [&[Column]; 13] = [
     &[Column::Language],
 ];
 /// The same for a department.
-const OF_DEPARTMENT: [&[Column]; 3] =
-    [&[Column::Name], &[Column::Parent, Column::ParentId], &[Column::Leader, Column::LeaderId]];
+const OF_DEPARTMENT: [&[Column]; 3] = [
+    &[Column::Name],
+    &[Column::Parent, Column::ParentId],
+    &[Column::Leader, Column::LeaderId, Column::Head],
+];
 
 /// Reads the sheets of a file. Only one may have people, because another may list those who left.
 pub(super) fn read(entries: &mut Entries, tables: &[Table]) -> Result<(), Unreadable> {
@@ -123,6 +126,56 @@ impl<'a> Sheet<'a> {
         self.header.places.get(place).copied().flatten()
     }
 
+    fn is_footer(&self, row: Row<'_>) -> bool {
+        let names = |place| matches!(self.column(place), Some(Column::Id | Column::Name));
+        let mut all = row.cells().enumerate();
+        all.any(|(at, it)| (at == 0 || names(it.column)) && cells::is_footer(it.text))
+    }
+
+    /// True if any column says that the person gets no work. Otherwise all must be understood.
+    fn is_disabled(&self, row: Row<'_>) -> Result<bool, String> {
+        let mut doubt = None;
+        for (place, name) in &self.header.statuses {
+            let cell = row.cells().find(|it| it.column == *place);
+            let says = match (self.column(*place), cell) {
+                (Some(column), _) => {
+                    let text = cell.map(|it| cells::text_of(column, it)).transpose()?;
+                    cells::says_disabled(column, text.flatten())
+                }
+                (None, Some(cell)) if !cells::is_harmless(cell) => Err(format!(
+                    "the column {name} is filled, and may say that the person has gone; mark those \
+                     who have in a column `disabled`, and delete or rename this one"
+                )),
+                (None, _) => Ok(false),
+            };
+            match says {
+                Ok(true) => return Ok(true),
+                Ok(false) => {}
+                Err(message) => doubt = doubt.or(Some(message)),
+            }
+        }
+        doubt.map_or(Ok(false), Err)
+    }
+
+    /// The first department of a cell, or else the path that the columns of levels give.
+    fn department(
+        &self,
+        entries: &mut Entries,
+        row: Row<'_>,
+        cell: Option<String>,
+    ) -> Option<String> {
+        let Some(cell) = cell else {
+            let levels = self.header.levels.iter();
+            let names = levels.filter_map(|(_, place)| row.cells().find(|it| it.column == *place));
+            let names = names.filter(|it| !cells::is_nothing(it.text));
+            let path = String::from_iter(names.flat_map(|it| [" > ", it.text]));
+            return (!path.is_empty()).then(|| path.trim_start().to_owned());
+        };
+        let Some((first, _)) = cell.split_once([';', '；']) else { return Some(cell) };
+        entries.notice("of several departments in a cell, the first is read".to_owned());
+        Some(first.trim().to_owned())
+    }
+
     /// Counts before any entry is made, because an entry takes ten times the memory of its row.
     fn count_people(&self) -> Result<usize, Unreadable> {
         let mut counts = [("people", 0, PEOPLE_MAX), ("departments", 0, DEPARTMENTS_MAX)];
@@ -130,7 +183,7 @@ impl<'a> Sheet<'a> {
             let (what, count, max) = &mut counts[usize::from(self.is_department(row) == Ok(true))];
             if *count < *max {
                 *count += 1;
-            } else if !is_footer(row) {
+            } else if !self.is_footer(row) {
                 let message = format!("the file has more than {max} {what}, the limit");
                 return Err(Unreadable::at(row.line(), message));
             }
@@ -144,6 +197,7 @@ impl<'a> Sheet<'a> {
             let names = Vec::from_iter(names).join(", ");
             entries.notice(format!("these columns are not known, and are left out: {names}"));
         }
+        self.header.passed_over.iter().for_each(|it| entries.notice(it.1.clone()));
         let count = |it: &Entries| [it.asked.edit.people.len(), it.asked.edit.departments.len()];
         let before = count(entries);
         for row in self.table.rows() {
@@ -159,13 +213,15 @@ impl<'a> Sheet<'a> {
         for (kind, fields) in [&OF_PERSON[..], &OF_DEPARTMENT].into_iter().enumerate() {
             let lacked = fields.iter().filter(|all| !all.iter().any(|it| self.header.has(*it)));
             let lacked = lacked.map(|all| all[0]).filter(|_| after[kind] > before[kind]);
+            let lacked =
+                lacked.filter(|it| *it != Column::Department || self.header.levels.is_empty());
             entries.origin.missing[kind].extend(lacked);
         }
     }
 
     fn row(&self, entries: &mut Entries, row: Row<'_>) -> Result<(), String> {
         let line = row.line();
-        if is_footer(row) {
+        if self.is_footer(row) {
             entries.notice(format!("line {line} is a sum or a remark, and is left out"));
             return Ok(());
         }
@@ -178,18 +234,28 @@ impl<'a> Sheet<'a> {
         let mut values = self.values(entries, row)?;
         let id = values.take(Column::Id).ok_or("id is empty; every row needs one")?;
         let is_alone = row.cells().count() == 1 && self.header.places.len() > 1;
-        if is_alone && id.contains([' ', '：', '，', '。']) {
+        if id.contains('：') || id.contains(": ") || (is_alone && id.contains([' ', '，', '。']))
+        {
             return Err(format!("{} looks like a remark, not an id; delete the row", shown(&id)));
         }
         values.take(Column::Kind);
         let kind = if self.is_department(row)? {
             let (name, parent) =
                 (values.take(Column::Name), values.either([Column::Parent, Column::ParentId]));
-            let leader = values.either([Column::Leader, Column::LeaderId]);
+            let leader =
+                values.either([Column::Leader, Column::LeaderId]).or(values.take(Column::Head));
             entries.department(v1::Department { id, name, parent, leader }, line);
             "department"
         } else {
-            let person = self.person(id, &mut values)?;
+            if values.take(Column::Head).is_some() {
+                entries.notice(
+                    "the head of a department is not a person's manager, so that column is left \
+                     out; name heads in a list of departments"
+                        .to_owned(),
+                );
+            }
+            let mut person = Self::person(id, self.is_disabled(row)?, &mut values);
+            person.department = self.department(entries, row, person.department.take());
             let lists = [&person.groups, &person.roles, &person.posts];
             if let Some(name) = lists.into_iter().flatten().find(|it| it.contains(',')) {
                 entries.notice(format!("{} is one name; separate several with `;`", shown(name)));
@@ -228,6 +294,7 @@ impl<'a> Sheet<'a> {
             match self.column(cell.column) {
                 Some(column) => values.0[column as usize] = cells::text_of(column, cell)?,
                 None if self.header.others.iter().any(|it| it.0 == cell.column) => {}
+                None if self.header.passed_over.iter().any(|it| it.0 == cell.column) => {}
                 None => {
                     entries
                         .notice(format!("column {} has no name, and is left out", cell.column + 1));
@@ -237,12 +304,9 @@ impl<'a> Sheet<'a> {
         Ok(values)
     }
 
-    fn person(&self, id: String, values: &mut Values<'_>) -> Result<v1::Person, String> {
-        let mut disabled = false;
+    fn person(id: String, disabled: bool, values: &mut Values<'_>) -> v1::Person {
         for column in [Column::Disabled, Column::Active, Column::Status] {
-            if self.header.has(column) {
-                disabled |= cells::says_disabled(column, values.0[column as usize].take())?;
-            }
+            values.0[column as usize] = None;
         }
         let name = match (values.take(Column::FirstName), values.take(Column::LastName)) {
             (Some(first), Some(last))
@@ -255,7 +319,7 @@ impl<'a> Sheet<'a> {
         };
         let mut list = |column| values.take(column).map(|it| cells::list(&it)).unwrap_or_default();
         let [groups, roles, posts] = [Column::Groups, Column::Roles, Column::Posts].map(&mut list);
-        Ok(v1::Person {
+        v1::Person {
             id,
             name: values.take(Column::Name).or(name),
             disabled,
@@ -272,7 +336,7 @@ impl<'a> Sheet<'a> {
             feishu: values.take(Column::Feishu),
             language: values.take(Column::Language).map(|it| cells::language(&it).to_owned()),
             absences: Vec::new(),
-        })
+        }
     }
 }
 
@@ -286,8 +350,4 @@ impl Values<'_> {
         let name = self.take(name);
         self.take(id).or(name)
     }
-}
-
-fn is_footer(row: Row<'_>) -> bool {
-    row.cells().next().is_some_and(|it| cells::is_footer(it.text))
 }

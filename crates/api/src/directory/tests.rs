@@ -211,10 +211,13 @@ fn what_is_ambiguous_or_lossy_is_refused_with_row_and_cause() {
             ("id,name\na,A\nExported by HR,", "3: `Exported by HR` looks like a remark"),
             ("id,name\na,A\nname,id", "3: another table begins here"),
             ("id,status\na,1", "2: status is `1`"),
+            ("id,离职日期\na,\nb,2020-01-31", "3: the column `离职日期` is filled"),
+            ("id,Contract Status\na,ended", "2: the column `Contract Status` is filled"),
+            ("id,department\na,I/O Team", "2: department `I/O Team` may be a name or a path"),
             ("id,name\n7,李娜", "2: id is 7, but the directory has 007"),
             ("id,leader\na,王伟", "2: leader `王伟` fits w1, w2"),
             ("id,department\n\na,销售部", "3: department `销售部` fits ns, ss"),
-            ("id,department\na,华北；华南", "2: department `华北；华南` names several"),
+            ("id,department\na,华北、华南", "2: department `华北、华南` names several"),
             ("id,department\na,集团/华北", "2: department `集团/华北` begins with `集团`"),
         ]
         .map(|(file, cause)| (file.into(), cause)),
@@ -258,4 +261,25 @@ fn a_dry_run_tells_the_changes_and_what_missing_columns_would_do() {
     assert_eq!(Vec::from_iter(changes), right);
     asked.edit.removes_max = 0;
     assert!(plan::dry_run(asked.edit, &stored, Millis(0)).is_err(), "as the import would be");
+}
+
+#[test]
+fn exports_give_login_names_and_statuses_but_no_footers_and_no_heads_as_managers() {
+    let files = [
+        "工号,员工UserID,部门负责人,激活状态,禁用状态\n1,ann,是,已激活,否\n2,bob,否,已激活,是\n共 2 人,,,,",
+        "用户编号,登录名称,用户名称,帐号状态,部门负责人\n1,ann,A,正常,B\n2,bob,B,停用,B\n合计2人,,,,",
+        "用户编号,用户名称,用户昵称,帐号状态\n1,ann,A,开启\n2,bob,B,关闭\n导出时间,2026-01-01,,",
+        "id,userPrincipalName,accountEnabled\nx,ann,True\ny,bob,False\nTotal,2,",
+        "用户 ID,工号,账号状态,离职日期\nann,1,正常,\nbob,2,已暂停,2020-01-31",
+    ];
+    for file in files {
+        let mut directory = Directory::default();
+        let notices = import(&mut directory, file).expect(file);
+        assert!(notices.iter().any(|it| it.starts_with("id is read from")), "{notices:?}");
+        let found =
+            directory.people.iter().map(|(id, it)| (id.as_str(), it.disabled, it.leader.is_some()));
+        assert_eq!(Vec::from_iter(found), [("ann", false, false), ("bob", true, false)], "{file}");
+    }
+    let directory = imported("id,部门,2级部门,1级部门\na,> I/O Team;Acme,,\nb,,UI/UX,Acme");
+    assert_eq!(Vec::from_iter(directory.departments.keys()), ["Acme", "Acme/UI/UX", "I/O Team"]);
 }
