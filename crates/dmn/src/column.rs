@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use expr::{Language, Program, Slip, Type, Value};
+use expr::{Decimal, Language, Program, Slip, Type, Value};
 use roxmltree::Node;
 
 use crate::dialect::{At, Spot, attribute, children, shown};
@@ -19,6 +19,70 @@ struct Column<'t> {
     texts: Vec<(usize, &'t Program)>,
     /// True if a word in it is more likely a text or a boolean than a variable.
     takes_words: bool,
+    /// True if some number in it plainly has a fraction.
+    has_fractions: bool,
+    /// The texts that the cells of an input test.
+    tested: BTreeSet<&'t str>,
+    /// The type of an output: the declared one, or else number or boolean if a rule gives one.
+    gives: Option<Type>,
+    is_declared: bool,
+}
+
+/// What a text means to FEEL, and what to write instead.
+type Words = (&'static str, &'static str);
+
+/// Signs that people put between the items of a list.
+const SEPARATORS: [char; 6] = [',', ';', '|', '，', '、', '；'];
+
+impl<'t> Column<'t> {
+    fn new(entry: (&'static str, usize), texts: Vec<(usize, &'t Program)>) -> Self {
+        Self {
+            entry,
+            has_fractions: texts.iter().any(|(_, it)| it.has_fraction()),
+            texts,
+            takes_words: false,
+            tested: BTreeSet::new(),
+            gives: None,
+            is_declared: false,
+        }
+    }
+
+    /// The first slip in a text, by itself or beside the others of the column.
+    fn slip(&self, program: &Program) -> Option<Words> {
+        let is_explained = |it: &Slip| self.has_fractions && *it == Slip::Dot { sure: false };
+        let own = program.slip().filter(|it| !is_explained(it)).map(words);
+        own.or_else(|| self.list_in_quotes(program)).or_else(|| self.value_in_quotes(program))
+    }
+
+    /// `"a,b"`, where `"a"` or `"b"` is tested too.
+    fn list_in_quotes(&self, program: &Program) -> Option<Words> {
+        let is_value = |part: &str| !part.is_empty() && self.tested.contains(part);
+        let is_list = |text: &&str| {
+            text.contains(SEPARATORS) && text.split(SEPARATORS).map(str::trim).any(is_value)
+        };
+        program.tested_texts().iter().any(is_list).then_some((
+            "has several values in one pair of quotes, so it is one text and matches none of them",
+            "Give each value its own quotes, as in \"a\", \"b\".",
+        ))
+    }
+
+    /// `"5"` among numbers, or `"true"` among booleans.
+    fn value_in_quotes(&self, program: &Program) -> Option<Words> {
+        let Some(Value::String(text)) = program.as_literal() else { return None };
+        let text = text.trim();
+        let (seems_one, says) = match self.gives.as_ref()? {
+            Type::Number => {
+                (text.parse::<Decimal>().is_ok(), "is a text in a column of numbers, and stays one")
+            }
+            Type::Boolean => (
+                ["true", "false"].iter().any(|it| text.eq_ignore_ascii_case(it)),
+                "is a text in a column of booleans, and stays one",
+            ),
+            _ => return None,
+        };
+        let hint = "Write numbers, true and false without quotes, and null for no value.";
+        (seems_one || self.is_declared).then_some((says, hint))
+    }
 }
 
 impl<'a> Reader<'_, 'a> {
@@ -55,7 +119,7 @@ impl<'a> Reader<'_, 'a> {
                 if program.language() == Language::Feel && seen.insert(program.source()) {
                     let (row, (name, at)) = (rows[*rule], column.entry);
                     let entry = children(row, name).nth(at).unwrap_or(row);
-                    self.doubt(program, column.takes_words.then_some(&read), [entry, row], spot);
+                    self.doubt(program, (&column, &read), [entry, row], spot);
                 }
             }
         }
@@ -68,37 +132,43 @@ impl<'a> Reader<'_, 'a> {
         for (at, input) in table.inputs.iter().enumerate() {
             let texts = rules().filter_map(|(index, it)| Some((index, it.cells[at].program()?)));
             let takes_words = is_word(&input.kind) && input.tested.iter().all(is_word);
-            columns.push(Column { entry: ("inputEntry", at), texts: texts.collect(), takes_words });
+            let column = Column::new(("inputEntry", at), texts.collect());
+            let tested = column.texts.iter().flat_map(|(_, it)| it.tested_texts()).collect();
+            columns.push(Column { takes_words, tested, ..column });
         }
         for (at, output) in children(node, "output").enumerate() {
             let texts: Vec<_> = rules().map(|(index, it)| (index, &it.outputs[at])).collect();
             let kind =
                 attribute(output, "typeRef").and_then(|it| self.types.resolve(self.file, it));
-            let has_numbers =
-                texts.iter().any(|(_, it)| matches!(it.as_literal(), Some(Value::Number(_))));
-            let takes_words = kind.as_ref().is_none_or(is_word) && !has_numbers;
-            columns.push(Column { entry: ("outputEntry", at), texts, takes_words });
+            let has = |is_one: fn(&Value) -> bool| {
+                texts.iter().any(|(_, it)| it.as_constant().as_ref().is_some_and(is_one))
+            };
+            let numbers = has(|it| matches!(it, Value::Number(_))).then_some(Type::Number);
+            let booleans = has(|it| matches!(it, Value::Bool(_))).then_some(Type::Boolean);
+            let takes_words = kind.as_ref().is_none_or(is_word) && numbers.is_none();
+            let declared = kind.filter(|it| *it != Type::Any);
+            let (is_declared, gives) = (declared.is_some(), declared.or(numbers).or(booleans));
+            let column = Column::new(("outputEntry", at), texts);
+            columns.push(Column { takes_words, gives, is_declared, ..column });
         }
         columns
     }
 
     /// Gives a notice for the first probable mistake in a text. `read` has the names that the table
-    /// reads anyway. Without it, words are not doubted.
+    /// reads anyway.
     fn doubt(
         &mut self,
         program: &Program,
-        read: Option<&BTreeSet<&str>>,
+        (column, read): (&Column<'_>, &BTreeSet<&str>),
         [entry, row]: [Node<'a, 'a>; 2],
         table: Spot<'a>,
     ) {
         let is_quoteless = |names: &Vec<&str>| {
-            let is_known = |name: &&str| {
-                self.context.names.has(name) || read.is_none_or(|read| read.contains(name))
-            };
-            !names.iter().any(is_known)
+            let is_known = |name: &&str| self.context.names.has(name) || read.contains(name);
+            column.takes_words && !names.iter().any(is_known)
         };
-        let (rule, (says, hint)) = match program.slip() {
-            Some(slip) => (rules::CELL_MISWRITTEN, words(slip)),
+        let (rule, (says, hint)) = match column.slip(program) {
+            Some(words) => (rules::CELL_MISWRITTEN, words),
             None if program.bare_words().iter().any(is_quoteless)
                 && !self.context.names.has(program.source()) =>
             {
@@ -114,12 +184,19 @@ impl<'a> Reader<'_, 'a> {
     }
 }
 
-/// What a slip means to FEEL, and what to write instead.
-fn words(slip: Slip) -> (&'static str, &'static str) {
+fn words(slip: Slip) -> Words {
     match slip {
         Slip::Comma => (
             "has a comma, which ends the number and begins another test",
             "Write numbers as in 5000 or 0.5. Put a blank behind a comma between two tests.",
+        ),
+        Slip::Dot { .. } => (
+            "has a dot, which begins the fraction of a number and does not separate thousands",
+            "Write five thousand as 5000. Write a fraction with more or fewer than three digits.",
+        ),
+        Slip::Unequal => (
+            "asks for one test or the other, so every value passes",
+            "Write not(\"a\", \"b\") for a value that is none of them.",
         ),
         Slip::Day => ("is a calculation", "Write a date as in date(\"2026-01-31\")."),
         Slip::Dash => {

@@ -60,7 +60,7 @@ xml::rules! {
     RULES_TOO_MANY Error "dmn-rules-too-many" "A decision table has more rules than an import accepts."
     COLUMNS_TOO_MANY Error "dmn-columns-too-many" "A decision table, relation or function has more columns or parameters than an import accepts."
     RULE_WIDTH Error "dmn-rule-width" "A rule has another number of entries than the table has inputs or outputs."
-    CELL_MISWRITTEN Notice "dmn-cell-miswritten" "A cell such as `> 5,000`, `5000-9999` or `[5000,9999]` is valid FEEL, but not the number, range or date that it looks like."
+    CELL_MISWRITTEN Notice "dmn-cell-miswritten" "A cell such as `> 5,000`, `> 5.000`, `5000-9999` or `[5000,9999]` is valid FEEL, but not the number, range, list or date that it looks like."
     QUOTES_MISSING Notice "dmn-quotes-missing" "A cell or output is a word without quotes. It reads a variable that the file does not declare."
     OUTPUT_VALUES_MISSING Notice "dmn-output-values-missing" "A table that ranks its outputs has no output values: it fails as soon as two rules match."
     INPUT_VALUES_NOT_ENFORCED Notice "dmn-input-values-not-enforced" "The table does not refuse values that are missing in the list of an input."

@@ -14,6 +14,13 @@ use crate::value::Value;
 pub enum Slip {
     /// `> 5,000` is two tests.
     Comma,
+    /// `> 5.000` is more than five. It is `sure` unless other numbers with a fraction would explain it.
+    Dot {
+        /// True if all three digits are zeros.
+        sure: bool,
+    },
+    /// `!= "a", != "b"` asks for either.
+    Unequal,
     /// `2026-01-31` is a calculation.
     Day,
     /// `5000-9999` is a subtraction.
@@ -79,12 +86,7 @@ impl Program {
             }
             _ => Some(vec![name(id)?]),
         };
-        let values = self.tests().iter().flat_map(|test| match self.node(*test) {
-            node @ (Node::List(_)
-            | Node::Test { op: CompareOp::Equal | CompareOp::NotEqual, .. }) => node.children(),
-            _ => vec![*test],
-        });
-        values.filter_map(word).collect()
+        self.values_of_tests().filter_map(word).collect()
     }
 
     /// The first slip in an input cell or an output.
@@ -92,13 +94,79 @@ impl Program {
         let nodes = (0..).take(self.nodes.len());
         let calculated = nodes.filter_map(|id| self.calculated(id)).next();
         if !self.is_tests {
-            return calculated.filter(|slip| *slip == Slip::Day);
+            return calculated.filter(|slip| *slip == Slip::Day).or_else(|| self.dot());
         }
         let tests = self.tests();
         if tests.windows(2).any(|pair| self.is_one_number(pair[0], pair[1])) {
             return Some(Slip::Comma);
         }
-        calculated.or_else(|| self.miswritten_range(tests))
+        let unequal = || self.is_unequal_to_either().then_some(Slip::Unequal);
+        calculated.or_else(|| self.miswritten_range(tests)).or_else(unequal).or_else(|| self.dot())
+    }
+
+    /// True if it has a number whose dot can't separate thousands, such as `0.125` or `1.5`.
+    pub fn has_fraction(&self) -> bool {
+        self.dotted().any(|(whole, fraction)| !is_grouped(whole, fraction))
+    }
+
+    /// The whole texts that a cell compares its input with.
+    pub fn tested_texts(&self) -> Vec<&str> {
+        let texts = self.values_of_tests().filter_map(|id| match self.node(id) {
+            Node::Literal(Value::String(text)) => Some(&**text),
+            _ => None,
+        });
+        texts.collect()
+    }
+
+    /// The value, if the expression is a literal or a negative number.
+    pub fn as_constant(&self) -> Option<Value> {
+        self.written(self.root)
+    }
+
+    /// The tests of a cell, with the values of those that ask for equality in their place.
+    fn values_of_tests(&self) -> impl Iterator<Item = NodeId> {
+        self.tests().iter().flat_map(|test| match self.node(*test) {
+            node @ (Node::List(_)
+            | Node::Test { op: CompareOp::Equal | CompareOp::NotEqual, .. }) => node.children(),
+            _ => vec![*test],
+        })
+    }
+
+    /// True if two tests exclude different constants. Every value passes one of them.
+    fn is_unequal_to_either(&self) -> bool {
+        let excluded = |test: &NodeId| match self.node(*test) {
+            Node::Test { op: CompareOp::NotEqual, operand } => self.written(*operand),
+            Node::Condition(inner) => match self.node(*inner) {
+                Node::Compare { op: CompareOp::NotEqual, left, right } => {
+                    let is_input = matches!(self.node(*left), Node::Name(name) if &**name == "?");
+                    self.written(*right).filter(|_| is_input)
+                }
+                _ => None,
+            },
+            _ => None,
+        };
+        let mut all = self.tests().iter().filter_map(excluded);
+        let is_negated = matches!(self.node(self.root), Node::UnaryTests { negated: true, .. });
+        !is_negated && all.next().is_some_and(|first| all.any(|other| other != first))
+    }
+
+    /// The slip of a round amount with a dot between its thousands, or of the amount just below one.
+    fn dot(&self) -> Option<Slip> {
+        let groups = self.dotted().filter(|(whole, fraction)| is_grouped(whole, fraction));
+        let round = groups.filter(|(_, it)| it.ends_with('0') || it.ends_with("99"));
+        round.map(|(_, it)| it == "000").max().map(|sure| Slip::Dot { sure })
+    }
+
+    /// The digits before and behind the dot of each number that is written with one.
+    fn dotted(&self) -> impl Iterator<Item = (&str, &str)> {
+        let numbers = (0..).take(self.nodes.len());
+        let numbers =
+            numbers.filter(|id| matches!(self.node(*id), Node::Literal(Value::Number(_))));
+        numbers.filter_map(|id| {
+            let (whole, rest) = split_digits(&self.source[self.before(id).len()..]);
+            let (fraction, _) = split_digits(rest.strip_prefix('.')?);
+            (!fraction.is_empty()).then_some((whole, fraction))
+        })
     }
 
     fn miswritten_range(&self, tests: &[NodeId]) -> Option<Slip> {
@@ -197,4 +265,14 @@ impl Program {
             _ => None,
         }
     }
+}
+
+/// True if the dot between these digits could separate thousands.
+fn is_grouped(whole: &str, fraction: &str) -> bool {
+    (1..=3).contains(&whole.len()) && !whole.starts_with('0') && fraction.len() == 3
+}
+
+/// The digits at the start of a text, and the rest.
+fn split_digits(text: &str) -> (&str, &str) {
+    text.split_at(text.bytes().take_while(u8::is_ascii_digit).count())
 }

@@ -67,6 +67,8 @@ fn a_cell_that_is_hardly_meant_gets_a_notice() {
         (&["[5000,9999]", "[1, 10]"], "list of two"),
         (&[">= 5000, < 10000", "< 10, > 1"], "every number"),
         (&["[10..5]"], "ends before"),
+        (&["> 5.000", "[1.500..4.999]", "<= -12.250", "? > 100.000"], "thousands"),
+        (&["!= \"a\", != \"b\"", "? != 1, ? != 2", "!= null, != \"\""], "every value"),
         (&["差旅", "travel, \"fee\"", "not(team-lead)", "TRUE", "sick leave"], "no quotes"),
     ] {
         for cell in cells {
@@ -84,6 +86,40 @@ fn a_cell_that_is_hardly_meant_gets_a_notice() {
         [("chief", 1), ("N/A", 1), ("2026-01-31", 1), ("x", 0), ("a.b", 0), ("a - b", 0)]
     {
         assert_eq!(notices(&of_output(output)).len(), count, "{output}");
+    }
+}
+
+#[test]
+fn a_cell_that_does_not_fit_its_column_gets_a_notice() {
+    let count = |xml: &str, says: &str| {
+        let notices = run(xml).unwrap().notices;
+        assert!(notices.iter().all(|it| it.message.contains(says)), "{notices:?}");
+        notices.len()
+    };
+    for (cells, says, expected) in [
+        (&["\"a,b\"", "\"a\""][..], "one text", 1),
+        (&["not(\"差旅、餐费\")", "\"x\", \"餐费\""], "one text", 1),
+        (&["\"Smith, John\"", "\"Miller, John\"", "\"a,\"", "\"\""], "", 0),
+        (&["> 1.250", "> 0.125", "> 3.141", "> 1000.000", "[1..500]"], "", 0),
+        (&["> 5.000", "> 0.5"], "thousands", 1),
+        (&["!= \"a\"", "not(\"a\", \"b\")", "!= 1, != 1", "!= 1, 2"], "", 0),
+    ] {
+        assert_eq!(count(&with_cells("x", cells), says), expected, "{cells:?}");
+    }
+    for (kind, outputs, says, expected) in [
+        ("Any", ["\"5\"", "-3"], "of numbers", 1),
+        ("number", ["\"5\"", "\"5,000\""], "of numbers", 2),
+        ("Any", ["\"false\"", "true"], "of booleans", 1),
+        ("number", ["5.000", "1"], "thousands", 1),
+        ("Any", ["\"5\"", "\"6\""], "", 0),
+        ("Any", ["\"none\"", "6"], "", 0),
+        ("string", ["\"5\"", "6"], "", 0),
+        ("string", ["\"anna,ben\"", "\"anna\""], "", 0),
+    ] {
+        let rules = outputs.map(|it| format!("- | {it}"));
+        let xml = decision(&table("", &["in x", "out r"], &[&rules[0], &rules[1]]));
+        let xml = xml.replace("<output ", &format!("<output typeRef=\"{kind}\" "));
+        assert_eq!(count(&xml, says), expected, "{kind}: {outputs:?}");
     }
 }
 
