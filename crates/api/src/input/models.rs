@@ -62,7 +62,7 @@ struct Unpacking {
 impl Unpacking {
     fn take(&mut self, resource: &str, mut archive: Archive<'_>) -> Answered<()> {
         let refused = |it: Unreadable| refusal(vec![finding(resource, it.message, "")]);
-        let (before, mut others) = (self.files.len(), Vec::new());
+        let (before, mut others, mut forms) = (self.files.len(), Vec::new(), Vec::new());
         for (number, name) in archive.files() {
             if !is_model(&mut archive, (number, &name)).map_err(refused)? {
                 others.push(name);
@@ -77,25 +77,56 @@ impl Unpacking {
                 return Err(ApiError::new(crate::error::TOO_LARGE, message));
             }
             self.room -= content.len();
+            if is_other_form(&name, &content) {
+                forms.push(name);
+                continue;
+            }
             let is_long = name.len() > NAME_BYTES_MAX;
             let name = name.rsplit_once('/').filter(|_| is_long).map_or(&*name, |it| it.1).into();
             self.files.push(v1::Resource { name, content });
         }
-        let named = Vec::from_iter(others.iter().take(NAMED_MAX).map(|it| shown(it))).join(", ");
-        let named = if others.len() > NAMED_MAX { format!("{named}, …") } else { named };
         let hint = "Only BPMN and DMN files, and forms of Camunda, are deployed.";
         if self.files.len() == before {
-            let rest = if others.is_empty() { String::new() } else { format!(", only {named}") };
+            others.extend(forms);
+            let rest = if others.is_empty() {
+                String::new()
+            } else {
+                format!(", only {}", named(&others))
+            };
             let message = format!("The ZIP archive has no model{rest}.");
             return Err(refusal(vec![finding(resource, message, hint)]));
         }
-        if !others.is_empty() {
-            let message = format!("{} other file(s) are left out: {named}.", others.len());
-            let notice = finding(resource, message, hint);
-            self.notices.push(Finding { is_notice: true, rule: LEFT_OUT.into(), ..notice });
+        let form_hint = "Nothing shows or checks their fields. Give the process a form of its own, \
+                         or show them in your application.";
+        for (names, what, hint) in
+            [(forms, "form(s) that are not Camunda's", form_hint), (others, "other file(s)", hint)]
+        {
+            if !names.is_empty() {
+                let message = format!("{} {what} are left out: {}.", names.len(), named(&names));
+                let notice = finding(resource, message, hint);
+                self.notices.push(Finding { is_notice: true, rule: LEFT_OUT.into(), ..notice });
+            }
         }
         Ok(())
     }
+}
+
+/// The first of these names, for a message.
+fn named(names: &[String]) -> String {
+    let named = Vec::from_iter(names.iter().take(NAMED_MAX).map(|it| shown(it))).join(", ");
+    if names.len() > NAMED_MAX { format!("{named}, …") } else { named }
+}
+
+/// True for a `.form` file of Flowable or Activiti, which is JSON without components, or HTML. A damaged
+/// form of Camunda is neither, and still refuses its deployment.
+fn is_other_form(name: &str, content: &[u8]) -> bool {
+    if !name.to_lowercase().ends_with(".form") {
+        return false;
+    }
+    let Ok(content) = text::decode(content) else { return false };
+    let members = serde_json::from_str::<BTreeMap<String, IgnoredAny>>(&content.text);
+    content.text.trim_start().starts_with('<')
+        || members.is_ok_and(|it| !it.contains_key("components"))
 }
 
 fn is_model(archive: &mut Archive<'_>, (number, name): (usize, &str)) -> Result<bool, Unreadable> {
@@ -196,6 +227,24 @@ mod tests {
         assert_eq!(names, ["flows/请假.BPMN", "flows/rules/level.dmn", "flows/plain.xml", "b"]);
         assert_eq!(files[0].content, process.as_bytes());
         assert_eq!(notices[0].message, "1 other file(s) are left out: `pom.xml`.");
+    }
+
+    #[test]
+    fn forms_of_other_engines_are_left_out_of_an_archive_and_named() {
+        let archive = zipped(&[
+            ("leave.bpmn20.xml", "<definitions/>"),
+            ("form-ask.form", "\u{feff}{\"key\": \"ask\", \"fields\": []}"),
+            ("old.form", "<h1>Leave</h1>"),
+            ("camunda.form", r#"{"components": []}"#),
+            ("damaged.form", r#"{"components": ["#),
+        ]);
+        let (files, notices) = unpacked(vec![file("app.bar", archive)]).unwrap();
+        let names = Vec::from_iter(files.iter().map(|it| it.name.as_str()));
+        assert_eq!(names, ["leave.bpmn20.xml", "camunda.form", "damaged.form"]);
+        let said = "2 form(s) that are not Camunda's are left out: `form-ask.form`, `old.form`.";
+        assert_eq!(Vec::from_iter(notices.iter().map(|it| it.message.as_str())), [said]);
+        let error = unpacked(vec![file("a.bar", zipped(&[("a.form", "{}")]))]).unwrap_err();
+        assert!(error.refusal().findings[0].message.ends_with("no model, only `a.form`."));
     }
 
     #[test]
