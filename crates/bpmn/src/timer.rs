@@ -174,11 +174,11 @@ fn number(text: &str, fraction_allowed: bool) -> Option<f64> {
 }
 
 /// Whether `text` is a date-time: `YYYY-MM-DDThh:mm`, with optional seconds and fraction, then `Z`,
-/// an offset or nothing, and perhaps the name of a zone.
+/// an offset or nothing, and perhaps the name of a zone. A blank may stand for the `T`, and a date
+/// alone means its midnight.
 pub(crate) fn is_date_time(text: &str) -> bool {
-    let Some((date, time)) = without_zone(text).and_then(|it| it.split_once('T')) else {
-        return false;
-    };
+    let Some(text) = without_zone(text) else { return false };
+    let Some((date, time)) = text.split_once(['T', ' ']) else { return is_date(text) };
     let (clock, offset) = match time.find(['Z', '+', '-']) {
         Some(at) => time.split_at(at),
         None => (time, "Z"),
@@ -279,6 +279,8 @@ mod tests {
     fn date_times() {
         for good in [
             "2030-01-31T09:30:00Z",
+            "2030-01-31",
+            "2030-01-31 09:30:00",
             "2030-01-31T09:30",
             "2030-01-31T09:30:00.123+08:00",
             "2028-02-29T00:00:00",
@@ -291,12 +293,12 @@ mod tests {
         }
         for bad in [
             "",
-            "2030-01-31",
+            "2030-01-32",
             "2030-13-01T00:00",
             "2030-02-29T00:00",
             "2030-00-10T00:00",
             "2030-01-31T24:00:00Z",
-            "2030-01-31 09:30",
+            "2030-01-31  09:30",
             "2030-01-31T09:30:00+08:00[Asia/Peking]",
             "2030-01-31T09",
             "30-01-31T09:30",

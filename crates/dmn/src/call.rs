@@ -28,6 +28,10 @@ impl Scope for Arguments<'_> {
         self.caller.now_millis()
     }
 
+    fn time_zone(&self) -> Option<String> {
+        self.caller.time_zone()
+    }
+
     fn draw(&self) -> Option<Vec<u64>> {
         self.caller.draw()
     }

@@ -92,6 +92,10 @@ impl Scope for Frame<'_> {
         self.base().caller.now_millis()
     }
 
+    fn time_zone(&self) -> Option<String> {
+        self.base().caller.time_zone()
+    }
+
     fn draw(&self) -> Option<Vec<u64>> {
         self.base().caller.draw()
     }

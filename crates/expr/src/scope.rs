@@ -19,6 +19,12 @@ pub trait Scope {
         None
     }
 
+    /// The name of the zone whose day `today()` gives. If it is `None`, that is UTC. If the name is
+    /// not known, `today()` gives null.
+    fn time_zone(&self) -> Option<String> {
+        None
+    }
+
     /// The numbers of which one call of `uuid()` or `random number()` makes its value. They must
     /// differ from those of every other call. If they are `None`, both functions fail.
     fn draw(&self) -> Option<Vec<u64>> {

@@ -61,8 +61,12 @@ impl Zone {
     /// A zone from the built-in tables, such as `Europe/Paris`.
     pub(crate) fn named(name: &str) -> Option<Zone> {
         // The table ignores upper and lower case. FEEL does not.
-        let zone = TimeZoneDatabase::bundled().get(name).ok()?;
-        (zone.iana_name() == Some(name)).then_some(Zone::Named(zone))
+        Zone::named_in_any_case(name).filter(|zone| zone.name() == Some(name))
+    }
+
+    /// The same for a name that does not stand in an expression.
+    pub(crate) fn named_in_any_case(name: &str) -> Option<Zone> {
+        TimeZoneDatabase::bundled().get(name).ok().map(Zone::Named)
     }
 
     /// How far the zone is ahead of UTC, without daylight saving time. This is used if no date is

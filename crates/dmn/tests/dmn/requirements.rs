@@ -149,16 +149,20 @@ fn names_may_have_several_words() {
     assert_eq!(json(&xml, "d", "{}"), "8");
 }
 
-/// Variables with a clock.
-struct Noon;
+/// No variables, but a clock in a zone that is a day ahead of UTC.
+struct Night;
 
-impl expr::Scope for Noon {
+impl expr::Scope for Night {
     fn get(&self, _name: &str) -> Option<expr::Value> {
         None
     }
 
     fn now_millis(&self) -> Option<i64> {
-        Some(1_706_702_400_000)
+        Some(1_706_644_800_000)
+    }
+
+    fn time_zone(&self) -> Option<String> {
+        Some("Asia/Shanghai".to_owned())
     }
 }
 
@@ -173,7 +177,7 @@ fn all_parts_of_a_decision_see_the_clock_of_the_caller() {
     for logic in [rows, literal("k()"), literal("string(today())")] {
         let xml = file(&format!("{knowledge}<decision id=\"d\">{logic}</decision>"));
         let model = common::model(&xml);
-        let outcome = model.decide("d", &Noon, &expr::Limits::default()).unwrap();
+        let outcome = model.decide("d", &Night, &expr::Limits::default()).unwrap();
         assert_eq!(outcome.value, expr::Value::from("2024-01-31"));
     }
 }

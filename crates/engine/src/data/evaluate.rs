@@ -9,11 +9,12 @@ use expr::Value;
 use crate::account::words;
 use crate::command::Variables;
 use crate::ctx::Ctx;
+use crate::data::clock::{Clock, OnlyTime};
 use crate::data::dice::Dice;
 use crate::element::beans::Answers;
 use crate::element::{io_mapping, repetition};
 use crate::instance::{DECISION, Instance};
-use crate::key::{LocalId, Millis};
+use crate::key::LocalId;
 use crate::limits::Limits;
 use crate::model::Model;
 
@@ -38,7 +39,7 @@ pub(crate) struct Seen<'a> {
     state: &'a Instance,
     from: From,
     more: &'a Variables,
-    now: Millis,
+    clock: Clock<'a>,
     answers: &'a Answers,
     dice: &'a Dice,
 }
@@ -62,7 +63,11 @@ impl expr::Scope for Seen<'_> {
     }
 
     fn now_millis(&self) -> Option<i64> {
-        i64::try_from(self.now.0).ok()
+        self.clock.millis()
+    }
+
+    fn time_zone(&self) -> Option<String> {
+        Some(self.clock.time_zone())
     }
 
     fn draw(&self) -> Option<Vec<u64>> {
@@ -70,7 +75,7 @@ impl expr::Scope for Seen<'_> {
             From::Branch(branch) => Some(branch),
             From::Scope(_) => None,
         };
-        Some(self.dice.draw(self.state, branch, self.now))
+        Some(self.dice.draw(self.state, branch, self.clock.now))
     }
 }
 
@@ -84,6 +89,10 @@ impl expr::Scope for Only<'_> {
 
     fn now_millis(&self) -> Option<i64> {
         i64::try_from(self.0.clock.0).ok()
+    }
+
+    fn time_zone(&self) -> Option<String> {
+        Some(Clock::of(self.0).time_zone())
     }
 
     fn draw(&self) -> Option<Vec<u64>> {
@@ -232,7 +241,8 @@ fn raw(
 
 fn seen<'a>(ctx: &'a Ctx<'_>, from: From, more: &'a Variables) -> Seen<'a> {
     let (answers, dice) = (&ctx.answers, &ctx.dice);
-    Seen { model: ctx.model, state: ctx.state(), from, more, now: ctx.clock, answers, dice }
+    let clock = Clock { now: ctx.clock, library: ctx.library };
+    Seen { model: ctx.model, state: ctx.state(), from, more, clock, answers, dice }
 }
 
 fn failed(source: &Expression, error: &expr::EvalError) -> String {
@@ -465,7 +475,7 @@ pub(crate) fn key(ctx: &Ctx<'_>, branch: LocalId, text: &Text) -> Result<String,
     }
 }
 
-fn as_text(source: &Expression, value: Value) -> Result<String, String> {
+pub(crate) fn as_text(source: &Expression, value: Value) -> Result<String, String> {
     match value {
         found @ (Value::String(_)
         | Value::Number(_)
@@ -483,34 +493,20 @@ fn as_text(source: &Expression, value: Value) -> Result<String, String> {
     }
 }
 
-/// Evaluates a text before an instance exists. It sees only the time.
+/// Evaluates a text before an instance exists. It sees only the time. `shown` writes a value as text.
 pub(crate) fn text_over_nothing(
     model: &Model,
     limits: &Limits,
     text: &Text,
-    now: Millis,
+    time: &OnlyTime<'_>,
+    shown: fn(&Expression, Value) -> Result<String, String>,
 ) -> Result<String, String> {
     match text {
         Text::Literal(literal) => Ok(literal.clone()),
         Text::Expression(source) => {
-            let found = expr::evaluate(model.program(source), &Nothing { now }, &limits.expr);
-            as_text(source, found.map_err(|error| failed(source, &error))?)
+            let found = expr::evaluate(model.program(source), time, &limits.expr);
+            shown(source, found.map_err(|error| failed(source, &error))?)
         }
-    }
-}
-
-/// No variables, but a time.
-struct Nothing {
-    now: Millis,
-}
-
-impl expr::Scope for Nothing {
-    fn get(&self, _name: &str) -> Option<Value> {
-        None
-    }
-
-    fn now_millis(&self) -> Option<i64> {
-        i64::try_from(self.now.0).ok()
     }
 }
 

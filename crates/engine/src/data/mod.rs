@@ -1,6 +1,7 @@
 //! Variables in use: expressions, forms, declared types, and values that would be different now.
 
 pub(crate) mod evaluate;
+pub(crate) mod clock;
 pub(crate) mod dice;
 pub(crate) mod data_object;
 pub(crate) mod run_copies;

@@ -5,6 +5,7 @@ use bpmn::{CopyMoment, ElementIndex, ElementKind, Text, UserTask};
 use super::boundary_event;
 use crate::approval;
 use crate::ctx::Ctx;
+use crate::data::clock;
 use crate::data::evaluate::{self, name, names, number, optional, text};
 use crate::event::{
     IncidentCode, SkipFailed, TaskData, TaskFollowUp, TaskNamed, TaskOpened, TaskZoneUsed, VotePart,
@@ -173,7 +174,7 @@ fn moment(
     source: Option<&Text>,
 ) -> Result<Option<Schedule>, (IncidentCode, String)> {
     let failed = |message| (IncidentCode::ExpressionFailed, message);
-    let found = evaluate::text_unless_null(ctx, branch, source).map_err(failed)?;
+    let found = clock::time_unless_null(ctx, branch, source).map_err(failed)?;
     let Some(found) = found.filter(|found| !found.is_empty()) else { return Ok(None) };
     timer::read(ctx, |present| present.once(&found)).map(Some)
 }

@@ -4,6 +4,7 @@ use bpmn::{ElementKind, Trigger};
 
 use super::facts::StartTimer;
 use super::starts::problem;
+use crate::data::clock::{OnlyTime, as_time};
 use crate::data::evaluate;
 use crate::directory::Calendar;
 use crate::key::Millis;
@@ -25,12 +26,14 @@ pub fn timers_of(
     level: u32,
 ) -> Result<Vec<StartTimer>, Vec<ModelProblem>> {
     let present = Present { now, calendar, level };
+    let time = OnlyTime { now, time_zone: &calendar.time_zone };
     let (mut timers, mut problems) = (Vec::new(), Vec::new());
     for element in model.definition().elements.iter().filter(|element| element.parent.is_none()) {
         let ElementKind::StartEvent(start) = &element.kind else { continue };
         for trigger in &start.triggers {
             let Trigger::Timer(timer) = trigger else { continue };
-            let text = evaluate::text_over_nothing(model, limits, timer::source_of(timer), now);
+            let source = timer::source_of(timer);
+            let text = evaluate::text_over_nothing(model, limits, source, &time, as_time);
             match text.and_then(|text| present.first_firing(timer, &text)) {
                 Ok(schedule) => timers.push(StartTimer::of(element.id.clone(), schedule)),
                 Err(why) => problems.push(problem(element, why)),

@@ -3,6 +3,7 @@
 use bpmn::{Element, ElementKind, Text, Trigger};
 
 use super::facts::StartRow;
+use crate::data::clock::OnlyTime;
 use crate::data::evaluate;
 use crate::key::Millis;
 use crate::limits::Limits;
@@ -81,7 +82,8 @@ fn add(
 
 /// Evaluates a text without variables and time, so the result never changes for a deployed version.
 fn text(model: &Model, limits: &Limits, text: &Text) -> Result<String, String> {
-    evaluate::text_over_nothing(model, limits, text, Millis(0))
+    let time = OnlyTime { now: Millis(0), time_zone: "UTC" };
+    evaluate::text_over_nothing(model, limits, text, &time, evaluate::as_text)
 }
 
 /// A problem at an element that starts instances.

@@ -7,6 +7,7 @@ use super::{check_bytes, check_variables};
 use crate::approval;
 use crate::command::{StartInstance, Variables};
 use crate::ctx::{Ctx, Move};
+use crate::data::clock::Clock;
 use crate::data::data_object;
 use crate::data::fields::{self, calculate};
 use crate::data::node_form::{self, Demand, Sheet};
@@ -42,7 +43,7 @@ pub(crate) fn start(ctx: &mut Ctx<'_>, command: &StartInstance) -> Result<(), Re
     let mut given = completed(ctx.model, initiator.as_deref(), variables);
     // Nobody could fill in the form for an event or a call.
     if parent.is_none() && (at.is_none() || ctx.model.definition().start == Some(element)) {
-        let sheet = Sheet::of_start(ctx.model, Some(ctx.now));
+        let sheet = Sheet::of_start(ctx.model, Some(Clock::of(ctx)));
         given = node_form::handed_in(sheet.as_ref(), &given).into_owned();
         node_form::check(ctx, sheet.as_ref(), &given, Demand::Whole)?;
         fields::check_start(ctx, initiator.as_deref(), &given)?;

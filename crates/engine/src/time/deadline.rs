@@ -8,8 +8,8 @@ use bpmn::{Approval, Deadline, DeadlineAction, ElementIndex, ElementKind};
 use crate::account::words;
 use crate::approval::vote;
 use crate::ctx::{Automatism, Ctx};
-use crate::data::evaluate::{name, text};
-use crate::data::form;
+use crate::data::evaluate::name;
+use crate::data::{clock, form};
 use crate::event::{
     AssignedHow, Automatic, IncidentCode, ItemChange, ItemChanged, Purpose, TimerArmed, TimerFired,
 };
@@ -80,7 +80,7 @@ fn due(
     branch: LocalId,
     deadline: &Deadline,
 ) -> Result<Schedule, (IncidentCode, String)> {
-    let after = text(ctx, branch, &deadline.after)
+    let after = clock::time(ctx, branch, &deadline.after)
         .map_err(|message| (IncidentCode::ExpressionFailed, message))?;
     timer::read(ctx, |present| match deadline.business_time {
         true => present.once_in_business_time(&after),

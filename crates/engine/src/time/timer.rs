@@ -4,7 +4,7 @@ use bpmn::{ElementIndex, ElementKind, Text, Timer};
 
 use super::schedule::{Present, Schedule};
 use crate::ctx::Ctx;
-use crate::data::evaluate::text;
+use crate::data::clock;
 use crate::event::{IncidentCode, Purpose, TimerArmed};
 use crate::instance::TimerState;
 use crate::key::LocalId;
@@ -16,7 +16,7 @@ pub(crate) fn schedule_of(
     branch: LocalId,
     timer: &Timer,
 ) -> Result<Schedule, (IncidentCode, String)> {
-    let found = text(ctx, branch, source_of(timer))
+    let found = clock::time(ctx, branch, source_of(timer))
         .map_err(|message| (IncidentCode::ExpressionFailed, message))?;
     read(ctx, |present| present.first_firing(timer, &found))
 }

@@ -78,6 +78,10 @@ fn fires(timer: &str, zone: &str, now: &str, expected: &str) {
 fn a_time_is_in_the_zone_that_it_names_or_else_in_that_of_the_calendar() {
     for (time, hour) in [
         ("2031-03-01T09:00:00", "01:00"),
+        ("2031-03-01 09:00:00", "01:00"),
+        ("2031-03-01 09:00+01:00", "08:00"),
+        ("2031-03-02", "16:00"),
+        ("2031-03-02[Asia/Tokyo]", "15:00"),
         ("2031-03-01T09:00:00Z", "09:00"),
         ("2031-03-01T09:00:00-03:30", "12:30"),
         ("2031-03-01T09:00:00[Asia/Tokyo]", "00:00"),
@@ -109,6 +113,50 @@ fn days_of_a_duration_keep_their_hour() {
     fires("duration=PT24H", BERLIN, "2026-03-28T11:00", "2026-03-29T11:00");
     fires("duration=P1M", "UTC", NOW, "2026-02-28T10:00");
     fires("duration=P1Y2M10DT2H30M", "UTC", NOW, "2027-04-10T12:30");
+}
+
+#[test]
+fn a_duration_of_an_expression_has_days_only_if_it_is_written_with_them() {
+    for (duration, hour) in [
+        ("duration(\"PT48H\")", "11"),
+        ("duration(\"PT24H\") * 2", "11"),
+        ("date(\"2026-01-03\") - date(\"2026-01-01\")", "11"),
+        ("duration(\"P2D\")", "10"),
+        ("if true then @\"P2D\" else @\"PT1H\"", "10"),
+        ("\"P2D\"", "10"),
+    ] {
+        let (now, due) = ("2026-03-28T11:00", format!("2026-03-30T{hour}:00"));
+        fires(&format!("duration=={duration}"), BERLIN, now, &due);
+        let task = format!("start s -> a\nuser a due=={} -> e\nend e", duration.replace(' ', "~"));
+        let mut driver = Driver::new(model(&task));
+        (driver.library.directory, driver.now) = (directory(BERLIN), at(now));
+        driver.start(&[]).unwrap();
+        let task = driver.instance.task(driver.open("a").unwrap()).unwrap();
+        assert_eq!(task.items.values().next().unwrap().data.due, Some(at(&due)), "{duration}");
+    }
+    fires("duration==duration(\"PT90M0.5S\")", BERLIN, NOW, "2026-01-31T11:30:00.5Z");
+}
+
+#[test]
+fn today_is_the_day_in_the_zone_of_the_calendar() {
+    let tomorrow = "date==today() + duration(\"P1D\")";
+    fires(tomorrow, SHANGHAI, "2026-01-31T23:00", "2026-02-01T16:00");
+    fires(tomorrow, "america/new_york", "2026-02-01T01:00", "2026-02-01T05:00");
+    fires(tomorrow, "UTC", "2026-01-31T23:00", "2026-02-01T00:00");
+}
+
+#[test]
+fn a_check_of_a_form_reads_the_day_of_the_calendar() {
+    let file = r#"<extensionElements><fields xmlns="https://quorate.dev/form">
+        <field name="day" type="date" check="= date(day) = today()" message="Not today"/>
+        </fields></extensionElements>
+        start s -> a
+        user a -> e
+        end e"#;
+    let mut driver = Driver::new(model(file));
+    (driver.library.directory, driver.now) = (directory(SHANGHAI), at("2026-01-31T23:00"));
+    assert!(driver.start(&["day=\"2026-01-31\""]).is_err());
+    driver.start(&["day=\"2026-02-01\""]).unwrap();
 }
 
 #[test]

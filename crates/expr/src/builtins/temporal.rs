@@ -26,9 +26,13 @@ pub(crate) fn now(millis: Option<i64>) -> Value {
     Value::from(millis.and_then(DateTime::from_epoch_millis))
 }
 
-/// The day of the evaluation, at UTC.
-pub(crate) fn today(millis: Option<i64>) -> Value {
-    Value::from(millis.and_then(DateTime::from_epoch_millis).map(|moment| moment.date()))
+/// The day of the evaluation in the zone of this name, or else at UTC.
+pub(crate) fn today(millis: Option<i64>, zone: Option<&str>) -> Value {
+    let day = || {
+        let zone = zone.map_or(Some(Zone::UTC), Zone::named_in_any_case)?;
+        Some(DateTime::from_epoch_millis(millis?)?.seen_from(zone)?.date())
+    };
+    Value::from(day())
 }
 
 /// A whole number.

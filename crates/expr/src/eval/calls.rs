@@ -111,7 +111,9 @@ impl<'p> Evaluator<'p> {
                 _ => builtins::replace_at(&mut self.meter, arguments),
             },
             Work::Now => Ok(builtins::now(self.scope.now_millis())),
-            Work::Today => Ok(builtins::today(self.scope.now_millis())),
+            Work::Today => {
+                Ok(builtins::today(self.scope.now_millis(), self.scope.time_zone().as_deref()))
+            }
             Work::Draw(make) => {
                 self.meter.charge(DRAW_STEPS)?;
                 let lacking =

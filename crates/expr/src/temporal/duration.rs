@@ -36,6 +36,15 @@ impl DayTimeDuration {
         self.nanos
     }
 
+    /// ISO 8601 without days, such as `PT26H3M0S`.
+    pub fn in_hours(self) -> String {
+        let [days, hours, minutes, seconds, nanos] = self.parts().map(i128::unsigned_abs);
+        let sign = if self.nanos < 0 { "-" } else { "" };
+        let fraction = format!(".{nanos:09}");
+        let fraction = fraction.trim_end_matches('0').trim_end_matches('.');
+        format!("{sign}PT{}H{minutes}M{seconds}{fraction}S", days * 24 + hours)
+    }
+
     /// Days, hours, minutes, seconds and nanoseconds, all with the sign of the duration.
     pub(crate) fn parts(self) -> [i128; 5] {
         let seconds = self.nanos / NANOS_PER_SECOND;

@@ -88,6 +88,7 @@ impl Query for EvaluateDecision {
 struct Asked<'a> {
     variables: &'a Variables,
     now_millis: Option<i64>,
+    time_zone: &'a str,
 }
 
 impl Scope for Asked<'_> {
@@ -97,6 +98,10 @@ impl Scope for Asked<'_> {
 
     fn now_millis(&self) -> Option<i64> {
         self.now_millis
+    }
+
+    fn time_zone(&self) -> Option<String> {
+        Some(self.time_zone.to_owned())
     }
 
     fn draw(&self) -> Option<Vec<u64>> {
@@ -118,7 +123,9 @@ impl Reading<'_> {
         find(self.reader, &id, version)?;
         let definition = DefinitionRef { key: key_of(&id).into(), version };
         let model = self.reads.models.decision(&GroupStore(self.reader.clone()), &definition)?;
-        let asked = Asked { variables, now_millis: i64::try_from(self.reads.clock.now().0).ok() };
+        let directory = self.reader.directory().map_err(unreadable)?;
+        let now_millis = i64::try_from(self.reads.clock.now().0).ok();
+        let asked = Asked { variables, now_millis, time_zone: &directory.calendar.time_zone };
         let outcome = model.decide(&id, &asked, &expr::Limits::default());
         let outcome = outcome.map_err(|error| missing(error.to_string()))?;
         let matched = outcome

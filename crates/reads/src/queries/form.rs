@@ -171,7 +171,10 @@ impl Reading<'_> {
         let form = engine::form_of(&model, &instance, task.local(), user, decision, variables);
         let engine::Form { text, sha256 } = form.ok_or_else(missing)?;
         let tried = (variables, self.reads.clock.now());
-        let fields = engine::node_fields_with(&model, &instance, task.local(), tried);
+        let store = GroupStore(self.reader.clone());
+        let library = Deployed::new(&store, &self.reads.models);
+        let fields = engine::node_fields_with(&model, &library, &instance, task.local(), tried);
+        library.outcome()?;
         Ok(v1::GetFormReply {
             text,
             sha256,

@@ -262,6 +262,10 @@ impl Scope for Noted<'_> {
         self.seen.now_millis()
     }
 
+    fn time_zone(&self) -> Option<String> {
+        self.seen.time_zone()
+    }
+
     fn draw(&self) -> Option<Vec<u64>> {
         self.seen.draw()
     }

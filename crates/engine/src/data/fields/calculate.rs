@@ -15,8 +15,9 @@ use expr::{Fuel, Value};
 use super::types::{self, ROWS_MAX};
 use crate::command::Variables;
 use crate::ctx::Ctx;
+use crate::data::clock::Clock;
 use crate::instance::{Holder, Instance};
-use crate::key::{LocalId, Millis};
+use crate::key::LocalId;
 use crate::limits::Limits;
 use crate::model::Model;
 
@@ -26,14 +27,14 @@ pub(super) struct Evaluator<'a> {
     limits: &'a Limits,
     fuel: Fuel,
     /// Only checks know the time.
-    now: Option<Millis>,
+    now: Option<Clock<'a>>,
 }
 
 /// What an expression sees: the columns of its row, then the fields.
 struct Seen<'a> {
     values: &'a Variables,
     row: Option<(&'a FormField, &'a Value)>,
-    now: Option<Millis>,
+    now: Option<Clock<'a>>,
 }
 
 impl expr::Scope for Seen<'_> {
@@ -43,12 +44,16 @@ impl expr::Scope for Seen<'_> {
     }
 
     fn now_millis(&self) -> Option<i64> {
-        i64::try_from(self.now?.0).ok()
+        self.now?.millis()
+    }
+
+    fn time_zone(&self) -> Option<String> {
+        self.now.map(Clock::time_zone)
     }
 }
 
 impl<'a> Evaluator<'a> {
-    pub(super) fn new(model: &'a Model, limits: &'a Limits, now: Option<Millis>) -> Self {
+    pub(super) fn new(model: &'a Model, limits: &'a Limits, now: Option<Clock<'a>>) -> Self {
         Self { model, limits, fuel: Fuel::new(&limits.decision), now }
     }
 

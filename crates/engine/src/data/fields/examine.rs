@@ -13,6 +13,7 @@ use super::calculate::{Calculated, Evaluator, absent, calculate, values_of, with
 use super::columns::path;
 use super::types::{self, is_empty, items, member};
 use crate::command::Variables;
+use crate::data::clock::Clock;
 use crate::data::evaluate::INITIATOR;
 use crate::directory::Directory;
 use crate::key::Millis;
@@ -118,7 +119,8 @@ impl Examiner<'_> {
             findings.results(sent, &new, &absent);
         }
         new.insert(INITIATOR.into(), self.initiator.map_or(Value::Null, Value::from));
-        let checks = Evaluator::new(model, self.limits, Some(self.now));
+        let clock = Clock { now: self.now, library: self.library };
+        let checks = Evaluator::new(model, self.limits, Some(clock));
         let directory = self.library.directory();
         let change = Change { old: &old, new: &new, was_absent, directory, checks };
         let appearing = (0..fields.len()).filter(|at| !absent.contains(at));

@@ -14,6 +14,7 @@ use super::types::{items, member};
 use crate::approval::is_approval;
 use crate::command::Variables;
 use crate::ctx::Ctx;
+use crate::data::clock::Clock;
 use crate::data::evaluate::INITIATOR;
 use crate::instance::Instance;
 use crate::model::form::Slot;
@@ -47,7 +48,7 @@ pub(crate) fn failed_put_off(ctx: &Ctx<'_>, variables: &Variables) -> Vec<FieldP
     let mut values = values_of(model, &[variables, &state.region(Instance::ROOT_REGION).variables]);
     let absent = calculate(model, ctx.limits, &mut values).absent;
     values.insert(INITIATOR.into(), state.initiator().map_or(Value::Null, Value::from));
-    let checks = Evaluator::new(model, ctx.limits, Some(ctx.now));
+    let checks = Evaluator::new(model, ctx.limits, Some(Clock::of(ctx)));
     let failed = |&(at, column): &Slot| {
         let field = &model.definition().form[at];
         let value = &values[field.name.as_str()];

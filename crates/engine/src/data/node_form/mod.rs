@@ -18,11 +18,12 @@ pub(crate) use self::examine::Demand;
 pub(crate) use self::paths::{root_of, value_at};
 pub(crate) use self::sheet::{Sheet, VALUE, first_hidden};
 pub use self::show::{ShownField, fields_of_nodes, node_fields_with};
+use super::clock::Clock;
 use super::fields::{FieldProblem, columns};
 use super::form::fields_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
-use crate::key::{LocalId, Millis};
+use crate::key::LocalId;
 use crate::model::Model;
 use crate::rejection::Rejection;
 
@@ -32,7 +33,7 @@ impl<'m> Sheet<'m> {
         model: &'m Model,
         element: ElementIndex,
         held: impl FnOnce() -> Variables,
-        now: Option<Millis>,
+        now: Option<Clock<'m>>,
     ) -> Option<Self> {
         let fields = Some(model.node_form(element)).filter(|it| !it.is_empty())?;
         let (rights, mut seen) = (fields_of(model, element), held());
@@ -41,14 +42,19 @@ impl<'m> Sheet<'m> {
     }
 
     /// The form of a start. None if the start event has none.
-    pub(crate) fn of_start(model: &'m Model, now: Option<Millis>) -> Option<Self> {
+    pub(crate) fn of_start(model: &'m Model, now: Option<Clock<'m>>) -> Option<Self> {
         let fields = Some(model.start_form()).filter(|it| !it.is_empty())?;
         Some(Self::new(model, (fields, &Approval::PLAIN.fields), None, now))
     }
 
     /// The same as [`Sheet::of_task`] within a step.
     pub(crate) fn at(ctx: &Ctx<'m>, branch: LocalId, element: ElementIndex) -> Option<Self> {
-        Self::of_task(ctx.model, element, || ctx.state().variables_seen(branch), Some(ctx.now))
+        Self::of_task(
+            ctx.model,
+            element,
+            || ctx.state().variables_seen(branch),
+            Some(Clock::of(ctx)),
+        )
     }
 }
 

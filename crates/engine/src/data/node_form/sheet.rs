@@ -8,8 +8,8 @@ use expr::{Fuel, Program, Value};
 
 use super::paths::{root_of, value_at};
 use crate::command::Variables;
+use crate::data::clock::Clock;
 use crate::data::fields::types::{ROWS_MAX, items, member};
-use crate::key::Millis;
 use crate::limits::Limits;
 use crate::model::Model;
 
@@ -26,7 +26,7 @@ pub(crate) struct Sheet<'m> {
     /// What the holder sees before the request, as an object.
     pub(super) held: Value,
     pub(super) is_start: bool,
-    now: Option<Millis>,
+    now: Option<Clock<'m>>,
     limits: Limits,
     fuel: Fuel,
     /// Set once something was not worked out, because of a limit.
@@ -60,7 +60,7 @@ struct Seen<'a> {
     values: &'a Value,
     place: &'a Place<'a>,
     judged: &'a Value,
-    now: Option<Millis>,
+    now: Option<Clock<'a>>,
 }
 
 impl expr::Scope for Seen<'_> {
@@ -84,7 +84,11 @@ impl expr::Scope for Seen<'_> {
     }
 
     fn now_millis(&self) -> Option<i64> {
-        i64::try_from(self.now?.0).ok()
+        self.now?.millis()
+    }
+
+    fn time_zone(&self) -> Option<String> {
+        self.now.map(Clock::time_zone)
     }
 }
 
@@ -94,7 +98,7 @@ impl<'m> Sheet<'m> {
         model: &'m Model,
         (fields, rights): (&'m [NodeField], &'m Fields),
         seen: Option<Variables>,
-        now: Option<Millis>,
+        now: Option<Clock<'m>>,
     ) -> Self {
         let (limits, is_start) = (Limits::default(), seen.is_none());
         let (held, fuel) =

@@ -10,8 +10,10 @@ use super::enter::default_of;
 use super::sheet::{Place, Sheet, text_of};
 use crate::approval::verdict;
 use crate::command::Variables;
+use crate::data::clock::Clock;
 use crate::instance::Instance;
 use crate::key::{LocalId, Millis};
+use crate::library::Library;
 use crate::model::Model;
 
 /// A field of the form of a node.
@@ -149,6 +151,7 @@ pub fn fields_of_nodes(model: &Model) -> Vec<ShownField> {
 #[must_use]
 pub fn node_fields_with(
     model: &Model,
+    library: &dyn Library,
     instance: &Instance,
     item: LocalId,
     (variables, now): (&Variables, Millis),
@@ -156,8 +159,8 @@ pub fn node_fields_with(
     let Some(task) = instance.item(item).and_then(|it| instance.activity(it.0)) else {
         return Vec::new();
     };
-    let sheet =
-        Sheet::of_task(model, task.element, || instance.variables_seen(task.branch), Some(now));
+    let clock = Some(Clock { now, library });
+    let sheet = Sheet::of_task(model, task.element, || instance.variables_seen(task.branch), clock);
     let mut fields = sheet.map_or_else(Vec::new, |it| it.shown(&it.handed_in(variables)));
     // No default speaks for the person in the variable that stands for their decision.
     let bound = verdict::variable(model.definition().element(task.element), crate::APPROVE);

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::record::Record;
 use super::{Walk, Way, WayStop};
 use crate::command::{Command, DefinitionRef, StartInstance, TaskRef, Variables};
+use crate::data::clock::Clock;
 use crate::data::fields::calculate::{absent, add_calculated};
 use crate::data::fields::examine::{Examined, Examiner, Occasion};
 use crate::data::form::fields_of;
@@ -63,7 +64,7 @@ impl<'a> Walk<'a> {
         let (occasion, is_secret) = (Occasion::Start, &|_: &str| false);
         let examiner = Examiner { model, library, limits, now, initiator, occasion, is_secret };
         let given = start::completed(model, initiator, &tried.variables);
-        let sheet = Sheet::of_start(model, Some(now));
+        let sheet = Sheet::of_start(model, Some(Clock { now, library }));
         let given = node_form::handed_in(sheet.as_ref(), &given);
         let Examined { mut problems, mut sound } = examiner.examine(&Variables::new(), &given);
         let of_node = sheet.as_ref().map_or_else(Vec::new, |it| it.problems(&given, Demand::Whole));
@@ -136,7 +137,8 @@ impl<'a> Walk<'a> {
         let mut examined = examiner.examine_at(rights, &held, variables);
         // The form of a node may read any variable, so it says nothing to somebody who does not see them all.
         let mut names = held.keys().map(|it| &**it).chain(node_form::named_by_rights(model));
-        let sheet = Sheet::of_task(model, activity.element, || held.clone(), Some(now));
+        let clock = Some(Clock { now, library });
+        let sheet = Sheet::of_task(model, activity.element, || held.clone(), clock);
         if let Some(sheet) = sheet.filter(|_| !names.any(is_secret)) {
             let of_node = sheet.problems(&sheet.handed_in(&examined.sound), Demand::Changes);
             node_form::leave_out(&mut examined.sound, &of_node);
