@@ -205,7 +205,10 @@ impl Directory {
     }
 
     /// A department and those that it is part of, nearest first.
-    pub(crate) fn upward<'a>(&'a self, department: &str) -> impl Iterator<Item = &'a Department> + use<'a> {
+    pub(crate) fn upward<'a>(
+        &'a self,
+        department: &str,
+    ) -> impl Iterator<Item = &'a Department> + use<'a> {
         let first = self.departments.get(department);
         let above = |it: &&'a Department| self.departments.get(it.parent.as_deref()?);
         std::iter::successors(first, above).take(LEVELS_MAX)

@@ -2,7 +2,8 @@
 //!
 //! Before an element evaluates the expressions of one of its stages, it tries them. If that needs a call, a
 //! job opens, and its answer starts the stage again. So only calls that count are made, in their order.
-//! Answers hold for one move, and no variable can take their place.
+//! Answers hold for one move, and no variable can take their place. An answer for values that have changed
+//! meanwhile is dropped.
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -18,7 +19,7 @@ use crate::ctx::{Ctx, Move};
 use crate::data::evaluate;
 use crate::event::{IncidentCode, LocalsSet};
 use crate::flow::route;
-use crate::instance::Stage;
+use crate::instance::{DECISION, Holder, Stage};
 use crate::key::LocalId;
 use crate::model::beans::JOB_PREFIX;
 use crate::operation::job::RESULT;
@@ -176,8 +177,14 @@ fn keep(ctx: &mut Ctx<'_>, branch: LocalId, answers: Variables) {
 
 /// Shows the worker the numbers of the runs. Runs that only wait for such an answer count as completed.
 fn tell_counters(ctx: &mut Ctx<'_>, run: LocalId) {
+    if let Some(variables) = counters(ctx, run) {
+        ctx.emit(LocalsSet { branch: run, variables });
+    }
+}
+
+fn counters(ctx: &Ctx<'_>, run: LocalId) -> Option<Variables> {
     let state = ctx.state();
-    let Some((activity, _)) = repetition::loop_of(state, run) else { return };
+    let (activity, _) = repetition::loop_of(state, run)?;
     let is_ending = |branch: &&LocalId| {
         let crate::instance::Place::Activity(open) = state.branch(**branch).at else {
             return false;
@@ -186,16 +193,40 @@ fn tell_counters(ctx: &mut Ctx<'_>, run: LocalId) {
     };
     let ending = state.region(state.branch(run).region).branches.iter().filter(is_ending);
     let done = repetition::state_of(state, activity).map_or(0, |it| it.done);
-    let counters = repetition::counters(state, activity, ending.fold(done + 1, |sum, _| sum + 1));
-    ctx.emit(LocalsSet { branch: run, variables: counters.named() });
+    Some(repetition::counters(state, activity, ending.fold(done + 1, |sum, _| sum + 1)).named())
 }
 
-/// The job of a call is completed. Its `result` is the answer, and its other variables are set, as Java
+/// True if the worker was told of more completed runs than there are now, as after a retract.
+fn has_lost_run(ctx: &Ctx<'_>, run: LocalId) -> bool {
+    const COMPLETED: &str = "nrOfCompletedInstances";
+    let now = counters(ctx, run).and_then(|mut it| it.remove(COMPLETED));
+    let told = ctx.state().branch(run).locals.get(COMPLETED);
+    matches!((told, &now), (Some(Value::Number(told)), Some(Value::Number(now))) if told > now)
+}
+
+/// True if a variable that the answer to these calls may rest on has changed after a revision. A worker gets
+/// all variables, so in a process with guards each of them counts.
+pub(crate) fn is_outdated(ctx: &Ctx<'_>, branch: LocalId, since: u64, calls: &[&str]) -> bool {
+    let state = ctx.state();
+    let is_named = |name: &str| {
+        let mut words =
+            calls.iter().flat_map(|it| it.split(|c: char| !c.is_alphanumeric() && c != '_'));
+        words.any(|word| word == name || word == "execution")
+    };
+    state.variables_seen(branch).keys().any(|name| {
+        state.changed_at(name) > since
+            && &**name != DECISION
+            && !matches!(state.holder_of(branch, name), Some(Holder::Branch(_)))
+            && (!ctx.model.guarded().is_empty() || is_named(name))
+    })
+}
+
+/// The job of a call, which opened at the revision `since`, is completed. Its `result` is the answer, and its other variables are set, as Java
 /// code could have done.
 pub(crate) fn answered(
     ctx: &mut Ctx<'_>,
     (branch, element, place): (LocalId, ElementIndex, Place),
-    job_type: &str,
+    (job_type, since): (&str, u64),
     mut variables: Variables,
 ) {
     let call = job_type.strip_prefix(JOB_PREFIX).unwrap_or(job_type);
@@ -206,12 +237,20 @@ pub(crate) fn answered(
         );
         return ctx.stop(branch, element, place.stage(), IncidentCode::ExpressionFailed, message);
     };
-    ctx.set_variables(branch, &variables);
-    ctx.answers.known = match ctx.state().branch(branch).locals.get(KEPT) {
+    let mut known = match ctx.state().branch(branch).locals.get(KEPT) {
         Some(Value::Context(kept)) => kept.as_ref().clone(),
         _ => Variables::new(),
     };
-    ctx.answers.known.insert(call.into(), answer);
+    known.insert(call.into(), answer);
+    let calls: Vec<&str> = known.keys().map(|it| &**it).collect();
+    if is_outdated(ctx, branch, since, &calls)
+        || (matches!(place, Place::EndOfRun { .. }) && has_lost_run(ctx, branch))
+    {
+        known.clear();
+    } else {
+        ctx.set_variables(branch, &variables);
+    }
+    ctx.answers.known = known;
     ctx.push(match place {
         Place::Entry => Move::Begin { branch, element },
         Place::Work => Move::Work { branch, element },

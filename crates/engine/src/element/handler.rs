@@ -61,11 +61,21 @@ pub(crate) fn next(
 
 /// The job of a handler is done. The next handler follows, or the next stage.
 pub(crate) fn done(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, handler: u32) {
+    go_on(ctx, (branch, element), handler, 1);
+}
+
+/// Runs a handler once more, because its answer is outdated.
+pub(crate) fn again(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, handler: u32) {
+    go_on(ctx, (branch, element), handler, 0);
+}
+
+/// Goes on so many places behind a handler.
+fn go_on(ctx: &mut Ctx<'_>, (branch, element): (LocalId, ElementIndex), handler: u32, by: usize) {
     let handlers = &ctx.element(element).extras().handlers;
     let Some(this) = handlers.get(handler as usize) else { return };
     let phase = Phase::of(this.moment);
     let place = in_order(ctx, element, phase).into_iter().position(|it| it == handler as usize);
-    next(ctx, branch, element, phase, place.map_or(usize::MAX, |place| place + 1));
+    next(ctx, branch, element, phase, place.map_or(usize::MAX, |place| place + by));
 }
 
 /// True if an element has handlers that run in a phase.

@@ -51,7 +51,7 @@ pub(crate) fn complete(
     check_attempt(job, attempt)?;
     let (handler, job_type) = (job.handler, job.job_type.clone());
     let activity = ctx.state().activity(id).ok_or(Rejection::JobNotOpen(id))?;
-    let (branch, element) = (activity.branch, activity.element);
+    let (branch, element, since) = (activity.branch, activity.element, activity.revision);
     let mut variables = renamed(ctx, element, handler, variables);
     check_variables(ctx, ctx.place_of_results(branch, element), &variables)?;
     let named = people::listener::take(ctx, branch, element, handler, &mut variables)?;
@@ -62,7 +62,14 @@ pub(crate) fn complete(
     ctx.emit(JobCompleted { job: id, at: ctx.now });
     region::close_attached(ctx, id);
     if let Some(place) = beans::Place::of(handler) {
-        beans::answered(ctx, (branch, element, place), &job_type, variables);
+        beans::answered(ctx, (branch, element, place), (&job_type, since), variables);
+        return Ok(());
+    }
+    if !named.is_empty()
+        && beans::is_outdated(ctx, branch, since, &[])
+        && let Some(handler) = handler
+    {
+        handler::again(ctx, branch, element, handler);
         return Ok(());
     }
     people::listener::keep(ctx, branch, named);
