@@ -61,6 +61,17 @@ impl<'a> Rows<'a> {
         self.change(key.into(), None);
     }
 
+    /// Removes a row that is seldom there. A missing row gets no tombstone, but counts for the checksum alike.
+    pub(crate) fn delete_rare(&mut self, key: impl Into<Vec<u8>>) -> Result<()> {
+        let key = key.into();
+        if self.get(&key)?.is_some() {
+            self.change(key, None);
+        } else {
+            self.sum = self.sum.wrapping_add(checksum::of_row(&key, None));
+        }
+        Ok(())
+    }
+
     fn change(&mut self, key: Vec<u8>, value: Option<Vec<u8>>) {
         self.sum = self.sum.wrapping_add(checksum::of_row(&key, value.as_deref()));
         self.changes.insert(key, value);

@@ -155,7 +155,7 @@ fn apply_directory(
     if change.revision != revision + 1 {
         return Ok(Applied::Stale { revision });
     }
-    directory::put(db, partition, change);
+    directory::put(db, partition, change)?;
     if partition == DEPLOYING_PARTITION {
         directory::put_undistributed(db, partition, change);
     }

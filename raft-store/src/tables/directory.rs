@@ -47,17 +47,15 @@ fn rows<T: DeserializeOwned>(
     let mut options = ReadOptions::default();
     options.set_iterate_lower_bound(prefix.bytes());
     options.set_iterate_upper_bound(keys::after_prefix(prefix.bytes()));
-    let mut found = BTreeMap::new();
-    for row in moment.iterator_opt(IteratorMode::Start, options) {
-        let (_, value) = row?;
-        let (id, row): (String, T) = codec::decode(&value)?;
-        found.insert(id, row);
-    }
-    Ok(found)
+    // The rows are read once for each revision, so they need no room in the cache.
+    options.fill_cache(false);
+    // A map that is built at once has full nodes, and takes little more than half the memory.
+    let all = moment.iterator_opt(IteratorMode::Start, options);
+    all.map(|row| Ok(codec::decode::<(String, T)>(&row?.1)?)).collect()
 }
 
 /// Writes a change.
-pub(crate) fn put(db: &mut Rows<'_>, partition: Partition, change: &DirectoryChange) {
+pub(crate) fn put(db: &mut Rows<'_>, partition: Partition, change: &DirectoryChange) -> Result<()> {
     let person = |id: &str| RowKey::new(partition, table::PERSON).text(id);
     let department = |id: &str| RowKey::new(partition, table::DEPARTMENT).text(id);
     let removed = |id: &str| RowKey::new(partition, table::PERSON_REMOVED).text(id);
@@ -73,7 +71,7 @@ pub(crate) fn put(db: &mut Rows<'_>, partition: Partition, change: &DirectoryCha
     }
     for row in &change.people {
         db.put(person(&row.0), codec::encode(row));
-        db.delete(removed(&row.0));
+        db.delete_rare(removed(&row.0))?;
     }
     for row in &change.departments {
         db.put(department(&row.0), codec::encode(row));
@@ -85,6 +83,7 @@ pub(crate) fn put(db: &mut Rows<'_>, partition: Partition, change: &DirectoryCha
         db.put(RowKey::new(partition, table::CALENDAR), codec::encode(calendar));
     }
     db.put(RowKey::new(partition, table::DIRECTORY), codec::encode(&change.revision));
+    Ok(())
 }
 
 /// Notes that the other partitions may not have this change yet.
