@@ -82,7 +82,8 @@ async fn a_refusal_tells_errors_from_notices() {
     let failure = partition.ask(Ask::Deploy { resources, dry_run: false }).await.unwrap_err();
     let Failure::DefinitionInvalid { findings } = failure else { panic!("{failure:?}") };
     let found: Vec<_> = findings.iter().map(|it| (it.rule.as_str(), it.is_notice)).collect();
-    assert_eq!(found, [("extension-not-executed", true), ("due-date-invalid", false)]);
+    let notices = [("people-not-read", true), ("extension-not-executed", true)];
+    assert_eq!(found, [&notices[..], &[("due-date-invalid", false)]].concat());
 }
 
 #[tokio::test(start_paused = true)]

@@ -95,7 +95,7 @@ async fn rest_and_the_gateway_are_turned_away_too_and_slow_bodies_keep_no_permit
     let (mut open, head) = (Vec::new(), "Content-Type: application/json\r\nContent-Length: 9");
     for _ in 0..8 {
         let mut stream = TcpStream::connect(cluster.endpoint(1)).await.unwrap();
-        let request = format!("POST /v1/instances HTTP/1.1\r\nHost: here\r\n{head}\r\n\r\n");
+        let request = format!("POST /v1/instances HTTP/1.1\r\nHost: localhost\r\n{head}\r\n\r\n");
         stream.write_all(request.as_bytes()).await.unwrap();
         open.push(stream);
     }

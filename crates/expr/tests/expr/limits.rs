@@ -101,7 +101,8 @@ fn the_deepest_expression_evaluates_on_a_small_stack() {
             ("if true then ", " else 1"),
             ("for i in 1..1 return ", ""),
         ] {
-            let source = format!("{}1{}", open.repeat(120), close.repeat(120));
+            let inmost = if open == "not(" { "true" } else { "1" };
+            let source = format!("{}{inmost}{}", open.repeat(120), close.repeat(120));
             if let Ok(program) = parse(Language::Feel, &source, &limits) {
                 let result = evaluate(&program, &(), &limits);
                 let too_deep = result.err().map(|error| error.kind);

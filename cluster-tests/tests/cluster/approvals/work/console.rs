@@ -291,5 +291,5 @@ fn a_check_of_a_file_finds_everything_at_once() {
         elements
     };
     assert_eq!(faulty("1"), ["call", "m", "slip", "slip", "sum"]);
-    assert_eq!(faulty("many"), ["call", "m", "m", "slip", "sum"]);
+    assert_eq!(faulty("many"), ["call", "m", "m", "slip", "slip", "sum"]);
 }
