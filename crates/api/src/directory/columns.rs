@@ -56,7 +56,7 @@ pub(super) const COLUMNS: [(Column, &str, &str); 24] = [
     (Column::DepartmentId, "department id", "deptid departmentcode deptcode 部门id 部门编号 部门编码 部门代码"),
     (Column::Leader, "leader", "manager linemanager supervisor reportsto leadername managername \
         manageremail 上级 上級 直属上级 直接上级 上级领导 直属领导 领导 主管 直属主管 汇报对象 上级姓名"),
-    (Column::LeaderId, "leader id", "managerid supervisorid 上级id 上级工号 上级账号 直属上级工号  主管工号 负责人工号"),
+    (Column::LeaderId, "leader id", "managerid supervisorid 上级id 上级工号 上级账号 直属上级工号 主管工号 负责人工号"),
     (Column::Title, "title", "jobtitle position 职位 職位 职务 头衔 職稱"),
     (Column::Mail, "mail", "email emailaddress mailaddress workemail 邮箱 郵箱 邮件 电子邮箱 电子邮件 邮箱地址 工作邮箱 企业邮箱"),
     (Column::Dingtalk, "dingtalk", "dingtalkid 钉钉 钉钉id 钉钉账号"),
@@ -229,7 +229,22 @@ impl Header {
             found.into_iter().for_each(|(column, place, _)| header.places[place] = Some(column));
         }
         header.note_the_rest(row)?;
+        header.check_leader_ids(row)?;
         Ok(header)
+    }
+
+    /// An employee number that is looked up among other ids could find the wrong manager.
+    fn check_leader_ids(&self, row: Row<'_>) -> Result<(), String> {
+        let numbers = || row.cells().filter(|it| it.text.contains("工号"));
+        let leaders = numbers().find(|it| self.places[it.column] == Some(Column::LeaderId));
+        let unread = numbers().find(|it| self.passed_over.iter().any(|over| over.0 == it.column));
+        let (Some(leaders), Some(unread)) = (leaders, unread) else { return Ok(()) };
+        Err(format!(
+            "{} names managers by {}, but the ids are read from another column; \
+             delete that column, or name managers by it",
+            shown(leaders.text),
+            shown(unread.text)
+        ))
     }
 
     fn note_the_rest(&mut self, row: Row<'_>) -> Result<(), String> {

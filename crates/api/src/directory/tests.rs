@@ -211,6 +211,7 @@ fn what_is_ambiguous_or_lossy_is_refused_with_row_and_cause() {
             ("id,name\na,A\nExported by HR,", "3: `Exported by HR` looks like a remark"),
             ("id,name\na,A\nname,id", "3: another table begins here"),
             ("id,status\na,1", "2: status is `1`"),
+            ("账号,工号,上级工号\n2,1,\n1,2,1", "1: `上级工号` names managers by `工号`"),
             ("id,离职日期\na,\nb,2020-01-31", "3: the column `离职日期` is filled"),
             ("id,Contract Status\na,ended", "2: the column `Contract Status` is filled"),
             ("id,department\na,I/O Team", "2: department `I/O Team` may be a name or a path"),
