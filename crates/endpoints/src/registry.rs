@@ -151,9 +151,7 @@ impl Connections {
                 "{name} is a broker, which can't answer a pre-event"
             )));
         }
-        if !endpoint.checked.config.same_body {
-            event.add_attempt_to_data();
-        }
+        event.add_attempt_to_data(endpoint.checked.config.same_body);
         endpoint.gate.pass(patience, endpoint.protocol.send(&event)).await
     }
 

@@ -1,4 +1,5 @@
-//! Reads the header `Retry-After` (RFC 9110, 10.2.3): seconds, or a date.
+//! Reads the header `Retry-After` (RFC 9110, 10.2.3): seconds, or a date. gRPC and Feishu have
+//! headers of their own for it.
 
 use hyper::HeaderMap;
 use hyper::header::{DATE, RETRY_AFTER};
@@ -7,21 +8,33 @@ use jiff::fmt::rfc2822::DateTimeParser;
 
 /// The milliseconds for which an answer asks its caller to wait. 0 if it does not, or not readably.
 pub(crate) fn asked_ms(headers: &HeaderMap) -> u64 {
-    let text = |name| Some(headers.get(name)?.to_str().ok()?.trim());
+    let text = |name: &str| Some(headers.get(name)?.to_str().ok()?.trim());
     let date = |text| DateTimeParser::new().parse_timestamp(text).ok();
-    let Some(asked) = text(RETRY_AFTER) else { return 0 };
+    let pushback_ms = text("grpc-retry-pushback-ms").and_then(|it| it.parse().ok());
+    let Some(asked) = text(RETRY_AFTER.as_str()).or_else(|| text("x-ogw-ratelimit-reset")) else {
+        return pushback_ms.unwrap_or(0);
+    };
     if let Ok(seconds) = asked.parse::<f64>() {
         // The cast saturates, and makes 0 of what is negative.
         return (seconds * 1_000.0).ceil() as u64;
     }
     // The clock of the receiver may differ from ours, so its own date counts if it sends one.
-    let now = text(DATE).and_then(date).unwrap_or_else(Timestamp::now);
+    let now = text(DATE.as_str()).and_then(date).unwrap_or_else(Timestamp::now);
     date(asked).and_then(|it| it.duration_since(now).as_millis().try_into().ok()).unwrap_or(0)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn grpc_and_feishu_have_their_own_headers() {
+        for (name, asked) in [("grpc-retry-pushback-ms", "3000"), ("x-ogw-ratelimit-reset", "3")] {
+            let mut headers = HeaderMap::new();
+            headers.insert(name, asked.parse().unwrap());
+            assert_eq!(asked_ms(&headers), 3_000, "{name}");
+        }
+    }
 
     #[test]
     fn it_is_seconds_or_a_date_on_the_clock_of_the_receiver() {

@@ -27,6 +27,9 @@ const STREAM_JOBS: usize = 32;
 /// The shortest and the longest pause before a full stream looks at its jobs.
 const LOOKS: [Duration; 2] = [Duration::from_millis(5), Duration::from_millis(500)];
 
+/// The listener event `UNSPECIFIED`. A client reads a missing one as `ASSIGNING`.
+const NO_LISTENER_EVENT: i32 = 6;
+
 /// Leased jobs on their way. Those that are dropped before the connection takes them are given back.
 struct Unsent {
     engine: Engine,
@@ -185,6 +188,7 @@ fn job(engine: &Engine, it: v1::Job) -> wire::Job {
         deadline_ms: it.deadline_ms,
         variables: it.variables_json,
         tenant: engine.tenant().into(),
+        listener_event: NO_LISTENER_EVENT,
     }
 }
 
@@ -195,6 +199,7 @@ pub(crate) async fn complete(engine: Engine, asked: wire::Completion) -> Answere
             "the result of a job can't correct a task or activate elements",
         ));
     }
+    check_not_failed(&engine, job_key).await?;
     let mut variables_json = variables(asked.variables);
     if verdict.denied {
         let found =
@@ -217,6 +222,21 @@ pub(crate) async fn complete(engine: Engine, asked: wire::Completion) -> Answere
         })
         .await?;
     Ok(wire::Nothing {})
+}
+
+/// Zeebe takes no result for a job that has used up its attempts, though the operation of the API does.
+async fn check_not_failed(engine: &Engine, job_key: i64) -> Answered<()> {
+    let filter = Some(v1::Filter { key: Some(job_key), ..Default::default() });
+    match engine.call(v1::ListJobsRequest { filter, ..Default::default() }).await {
+        Ok(reply) if reply.jobs.iter().any(|it| it.state == "failed") => {
+            Err(Status::failed_precondition(format!(
+                "the job {job_key} has failed; update its retries and resolve its incident first"
+            )))
+        }
+        Err(status) if is_passing(&status) => Err(status),
+        // The completion says best what else is wrong.
+        _ => Ok(()),
+    }
 }
 
 pub(crate) async fn fail(engine: Engine, asked: wire::Failure) -> Answered<wire::Nothing> {

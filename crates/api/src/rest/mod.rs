@@ -228,7 +228,13 @@ pub(crate) async fn fallback(request: Request) -> Response {
         let error = ApiError::new(ROUTE_NOT_FOUND, format!("there is no method {path}"));
         return Status::from(error).into_http::<Body>();
     }
-    let message = format!("there is no path {path}; see /v1/openapi.json");
+    let hint = match path.starts_with("/v2/") {
+        true => {
+            "clients of Camunda must use gRPC on this port, in Java with preferRestOverGrpc(false)"
+        }
+        false => "see /v1/openapi.json",
+    };
+    let message = format!("there is no path {path}; {hint}");
     problem(&ApiError::new(ROUTE_NOT_FOUND, message).into(), path)
 }
 

@@ -419,3 +419,10 @@ async fn s0_32_a_feed_gives_the_facts_of_an_instance_in_order() {
     assert_eq!(entries[0]["position"]["index"].to_string(), "7");
     assert_eq!((page["next_after"].to_string().as_str(), &page["truncated"]), ("7", &false.into()));
 }
+
+#[tokio::test]
+async fn a_rest_client_of_camunda_is_sent_to_grpc() {
+    let (status, body) = call(api(true), "GET", "/v2/topology", None).await;
+    assert_eq!(status, 404);
+    assert!(body.to_string().contains("preferRestOverGrpc(false)"), "{body}");
+}

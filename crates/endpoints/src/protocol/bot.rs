@@ -74,12 +74,39 @@ impl Bot {
             return Ok(answer);
         }
         let message = format!("the bot did not take it: {} {answer}", head.status);
-        Err(CallFailed::once(message).with_wait_of(&head.headers))
+        let mut failed = CallFailed::once(message).with_wait_of(&head.headers);
+        if failed.retry_after_ms == 0 {
+            failed.retry_after_ms = ban_ms(head.status.as_u16(), &said);
+        }
+        Err(failed)
     }
 }
 
 impl Protocol for Bot {
     fn send<'a>(&'a self, event: &'a CloudEvent) -> BoxFuture<'a, Result<String, CallFailed>> {
         Box::pin(self.post(event))
+    }
+}
+
+/// How long a chat takes nothing after this answer. None of them says so in its body.
+fn ban_ms(status: u16, said: &Value) -> u64 {
+    match (status, said["errcode"].as_u64().or(said["code"].as_u64())) {
+        // DingTalk shuts out a bot that is too fast for ten minutes.
+        (_, Some(130_101 | 410_100)) => 600_000,
+        // WeCom and Feishu count by the minute.
+        (429, _) | (_, Some(45_009 | 11_232)) => 60_000,
+        _ => 0,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_bot_that_was_too_fast_waits_as_long_as_its_chat_counts() {
+        let codes = [("errcode", 130_101), ("errcode", 45_009), ("code", 11_232), ("code", 19_021)];
+        let waits = codes.map(|(name, code)| ban_ms(200, &json!({name: code})));
+        assert_eq!(waits, [600_000, 60_000, 60_000, 0]);
     }
 }

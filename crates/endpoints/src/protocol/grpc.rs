@@ -25,7 +25,7 @@ impl Grpc {
             time: event.time.to_string(),
             data_json: event.data.clone(),
         });
-        for (name, value) in self.0.headers(event, &event.data) {
+        for (name, value) in self.0.headers(event, &event.data, true) {
             let value =
                 value.parse().map_err(|_| CallFailed::for_good(format!("{name} is not ASCII")))?;
             request.metadata_mut().insert(name, value);

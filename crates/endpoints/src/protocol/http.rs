@@ -1,5 +1,6 @@
 //! HTTP and HTTPS: one POST for each event. Connections are kept, and no redirect is followed.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
@@ -11,13 +12,14 @@ use hyper::{Request, Uri};
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::{self, connect::HttpConnector};
 use hyper_util::rt::{TokioExecutor, TokioTimer};
+use ring::hmac;
 use rustls::pki_types::{CertificateDer, pem::PemObject};
 use rustls::{ClientConfig, RootCertStore};
 use tonic::body::Body;
 
 use super::Protocol;
 use crate::config::{Checked, Kind};
-use crate::event::{CloudEvent, Headers, STRUCTURED};
+use crate::event::{CloudEvent, Headers, STRUCTURED, webhook_keys};
 use crate::gate::CallFailed;
 use crate::network::Network;
 use crate::secret::{Secret, hidden};
@@ -106,6 +108,10 @@ pub(super) struct Http {
     pub(super) uri: Uri,
     /// Scheme and credentials.
     authorization: Option<(&'static str, Secret)>,
+    /// The keys that the secret may mean.
+    keys: Vec<hmac::Key>,
+    /// True if the receiver can't read a list of signatures, as the example handlers can't.
+    takes_one_signature: AtomicBool,
 }
 
 impl Http {
@@ -128,11 +134,15 @@ impl Http {
         let authorization = to.token.clone().map(|token| ("Bearer", token)).or(password);
         let uri = format!("{}://{}", to.url.scheme(), &to.url[url::Position::BeforeHost..]);
         let uri = uri.parse().map_err(|error| format!("url is not valid: {error}"))?;
-        Ok(Self { client: client(&to.network, roots, to.kind), to, uri, authorization })
+        let keys = to.secret.as_ref().map(webhook_keys).unwrap_or_default();
+        let (client, takes_one_signature) = (client(&to.network, roots, to.kind), false.into());
+        Ok(Self { client, to, uri, authorization, keys, takes_one_signature })
     }
 
-    pub(super) fn headers(&self, event: &CloudEvent, body: &str) -> Headers {
-        let mut headers = event.headers(body, self.to.secret.as_ref());
+    /// The headers of a call, with the signature of the first key or those of all.
+    pub(super) fn headers(&self, event: &CloudEvent, body: &str, signs_once: bool) -> Headers {
+        let count = if signs_once { self.keys.len().min(1) } else { self.keys.len() };
+        let mut headers = event.headers_signed_by(body, &self.keys[..count]);
         headers.extend(
             self.authorization
                 .iter()
@@ -147,7 +157,27 @@ impl Http {
         hidden(text, sent.chain(&self.to.secret).chain(&self.to.password))
     }
 
-    async fn post(&self, event: &CloudEvent) -> Result<String, CallFailed> {
+    /// Posts an event. A receiver that refuses one form of the signatures has not acted, and gets the other.
+    async fn signed_post(&self, event: &CloudEvent) -> Result<(Parts, Option<String>), CallFailed> {
+        let signs_once = self.takes_one_signature.load(Ordering::Relaxed);
+        let is_refusal = |head: &Parts| matches!(head.status.as_u16(), 400 | 401 | 403);
+        let first = self.post_once(event, signs_once).await?;
+        if self.keys.len() < 2 || !is_refusal(&first.0) {
+            return Ok(first);
+        }
+        let second = self.post_once(event, !signs_once).await?;
+        if is_refusal(&second.0) {
+            return Ok(first);
+        }
+        self.takes_one_signature.store(!signs_once, Ordering::Relaxed);
+        Ok(second)
+    }
+
+    async fn post_once(
+        &self,
+        event: &CloudEvent,
+        signs_once: bool,
+    ) -> Result<(Parts, Option<String>), CallFailed> {
         let (media_type, body, attributes) = match self.to.config.binary {
             true => ("application/json", event.data.clone(), event.attributes()),
             false => (STRUCTURED, event.structured(), Headers::new()),
@@ -155,12 +185,15 @@ impl Http {
         let mut request = Request::post(self.uri.clone())
             .header("content-type", media_type)
             .header("accept", "application/json");
-        for (name, value) in self.headers(event, &body).into_iter().chain(attributes) {
+        for (name, value) in self.headers(event, &body, signs_once).into_iter().chain(attributes) {
             request = request.header(name, value);
         }
+        exchange(&self.client, request.body(body), self.to.config.answer_bytes_max).await
+    }
+
+    async fn post(&self, event: &CloudEvent) -> Result<String, CallFailed> {
         let bytes_max = self.to.config.answer_bytes_max;
-        let (Parts { status, headers, .. }, body) =
-            exchange(&self.client, request.body(body), bytes_max).await?;
+        let (Parts { status, headers, .. }, body) = self.signed_post(event).await?;
         let body = body.map(|body| self.hidden(body));
         if status.is_success() {
             return body.ok_or_else(|| too_large(bytes_max));
@@ -176,7 +209,11 @@ impl Http {
             )),
             502..=504 => CallFailed::down(message).with_wait_of(&headers),
             408 | 409 | 425 | 429 | 500.. => CallFailed::once(message).with_wait_of(&headers),
-            _ => CallFailed::for_good(message),
+            // With a wait, the lack of room is a passing one (RFC 9110, 15.5.14).
+            413 if headers.contains_key("retry-after") => {
+                CallFailed::once(message).with_wait_of(&headers)
+            }
+            _ => CallFailed::for_good(message).with_wait_of(&headers),
         })
     }
 }
