@@ -8,6 +8,8 @@ tests:
       - { series: 'quorate_nodes{job="quorate"}', values: 3+0x70 }
       - { series: 'quorate_nodes_reached{job="quorate"}', values: 3+0x70 }
       - { series: 'quorate_node_votes{job="quorate"}', values: 1+0x70 }
+      - { series: 'quorate_node_damaged{job="quorate"}', values: 0+0x70 }
+      - { series: 'quorate_tenants_missing{job="quorate"}', values: 0+0x70 }
       - { series: 'quorate_partition_term{job="quorate"}', values: 4+0x30 5+0x40 }
       - { series: 'quorate_partition_lag_entries{job="quorate"}', values: 20+0x70 }
       - { series: 'quorate_commit_seconds_bucket{job="quorate",le="0.1"}', values: 0+600x70 }
@@ -41,6 +43,8 @@ tests:
       - { series: 'quorate_nodes{job="quorate"}', values: 3+0x70 }
       - { series: 'quorate_nodes_reached{job="quorate"}', values: 2+0x70 }
       - { series: 'quorate_node_votes{job="quorate"}', values: 0+0x70 }
+      - { series: 'quorate_node_damaged{job="quorate"}', values: 1+0x70 }
+      - { series: 'quorate_tenants_missing{job="quorate"}', values: 1+0x70 }
       - { series: 'quorate_partition_term{job="quorate"}', values: 1+2x70 }
       - { series: 'quorate_partition_lag_entries{job="quorate"}', values: 5000+0x70 }
       - { series: 'quorate_commit_seconds_bucket{job="quorate",le="0.1"}', values: 0+0x70 }
@@ -74,6 +78,8 @@ tests:
           - { labels: '{alertname="QuorateNoLeader"}', value: 1 }
           - { labels: '{alertname="QuorateNodeUnreachable"}', value: 1 }
           - { labels: '{alertname="QuorateNodeDoesNotVote"}', value: 1 }
+          - { labels: '{alertname="QuorateNodeDamaged"}', value: 1 }
+          - { labels: '{alertname="QuorateTenantMissing"}', value: 1 }
           - { labels: '{alertname="QuorateFrequentElections"}', value: 1 }
           - { labels: '{alertname="QuorateReplicaBehind"}', value: 1 }
           - { labels: '{alertname="QuorateReplicaDiffers"}', value: 1 }

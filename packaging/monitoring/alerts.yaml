@@ -30,6 +30,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not vote"
           runbook_url: docs/operate/alerts.md#quoratenodedoesnotvote
+      - alert: QuorateNodeDamaged
+        expr: quorate_node_damaged == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "A file in the data folder of {{ $labels.instance }} is damaged"
+          runbook_url: docs/operate/alerts.md#quoratenodedamaged
+      - alert: QuorateTenantMissing
+        expr: quorate_tenants_missing > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The configuration of {{ $labels.instance }} lacks a tenant"
+          runbook_url: docs/operate/alerts.md#quoratetenantmissing
       - alert: QuorateFrequentElections
         expr: max by (job, partition) (delta(quorate_partition_term[10m])) > 5
         for: 15m

@@ -11,6 +11,7 @@ use openraft::storage::RaftLogStorage;
 use rocksdb::{DBRawIterator, ReadOptions, WriteBatch};
 
 use crate::codec;
+use crate::damage::Damage;
 use crate::error::{ReadError, Result};
 use crate::keys::{self, RowKey, table};
 use crate::level::{FIRST_LEVEL, Level};
@@ -32,7 +33,7 @@ pub const GENERATION_MAX: u64 = 100;
 const _: () = assert!(GENERATION_MAX * SKIPPED_INSTANCES < engine::Key::SEQUENCE_MAX);
 
 /// The rows of all partitions at one moment. Taking it costs nothing, and later writes don't change it.
-pub struct Frozen<'a>(rocksdb::Snapshot<'a>);
+pub struct Frozen<'a>(rocksdb::Snapshot<'a>, &'a Damage);
 
 /// Reads fail if the disk does, or if a row can't be decoded.
 impl Frozen<'_> {
@@ -54,7 +55,10 @@ impl Frozen<'_> {
     /// All rows of a partition, in pieces.
     pub fn pieces(&self, partition: Partition) -> impl Iterator<Item = io::Result<Vec<u8>>> {
         let mut rows = self.rows(&keys::group_prefix(partition));
-        std::iter::from_fn(move || next_piece(&mut rows).transpose())
+        let notice = |error: &io::Error| {
+            self.1.notice(error);
+        };
+        std::iter::from_fn(move || next_piece(&mut rows).inspect_err(notice).transpose())
     }
 
     /// The whole uploads whose content is in S3.
@@ -66,8 +70,7 @@ impl Frozen<'_> {
             found.extend(Some(upload).filter(|it| it.in_bucket && it.missing == 0));
             rows.next();
         }
-        rows.status()?;
-        Ok(found)
+        self.1.seen(rows.status()).map(|()| found)
     }
 
     fn rows<'s>(&'s self, prefix: &[u8]) -> DBRawIterator<'s> {
@@ -103,7 +106,7 @@ impl Store {
     /// The rows as they are now.
     #[must_use]
     pub fn freeze(&self) -> Frozen<'_> {
-        Frozen(self.state.shared.db.snapshot())
+        Frozen(self.state.shared.db.snapshot(), self.damage())
     }
 
     /// Writes the rows of a piece. No group of this store may run.

@@ -2,6 +2,11 @@
 
 use std::io;
 
+/// What every message says of a data folder that its node can't use.
+pub const KEEP_FOLDER: &str = "Keep this data folder, because it may have the only copy of some commands. If \
+     the other nodes are a majority and one of them is sound, move it aside and start this node with an \
+     empty one; otherwise see docs/operate/repair.md";
+
 /// Why a data folder could not be opened. The folder was not changed.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
@@ -50,7 +55,7 @@ pub enum OpenError {
     },
     /// The folder was written by a program from before the first release.
     #[error(
-        "the data folder has format {found}, this program reads formats from {oldest} on; start with an empty folder, or use the older program"
+        "the data folder has format {found}, this program reads formats from {oldest} on; use the older program, or give the node another folder"
     )]
     TooOld {
         /// Format in the folder.
@@ -69,20 +74,19 @@ pub enum OpenError {
         known: u32,
     },
     /// A replica has other rows than a majority.
-    #[error(
-        "{0}; keep this data folder for a report, and start the node with an empty one, or replace it"
-    )]
+    #[error("{0}. {KEEP_FOLDER}")]
     Differs(String),
-    /// Entries that were on disk are missing or changed. The node must not take part any more, not
-    /// even with an empty folder: it may have voted for or acknowledged what it no longer knows.
+    /// The leader lacks entries that this node has applied. They were acknowledged.
     #[error(
-        "the log is damaged: {0}; remove this node from the cluster and add a new one, with another id and an empty folder"
+        "{0}. Keep this data folder: it may have the only copy of acknowledged commands, and the other nodes have gone on without them. See docs/operate/repair.md before you start this node with another one"
     )]
+    Ahead(String),
+    /// Entries that were on disk are missing or changed. The node must not take part with this
+    /// folder: it may have voted for or acknowledged what it no longer knows.
+    #[error("the log is damaged: {0}. {KEEP_FOLDER}")]
     LogDamaged(String),
     /// Rows of the state can't be read.
-    #[error(
-        "the state is damaged: {0}; remove this node from the cluster and add a new one, with another id and an empty folder"
-    )]
+    #[error("the state is damaged: {0}. {KEEP_FOLDER}")]
     StateDamaged(String),
     /// The configuration of the store makes no sense.
     #[error("the store can't be opened: {0}")]
@@ -105,6 +109,7 @@ impl OpenError {
             Self::TooOld { .. } => "DATA_FOLDER_TOO_OLD",
             Self::ProgramTooOld { .. } => "PROGRAM_TOO_OLD",
             Self::Differs(_) => "REPLICA_DIFFERS",
+            Self::Ahead(_) => "DATA_FOLDER_AHEAD",
             Self::LogDamaged(_) => "LOG_DAMAGED",
             Self::StateDamaged(_) => "STATE_DAMAGED",
             Self::Invalid(_) => "STORE_INVALID",
@@ -144,6 +149,9 @@ pub enum ReadError {
     /// The disk failed, or rows can't be decoded.
     #[error("the state can't be read: {0}")]
     Damaged(String),
+    /// A file does not match its checksums.
+    #[error("the state is damaged on this node: {0}")]
+    Corrupt(String),
 }
 
 /// What most functions of this crate return.
@@ -151,7 +159,10 @@ pub(crate) type Result<T, E = ReadError> = std::result::Result<T, E>;
 
 impl From<rocksdb::Error> for ReadError {
     fn from(error: rocksdb::Error) -> Self {
-        Self::Damaged(error.into_string())
+        match error.kind() {
+            rocksdb::ErrorKind::Corruption => Self::Corrupt(error.into_string()),
+            _ => Self::Damaged(error.into_string()),
+        }
     }
 }
 

@@ -1,7 +1,8 @@
 //! Which cluster and node a data folder belongs to. This is checked before anything else is read.
 
+use std::fs::{self, File};
+use std::io::{self, Write as _};
 use std::path::Path;
-use std::{fs, io};
 
 use rocksdb::{DB, WriteBatch, WriteOptions};
 use serde::{Deserialize, Serialize};
@@ -16,6 +17,8 @@ pub const FORMAT_VERSION: u32 = 15;
 const FORMAT_VERSION_MIN: u32 = 15;
 /// A data folder with this file is never opened again. The file says why.
 pub(crate) const DIFFERS_FILE: &str = "replica-differs";
+/// The same for a folder that has entries which its cluster has lost.
+pub(crate) const AHEAD_FILE: &str = "ahead-of-cluster";
 
 /// Which cluster and node a data folder belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,12 +31,30 @@ pub struct Identity {
     pub partitions: u16,
 }
 
-/// Refuses a folder whose replica was found to differ.
+/// Refuses a folder whose replica was found to differ, or to have more than its leader.
 pub(crate) fn check_folder(data: &Path) -> Result<(), OpenError> {
-    match fs::read(data.join(DIFFERS_FILE)) {
-        Ok(why) => Err(OpenError::Differs(String::from_utf8_lossy(&why).trim().to_owned())),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        Err(error) => Err(error.into()),
+    let differs = read_note(data, DIFFERS_FILE)?.map(OpenError::Differs);
+    differs.or(read_note(data, AHEAD_FILE)?.map(OpenError::Ahead)).map_or(Ok(()), Err)
+}
+
+/// The text of a file that says what is wrong with a folder, if it has that file.
+pub(crate) fn read_note(data: &Path, file: &str) -> io::Result<Option<String>> {
+    match fs::read(data.join(file)) {
+        Ok(why) => Ok(Some(String::from_utf8_lossy(&why).trim().to_owned())),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
+/// Writes such a file. If that fails, the node finds the same again after its next start.
+pub(crate) fn write_note(data: &Path, file: &str, why: &str) {
+    let written = File::create(data.join(file)).and_then(|mut file| {
+        writeln!(file, "{why}")?;
+        file.sync_all()?;
+        File::open(data)?.sync_all()
+    });
+    if let Err(error) = written {
+        tracing::error!(event = "note_not_written", file, error = %error);
     }
 }
 

@@ -89,6 +89,9 @@ async fn run(raft: Raft, leader: LeaderId, mut queue: mpsc::UnboundedReceiver<Pr
             tokio::time::timeout_at(until, write(&raft, leader, Payload(bytes.into()))).await;
         let answers = match written.unwrap_or_else(|_| Err(unknown("no majority answered in time")))
         {
+            Ok((_, applied)) if applied.is_empty() => {
+                vec![Err(unknown("the state of the leader is damaged")); callers.len()]
+            }
             Ok((index, applied)) => applied.into_iter().map(|it| Ok((index, it))).collect(),
             Err(error) => vec![Err(error); callers.len()],
         };

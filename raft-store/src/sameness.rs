@@ -1,12 +1,11 @@
 //! What a data folder remembers of the comparison of its replicas with others. It does not decide who is right.
 
-use std::fs::File;
-use std::io::{self, Write};
+use std::io;
 
 use engine::Partition;
 
 use crate::error::OpenError;
-use crate::identity::DIFFERS_FILE;
+use crate::identity::{DIFFERS_FILE, write_note};
 use crate::keys;
 use crate::state::lock;
 use crate::store::Store;
@@ -14,15 +13,7 @@ use crate::store::Store;
 impl Store {
     /// Stops the node for good, because one of its replicas differs from the others.
     pub fn stop_as_different(&self, why: &str) {
-        let noted = File::create(self.folder.join(DIFFERS_FILE)).and_then(|mut file| {
-            writeln!(file, "{why}")?;
-            file.sync_all()?;
-            File::open(&self.folder)?.sync_all()
-        });
-        if let Err(error) = noted {
-            // After its next start the node finds the difference again.
-            tracing::error!(event = "difference_not_noted", error = %error);
-        }
+        write_note(&self.folder, DIFFERS_FILE, why);
         self.fatal.refuse(OpenError::Differs(why.to_owned()));
     }
 

@@ -9,6 +9,7 @@ use std::time::Instant;
 
 use engine::Partition;
 
+use crate::damage::Damage;
 use crate::error::OpenError;
 use crate::fatal::{Fatal, FatalHook};
 use crate::identity::{self, Identity};
@@ -26,7 +27,7 @@ pub struct Store {
     partitions: u16,
     pub(crate) log: Log,
     pub(crate) state: State,
-    snapshots: Arc<Snapshots>,
+    pub(crate) snapshots: Arc<Snapshots>,
     pub(crate) fatal: Arc<Fatal>,
     /// Locked while a row about another node, or about a copy, is changed.
     pub(crate) remembering: Mutex<()>,
@@ -138,12 +139,15 @@ impl Store {
     /// Receives a snapshot of one partition that another node sends.
     ///
     /// # Errors
-    /// If its file can't be created.
+    /// If its file can't be created, or the state has halted.
     ///
     /// # Panics
     /// If the cluster has no such partition.
     pub fn receive_snapshot(&self, partition: Partition) -> io::Result<SnapshotReceiver> {
         self.check(partition);
+        if self.damage().is_halted() {
+            return Err(io::Error::other("the state is damaged, and takes no snapshot"));
+        }
         SnapshotReceiver::new(self.snapshots.clone(), partition)
     }
 
@@ -170,6 +174,17 @@ impl Store {
             state_flushes: state.flushes.load(Ordering::Relaxed),
             state_last_flush: *lock(&state.last_flush),
         }
+    }
+
+    /// What is known of damaged files.
+    #[must_use]
+    pub fn damage(&self) -> &Arc<Damage> {
+        &self.state.shared.damage
+    }
+
+    /// Stops the node, because it can't go on with its damaged state.
+    pub fn stop_as_damaged(&self) {
+        self.fatal.refuse(OpenError::StateDamaged(self.damage().why()));
     }
 
     /// True once a write has failed: the node must stop.

@@ -42,8 +42,8 @@ export const BACKUP: Advice = {
     t('Stop one node. If the others are a majority, they go on.', '停止一个节点。只要其余节点过半，服务不受影响。'),
     t('Copy its whole data folder, and start it again.', '复制它的整个数据目录，再启动它。'),
     t(
-      'Use the copy only if all nodes are lost: put it back on its node, leave the other folders empty, and start every node once with `--accept-loss`. Everything after the copy is lost.',
-      '只有全部节点都丢失时才使用备份：把它放回原节点，其他节点用空目录，每个节点加`--accept-loss`启动一次。备份之后的内容都会丢失。',
+      'Use the copy only if all nodes are lost: put it back on its node, move the other folders aside and keep them, and start every node once with `--accept-loss`. Everything after the copy is lost.',
+      '只有全部节点都丢失时才使用备份：把它放回原节点，其他节点的目录移开并保留，每个节点加`--accept-loss`启动一次。备份之后的内容都会丢失。',
     ),
   ],
 };
@@ -54,8 +54,8 @@ function bringBack({ node_id: id, peer_addr: address }: Node, hasMajority: boole
     `如果磁盘已丢失，用空的数据目录、\`node.id = ${id}\`和原地址启动。不要放回旧的目录副本。`,
   );
   const lastResort = t(
-    'Only if most disks are lost for good: start a majority of the nodes once with `--accept-loss`, those with the most data. Whatever they lack is lost. Then start the others with empty folders.',
-    '只有多数磁盘永久丢失时：选数据最多的过半节点，加`--accept-loss`启动一次，它们没有的内容将丢失。再用空目录启动其余节点。',
+    'Only if most disks are lost for good: start a majority of the nodes once with `--accept-loss`, those with the most data. Whatever they lack is lost. Then move the folders of the others aside, keep them, and start those nodes.',
+    '只有多数磁盘永久丢失时：选数据最多的过半节点，加`--accept-loss`启动一次，它们没有的内容将丢失。再把其余节点的目录移开并保留，然后启动它们。',
   );
   return {
     title: t(`How to bring node ${id} back`, `如何恢复节点${id}`),

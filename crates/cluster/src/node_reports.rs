@@ -14,11 +14,10 @@ use bytes::Bytes;
 use engine::{Millis, Partition};
 use futures::future::join_all;
 use openraft::async_runtime::WatchReceiver;
-use raft_store::{LeaderId, Level, NodeId, Part, Release};
+use raft_store::{Damage, Harm, LeaderId, Level, NodeId, Part, Release};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
-use crate::codec;
 use crate::disk::{Disk, Space};
 use crate::members::Roster;
 use crate::peer::{Kind, Link, Links};
@@ -66,6 +65,20 @@ pub struct Account {
     checksums: Vec<Checksums>,
     /// True if it is ready in all its tenants.
     pub is_ready: bool,
+    /// It is sent behind the rest, whose format is frozen.
+    #[serde(skip)]
+    pub soundness: Soundness,
+}
+
+/// What a node knows of damage in its files. It is sent as JSON, so it can get more fields. A node of
+/// release 0.1.0 sends none, and counts as sound.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Soundness {
+    /// In the store of this tenant.
+    pub(crate) harm: Harm,
+    /// True if the store of any tenant is damaged.
+    pub is_damaged: bool,
 }
 
 /// Progress of a partition on a node.
@@ -90,6 +103,8 @@ pub struct Accounts {
     pub placement: Arc<Placement>,
     /// Says whether this node is ready in all its tenants. It is set when all of them run.
     pub is_ready: OnceLock<Box<dyn Fn() -> bool + Send + Sync>>,
+    /// The damage of all its tenants. It is set at the same time.
+    pub damages: OnceLock<Vec<Arc<Damage>>>,
     started_at_ms: i64,
     level_allowed: Level,
     disk: Arc<Disk>,
@@ -117,6 +132,7 @@ impl Accounts {
             clock,
             placement: Arc::default(),
             is_ready: OnceLock::new(),
+            damages: OnceLock::new(),
             level_allowed,
             disk,
             groups,
@@ -215,10 +231,28 @@ impl Accounts {
         self.reached().filter(may_lead).collect()
     }
 
+    /// True while this node gives its leaderships away, because it is drained or damaged.
+    pub(crate) fn is_drained(&self) -> bool {
+        self.placement.is_drained() || self.groups[0].harm() > Harm::Sound
+    }
+
+    /// How badly the store of this tenant is damaged on a node, as far as this one knows.
+    pub(crate) fn harm(&self, node: NodeId) -> Harm {
+        match node == self.links.members.node {
+            true => self.groups[0].harm(),
+            false => {
+                self.heard().get(&node).map(|it| it.account.soundness.harm).unwrap_or_default()
+            }
+        }
+    }
+
     /// Answers [`Kind::Account`].
     pub fn answer(&self, told: &[u8]) -> Result<Bytes, String> {
         self.memory.hear(told)?;
-        Ok(codec::encode(&self.account()))
+        let account = self.account();
+        let mut answer = raft_store::encode(&account);
+        serde_json::to_writer(&mut answer, &account.soundness).expect("a Vec takes every write");
+        Ok(answer.into())
     }
 
     /// The account that this node sends when it is asked.
@@ -227,6 +261,8 @@ impl Accounts {
             last_index: group.raft.metrics().borrow_watched().last_log_index.unwrap_or(0),
             applied_index: group.applied_index(),
         };
+        let mut damages = self.damages.get().into_iter().flatten();
+        let is_damaged = damages.any(|it| it.harm() > Harm::Sound);
         Account {
             own_ms: self.clock.own_ms(),
             clock_ahead_ms: self.clock.ahead_ms(),
@@ -235,7 +271,8 @@ impl Accounts {
             started_at_ms: self.started_at_ms,
             disk: self.disk.space(),
             is_ready: self.is_ready.get().is_some_and(|is_ready| is_ready()),
-            is_drained: self.placement.is_drained(),
+            soundness: Soundness { harm: self.groups[0].harm(), is_damaged },
+            is_drained: self.is_drained(),
             votes: self.memory.votes(),
             leaders: self.memory.leaders(),
             roster: Roster::clone(&self.links.members.roster()),
@@ -254,7 +291,8 @@ impl Accounts {
 async fn ask(link: &Link, told: &Bytes) -> Option<(Account, i64)> {
     let asked = passed_ms();
     let answer = link.call(Kind::Account, 0, told.clone(), TIMEOUT).await.ok()?;
-    let (account, _): (Account, _) = raft_store::decode_first(&answer).ok()?;
+    let (mut account, rest): (Account, _) = raft_store::decode_first(&answer).ok()?;
+    account.soundness = serde_json::from_slice(rest).unwrap_or_default();
     // The other node read its clock at some moment between the question and now.
     let clock = account.own_ms - (asked + passed_ms()) / 2;
     Some((account, clock))

@@ -66,7 +66,7 @@ impl Vitals {
     }
 
     /// A value that this node does not know is left out.
-    fn gauges(&self) -> [(&'static str, &'static str, Option<u64>); 8] {
+    fn gauges(&self) -> [(&'static str, &'static str, Option<u64>); 10] {
         let (space, own) = (self.disk.space(), self.accounts.account());
         let others = self.links.all();
         let reached = others.iter().filter(|it| self.accounts.reaches(it.node())).count() + 1;
@@ -76,6 +76,16 @@ impl Vitals {
         [
             ("nodes", "Nodes of the cluster, with this one", Some(members as u64)),
             ("nodes_reached", "Nodes that answer this one, and itself", Some(reached as u64)),
+            (
+                "node_damaged",
+                "1 if a file of any tenant does not match its checksums",
+                Some(own.soundness.is_damaged.into()),
+            ),
+            (
+                "tenants_missing",
+                "Tenants that other nodes have and this one lacks",
+                Some(self.links.members.missing_tenants().len() as u64),
+            ),
             ("node_started_seconds", "When the node started, since 1970", started),
             ("disk_bytes", "Size of the data disk", space.map(|it| it.bytes)),
             ("disk_free_bytes", "Free space of the data disk", space.map(|it| it.free_bytes)),

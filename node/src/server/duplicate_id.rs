@@ -29,7 +29,8 @@ pub(super) async fn id_is_free(links: &Links) -> Result<(), Coded> {
     if 2 * foreign.len() > links.members.roster().members.len() {
         let message = format!(
             "the data folder is of another cluster than the nodes {foreign:?}, although both have \
-             one name; a restored cluster is a new one. Start this node with an empty data folder"
+             one name; a restored cluster is a new one. Keep this folder, because it may have \
+             commands that the others lack. To join them, move it aside and start with an empty one"
         );
         return Err(Coded::data("DATA_FOLDER_OF_ANOTHER_CLUSTER", message));
     }

@@ -131,7 +131,7 @@ fn check_not_half_restored(data: &Path) -> Result<(), Coded> {
     if !data.join(RESTORING).exists() {
         return Ok(());
     }
-    let what = "a restore has not finished; wait for it, or empty the folder and restore again";
+    let what = "a restore has not finished; wait for it, or keep the backup and restore it into an empty folder";
     Err(Coded::data("DATA_FOLDER_HALF_RESTORED", format!("{}: {what}", data.display())))
 }
 
@@ -144,8 +144,13 @@ fn join_tenants(tenants: &[Running], greeters: Vec<peer::Greeter>, tasks: &mut T
     for tenant in tenants {
         let all = Vec::from_iter(tenants.iter().map(|it| it.readiness.clone()));
         tenant.router.accounts.is_ready.get_or_init(|| Box::new(move || ready::report(&all).ready));
+        let damages = || tenants.iter().map(|it| it.store.damage().clone()).collect();
+        tenant.router.accounts.damages.get_or_init(damages);
     }
     server.greeters.get_or_init(|| greeters);
+    server
+        .tenants
+        .get_or_init(|| tenants[1..].iter().map(|it| Arc::downgrade(&it.router)).collect());
     if let Some(local) = &tenants[0].api.local {
         local.tenants.get_or_init(|| tenants.iter().map(Running::source).collect());
     }

@@ -1,12 +1,12 @@
-//! Whether the node is ready. Then every group has a leader and has applied its log again, and
-//! there is space on the disk.
+//! Whether the node is ready. Then every group has a leader and has applied its log again, there
+//! is space on the disk, no file is damaged, and no tenant is missing.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use openraft::async_runtime::WatchReceiver;
-use raft_store::Part;
+use raft_store::{Damage, Harm, Part};
 use serde::Serialize;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -15,6 +15,7 @@ use tokio_util::sync::CancellationToken;
 use cluster::disk::Disk;
 use cluster::peer::Links;
 use cluster::raft::{Group, Groups, Voter};
+use cluster::router::Router;
 
 /// Pause between two checks before the node is ready for the first time.
 const PAUSE: Duration = Duration::from_millis(5);
@@ -23,11 +24,13 @@ const LOOK_AGAIN: Duration = Duration::from_secs(1);
 
 /// What the readiness depends on.
 pub(super) struct Readiness {
+    tenant: String,
     groups: Arc<Groups>,
     links: Arc<Links>,
     recovered: Vec<AtomicBool>,
     disk: Arc<Disk>,
     voter: Arc<Voter>,
+    damage: Arc<Damage>,
     stopping: AtomicBool,
     /// True from the moment when everything is ready for the first time until the node stops.
     /// Requests are accepted during this time.
@@ -43,15 +46,18 @@ pub(super) struct Report {
 }
 
 impl Readiness {
-    pub(super) fn new(
-        groups: Arc<Groups>,
-        links: Arc<Links>,
-        disk: Arc<Disk>,
-        voter: Arc<Voter>,
-    ) -> Self {
-        let recovered = groups.iter().map(|_| AtomicBool::new(false)).collect();
-        let serves = watch::Sender::new(false);
-        Self { groups, links, recovered, disk, voter, stopping: AtomicBool::new(false), serves }
+    pub(super) fn new(router: &Router, voter: Arc<Voter>, damage: Arc<Damage>) -> Self {
+        Self {
+            tenant: router.config.source.tenant.clone(),
+            groups: router.groups.clone(),
+            links: router.links.clone(),
+            recovered: router.groups.iter().map(|_| AtomicBool::new(false)).collect(),
+            disk: router.disk.clone(),
+            voter,
+            damage,
+            stopping: AtomicBool::new(false),
+            serves: watch::Sender::new(false),
+        }
     }
 
     /// Follows the groups until all have applied their logs again, and then waits for `level`.
@@ -91,6 +97,7 @@ impl Readiness {
     /// False for a new tenant, until all nodes have it.
     fn is_founded(&self) -> bool {
         self.voter.votes()
+            || self.links.members.others_have(&self.tenant)
             || self.groups.iter().any(|it| it.leader().is_some() || it.applied_index() > 0)
     }
 
@@ -112,7 +119,14 @@ impl Readiness {
                 self.disk.free_bytes_min()
             ));
         }
+        if self.damage.harm() > Harm::Sound {
+            missing.push("a file in the data folder is damaged; see the log".to_owned());
+        }
         let members = &self.links.members;
+        // Everybody may read this, so it names no tenant.
+        if !members.missing_tenants().is_empty() {
+            missing.push("the configuration lacks a tenant of the cluster; see the log".to_owned());
+        }
         match members.roster().part_of(members.node) {
             Some(Part::Stays) => {}
             Some(Part::Joins) => missing.push("the node is joining the cluster".to_owned()),

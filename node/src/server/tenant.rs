@@ -69,7 +69,7 @@ pub(super) struct Running {
     pub(super) api: Api,
     pub(super) registry: Arc<Registry>,
     outside: Arc<NodeOutside>,
-    store: Arc<Store>,
+    pub(super) store: Arc<Store>,
 }
 
 impl Greeting {
@@ -138,11 +138,10 @@ impl Greeting {
             config.clone(),
             groups.clone(),
             links.clone(),
-            disk.clone(),
+            disk,
             memory.clone(),
         ));
-        let readiness =
-            Arc::new(Readiness::new(groups.clone(), links.clone(), disk, voter.clone()));
+        let readiness = Arc::new(Readiness::new(&router, voter.clone(), store.damage().clone()));
         let (metrics, clock) = (Arc::new(Metrics::new()), router.accounts.clock.clone());
         let mut registry =
             metrics.registry(groups.clone(), store.clone(), clock, voter.clone(), outside.clone());
@@ -223,7 +222,11 @@ fn greeter(
         root: config.root_token()?.map(|[a, b, ..]| u16::from_be_bytes([a, b]).into()),
         level: FIRST_LEVEL,
         partitions: config.cluster.partitions.into(),
+        tenants: Vec::new(),
     };
+    let folder = |it: &Config| (it.source.tenant.clone(), it.node.data.clone());
+    let folders = Vec::from_iter(config.tenants.iter().map(folder));
+    let of_server = config.source.tenant.is_empty().then(|| members.clone());
     let (of, taken) = (memory.clone(), memory.clone());
     let (own, store) = (store.clone(), store.clone());
     Ok(Greeter {
@@ -232,11 +235,16 @@ fn greeter(
         greet: Arc::new(move |node| {
             let roster = codec::encode(&*members.roster());
             let level = own.level().unwrap_or(hello.level);
-            Hello { remembered: of.of(node), roster, level, ..hello.clone() }
+            let founded = folders.iter().filter(|(_, data)| Voter::is_in(data));
+            let tenants = founded.map(|(name, _)| name.clone()).collect();
+            Hello { remembered: of.of(node), roster, level, tenants, ..hello.clone() }
         }),
         greeted: Arc::new(move |hello| {
             store.stop_if_too_old(hello.level);
             taken.greeted(&hello);
+            if let Some(members) = &of_server {
+                members.hear_tenants(hello.node, hello.tenants);
+            }
         }),
     })
 }
@@ -273,7 +281,9 @@ impl Running {
             agreement::run(self.api.clone(), router.clone()).boxed(),
             sameness::run(router.clone()).boxed(),
             level::run(router.clone()).boxed(),
+            raft::check_files(self.store.clone()).boxed(),
             ldap.boxed(),
+            self.outside.clone().claim_folder().boxed(),
             router.clone().stay_drained().boxed(),
         ] {
             tasks.spawn(stop.clone().run_until_cancelled_owned(work).map(drop));

@@ -71,6 +71,7 @@ impl Cluster {
                 peers: peers
                     .map(|(of, id)| PeerConfig { id, address: of.peer.to_string() })
                     .collect(),
+                removed_tenants: Vec::new(),
             },
             listen: ListenConfig {
                 client: addresses.client.to_string(),

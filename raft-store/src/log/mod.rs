@@ -18,7 +18,7 @@ mod store;
 mod watermark;
 mod writer;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -60,6 +60,8 @@ impl LogFigures {
 
 /// What the groups, their readers and the writer share.
 pub(crate) struct LogShared {
+    /// The data folder.
+    data: PathBuf,
     pub(crate) db: DB,
     pub(crate) queue: Queue,
     pub(crate) groups: Vec<Arc<Group>>,
@@ -98,6 +100,7 @@ impl Log {
             groups.push(Arc::new(Group::new(partition, recovered.state)));
         }
         let shared = Arc::new(LogShared {
+            data: data.to_owned(),
             db,
             queue: Queue::new(options.queue_bytes_max),
             groups,

@@ -2,7 +2,7 @@
 //!
 //! Every entry is read once: indexes must have no gaps, checksums must form a chain, and the log
 //! must reach the watermark. Nothing is repaired here: a node with a damaged log may have voted for
-//! or acknowledged what it no longer knows, and must be replaced by a new one.
+//! or acknowledged what it no longer knows, and must not take part with this folder.
 
 use engine::Partition;
 use rocksdb::{DB, Direction, IteratorMode, ReadOptions};

@@ -18,6 +18,8 @@ use super::LogShared;
 use super::entry;
 use super::group::{Group, end_of};
 use super::queue::Write;
+use crate::error::OpenError;
+use crate::identity::{AHEAD_FILE, write_note};
 use crate::keys;
 use crate::state::FlushedState;
 use crate::types::{Entry, LogId, TypeConfig, Vote};
@@ -207,17 +209,22 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     /// Never cuts off applied entries. Only a leader that lost acknowledged entries asks for that,
-    /// and this replica would then have rows that the others don't have.
+    /// and this replica would then have rows that the others don't have. The folder is never opened
+    /// again, because a later snapshot of that leader would replace these rows.
     async fn truncate_after(&mut self, last_log_id: Option<LogId>) -> Result<(), io::Error> {
         self.reader.shared.fatal.check()?;
         let group = self.reader.group.clone();
-        if let Some(applied) = self.state.applied(group.partition)
+        // A halted state has its last entries only in the log.
+        let unapplied = group.lock().committed.filter(|_| self.state.is_halted());
+        if let Some(applied) = self.state.applied(group.partition).max(unapplied)
             && end_of(last_log_id.as_ref()) <= applied.index
         {
             let partition = group.partition;
-            return Err(self.reader.shared.fatal.raise(&format!(
-                "this node has applied partition {partition} up to {applied}, and the leader has lost some of it: start this node with an empty data folder to follow that leader"
-            )));
+            let why = format!(
+                "this node has applied partition {partition} up to {applied}, and the leader has lost some of it"
+            );
+            write_note(&self.reader.shared.data, AHEAD_FILE, &why);
+            return Err(self.reader.shared.fatal.refuse(OpenError::Ahead(why)));
         }
         let (from, end) = {
             let mut state = group.lock();

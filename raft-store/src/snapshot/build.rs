@@ -39,7 +39,10 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
     async fn build_snapshot(&mut self) -> Result<Snapshot, io::Error> {
         let (shared, snapshots) = (self.shared.clone(), self.snapshots.clone());
         let partition = self.partition;
-        self.shared.blocking(move || build(&shared, &snapshots, partition)).await?
+        let built = self.shared.blocking(move || build(&shared, &snapshots, partition)).await?;
+        // An error would end the group, and the others may need its vote.
+        let halted = self.snapshots.current(partition).filter(|_| self.shared.damage.is_halted());
+        built.or_else(|error| halted.ok_or(error))
     }
 }
 
@@ -71,7 +74,8 @@ fn pinned_bytes(path: &Path) -> io::Result<u64> {
     Ok(bytes)
 }
 
-fn build(
+/// Makes a checkpoint, which becomes the current snapshot of all groups.
+pub(crate) fn build(
     shared: &StateShared,
     snapshots: &Snapshots,
     partition: Partition,
@@ -83,7 +87,7 @@ fn build(
     remove(&part);
     Checkpoint::new(&shared.db)
         .and_then(|checkpoint| checkpoint.create_checkpoint(&part))
-        .map_err(|error| shared.stop(&format!("a checkpoint of the state failed: {error}")))?;
+        .map_err(|error| shared.failed("a checkpoint of the state failed", error))?;
     let (meta, contents) = {
         let checkpoint = open_checkpoint(&part)?;
         (meta_of(&checkpoint, partition)?, snapshots.contents(&checkpoint)?)

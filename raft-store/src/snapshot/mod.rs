@@ -21,7 +21,7 @@ use engine::Partition;
 use rocksdb::DB;
 
 pub use self::build::SnapshotBuilder;
-pub(crate) use self::build::renew;
+pub(crate) use self::build::{build, renew};
 pub(crate) use self::chunk::Totals;
 pub use self::chunk::{CHUNK_BYTES_MAX, SnapshotChunk, SnapshotChunks};
 pub(crate) use self::chunk::{add_row, split_rows};
@@ -98,6 +98,14 @@ impl SnapshotData {
         match &self.stored.place {
             Place::Checkpoint(path) => SnapshotChunks::of_checkpoint(path, self.partition()),
             Place::File(path) => SnapshotChunks::of_file(path),
+        }
+    }
+
+    /// The database of a snapshot that was built here. None for a received one.
+    pub(crate) fn checkpoint(&self) -> io::Result<Option<DB>> {
+        match &self.stored.place {
+            Place::Checkpoint(path) => open_checkpoint(path).map(Some),
+            Place::File(_) => Ok(None),
         }
     }
 

@@ -89,7 +89,7 @@ impl Flusher {
         let for_thread = shared.clone();
         let thread = std::thread::Builder::new().name("state-flusher".into()).spawn(move || {
             let mut compaction = None;
-            // A failed flush has stopped the node; there is nothing left to do here.
+            // A failed flush has stopped the node or halted the state; there is nothing left to do here.
             while for_thread.pending.wait() && for_thread.flush().is_ok() {
                 if compaction.as_ref().is_none_or(JoinHandle::is_finished) {
                     compaction = compact_if_due(&for_thread);
@@ -144,10 +144,18 @@ impl FlushedState {
         *lock(&self.0.group(partition).applied)
     }
 
+    /// True if the state no longer follows the log.
+    pub(crate) fn is_halted(&self) -> bool {
+        self.0.damage.is_halted()
+    }
+
     /// Returns once everything up to `id` is on disk.
     pub(crate) async fn wait_for(&self, partition: Partition, id: &LogId) -> io::Result<()> {
         if lock(&self.0.group(partition).flushed).as_ref() >= Some(id) {
             return Ok(());
+        }
+        if self.is_halted() && self.applied(partition).as_ref() < Some(id) {
+            return Err(self.0.stop(&format!("it has halted before {id}")));
         }
         let shared = self.0.clone();
         self.0.blocking(move || shared.flush()).await?

@@ -2,7 +2,9 @@
 //!
 //! Entries that come together are one write, with the id of the last.
 //! If an entry can't be decoded or
-//! applied, the node stops: otherwise this replica would differ from the others.
+//! applied, the node stops: otherwise this replica would differ from the others. If a damaged file is
+//! the reason, the state halts instead. openraft then takes entries for applied that are only in the log.
+//! That is safe because no read is answered, and snapshots and purges follow the rows.
 
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -49,21 +51,47 @@ impl StateMachine {
         StateReader::new(self.partition, self.shared.clone())
     }
 
-    /// Applies entries in one write, and answers them after it.
+    /// Applies entries in one write, and answers them after it. A halted state answers for no record, so
+    /// their outcome is unknown to those who proposed them.
     fn apply_together(&mut self, entries: Vec<EntryResponder<TypeConfig>>) -> io::Result<()> {
         let Some(last) = entries.last().map(|(entry, _)| entry.log_id) else { return Ok(()) };
         self.shared.fatal.check()?;
+        let written = match self.shared.damage.is_halted() {
+            true => Ok(Vec::new()),
+            false => self.write(&entries, last),
+        };
+        let mut answers = match written {
+            Err(_) if self.shared.damage.is_halted() && !self.shared.fatal.is_raised() => {
+                Vec::new()
+            }
+            written => written?,
+        };
+        answers.resize_with(entries.len(), Vec::new);
+        for ((_, responder), applied) in entries.into_iter().zip(answers) {
+            if let Some(responder) = responder {
+                responder.send(applied);
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes the rows of all entries, or none. Returns the answers to each entry.
+    fn write(
+        &mut self,
+        entries: &[EntryResponder<TypeConfig>],
+        last: LogId,
+    ) -> io::Result<Vec<Vec<Applied>>> {
         let shared = self.shared.clone();
         let mut rows = Rows::of(&shared.db);
         let mut answers = Vec::with_capacity(entries.len());
         let mut sum = meta::checksum(&rows, self.partition)
-            .map_err(|error| self.cannot_apply(&last, &error.to_string()))?;
+            .map_err(|error| self.cannot_read(&last, error))?;
         let mut marks = Vec::with_capacity(entries.len());
-        for (entry, _) in &entries {
+        for (entry, _) in entries {
             rows.sum = 0;
             match catch_unwind(AssertUnwindSafe(|| self.apply_entry(&mut rows, entry))) {
                 Ok(Ok(applied)) => answers.push(applied),
-                Ok(Err(error)) => return Err(self.cannot_apply(&entry.log_id, &error.to_string())),
+                Ok(Err(error)) => return Err(self.cannot_read(&entry.log_id, error)),
                 Err(panic) => return Err(self.cannot_apply(&entry.log_id, &text_of(&*panic))),
             }
             // openraft writes the other entries, and encodes their rows.
@@ -91,12 +119,7 @@ impl StateMachine {
         shared.group(self.partition).gaps.follow(&rows.changes);
         marks.into_iter().for_each(|mark| lock(&shared.group(self.partition).marks).push(mark));
         shared.set_applied(self.partition, last, &answers);
-        for ((_, responder), applied) in entries.into_iter().zip(answers) {
-            if let Some(responder) = responder {
-                responder.send(applied);
-            }
-        }
-        Ok(())
+        Ok(answers)
     }
 
     fn apply_entry(
@@ -121,9 +144,24 @@ impl StateMachine {
                     Some(memory) => memory,
                     empty => empty.insert(Memory::load(rows, partition, group.instances.clone())?),
                 };
-                apply::entry(rows, partition, memory, entry.log_id.index, &payload.records()?)
+                let records = payload.records()?;
+                let answers = apply::entry(rows, partition, memory, entry.log_id.index, &records)?;
+                for pair in records.iter().zip(&answers) {
+                    if let (engine::Record::Directory(change), Applied::Done { .. }) = pair {
+                        self.shared.directories.follow(change);
+                    }
+                }
+                Ok(answers)
             }
         }
+    }
+
+    fn cannot_read(&self, id: &LogId, error: ReadError) -> io::Error {
+        let ReadError::Corrupt(why) = &error else {
+            return self.cannot_apply(id, &error.to_string());
+        };
+        self.shared.damage.halt(why);
+        error.into()
     }
 
     fn cannot_apply(&self, id: &LogId, reason: &str) -> io::Error {

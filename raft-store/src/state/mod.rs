@@ -39,6 +39,7 @@ pub use self::marks::Mark;
 use self::marks::Marks;
 use self::open_lists::OpenLists;
 pub use self::reader::StateReader;
+use crate::damage::Damage;
 use crate::error::{OpenError, ReadError};
 use crate::fatal::Fatal;
 use crate::level::{Level, Release};
@@ -83,6 +84,7 @@ pub(crate) struct StateShared {
     /// The directory, which is the same for all groups.
     pub(crate) directories: Directories,
     pub(crate) fatal: Arc<Fatal>,
+    pub(crate) damage: Arc<Damage>,
     pub(crate) options: Options,
     pub(crate) figures: StateFigures,
     /// Bytes of history that were removed since the last compaction for that reason.
@@ -98,17 +100,15 @@ impl StateShared {
         &self.groups[usize::from(partition.0)]
     }
 
-    /// Writes one batch. A failure stops the node.
+    /// Writes one batch. For a failure see [`Self::failed`].
     pub(crate) fn write(&self, batch: WriteBatch) -> io::Result<()> {
         self.fatal.check()?;
         let bytes = batch.size_in_bytes() as u64;
-        let written = match self.options.fault(FaultPoint::StateWrite) {
-            Some(reason) => Err(reason),
-            None => {
-                self.db.write_opt(batch, &self.without_wal).map_err(rocksdb::Error::into_string)
-            }
-        };
-        written.map_err(|reason| self.stop(&format!("the state can't be written: {reason}")))?;
+        let what = "the state can't be written";
+        if let Some(reason) = self.options.fault(FaultPoint::StateWrite) {
+            return Err(self.stop(&format!("{what}: {reason}")));
+        }
+        self.db.write_opt(batch, &self.without_wal).map_err(|error| self.failed(what, error))?;
         self.pending.add(0, bytes, &self.options);
         Ok(())
     }
@@ -120,18 +120,18 @@ impl StateShared {
         self.pending.add(answers.iter().map(|it| it.len() as u64).sum(), 0, &self.options);
     }
 
-    /// Brings everything applied so far to disk. A failure stops the node.
+    /// Brings everything applied so far to disk. For a failure see [`Self::failed`].
     pub(crate) fn flush(&self) -> io::Result<()> {
         self.fatal.check()?;
         let _one_at_a_time = lock(&self.flushing);
         self.pending.clear();
         let applied: Vec<Option<LogId>> =
             self.groups.iter().map(|group| *lock(&group.applied)).collect();
-        let flushed = match self.options.fault(FaultPoint::StateFlush) {
-            Some(reason) => Err(reason),
-            None => self.db.flush().map_err(rocksdb::Error::into_string),
-        };
-        flushed.map_err(|reason| self.stop(&format!("the state can't be flushed: {reason}")))?;
+        let what = "the state can't be flushed";
+        if let Some(reason) = self.options.fault(FaultPoint::StateFlush) {
+            return Err(self.stop(&format!("{what}: {reason}")));
+        }
+        self.db.flush().map_err(|error| self.failed(what, error))?;
         for (group, applied) in self.groups.iter().zip(applied) {
             let mut flushed = lock(&group.flushed);
             *flushed = (*flushed).max(applied);
@@ -157,9 +157,23 @@ impl StateShared {
         Release::this().knows(level).map_err(|error| self.fatal.refuse(error))
     }
 
+    /// Stops the node after a write has failed. But RocksDB also refuses all writes once a compaction has
+    /// read a damaged file, and that only halts the state. Returns the error to answer with.
+    pub(crate) fn failed(&self, what: &str, error: rocksdb::Error) -> io::Error {
+        let reason = format!("{what}: {error}");
+        if error.kind() != rocksdb::ErrorKind::Corruption {
+            return self.fatal.raise(&reason);
+        }
+        self.damage.halt(&reason);
+        io::Error::other(error)
+    }
+
     /// Stops the node and returns the error to answer with.
     pub(crate) fn stop(&self, reason: &str) -> io::Error {
-        self.fatal.raise(reason)
+        match self.damage.is_halted() {
+            true => self.fatal.refuse(OpenError::StateDamaged(reason.to_owned())),
+            false => self.fatal.raise(reason),
+        }
     }
 }
 
@@ -214,6 +228,7 @@ impl State {
             groups,
             directories: Directories::default(),
             fatal: fatal.clone(),
+            damage: Arc::new(Damage::open(data)?),
             options: options.clone(),
             figures: StateFigures::default(),
             removed_bytes: AtomicU64::default(),

@@ -46,7 +46,8 @@ pub struct StateReader {
 }
 
 /// Every read fails with [`ReadError::Installing`] while a snapshot is installed, and with
-/// [`ReadError::Damaged`] if the disk fails or a row can't be decoded. Pages are limited to
+/// [`ReadError::Damaged`] if the disk fails or a row can't be decoded. [`ReadError::Corrupt`] is for a
+/// damaged file, and for every read of a halted state. Pages are limited to
 /// [`crate::PAGE_ROWS_MAX`] rows.
 impl StateReader {
     pub(crate) fn new(partition: Partition, shared: Arc<StateShared>) -> Self {
@@ -54,13 +55,17 @@ impl StateReader {
     }
 
     fn read<T>(&self, read: impl FnOnce(&Rows<'_>, Partition) -> Result<T>) -> Result<T> {
+        let damage = &self.shared.damage;
+        if damage.is_halted() {
+            return Err(ReadError::Corrupt("it has halted; ask another node".into()));
+        }
         let installs = &self.shared.group(self.partition).installs;
         let before = installs.load(Ordering::Acquire);
         if before % 2 == 1 {
             return Err(ReadError::Installing);
         }
         let gaps = Some(&self.shared.group(self.partition).gaps);
-        let found = read(&Rows { gaps, ..Rows::of(&self.shared.db) }, self.partition);
+        let found = damage.seen(read(&Rows { gaps, ..Rows::of(&self.shared.db) }, self.partition));
         if installs.load(Ordering::Acquire) == before { found } else { Err(ReadError::Installing) }
     }
 
@@ -187,7 +192,8 @@ impl StateReader {
         search: impl FnOnce(&Catalogue<'_>) -> T,
     ) -> Result<T> {
         self.read(|db, partition| {
-            Ok(search(&Catalogue { snapshot: db.stored.snapshot(), partition, kind }))
+            let (snapshot, damage) = (db.stored.snapshot(), &*self.shared.damage);
+            Ok(search(&Catalogue { snapshot, damage, partition, kind }))
         })
     }
 

@@ -10,6 +10,7 @@ use rocksdb::{DBRawIterator, ReadOptions, Snapshot};
 
 use super::card::{About, Card, CardKind, Drawer, Scale};
 use crate::codec;
+use crate::damage::Damage;
 use crate::error::Result;
 use crate::keys::{self, PREFIX_BYTES, RowKey, table};
 
@@ -141,6 +142,7 @@ fn decode([_, at, key]: CardPlace, value: &[u8]) -> Result<Card> {
 /// The cards of one kind in one partition, at one moment. So none is missed because it changes its drawer.
 pub struct Catalogue<'a> {
     pub(crate) snapshot: Snapshot<'a>,
+    pub(crate) damage: &'a Damage,
     pub(crate) partition: Partition,
     pub(crate) kind: CardKind,
 }
@@ -162,7 +164,7 @@ impl Catalogue<'_> {
         for place @ [_, at, key] in places {
             let wanted = all.clone().number(at).number(key);
             rows.seek(&wanted);
-            rows.status()?;
+            self.damage.seen(rows.status())?;
             if let Some((_, value)) = rows.item().filter(|(row, _)| *row == wanted.bytes()) {
                 cards.push(decode(place, value)?);
             }
@@ -184,7 +186,7 @@ impl Catalogue<'_> {
             let next = keys::after_prefix(drawer);
             rows.seek(next);
         }
-        Ok(rows.status().map(|()| found)?)
+        self.damage.seen(rows.status()).map(|()| found)
     }
 
     /// The first places in a drawer.
@@ -209,7 +211,7 @@ impl Catalogue<'_> {
             found.push(place_in(&row[row.len() - END_BYTES..]));
             rows.next();
         }
-        Ok(rows.status().map(|()| found)?)
+        self.damage.seen(rows.status()).map(|()| found)
     }
 
     /// The next cards of an index behind a place, or before it if it is read `backwards`.
@@ -255,7 +257,7 @@ impl Catalogue<'_> {
                 }
                 if backwards { rows.prev() } else { rows.next() }
             }
-            rows.status()?;
+            self.damage.seen(rows.status())?;
         }
         if let CardIndex::Places(places) = index {
             next = places

@@ -298,8 +298,13 @@ async fn what_is_applied_is_never_cut() {
     apply_blank(&mut machine, blank(3, 5)).await;
     log.truncate_after(Some(id(3, 5))).await.unwrap();
     assert!(log.truncate_after(Some(id(3, 4))).await.is_err());
-    assert!(reasons.lock().unwrap()[0].contains("empty data folder"), "the node ends and says why");
+    assert!(
+        reasons.lock().unwrap()[0].contains("Keep this data folder"),
+        "the node ends and says why"
+    );
     assert_eq!(read(&mut log, 0..9).await, ids(3, 0..6));
+    drop((log, machine, store));
+    assert_eq!(try_open(folder.path()).err().unwrap().code(), "DATA_FOLDER_AHEAD");
 }
 
 #[test]

@@ -7,5 +7,6 @@ mod log_model;
 mod state;
 mod directory;
 mod snapshot;
+mod damage;
 mod suite;
 mod cluster;

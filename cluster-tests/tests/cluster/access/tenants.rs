@@ -197,3 +197,38 @@ fn a_node_has_not_caught_up_while_another_tenant_is_not_ready() {
     }
     assert!(!wait("1s"));
 }
+
+#[test]
+fn a_node_that_lacks_a_tenant_is_not_ready_and_does_not_count_for_it() {
+    let site = Site::start(3, B);
+    let (operator, tenant) = (site.root(), site.at(1, &root_token("b")));
+    wait_for("the tenant serves", || tenant.code("ListDefinitions", json!({})) == "OK");
+    site.cluster.kill(3);
+    site.cluster.wipe(3);
+    site.configure(3, "");
+    site.cluster.spawn(3);
+    let third = site.at(3, &root_token(""));
+    wait_for("it serves", || third.code("ListDefinitions", json!({})) == "OK");
+    assert!(site.admin(3, "/health/ready", "-").contains("lacks a tenant"));
+    assert!(site.admin(3, "/metrics", &root_token("")).contains("quorate_tenants_missing 1"));
+    let backup = Command::new(server_binary())
+        .args(["backup", "create", "--timeout", "1s"])
+        .arg(site.file("saved"))
+        .envs([("QUORATE_ENDPOINT", site.url(3)), ("QUORATE_TOKEN", root_token(""))])
+        .env("QUORATE_AUTHORITY", site.file("authority.pem"))
+        .output()
+        .unwrap();
+    assert!(String::from_utf8_lossy(&backup.stderr).contains("the tenant `b`"), "{backup:?}");
+    for method in ["DrainNode", "RemoveNode"] {
+        wait_for("it is refused for the tenant", || {
+            operator.call(method, json!({"node_id": 2})).unwrap_err().message.contains("tenant `b`")
+        });
+    }
+
+    site.cluster.kill(3);
+    let config = std::fs::read_to_string(site.cluster.config(3)).unwrap();
+    let config = config.replace("[cluster]", "[cluster]\nremoved_tenants = ['b']");
+    std::fs::write(site.cluster.config(3), config).unwrap();
+    site.cluster.spawn(3);
+    site.wait_ready(3);
+}

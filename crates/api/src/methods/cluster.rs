@@ -42,7 +42,7 @@ pub(super) fn methods(to: &mut Methods) {
         let joins = Some(new_node(("new_node_id", it.new_node_id), it.address)?);
         if it.new_node_id == it.node_id {
             return Err(ApiError::invalid(
-                "new_node_id is node_id; to keep the number, start the node with an empty data folder",
+                "new_node_id is node_id; to keep the number, move its data folder aside and start the node with an empty one",
             ));
         }
         change(&api, Change { joins, leaves: Some(it.node_id) }, it.wait_ms).await

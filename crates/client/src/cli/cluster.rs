@@ -319,7 +319,9 @@ fn node_text(node: &Value) -> String {
         (_, Some(at)) => format!("unreachable since {at}"),
         (_, None) => "unreachable".to_owned(),
     };
-    for word in ["drained", "joining", "leaving"].into_iter().filter(|it| node[*it] == true) {
+    for word in
+        ["damaged", "drained", "joining", "leaving"].into_iter().filter(|it| node[*it] == true)
+    {
         text = format!("{text}, {word}");
     }
     if node["level_allowed"] != node["level_known"] {

@@ -110,11 +110,19 @@ pub struct ClusterConfig {
     pub partitions: u16,
     /// The nodes that found a new cluster. Later they are only nodes to ask for the members.
     pub peers: Vec<PeerConfig>,
+    /// Tenants that this node does not miss, although other nodes still have them.
+    pub removed_tenants: Vec<String>,
 }
 
 impl Default for ClusterConfig {
     fn default() -> Self {
-        Self { id: String::new(), generation: 1, partitions: 4, peers: Vec::new() }
+        Self {
+            id: String::new(),
+            generation: 1,
+            partitions: 4,
+            peers: Vec::new(),
+            removed_tenants: Vec::new(),
+        }
     }
 }
 
@@ -354,6 +362,7 @@ impl Config {
                 generation: 1,
                 partitions: 1,
                 peers: vec![PeerConfig { id: 1, address: "127.0.0.1:0".into() }],
+                removed_tenants: Vec::new(),
             },
             listen: ListenConfig {
                 client: client.into(),

@@ -42,6 +42,11 @@ pub const SETTINGS: &[Setting] = &[
         "at most 9 of `{ id = 1, address = \"host:port\" }`, in the environment `1=host:port,2=host:port`",
         "the nodes that found the cluster; for a node that joins, some members to ask",
     ),
+    of(
+        "cluster.removed_tenants",
+        "a list of names",
+        "tenants that are being removed; a node that lacks any other tenant of its cluster is not ready",
+    ),
     of("listen.client", ADDRESS, "for clients: gRPC and REST"),
     of("listen.peer", ADDRESS, "for the other nodes"),
     of("listen.admin", ADDRESS, "for health and metrics"),
@@ -118,6 +123,11 @@ pub const SETTINGS: &[Setting] = &[
         "bucket and folder of S3 for new uploads",
     ),
     of("files.s3_region", "a text", "region of that bucket"),
+    of(
+        "files.s3_credentials",
+        "`key`, `environment` or `instance`",
+        "who signs: the key below, what the variables of AWS name, or the role of the cloud's machine",
+    ),
     of("files.s3_key_id", "a text", "id of the access key"),
     of("files.s3_secret_file", "a path", "its secret"),
     of(

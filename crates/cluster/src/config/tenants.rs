@@ -13,7 +13,7 @@ const NAME_BYTES_MAX: usize = 32;
 /// Sections that a tenant never gets from the server.
 const OWN: [&str; 6] = ["access", "oidc", "ldap", "endpoints", "inbound", "outbound"];
 /// Sections and keys that a tenant can't have for itself.
-const SHARED: [&str; 13] = [
+const SHARED: [&str; 14] = [
     "upgrade",
     "node",
     "listen",
@@ -24,6 +24,7 @@ const SHARED: [&str; 13] = [
     "cluster.id",
     "cluster.generation",
     "cluster.peers",
+    "cluster.removed_tenants",
     "limits.requests_at_once",
     "limits.connections_per_address",
     "limits.read_timeout_ms",

@@ -6,6 +6,7 @@
 //! Only a committed roster must ever get here.
 
 mod roster;
+mod tenants;
 
 pub use roster::{Change, Roster, refused, revision_of};
 
@@ -15,10 +16,11 @@ use std::io::{self, Write as _};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use raft_store::{FatalHook, Membership, NodeId};
+use raft_store::{FatalHook, KEEP_FOLDER, Membership, NodeId};
 use tokio::sync::watch;
 use uuid::Uuid;
 
+use self::tenants::Tenants;
 use crate::config::Config;
 use crate::exit_error::Coded;
 
@@ -27,8 +29,8 @@ const FILE: &str = "members";
 
 /// The refusal of a node whose cluster has the same name, but another founding.
 pub const OF_ANOTHER_FOUNDING: &str = "PEER_OF_ANOTHER_CLUSTER: the two nodes are of two \
-     clusters with one name, and a restored cluster is a new one; start the node that has the wrong \
-     data folder with an empty one";
+     clusters with one name, and a restored cluster is a new one; find out which \
+     data folder is the wrong one, move it aside and keep it, and start its node with an empty one";
 
 /// The newest roster that this node knows.
 pub struct Members {
@@ -41,6 +43,7 @@ pub struct Members {
     /// Locked while the roster is changed.
     changing: Mutex<()>,
     roster: watch::Sender<Arc<Roster>>,
+    tenants: Tenants,
 }
 
 impl Members {
@@ -62,6 +65,7 @@ impl Members {
             fatal,
             changing: Mutex::default(),
             roster: watch::Sender::new(Arc::new(roster)),
+            tenants: Tenants::of(config),
         })
     }
 
@@ -100,17 +104,26 @@ impl Members {
     /// Gives a restored cluster its founding id. Its version tells it from the ids of all other clusters, also of
     /// those that release 0.1.0 has restored.
     pub fn found_restored(&self, backup: Uuid, generation: u64) {
+        self.found(self.restored_id(backup, generation));
+    }
+
+    /// The folder of S3 that [`Self::found_restored`] would give this cluster.
+    pub fn restored_folder(&self, backup: Uuid, generation: u64) -> String {
+        folder(self.restored_id(backup, generation), generation)
+    }
+
+    fn restored_id(&self, backup: Uuid, generation: u64) -> Uuid {
         // Nodes that were restored in another way get another id, so they refuse each other.
         let way = format!("{generation} {:?}", self.roster().ids());
         let digest = Uuid::new_v5(&backup, way.as_bytes());
-        self.found(uuid::Builder::from_custom_bytes(digest.into_bytes()).into_uuid());
+        uuid::Builder::from_custom_bytes(digest.into_bytes()).into_uuid()
     }
 
     /// Where this cluster keeps an object of S3. A restored one has a folder of its own, so it never changes
     /// an object of the cluster that it was copied from.
     pub fn object(&self, generation: u64, name: &str) -> String {
         match self.roster().founding.filter(|it| it.get_version() == Some(uuid::Version::Custom)) {
-            Some(id) => format!("generation-{generation}-{:08x}/{name}", id.as_fields().0),
+            Some(id) => folder(id, generation) + name,
             None => name.to_owned(),
         }
     }
@@ -170,8 +183,9 @@ impl Members {
             return Ok(());
         }
         let message = format!(
-            "node {} was removed from the cluster. Delete its data folder. To use this machine \
-             again, give it a new node.id and add it with `quorate cluster add`",
+            "node {} was removed from the cluster. Keep its data folder until the other nodes are \
+             ready. To use this machine again, give it another folder and a new node.id, and \
+             add it with `quorate cluster add`",
             self.node
         );
         Err(Coded::config("NODE_REMOVED", message))
@@ -206,7 +220,11 @@ impl Members {
     }
 }
 
+fn folder(founding: Uuid, generation: u64) -> String {
+    format!("generation-{generation}-{:08x}/", founding.as_fields().0)
+}
+
 fn damaged(path: &std::path::Path, what: &str) -> Coded {
-    let message = format!("{} {what}; start the node with an empty data folder", path.display());
+    let message = format!("{} {what}. {KEEP_FOLDER}", path.display());
     Coded::data("MEMBERS_DAMAGED", message)
 }

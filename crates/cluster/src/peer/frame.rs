@@ -52,6 +52,10 @@ pub struct Hello {
     /// Number of partitions of its tenant. With another number, it would look for keys in the wrong ones.
     #[prost(uint32, tag = "11")]
     pub partitions: u32,
+    /// The tenants that it has data of. Only the greeting of the server itself has them, and none of
+    /// release 0.1.0.
+    #[prost(string, repeated, tag = "12")]
+    pub tenants: Vec<String>,
 }
 
 impl Hello {
@@ -62,7 +66,7 @@ impl Hello {
         }
         Err(format!(
             "PEER_OF_ANOTHER_CLUSTER: node {} has {} partitions, the other node has {own}; give the new one \
-             the cluster.partitions of the cluster, and an empty data folder",
+             the cluster.partitions of the cluster and another data folder, and keep the one that it has",
             self.node, self.partitions
         ))
     }

@@ -10,7 +10,7 @@ use engine::Partition;
 use openraft::async_runtime::WatchReceiver;
 use openraft::{ConfigError, Instant as _, ServerState};
 use raft_store::{
-    NodeId, Peer, Raft, RaftOptions, StateReader, Store, StoredMembership, raft_config,
+    Harm, NodeId, Peer, Raft, RaftOptions, StateReader, Store, StoredMembership, raft_config,
 };
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -93,6 +93,7 @@ pub async fn open_groups(
             links: links.clone(),
             snapshot_timeout: Duration::from_millis(raft.snapshot_chunk_timeout_ms),
             outgoing: outgoing.clone(),
+            damage: store.damage().clone(),
         };
         let (log, machine) = store.group(partition);
         let raft = Raft::new(config.node.id, timing.clone(), network, log, machine).await;
@@ -226,12 +227,19 @@ impl Group {
         let mut metrics = self.raft.server_metrics();
         while metrics.changed().await.is_ok() {}
         // A store that has failed ends the node itself, and knows the better reason.
-        if !self.store.has_failed() {
+        if self.harm() == Harm::Halted {
+            self.store.stop_as_damaged();
+        } else if !self.store.has_failed() {
             let why = self.raft.is_initialized().await.err().map(|error| format!(": {error}"));
             let (partition, why) = (self.partition, why.unwrap_or_default());
             let message = format!("the replication of partition {partition} has stopped{why}");
             fatal(raft_store::Stop::Fault(message));
         }
+    }
+
+    /// How badly the store of its tenant is damaged.
+    pub(crate) fn harm(&self) -> Harm {
+        self.store.damage().harm()
     }
 
     /// Index of the newest applied entry.

@@ -7,7 +7,7 @@ use std::time::Duration;
 use actors::PartitionHandle;
 use openraft::async_runtime::WatchReceiver;
 use openraft::{Instant, ServerState};
-use raft_store::NodeId;
+use raft_store::{Harm, NodeId};
 use tokio_util::sync::CancellationToken;
 
 use super::group::Group;
@@ -35,7 +35,8 @@ pub async fn follow(node: NodeId, group: Arc<Group>, spawn: SpawnActors, stop: C
             let leads = now.state == ServerState::Leader && now.current_leader == Some(node);
             (leads, now.current_leader, now.vote.leader_id.term)
         };
-        let wanted = leads.then_some(term);
+        // A halted node leads only to pass its entries on.
+        let wanted = (leads && group.harm() < Harm::Halted).then_some(term);
         let keeps = wanted == serving;
         let actors = match wanted {
             Some(_) if keeps => group.actors(),

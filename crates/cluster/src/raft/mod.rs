@@ -5,6 +5,7 @@
 
 mod append;
 mod barrier;
+mod file_check;
 mod findings;
 mod founding;
 mod group;
@@ -20,6 +21,7 @@ mod voter;
 #[cfg(test)]
 mod guard_tests;
 
+pub use file_check::check_files;
 pub use findings::{Checksums, Comparison};
 pub use founding::Founding;
 pub use group::{Group, Groups, open_groups};

@@ -21,7 +21,7 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
     TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
-use raft_store::{LogId, NodeId, Peer, Snapshot, SnapshotData, TypeConfig, Vote};
+use raft_store::{Damage, LogId, NodeId, Peer, Snapshot, SnapshotData, TypeConfig, Vote};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
@@ -44,6 +44,7 @@ pub(crate) struct Network {
     pub(crate) links: Arc<Links>,
     pub(crate) snapshot_timeout: Duration,
     pub(super) outgoing: Outgoing,
+    pub(super) damage: Arc<Damage>,
 }
 
 impl RaftNetworkFactory<TypeConfig> for Network {
@@ -56,6 +57,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
             target,
             snapshot_timeout: self.snapshot_timeout,
             outgoing: self.outgoing.clone(),
+            damage: self.damage.clone(),
         }
     }
 }
@@ -67,6 +69,7 @@ pub(crate) struct ToPeer {
     target: NodeId,
     snapshot_timeout: Duration,
     outgoing: Outgoing,
+    pub(super) damage: Arc<Damage>,
 }
 
 impl ToPeer {

@@ -1,13 +1,14 @@
 //! Gives back the room on disk that old log entries and old snapshots take.
 //!
 //! An entry may hold one record or hundreds, so only bytes count. Nothing is remembered here: each look asks
-//! the log what it has.
+//! the log what it has. A damaged node removes nothing, because an old snapshot and the log may be its
+//! only sound copy of some rows.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::async_runtime::WatchReceiver;
-use raft_store::Store;
+use raft_store::{Harm, Store};
 use tokio_util::sync::CancellationToken;
 
 use super::group::{Group, Groups};
@@ -28,14 +29,18 @@ pub async fn make_room(
     config: RaftConfig,
     stop: CancellationToken,
 ) {
+    let is_sound = || store.damage().harm() == Harm::Sound;
     loop {
         for _ in 0..LOOKS_PER_RENEWAL {
             if stop.run_until_cancelled(tokio::time::sleep(PAUSE)).await.is_none() {
                 return;
             }
-            for group in groups.iter() {
+            for group in groups.iter().filter(|_| is_sound()) {
                 shorten_log(group, &config).await;
             }
+        }
+        if !is_sound() {
+            continue;
         }
         let store = store.clone();
         if let Ok(Err(error)) = tokio::task::spawn_blocking(move || store.renew_snapshots()).await {

@@ -9,11 +9,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use engine::Partition;
-use openraft::StorageError;
-use openraft::errors::{ErrorSource, NetworkError, StreamingError, Unreachable};
+use openraft::errors::{NetworkError, StreamingError, Unreachable};
 use openraft::raft::SnapshotResponse;
 use raft_store::{
-    Raft, Snapshot, SnapshotChunk, SnapshotChunks, SnapshotMeta, SnapshotReceiver, Store,
+    Damage, Raft, Snapshot, SnapshotChunk, SnapshotChunks, SnapshotMeta, SnapshotReceiver, Store,
     TypeConfig, Vote,
 };
 use serde::{Deserialize, Serialize};
@@ -44,6 +43,7 @@ type Sent = Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>>;
 pub(super) async fn send(to: &ToPeer, vote: Vote, snapshot: Snapshot, timeout: Duration) -> Sent {
     let transfer = Uuid::new_v4();
     let data = snapshot.snapshot.clone();
+    let unreadable = |error| unreadable(&to.damage, &error);
     let mut chunks = on_disk(move || data.chunks()).await.map_err(unreadable)?;
     loop {
         let (rest, chunk) = on_disk(move || next(chunks)).await.map_err(unreadable)?;
@@ -81,9 +81,13 @@ fn next(mut chunks: SnapshotChunks) -> std::io::Result<(SnapshotChunks, Snapshot
     }
 }
 
-fn unreadable(error: std::io::Error) -> StreamingError<TypeConfig> {
-    let source = <TypeConfig as openraft::RaftTypeConfig>::ErrorSource::from_string(error);
-    StreamingError::StorageError(StorageError::read_snapshot(None, source))
+/// An error of storage would end the group. With this one openraft tries again after a while, and by then
+/// a damaged node has given its leadership away.
+fn unreadable(damage: &Damage, error: &std::io::Error) -> StreamingError<TypeConfig> {
+    if !damage.notice(error) {
+        tracing::warn!(event = "snapshot_not_read", error = %error);
+    }
+    StreamingError::Unreachable(Unreachable::new(error))
 }
 
 /// Counts the snapshots that one group is sending.

@@ -14,7 +14,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use openraft::async_runtime::WatchReceiver;
 use openraft::raft::{TransferLeaderRequest, VoteRequest, VoteResponse};
-use raft_store::{LogId, NodeId, TypeConfig, Vote};
+use raft_store::{Harm, LogId, NodeId, TypeConfig, Vote};
 
 use super::founding::Founding;
 use super::group::Group;
@@ -42,7 +42,8 @@ pub async fn fill_vacancies(node: Arc<Founding>, guests: Arc<Guests>) {
                 && is_gone(vote.leader_id.node_id)
                 && group.silence().is_none_or(|silence| silence > patience);
             group.is_vacant.store(is_vacant, Ordering::Relaxed);
-            if is_vacant && node.voter.votes() {
+            // A damaged node leads only if no other has been elected by the usual time.
+            if is_vacant && node.voter.votes() && group.harm() == Harm::Sound {
                 elections.push(stand(&node, group, vote, patience));
             }
         }

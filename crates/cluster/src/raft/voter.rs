@@ -35,6 +35,11 @@ impl Voter {
         Self { path, has_right, votes: watch::Sender::new(false) }
     }
 
+    /// True if a data folder has the right to vote. Then its groups were founded.
+    pub fn is_in(data: &Path) -> bool {
+        data.join(FILE).exists()
+    }
+
     /// True while the node votes.
     pub fn votes(&self) -> bool {
         *self.votes.borrow()

@@ -13,7 +13,7 @@ use std::time::Duration;
 use actors::request::Failure;
 use engine::{Partition, Upload};
 use futures::future::try_join_all;
-use raft_store::{Frozen, Level, ReadError, Store};
+use raft_store::{Frozen, Harm, Level, ReadError, Store};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -58,6 +58,7 @@ pub enum Content {
 pub async fn cut(tenants: &[Source]) -> Result<Vec<View>, Failure> {
     let (mut length, until) = (PAUSE_FIRST, Instant::now() + CUT_TIMEOUT);
     while Instant::now() < until {
+        check_whole(tenants)?;
         // Nobody pauses for a partition without a leader, or for a node that is far behind.
         catch_up(tenants, until).await?;
         wait_until_agreed(tenants, until).await?;
@@ -73,6 +74,19 @@ pub async fn cut(tenants: &[Source]) -> Result<Vec<View>, Failure> {
         length = PAUSE_MAX.min(length * 2);
     }
     Err(unavailable("the partitions did not come to rest for a backup; try again"))
+}
+
+/// Refuses if this node can't give everything. A client then asks its next endpoint.
+fn check_whole(tenants: &[Source]) -> Result<(), Failure> {
+    let members = &tenants[0].router.links.members;
+    members.check_tenants().map_err(unavailable)?;
+    if tenants.iter().any(|it| it.store.damage().harm() > Harm::Sound) {
+        let node = members.node;
+        return Err(unavailable(format!(
+            "the data folder of node {node} is damaged; ask another one"
+        )));
+    }
+    Ok(())
 }
 
 /// A restore would make the rows of this node those of all nodes, so a majority must agree with them.

@@ -36,7 +36,11 @@ pub async fn follow_roster(tenants: Vec<Arc<Router>>) {
         // If a step above has changed the members, the next look ends the change.
         let may_end =
             roster.is_changing() && leads(first) && first.committed_members() == committed;
-        if may_end && groups().all(|(_, it)| is_done(it, &roster)) {
+        // This node does not see the groups of a tenant that it lacks.
+        if may_end
+            && members.check_tenants().is_ok()
+            && groups().all(|(_, it)| is_done(it, &roster))
+        {
             // The next look tries again if this fails.
             let _ = copy_roster(first, &committed, &roster.finished()).await;
         }

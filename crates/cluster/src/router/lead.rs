@@ -1,4 +1,5 @@
-//! Moves leaderships: when an operator asks for it, away from a drained node, and back to the preferred nodes.
+//! Moves leaderships: when an operator asks for it, away from a drained or damaged node, and back to
+//! the preferred nodes.
 //!
 //! A leadership only ever goes to a node that is in step. So no wish leaves a partition without a leader.
 
@@ -7,12 +8,13 @@ use std::time::Duration;
 
 use actors::request::Failure;
 use engine::Partition;
-use futures::future::BoxFuture;
-use raft_store::NodeId;
+use futures::future::{BoxFuture, join, try_join_all};
+use raft_store::{Harm, NodeId};
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
 use super::{Attempt, Router};
+use crate::node_reports::Accounts;
 use crate::peer::Kind;
 use crate::raft::{self, BEHIND_MAX, Group};
 use reads::request::rejected;
@@ -103,25 +105,17 @@ impl Router {
 
     async fn drain(&self) -> Result<(), Failure> {
         let (node, until) = (self.config.node.id, Instant::now() + MOVE_TIMEOUT);
-        let applied: Vec<u64> = self.groups.iter().map(|it| it.applied_index()).collect();
-        self.accounts.exchange().await;
-        if !self.is_majority(self.accounts.reached().count()) {
-            let why = format!("without node {node}, the nodes that answer are no majority");
-            return Err(not_possible(why));
-        }
-        let others = self.accounts.undrained();
-        let heard = Vec::from_iter(others.iter().filter_map(|it| self.accounts.heard_from(*it)));
-        for (number, own) in applied.into_iter().enumerate() {
-            let mut reached = heard.iter().filter_map(|it| it.account.partitions.get(number));
-            if !reached.any(|it| it.last_index + BEHIND_MAX >= own) {
-                return Err(not_possible(format!(
-                    "in partition {number}, every other node is drained or not in step"
-                )));
-            }
-        }
+        let tenants = self.founded_tenants();
+        // What a tenant has drained for itself must not hold up the operator of the server.
+        let others = tenants.iter().map(async |it| {
+            it.check_drain(|it| it.reached().collect()).await.map_err(|why| it.in_tenant(&why))
+        });
+        let (own, others) = join(self.check_drain(Accounts::undrained), try_join_all(others)).await;
+        own.and(others).map_err(not_possible)?;
         self.accounts.placement.set_drained(true);
         tracing::info!(event = "node_drained");
-        while self.leads_any() {
+        let still_leads = |it: &Arc<Self>| it.leads_any() && !it.accounts.undrained().is_empty();
+        while self.leads_any() || tenants.iter().any(still_leads) {
             if Instant::now() > until {
                 let message = format!("node {node} is drained but still leads; ask again");
                 return Err(Failure::Unavailable { message });
@@ -131,8 +125,33 @@ impl Router {
         Ok(())
     }
 
+    /// Says why this tenant can't do without this node. `heirs` names the nodes that may lead instead.
+    async fn check_drain(&self, heirs: fn(&Accounts) -> Vec<NodeId>) -> Result<(), String> {
+        let applied: Vec<u64> = self.groups.iter().map(|it| it.applied_index()).collect();
+        self.accounts.exchange().await;
+        if !self.is_majority(self.accounts.reached().count()) {
+            let node = self.config.node.id;
+            return Err(format!("without node {node}, the nodes that answer are no majority"));
+        }
+        let others = heirs(&self.accounts);
+        let sound = others.into_iter().filter(|it| self.accounts.harm(*it) == Harm::Sound);
+        let heard = Vec::from_iter(sound.filter_map(|it| self.accounts.heard_from(it)));
+        for (number, own) in applied.into_iter().enumerate() {
+            let mut reached = heard.iter().filter_map(|it| it.account.partitions.get(number));
+            if !reached.any(|it| it.last_index + BEHIND_MAX >= own) {
+                return Err(format!(
+                    "in partition {number}, every other node is drained, damaged or not in step"
+                ));
+            }
+        }
+        Ok(())
+    }
+
     async fn take(&self, group: &Group) -> Result<(), Failure> {
         let (node, until) = (self.config.node.id, Instant::now() + MOVE_TIMEOUT);
+        if group.harm() > Harm::Sound {
+            return Err(not_possible(format!("the data folder of node {node} is damaged")));
+        }
         if self.accounts.placement.is_drained() {
             return Err(not_possible(format!("node {node} is drained; undo that first")));
         }
@@ -166,16 +185,34 @@ impl Router {
         Ok(())
     }
 
-    /// Gives away whatever this node comes to lead while it is drained. It never ends.
+    /// Gives away whatever this node comes to lead while it is drained or damaged. It never ends.
     pub async fn stay_drained(self: Arc<Self>) {
+        let node = self.config.node.id;
         loop {
             sleep(PAUSE).await;
-            if self.accounts.placement.is_drained() && self.leads_any() {
+            if self.accounts.is_drained() && self.leads_any() {
                 self.accounts.exchange().await;
-                raft::hand_over(self.config.node.id, &self.groups, &self.accounts.undrained())
-                    .await;
+                raft::hand_over(node, &self.groups, &self.accounts.undrained()).await;
+            }
+            if self.accounts.harm(node) == Harm::Halted {
+                self.give_way_when_halted().await;
             }
         }
+    }
+
+    /// A halted node serves nothing, so a drained or damaged leader is better. If it is the only voter,
+    /// nobody needs its vote, and it ends.
+    async fn give_way_when_halted(&self) {
+        let node = self.config.node.id;
+        if self.links.members.roster().voters() == [node] {
+            return self.groups[0].store.stop_as_damaged();
+        }
+        let differs = |node: NodeId| {
+            self.groups.iter().any(|it| it.findings.found().differing().any(|it| it == node))
+        };
+        let serves = |it: &NodeId| self.accounts.harm(*it) < Harm::Halted && !differs(*it);
+        let others = Vec::from_iter(self.accounts.reached().filter(serves));
+        raft::hand_over(node, &self.groups, &others).await;
     }
 
     /// Hands leaderships to the preferred nodes, one at a time. It never ends.

@@ -8,8 +8,8 @@ use std::time::Duration;
 use actors::ports::ProposeError;
 use actors::request::Failure;
 use engine::Partition;
-use futures::future::join_all;
-use raft_store::{NodeId, Part};
+use futures::future::{join_all, try_join_all};
+use raft_store::{Harm, NodeId, Part};
 use tokio::time::{Instant, sleep};
 
 use super::Router;
@@ -78,12 +78,18 @@ impl Router {
         members.committed(committed.membership());
         let now = members.roster();
         let Some(next) = now.begin(change)? else { return Ok(Roster::clone(&now)) };
-        let has_all = self.config.check_no_tenant_is_left_out();
+        let has_all = self.config.check_no_tenant_is_left_out().and(members.check_tenants());
         has_all.map_err(|why| refused("OPERATION_NOT_POSSIBLE", why))?;
         if let Some((node, address)) = &change.joins {
             self.check_new(*node, address).await?;
         }
-        self.check_majority(&next).await?;
+        let at_risk = |why| refused("MAJORITY_AT_RISK", why);
+        self.check_majority(&next).await.map_err(at_risk)?;
+        let tenants = self.founded_tenants();
+        let checks = tenants
+            .iter()
+            .map(async |it| it.check_majority(&next).await.map_err(|why| it.in_tenant(&why)));
+        try_join_all(checks).await.map_err(at_risk)?;
         // If another change came between, this fails. The next attempt then sees that change.
         let written = copy_roster(group, &committed, &next).await;
         written.map_err(|message| Failure::Unavailable { message })?;
@@ -106,10 +112,15 @@ impl Router {
         })
     }
 
-    /// Refuses a roster whose voters would be no working majority.
-    async fn check_majority(&self, next: &Roster) -> Result<(), Failure> {
+    /// Refuses a roster whose voters would be no working majority in this tenant, or have no sound copy.
+    async fn check_majority(&self, next: &Roster) -> Result<(), String> {
         self.accounts.exchange().await;
         let goal = next.goal();
+        if goal.iter().all(|it| self.accounts.harm(*it) > Harm::Sound) {
+            return Err(format!(
+                "the voters would be {goal:?}, and all are damaged; repair them first"
+            ));
+        }
         let works = |it: NodeId| next.part_of(it) == Some(Part::Joins) || self.accounts.votes(it);
         let missing = Vec::from_iter(goal.iter().copied().filter(|it| !works(*it)));
         // A new node follows no leader while it and the silent ones would be a majority.
@@ -118,10 +129,9 @@ impl Router {
         if 2 * missing.len() < goal.len() && !would_wait {
             return Ok(());
         }
-        let message = format!(
+        Err(format!(
             "the voters would be {goal:?}, and {missing:?} of them can't be reached or do not vote, \
              so too few would be left; start, remove or replace those first"
-        );
-        Err(refused("MAJORITY_AT_RISK", message))
+        ))
     }
 }

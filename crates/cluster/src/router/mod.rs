@@ -26,7 +26,7 @@ pub use lead::LeadAsk;
 pub use pause::{BackupAsk, Pause};
 
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use actors::SpanCause;
@@ -71,6 +71,8 @@ pub struct Router {
     pub draining: CancellationToken,
     /// Those of all tenants, to try out a new node. Only the router of the server itself has them.
     pub greeters: OnceLock<Vec<Greeter>>,
+    /// The routers of the other tenants. Only the router of the server itself has them.
+    pub tenants: OnceLock<Vec<Weak<Self>>>,
     pub pause: Arc<Pause>,
     turn: AtomicUsize,
     lookout: changes::Lookout,
@@ -148,6 +150,7 @@ impl Router {
             disk,
             draining: CancellationToken::new(),
             greeters: OnceLock::new(),
+            tenants: OnceLock::new(),
             pause: Arc::default(),
             turn: AtomicUsize::new(0),
             lookout: changes::Lookout::new(),
@@ -157,6 +160,27 @@ impl Router {
     /// Number of partitions.
     pub fn partitions(&self) -> u16 {
         self.config.cluster.partitions
+    }
+
+    /// The other tenants for which an order of this one's operator holds. A new tenant has nothing to lose
+    /// until all nodes have it.
+    fn founded_tenants(&self) -> Vec<Arc<Self>> {
+        let is_founded = |it: &Arc<Self>| {
+            it.groups.iter().any(|group| group.applied_index() > 0)
+                || self.links.members.others_have(&it.config.source.tenant)
+        };
+        self.tenants
+            .get()
+            .into_iter()
+            .flatten()
+            .filter_map(Weak::upgrade)
+            .filter(is_founded)
+            .collect()
+    }
+
+    /// A reason, with the name of this tenant.
+    fn in_tenant(&self, why: &str) -> String {
+        format!("in the tenant `{}`, {why}", self.config.source.tenant)
     }
 
     /// Carries out a request of a client.

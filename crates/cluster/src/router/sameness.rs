@@ -148,7 +148,7 @@ fn log(partition: u16, differing: &[NodeId], is_disputed: bool) {
             code = "REPLICA_DIFFERS",
             partition,
             nodes,
-            "these nodes have other rows than a majority; replace them"
+            "these nodes have other rows than a majority; replace them, and keep their data folders"
         );
     }
 }

@@ -56,6 +56,7 @@ impl Router {
             disk_bytes: account.disk.map(|it| it.bytes),
             drained: account.is_drained,
             ready: account.is_ready,
+            damaged: account.soundness.is_damaged,
             level_known: Some(account.level_known),
             level_allowed: Some(account.level_allowed),
             ..status
