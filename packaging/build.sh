@@ -63,7 +63,7 @@ Version: $version
 Architecture: $architecture
 Maintainer: ${MAINTAINER:-The authors of Quorate}
 Installed-Size: $size
-Depends: libc6 (>= $(getconf GNU_LIBC_VERSION | cut -d' ' -f2)), libstdc++6 (>= $(c++ -dumpversion)), libgcc-s1, passwd
+Depends: libc6 (>= $(getconf GNU_LIBC_VERSION | cut -d' ' -f2)), libstdc++6 (>= $(c++ -dumpversion)), libgcc-s1, libssl3, passwd
 Recommends: ca-certificates
 Section: database
 Priority: optional
