@@ -2,7 +2,7 @@
 
 use axum::extract::{DefaultBodyLimit, Path, Request};
 use axum::http::StatusCode;
-use endpoints::{CallFailed, InboundMessage};
+use endpoints::{CallFailed, InboundMessage, Received};
 use futures::FutureExt;
 use futures::future::join_all;
 use tonic::Status;
@@ -34,19 +34,20 @@ async fn webhook(api: Api, name: &str, request: Request) -> Result<StatusCode, S
     let hint = "there is no such webhook, or the signature is wrong or older than five minutes; send webhook-id, webhook-timestamp and webhook-signature";
     let (source, id) = signed.ok_or_else(|| ApiError::new("NOT_AUTHORIZED", hint))?;
     let message = source.message(Some(id), &body).map_err(ApiError::invalid)?;
-    publish(api, message).await?;
+    if publish(api.clone(), message).await? == Received::Conflict {
+        source.log_conflict(Some(id));
+    }
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn publish(api: Api, message: InboundMessage) -> Answered<()> {
+async fn publish(api: Api, message: InboundMessage) -> Answered<Received> {
     let bytes = message.variables_json.len();
     if bytes > COMMAND_BYTES_MAX {
         return Err(ApiError::too_large("the event", bytes, COMMAND_BYTES_MAX));
     }
     match publish_message(api, message).await {
-        // The id makes it the same event, though its sender has changed something in it.
-        Err(error) if error.refusal().code == "IDEMPOTENCY_CONFLICT" => Ok(()),
-        published => published.map(drop),
+        Err(error) if error.refusal().code == "IDEMPOTENCY_CONFLICT" => Ok(Received::Conflict),
+        published => published.map(|_| Received::Published),
     }
 }
 

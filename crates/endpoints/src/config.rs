@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 use url::Url;
 
+use crate::broker_config::{self, Sasl, has_tls};
 use crate::network::Network;
 use crate::notice::{Channel, NoticesConfig};
 use crate::secret::{Secret, SecretSource};
@@ -34,6 +35,8 @@ pub struct EndpointConfig {
     pub token: Option<SecretSource>,
     /// The password of the user in the URL.
     pub password: Option<SecretSource>,
+    /// How the password is shown to Kafka.
+    pub sasl: Option<Sasl>,
     /// Certificates to trust instead of those of the system.
     pub ca_file: Option<PathBuf>,
     /// The exchange of RabbitMQ.
@@ -56,6 +59,7 @@ impl Default for EndpointConfig {
             secret: None,
             token: None,
             password: None,
+            sasl: None,
             ca_file: None,
             exchange: None,
             routing_key: None,
@@ -146,6 +150,9 @@ impl EndpointConfig {
                 .map_err(|why| format!("{key}: {why}"))
         };
         let certificates = self.ca_file.as_ref().map(std::fs::read).transpose();
+        if let (true, Ok(Some(pem))) = (has_tls(&url), &certificates) {
+            broker_config::roots(pem)?;
+        }
         Ok(Checked {
             config: self.clone(),
             kind,
@@ -164,6 +171,7 @@ impl EndpointConfig {
         let is_name = |name: &Option<String>| {
             kind == Kind::Amqp && name.iter().all(|it| it.len() <= BROKER_NAME_BYTES_MAX)
         };
+        let signs_in = kind == Kind::Kafka && self.password.is_some();
         for (key, is_set, fits, rule) in [
             ("binary", self.binary, kind == Kind::Http, "is only for HTTP"),
             (
@@ -193,9 +201,10 @@ impl EndpointConfig {
             (
                 "ca_file",
                 self.ca_file.is_some(),
-                url.scheme() == "https" || kind == Kind::Mail,
-                "is only for https://, grpcs:// and mail",
+                url.scheme() == "https" || kind == Kind::Mail || has_tls(url),
+                "is only for https://, grpcs://, amqps://, kafkas:// and mail",
             ),
+            ("sasl", self.sasl.is_some(), signs_in, "is only for Kafka with a password"),
             (
                 "exchange",
                 self.exchange.is_some(),
@@ -228,12 +237,12 @@ fn parse(text: &str) -> Result<(Kind, Url), String> {
     let (kind, text) = match text.split_once("://") {
         Some(("http" | "https", _)) => (Kind::Http, text.to_owned()),
         Some(("grpc" | "grpcs", _)) => (Kind::Grpc, text.replacen("grpc", "http", 1)),
-        Some(("amqp", _)) => (Kind::Amqp, text.to_owned()),
+        Some(("amqp" | "amqps", _)) => (Kind::Amqp, text.to_owned()),
         Some(("smtp" | "smtps", _)) => (Kind::Mail, text.to_owned()),
-        Some(("kafka", _)) => (Kind::Kafka, text.to_owned()),
+        Some(("kafka" | "kafkas", _)) => (Kind::Kafka, text.to_owned()),
         _ => {
             return Err(
-                "must begin with http://, https://, grpc://, grpcs://, amqp://, kafka://, smtp:// or smtps://".into(),
+                "must begin with http://, https://, grpc://, grpcs://, amqp://, amqps://, kafka://, kafkas://, smtp:// or smtps://".into(),
             );
         }
     };

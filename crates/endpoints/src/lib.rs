@@ -4,6 +4,7 @@
 //! instances nor dispatches. Modules stand in reading order.
 
 mod config;
+mod broker_config;
 mod secret;
 mod network;
 mod event;
@@ -16,10 +17,11 @@ mod notice;
 mod inbound;
 mod bucket;
 
-pub use bucket::Bucket;
+pub use broker_config::Sasl;
+pub use bucket::{Bucket, Credentials as BucketCredentials};
 pub use config::{EndpointConfig, OutboundConfig};
 pub use event::{Attempt, CloudEvent};
 pub use gate::{CallFailed, EndpointFigures, Patience};
-pub use inbound::{Inbound, InboundConfig, InboundMessage, Receive, Sources};
+pub use inbound::{Inbound, InboundConfig, InboundMessage, Receive, Received, Sources};
 pub use registry::Connections;
 pub use secret::SecretSource;

@@ -53,10 +53,17 @@ const POINTER: &str = "a JSON pointer such as `/order/id`";
 /// Key, allowed values and meaning of a setting of a named section.
 type Row = (&'static str, &'static str, &'static str);
 
-const OF_ENDPOINT: [Row; 17] = [
+const SASL: Row = (
+    "sasl",
+    "`plain`, `scram-sha-256` or `scram-sha-512`",
+    "Kafka: how the password is shown; `plain` if not set",
+);
+
+const OF_ENDPOINT: [Row; 18] = [
     (
         "url",
-        "a URL with `http`, `https`, `grpc`, `grpcs`, `amqp`, `kafka`, `smtp` or `smtps`",
+        "a URL with `http`, `https`, `grpc`, `grpcs`, `amqp`, `amqps`, `kafka`, `kafkas`, `smtp` \
+         or `smtps`",
         "where it is; the scheme chooses the protocol",
     ),
     (
@@ -77,6 +84,7 @@ const OF_ENDPOINT: [Row; 17] = [
     ("secret", SECRET, "key that signs each call"),
     ("token", SECRET, "bearer token for HTTP or gRPC, or the key of a bot"),
     ("password", SECRET, "password of the user in the URL"),
+    SASL,
     ("ca_file", "a path", "certificates to trust instead of those of the system"),
     ("exchange", "a name", "RabbitMQ: the exchange, if not the default one"),
     ("routing_key", "a name", "RabbitMQ: the routing key, if not the `type` of the event"),
@@ -91,9 +99,15 @@ const OF_ENDPOINT: [Row; 17] = [
     ("notices.templates", "`LANGUAGE.KIND = \"TEXT\"`", "texts that replace the built-in ones"),
 ];
 
-const OF_INBOUND: [Row; 10] = [
-    ("url", "a URL with `amqp` or `kafka`", "the broker; without one, the source is a webhook"),
+const OF_INBOUND: [Row; 12] = [
+    (
+        "url",
+        "a URL with `amqp`, `amqps`, `kafka` or `kafkas`",
+        "the broker; without one, the source is a webhook",
+    ),
     ("password", SECRET, "password of the user in the URL"),
+    SASL,
+    ("ca_file", "a path", "certificates to trust instead of those of the system"),
     ("queue", "a name", "RabbitMQ: the queue"),
     ("group", "a name", "Kafka: the consumer group"),
     ("secret", SECRET, "webhook: the key of its signature"),

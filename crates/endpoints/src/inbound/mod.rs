@@ -4,7 +4,9 @@
 //! acknowledged only after its message is committed.
 
 mod broker;
+mod topic;
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
@@ -18,7 +20,7 @@ use crate::config::{Checked, Kind};
 use crate::event::webhook_key;
 use crate::network::Network;
 use crate::secret::Secret;
-use crate::{CallFailed, EndpointConfig, OutboundConfig, SecretSource};
+use crate::{CallFailed, EndpointConfig, OutboundConfig, Sasl, SecretSource};
 
 /// How far the time of a signature may be from ours.
 const TOLERANCE_SECONDS: u64 = 300;
@@ -34,6 +36,10 @@ pub struct InboundConfig {
     /// The broker. Without one, the source is a webhook.
     url: Option<String>,
     password: Option<SecretSource>,
+    /// How the password is shown to Kafka.
+    sasl: Option<Sasl>,
+    /// Certificates to trust instead of those of the system.
+    ca_file: Option<PathBuf>,
     /// The queue of RabbitMQ.
     queue: Option<String>,
     /// The consumer group of Kafka.
@@ -56,6 +62,8 @@ impl InboundConfig {
         Some(EndpointConfig {
             url: self.url.clone()?,
             password: self.password.clone(),
+            sasl: self.sasl,
+            ca_file: self.ca_file.clone(),
             ..Default::default()
         })
     }
@@ -64,9 +72,18 @@ impl InboundConfig {
 /// The message that an event becomes.
 pub type InboundMessage = proto::v1::PublishMessageRequest;
 
+/// What became of a message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Received {
+    /// It is committed, now or as a repeat.
+    Published,
+    /// A message with other content had its id, so nothing was done.
+    Conflict,
+}
+
 /// Publishes a message. A failure is final if a repeat would fail too.
 pub type Receive =
-    dyn Fn(InboundMessage) -> BoxFuture<'static, Result<(), CallFailed>> + Send + Sync;
+    dyn Fn(InboundMessage) -> BoxFuture<'static, Result<Received, CallFailed>> + Send + Sync;
 
 /// The sources of events by name.
 pub type Sources = std::collections::BTreeMap<String, Inbound>;
@@ -98,13 +115,15 @@ impl Inbound {
         for (is_right, rule) in [
             (
                 matches!(kind, None | Some(Kind::Amqp | Kind::Kafka)),
-                "url must begin with amqp:// or kafka://; a webhook has none",
+                "url must begin with amqp://, amqps://, kafka:// or kafkas://; a webhook has none",
             ),
             (
                 kind.is_none() == config.secret.is_some(),
                 "secret is needed for a webhook, and only there",
             ),
             (kind.is_some() || config.password.is_none(), "password is only for a broker"),
+            (kind.is_some() || config.ca_file.is_none(), "ca_file is only for a broker"),
+            (kind.is_some() || config.sasl.is_none(), "sasl is only for Kafka"),
             (
                 (kind == Some(Kind::Amqp)) == config.queue.iter().any(is_name),
                 "queue is needed for amqp://, and only there",
@@ -137,6 +156,12 @@ impl Inbound {
             .transpose()
             .map_err(|why| format!("secret: {why}"))?;
         Ok(Self { name: name.to_owned(), config: config.clone(), secret, broker })
+    }
+
+    /// Logs that an event was dropped as a repeat, though its content differs.
+    pub fn log_conflict(&self, id: Option<&str>) {
+        let error = "an earlier event had this id and other content, so this one is dropped";
+        tracing::warn!(event = "inbound_conflict", source = self.name, id, error);
     }
 
     /// The id of a webhook, if it is signed as Standard Webhooks defines it, and is not old.

@@ -5,11 +5,13 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use lapin::options::{BasicPublishOptions, ConfirmSelectOptions};
 use lapin::types::{AMQPValue, FieldTable};
-use lapin::uri::AMQPUri;
+use lapin::uri::{AMQPScheme, AMQPUri};
 use lapin::{BasicProperties, Channel, Confirmation, Connection, ConnectionProperties};
 use tokio::sync::Mutex;
 
 use super::Protocol;
+use super::amqp_tls::Tls;
+use crate::broker_config::has_tls;
 use crate::config::Checked;
 use crate::event::{CloudEvent, STRUCTURED};
 use crate::gate::CallFailed;
@@ -21,13 +23,19 @@ const PERSISTENT: u8 = 2;
 pub(crate) struct Amqp {
     to: Arc<Checked>,
     uri: AMQPUri,
+    tls: Option<Tls>,
     /// The connection and its idle channels. Each call has a channel for itself, because a broker that
     /// returns a message does not say which confirm it belongs to.
     link: Mutex<Option<(Connection, Vec<Channel>)>>,
 }
 
 fn failed(error: lapin::Error) -> CallFailed {
-    CallFailed::down(format!("the broker did not take it: {error}"))
+    let why = format!("the broker did not take it: {error}");
+    // RabbitMQ has no code of its own for an event that is too large.
+    let is_too_large = matches!(error.kind(), lapin::ErrorKind::ProtocolError(_))
+        && why.contains("message size")
+        && why.contains("larger than");
+    if is_too_large { CallFailed::for_good(why) } else { CallFailed::down(why) }
 }
 
 impl Amqp {
@@ -39,7 +47,10 @@ impl Amqp {
         if let Some(password) = &to.password {
             uri.authority.userinfo.password.clone_from(&password.0);
         }
-        Ok(Self { to, uri, link: Mutex::default() })
+        // TLS is in the sockets that lapin gets.
+        uri.scheme = AMQPScheme::AMQP;
+        let tls = has_tls(&to.url).then(|| Tls::new(&to)).transpose()?;
+        Ok(Self { to, uri, tls, link: Mutex::default() })
     }
 
     pub(crate) async fn connect(&self) -> Result<Connection, CallFailed> {
@@ -48,8 +59,14 @@ impl Amqp {
         for address in addresses.map_err(CallFailed::down)? {
             let mut uri = self.uri.clone();
             uri.authority.host = address.ip().to_string();
-            connected =
-                Connection::connect_uri(uri, ConnectionProperties::default()).await.map_err(failed);
+            let properties = ConnectionProperties::default();
+            connected = match &self.tls {
+                Some(tls) => {
+                    Connection::connect_uri_with_runtime(uri, properties, tls.runtime()).await
+                }
+                None => Connection::connect_uri(uri, properties).await,
+            }
+            .map_err(failed);
             if connected.is_ok() {
                 break;
             }
@@ -59,17 +76,27 @@ impl Amqp {
 
     async fn channel(&self) -> Result<Channel, CallFailed> {
         let mut link = self.link.lock().await;
-        let (connection, idle) =
+        if link.as_ref().is_some_and(|(it, _)| it.status().connected() && it.status().blocked()) {
+            return Err(CallFailed::down(
+                "the broker takes nothing: it lacks memory or disk space",
+            ));
+        }
+        // The connection goes back only once it has answered. One that hangs ends with this call.
+        let (connection, mut idle) =
             match link.take().filter(|(connection, _)| connection.status().connected()) {
-                Some(open) => link.insert(open),
-                None => link.insert((self.connect().await?, Vec::new())),
+                Some(open) => open,
+                None => (self.connect().await?, Vec::new()),
             };
         idle.retain(|channel| channel.status().connected());
-        if let Some(channel) = idle.pop() {
-            return Ok(channel);
-        }
-        let channel = connection.create_channel().await.map_err(failed)?;
-        channel.confirm_select(ConfirmSelectOptions::default()).await.map_err(failed)?;
+        let channel = match idle.pop() {
+            Some(channel) => channel,
+            None => {
+                let channel = connection.create_channel().await.map_err(failed)?;
+                channel.confirm_select(ConfirmSelectOptions::default()).await.map_err(failed)?;
+                channel
+            }
+        };
+        *link = Some((connection, idle));
         Ok(channel)
     }
 

@@ -3,6 +3,7 @@
 pub(crate) mod http;
 mod grpc;
 pub(crate) mod amqp;
+mod amqp_tls;
 pub(crate) mod kafka;
 mod mail;
 mod bot;

@@ -56,12 +56,16 @@ impl Broker {
     }
 
     /// The first event is confirmed, then the broker is killed, and the others wait for it.
-    async fn dies_between_the_events(&mut self, case: &Case) {
+    ///
+    /// `is_up` waits for the broker. The pauses between attempts grow meanwhile, so the time for the
+    /// delivery must not begin before that.
+    async fn dies_between_the_events(&mut self, case: &Case, is_up: impl AsyncFn()) {
         delivered(case).await;
         self.kill();
         case.walk(&["n1"]);
         case.dispatch("paused");
         self.start();
+        is_up().await;
         delivered(case).await;
     }
 }
@@ -128,7 +132,7 @@ async fn rabbitmq_has_every_event_that_it_confirmed() {
         .queue_declare("events".into(), durable, Default::default())
         .await
         .unwrap();
-    broker.dies_between_the_events(&case).await;
+    broker.dies_between_the_events(&case, async || drop(connect().await)).await;
     let (connection, mut events) = (connect().await, Vec::new());
     let channel = connection.create_channel().await.unwrap();
     while let Some(message) =
@@ -167,7 +171,10 @@ async fn kafka_has_the_events_of_an_instance_under_its_key() {
         Settings::quick(1).endpoint("endpoints.erp", &format!("kafka://{address}/events")),
     );
     let case = start();
-    broker.dies_between_the_events(&case).await;
+    let listens = async || {
+        within(PATIENCE, "it starts", async || std::net::TcpStream::connect(&address).ok()).await;
+    };
+    broker.dies_between_the_events(&case, listens).await;
     let consumer: BaseConsumer = ClientConfig::new()
         .set("bootstrap.servers", &address)
         .set("group.id", "test")
