@@ -31,6 +31,9 @@ resources:
   requests: { cpu: "1", memory: 2Gi }
   limits: { memory: 2Gi }
 
+# With OnDelete, an upgrade restarts nothing, and you evict one pod after the other.
+updateStrategy: RollingUpdate
+
 # Two nodes on one machine fail together. Set this to false only to try the chart.
 onePerMachine: true
 nodeSelector: {}

@@ -10,6 +10,7 @@ spec:
   # No node is ready before the others run. An update still restarts one pod at a time.
   podManagementPolicy: Parallel
   minReadySeconds: 10
+  updateStrategy: { type: {{ .Values.updateStrategy | default "RollingUpdate" }} }
   selector:
     matchLabels: {{- include "quorate.labels" . | nindent 6 }}
   template:

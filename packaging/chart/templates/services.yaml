@@ -22,3 +22,15 @@ spec:
   selector: {{- include "quorate.labels" . | nindent 4 }}
   ports:
     - { name: client, port: 7400 }
+---
+# Every pod, ready or not. A node with a full disk is not ready, but serves reads and backups.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-all
+  labels: {{- include "quorate.labels" . | nindent 4 }}
+spec:
+  publishNotReadyAddresses: true
+  selector: {{- include "quorate.labels" . | nindent 4 }}
+  ports:
+    - { name: client, port: 7400 }

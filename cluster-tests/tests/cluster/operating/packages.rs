@@ -210,3 +210,25 @@ async fn the_hook_of_the_chart_drains_its_own_node() {
     })
     .await;
 }
+
+#[test]
+fn the_chart_refuses_an_upgrade_while_a_node_is_down() {
+    if !has_helm() {
+        return;
+    }
+    let all = rendered(&["insecure=true"]).unwrap();
+    let part = |mark: &str| all.split("\n---").find(|it| it.contains(mark)).unwrap();
+    assert!(part("name: orders-all\n").contains("publishNotReadyAddresses: true"));
+    let (_, arguments) = part("helm.sh/hook: pre-upgrade").split_once("args: [").unwrap();
+    let (arguments, _) = arguments.split_once(']').unwrap();
+    let cluster = Cluster::start(3);
+    let hook = |timeout: &str| {
+        let mut hook = command(server_binary());
+        hook.args(arguments.split(", ")).args(["--timeout", timeout]);
+        outcome(hook.env("QUORATE_ENDPOINT", cluster.rest(3)))
+    };
+    hook("60s").unwrap();
+    cluster.kill(1);
+    // The others take a moment to miss it.
+    assert!((0..600).any(|_| hook("1s").is_err()));
+}
