@@ -122,6 +122,9 @@ enum BackupCommand {
     Create {
         /// A new folder, or s3://BUCKET/FOLDER
         place: String,
+        /// Read the data folder of the stopped node with this configuration file, and call no cluster
+        #[arg(long, value_name = "FILE")]
+        stopped_node: Option<PathBuf>,
         #[command(flatten)]
         flags: Box<quorate_client::cli::Flags>,
     },
@@ -262,8 +265,14 @@ fn config(command: ConfigCommand) -> Result<(), Coded> {
 
 async fn run_backup(command: BackupCommand) -> Result<ExitCode, Coded> {
     let said = match command {
-        BackupCommand::Create { place, flags } => {
-            let ended = backup::create(&place, &flags).await;
+        BackupCommand::Create { place, stopped_node, flags } => {
+            let ended = async {
+                let source = stopped_node
+                    .map(|it| SourceArguments { config: Some(it), settings: Vec::new() });
+                let config = source.map(read).transpose()?;
+                backup::create(&place, &flags, config.map(|it| (it, fatal_hook()))).await
+            };
+            let ended = Box::pin(ended).await;
             return Ok(ended.unwrap_or_else(|it| flags.fail(it.code, &it.message, it.exit)));
         }
         BackupCommand::Verify { place } => backup::verify(&place).await?,

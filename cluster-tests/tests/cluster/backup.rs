@@ -330,6 +330,22 @@ async fn saved(before: impl AsyncFnOnce(&Client)) -> (Cluster, Client, PathBuf) 
 }
 
 #[tokio::test]
+async fn the_folder_of_a_killed_node_gives_a_backup_and_still_starts() {
+    let (old, client, _) = saved(async |_| ()).await;
+    let (key, place) = (instance(&start(&client, "steps").await), old.folder().join("stopped"));
+    let of = |cluster: &Cluster| {
+        said(backup("create", &place, &format!("--stopped-node {}", cluster.config(1).display())))
+    };
+    is_refused(of(&old).await, &["DATA_FOLDER_IN_USE"]);
+    is_refused(of(&prepare(1, 1)).await, &["holds no data"]);
+    old.kill(1);
+    let text = of(&old).await.unwrap();
+    assert!(text.contains("stopped node 1") && text.contains("without 0 later"), "{text}");
+    look(&restored(&place, 1, 2).await.1, key).await.expect("the backup has it");
+    look(&run(&old).await, key).await.expect("the old folder has it");
+}
+
+#[tokio::test]
 async fn keys_and_positions_go_on_behind_all_that_was_lost_and_requests_are_remembered() {
     let request_id = Some(uuid::Uuid::now_v7().to_string());
     let early =

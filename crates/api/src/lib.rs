@@ -24,7 +24,7 @@ pub mod agreement;
 mod reply;
 mod rest;
 
-pub use methods::HandoverPart;
+pub use methods::{HandoverPart, object_name};
 
 pub use local::Local;
 

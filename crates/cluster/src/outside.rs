@@ -22,6 +22,11 @@ use reads::convert;
 /// Pause between two looks at the configuration file and the files of secrets.
 const RELOAD_PAUSE: Duration = Duration::from_secs(1);
 
+/// The object by which a restored cluster claims its folder of the bucket.
+pub const CLAIM: &str = "in-use";
+/// Pause between two attempts to write it.
+const CLAIM_PAUSE: Duration = Duration::from_secs(30);
+
 /// The endpoints of this node.
 pub struct NodeOutside {
     config: Arc<Config>,
@@ -46,6 +51,17 @@ impl NodeOutside {
     /// Where this cluster keeps the object with this name in its bucket.
     pub fn object(&self, name: &str) -> String {
         self.members.object(self.config.cluster.generation, name)
+    }
+
+    /// Claims the folder of a restored cluster. A second restore of the same backup into the same
+    /// generation would share that folder, and is refused from then on.
+    pub async fn claim_folder(self: Arc<Self>) {
+        let name = self.object(CLAIM);
+        let Some(bucket) = self.bucket.as_ref().filter(|_| name != CLAIM) else { return };
+        while let Err(why) = bucket.put(&name, "a cluster keeps its uploads here\n".into()).await {
+            tracing::warn!(event = "bucket_failed", why);
+            tokio::time::sleep(CLAIM_PAUSE).await;
+        }
     }
 
     /// Takes over every change of `[endpoints]` and `[outbound]` until `stop`. A wrong file changes nothing.

@@ -7,22 +7,30 @@ use futures::stream::FuturesUnordered;
 use proto::v1;
 use quorate_client::cli::Flags;
 use quorate_client::{BackupStream, Error, ErrorKind};
+use raft_store::FatalHook;
 use serde_json::json;
 use uuid::Uuid;
 
 use super::manifest::{BEGUN, File, MANIFEST, Manifest, Tenant, sha256};
 use super::place::{Place, TRANSFERS_MAX};
+use super::stopped;
 use crate::logging;
+use cluster::config::Config;
 use cluster::exit_error::Coded;
 
-/// How often a backup is begun, if it breaks off again and again.
-const ATTEMPTS_MAX: u32 = 3;
+/// How often a backup is begun, if it breaks off again and again. Each further endpoint allows one more.
+const ATTEMPTS_MAX: usize = 3;
 
-/// Takes a backup of the cluster that `flags` name, and prints what it is of or why the cluster refuses.
+/// Takes a backup of the cluster that `flags` name, or of a stopped node. It prints what the backup is
+/// of, or why the cluster refuses.
 ///
 /// # Errors
 /// If the place is not empty, or fails.
-pub(crate) async fn create(address: &str, flags: &Flags) -> Result<ExitCode, Coded> {
+pub(crate) async fn create(
+    address: &str,
+    flags: &Flags,
+    node: Option<(Config, FatalHook)>,
+) -> Result<ExitCode, Coded> {
     let place = Place::of(address)?;
     if !place.is_free(&[BEGUN, MANIFEST]).await? {
         let message = format!(
@@ -30,7 +38,11 @@ pub(crate) async fn create(address: &str, flags: &Flags) -> Result<ExitCode, Cod
         );
         return Err(Coded::data("BACKUP_TARGET_NOT_EMPTY", message));
     }
-    let manifest = match take(&place, flags).await? {
+    let taken = match node {
+        Some((config, fatal)) => Ok(Box::pin(stopped::take(&place, &config, fatal)).await?),
+        None => take(&place, flags.clone()).await?,
+    };
+    let manifest = match taken {
         Ok(manifest) => manifest,
         Err(error) => return Ok(flags.finish(Err(error))),
     };
@@ -43,10 +55,10 @@ pub(crate) async fn create(address: &str, flags: &Flags) -> Result<ExitCode, Cod
     Ok(flags.finish(Ok((document, text))))
 }
 
-/// Stores the files of a backup. If its node fails, it begins again with a new cut, because only that
-/// node had the rows of the old one. The inner error is that of the cluster.
-async fn take(place: &Place, flags: &Flags) -> Result<Result<Manifest, Error>, Coded> {
-    let mut attempt = 1;
+/// Stores the files of a backup. If its node fails, it begins again at the next endpoint. That needs a
+/// new cut, because only the failed node had the rows of the old one. The inner error is that of the cluster.
+async fn take(place: &Place, mut flags: Flags) -> Result<Result<Manifest, Error>, Coded> {
+    let (mut attempt, attempts_max) = (1, ATTEMPTS_MAX.max(flags.endpoint.len()));
     loop {
         let (head, stream) = match async { flags.client().await?.take_backup().await }.await {
             Ok(opened) => opened,
@@ -55,7 +67,7 @@ async fn take(place: &Place, flags: &Flags) -> Result<Result<Manifest, Error>, C
         let mut manifest = begin(head);
         place.write(BEGUN, format!("{}\n", manifest.id).into()).await?;
         match receive(stream, place, &mut manifest).await? {
-            Err(error) if error.kind == ErrorKind::Unavailable && attempt < ATTEMPTS_MAX => {
+            Err(error) if error.kind == ErrorKind::Unavailable && attempt < attempts_max => {
                 logging::print(std::io::stderr(), format!("{error}; beginning again\n"));
             }
             ended => return Ok(ended.map(|()| manifest)),
@@ -63,12 +75,13 @@ async fn take(place: &Place, flags: &Flags) -> Result<Result<Manifest, Error>, C
         for file in &manifest.files {
             place.remove(&file.name).await?;
         }
+        flags.endpoint.rotate_left(1);
         attempt += 1;
     }
 }
 
 /// The manifest of a backup that has no files yet.
-fn begin(head: v1::BackupHead) -> Manifest {
+pub(super) fn begin(head: v1::BackupHead) -> Manifest {
     let tenant = |v1::BackupTenant { name, indexes }| Tenant { name, indexes };
     let taken_at = jiff::Timestamp::from_millisecond(head.taken_at_ms).unwrap_or_default();
     Manifest {
@@ -82,6 +95,7 @@ fn begin(head: v1::BackupHead) -> Manifest {
         tenants: head.tenants.into_iter().map(tenant).collect(),
         lost_objects: Vec::new(),
         files: Vec::new(),
+        stopped: None,
     }
 }
 
@@ -102,11 +116,8 @@ async fn receive(
             }
         };
         match part {
-            Ok(Some(v1::BackupPiece { tenant, partition, object, content })) => {
-                let name = format!("{:06}.piece", manifest.files.len() + 1);
-                let (bytes, sha256) = (content.len() as u64, sha256(&content));
-                let file = File { name: name.clone(), tenant, partition, object, bytes, sha256 };
-                manifest.files.push(file);
+            Ok(Some(piece)) => {
+                let (name, content) = list(manifest, piece);
                 writes.push(write(place, name, content));
             }
             Ok(None) => break Ok(()),
@@ -116,6 +127,15 @@ async fn receive(
     while writes.next().await.transpose()?.is_some() {}
     manifest.lost_objects = stream.end.lost_objects;
     Ok(ended)
+}
+
+/// Lists a piece in the manifest. Returns the name and the content of its file.
+pub(super) fn list(manifest: &mut Manifest, piece: v1::BackupPiece) -> (String, Vec<u8>) {
+    let v1::BackupPiece { tenant, partition, object, content } = piece;
+    let name = format!("{:06}.piece", manifest.files.len() + 1);
+    let (bytes, sha256) = (content.len() as u64, sha256(&content));
+    manifest.files.push(File { name: name.clone(), tenant, partition, object, bytes, sha256 });
+    (name, content)
 }
 
 async fn write(place: &Place, name: String, content: Vec<u8>) -> Result<(), Coded> {

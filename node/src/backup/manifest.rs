@@ -35,6 +35,17 @@ pub(super) struct Manifest {
     /// Uploads that S3 had lost.
     pub(super) lost_objects: Vec<String>,
     pub(super) files: Vec<File>,
+    /// Set if it was read from the folder of a stopped node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) stopped: Option<Stopped>,
+}
+
+/// The stopped node that a backup was read from.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Stopped {
+    pub(super) node: u64,
+    /// Entries of its logs that it did not know to be committed.
+    pub(super) entries_left_out: u64,
 }
 
 /// A tenant. That of the server itself has no name.
@@ -142,6 +153,11 @@ impl Manifest {
         );
         for tenant in self.tenants.iter().filter(|it| !it.name.is_empty()) {
             text += &format!("\nit has the tenant {}", tenant.name);
+        }
+        if let Some(Stopped { node, entries_left_out }) = self.stopped {
+            text += &format!(
+                "\nwarning: it has only what the stopped node {node} knew to be committed, without {entries_left_out} later entries of its logs; if that node lagged, its partitions may not fit together"
+            );
         }
         for name in &self.lost_objects {
             text += &format!("\nwarning: it lacks the upload {name}, which the bucket had lost");

@@ -6,6 +6,7 @@
 mod place;
 mod manifest;
 mod create;
+mod stopped;
 mod restore;
 
 pub(crate) use create::create;

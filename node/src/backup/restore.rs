@@ -18,6 +18,7 @@ use crate::server::{RESTORING, open_store, unwritable};
 use cluster::config::Config;
 use cluster::exit_error::Coded;
 use cluster::members::Members;
+use cluster::outside::CLAIM;
 use cluster::raft::Voter;
 
 /// Restores the node of a configuration, and says what comes next.
@@ -43,10 +44,11 @@ pub(crate) async fn restore(
         return Err(Coded::data("BACKUP_TARGET_NOT_EMPTY", format!("{} {what}", data.display())));
     }
     manifest.check(&place).await?;
-    place::write(data, RESTORING, b"").await.map_err(unwritable)?;
     let members = Members::open(config, fatal.clone())?;
+    let folder = members.restored_folder(manifest.id, config.cluster.generation);
+    check_unclaimed(&manifest, &tenants, &folder).await?;
+    place::write(data, RESTORING, b"").await.map_err(unwritable)?;
     members.found_restored(manifest.id, config.cluster.generation);
-    let folder = members.object(config.cluster.generation, "");
     for tenant in tenants {
         let store = open_store(tenant, fatal.clone())?;
         fill(&store, tenant, &manifest, &place, &folder).await?;
@@ -70,6 +72,33 @@ pub(crate) async fn restore(
     }
     lines.push("restore the other nodes from the same backup, then start them all".to_owned());
     Ok(lines.join("\n"))
+}
+
+/// Refuses a folder of S3 that a cluster has run with. An erasure in either would reach the other.
+async fn check_unclaimed(
+    manifest: &Manifest,
+    tenants: &[&Config],
+    folder: &str,
+) -> Result<(), Coded> {
+    for config in tenants {
+        let mut files = manifest.files.iter().filter(|it| it.tenant == config.source.tenant);
+        let has_objects = files.any(|it| it.object.is_some());
+        let Some(bucket) = config.bucket()?.filter(|_| has_objects) else { continue };
+        match bucket.patient().find(&format!("{folder}{CLAIM}"), 0).await {
+            Ok(Some(_)) => {
+                let message = format!(
+                    "a cluster of this generation was started from this backup, and has its uploads in {folder}; raise cluster.generation for another cluster, or start this node with an empty data folder to join that one"
+                );
+                return Err(Coded::config("BACKUP_GENERATION", message));
+            }
+            Err(why) if !Bucket::is_denial(&why) => {
+                let message = format!("the bucket of files.s3_url has failed: {why}");
+                return Err(Coded::unavailable("BACKUP_PLACE_FAILED", message));
+            }
+            Ok(None) | Err(_) => {}
+        }
+    }
+    Ok(())
 }
 
 /// How many generations the configured cluster is after that of the backup.

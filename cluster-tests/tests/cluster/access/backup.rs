@@ -75,6 +75,93 @@ fn a_request_to_s3_is_repeated_after_a_failure_and_not_after_a_refusal() {
     has(text(&said["error"]["message"]), "it answers 403");
 }
 
+/// A server that gives each kind of credentials, and is a bucket that refuses every PUT. It has the
+/// heads of all requests.
+fn issuer() -> (u16, std::sync::Arc<Mutex<String>>) {
+    use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let (port, heads) =
+        (listener.local_addr().unwrap().port(), std::sync::Arc::new(Mutex::new(String::new())));
+    let seen = heads.clone();
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let mut reader = BufReader::new(&stream);
+            let head = Vec::from_iter(
+                (&mut reader).lines().map_while(Result::ok).take_while(|it| !it.is_empty()),
+            );
+            let length =
+                head.iter().find_map(|it| it.strip_prefix("content-length: ")?.parse().ok());
+            reader.read_exact(&mut vec![0; length.unwrap_or(0)]).unwrap();
+            let until = "2099-01-01T00:00:00Z";
+            let role = |name| json!({"Code": "Success", "AccessKeyId": name, "SecretAccessKey": "s", "Token": name, "Expiration": until});
+            let (status, body) = match head[0].split(' ').nth(1).unwrap() {
+                "/" => (
+                    200,
+                    format!(
+                        "<R><AssumeRoleWithWebIdentityResult><Credentials><AccessKeyId>web</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>web</SessionToken><Expiration>{until}</Expiration></Credentials></AssumeRoleWithWebIdentityResult></R>"
+                    ),
+                ),
+                "/container" => (200, role("container").to_string()),
+                "/latest/meta-data/iam/security-credentials/role" => {
+                    (200, role("instance").to_string())
+                }
+                path if path.starts_with("/latest/") => (200, "role".to_owned()),
+                _ => (
+                    403,
+                    "<Code>AccessDenied</Code><Message>may not s3:ListBucket</Message>".to_owned(),
+                ),
+            };
+            *seen.lock().unwrap() += &(head.join("\n") + "\n");
+            write!(stream, "HTTP/1.1 {status} -\r\nconnection: close\r\n\r\n{body}").unwrap();
+        }
+    });
+    (port, heads)
+}
+
+#[test]
+fn each_kind_of_credentials_signs_and_the_machine_is_asked_only_if_it_is_chosen() {
+    let ((port, heads), folder) = (issuer(), tempfile::tempdir().unwrap());
+    let (host, token) = (format!("http://127.0.0.1:{port}"), folder.path().join("token"));
+    std::fs::write(&token, "jwt").unwrap();
+    let verify = |bucket: &str, env: &[(&str, &str)]| {
+        let mut command = Command::new(server_binary());
+        command.args(["backup", "verify", &format!("s3://{bucket}/saved")]).env_clear();
+        command
+            .envs(["AWS_ENDPOINT_URL", "AWS_EC2_METADATA_SERVICE_ENDPOINT"].map(|it| (it, &host)));
+        let output =
+            command.env("AWS_DEFAULT_REGION", "cn-north-1").envs(env.iter().copied()).output();
+        let said = String::from_utf8(output.unwrap().stderr).unwrap();
+        (said, std::mem::take(&mut *heads.lock().unwrap()))
+    };
+    let (said, asked) = verify("files", &[]);
+    has(&said, "BACKUP_PLACE_INVALID");
+    assert_eq!(asked, "");
+    let key = [
+        ("AWS_ACCESS_KEY_ID", "key"),
+        ("AWS_SECRET_ACCESS_KEY", "s"),
+        ("AWS_SESSION_TOKEN", "key"),
+    ];
+    let web = [("AWS_ROLE_ARN", "arn"), ("AWS_WEB_IDENTITY_TOKEN_FILE", token.to_str().unwrap())];
+    let container = format!("{host}/container");
+    for (name, env) in [
+        ("key", &key[..]),
+        ("web", &web),
+        ("container", &[("AWS_CONTAINER_CREDENTIALS_FULL_URI", &container)]),
+        ("instance", &[("AWS_EC2_METADATA_DISABLED", "false")]),
+    ] {
+        let (said, asked) = verify("files", env);
+        has(&said, "BACKUP_NOT_FOUND");
+        has(&asked, &format!("Credential={name}/"));
+        has(&asked, &format!("x-amz-security-token: {name}"));
+        has(&asked, "/cn-north-1/s3/");
+        assert_eq!(asked.contains("/latest/"), name == "instance");
+    }
+    // With the bucket in front, this host is 127.0.0.1.
+    let rest = format!("http://0.0.1:{port}");
+    let style = [("AWS_S3_ADDRESSING_STYLE", "virtual"), ("AWS_ENDPOINT_URL_S3", &rest)];
+    has(&verify("127", &[&key[..], &style].concat()).1, "GET /saved/backup.json ");
+}
+
 #[test]
 fn all_tenants_come_back_from_s3_with_their_uploads_people_and_tokens() {
     let Some(s3) = Bucket::start() else { return };
@@ -140,6 +227,18 @@ fn all_tenants_come_back_from_s3_with_their_uploads_people_and_tokens() {
     let bob = site.at(1, &tokens[1]).good("GetPerson", json!({"person_id": "bob"}));
     has(&bob.to_string(), "Bob of B");
     an_erasure_leaves_the_objects_of_the_old_cluster(&site, &s3, text(&kept[0]["digest"]));
+    wait_for("it claims its folder", || s3.curl("").contains("/in-use<"));
+    let exercise = "restore s3://files/saved --config @/node-1.toml --set node.data=@/exercise";
+    has(&with("", exercise), "was started from this backup");
+    assert!(!site.file("exercise").exists());
+
+    site.cluster.kill(1);
+    let said = with("", "create @/stopped --stopped-node @/node-1.toml");
+    has(&said, "it has the tenant b");
+    has(
+        &std::fs::read_to_string(site.file("stopped/backup.json")).unwrap(),
+        text(&kept[1]["digest"]),
+    );
 }
 
 /// The restored cluster shares `files.s3_url` with the old one. `digest` is that of an upload of ann.

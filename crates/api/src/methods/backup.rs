@@ -109,11 +109,22 @@ async fn send_all(tenants: &[Source], views: Vec<View>, parts: &Parts) -> Answer
         let fetches = stream::iter(uploads)
             .map(move |upload| fetch(outside.clone(), object_name(&tenant, &upload), upload));
         let mut fetched = fetches.buffered(FETCHES_MAX);
-        while let Some((name, content)) = fetched.try_next().await? {
-            match content {
-                Some(content) => send(parts, piece(0, Some(name), content)).await?,
-                None => end.lost_objects.push(name),
+        let (mut may_read, mut denial) = (false, None);
+        while let Some((name, found)) = fetched.try_next().await? {
+            match found {
+                Found::Content(content) => {
+                    may_read = true;
+                    send(parts, piece(0, Some(name), content)).await?;
+                    continue;
+                }
+                Found::Denied(why) => denial = Some(why),
+                Found::Lost => {}
             }
+            end.lost_objects.push(name);
+        }
+        // A denial means a lost upload only if the same key reads others.
+        if let Some(why) = denial.filter(|_| !may_read) {
+            return Err(bucket_failed(why));
         }
     }
     send(parts, Part::End(end)).await
@@ -136,18 +147,31 @@ fn head(tenants: &[Source], views: &[View]) -> v1::BackupHead {
     }
 }
 
+/// What the bucket says of an upload.
+enum Found {
+    Content(Vec<u8>),
+    Lost,
+    /// It is lost, or the key may not read it.
+    Denied(String),
+}
+
 /// The name of an upload, and its content unless that is lost. One lost upload must not prevent all backups.
 async fn fetch(
     outside: Arc<NodeOutside>,
     name: String,
     upload: Upload,
-) -> Answered<(String, Option<Vec<u8>>)> {
+) -> Answered<(String, Found)> {
     let bucket = outside.bucket.clone().map(Bucket::patient);
     let bucket = bucket.ok_or_else(|| bucket_failed("this node has no files.s3_url".to_owned()))?;
     let found = bucket.find(&outside.object(&name), engine::UPLOAD_BYTES_MAX).await;
-    let Some(content) = found.map_err(bucket_failed)? else { return Ok((name, None)) };
+    let content = match found {
+        Ok(Some(content)) => content,
+        Ok(None) => return Ok((name, Found::Lost)),
+        Err(why) if Bucket::is_denial(&why) => return Ok((name, Found::Denied(why))),
+        Err(why) => return Err(bucket_failed(why)),
+    };
     let is_right = digest_of(content.clone()).await? == upload.digest;
-    Ok((name, is_right.then(|| content.into())))
+    Ok((name, if is_right { Found::Content(content.into()) } else { Found::Lost }))
 }
 
 async fn send(parts: &Parts, part: Part) -> Answered<()> {

@@ -185,7 +185,7 @@ fn object(api: &Api, upload: &Upload) -> Answered<String> {
 }
 
 /// The name of an upload in a backup, and in the cluster's folder of the bucket.
-pub(super) fn object_name(tenant: &str, upload: &Upload) -> String {
+pub fn object_name(tenant: &str, upload: &Upload) -> String {
     let name = format!("{}-{}", upload.digest, upload.id.simple());
     match tenant {
         "" => name,

@@ -35,6 +35,7 @@ mod trial;
 mod unary;
 
 pub use bulk::Part as HandoverPart;
+pub use file::object_name;
 pub(super) use message::publish_message;
 
 use std::collections::{BTreeMap, HashMap};
