@@ -4,7 +4,7 @@
 
 mod credentials;
 
-pub use credentials::Credentials;
+pub use credentials::BucketCredentials;
 
 use std::time::Duration;
 
@@ -80,7 +80,7 @@ impl Bucket {
     ///
     /// # Errors
     /// Which setting is wrong. The text never repeats a value.
-    pub fn new(url: &str, region: &str, credentials: Credentials) -> Result<Self, String> {
+    pub fn new(url: &str, region: &str, credentials: BucketCredentials) -> Result<Self, String> {
         let is_fine = |it: &Url| {
             ["http", "https"].contains(&it.scheme())
                 && it[Position::BeforeUsername..Position::BeforeHost].is_empty()
@@ -123,7 +123,7 @@ impl Bucket {
             true => format!("{scheme}://{bucket}.{host}/{folder}"),
             false => format!("{scheme}://{host}/{path}"),
         };
-        let bucket = Self::new(&url, &region, Credentials::of_environment(&region)?);
+        let bucket = Self::new(&url, &region, BucketCredentials::of_environment(&region)?);
         let bucket = bucket.ok().filter(|_| is_plain(path)).map(Self::patient);
         bucket.ok_or_else(|| {
             "S3 needs a path of letters, digits and -_./; AWS_REGION is one word, and AWS_ENDPOINT_URL is like https://HOST".to_owned()

@@ -18,7 +18,7 @@ mod inbound;
 mod bucket;
 
 pub use broker_config::Sasl;
-pub use bucket::{Bucket, Credentials as BucketCredentials};
+pub use bucket::{Bucket, BucketCredentials};
 pub use config::{EndpointConfig, OutboundConfig};
 pub use event::{Attempt, CloudEvent};
 pub use gate::{CallFailed, EndpointFigures, Patience};

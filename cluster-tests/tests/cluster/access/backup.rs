@@ -179,11 +179,7 @@ fn all_tenants_come_back_from_s3_with_their_uploads_people_and_tokens() {
     let import =
         v1::ImportDirectoryRequest { resource: "b.json".into(), content, ..Default::default() };
     RUNTIME.block_on(site.at(1, &tokens[1]).0.call(import)).unwrap();
-    let lost = site.root().put(b"lost").unwrap();
-    let listed = s3.curl("");
-    let mut objects = listed.split("<Key>").filter_map(|it| Some(it.split_once('<')?.0));
-    let object = objects.find(|it| it.contains(text(&lost["digest"]))).unwrap();
-    s3.curl(&format!("/{object} -X DELETE"));
+    let lost = an_upload_that_the_bucket_has_lost(&site, &s3);
 
     let with = |token: &str, arguments: &str| {
         let env = [
@@ -199,7 +195,7 @@ fn all_tenants_come_back_from_s3_with_their_uploads_people_and_tokens() {
     }
     let said = with(&root_token(""), "create s3://files/saved");
     has(&said, "written and verified");
-    has(&said, &format!("lacks the upload {}", text(&lost["digest"])));
+    has(&said, &format!("lacks the upload {lost}"));
     has(&with(&root_token(""), "create s3://files/saved"), "BACKUP_TARGET_NOT_EMPTY");
     has(&with("", "verify s3://files/saved"), "is whole");
     has(&with("", "verify s3://files/other"), "BACKUP_NOT_FOUND");
@@ -235,10 +231,18 @@ fn all_tenants_come_back_from_s3_with_their_uploads_people_and_tokens() {
     site.cluster.kill(1);
     let said = with("", "create @/stopped --stopped-node @/node-1.toml");
     has(&said, "it has the tenant b");
-    has(
-        &std::fs::read_to_string(site.file("stopped/backup.json")).unwrap(),
-        text(&kept[1]["digest"]),
-    );
+    let manifest = std::fs::read_to_string(site.file("stopped/backup.json")).unwrap();
+    has(&manifest, text(&kept[1]["digest"]));
+}
+
+/// Returns its digest.
+fn an_upload_that_the_bucket_has_lost(site: &Site, s3: &Bucket) -> String {
+    let digest = text(&site.root().put(b"lost").unwrap()["digest"]).to_owned();
+    let listed = s3.curl("");
+    let mut objects = listed.split("<Key>").filter_map(|it| Some(it.split_once('<')?.0));
+    let object = objects.find(|it| it.contains(&digest)).unwrap();
+    s3.curl(&format!("/{object} -X DELETE"));
+    digest
 }
 
 /// The restored cluster shares `files.s3_url` with the old one. `digest` is that of an upload of ann.

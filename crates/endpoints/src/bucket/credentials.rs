@@ -24,7 +24,7 @@ use crate::secret::SecretSource;
 
 /// Where the credentials for a bucket come from.
 #[derive(Debug, Clone)]
-pub struct Credentials(Source);
+pub struct BucketCredentials(Source);
 
 #[derive(Debug, Clone)]
 enum Source {
@@ -34,7 +34,7 @@ enum Source {
     Instance(IMDSv2CredentialProvider),
 }
 
-impl Credentials {
+impl BucketCredentials {
     /// A key whose secret is in a file.
     ///
     /// # Errors
@@ -91,7 +91,7 @@ pub(super) fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|it| !it.is_empty())
 }
 
-impl ProvideCredential for Credentials {
+impl ProvideCredential for BucketCredentials {
     type Credential = Credential;
 
     async fn provide_credential(&self, context: &Context) -> Result<Option<Credential>, Error> {
@@ -114,11 +114,11 @@ impl ProvideCredential for Credentials {
 pub(super) struct Signer {
     signer: reqsign_core::Signer<Credential>,
     /// A key is read for each request, so a new secret needs no restart.
-    key: Option<Credentials>,
+    key: Option<BucketCredentials>,
 }
 
 impl Signer {
-    pub(super) fn new(credentials: Credentials, region: &str, client: Client) -> Self {
+    pub(super) fn new(credentials: BucketCredentials, region: &str, client: Client) -> Self {
         let context = Context::new().with_env(OsEnv).with_crypto(Ring).with_file_read(Files);
         let context = context.with_http_send(Http(client));
         let key = matches!(credentials.0, Source::Key { .. }).then(|| credentials.clone());
