@@ -174,6 +174,24 @@ pub(super) fn was_submitted_in(ctx: &Ctx<'_>, ended_at: u64, name: &str) -> bool
     children.any(|child| inside(ctx, *child, is_hers) == Some(true))
 }
 
+/// True if the call that ended at a revision has made a variable of what was entered for the initiator there.
+pub(super) fn was_entered_in(ctx: &Ctx<'_>, ended_at: u64, name: &str) -> bool {
+    let visits = ctx.state().visits_that_stand().into_iter().map(|(_, visit)| visit);
+    visits.filter(|it| it.gave == ended_at).any(|visit| {
+        let source = ctx.element(visit.element);
+        let ElementKind::CallActivity(call) = &source.kind else { return false };
+        let outputs = [&call.outputs, &call.own.outputs, &source.extras().outputs];
+        let outputs = outputs.into_iter().flat_map(|it| it.chunks(1));
+        let own = outputs.filter(|it| it[0].target.first().is_some_and(|it| it == name));
+        let read = own.flat_map(|it| ctx.model.read_by_mappings(it)).map(|it| &**it);
+        let names: Vec<&str> = read.chain([name]).collect();
+        let is_hers = |there: &Ctx<'_>| {
+            names.iter().any(|it| rests::is_entered_for_initiator(there, it, u64::MAX))
+        };
+        visit.called.iter().any(|child| inside(ctx, *child, is_hers) == Some(true))
+    })
+}
+
 /// True if the instance of a call has itself given a variable the value that this had before a change.
 pub(super) fn has_changed_to(ctx: &Ctx<'_>, call: &Visit, change: &rests::Changed) -> bool {
     let has_it = |there: &Ctx<'_>| {

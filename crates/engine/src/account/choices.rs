@@ -93,7 +93,7 @@ pub(super) struct LeftOut {
     /// If either way sets variables or throws something, later choices may differ too. Then these are all others
     /// that the flow could have come to, and those whose people or runs are chosen by a variable.
     far: Vec<ElementIndex>,
-    /// True if a refusal is among them.
+    /// True if a refusal is among them, or if the other way does not lead to work that is still to go out.
     refuses: bool,
 }
 
@@ -139,8 +139,9 @@ impl LeftOut {
             return Self::default();
         }
         let definition = ctx.model.definition();
-        let later = ctx.state().visits_that_stand().into_iter().filter(|it| it.1.gave > visit.gave);
-        let passed: BTreeSet<ElementIndex> = later.map(|it| it.1.element).collect();
+        let mut later = ctx.state().visits_that_stand();
+        later.retain(|it| it.1.gave > visit.gave);
+        let passed: BTreeSet<ElementIndex> = later.iter().map(|it| it.1.element).collect();
         let is_met = |element: ElementIndex| {
             element == visit.element
                 || passed.contains(&element)
@@ -167,7 +168,12 @@ impl LeftOut {
             matches!(&ctx.element(*it).kind, ElementKind::EndEvent(end) if end.rejected)
                 || way::fails(definition, *it)
         };
+        let is_still_to_go_out = |element: &ElementIndex| {
+            goes_out(&ctx.element(*element).kind)
+                && later.iter().all(|(_, it)| it.element != *element || it.left == 0)
+        };
         let refuses = near.iter().any(is_refusal)
+            || own.difference(&other).any(is_still_to_go_out)
             || far.iter().any(|it| is_refusal(it) && is_chosen_by_result(ctx, *it));
         Self { near: near.into_iter().collect(), far: far.into_iter().collect(), refuses }
     }

@@ -17,7 +17,7 @@ use crate::command::Variables;
 use crate::ctx::Ctx;
 
 use crate::data::evaluate;
-use crate::element::io_mapping;
+use crate::element::{self, io_mapping};
 use crate::event::{Automatic, DebtKind};
 
 use crate::instance::{
@@ -119,17 +119,21 @@ pub(crate) fn guards(ctx: &Ctx<'_>, node: ElementIndex, name: &str) -> bool {
     };
     // What the initiator enters in a task before the node, such as a draft, is her request too.
     let is_of_initiator = || {
-        let (state, account) = (ctx.state(), ctx.state().account());
-        let until = account.opening(node).map_or(u64::MAX, |it| it.at);
-        let mut changes = account.changes_at(0).take_while(|it| it.0 < until).map(|it| it.1);
-        changes.any(|it| {
-            it.writer.as_ref().is_some_and(|it| Some(&*it.person) == state.initiator())
-                && it.before.iter().any(|it| &*it.0 == name)
-        })
+        let until = ctx.state().account().opening(node).map_or(u64::MAX, |it| it.at);
+        is_entered_for_initiator(ctx, name, until)
     };
     let guarded = &rules_of(ctx, node).guarded;
     guarded.iter().any(|it| it == name || (it == EVERY && (is_of_start() || is_of_initiator())))
         || locals::is_guarded_as_local(ctx, node, name)
+}
+
+/// True if a variable was entered before a revision in a task of the initiator, here or in a called instance.
+pub(super) fn is_entered_for_initiator(ctx: &Ctx<'_>, name: &str, until: u64) -> bool {
+    let changes = ctx.state().account().changes_at(0).take_while(|it| it.0 < until).map(|it| it.1);
+    let of_name = changes.filter(|it| it.before.iter().any(|it| &*it.0 == name));
+    of_name.filter_map(|it| it.writer.as_ref()).any(|it| {
+        it.is_hers || (it.person.is_empty() && called::was_entered_in(ctx, it.vote, name))
+    })
 }
 
 /// True if a node guards a variable, or a field that it is calculated from.
@@ -196,7 +200,7 @@ pub(crate) fn of_choice(
     }
     // Nobody knows whom a worker would name now.
     let is_by_worker = people::has_resolver(rules_of(ctx, node))
-        || matches!(&ctx.element(node).kind, ElementKind::UserTask(task) if task.is_left_to_listener)
+        || people::listener::may_name(ctx.model, node)
         || ctx.model.asks_at(node).any(|it| ctx.model.has_bean_call(it));
     if !was_skipped && is_by_worker {
         let guarded = changed.iter().filter(|it| it.was_set() && guards(ctx, node, &it.name));
@@ -208,7 +212,29 @@ pub(crate) fn of_choice(
     names
 }
 
-/// Does the same for the people that the rules of a node chose last.
+/// The variables because of which the `skipExpression` of a node would not leave it out any more.
+fn of_skip(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, waived: u64) -> Vec<Arc<str>> {
+    let (state, node) = (ctx.state(), visit.element);
+    let Some(skip) = element::skip_of(ctx, branch, node) else { return Vec::new() };
+    let has_opened = state.account().opening(node).is_some_and(|it| it.at >= visit.gave);
+    if visit.done.is_some() || !visit.called.is_empty() || has_opened || waived > 0 {
+        return Vec::new();
+    }
+    let mut changed = changed(state, branch, visit.gave, 0);
+    let then = changed.iter().map(|it| (it.name.clone(), it.then.clone().unwrap_or(Value::Null)));
+    let with = |values: &Variables| evaluate::value_with(ctx, branch, skip, values).ok();
+    let may_differ = ctx.model.has_bean_call(skip)
+        || (with(&then.collect()) != Some(Value::Bool(false))
+            && with(&Variables::new()) != Some(Value::Bool(true)));
+    changed.retain(|it| {
+        may_differ
+            && ctx.model.read_by(skip).any(|name| *name == it.name)
+            && choices::LeftOut::of(node).is_concerned(ctx, &it.name, Some(it.is_by_submit))
+    });
+    changed.into_iter().map(|it| it.name).collect()
+}
+
+/// Does the same as [`of_choice`] for the people that the rules of a node chose last.
 pub(crate) fn of_people(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Vec<Arc<str>> {
     let opening = ctx.state().account().opening(node);
     opening.map(|it| of_choice(ctx, branch, node, it.chosen_at, false)).unwrap_or_default()
@@ -237,6 +263,7 @@ pub(crate) fn of_visit(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc
     let mut chosen =
         if waived == 0 { choices::outdated_by(ctx, branch, visit) } else { Vec::new() };
     chosen.extend(locals::of_holder(ctx, branch, visit, waived));
+    chosen.extend(of_skip(ctx, branch, visit, waived));
     let source = ctx.element(node);
     // A repeated task may have had no run at all.
     let no_run = (source.extras().repeat.is_some() && visit.left > 0).then_some(Opening {

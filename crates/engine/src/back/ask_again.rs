@@ -12,7 +12,9 @@ use super::{
 };
 use crate::account::{self, Entry, Point, refusals, rests};
 use crate::approval;
+use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
+use crate::data::node_form;
 use crate::element::repetition;
 use crate::event::{
     BackEvent, BackKind, BranchReadmitted, DebtKind, Event, NodeEntered, Readmission,
@@ -331,7 +333,17 @@ fn go_back(ctx: &mut Ctx<'_>, entry: &Entry, to: Spot) {
 }
 
 fn enter(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, is_outdated: bool) {
-    if is_outdated || !matches!(ctx.element(element).kind, ElementKind::StartEvent(_)) {
+    let is_start = matches!(ctx.element(element).kind, ElementKind::StartEvent(_));
+    if is_outdated && is_start {
+        // Nobody fills in the form of the start again. What a person has set since stays.
+        let mut results = node_form::calculated(ctx, branch, element, Variables::new());
+        results.retain(|name, value| {
+            ctx.state().writer_of(name).is_none()
+                && ctx.state().variable(branch, name) != Some(value)
+        });
+        ctx.set_variables(branch, &results);
+    }
+    if is_outdated || !is_start {
         return ctx.push(Move::Enter { branch, element });
     }
     // The initiator has decided here.

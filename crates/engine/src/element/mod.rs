@@ -123,13 +123,20 @@ pub(crate) fn begin(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
 }
 
 /// Skip expressions of the Java engines are only used if a variable of the instance turns them on.
-fn is_skipped(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> Result<bool, String> {
-    let Some(skip) = &ctx.element(element).extras().skip else { return Ok(false) };
+pub(crate) fn skip_of<'a>(
+    ctx: &Ctx<'a>,
+    branch: LocalId,
+    element: ElementIndex,
+) -> Option<&'a bpmn::Expression> {
     let says = |name| ctx.state().variable(branch, name) == Some(&expr::Value::Bool(true));
-    if !says("_FLOWABLE_SKIP_EXPRESSION_ENABLED") && !says("_ACTIVITI_SKIP_EXPRESSION_ENABLED") {
-        return Ok(false);
-    }
-    evaluate::condition(ctx, branch, skip)
+    let skip = ctx.element(element).extras().skip.as_ref();
+    skip.filter(|_| {
+        says("_FLOWABLE_SKIP_EXPRESSION_ENABLED") || says("_ACTIVITI_SKIP_EXPRESSION_ENABLED")
+    })
+}
+
+fn is_skipped(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> Result<bool, String> {
+    skip_of(ctx, branch, element).map_or(Ok(false), |it| evaluate::condition(ctx, branch, it))
 }
 
 /// The element does its work. This is called again when an incident that stopped it is resolved.

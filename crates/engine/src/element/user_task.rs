@@ -25,6 +25,7 @@ pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, ta
     {
         return;
     }
+    listener::replace_earlier(ctx, branch, element, task);
     let task = &*listener::with_named(ctx, branch, task);
     let dates = Dates::of(ctx, branch, task);
     match dates.and_then(|dates| Ok((task_data(ctx, branch, task, &dates)?, dates))) {

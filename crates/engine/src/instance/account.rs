@@ -66,6 +66,8 @@ struct Seldom {
     handed_on: BTreeSet<LocalId>,
     /// The newest task that was returned to the initiator, whoever has it now.
     resubmit: Option<LocalId>,
+    /// Work items that the initiator has held before somebody else.
+    once_hers: BTreeSet<LocalId>,
     /// What each call activity called last.
     called: BTreeMap<ElementIndex, DefinitionRef>,
     /// Calls that were ended from outside, by element and number of the visit.
@@ -107,6 +109,8 @@ pub(crate) struct Writer {
     pub(crate) is_submit: bool,
     /// True if the initiator decides at a node that the flow has come to again.
     pub(crate) is_again: bool,
+    /// True if the work is the initiator's, whoever does it.
+    pub(crate) is_hers: bool,
 }
 
 /// Variables of one holder that got new values.
@@ -405,7 +409,9 @@ impl Instance {
                     // What the output mappings of the node write belongs to its last vote.
                     let (vote, person) = (last.revision, last.operator.as_str().into());
                     let is_submit = vote == self.account.submitted_at;
-                    self.account.writer = Some(Writer { vote, person, is_submit, is_again: false });
+                    let is_hers = self.is_initiators(last.task, it.by.as_deref());
+                    self.account.writer =
+                        Some(Writer { vote, person, is_submit, is_again: false, is_hers });
                 }
             }
             TaskEvent::Unclaimed(it) => self.enter_holder(it.task),
@@ -492,7 +498,18 @@ impl Instance {
         self.account.seldom().broken_off.entry(visit).or_insert(BrokenOff { child, is_by_error });
     }
 
+    /// True if a work item is done by the initiator, or was meant for her.
+    fn is_initiators(&self, item: LocalId, by: Option<&str>) -> bool {
+        let holders = self.item(item).map(|(_, it)| [&it.data.assignee, &it.substituted_from]);
+        let mut people = holders.into_iter().flatten().map(Option::as_deref).chain([by]);
+        people.any(|it| it.is_some() && it == self.initiator())
+            || self.account.seldom.as_ref().is_some_and(|it| it.once_hers.contains(&item))
+    }
+
     fn enter_holder(&mut self, item: LocalId) {
+        if self.is_initiators(item, None) {
+            self.account.seldom().once_hers.insert(item);
+        }
         if self.item(item).is_some_and(|(_, it)| it.reminded_at.is_some()) {
             self.account.seldom().handed_on.insert(item);
         }
@@ -508,14 +525,15 @@ impl Instance {
         let Some((id, _)) = self.item(item) else { return };
         let is_back = self.task(id).is_some_and(|task| matches!(task.origin, TaskOrigin::Back(_)));
         let is_own = by.is_some() && by == self.initiator();
-        let is_hers = self.account.seldom.as_ref().is_some_and(|it| it.resubmit == Some(id));
-        let is_submit = is_hers || (is_back && is_own);
+        let is_returned = self.account.seldom.as_ref().is_some_and(|it| it.resubmit == Some(id));
+        let is_submit = is_returned || (is_back && is_own);
         let is_again = is_own && self.activity(id).is_some_and(|it| it.visit > 1);
         if is_submit {
             self.account.submitted_at = self.revision;
         }
-        let person = by.unwrap_or_default().into();
-        self.account.writer = Some(Writer { vote: self.revision, person, is_submit, is_again });
+        let (vote, person) = (self.revision, by.unwrap_or_default().into());
+        let is_hers = is_submit || self.is_initiators(item, by);
+        self.account.writer = Some(Writer { vote, person, is_submit, is_again, is_hers });
     }
 
     /// Enters the present values of variables that are about to change.

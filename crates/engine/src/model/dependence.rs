@@ -32,6 +32,10 @@ impl Model {
             let sources = if is_table { vec![name] } else { self.read_by_runs(at) };
             let made = locals(it).map(String::as_str).chain(set_by(it));
             steps.extend(made.map(|made| (sources.clone(), made.to_owned())));
+            for (made, source) in super::node_forms::calculations(self.node_form(at)) {
+                let read = self.node_program(source).into_iter().flat_map(|it| it.names());
+                steps.push((read.map(|it| &**it).collect(), made.to_owned()));
+            }
         }
         let mut found = BTreeSet::from([name.to_owned()]);
         while let Some(next) =

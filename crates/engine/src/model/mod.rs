@@ -105,7 +105,9 @@ impl Model {
         let guarded = guarded(&definition);
         let has_calls =
             definition.elements.iter().any(|it| matches!(it.kind, ElementKind::CallActivity(_)));
+        let forms = definition.node_forms.iter().map(|it| &it.fields);
         let guards_derived = (has_calls && !guarded.is_empty())
+            || forms.flat_map(|it| node_forms::calculations(it)).any(|it| guarded.contains(it.0))
             || definition.elements.iter().any(|it| {
                 locals(it).map(String::as_str).chain(results(it)).any(|it| guarded.contains(it))
             });

@@ -2,8 +2,9 @@
 //! So an expression that can't be used is a notice, and never keeps a file from compiling.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use bpmn::{Definition, ElementIndex, FieldType, FormField, NodeField};
+use bpmn::{Definition, ElementIndex, FieldRole, FieldType, FormField, NodeField};
 use expr::{Program, Value};
 
 use super::{Model, ModelProblem};
@@ -59,6 +60,16 @@ fn nested(fields: &[NodeField]) -> Vec<&NodeField> {
     fields.iter().flat_map(|it| std::iter::once(it).chain(nested(&it.columns))).collect()
 }
 
+/// The expression of each expression field, with the variable that has its result.
+pub(super) fn calculations(fields: &[NodeField]) -> impl Iterator<Item = (&str, &str)> {
+    fields.iter().flat_map(|field| {
+        nested(std::slice::from_ref(field)).into_iter().filter_map(|it| match &it.role {
+            FieldRole::Calculated(source) => Some((root_of(&field.field.name), source.as_str())),
+            _ => None,
+        })
+    })
+}
+
 fn parsed(source: &str, limits: &Limits) -> Result<Program, String> {
     let program =
         expr::parse(expr::Language::Feel, source, &limits.expr).map_err(|it| it.to_string())?;
@@ -84,6 +95,16 @@ impl Model {
             return &[];
         }
         self.definition.start_by_key().map_or(&[], |it| self.node_form(it))
+    }
+
+    /// The variables that the expression fields of a node set, and all that these expressions read.
+    pub(crate) fn calculated_at(&self, element: ElementIndex) -> (Vec<&str>, BTreeSet<Arc<str>>) {
+        let (mut made, mut read) = (Vec::new(), BTreeSet::new());
+        for (name, source) in calculations(self.node_form(element)) {
+            made.push(name);
+            read.extend(self.node_program(source).iter().flat_map(|it| it.names().iter().cloned()));
+        }
+        (made, read)
     }
 
     /// The fields of the forms of all nodes.

@@ -11,7 +11,7 @@ use expr::Value;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::names_of;
-use crate::event::{IncidentCode, LocalsSet};
+use crate::event::{BackKind, BranchReadmitted, IncidentCode, LocalsSet, Readmission};
 use crate::instance::{Job, Stage};
 use crate::key::LocalId;
 use crate::model::Model;
@@ -20,6 +20,18 @@ use crate::rejection::Rejection;
 const ASSIGNEE: &str = "assignee";
 const USERS: &str = "candidateUsers";
 const GROUPS: &str = "candidateGroups";
+
+fn is_before_opening(moment: Moment) -> bool {
+    matches!(moment, Moment::Create | Moment::Assignment)
+}
+
+/// True for a task whose people a listener may name.
+pub(crate) fn may_name(model: &Model, element: ElementIndex) -> bool {
+    let source = model.definition().element(element);
+    matches!(&source.kind, ElementKind::UserTask(task) if task.rules().participants.is_empty())
+        && source.extras().handlers.iter().any(|it| is_before_opening(it.moment))
+        && !model.has_free_words()
+}
 
 /// Takes the people out of the answer to a job, and returns the local variables that keep them. They stay
 /// in the answer too if the file reads a variable of that name. Refuses what is no name.
@@ -32,10 +44,8 @@ pub(crate) fn take(
 ) -> Result<Variables, Rejection> {
     let (source, mut named) = (ctx.element(element), Variables::new());
     let listener = handler.and_then(|at| source.extras().handlers.get(at as usize));
-    let may_name =
-        listener.is_some_and(|it| matches!(it.moment, Moment::Create | Moment::Assignment));
     let ElementKind::UserTask(task) = &source.kind else { return Ok(named) };
-    if !may_name || !task.rules().participants.is_empty() || ctx.model.has_free_words() {
+    if !listener.is_some_and(|it| is_before_opening(it.moment)) || !may_name(ctx.model, element) {
         return Ok(named);
     }
     for name in [ASSIGNEE, USERS, GROUPS] {
@@ -101,6 +111,29 @@ pub(crate) fn with_named<'t>(
     named(USERS).for_each(|it| task.to_mut().candidate_users.push(it));
     named(GROUPS).for_each(|it| task.to_mut().candidate_groups.push(it));
     task
+}
+
+/// A task that opens again goes to those whom a listener has named now, and not to others who had it before.
+/// A retract puts the task back as it was, and an added approver is never dropped.
+pub(crate) fn replace_earlier(
+    ctx: &mut Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    task: &UserTask,
+) {
+    let Some(Readmission { kind, vote: Some(vote) }) = &ctx.state().branch(branch).readmission
+    else {
+        return;
+    };
+    let holders = Vec::from_iter(vote.items.values().filter_map(|it| it.data.assignee.clone()));
+    if *kind != BackKind::Retract
+        && matches!(with_named(ctx, branch, task), Cow::Owned(_))
+        && vote.items.values().all(|it| it.added.is_none())
+        && super::mean_others_than(ctx, (branch, element), task.rules(), &holders)
+    {
+        let readmission = Readmission { kind: *kind, vote: None };
+        ctx.emit(BranchReadmitted { branch, readmission });
+    }
 }
 
 /// Stops a branch whose task gets its people from a listener, if that has named nobody. True if it did.

@@ -90,7 +90,7 @@ pub(super) fn members<'a>(
     directory: &'a Directory,
     groups: &'a [String],
 ) -> impl Iterator<Item = String> + 'a {
-    let people = directory.people.iter().take_while(move |_| !groups.is_empty());
+    let people = directory.people_near(move |names| groups.iter().any(|it| names.contains(it)));
     let members = people.filter(move |(_, person)| {
         !person.disabled && person.groups.iter().chain(&person.roles).any(|it| groups.contains(it))
     });

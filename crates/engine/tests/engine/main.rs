@@ -13,6 +13,7 @@ mod one_account;
 mod computed_values;
 mod derived_values;
 mod unknown_values;
+mod other_choosers;
 mod owed_people;
 mod imported_files;
 mod ended_calls;

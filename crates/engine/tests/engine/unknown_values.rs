@@ -87,6 +87,19 @@ fn a_check_of_a_worker_does_not_hold_for_another_amount() {
 }
 
 #[test]
+fn a_check_may_also_lead_to_a_plain_end_or_back_to_the_draft() {
+    for other in ["end no outcome=no", "user no assignee=ines -> check"] {
+        let process = format!(
+            "start s -> check\njob check -> g\nxor g -> a [= covered], no default\n{other}
+            user a who=cfo +guarded=amount -> b\n{BUY} outcome=paid"
+        );
+        let mut family = Family::start(&process, IDLE);
+        family.caller("complete-job check $covered=true; complete a user=cfo");
+        assert!(bob_raises(&mut family).starts_with(REFUSED), "{other}");
+    }
+}
+
+#[test]
 fn a_notice_of_a_worker_is_no_check() {
     let process = format!(
         "start s -> mail\njob mail -> a\nuser a who=cfo +guarded=amount -> g

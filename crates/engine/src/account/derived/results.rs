@@ -14,6 +14,7 @@ use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::computed::{self, Anew};
 use crate::data::evaluate::{self, DECISIONS};
+use crate::data::node_form;
 use crate::element::{business_rule_task, io_mapping};
 use crate::instance::{DECISION, OUTCOME_VARIABLES};
 use crate::model;
@@ -34,6 +35,7 @@ impl Walk<'_, '_> {
                 _ => Vec::new(),
             };
             made.splice(..0, self.answered(step));
+            made.extend(self.of_form(step, &seen));
             seen.set(made.clone());
             if is_run || source.extras().repeat.is_none() {
                 made.extend(self.mapped(step, &mut seen, &source.extras().outputs, Some(&results)));
@@ -62,6 +64,21 @@ impl Walk<'_, '_> {
             self.constants.extend(gives.into_keys());
         }
         made
+    }
+
+    /// The results of the expression fields in the form of a node.
+    fn of_form(&self, step: Step<'_>, seen: &Values) -> Vec<Made> {
+        let (ctx, element) = (self.ctx, step.visit.element);
+        let (names, read) = ctx.model.calculated_at(element);
+        let was_filled = step.visit.done.as_ref().is_some_and(|it| it.automatic.is_none())
+            || matches!(ctx.element(element).kind, ElementKind::StartEvent(_));
+        if !was_filled || seen.cause(&read).is_none() {
+            return Vec::new();
+        }
+        let now = node_form::calculated(ctx, step.spot.branch, element, seen.known());
+        let made =
+            |name: &str| self.made(step, seen, &read, &name.into(), || now.get(name).cloned());
+        names.into_iter().map(made).collect()
     }
 
     /// The results of a script, a table, or the mappings of an element that does nothing else.

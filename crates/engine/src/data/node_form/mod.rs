@@ -63,6 +63,25 @@ pub(crate) fn handed_in<'v>(sheet: Option<&Sheet<'_>>, sent: &'v Variables) -> C
     sheet.map_or(Cow::Borrowed(sent), |it| Cow::Owned(it.handed_in(sent)))
 }
 
+/// What the expression fields of a node give now, with some values in place of the present ones.
+pub(crate) fn calculated(
+    ctx: &Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    instead: Variables,
+) -> Variables {
+    let (names, _) = ctx.model.calculated_at(element);
+    if names.is_empty() {
+        return Variables::new();
+    }
+    let mut values = ctx.state().variables_seen(branch);
+    values.extend(instead);
+    let sheet = Sheet::of_task(ctx.model, element, || values.clone(), Some(Clock::of(ctx)));
+    values.extend(sheet.map(|it| it.handed_in(&Variables::new())).unwrap_or_default());
+    values.retain(|name, _| names.contains(&&**name));
+    values
+}
+
 /// Refuses the values that break a rule of a form. A preview examines its values by itself.
 pub(crate) fn check(
     ctx: &Ctx<'_>,
