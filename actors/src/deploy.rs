@@ -223,11 +223,17 @@ async fn store_new(
 
 /// Writes versions and the end of their publication as one record, so that a new leader finds both or neither.
 async fn publish(context: &Context, of: Publishing, deploy: Deploy) -> Result<u64, Failure> {
+    let news = news_of(&deploy);
     let change = DraftChange::Publish { id: of.id, agreed_by: of.agreed_by, deploy };
     let record = Record::Kept(KeptChange::Draft(of.key, Box::new(change)));
-    let committed = context.ports.log.propose(record).await.map_err(failure::not_proposed)?;
-    context.mail.send(MailMsg::Deployed);
-    Ok(committed.position)
+    let proposed = context.ports.log.propose(record).await;
+    context.mail.send(news);
+    Ok(proposed.map_err(failure::not_proposed)?.position)
+}
+
+/// The mailbox hears of versions whatever becomes of their proposal, because its outcome may be unknown.
+fn news_of(deploy: &Deploy) -> MailMsg {
+    MailMsg::Deployed(deploy.definitions.iter().map(|row| (row.key.clone(), row.version)).collect())
 }
 
 /// Stores versions that partition 0 decided. Versions that are here already are skipped.
@@ -253,7 +259,9 @@ async fn propose(context: &Context, deploy: Deploy) -> Result<Option<u64>, Failu
     }
     let wanted: Vec<(String, u32, Digest)> =
         deploy.definitions.iter().map(|row| (row.key.clone(), row.version, row.digest)).collect();
+    let news = news_of(&deploy);
     let proposed = context.ports.log.propose(Record::Deploy(deploy)).await;
+    context.mail.send(news);
     let Committed { applied, position } = proposed.map_err(failure::not_proposed)?;
     if let Applied::Stale { revision: place } = applied
         && let Some((key, ..)) = wanted.get(place as usize)
@@ -267,7 +275,6 @@ async fn propose(context: &Context, deploy: Deploy) -> Result<Option<u64>, Failu
     if !matches!(applied, Applied::Done { .. }) {
         return Err(failure::lost());
     }
-    context.mail.send(MailMsg::Deployed);
     for (key, version, digest) in wanted {
         let row = context.ports.store.definition(&key, version).map_err(failure::unreadable)?;
         if row.is_none_or(|row| row.digest != digest) {

@@ -38,8 +38,12 @@ pub(super) async fn change(context: &Context, asked: DirectoryAsk) -> Outcome {
         }
     };
     check_handlers(context, &edit)?;
+    // A person's own change must not cost a look at everybody.
+    let only = edit.people.first().filter(|_| refuses_circle).map(|it| it.0.clone());
+    let dangling =
+        |it: &Directory| only.as_ref().map_or_else(|| it.dangling(), |id| it.dangling_of(id));
     let Some(change) = decide_directory(&directory, edit, context.now())? else {
-        return Ok(answered(None, &directory, (0, 0), None));
+        return Ok(answered(None, &directory, (0, 0), dangling(&directory)));
     };
     let circle = match directory.new_circle(&change) {
         Some(message) if refuses_circle => return Err(Failure::Invalid { message }),
@@ -50,7 +54,8 @@ pub(super) async fn change(context: &Context, asked: DirectoryAsk) -> Outcome {
     let removed = change.rows() - written;
     let position = propose(context, change).await?;
     let directory = context.ports.store.directory().map_err(failure::unreadable)?;
-    Ok(answered(Some(position), &directory, (written, removed), circle))
+    let notices = circle.into_iter().chain(dangling(&directory)).collect();
+    Ok(answered(Some(position), &directory, (written, removed), notices))
 }
 
 /// The change that an edit makes. None if the directory would stay the same.
@@ -150,7 +155,7 @@ fn answered(
     position: Option<u64>,
     directory: &Directory,
     (written, removed): (usize, usize),
-    circle: Option<String>,
+    notices: Vec<String>,
 ) -> Answered {
     let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
     let changed = DirectoryChanged {
@@ -159,7 +164,7 @@ fn answered(
         removed: count(removed),
         people: count(directory.people.len()),
         departments: count(directory.departments.len()),
-        notices: circle.into_iter().chain(directory.dangling()).collect(),
+        notices,
     };
     Answered::new(position, AnswerBody::Directory(changed))
 }

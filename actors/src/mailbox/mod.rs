@@ -41,8 +41,8 @@ pub(crate) enum MailMsg {
     Ask { ask: MailAsk, caller: Caller },
     /// A record is durable, or the proposal failed.
     Proposed { proposed: Result<Committed, ProposeError>, draft: Box<Draft> },
-    /// Something was deployed here. Only a hint.
-    Deployed,
+    /// These versions were proposed here, and may be stored now or later.
+    Deployed(Vec<(String, u32)>),
     /// A delivery has succeeded or failed.
     Delivered { id: DeliveryId, receiver: Addressee, outcome: Result<Delivered, String> },
     /// A failed delivery has to be tried again.
@@ -197,7 +197,7 @@ impl Actor for MailActor {
                 state.queue.push_back((Input::Ask(ask), Some(caller)));
             }
             MailMsg::Proposed { proposed, draft } => state.proposed(proposed, *draft),
-            MailMsg::Deployed => state.deployed(),
+            MailMsg::Deployed(versions) => state.deployed(versions),
             MailMsg::Delivered { id, receiver, outcome } => {
                 let input = state.deliveries.answered(id, receiver, outcome);
                 state.queue.extend(input.map(|input| (input, None)));
@@ -379,7 +379,8 @@ impl State {
         let store = self.context.ports.store.clone();
         // The revision is read first, so that later records are looked for again.
         self.followed = store.mailbox()?.0;
-        self.follow_deployments()?;
+        self.starts.load(store.as_ref())?;
+        self.set_timers()?;
         self.deliveries.load(store.as_ref())?;
         for row in store.signals(self.context.options.signals_max)? {
             self.signals.came(row, &self.starts);
@@ -388,7 +389,8 @@ impl State {
         Ok(())
     }
 
-    fn deployed(&mut self) {
+    fn deployed(&mut self, versions: Vec<(String, u32)>) {
+        self.starts.expect(versions);
         if let Err(error) = self.follow_deployments() {
             self.reread = true;
             self.unreadable(&error);
@@ -396,9 +398,13 @@ impl State {
         self.fire_timers();
     }
 
-    /// Reads which events start instances, and sets the timers of new versions.
+    /// Reads which events start the new versions.
     fn follow_deployments(&mut self) -> Result<(), StoreError> {
-        self.starts = Starts::load(self.context.ports.store.as_ref())?;
+        let has_news = self.starts.follow(self.context.ports.store.as_ref())?;
+        if has_news { self.set_timers() } else { Ok(()) }
+    }
+
+    fn set_timers(&mut self) -> Result<(), StoreError> {
         if self.context.partition == Partition(0) {
             let known = self.desk.schedules(&self.context)?;
             let rows = schedule::missing(&self.context, &self.starts, known);
@@ -420,7 +426,7 @@ impl State {
         if let Err(error) = self.look() {
             self.unreadable(&error);
         }
-        self.fire_timers();
+        self.deployed(Vec::new());
     }
 
     /// Looks for passed deadlines, and for records that this actor does not know.

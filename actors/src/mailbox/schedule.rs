@@ -47,7 +47,7 @@ pub(super) fn missing(
     known: &BTreeMap<Arc<str>, ScheduleRow>,
 ) -> Vec<ScheduleRow> {
     let mut rows = Vec::new();
-    for (definition, version, has_timers) in starts.newest() {
+    for (definition, (version, has_timers)) in starts.newest() {
         let before = known.get(definition);
         let is_set = match before {
             Some(row) => row.version >= *version,

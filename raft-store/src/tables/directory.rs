@@ -2,9 +2,7 @@
 //! writes only what changes. Further rows hold the revision, and changes that other partitions may
 //! not have yet.
 
-use std::collections::BTreeMap;
-
-use engine::{Calendar, Directory, DirectoryChange, Partition};
+use engine::{ById, Calendar, Directory, DirectoryChange, Partition};
 use rocksdb::{IteratorMode, ReadOptions, Snapshot};
 use serde::de::DeserializeOwned;
 
@@ -42,14 +40,13 @@ fn rows<T: DeserializeOwned>(
     moment: &Snapshot<'_>,
     partition: Partition,
     table: u8,
-) -> Result<BTreeMap<String, T>> {
+) -> Result<ById<T>> {
     let prefix = RowKey::new(partition, table);
     let mut options = ReadOptions::default();
     options.set_iterate_lower_bound(prefix.bytes());
     options.set_iterate_upper_bound(keys::after_prefix(prefix.bytes()));
     // The rows are read once for each revision, so they need no room in the cache.
     options.fill_cache(false);
-    // A map that is built at once has full nodes, and takes little more than half the memory.
     let all = moment.iterator_opt(IteratorMode::Start, options);
     all.map(|row| Ok(codec::decode::<(String, T)>(&row?.1)?)).collect()
 }

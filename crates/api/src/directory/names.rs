@@ -334,7 +334,8 @@ impl<'a> People<'a> {
 
 /// New people of an edit whose ids are those of others without their leading zeros.
 fn unpadded(edit: &DirectoryEdit, stored: &Directory) -> Vec<(usize, String)> {
-    let padded = stored.people.range("0".to_owned().."1".to_owned()).map(|it| it.0);
+    let padded = stored.people.iter_from("0".to_owned()).map(|it| it.0);
+    let padded = padded.take_while(|id| id.starts_with('0'));
     let padded = padded.filter(|id| id.bytes().all(|it| it.is_ascii_digit()));
     let mut padded =
         HashMap::<&str, &String>::from_iter(padded.map(|id| (id.trim_start_matches('0'), id)));

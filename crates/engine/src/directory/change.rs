@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bpmn::Handler;
 use serde::{Deserialize, Serialize};
 
-use super::{Absence, Calendar, Department, Directory, Person};
+use super::{Absence, ById, Calendar, Department, Directory, Person};
 use crate::key::Millis;
 
 /// Most people of a directory.
@@ -193,6 +193,20 @@ impl Directory {
     /// Only the first 100 are listed.
     #[must_use]
     pub fn dangling(&self) -> Vec<String> {
+        self.dangling_in(self.people.iter(), self.departments.iter())
+    }
+
+    /// The same for the references of one person.
+    #[must_use]
+    pub fn dangling_of(&self, id: &String) -> Vec<String> {
+        self.dangling_in(self.people.get(id).map(|it| (id, it)).into_iter(), std::iter::empty())
+    }
+
+    fn dangling_in<'a>(
+        &self,
+        people: impl Iterator<Item = (&'a String, &'a Person)>,
+        departments: impl Iterator<Item = (&'a String, &'a Department)>,
+    ) -> Vec<String> {
         let person = |id: &Option<String>| {
             id.as_ref().filter(|id| !self.people.contains_key(*id)).map(|id| format!("person {id}"))
         };
@@ -200,7 +214,7 @@ impl Directory {
             let missing = id.as_ref().filter(|id| !self.departments.contains_key(*id));
             missing.map(|id| format!("department {id}"))
         };
-        let of_people = self.people.iter().flat_map(|(id, it)| {
+        let of_people = people.flat_map(|(id, it)| {
             let mut found = vec![
                 department(&it.department).map(|to| (format!("person {id}: department"), to)),
                 person(&it.leader).map(|to| (format!("person {id}: leader"), to)),
@@ -211,7 +225,7 @@ impl Directory {
             }));
             found
         });
-        let of_departments = self.departments.iter().flat_map(|(id, it)| {
+        let of_departments = departments.flat_map(|(id, it)| {
             vec![
                 department(&it.parent).map(|to| (format!("department {id}: parent"), to)),
                 person(&it.leader).map(|to| (format!("department {id}: leader"), to)),
@@ -231,8 +245,8 @@ impl Directory {
 
 /// The changed rows and the removed ids. If an id comes twice, the last row counts. An id with a
 /// new row is not removed. `stored` gives a row as it would be stored.
-fn difference<T: PartialEq>(
-    found: &BTreeMap<String, T>,
+fn difference<T: PartialEq + Clone>(
+    found: &ById<T>,
     (wanted, removed): (&[(String, T)], &[String]),
     replace: bool,
     stored: impl Fn(&str, &T) -> T,
@@ -242,12 +256,13 @@ fn difference<T: PartialEq>(
     let mut rows = Vec::with_capacity(wanted.len());
     let all = wanted.iter().map(|(id, row)| ((*id).clone(), stored(id, row)));
     rows.extend(all.filter(|(id, row)| found.get(id) != Some(row)));
-    let removed: BTreeSet<&String> = removed.iter().collect();
-    let goes = |id: &&String| !wanted.contains_key(*id) && (replace || removed.contains(*id));
-    (rows, found.keys().filter(goes).cloned().collect())
+    let named: BTreeSet<&String> = removed.iter().filter(|id| found.contains_key(*id)).collect();
+    let all = found.keys().take_while(|_| replace);
+    let going = all.chain(named.into_iter().filter(|_| !replace));
+    (rows, going.filter(|id| !wanted.contains_key(*id)).cloned().collect())
 }
 
-fn count_after<T>(found: &BTreeMap<String, T>, rows: &[(String, T)], removed: &[String]) -> usize {
+fn count_after<T: Clone>(found: &ById<T>, rows: &[(String, T)], removed: &[String]) -> usize {
     let new = rows.iter().filter(|(id, _)| !found.contains_key(id)).count();
     (found.len() + new).saturating_sub(removed.len())
 }

@@ -1,9 +1,9 @@
 //! Stops an edit that replaces the directory if it takes much away. A file that is cut short, or an account
 //! that may no longer read the groups, looks like a company in which nobody has to approve.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use super::{Department, Directory, DirectoryChange, DirectoryEdit, Person};
+use super::{ById, Department, Directory, DirectoryChange, DirectoryEdit, Person};
 
 /// An edit may take something from one out of this many who have it, unless it allows more.
 const REMOVED_SHARE: usize = 10;
@@ -97,10 +97,10 @@ fn removed<'a>(
 }
 
 /// Another leader or department is no loss. Another group is one, because files name the old group.
-fn lost<'a, T>(
+fn lost<'a, T: Clone>(
     (verb, is_list, held): Holding<T>,
     noun: &'static str,
-    before: &BTreeMap<String, T>,
+    before: &ById<T>,
     rows: &'a [(String, T)],
 ) -> Loss<'a> {
     let loses = |old: &[String], new: &[String]| {
@@ -116,7 +116,7 @@ fn lost<'a, T>(
     Loss { verb, noun, is_many: is_wiped || is_large_share(ids.len(), holders), ids, holders }
 }
 
-fn disabled<'a>(before: &BTreeMap<String, Person>, rows: &'a [(String, Person)]) -> Loss<'a> {
+fn disabled<'a>(before: &ById<Person>, rows: &'a [(String, Person)]) -> Loss<'a> {
     let losers = rows
         .iter()
         .filter(|(id, new)| new.disabled && before.get(id).is_some_and(|old| !old.disabled));

@@ -9,7 +9,8 @@ pub(crate) mod contact;
 mod losses;
 pub(crate) mod names;
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
+use std::sync::OnceLock;
 
 use bpmn::Handler;
 use serde::{Deserialize, Serialize};
@@ -20,7 +21,11 @@ pub use self::change::{
     PEOPLE_MAX, problems_of_absences, problems_of_department, problems_of_person,
 };
 pub use self::losses::TooMany;
+use crate::instance::SharedMap;
 use crate::key::Millis;
+
+/// Entries by id. Revisions share what has not changed. A page of people notes all that they belong to.
+pub type ById<T> = SharedMap<String, T, OnceLock<BTreeSet<String>>>;
 
 /// People and departments, and the days on which people work.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -28,17 +33,17 @@ pub struct Directory {
     /// Number of imports and changes.
     pub revision: u64,
     /// People by id.
-    pub people: BTreeMap<String, Person>,
+    pub people: ById<Person>,
     /// Ids of removed people, with the revision that removed them. They get no work, under whatever
     /// name they are still known. Only the newest removals are kept.
-    pub removed: BTreeMap<String, u64>,
+    pub removed: ById<u64>,
     /// Departments by id.
-    pub departments: BTreeMap<String, Department>,
+    pub departments: ById<Department>,
     /// The working days.
     pub calendar: Calendar,
     /// Handlers that the API has set, by definition key. Those for all definitions have the empty key.
     /// They stand here because every partition needs them, as it needs the people.
-    pub handlers: BTreeMap<String, Vec<Handler>>,
+    pub handlers: ById<Vec<Handler>>,
 }
 
 /// A person.
@@ -156,7 +161,26 @@ impl Directory {
             };
             names.iter().any(|it| it == name)
         };
-        self.people.iter().filter(move |(_, person)| belongs(person)).map(|(id, _)| id.as_str())
+        let near = self.people_near(move |names| names.contains(name));
+        near.filter(move |(_, person)| belongs(person)).map(|(id, _)| id.as_str())
+    }
+
+    /// The people of the pages whose groups, roles, posts and departments are of interest, in order of their ids.
+    pub(crate) fn people_near(
+        &self,
+        is_of_interest: impl Fn(&BTreeSet<String>) -> bool,
+    ) -> impl Iterator<Item = &(String, Person)> {
+        let names_in = |page: &[(String, Person)]| {
+            let people = page.iter().map(|it| &it.1);
+            let names = people.flat_map(|it| {
+                it.groups.iter().chain(&it.roles).chain(&it.posts).chain(&it.department)
+            });
+            BTreeSet::from_iter(names).into_iter().cloned().collect()
+        };
+        let pages = self.people.pages();
+        let pages =
+            pages.filter(move |(page, names)| is_of_interest(names.get_or_init(|| names_in(page))));
+        pages.flat_map(|(page, _)| page)
     }
 
     /// The leader of a department, or of the nearest one above it that has a leader. The leaders
@@ -295,6 +319,20 @@ mod tests {
 
     fn substitute(directory: &Directory, user: &str, now: u64) -> Option<String> {
         directory.substitute_of(user, "p", Millis(now)).map(|it| it.user)
+    }
+
+    #[test]
+    fn members_are_found_on_every_page_and_after_a_change() {
+        let person = |number: usize| in_department(if number % 400 == 7 { "few" } else { "many" });
+        let people = (1000..2000).map(|number| (number.to_string(), person(number))).collect();
+        let before = Directory { people, ..Directory::default() };
+        let few =
+            |it: &Directory| Vec::from_iter(it.members(Belonging::Department, "few")).join(" ");
+        assert_eq!(few(&before), "1207 1607");
+        let mut after = before.clone();
+        after.people.insert("1000".to_owned(), in_department("few"));
+        after.people.remove("1607");
+        assert_eq!([few(&before), few(&after)], ["1207 1607", "1000 1207"]);
     }
 
     #[test]

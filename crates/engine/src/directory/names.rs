@@ -48,8 +48,8 @@ mod tests {
     fn a_name_means_its_person_in_any_letter_case_but_never_one_of_two() {
         let people = ["JSmith", "Özil", "kim", "Ann", "ann"];
         let directory = Directory {
-            people: people.map(|it| (it.to_owned(), Person::default())).into(),
-            removed: [("Gone".to_owned(), 1)].into(),
+            people: people.map(|it| (it.to_owned(), Person::default())).into_iter().collect(),
+            removed: [("Gone".to_owned(), 1)].into_iter().collect(),
             ..Directory::default()
         };
         for (name, id) in [

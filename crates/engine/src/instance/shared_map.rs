@@ -1,10 +1,11 @@
-//! A sorted map for the large collections of an instance. A step must cost what it changes, and not
-//! what the instance holds.
+//! A sorted map for the large collections of an instance and of the directory. A change must cost what it
+//! changes, and not what the map holds.
 //!
 //! The entries stand in pages, and copies of the map share the pages that they do not change. A page
-//! remembers the sums of its values. So a search for one timer among ten thousand jobs skips the
-//! pages that have none. The map is stored like a `BTreeMap`: pages and sums are not part of it.
+//! keeps notes, such as the sums of its values. So a search for one timer among ten thousand jobs skips the
+//! pages that have none. The map is stored like a `BTreeMap`: pages and notes are not part of it.
 
+use std::borrow::Borrow;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Index;
@@ -18,21 +19,21 @@ use super::measure::{MEASURES, Measure, Measured};
 /// A page with more entries is split.
 const PAGE_ENTRIES_MAX: usize = 192;
 
-/// A sorted map that is cheap to copy.
+/// A sorted map that is cheap to copy. `N` are the notes of a page.
 #[derive(Clone)]
-pub struct SharedMap<K, V> {
+pub struct SharedMap<K, V, N = [OnceLock<u32>; MEASURES]> {
     /// No page is empty.
-    pages: Vec<Arc<Page<K, V>>>,
+    pages: Vec<Arc<Page<K, V, N>>>,
 }
 
 #[derive(Clone)]
-struct Page<K, V> {
+struct Page<K, V, N = [OnceLock<u32>; MEASURES]> {
     entries: Vec<(K, V)>,
-    /// The sums that somebody asked for since the page last changed.
-    sums: [OnceLock<u32>; MEASURES],
+    /// What somebody has asked about the page since it last changed.
+    notes: N,
 }
 
-impl<K, V> SharedMap<K, V> {
+impl<K, V, N> SharedMap<K, V, N> {
     /// Number of entries.
     #[must_use]
     pub fn len(&self) -> usize {
@@ -59,22 +60,33 @@ impl<K, V> SharedMap<K, V> {
     pub fn values(&self) -> impl DoubleEndedIterator<Item = &V> + Clone {
         self.iter().map(|(_, value)| value)
     }
+
+    /// The entries of each page, with its notes.
+    pub(crate) fn pages(&self) -> impl Iterator<Item = (&[(K, V)], &N)> {
+        self.pages.iter().map(|page| (page.entries.as_slice(), &page.notes))
+    }
 }
 
-impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
+impl<K: Ord + Clone, V: Clone, N: Default + Clone> SharedMap<K, V, N> {
     /// The value of a key.
-    pub fn get(&self, key: &K) -> Option<&V> {
+    pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
+    where
+        K: Borrow<Q>,
+    {
         let (page, at) = self.find(key);
         at.ok().map(|at| &self.pages[page].entries[at].1)
     }
 
     /// True if the key has a value.
-    pub fn contains_key(&self, key: &K) -> bool {
+    pub fn contains_key<Q: Ord + ?Sized>(&self, key: &Q) -> bool
+    where
+        K: Borrow<Q>,
+    {
         self.get(key).is_some()
     }
 
     /// The entries from a key on.
-    pub(crate) fn iter_from(&self, key: K) -> impl Iterator<Item = (&K, &V)> {
+    pub fn iter_from(&self, key: K) -> impl Iterator<Item = (&K, &V)> {
         let (page, Ok(at) | Err(at)) = self.find(&key);
         self.pages[page..].iter().flat_map(|page| page.iter()).skip(at)
     }
@@ -84,7 +96,8 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
         at.ok().map(|at| &mut self.change(page)[at].1)
     }
 
-    pub(super) fn insert(&mut self, key: K, value: V) {
+    /// Sets the value of a key.
+    pub fn insert(&mut self, key: K, value: V) {
         if self.pages.is_empty() {
             self.pages = vec![Page::of(vec![(key, value)])];
             return;
@@ -97,11 +110,16 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
         }
         if entries.len() > PAGE_ENTRIES_MAX {
             let upper = entries.split_off(PAGE_ENTRIES_MAX / 2);
+            entries.shrink_to_fit();
             self.pages.insert(page + 1, Page::of(upper));
         }
     }
 
-    pub(super) fn remove(&mut self, key: &K) -> Option<V> {
+    /// Takes the value of a key out.
+    pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<V>
+    where
+        K: Borrow<Q>,
+    {
         let (page, Ok(at)) = self.find(key) else { return None };
         let (_, value) = self.change(page).remove(at);
         if self.pages[page].entries.is_empty() {
@@ -111,16 +129,19 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
     }
 
     /// The page of a key, and the place that the key has or would get in it.
-    fn find(&self, key: &K) -> (usize, Result<usize, usize>) {
+    fn find<Q: Ord + ?Sized>(&self, key: &Q) -> (usize, Result<usize, usize>)
+    where
+        K: Borrow<Q>,
+    {
         let Some(later) = self.pages.get(1..) else { return (0, Err(0)) };
-        let page = later.partition_point(|page| page.entries[0].0 <= *key);
-        (page, self.pages[page].entries.binary_search_by_key(key, |(key, _)| *key))
+        let page = later.partition_point(|page| page.entries[0].0.borrow() <= key);
+        (page, self.pages[page].entries.binary_search_by(|(own, _)| own.borrow().cmp(key)))
     }
 
-    /// Every change goes through here, so no sum outlives its entries.
+    /// Every change goes through here, so no note outlives its entries.
     fn change(&mut self, page: usize) -> &mut Vec<(K, V)> {
         let page = Arc::make_mut(&mut self.pages[page]);
-        page.sums = Default::default();
+        page.notes = N::default();
         &mut page.entries
     }
 }
@@ -139,9 +160,12 @@ impl<K, V: Measured> SharedMap<K, Arc<V>> {
     }
 }
 
-impl<K, V> Page<K, V> {
-    fn of(entries: Vec<(K, V)>) -> Arc<Self> {
-        Arc::new(Self { entries, sums: Default::default() })
+impl<K, V, N> Page<K, V, N> {
+    fn of(entries: Vec<(K, V)>) -> Arc<Self>
+    where
+        N: Default,
+    {
+        Arc::new(Self { entries, notes: N::default() })
     }
 
     fn iter(&self) -> impl DoubleEndedIterator<Item = (&K, &V)> + Clone {
@@ -151,48 +175,70 @@ impl<K, V> Page<K, V> {
 
 impl<K, V: Measured> Page<K, Arc<V>> {
     fn sum(&self, measure: Measure) -> u32 {
-        *self.sums[measure as usize].get_or_init(|| {
+        *self.notes[measure as usize].get_or_init(|| {
             let sum: usize = self.iter().map(|(_, value)| value.measure(measure)).sum();
             u32::try_from(sum).unwrap_or(u32::MAX)
         })
     }
 }
 
-impl<K, V> Default for SharedMap<K, V> {
+impl<K, V, N> Default for SharedMap<K, V, N> {
     fn default() -> Self {
         Self { pages: Vec::new() }
     }
 }
 
-impl<K: Ord + Copy, V: Clone> From<BTreeMap<K, V>> for SharedMap<K, V> {
+impl<K, V, N: Default> From<BTreeMap<K, V>> for SharedMap<K, V, N> {
     fn from(entries: BTreeMap<K, V>) -> Self {
-        let mut map = Self::default();
-        entries.into_iter().for_each(|(key, value)| map.insert(key, value));
-        map
+        let (mut entries, mut pages) = (entries.into_iter(), Vec::new());
+        while entries.len() > 0 {
+            pages.push(Page::of(entries.by_ref().take(PAGE_ENTRIES_MAX).collect()));
+        }
+        Self { pages }
     }
 }
 
-impl<K: Ord + Copy, V: Clone> Index<&K> for SharedMap<K, V> {
+impl<K: Ord + Clone, V: Clone, N: Default + Clone> Extend<(K, V)> for SharedMap<K, V, N> {
+    fn extend<I: IntoIterator<Item = (K, V)>>(&mut self, entries: I) {
+        entries.into_iter().for_each(|(key, value)| self.insert(key, value));
+    }
+}
+
+impl<K: Ord, V, N: Default> FromIterator<(K, V)> for SharedMap<K, V, N> {
+    fn from_iter<I: IntoIterator<Item = (K, V)>>(entries: I) -> Self {
+        BTreeMap::from_iter(entries).into()
+    }
+}
+
+impl<K, V, N, Q> Index<&Q> for SharedMap<K, V, N>
+where
+    K: Ord + Clone + Borrow<Q>,
+    V: Clone,
+    N: Default + Clone,
+    Q: Ord + ?Sized,
+{
     type Output = V;
 
-    fn index(&self, key: &K) -> &V {
+    fn index(&self, key: &Q) -> &V {
         self.get(key).expect("the key is in the map")
     }
 }
 
-impl<K: PartialEq, V: PartialEq> PartialEq for SharedMap<K, V> {
+impl<K: Eq, V: Eq, N> Eq for SharedMap<K, V, N> {}
+
+impl<K: PartialEq, V: PartialEq, N> PartialEq for SharedMap<K, V, N> {
     fn eq(&self, other: &Self) -> bool {
         self.iter().eq(other.iter())
     }
 }
 
-impl<K: fmt::Debug, V: fmt::Debug> fmt::Debug for SharedMap<K, V> {
+impl<K: fmt::Debug, V: fmt::Debug, N> fmt::Debug for SharedMap<K, V, N> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_map().entries(self.iter()).finish()
     }
 }
 
-impl<K: Serialize, V: Serialize> Serialize for SharedMap<K, V> {
+impl<K: Serialize, V: Serialize, N> Serialize for SharedMap<K, V, N> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut map = serializer.serialize_map(Some(self.len()))?;
         self.iter().try_for_each(|(key, value)| map.serialize_entry(key, value))?;
@@ -200,10 +246,11 @@ impl<K: Serialize, V: Serialize> Serialize for SharedMap<K, V> {
     }
 }
 
-impl<'de, K, V> Deserialize<'de> for SharedMap<K, V>
+impl<'de, K, V, N> Deserialize<'de> for SharedMap<K, V, N>
 where
-    K: Ord + Copy + Deserialize<'de>,
-    V: Clone + Deserialize<'de>,
+    K: Ord + Deserialize<'de>,
+    V: Deserialize<'de>,
+    N: Default,
 {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         BTreeMap::deserialize(deserializer).map(Self::from)
@@ -229,7 +276,7 @@ mod tests {
         fn it_is_a_sorted_map_and_its_copies_stay_as_they_were(
             changes in prop::collection::vec((0..5_u8, 0..900_u32, any::<u8>()), 2_000),
         ) {
-            let (mut map, mut plain) = (SharedMap::default(), BTreeMap::new());
+            let (mut map, mut plain) = (SharedMap::<_, _>::default(), BTreeMap::new());
             let emptying = (0..900).map(|key| (0, key, 0));
             for (kind, key, value) in changes.into_iter().chain(emptying) {
                 let (copy, before) = (map.clone(), plain.clone());
@@ -254,6 +301,16 @@ mod tests {
                 assert_eq!(map.sum(Measure::Jobs), sum);
             }
             assert!(map.is_empty());
+        }
+
+        #[test]
+        fn it_is_built_from_entries_in_any_order(sorted in 0..600_u32, more in prop::collection::vec(0..900_u32, 300)) {
+            let entries = || (0..sorted).chain(more.iter().copied()).zip(0..);
+            let (map, plain): (SharedMap<u32, u32>, BTreeMap<u32, u32>) = (entries().collect(), entries().collect());
+            assert!(map.iter().eq(&plain) && plain.keys().all(|key| map[key] == plain[key]));
+            let mut grown = SharedMap::default();
+            grown.extend(entries());
+            assert_eq!(map, grown);
         }
     }
 }

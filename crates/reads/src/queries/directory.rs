@@ -1,6 +1,5 @@
 //! Reads the directory.
 
-use std::ops::Bound;
 use std::sync::Arc;
 
 use actors::request::Failure;
@@ -117,17 +116,17 @@ fn list(
     view: &mut DirectoryView,
 ) {
     let (departments, people) = match after {
-        None => (Some(Bound::Unbounded), Bound::Unbounded),
-        Some(EntryName::Department(id)) => (Some(Bound::Excluded(id.as_str())), Bound::Unbounded),
-        Some(EntryName::Person(id)) => (None, Bound::Excluded(id.as_str())),
+        None => (Some(""), ""),
+        Some(EntryName::Department(id)) => (Some(id.as_str()), ""),
+        Some(EntryName::Person(id)) => (None, id.as_str()),
     };
     if let Some(from) = departments {
-        let range = directory.departments.range::<str, _>((from, Bound::Unbounded));
+        let range = directory.departments.iter_from(from.to_owned()).skip_while(|it| it.0 == from);
         let page = range.take(count_max + 1).map(|(id, row)| (id.clone(), row.clone()));
         view.departments.extend(page);
     }
     let left = (count_max + 1).saturating_sub(view.departments.len());
-    let range = directory.people.range::<str, _>((people, Bound::Unbounded));
+    let range = directory.people.iter_from(people.to_owned()).skip_while(|it| it.0 == people);
     view.people.extend(range.take(left).map(|(id, row)| (id.clone(), row.clone())));
     // One entry more than requested was read, to know whether there are more.
     view.more = view.departments.len() + view.people.len() > count_max;
