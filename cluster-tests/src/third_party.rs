@@ -28,7 +28,7 @@ pub struct Call {
     pub headers: BTreeMap<String, String>,
     /// Its body; over gRPC the data.
     pub body: String,
-    /// The data of the event, with the `attempt` of its header.
+    /// The data of the event.
     pub data: Value,
 }
 
@@ -225,12 +225,7 @@ impl Desk {
 
     async fn act(&self, call: Call, body: String) -> Reaction {
         let json: Value = body.parse().unwrap_or_default();
-        let mut call = Call { data: json.get("data").unwrap_or(&json).clone(), body, ..call };
-        // A repeat has the body of the first attempt, so only its header counts the attempts.
-        let attempt = call.headers.get("quorate-attempt").and_then(|it| it.parse::<u32>().ok());
-        if let (Some(attempt), Some(member)) = (attempt, call.data.get_mut("attempt")) {
-            *member = attempt.into();
-        }
+        let call = Call { data: json.get("data").unwrap_or(&json).clone(), body, ..call };
         let (definition, line) =
             (call.text("definition_key"), serde_json::to_string(&call).expect("it is plain data"));
         let new = || tempfile::tempfile().expect("a file can be made");

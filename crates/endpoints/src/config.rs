@@ -25,9 +25,9 @@ pub struct EndpointConfig {
     pub answer_bytes_max: u64,
     /// True if the attributes of an event go into headers, and the body is its data alone.
     pub binary: bool,
-    /// True if a repeat has the same body as the first attempt, as `Idempotency-Key` demands. The data then
-    /// lack `cluster_generation`, and their `attempt` stays 1. The headers `quorate-attempt` and
-    /// `quorate-cluster-generation` always have the true values.
+    /// True if a repeat must have the same body as the first attempt, for receivers that compare the
+    /// bodies of one `Idempotency-Key`. The data then lack `attempt` and `cluster_generation`. The headers
+    /// `quorate-attempt` and `quorate-cluster-generation` always have them.
     pub same_body: bool,
     /// The key of the signature.
     pub secret: Option<SecretSource>,
@@ -55,7 +55,7 @@ impl Default for EndpointConfig {
             calls_max: 64,
             answer_bytes_max: 1024 * 1024,
             binary: false,
-            same_body: true,
+            same_body: false,
             secret: None,
             token: None,
             password: None,

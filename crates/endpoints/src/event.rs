@@ -63,14 +63,10 @@ impl CloudEvent {
         }
     }
 
-    /// Names the attempt in the data too. They may be large, so they are not parsed for this. Handlers of
-    /// release 0.1.0 may need the member `attempt`, so a body that stays the same is that of the first one.
-    pub(crate) fn add_attempt_to_data(&mut self, same_body: bool) {
+    /// Names the attempt in the data too. They may be large, so they are not parsed for this.
+    pub(crate) fn add_attempt_to_data(&mut self) {
         let Attempt { number, cluster_generation } = self.attempt;
-        let members = match same_body {
-            true => "\"attempt\":1,".to_owned(),
-            false => format!("\"attempt\":{number},\"cluster_generation\":{cluster_generation},"),
-        };
+        let members = format!("\"attempt\":{number},\"cluster_generation\":{cluster_generation},");
         self.data.insert_str(1, &members);
     }
 

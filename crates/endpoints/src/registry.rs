@@ -151,7 +151,9 @@ impl Connections {
                 "{name} is a broker, which can't answer a pre-event"
             )));
         }
-        event.add_attempt_to_data(endpoint.checked.config.same_body);
+        if !endpoint.checked.config.same_body {
+            event.add_attempt_to_data();
+        }
         endpoint.gate.pass(patience, endpoint.protocol.send(&event)).await
     }
 

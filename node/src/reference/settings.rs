@@ -78,8 +78,8 @@ const OF_ENDPOINT: [Row; 18] = [
     (
         "same_body",
         "`true` or `false`",
-        "a repeat has the same bytes as the first attempt, because `attempt` in the data stays 1, and \
-         `cluster_generation` is left out",
+        "a repeat has the same bytes as the first attempt, because the data leave out `attempt` and \
+         `cluster_generation`",
     ),
     ("secret", SECRET, "key that signs each call"),
     ("token", SECRET, "bearer token for HTTP or gRPC, or the key of a bot"),

@@ -12,22 +12,20 @@ fn paying(id: &str, attributes: &str) -> Case {
 }
 
 #[test]
-fn a_repeat_names_its_attempt_in_a_header_and_has_the_same_body() {
+fn a_repeat_names_its_attempt_in_a_header_and_can_have_the_same_body() {
     let settings = Settings::quick(1)
         .endpoint("endpoints.erp", &ERP.url())
-        .endpoint("endpoints.counting", &ERP.url());
-    let _own = own_cluster(settings.with("endpoints.counting", "same_body", false));
-    for (endpoint, in_body) in [("erp", ["1 null", "1 null"]), ("counting", ["1 1", "2 1"])] {
+        .endpoint("endpoints.strict", &ERP.url());
+    let _own = own_cluster(settings.with("endpoints.strict", "same_body", true));
+    for (endpoint, in_body) in [("erp", ["1 1", "2 1"]), ("strict", ["null null"; 2])] {
         let id = format!("repeat-{endpoint}");
         ERP.on(&id, |call| if call.headers["quorate-attempt"] == "1" { broken() } else { PASS });
         let case = paying(&id, &format!(r#"quorate:endpoint="{endpoint}""#));
         case.reaches("n3");
         let calls = case.told();
-        let sent = calls.iter().map(|it| it.body.parse::<Value>().unwrap()["data"].take());
-        let sent = sent.map(|it| format!("{} {}", it["attempt"], it["cluster_generation"]));
-        assert_eq!(Vec::from_iter(sent), in_body);
-        assert!(calls[0].headers["traceparent"].ends_with("-00"), "nothing is recorded");
-        assert_eq!(calls[0].body == calls[1].body, endpoint == "erp");
+        assert_eq!(words(&calls, "attempt cluster_generation"), in_body);
+                assert!(calls[0].headers["traceparent"].ends_with("-00"), "nothing is recorded");
+        assert_eq!(calls[0].body == calls[1].body, endpoint == "strict");
         assert!(calls.iter().all(|it| it.headers["quorate-cluster-generation"] == "1"));
     }
 }
