@@ -13,6 +13,7 @@ mod dispatch;
 mod failover;
 mod figure;
 mod fill;
+mod growth;
 mod idle;
 mod import;
 mod inbox;
@@ -131,6 +132,8 @@ enum What {
     Idle,
     /// Memory of an import of 100,000 people, and the refusal of a longer list.
     Import,
+        /// An absence, a task for a group and a deployment, in a company and in one of ten times its size.
+    Growth,
     /// Time until a fresh node serves.
     Ready,
     /// Time until a wiped node of three votes again, under load.
@@ -196,6 +199,7 @@ fn measure(what: What, options: &Options) -> Result<(), String> {
             What::Removal => removal::measure(options).await,
             What::Idle => idle::measure(options).await,
             What::Import => import::measure(options).await,
+                        What::Growth => growth::measure(options).await,
             What::Ready => ready::measure(options).await,
             What::Rejoin => rejoin::measure(options).await,
         }
