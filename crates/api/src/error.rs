@@ -39,6 +39,9 @@ pub(crate) const UNSUPPORTED_MEDIA_TYPE: &str = "UNSUPPORTED_MEDIA_TYPE";
 /// A fault of the program.
 pub(crate) const INTERNAL: &str = "INTERNAL";
 
+/// Bytes that stay at each end of a long message.
+const QUOTED_BYTES: usize = 1_500;
+
 /// Statuses of a code. Codes that are not listed are refusals because of the state of an instance.
 #[must_use]
 pub fn class_of(code: &str) -> Class {
@@ -72,8 +75,14 @@ impl ApiError {
         Self(Box::new(v1::ErrorDetail { code, message, ..v1::ErrorDetail::default() }))
     }
 
-    /// A refusal of a malformed request.
+    /// A refusal of a malformed request. It may quote the request, so a long message loses its middle.
     pub(crate) fn invalid(message: impl Into<String>) -> Self {
+        let mut message = message.into();
+        if message.len() > 2 * QUOTED_BYTES {
+            let [start, end] = [QUOTED_BYTES, message.len() - QUOTED_BYTES];
+            let middle = message.floor_char_boundary(start)..message.floor_char_boundary(end);
+            message.replace_range(middle, "…");
+        }
         Self::new(INVALID_ARGUMENT, message)
     }
 

@@ -426,3 +426,12 @@ async fn a_rest_client_of_camunda_is_sent_to_grpc() {
     assert_eq!(status, 404);
     assert!(body.to_string().contains("preferRestOverGrpc(false)"), "{body}");
 }
+
+#[tokio::test]
+async fn a_refusal_quotes_only_the_ends_of_a_long_name() {
+    let body = format!(r#"{{"{}": 1}}"#, "字".repeat(100_000));
+    let (status, problem) = call(api(true), "POST", "/v1/instances", Some(&body)).await;
+    let detail = problem["detail"].as_str().expect("it says why");
+    assert_eq!(status, 400);
+    assert!(detail.len() < 4_000 && detail.contains("字…字") && detail.contains("definition_key"));
+}
