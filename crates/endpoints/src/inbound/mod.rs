@@ -17,7 +17,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use crate::config::{Checked, Kind};
-use crate::event::webhook_key;
+use crate::event::webhook_keys;
 use crate::network::Network;
 use crate::secret::Secret;
 use crate::{CallFailed, EndpointConfig, OutboundConfig, Sasl, SecretSource};
@@ -168,10 +168,10 @@ impl Inbound {
     #[must_use]
     pub fn verify<'a>(&self, headers: &'a HeaderMap, body: &[u8]) -> Option<&'a str> {
         let header = |name| headers.get(name)?.to_str().ok();
-        let (id, time, key) = (
+        let (id, time, keys) = (
             header("webhook-id")?,
             header("webhook-timestamp")?,
-            webhook_key(self.secret.as_ref()?),
+            webhook_keys(self.secret.as_ref()?),
         );
         let signed = [format!("{id}.{time}.").as_bytes(), body].concat();
         // A sender that changes its key signs with a few.
@@ -181,8 +181,9 @@ impl Inbound {
             .filter_map(|it| BASE64_STANDARD.decode(it.strip_prefix("v1,")?).ok());
         let is_new =
             jiff::Timestamp::now().as_second().abs_diff(time.parse().ok()?) <= TOLERANCE_SECONDS;
-        (is_new && signatures.any(|it| ring::hmac::verify(&key, &signed, &it).is_ok()))
-            .then_some(id)
+        let is_right =
+            |it: Vec<u8>| keys.iter().any(|key| ring::hmac::verify(key, &signed, &it).is_ok());
+        (is_new && signatures.any(is_right)).then_some(id)
     }
 
     /// The message for an event. `id` is the one that its transport gives it.
@@ -242,9 +243,29 @@ fn key_of(number: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
+    use super::*;
+
+    #[test]
+    fn a_webhook_may_be_signed_with_either_reading_of_its_secret() {
+        let secret = Some(Secret("a2V5cw".into()));
+        let source =
+            Inbound { name: "erp".into(), config: InboundConfig::default(), secret, broker: None };
+        let now = jiff::Timestamp::now().as_second().to_string();
+        for (key, id) in [("a2V5cw", Some("e1")), ("keys", Some("e1")), ("other", None)] {
+            let key = ring::hmac::Key::new(ring::hmac::HMAC_SHA256, key.as_bytes());
+            let signature = ring::hmac::sign(&key, format!("e1.{now}.body").as_bytes());
+            let signature = format!("v1,{}", BASE64_STANDARD.encode(signature));
+            let mut headers = HeaderMap::new();
+            headers.insert("webhook-id", "e1".parse().unwrap());
+            headers.insert("webhook-timestamp", now.parse().unwrap());
+            headers.insert("webhook-signature", signature.parse().unwrap());
+            assert_eq!(source.verify(&headers, b"body"), id);
+        }
+    }
+
     #[test]
     fn a_number_is_a_key_without_the_zeros_of_its_fraction() {
-        let keys = ["1000", "1000.0", "10.50", "1.0e10"].map(super::key_of);
+        let keys = ["1000", "1000.0", "10.50", "1.0e10"].map(key_of);
         assert_eq!(keys, ["1000", "1000", "10.5", "1.0e10"]);
     }
 }
