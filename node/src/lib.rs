@@ -10,6 +10,7 @@ pub mod cert;
 pub mod server;
 mod console;
 mod reference;
+mod data_folder;
 mod backup;
 pub mod handler_check;
 mod actor_ports;

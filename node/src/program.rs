@@ -38,7 +38,7 @@ enum Command {
     /// Look at the configuration of a node without starting it
     #[command(subcommand)]
     Config(ConfigCommand),
-    /// Take a backup of a cluster, check one, or restore a node from one
+    /// Take a backup of a cluster, list or check backups, or restore a node from one
     #[command(subcommand)]
     Backup(BackupCommand),
     /// Test a handler of events, without a cluster
@@ -128,18 +128,41 @@ enum BackupCommand {
         #[command(flatten)]
         flags: Box<quorate_client::cli::Flags>,
     },
-    /// Check every file of a backup, without a cluster
-    Verify {
-        /// Its folder, or s3://BUCKET/FOLDER
-        place: String,
-    },
+    /// Say which backups a place has, and how far its log goes
+    List(PlaceArguments),
+    /// Check every file of the backups and the log in a place, without a cluster
+    Verify(PlaceArguments),
     /// Fill the empty data folder of a node; do it for each node of the new cluster, then start them
     Restore {
-        /// The folder of the backup, or s3://BUCKET/FOLDER
-        place: String,
         #[command(flatten)]
-        source: SourceArguments,
+        place: PlaceArguments,
+        /// Go to the last cut at or before this time, as in 2027-07-01T09:00:00Z
+        #[arg(long, value_name = "TIME", default_value = "latest")]
+        until: backup::Until,
+        /// A setting that overrides file and environment, as in node.id=2; may be repeated
+        #[arg(long = "set", value_name = "SECTION.KEY=VALUE")]
+        settings: Vec<String>,
     },
+}
+
+#[derive(Debug, Args)]
+struct PlaceArguments {
+    /// The folder of one backup, or a backup.place; either may be s3://BUCKET/FOLDER
+    place: String,
+    /// Configuration file (TOML); its section `backup` has the key and the settings of S3
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// The key of encrypted backups, instead of backup.key_file
+    #[arg(long, value_name = "FILE")]
+    key_file: Option<PathBuf>,
+}
+
+impl PlaceArguments {
+    fn read(&self, settings: Vec<String>) -> Result<Config, Coded> {
+        let mut config = read(SourceArguments { config: self.config.clone(), settings })?;
+        config.backup.key_file = self.key_file.clone().unwrap_or(config.backup.key_file);
+        Ok(config)
+    }
 }
 
 #[derive(Debug, Subcommand)]
@@ -275,12 +298,15 @@ async fn run_backup(command: BackupCommand) -> Result<ExitCode, Coded> {
             let ended = Box::pin(ended).await;
             return Ok(ended.unwrap_or_else(|it| flags.fail(it.code, &it.message, it.exit)));
         }
-        BackupCommand::Verify { place } => backup::verify(&place).await?,
-        BackupCommand::Restore { place, source } => {
-            let config = read(source)?;
+        BackupCommand::List(it) => backup::list(&it.place, &it.read(Vec::new())?.backup).await?,
+        BackupCommand::Verify(it) => {
+            backup::verify(&it.place, &it.read(Vec::new())?.backup).await?
+        }
+        BackupCommand::Restore { place, until, settings } => {
+            let config = place.read(settings)?;
             // A restore listens nowhere, so it does not matter whether the ports are safe.
             config.check(true)?;
-            backup::restore(&place, &config, fatal_hook()).await?
+            Box::pin(backup::restore(&place.place, until, &config, fatal_hook())).await?
         }
     };
     logging::print(std::io::stdout(), format!("{said}\n"));

@@ -33,6 +33,9 @@ tests:
       - { series: 'quorate_partition_replicas_differing{job="quorate"}', values: 0+0x70 }
       - { series: 'quorate_partition_disputed{job="quorate"}', values: 0+0x70 }
       - { series: 'quorate_removal_backlog{job="quorate"}', values: 50+0x70 }
+      - { series: 'quorate_backup_every_seconds{job="quorate"}', values: 600+0x70 }
+      - { series: 'quorate_backup_newest_seconds{job="quorate"}', values: 0+60x70 }
+      - { series: 'quorate_backup_shipped_seconds{job="quorate"}', values: 0+60x70 }
       - { series: 'quorate_node_build{job="quorate",version="a"}', values: 1+0x70 }
     promql_expr_test:
       - { expr: ALERTS, eval_time: 1h, exp_samples: [] }
@@ -68,6 +71,9 @@ tests:
       - { series: 'quorate_partition_replicas_differing{job="quorate"}', values: 1+0x70 }
       - { series: 'quorate_partition_disputed{job="quorate"}', values: 1+0x70 }
       - { series: 'quorate_removal_backlog{job="quorate"}', values: 10000+0x70 }
+      - { series: 'quorate_backup_every_seconds{job="quorate"}', values: 600+0x70 }
+      - { series: 'quorate_backup_newest_seconds{job="quorate"}', values: 0+0x70 }
+      - { series: 'quorate_backup_shipped_seconds{job="quorate"}', values: 0+0x70 }
       - { series: 'quorate_node_build{job="quorate",version="a"}', values: 1+0x70 }
       - { series: 'quorate_node_build{job="quorate",version="b"}', values: 1+0x70 }
     promql_expr_test:
@@ -88,6 +94,8 @@ tests:
           - { labels: '{alertname="QuorateSlowDisk"}', value: 1 }
           - { labels: '{alertname="QuorateDiskFillsUp"}', value: 1 }
           - { labels: '{alertname="QuorateDiskFull"}', value: 1 }
+          - { labels: '{alertname="QuorateBackupOld"}', value: 1 }
+          - { labels: '{alertname="QuorateLogNotShipped"}', value: 1 }
           - { labels: '{alertname="QuorateRemovalBehind"}', value: 1 }
           - { labels: '{alertname="QuorateVersionsDiffer"}', value: 1 }
           - { labels: '{alertname="QuorateClockDiffers"}', value: 1 }

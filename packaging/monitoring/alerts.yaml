@@ -100,6 +100,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses writes, because its disk is full"
           runbook_url: docs/operate/alerts.md#quoratediskfull
+      - alert: QuorateBackupOld
+        expr: time() - max by (job) (quorate_backup_newest_seconds) > 1.25 * max by (job) (quorate_backup_every_seconds)
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "The newest backup is {{ $value | humanizeDuration }} old"
+          runbook_url: docs/operate/alerts.md#quoratebackupold
+      - alert: QuorateLogNotShipped
+        expr: time() - max by (job) (quorate_backup_shipped_seconds) > 90
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "A restore would lose the last {{ $value | humanizeDuration }}"
+          runbook_url: docs/operate/alerts.md#quoratelognotshipped
       - alert: QuorateRemovalBehind
         expr: max by (job, partition) (quorate_removal_backlog) >= 10000
         for: 30m

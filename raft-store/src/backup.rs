@@ -3,6 +3,10 @@
 //! Rows travel in pieces, which have the form of the data of a snapshot's chunk. Nothing here knows
 //! whether the partitions fit together at that moment: the caller proves that.
 
+mod stretch;
+
+pub use stretch::{LogPoint, Stretch};
+
 use std::collections::BTreeMap;
 use std::io;
 
@@ -24,6 +28,8 @@ use crate::types::{LogId, Membership, NodeId, Peer, StoredMembership, Vote};
 
 /// Bytes of rows after which a piece is closed. A piece is larger only by its last row.
 const PIECE_BYTES_MAX: usize = 4 * 1024 * 1024;
+/// Average bytes of a piece that ends where its keys say.
+const PIECE_BYTES_MEAN: u64 = 512 * 1024;
 /// Indexes of the log that a restore leaves out for each generation. The old cluster may have used them.
 pub const SKIPPED_ENTRIES: u64 = 10_000_000_000;
 /// Numbers of instances that it leaves out for the same reason.
@@ -32,18 +38,36 @@ pub const SKIPPED_INSTANCES: u64 = 100_000_000;
 pub const GENERATION_MAX: u64 = 100;
 const _: () = assert!(GENERATION_MAX * SKIPPED_INSTANCES < engine::Key::SEQUENCE_MAX);
 
+/// Where pieces end.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Cutting {
+    /// When they are full.
+    BySize,
+    /// Also after rows that their keys choose. So a changed row leaves the other pieces as they were.
+    ByKeys,
+}
+
 /// The rows of all partitions at one moment. Taking it costs nothing, and later writes don't change it.
 pub struct Frozen<'a>(rocksdb::Snapshot<'a>, &'a Damage);
 
 /// Reads fail if the disk does, or if a row can't be decoded.
 impl Frozen<'_> {
-    /// Index of the newest applied entry. It also fails if a snapshot was replacing the rows.
+    /// Index of the newest applied entry.
     pub fn applied_index(&self, partition: Partition) -> Result<u64> {
+        self.applied(partition).map(|it| it.index)
+    }
+
+    /// The newest applied entry. It also fails if a snapshot was replacing the rows.
+    pub fn applied(&self, partition: Partition) -> Result<LogPoint> {
         if self.0.get(meta::installing_key(partition))?.is_some() {
             return Err(ReadError::Installing);
         }
         let row = self.0.get(RowKey::new(partition, table::APPLIED))?;
-        Ok(row.map(|it| codec::decode::<LogId>(&it)).transpose()?.map_or(0, |id| id.index))
+        Ok(row
+            .map(|it| codec::decode::<LogId>(&it))
+            .transpose()?
+            .map(LogPoint::from)
+            .unwrap_or_default())
     }
 
     /// The level of a partition.
@@ -54,11 +78,20 @@ impl Frozen<'_> {
 
     /// All rows of a partition, in pieces.
     pub fn pieces(&self, partition: Partition) -> impl Iterator<Item = io::Result<Vec<u8>>> {
+        self.cut_pieces(partition, Cutting::BySize)
+    }
+
+    /// The same with a choice of where pieces end.
+    pub fn cut_pieces(
+        &self,
+        partition: Partition,
+        cutting: Cutting,
+    ) -> impl Iterator<Item = io::Result<Vec<u8>>> {
         let mut rows = self.rows(&keys::group_prefix(partition));
         let notice = |error: &io::Error| {
             self.1.notice(error);
         };
-        std::iter::from_fn(move || next_piece(&mut rows).inspect_err(notice).transpose())
+        std::iter::from_fn(move || next_piece(&mut rows, cutting).inspect_err(notice).transpose())
     }
 
     /// The whole uploads whose content is in S3.
@@ -83,16 +116,25 @@ impl Frozen<'_> {
     }
 }
 
-fn next_piece(rows: &mut DBRawIterator<'_>) -> io::Result<Option<Vec<u8>>> {
-    let mut piece = Vec::new();
+fn next_piece(rows: &mut DBRawIterator<'_>, cutting: Cutting) -> io::Result<Option<Vec<u8>>> {
+    let (mut piece, mut has_ended) = (Vec::new(), false);
     while piece.len() < PIECE_BYTES_MAX
+        && !has_ended
         && let Some((key, value)) = rows.item()
     {
         add_row(&mut piece, key, value)?;
+        has_ended = cutting == Cutting::ByKeys && ends_piece(key, key.len() + value.len());
         rows.next();
     }
     rows.status().map_err(io::Error::other)?;
     Ok(Some(piece).filter(|it| !it.is_empty()))
+}
+
+/// A row ends its piece with a chance in step with its size. Its key draws the lot.
+fn ends_piece(key: &[u8], bytes: usize) -> bool {
+    // Keys that count upwards have checksums that follow a pattern, so these are mixed.
+    let lot = u64::from(crc32fast::hash(key)).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
+    lot % PIECE_BYTES_MEAN < bytes as u64
 }
 
 /// True if a piece consists of whole rows of this partition.

@@ -31,7 +31,10 @@ mod tables;
 pub mod testing;
 mod types;
 
-pub use backup::{Frozen, GENERATION_MAX, SKIPPED_ENTRIES, SKIPPED_INSTANCES, is_piece_of};
+pub use backup::{
+    Cutting, Frozen, GENERATION_MAX, LogPoint, SKIPPED_ENTRIES, SKIPPED_INSTANCES, Stretch,
+    is_piece_of,
+};
 pub use codec::{CodecError, VALUE_BYTES_MAX, decode, decode_first, encode};
 pub use config::{RaftOptions, raft_config};
 pub use damage::{Damage, Harm};

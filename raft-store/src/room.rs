@@ -11,6 +11,9 @@ use engine::Partition;
 use crate::keys::{self, RowKey, table};
 use crate::store::Store;
 
+/// So much more of a log is kept while its entries wait to be shipped.
+const UNSHIPPED_BYTES_MAX: u64 = 256 * 1024 * 1024;
+
 /// Bytes of the folders in a data folder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FolderBytes {
@@ -75,12 +78,16 @@ impl Store {
     }
 
     /// The index up to which a log must be purged, so that at most `bytes` of the entries before `end` stay.
-    /// None if it has no more than that.
+    /// None if it has no more than that. More stay if they wait to be shipped.
     #[must_use]
     pub fn log_excess(&self, partition: Partition, end: u64, bytes: u64) -> Option<u64> {
         let state = self.log.shared.groups[usize::from(partition.0)].lock();
-        let excess = state.sizes.before(end.saturating_sub(state.first)).saturating_sub(bytes);
-        (excess > 0).then(|| state.first + state.sizes.reaching(excess))
+        let all = state.sizes.before(end.saturating_sub(state.first));
+        let leaving =
+            |bytes| (all > bytes).then(|| state.first + state.sizes.reaching(all - bytes));
+        let Some(shipped) = state.shipped else { return leaving(bytes) };
+        let needed = leaving(bytes.saturating_add(UNSHIPPED_BYTES_MAX));
+        leaving(bytes).min(needed.max(Some(shipped))).filter(|it| *it >= state.first)
     }
 }
 

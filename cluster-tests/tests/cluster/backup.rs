@@ -1,6 +1,8 @@
 //! Backups of real clusters under traffic, and what a restore makes of them. `access/backup.rs` has
 //! tenants, rights and S3.
 
+mod scheduled;
+
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

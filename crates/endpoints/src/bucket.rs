@@ -13,6 +13,7 @@ use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Bytes;
 use hyper::{Method, Request};
 use md5::{Digest as _, Md5};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use ring::digest;
 use tonic::body::Body;
 use url::{Position, Url};
@@ -27,6 +28,10 @@ use crate::protocol::http::{Client, SYSTEM_ROOTS, client};
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// Most bytes of an answer that is no object.
 const ERROR_BYTES_MAX: usize = 64 * 1024;
+/// Most bytes of one page of a list.
+const PAGE_BYTES_MAX: usize = 8 * 1024 * 1024;
+/// What a value in a query must escape.
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 /// Longest pauses before a request of a backup is sent again. S3 fails now and then, and expects that.
 const BACKUP_PAUSES_MS: [u64; 4] = [400, 1_000, 3_000, 8_000];
 /// The same for any other request. Somebody waits for it.
@@ -60,7 +65,10 @@ const DENIED: &str =
 /// A folder in a bucket.
 #[derive(Clone)]
 pub struct Bucket {
-    url: Url,
+    /// The address of the bucket, without a slash at its end. That of [`Self::new`] includes its folder.
+    url: String,
+    /// Empty, or with a slash at its end.
+    folder: String,
     signer: Signer,
     client: Client,
     /// One for each repeat of a request that has failed.
@@ -76,6 +84,9 @@ enum Failed {
 }
 
 impl Bucket {
+    /// Why [`Self::list`] fails if the right is missing.
+    pub const UNLISTED: &str = "the credentials may not list the bucket";
+
     /// Checks the settings. It does not call the bucket.
     ///
     /// # Errors
@@ -95,18 +106,30 @@ impl Bucket {
         let everywhere = Network::with(&["0.0.0.0/0".to_owned(), "::/0".to_owned()])?;
         let client = client(&everywhere, SYSTEM_ROOTS.clone(), Kind::Http);
         let signer = Signer::new(credentials, region, client.clone());
-        Ok(Self { url, signer, client, pauses_ms: &PAUSES_MS })
+        let url = url.as_str().trim_end_matches('/').to_owned();
+        Ok(Self { url, folder: String::new(), signer, client, pauses_ms: &PAUSES_MS })
     }
 
-    /// The folder `BUCKET/FOLDER`, with the settings that the tools of AWS take from the environment.
+    /// The folder `BUCKET/FOLDER`. An empty server or region is what the tools of AWS take from the environment.
     ///
     /// # Errors
     /// What it needs. The text never repeats a value.
-    pub fn of_environment(path: &str) -> Result<Self, String> {
-        let region = variable("AWS_REGION").or_else(|| variable("AWS_DEFAULT_REGION"));
+    pub fn at(
+        path: &str,
+        server: &str,
+        region: &str,
+        credentials: impl FnOnce(&str) -> Result<BucketCredentials, String>,
+    ) -> Result<Self, String> {
+        let named = |own: &str, first, second| {
+            Some(own.to_owned())
+                .filter(|it| !it.is_empty())
+                .or_else(|| variable(first))
+                .or_else(|| variable(second))
+        };
+        let region = named(region, "AWS_REGION", "AWS_DEFAULT_REGION");
         let region = region.unwrap_or_else(|| "us-east-1".to_owned());
         let country = if region.starts_with("cn-") { ".cn" } else { "" };
-        let server = variable("AWS_ENDPOINT_URL_S3").or_else(|| variable("AWS_ENDPOINT_URL"));
+        let server = named(server, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
         let server =
             server.unwrap_or_else(|| format!("https://s3.{region}.amazonaws.com{country}"));
         let (scheme, host) = server.trim_end_matches('/').split_once("://").unwrap_or_default();
@@ -120,14 +143,24 @@ impl Bucket {
         };
         let (bucket, folder) = path.split_once('/').unwrap_or((path, ""));
         let url = match is_virtual {
-            true => format!("{scheme}://{bucket}.{host}/{folder}"),
-            false => format!("{scheme}://{host}/{path}"),
+            true => format!("{scheme}://{bucket}.{host}"),
+            false => format!("{scheme}://{host}/{bucket}"),
         };
-        let bucket = Self::new(&url, &region, BucketCredentials::of_environment(&region)?);
-        let bucket = bucket.ok().filter(|_| is_plain(path)).map(Self::patient);
+        let bucket = Self::new(&url, &region, credentials(&region)?);
+        let bucket = bucket.ok().filter(|_| is_plain(path)).map(|it| it.within(folder).patient());
         bucket.ok_or_else(|| {
-            "S3 needs a path of letters, digits and -_./; AWS_REGION is one word, and AWS_ENDPOINT_URL is like https://HOST".to_owned()
+            "S3 needs a path of letters, digits and -_./; the region (AWS_REGION) is one word, and the server (AWS_ENDPOINT_URL) is like https://HOST".to_owned()
         })
+    }
+
+    /// A folder in this one.
+    #[must_use]
+    pub fn within(&self, folder: &str) -> Self {
+        let folder = match folder.trim_end_matches('/') {
+            "" => self.folder.clone(),
+            folder => format!("{}{folder}/", self.folder),
+        };
+        Self { folder, ..self.clone() }
     }
 
     /// The same bucket for a backup or a restore: a request that has failed is repeated for longer.
@@ -141,7 +174,7 @@ impl Bucket {
     /// # Errors
     /// Why the bucket has not confirmed it.
     pub async fn put(&self, name: &str, content: Bytes) -> Result<(), String> {
-        self.send(Method::PUT, name, content, 0).await.map(drop)
+        self.send(Method::PUT, &self.object(name), content, 0).await.map(drop)
     }
 
     /// Gets an object that has at most so many bytes.
@@ -149,7 +182,7 @@ impl Bucket {
     /// # Errors
     /// Why the bucket has not given it.
     pub async fn get(&self, name: &str, bytes_max: usize) -> Result<Bytes, String> {
-        self.send(Method::GET, name, Bytes::new(), bytes_max).await
+        self.send(Method::GET, &self.object(name), Bytes::new(), bytes_max).await
     }
 
     /// The same, but None if there is no such object.
@@ -174,20 +207,57 @@ impl Bucket {
     /// # Errors
     /// Why the bucket has not confirmed it.
     pub async fn delete(&self, name: &str) -> Result<(), String> {
-        self.send(Method::DELETE, name, Bytes::new(), 0).await.map(drop)
+        self.send(Method::DELETE, &self.object(name), Bytes::new(), 0).await.map(drop)
+    }
+
+    /// The names in a folder of a bucket that [`Self::at`] has given. The name of a folder ends with a
+    /// slash, or is empty for this one.
+    ///
+    /// # Errors
+    /// Why the bucket has not named them all.
+    pub async fn list(&self, folder: &str) -> Result<Vec<String>, String> {
+        let (prefix, mut names) = (format!("{}{folder}", self.folder), Vec::new());
+        let escaped = utf8_percent_encode(&prefix, ESCAPED).to_string();
+        let mut token = String::new();
+        loop {
+            let url = format!("{}/?{token}delimiter=%2F&list-type=2&prefix={escaped}", self.url);
+            let page = match self.send(Method::GET, &url, Bytes::new(), PAGE_BYTES_MAX).await {
+                Err(why) if why.ends_with(MISSING) || Self::is_denial(&why) => {
+                    return Err(Self::UNLISTED.to_owned());
+                }
+                page => String::from_utf8_lossy(&page?).into_owned(),
+            };
+            let found = texts(&page, "Key").into_iter().chain(texts(&page, "Prefix"));
+            let found = found.filter_map(|it| it.strip_prefix(&prefix));
+            names.extend(found.filter(|it| !it.is_empty()).map(str::to_owned));
+            let (ends, next) = (texts(&page, "IsTruncated"), texts(&page, "NextContinuationToken"));
+            let next = match (&ends[..], &next[..]) {
+                (["false"], _) => return Ok(names),
+                (["true"], [next]) => utf8_percent_encode(next, ESCAPED).to_string(),
+                _ => return Err("its list does not say how it goes on".to_owned()),
+            };
+            let next = format!("continuation-token={next}&");
+            if std::mem::replace(&mut token, next) == token {
+                return Err("its list goes in a circle".to_owned());
+            }
+        }
+    }
+
+    fn object(&self, name: &str) -> String {
+        format!("{}/{}{name}", self.url, self.folder)
     }
 
     async fn send(
         &self,
         method: Method,
-        name: &str,
+        url: &str,
         content: Bytes,
         bytes_max: usize,
     ) -> Result<Bytes, String> {
         let mut pauses_ms = self.pauses_ms.iter();
         loop {
             let attempt = Box::pin(async {
-                self.exchange(self.signed(&method, name, content.clone()).await?, bytes_max).await
+                self.exchange(self.signed(&method, url, content.clone()).await?, bytes_max).await
             });
             let late = |_| Err(Failed::ThisTime(format!("it has not answered within {TIMEOUT:?}")));
             let answer = tokio::time::timeout(TIMEOUT, attempt).await;
@@ -232,10 +302,9 @@ impl Bucket {
     async fn signed(
         &self,
         method: &Method,
-        name: &str,
+        url: &str,
         content: Bytes,
     ) -> Result<Request<Body>, Failed> {
-        let url = format!("{}/{name}", self.url.as_str().trim_end_matches('/'));
         let hash = hex(digest::digest(&digest::SHA256, &content).as_ref());
         let mut request =
             Request::builder().method(method).uri(url).header("x-amz-content-sha256", hash);
@@ -252,6 +321,11 @@ impl Bucket {
         head.headers.insert("content-length", length.into());
         Ok(Request::from_parts(head, body))
     }
+}
+
+/// The texts of all elements with a name. Those that are asked for have no characters that XML escapes.
+fn texts<'a>(xml: &'a str, name: &str) -> Vec<&'a str> {
+    xml.split(&format!("<{name}>")).skip(1).filter_map(|it| Some(it.split_once('<')?.0)).collect()
 }
 
 /// True for a text that needs no escapes in a URL.

@@ -15,7 +15,7 @@ use super::manifest::{BEGUN, File, MANIFEST, Manifest, Tenant, sha256};
 use super::place::{Place, TRANSFERS_MAX};
 use super::stopped;
 use crate::logging;
-use cluster::config::Config;
+use cluster::config::{BackupConfig, Config};
 use cluster::exit_error::Coded;
 
 /// How often a backup is begun, if it breaks off again and again. Each further endpoint allows one more.
@@ -31,7 +31,7 @@ pub(crate) async fn create(
     flags: &Flags,
     node: Option<(Config, FatalHook)>,
 ) -> Result<ExitCode, Coded> {
-    let place = Place::of(address)?;
+    let place = Place::of(address, &BackupConfig::default())?;
     if !place.is_free(&[BEGUN, MANIFEST]).await? {
         let message = format!(
             "{place} is not empty; name a new folder for each backup, or remove one that was not finished"

@@ -68,15 +68,10 @@ pub(super) struct File {
     pub(super) sha256: String,
 }
 
-/// Checks every file of a backup, and says what it is of.
-///
-/// # Errors
-/// If there is no whole backup that this program can restore.
-pub(crate) async fn verify(address: &str) -> Result<String, Coded> {
-    let place = Place::of(address)?;
-    let manifest = Manifest::read(&place).await?;
-    manifest.check(&place).await?;
-    Ok(format!("{place} is whole: {}", manifest.summary()))
+/// Refuses rows and entries that this program can't read.
+pub(super) fn check_formats(store_format: u32, level: Level) -> Result<(), Coded> {
+    is_known("store format", store_format.into(), raft_store::FORMAT_VERSION.into())?;
+    is_known("level", level.into(), Release::this().level.into())
 }
 
 pub(super) fn sha256(content: impl AsRef<[u8]>) -> String {
@@ -99,12 +94,12 @@ impl Manifest {
                 let what = "was begun and is not finished; use another one";
                 Coded::data("BACKUP_INCOMPLETE", format!("the backup in {place} {what}"))
             } else {
-                let what = "name the folder that `quorate backup create` has written";
+                let what = "name the folder that `quorate backup create` has written, or a backup.place with a finished backup";
                 Coded::data("BACKUP_NOT_FOUND", format!("{place} has no {MANIFEST}; {what}"))
             });
         };
         let mut all: Value =
-            serde_json::from_slice(&text).map_err(|_| damaged(place, MANIFEST, "is no JSON"))?;
+            serde_json::from_slice(&text).map_err(|_| place.damaged(MANIFEST, "is no JSON"))?;
         let Some(format) = all["quorate_backup"].as_u64() else {
             let message = format!("{place} is no backup of Quorate; name another folder");
             return Err(Coded::data("BACKUP_FOREIGN", message));
@@ -113,10 +108,8 @@ impl Manifest {
         let content = all["content"].take();
         let is_whole = all["sha256"] == sha256(content.to_string());
         let manifest = serde_json::from_value::<Self>(content).ok().filter(|_| is_whole);
-        let manifest = manifest.ok_or_else(|| damaged(place, MANIFEST, "has changed"))?;
-        is_known("store format", manifest.store_format.into(), raft_store::FORMAT_VERSION.into())?;
-        is_known("level", manifest.level.into(), Release::this().level.into())?;
-        Ok(manifest)
+        let manifest = manifest.ok_or_else(|| place.damaged(MANIFEST, "has changed"))?;
+        check_formats(manifest.store_format, manifest.level).map(|()| manifest)
     }
 
     /// Reads and checks every file.
@@ -168,8 +161,8 @@ impl Manifest {
 
 impl File {
     async fn read(&self, place: &Place) -> Result<Bytes, Coded> {
-        let damaged = |what| damaged(place, &self.name, what);
-        let content = place.read(&self.name).await?.ok_or_else(|| damaged("is missing"))?;
+        let damaged = |what| place.damaged(&self.name, what);
+        let content = place.need(&self.name).await?;
         if sha256(&content) != self.sha256 {
             return Err(damaged("does not match its checksum"));
         }
@@ -186,10 +179,4 @@ fn is_known(what: &str, found: u64, known: u64) -> Result<(), Coded> {
         "the backup has {what} {found}, this program reads up to {known}; use the newer program"
     );
     if found <= known { Ok(()) } else { Err(Coded::data("BACKUP_TOO_NEW", message)) }
-}
-
-fn damaged(place: &Place, name: &str, what: &str) -> Coded {
-    let message =
-        format!("{place}/{name} {what}; use another copy of this file, or another backup");
-    Coded::data("BACKUP_DAMAGED", message)
 }

@@ -1,14 +1,21 @@
-//! The commands `quorate backup`, which run wherever the operator is. `router/cut.rs` is the part of a node.
+//! The commands `quorate backup`, which run wherever the operator is, and the backups that a cluster takes
+//! by itself. `router/cut.rs` finds their moment.
 //!
-//! A backup is a folder of numbered files and a manifest that lists them. Nothing may take a folder
-//! without a manifest for a backup.
+//! A backup is files and a manifest that lists them. Nothing may take files without a manifest for a backup.
 
+mod seal;
 mod place;
 mod manifest;
 mod create;
 mod stopped;
+mod archive;
+mod schedule;
+mod base;
+mod ship;
+mod point;
 mod restore;
 
 pub(crate) use create::create;
-pub(crate) use manifest::verify;
+pub(crate) use point::{Until, list, verify};
 pub(crate) use restore::restore;
+pub(crate) use schedule::{BackupFigures, run};

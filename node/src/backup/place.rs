@@ -1,55 +1,68 @@
-//! Where a backup is: a folder on this machine, or one in S3. It knows nothing of the files in it.
+//! Where backups are: a folder on this machine, or one in S3. It knows nothing of the files in it.
 
 use std::fmt;
 use std::io::{self, ErrorKind};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use bytes::Bytes;
 use endpoints::Bucket;
 use tokio::fs;
 use tokio::io::AsyncWriteExt;
+use uuid::Uuid;
 
+use super::seal::{FILE_BYTES_MAX, Seal, Unopened};
+use cluster::config::BackupConfig;
 use cluster::exit_error::Coded;
 
-/// Most bytes of a file that is read from S3. The manifest of the largest backups needs so many.
-const FILE_BYTES_MAX: usize = 1024 * 1024 * 1024;
 /// Files that are read or written at a time.
 pub(super) const TRANSFERS_MAX: usize = 4;
 
-/// A folder for one backup.
-pub(super) enum Place {
-    Folder(PathBuf),
-    /// With its address.
-    S3(String, Box<Bucket>),
+/// A folder. The names of its files may lead into folders below it.
+#[derive(Clone)]
+pub(super) struct Place {
+    address: String,
+    bucket: Option<Box<Bucket>>,
+    /// Set if its files are packed.
+    seal: Option<Box<Seal>>,
 }
 
 impl fmt::Display for Place {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Folder(folder) => write!(f, "{}", folder.display()),
-            Self::S3(address, _) => f.write_str(address),
-        }
+        f.write_str(&self.address)
     }
 }
 
 impl Place {
     /// Reads a path or `s3://BUCKET/FOLDER`. It opens nothing.
-    pub(super) fn of(address: &str) -> Result<Self, Coded> {
-        let bucket = match address.split_once("://") {
-            None if !address.is_empty() && !address.starts_with("s3:") => {
-                return Ok(Self::Folder(address.into()));
-            }
-            Some(("s3", path)) if path.starts_with(|it| it != '/') => Bucket::of_environment(path),
-            _ => Err("name a folder, or s3://BUCKET/FOLDER".to_owned()),
-        };
+    pub(super) fn of(address: &str, config: &BackupConfig) -> Result<Self, Coded> {
+        let bucket = config.bucket(address);
         let bucket = bucket.map_err(|why| Coded::config("BACKUP_PLACE_INVALID", why))?;
-        Ok(Self::S3(address.trim_end_matches('/').to_owned(), Box::new(bucket)))
+        let short = Some(address.trim_end_matches('/')).filter(|it| !it.is_empty());
+        let address = short.unwrap_or(address).to_owned();
+        Ok(Self { address, bucket: bucket.map(Box::new), seal: None })
+    }
+
+    /// A folder in it.
+    pub(super) fn within(&self, folder: &str) -> Self {
+        let folder = folder.trim_end_matches('/');
+        let bucket = self.bucket.as_ref().map(|it| Box::new(it.within(folder)));
+        Self { address: format!("{self}/{folder}"), bucket, seal: self.seal.clone() }
+    }
+
+    /// The same with packed files.
+    pub(super) fn sealed(self, seal: Seal) -> Self {
+        Self { seal: Some(Box::new(seal)), ..self }
+    }
+
+    /// A name for the content with this checksum.
+    pub(super) fn name_of(&self, sha256: &str) -> String {
+        self.seal.as_ref().map_or_else(|| sha256.to_owned(), |it| it.name_of(sha256))
     }
 
     /// True if a backup may be written here. In S3, only these names are looked for.
     pub(super) async fn is_free(&self, names: &[&str]) -> Result<bool, Coded> {
-        if let Self::Folder(folder) = self {
-            return is_empty(folder).map_err(|error| self.failed("", error));
+        if self.bucket.is_none() {
+            return is_empty(self.folder()).map_err(|error| self.failed("", error));
         }
         for name in names {
             if self.read(name).await?.is_some() {
@@ -59,38 +72,107 @@ impl Place {
         Ok(true)
     }
 
+    /// The names in a folder, in order. The name of a folder ends with a slash, or is empty for this one.
+    pub(super) async fn list(&self, folder: &str) -> Result<Vec<String>, Coded> {
+        let listed = match &self.bucket {
+            None => {
+                let path = self.folder().join(folder);
+                blocking(move || list(&path)).await.map_err(|it| it.to_string())
+            }
+            Some(bucket) => bucket.list(folder).await,
+        };
+        let mut names = listed.map_err(|why| self.failed(folder, why))?;
+        names.sort();
+        Ok(names)
+    }
+
     /// The content of a file. None if there is no such file.
     pub(super) async fn read(&self, name: &str) -> Result<Option<Bytes>, Coded> {
-        let found = match self {
-            Self::Folder(folder) => match fs::read(folder.join(name)).await {
+        let found = match &self.bucket {
+            None => match fs::read(self.folder().join(name)).await {
                 Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
                 read => read.map(|it| Some(it.into())).map_err(|error| error.to_string()),
             },
-            Self::S3(_, bucket) => bucket.find(name, FILE_BYTES_MAX).await,
+            Some(bucket) => bucket.find(name, FILE_BYTES_MAX).await,
         };
-        found.map_err(|why| self.failed(name, why))
+        match (found.map_err(|why| self.failed(name, why))?, self.seal.clone()) {
+            (Some(file), Some(seal)) => {
+                let own = name.to_owned();
+                let content = blocking(move || seal.unpack(&own, &file)).await;
+                content.map(|it| Some(it.into())).map_err(|why| self.unopened(name, &why))
+            }
+            (found, _) => Ok(found),
+        }
+    }
+
+    /// The content of a file that must be there.
+    pub(super) async fn need(&self, name: &str) -> Result<Bytes, Coded> {
+        self.read(name).await?.ok_or_else(|| self.damaged(name, "is missing"))
     }
 
     /// Writes a file. It is whole and durable, or it is not there.
-    pub(super) async fn write(&self, name: &str, content: Bytes) -> Result<(), Coded> {
-        let written = match self {
-            Self::Folder(folder) => {
-                write(folder, name, &content).await.map_err(|it| it.to_string())
-            }
-            Self::S3(_, bucket) => bucket.put(name, content).await,
+    pub(super) async fn write(&self, name: &str, mut content: Bytes) -> Result<(), Coded> {
+        if content.len() > FILE_BYTES_MAX {
+            return Err(self.failed(name, "it would be too large to be read back"));
+        }
+        if let Some(seal) = self.seal.clone() {
+            let name = name.to_owned();
+            content = blocking(move || seal.pack(&name, &content)).await.into();
+        }
+        let written = match &self.bucket {
+            None => write(self.folder(), name, &content).await.map_err(|it| it.to_string()),
+            Some(bucket) => bucket.put(name, content).await,
         };
         written.map_err(|why| self.failed(name, why))
     }
 
-    /// Removes a file.
+    /// Removes a file, if it is there.
     pub(super) async fn remove(&self, name: &str) -> Result<(), Coded> {
-        let removed = match self {
-            Self::Folder(folder) => {
-                fs::remove_file(folder.join(name)).await.map_err(|it| it.to_string())
-            }
-            Self::S3(_, bucket) => bucket.delete(name).await,
+        let removed = match &self.bucket {
+            None => match fs::remove_file(self.folder().join(name)).await {
+                Err(error) if error.kind() != ErrorKind::NotFound => Err(error.to_string()),
+                _ => Ok(()),
+            },
+            Some(bucket) => bucket.delete(name).await,
         };
         removed.map_err(|why| self.failed(name, why))
+    }
+
+    /// Removes a folder if it is empty. S3 has no empty folders.
+    pub(super) async fn remove_if_empty(&self, folder: &str) {
+        if self.bucket.is_none() {
+            let _has_files = fs::remove_dir(self.folder().join(folder)).await;
+        }
+    }
+
+    pub(super) fn damaged(&self, name: &str, what: &str) -> Coded {
+        let message =
+            format!("{self}/{name} {what}; use another copy of this file, or another backup");
+        Coded::data("BACKUP_DAMAGED", message)
+    }
+
+    fn folder(&self) -> &Path {
+        self.address.as_ref()
+    }
+
+    fn unopened(&self, name: &str, why: &Unopened) -> Coded {
+        let of_key = |what| Coded::config("BACKUP_KEY_WRONG", format!("{self}/{name} {what}"));
+        match why {
+            Unopened::Damaged => self.damaged(name, "does not match its checksum"),
+            Unopened::TooNew => {
+                let message = format!("{self}/{name} has a newer format; use the newer program");
+                Coded::data("BACKUP_TOO_NEW", message)
+            }
+            Unopened::KeyMissing => {
+                of_key("is encrypted; name its key with backup.key_file or --key-file")
+            }
+            Unopened::KeyWrong => {
+                of_key("is encrypted with another key; a new key needs a new place")
+            }
+            Unopened::NotEncrypted => {
+                of_key("is not encrypted, but a key is given; a new key needs a new place")
+            }
+        }
     }
 
     fn failed(&self, name: &str, why: impl fmt::Display) -> Coded {
@@ -101,24 +183,61 @@ impl Place {
     }
 }
 
+/// Does work that would hold up commands on a thread for such work.
+pub(super) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    match tokio::task::spawn_blocking(work).await.map_err(|it| it.try_into_panic()) {
+        Ok(done) => done,
+        Err(Ok(panic)) => std::panic::resume_unwind(panic),
+        // The program ends.
+        Err(Err(_)) => std::future::pending().await,
+    }
+}
+
 /// True if a folder is not there, or has only what a new file system has.
 pub(super) fn is_empty(folder: &Path) -> io::Result<bool> {
+    Ok(list(folder)?.iter().all(|it| it == "lost+found/"))
+}
+
+fn list(folder: &Path) -> io::Result<Vec<String>> {
+    let named = |entry: io::Result<std::fs::DirEntry>| {
+        let entry = entry?;
+        let end = if entry.file_type().is_ok_and(|it| it.is_dir()) { "/" } else { "" };
+        Ok(format!("{}{end}", entry.file_name().display()))
+    };
     match std::fs::read_dir(folder) {
-        Ok(mut all) => Ok(all.all(|it| it.is_ok_and(|it| it.file_name() == "lost+found"))),
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(true),
-        Err(error) => Err(error),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
+        all => all?.map(named).collect(),
     }
 }
 
 /// Writes a file that only its owner can read. It gets its name when it is on disk.
 pub(super) async fn write(folder: &Path, name: &str, content: &[u8]) -> io::Result<()> {
-    fs::create_dir_all(folder).await?;
-    let new = folder.join(format!("{name}.new"));
+    let path = std::path::absolute(folder.join(name))?;
+    // Each of them gets a new entry, which must reach the disk too.
+    let mut changed = Vec::new();
+    for parent in path.ancestors().skip(1) {
+        changed.push(parent);
+        if fs::try_exists(parent).await? {
+            break;
+        }
+    }
+    fs::create_dir_all(changed[0]).await?;
+    let new = folder.join(format!("{name}.{}.new", Uuid::new_v4().simple()));
     let mut file = fs::File::options().write(true).create_new(true).mode(0o600).open(&new).await?;
-    file.write_all(content).await?;
-    // Only this reports the failure of the last write.
-    file.flush().await?;
-    file.sync_all().await?;
-    fs::rename(new, folder.join(name)).await?;
-    fs::File::open(folder).await?.sync_all().await
+    let written = async {
+        file.write_all(content).await?;
+        // Only this reports the failure of the last write.
+        file.flush().await?;
+        file.sync_all().await?;
+        fs::rename(&new, &path).await
+    };
+    if let Err(error) = written.await {
+        // Attempts at a full disk must not add up. The first error says more than a second one.
+        let _ = fs::remove_file(&new).await;
+        return Err(error);
+    }
+    for parent in changed {
+        fs::File::open(parent).await?.sync_all().await?;
+    }
+    Ok(())
 }

@@ -1,8 +1,9 @@
 //! `quorate backup restore`: fills the empty data folder of one node.
 //!
-//! The result follows from the backup and the configuration alone, so all nodes get the same without
+//! The result follows from the backup, the time and the configuration alone, so all nodes get the same without
 //! talking to each other. Nothing is written before everything is checked.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
 use std::pin::pin;
@@ -12,9 +13,10 @@ use engine::Partition;
 use futures::TryStreamExt;
 use raft_store::{FatalHook, Store};
 
-use super::manifest::{Manifest, Tenant};
-use super::place::{self, Place};
-use crate::server::{RESTORING, open_store, unwritable};
+use super::manifest::{File, Manifest, Tenant};
+use super::place;
+use super::point::{Found, Point, Until, segments};
+use crate::data_folder::{RESTORING, open_store, unwritable};
 use cluster::config::Config;
 use cluster::exit_error::Coded;
 use cluster::members::Members;
@@ -27,31 +29,30 @@ use cluster::raft::Voter;
 /// If the backup is not whole or does not fit, if the folder is not empty, or if a disk fails.
 pub(crate) async fn restore(
     address: &str,
+    until: Until,
     config: &Config,
     fatal: FatalHook,
 ) -> Result<String, Coded> {
-    let (place, data) = (Place::of(address)?, &config.node.data);
-    let manifest = Manifest::read(&place).await?;
-    let generations = generations(&manifest, config)?;
-    let tenants = manifest.tenants.iter().map(|it| config_of(it, &manifest, config));
+    let (found, data) = (Found::at(address, &config.backup).await?, &config.node.data);
+    let fits = |manifest: &Manifest| check_fits(manifest, config);
+    let mut point = found.point(until, config.cluster.generation, &fits).await?;
+    let (manifest, place) = (&point.manifest, &point.archive.0);
+    let generations = generations(manifest, config)?;
+    let tenants = manifest.tenants.iter().map(|it| config_of(it, manifest, config));
     let tenants: Vec<&Config> = tenants.collect::<Result<_, _>>()?;
-    if config.cluster.peers.iter().all(|it| it.id != config.node.id) {
-        let message = "cluster.peers must list all nodes that are restored, this one too";
-        return Err(Coded::config("CONFIG_PEERS", message));
-    }
-    if !place::is_empty(data).map_err(unwritable)? {
-        let what = "is not empty; stop its node and move it away, or name another node.data";
-        return Err(Coded::data("BACKUP_TARGET_NOT_EMPTY", format!("{} {what}", data.display())));
-    }
-    manifest.check(&place).await?;
+
+    manifest.check(place).await?;
     let members = Members::open(config, fatal.clone())?;
     let folder = members.restored_folder(manifest.id, config.cluster.generation);
-    check_unclaimed(&manifest, &tenants, &folder).await?;
+    check_unclaimed(manifest, &tenants, &folder).await?;
     place::write(data, RESTORING, b"").await.map_err(unwritable)?;
     members.found_restored(manifest.id, config.cluster.generation);
-    for tenant in tenants {
-        let store = open_store(tenant, fatal.clone())?;
-        fill(&store, tenant, &manifest, &place, &folder).await?;
+    let open = |it: &&Config| open_store(it, fatal.clone());
+    let stores: Vec<Store> = tenants.iter().map(open).collect::<Result<_, _>>()?;
+    write_rows(&point, &stores).await?;
+    let mut lost = Vec::new();
+    for (tenant, store) in tenants.into_iter().zip(stores) {
+        lost.extend(copy_uploads(&point, &store, tenant, &folder).await?);
         for partition in (0..store.partitions()).map(Partition) {
             let begun = store.begin_restored(partition, members.roster().peers(), generations);
             begun.await.map_err(unwritable)?;
@@ -60,11 +61,14 @@ pub(crate) async fn restore(
         Voter::open(&tenant.node.data).allow().map_err(unwritable)?;
     }
     finish(data).map_err(unwritable)?;
+    point.manifest.lost_objects = lost;
+    let Point { manifest, mut notes, .. } = point;
     let (generation, backup) = (config.cluster.generation, manifest.summary());
     let mut lines = vec![format!(
         "{} is restored: generation {generation}, from the backup of {backup}",
         data.display()
     )];
+    lines.append(&mut notes);
     if manifest.files.iter().any(|it| it.object.is_some()) {
         lines.push(format!(
             "its uploads are in {folder} below files.s3_url; it never changes those of the old cluster, so delete them when that is gone"
@@ -72,6 +76,22 @@ pub(crate) async fn restore(
     }
     lines.push("restore the other nodes from the same backup, then start them all".to_owned());
     Ok(lines.join("\n"))
+}
+
+/// Refuses a configuration or a data folder that can't take a backup.
+fn check_fits(manifest: &Manifest, config: &Config) -> Result<(), Coded> {
+    generations(manifest, config)?;
+    manifest.tenants.iter().try_for_each(|it| config_of(it, manifest, config).map(drop))?;
+    if config.cluster.peers.iter().all(|it| it.id != config.node.id) {
+        let message = "cluster.peers must list all nodes that are restored, this one too";
+        return Err(Coded::config("CONFIG_PEERS", message));
+    }
+    let data = &config.node.data;
+    if !place::is_empty(data).map_err(unwritable)? {
+        let what = "is not empty; stop its node and move it away, or name another node.data";
+        return Err(Coded::data("BACKUP_TARGET_NOT_EMPTY", format!("{} {what}", data.display())));
+    }
+    Ok(())
 }
 
 /// Refuses a folder of S3 that a cluster has run with. An erasure in either would reach the other.
@@ -145,28 +165,54 @@ fn config_of<'a>(
     Ok(config)
 }
 
-/// Writes the rows of one tenant, and its uploads into `folder` of its bucket.
-async fn fill(
-    store: &Store,
-    config: &Config,
-    manifest: &Manifest,
-    place: &Place,
-    folder: &str,
-) -> Result<(), Coded> {
-    let bucket = config.bucket()?.map(Bucket::patient);
-    let mut contents = pin!(manifest.contents(place, |it| it.tenant == config.source.tenant));
-    while let Some((file, content)) = contents.try_next().await? {
-        match file.object.as_ref().zip(bucket.as_ref()) {
-            None => store.restore_piece(&content).map_err(unwritable)?,
-            Some((name, bucket)) => bucket.put(&format!("{folder}{name}"), content).await.map_err(|why| {
-                let message = format!(
-                    "the bucket of files.s3_url has failed: {why}; mend it, empty the data folder and restore again"
-                );
-                Coded::unavailable("BACKUP_PLACE_FAILED", message)
-            })?,
+/// Writes the rows of the backup into the stores of its tenants, and applies the log to them.
+async fn write_rows(point: &Point, stores: &[Store]) -> Result<(), Coded> {
+    let Point { archive, manifest, log, .. } = point;
+    let mut machines = BTreeMap::new();
+    for (Tenant { name, .. }, store) in manifest.tenants.iter().zip(stores) {
+        let is_wanted = |it: &File| it.tenant == *name && it.object.is_none();
+        let mut contents = pin!(manifest.contents(&archive.0, is_wanted));
+        while let Some((_, content)) = contents.try_next().await? {
+            store.restore_piece(&content).map_err(unwritable)?;
+        }
+        let all = (0..store.partitions()).map(|it| store.group(Partition(it)).1);
+        machines.insert(name, Vec::from_iter(all));
+    }
+    let mut all = pin!(segments(archive, log));
+    while let Some((_, segment, entries)) = all.try_next().await? {
+        for (slice, entries) in segment.slices.iter().zip(entries) {
+            let of_tenant = machines.get_mut(&slice.tenant).expect("the log was checked");
+            of_tenant[usize::from(slice.partition)].replay(&entries).await.map_err(unwritable)?;
         }
     }
     Ok(())
+}
+
+/// Copies the uploads that the rows of a tenant name into `folder` of its bucket. So one that was erased
+/// on the way does not come back. Returns the names of those that are lost.
+async fn copy_uploads(
+    point: &Point,
+    store: &Store,
+    config: &Config,
+    folder: &str,
+) -> Result<BTreeSet<String>, Coded> {
+    let uploads = store.freeze().uploads_in_bucket().map_err(|it| unwritable(it.into()))?;
+    let named =
+        BTreeSet::from_iter(uploads.iter().map(|it| api::object_name(&config.source.tenant, it)));
+    let mut lost = named.clone();
+    let Some(bucket) = config.bucket()?.map(Bucket::patient) else { return Ok(lost) };
+    let is_wanted = |it: &File| it.object.as_ref().is_some_and(|it| named.contains(it));
+    let mut contents = pin!(point.manifest.contents(&point.archive.0, is_wanted));
+    while let Some((file, content)) = contents.try_next().await? {
+        let Some(name) = file.object.as_ref().filter(|it| lost.remove(*it)) else { continue };
+        bucket.put(&format!("{folder}{name}"), content).await.map_err(|why| {
+            let message = format!(
+                "the bucket of files.s3_url has failed: {why}; mend it, empty the data folder and restore again"
+            );
+            Coded::unavailable("BACKUP_PLACE_FAILED", message)
+        })?;
+    }
+    Ok(lost)
 }
 
 fn finish(data: &Path) -> io::Result<()> {

@@ -15,7 +15,7 @@ use raft_store::{FatalHook, NodeId, Store};
 use super::create::{begin, list};
 use super::manifest::{BEGUN, Manifest, Stopped, Tenant, sha256};
 use super::place::Place;
-use crate::server::{RESTORING, open_store};
+use crate::data_folder::{RESTORING, open_store};
 use cluster::config::Config;
 use cluster::exit_error::Coded;
 use cluster::members::Members;

@@ -14,7 +14,6 @@ mod duplicate_id;
 
 pub use listeners::Listeners;
 pub use raft_store::FatalHook;
-pub(crate) use tenant::{open_store, unwritable};
 
 use std::path::Path;
 use std::sync::Arc;
@@ -29,6 +28,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::port::Listening;
 use self::tenant::{Greeting, Running, Tasks};
+use crate::data_folder::RESTORING;
 use api::access::{Door, Keeper};
 use cluster::config::{Addresses, Config};
 use cluster::exit_error::Coded;
@@ -42,9 +42,6 @@ const RELOAD_PAUSE: Duration = Duration::from_secs(1);
 
 /// Longest wait for connections to other nodes to end.
 const PEERS_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// This file is in a data folder while a restore fills it.
-pub(crate) const RESTORING: &str = "restoring";
 
 /// A node.
 pub struct Server;
@@ -151,9 +148,12 @@ fn join_tenants(tenants: &[Running], greeters: Vec<peer::Greeter>, tasks: &mut T
     server
         .tenants
         .get_or_init(|| tenants[1..].iter().map(|it| Arc::downgrade(&it.router)).collect());
+    let sources: Arc<[_]> = tenants.iter().map(Running::source).collect();
     if let Some(local) = &tenants[0].api.local {
-        local.tenants.get_or_init(|| tenants.iter().map(Running::source).collect());
+        local.tenants.get_or_init(|| sources.clone());
     }
+    let backups = crate::backup::run(sources, tenants[0].backups.clone());
+    tasks.serving.spawn(tasks.stop_serving.clone().run_until_cancelled_owned(backups).map(drop));
     let follow = follow_roster(tenants.iter().map(|it| it.router.clone()).collect());
     tasks.serving.spawn(tasks.stop_serving.clone().run_until_cancelled_owned(follow).map(drop));
 }

@@ -7,7 +7,7 @@ use access::Tls;
 use bytes::Bytes;
 use futures::FutureExt;
 use prometheus_client::registry::Registry;
-use raft_store::{FIRST_LEVEL, FatalHook, Identity, NodeId, Store};
+use raft_store::{FIRST_LEVEL, FatalHook, NodeId, Store};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -15,6 +15,8 @@ use uuid::Uuid;
 
 use super::duplicate_id;
 use super::ready::Readiness;
+use crate::backup::BackupFigures;
+use crate::data_folder::{open_store, unwritable};
 use crate::metrics::{Metrics, Vitals};
 use api::{Api, Local, access::ldap, agreement, inbound};
 use cluster::config::Config;
@@ -68,6 +70,8 @@ pub(super) struct Running {
     pub(super) readiness: Arc<Readiness>,
     pub(super) api: Api,
     pub(super) registry: Arc<Registry>,
+    /// Only those of the server itself are shown.
+    pub(super) backups: BackupFigures,
     outside: Arc<NodeOutside>,
     pub(super) store: Arc<Store>,
 }
@@ -154,12 +158,17 @@ impl Greeting {
             disk: router.disk.clone(),
             tls,
         }));
+        let backups = BackupFigures::new(config.backup.clone());
+        if config.source.tenant.is_empty() {
+            registry.register_collector(Box::new(backups.clone()));
+        }
         let registry = Arc::new(registry);
         let mut api = api(&router, &metrics, readiness.serves());
         (api.inbound, api.is_guarded) = (outside.sources.clone(), config.has_sign_in());
         api.local = Some(Local::new(router.clone(), outside.clone()));
         let founding = Arc::new(Founding { config, groups, links, voter, memory });
-        let running = Running { router: router.clone(), readiness, api, registry, outside, store };
+        let running =
+            Running { router: router.clone(), readiness, api, registry, backups, outside, store };
         running.lead(tasks, &metrics);
         serving_peers.begin(Serving { router, founding: founding.clone() });
         let vacancies = raft::fill_vacancies(founding.clone(), guests);
@@ -170,26 +179,6 @@ impl Greeting {
         running.serve(&mut tasks.serving, &tasks.stop_serving);
         running
     }
-}
-
-pub(crate) fn open_store(config: &Config, fatal: FatalHook) -> Result<Store, Coded> {
-    let identity = Identity {
-        cluster: config.cluster.name(),
-        node: config.node.id,
-        partitions: config.cluster.partitions,
-    };
-    let options = raft_store::Options::default();
-    Store::open(&config.node.data, &identity, fatal, &options).map_err(|error| {
-        Coded::data(error.code(), format!("{}: {error}", config.node.data.display()))
-    })
-}
-
-pub(crate) fn unwritable(error: std::io::Error) -> Coded {
-    let advice = "check node.data, its room and its permissions";
-    Coded::data(
-        "DATA_FOLDER_UNREADABLE",
-        format!("the data folder can't be written: {error}; {advice}"),
-    )
 }
 
 /// Lets the node vote even if it lacks data, because the operator allowed it.

@@ -22,8 +22,8 @@ const KIND_NORMAL: u8 = 1;
 const KIND_MEMBERSHIP: u8 = 2;
 
 /// A stored entry. Its own checksum is correct.
-pub(super) struct Stored {
-    pub(super) entry: Entry,
+pub(crate) struct Stored {
+    pub(crate) entry: Entry,
     /// Checksum of the entry that it was written after.
     pub(super) before: u32,
     /// Its checksum.
@@ -42,7 +42,7 @@ pub(super) fn size(entry: &Entry) -> usize {
 }
 
 /// Writes the stored form into `out` and returns its checksum.
-pub(super) fn encode(entry: &Entry, before: u32, out: &mut Vec<u8>) -> u32 {
+pub(crate) fn encode(entry: &Entry, before: u32, out: &mut Vec<u8>) -> u32 {
     out.clear();
     out.push(VERSION);
     out.extend_from_slice(&before.to_le_bytes());
@@ -67,7 +67,7 @@ pub(super) fn encode(entry: &Entry, before: u32, out: &mut Vec<u8>) -> u32 {
 }
 
 /// Reads the stored form. The text of the error says what is wrong with it.
-pub(super) fn decode(index: u64, bytes: &[u8]) -> Result<Stored, String> {
+pub(crate) fn decode(index: u64, bytes: &[u8]) -> Result<Stored, String> {
     let broken = |what: &str| Err(format!("entry {index} {what}"));
     if bytes.len() < HEADER_BYTES {
         return broken("is too short");

@@ -41,6 +41,8 @@ pub(crate) struct GroupState {
     pub(crate) truncations: u64,
     /// The sizes of the entries from `first` on.
     pub(crate) sizes: Sizes,
+    /// While this node ships the log, the last index that it has shipped.
+    pub(crate) shipped: Option<u64>,
     tail: VecDeque<Entry>,
     tail_bytes: usize,
 }

@@ -9,7 +9,7 @@
 //! missing or changed entry is found when the log is opened. If only the end is missing, there is
 //! no gap; `watermark.rs` finds that.
 
-mod entry;
+pub(crate) mod entry;
 mod group;
 mod queue;
 mod recover;

@@ -229,10 +229,54 @@ fn all_tenants_come_back_from_s3_with_their_uploads_people_and_tokens() {
     assert!(!site.file("exercise").exists());
 
     site.cluster.kill(1);
-    let said = with("", "create @/stopped --stopped-node @/node-1.toml");
-    has(&said, "it has the tenant b");
+    has(&with("", "create @/stopped --stopped-node @/node-1.toml"), "it has the tenant b");
     let manifest = std::fs::read_to_string(site.file("stopped/backup.json")).unwrap();
     has(&manifest, text(&kept[1]["digest"]));
+}
+
+#[test]
+fn the_log_in_s3_brings_all_tenants_and_their_uploads_to_a_point_in_time() {
+    let Some(s3) = Bucket::start() else { return };
+    let (Bucket { port, key, .. }, secret) = (&s3, s3.folder.path().join("s3-secret"));
+    let sections = format!(
+        "{}[backup]\nplace = 's3://files/auto'\nlog_every_ms = 100\nkey_file = '@/b'\n\
+         s3_server = 'http://127.0.0.1:{port}'\ns3_credentials = 'key'\ns3_key_id = '{key}'\n\
+         s3_secret_file = {secret:?}\n[tenants.b.access]\nroot_token_file = '@/b'\n",
+        s3.files("old")
+    );
+    let site = Site::start(1, &sections);
+    let (tokens, place) =
+        ([root_token(""), root_token("b")], "s3://files/auto --config @/node-1.toml");
+    let ann = site.at(1, &site.token("ann", "backup"));
+    wait_for("there is a backup", || {
+        backup(&site, &[], &format!("list {place}")).contains("1 backup")
+    });
+    let erased = ann.put(b"erased").unwrap();
+    wait_for("it is shipped", || s3.curl("").contains("-upload-"));
+    site.root().good("ErasePerson", json!({"person_id": "ann"}));
+    let kept = tokens.each_ref().map(|it| site.at(1, it).put(it.as_bytes()).unwrap());
+    // Each upload is stored before its segment, so a later file shows that the segments are there.
+    site.root().put(b"first").unwrap();
+    wait_for("they are shipped", || s3.curl("").matches("-upload-").count() == 4);
+    site.root().put(b"second").unwrap();
+    wait_for("the next one is shipped", || s3.curl("").matches("-upload-").count() == 5);
+    site.cluster.kill(1);
+    site.cluster.wipe(1);
+    has(&backup(&site, &[], &format!("verify {place}")), "is whole");
+
+    let text_of = std::fs::read_to_string(site.cluster.config(1)).unwrap();
+    let next = text_of.replace("[cluster]", "[cluster]\ngeneration = 2").replace("/old'", "/new'");
+    std::fs::write(site.cluster.config(1), next).unwrap();
+    let said = backup(&site, &[], &format!("restore {place}"));
+    assert!(said.contains("is restored") && !said.contains("warning"), "{said}");
+    site.cluster.spawn(1);
+    site.wait_ready(1);
+    for (token, file) in tokens.iter().zip(&kept) {
+        let caller = site.at(1, token);
+        wait_for("the tenant serves", || caller.code("WhoAmI", json!({})) == "OK");
+        assert_eq!(caller.get(file, None).unwrap(), token.as_bytes());
+    }
+    assert!(!s3.curl("").contains(text(&erased["digest"])));
 }
 
 /// Returns its digest.

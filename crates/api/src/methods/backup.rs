@@ -96,7 +96,7 @@ async fn send_all(tenants: &[Source], views: Vec<View>, parts: &Parts) -> Answer
         let piece = |partition, object, content| {
             Part::Piece(v1::BackupPiece { tenant: tenant.clone(), partition, object, content })
         };
-        let mut contents = view.read();
+        let mut contents = view.read(raft_store::Cutting::BySize);
         let uploads = loop {
             let content =
                 contents.recv().await.ok_or_else(|| unavailable("its thread has ended"))?;
@@ -134,7 +134,7 @@ fn head(tenants: &[Source], views: &[View]) -> v1::BackupHead {
     let server = &tenants[0].router;
     let tenant = |(source, view): (&Source, &View)| v1::BackupTenant {
         name: source.router.config.source.tenant.clone(),
-        indexes: view.indexes.clone(),
+        indexes: view.indexes(),
     };
     v1::BackupHead {
         cluster_id: server.config.cluster.id.clone(),

@@ -30,6 +30,7 @@ impl Config {
             tenant.check_tenant().map_err(|error| tenant.source.placed(error))?;
         }
         self.check_security()?;
+        super::backup::check(self)?;
         let addresses = Addresses {
             client: address("listen.client", &self.listen.client)?,
             peer: address("listen.peer", &self.listen.peer)?,

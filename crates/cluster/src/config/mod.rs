@@ -9,8 +9,10 @@ mod settings;
 mod security;
 mod tenants;
 mod files;
+mod backup;
 mod telemetry;
 
+pub use backup::BackupConfig;
 pub use check::{NODES_MAX, host_and_port};
 pub use files::FilesConfig;
 pub use load::{Source, load};
@@ -48,6 +50,8 @@ pub struct Config {
     pub upgrade: UpgradeConfig,
     /// What people upload.
     pub files: FilesConfig,
+    /// The backups that the cluster takes by itself.
+    pub backup: BackupConfig,
     /// Logging.
     pub log: LogConfig,
     /// Spans for OpenTelemetry.

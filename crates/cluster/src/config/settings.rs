@@ -131,6 +131,32 @@ pub const SETTINGS: &[Setting] = &[
     of("files.s3_key_id", "a text", "id of the access key"),
     of("files.s3_secret_file", "a path", "its secret"),
     of(
+        "backup.place",
+        "a folder or `s3://BUCKET/FOLDER`; empty takes no backups",
+        "where the cluster keeps its backups and its log",
+    ),
+    of("backup.every_seconds", "a whole number from 1", "time between two backups"),
+    of("backup.keep", "1 to 1000", "backups that are kept, with the log since the oldest"),
+    of(
+        "backup.log_every_ms",
+        "100 to 60000; 0 ships no log",
+        "time between two shipments of the log",
+    ),
+    of("backup.key_file", "a path; empty encrypts nothing", "key of at least 32 random characters"),
+    of(
+        "backup.s3_server",
+        "`https://HOST`; empty takes `AWS_ENDPOINT_URL`",
+        "server of the bucket, if it is not AWS",
+    ),
+    of("backup.s3_region", "a text; empty takes `AWS_REGION`", "region of the bucket"),
+    of(
+        "backup.s3_credentials",
+        "`key`, `environment` or `instance`",
+        "who signs, as with `files.s3_credentials`",
+    ),
+    of("backup.s3_key_id", "a text", "id of the access key"),
+    of("backup.s3_secret_file", "a path", "its secret"),
+    of(
         "engine.enforce_starters",
         "`true` or `false`",
         "whether only the starters of a definition may start it",

@@ -13,7 +13,8 @@ const NAME_BYTES_MAX: usize = 32;
 /// Sections that a tenant never gets from the server.
 const OWN: [&str; 6] = ["access", "oidc", "ldap", "endpoints", "inbound", "outbound"];
 /// Sections and keys that a tenant can't have for itself.
-const SHARED: [&str; 14] = [
+const SHARED: [&str; 15] = [
+    "backup",
     "upgrade",
     "node",
     "listen",

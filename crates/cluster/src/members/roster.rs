@@ -18,7 +18,7 @@ use reads::request::rejected;
 pub struct Roster {
     /// The founder chooses it at random, so it differs between clusters of one name. None as long
     /// as this node knows only its configuration.
-    pub(crate) founding: Option<Uuid>,
+    pub founding: Option<Uuid>,
     /// It is 0 at the founding, and rises with each change.
     pub(crate) revision: u64,
     pub members: BTreeMap<NodeId, Member>,

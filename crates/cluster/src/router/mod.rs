@@ -20,7 +20,7 @@ mod status;
 mod storage;
 
 pub use changes::Looks;
-pub use cut::{Content, Source, View, cut, unavailable};
+pub use cut::{Content, LogCut, Source, View, cut, cut_of_logs, unavailable};
 pub use follow_roster::follow_roster;
 pub use lead::LeadAsk;
 pub use pause::{BackupAsk, Pause};
