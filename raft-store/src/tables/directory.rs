@@ -67,7 +67,8 @@ pub(crate) fn put(db: &mut Rows<'_>, partition: Partition, change: &DirectoryCha
         db.delete(department(id));
     }
     for row in &change.people {
-        db.put(person(&row.0), codec::encode(row));
+        // The copy has no spare room, which would be several times the row.
+        db.put(person(&row.0), codec::encode(row).as_slice());
         db.delete_rare(removed(&row.0))?;
     }
     for row in &change.departments {

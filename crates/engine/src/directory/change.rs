@@ -36,6 +36,7 @@ pub struct DirectoryEdit {
     /// leader or the like. A tenth is always allowed.
     pub removes_max: u32,
     /// New data of people, by id.
+    #[serde(deserialize_with = "super::long_list::deserialize")]
     pub people: Vec<(String, Person)>,
     /// Ids of people whose absences stay, whatever `people` says.
     pub keep_absences: BTreeSet<String>,
@@ -59,6 +60,7 @@ pub struct DirectoryChange {
     /// The new revision: one more than before.
     pub revision: u64,
     /// People that are new or changed.
+    #[serde(deserialize_with = "super::long_list::deserialize")]
     pub people: Vec<(String, Person)>,
     /// Departments that are new or changed.
     pub departments: Vec<(String, Department)>,

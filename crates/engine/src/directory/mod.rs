@@ -6,6 +6,7 @@ mod calendar;
 mod change;
 mod circle;
 pub(crate) mod contact;
+mod long_list;
 mod losses;
 pub(crate) mod names;
 

@@ -206,7 +206,10 @@ impl<K: Ord + Clone, V: Clone, N: Default + Clone> Extend<(K, V)> for SharedMap<
 
 impl<K: Ord, V, N: Default> FromIterator<(K, V)> for SharedMap<K, V, N> {
     fn from_iter<I: IntoIterator<Item = (K, V)>>(entries: I) -> Self {
-        BTreeMap::from_iter(entries).into()
+        // Collecting would first copy all entries into a list.
+        let mut sorted = BTreeMap::new();
+        sorted.extend(entries);
+        sorted.into()
     }
 }
 
