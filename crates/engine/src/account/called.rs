@@ -10,8 +10,8 @@ use bpmn::{ElementIndex, ElementKind, Mapping};
 use expr::Value;
 
 use super::refusals::Read;
-use super::trail::{Trail, has_fallen_through};
-use super::{Entry, Point, calls, can_reach, refusals, refused_ends, rests, way};
+use super::trail::{Trail, has_fallen_through, is_told_apart};
+use super::{Entry, Point, calls, can_reach, refusals, refused_ends, rests, way, words};
 use crate::back::Spot;
 use crate::command::{Command, Variables};
 use crate::ctx::Ctx;
@@ -73,7 +73,21 @@ pub(super) fn refusal(ctx: &Ctx<'_>, spot: Spot) -> Option<Read> {
     let child = visit.called.last().filter(|_| is_for_lines(ctx, visit))?;
     let outcome = ctx.library.instance(*child)?.outcome().cloned();
     let outcome = outcome.filter(|it| it.class == OutcomeClass::Rejected)?;
-    Some(first_reading(ctx, spot, &outcome).map_or(unread, Read::At))
+    let approvals = inside(ctx, *child, approving_codes).unwrap_or_default();
+    Some(first_reading(ctx, spot, &outcome, &approvals).map_or(unread, Read::At))
+}
+
+/// The codes with which a process can end as approved. If some of them plainly say so, the others don't count.
+fn approving_codes(ctx: &Ctx<'_>) -> Vec<String> {
+    let definition = ctx.model.definition();
+    let all = (0u32..).map(ElementIndex).zip(&definition.elements);
+    let codes = all.filter_map(|(at, it)| {
+        let ElementKind::EndEvent(end) = &it.kind else { return None };
+        let refuses = end.rejected || is_refusal(&end.outcome) || way::fails(definition, at);
+        (it.parent.is_none() && ctx.model.is_main(at) && !refuses).then(|| end.outcome.clone())
+    });
+    let (plain, others): (Vec<_>, Vec<_>) = codes.partition(|it| words::is_yes(it));
+    if plain.is_empty() { others } else { plain }
 }
 
 /// True if lines can read how a call has ended. A file that maps this for its workers alone says that the
@@ -88,17 +102,21 @@ fn is_for_lines(ctx: &Ctx<'_>, call: &Visit) -> bool {
         && is_ahead()
 }
 
-/// The first choice behind a call that has seen its rejection, and would have been another for another end.
-fn first_reading(ctx: &Ctx<'_>, call: Spot, outcome: &Outcome) -> Option<Spot> {
+/// The first choice behind a call that has seen its rejection, and would have been another for an approval.
+fn first_reading(
+    ctx: &Ctx<'_>,
+    call: Spot,
+    outcome: &Outcome,
+    approvals: &[String],
+) -> Option<Spot> {
     let (state, node, readers) =
         (ctx.state(), call.visit(ctx.state()).element, ctx.model.end_readers());
     let end = |code: &str, class: OutcomeClass| -> Variables {
         let words = [code, class.as_str()].map(Value::from);
         OUTCOME_VARIABLES.map(Arc::from).into_iter().zip(words).collect()
     };
-    let codes = readers.iter().flat_map(|it| ctx.model.program(&it.expression).texts());
-    let codes: BTreeSet<&str> = codes.chain([""]).collect();
-    let others = codes.into_iter().map(|code| end(code, OutcomeClass::Completed));
+    let codes = [""].into_iter().chain(approvals.iter().map(String::as_str));
+    let others = codes.map(|code| end(code, OutcomeClass::Completed));
     let ends: Vec<Variables> =
         [end(&outcome.code, outcome.class)].into_iter().chain(others).collect();
     let runs = state.region(state.branch(call.branch).region);
@@ -140,7 +158,7 @@ fn first_reading(ctx: &Ctx<'_>, call: Spot, outcome: &Outcome) -> Option<Spot> {
     })
 }
 
-/// True if the lines of a visit have seen the first of these ends, and would choose otherwise for another.
+/// True if the lines of a visit have seen the first of these ends, and tell it from the others.
 fn tells(ctx: &Ctx<'_>, spot: Spot, call: ElementIndex, ends: &[Variables]) -> bool {
     let visit = spot.visit(ctx.state());
     let Some(choice) = &visit.decision else { return false };
@@ -154,7 +172,7 @@ fn tells(ctx: &Ctx<'_>, spot: Spot, call: ElementIndex, ends: &[Variables]) -> b
     seen.next() == Some(true)
         && seen.all(|it| it)
         && !has_fallen_through(ctx, visit.element, choice, call)
-        && ends[1..].iter().any(chooses_otherwise)
+        && is_told_apart(ends[1..].iter().map(chooses_otherwise))
 }
 
 /// True if a choice at a place can read how a call has ended.
@@ -227,7 +245,7 @@ fn is_rejected(ctx: &Ctx<'_>) -> bool {
 }
 
 /// True if an instance has a refusal that stands, or a task that can only be refused any more.
-fn refuses(ctx: &Ctx<'_>) -> bool {
+pub(super) fn refuses(ctx: &Ctx<'_>) -> bool {
     let state = ctx.state();
     let tasks = state.activities().having(Measure::Tasks);
     let mut tasks = tasks.filter(|(_, it)| ctx.model.is_main(it.element));

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, FieldAccess, Text};
 
 use super::words::{EVERY, is_approval};
-use super::{Entry, Point, called, can_approve, locals, refusals, rests, way};
+use super::{Entry, Point, called, can_approve, handed_in, locals, refusals, rests, way};
 use crate::back::{self, rules_of};
 use crate::command::{Command, DefinitionRef, Variables};
 use crate::ctx::Ctx;
@@ -78,9 +78,7 @@ fn is_any_guarded(
         }
         ElementKind::UserTask(task) => {
             let is_of_start = |name: &String| {
-                model.definition().form.is_empty()
-                    || model.is_in_start_form(name)
-                    || model.field(name).is_some_and(|it| !it.later)
+                model.definition().form.is_empty() || rests::is_field_of_start(&model, name)
             };
             let guarded = &task.rules().guarded;
             names.iter().any(|name| {
@@ -190,12 +188,16 @@ pub(super) fn hands_back_guarded(ctx: &Ctx<'_>, call: ElementIndex, name: &str) 
     )
 }
 
-/// True if the process of a call names a variable in `guarded`, under a name that it gets it by.
-pub(super) fn names_as_guarded(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
+/// True if a variable counts for a call even while it has no value: it is a field of either start, or the called
+/// process names it in `guarded`.
+pub(super) fn expects(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
     let model = ctx.state().account().called(call).and_then(|it| ctx.library.model(it));
-    model.is_some_and(|it| {
-        handed(ctx.model, call, name).iter().any(|name| it.guarded().contains(name))
-    })
+    rests::is_field_of_start(ctx.model, name)
+        || model.is_some_and(|it| {
+            let is_named =
+                |name: &String| it.guarded().contains(name) || rests::is_field_of_start(&it, name);
+            handed(ctx.model, call, name).iter().any(is_named)
+        })
 }
 
 /// The variables that this instance has changed although they were approved in a caller. The caller
@@ -207,7 +209,6 @@ pub(crate) fn changed_against_callers(ctx: &Ctx<'_>, branch: LocalId) -> Vec<Str
     }
     let since = state.account().waived_at(DebtKind::Value, OF_CALLERS).unwrap_or(0);
     let mut changed = rests::changed(state, branch, since, 0);
-    changed.retain(rests::Changed::was_set);
     if changed.is_empty() {
         return Vec::new();
     }
@@ -217,14 +218,14 @@ pub(crate) fn changed_against_callers(ctx: &Ctx<'_>, branch: LocalId) -> Vec<Str
     changed.retain(|it| {
         guarded.contains(&*it.name)
             || (is_submitted(it) && seen.iter().any(|all| all.contains(&*it.name)))
-            || outdates_caller(ctx, it)
+            || (it.was_set() && (outdates_caller(ctx, it) || handed_in::is_stale(ctx, it)))
     });
     changed.iter().map(|it| it.name.to_string()).collect()
 }
 
 /// Reads the caller as if it had the new value of a variable that it has handed in. `read` gets its call, and
 /// the variables that this changes there.
-fn as_if_handed_back<T>(
+pub(super) fn as_if_handed_back<T>(
     ctx: &Ctx<'_>,
     change: &rests::Changed,
     read: impl FnOnce(&Ctx<'_>, &Activity, &Variables) -> T,
@@ -351,13 +352,24 @@ pub(crate) fn approved_in_family(ctx: &Ctx<'_>, branch: LocalId) -> BTreeSet<Str
     &approved(ctx, Some(branch), false) | &guarded_by_callers(ctx, false, DEPTH_MAX)
 }
 
+/// The variables that a branch sees, and the fields of the start that were left empty.
+fn at_stake(ctx: &Ctx<'_>, branch: LocalId) -> BTreeSet<Arc<str>> {
+    let fields = ctx.model.definition().form.iter().filter(|it| !it.later);
+    let seen = ctx.state().variables_seen(branch).into_keys();
+    seen.chain(fields.map(|it| it.name.as_str().into())).collect()
+}
+
 /// The variables that approvals guard on the way to a branch, or anywhere. Against a new submit, a node
 /// without guards has all that it showed.
 pub(super) fn approved(ctx: &Ctx<'_>, to: Option<LocalId>, is_by_submit: bool) -> BTreeSet<String> {
     let (state, mut names) = (ctx.state(), BTreeSet::new());
-    let seen = state.variables_seen(to.unwrap_or(Instance::ROOT_BRANCH));
+    let seen = at_stake(ctx, to.unwrap_or(Instance::ROOT_BRANCH));
     for spot in way::current(ctx.model.definition(), state, to) {
         let visit = spot.visit(state);
+        // A call that is made again decides anew.
+        if to.is_some_and(|it| rests::is_at(state, it, visit.element)) {
+            continue;
+        }
         let is_approved = !visit.decided.is_empty()
             && visit.done.as_ref().is_some_and(|it| is_approval(it.decision.as_deref()));
         let guards = |name: &&Arc<str>| {
@@ -376,7 +388,7 @@ pub(super) fn approved(ctx: &Ctx<'_>, to: Option<LocalId>, is_by_submit: bool) -
                         && rests_on(ctx, visit.element, name, is_by_submit))
             }
         };
-        names.extend(seen.keys().filter(guards).map(ToString::to_string));
+        names.extend(seen.iter().filter(guards).map(ToString::to_string));
     }
     names
 }

@@ -232,6 +232,8 @@ impl<'w, 'a> Walk<'w, 'a> {
                 Some(runs) => runs.makes(&it, None, u64::MAX),
                 None => (it, None),
             }));
+            // The item hides a variable of its name.
+            self.values.set(made.iter().filter(|it| it.1.is_none()).cloned());
         }
         self.ask(step, false);
         if is_run || source.extras().repeat.is_none() {
@@ -271,7 +273,9 @@ impl<'w, 'a> Walk<'w, 'a> {
             ctx.model.collection_of(element) == Some(name)
                 || !calls::handed(ctx.model, element, name).is_empty()
         };
-        let taken = self.values.differing(ctx.state(), branch).filter(|it| is_taken(it.0));
+        let taken = self.values.differing(ctx.state(), branch).filter(|(name, it)| {
+            is_taken(name) && (!it.is_known() || now.get(*name) != then.get(*name))
+        });
         causes.extend(taken.map(|it| it.1.clone()));
         for cause in causes {
             self.judge(step, Some(cause), &LeftOut::of(element));

@@ -7,24 +7,25 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{Element, ElementIndex, ElementKind, Trigger};
+use bpmn::{Element, ElementIndex, ElementKind, OnReject, Trigger};
 
 use super::{
-    Entry, Point, can_approve, can_reach, goes_out, refusals, rests, still_to_come, tokens, way,
+    Entry, Point, called, can_approve, can_reach, goes_out, refusals, rests, still_to_come, tokens,
+    way,
 };
 use crate::back::rules_of;
 use crate::ctx::Ctx;
 use crate::element::{compensation, repetition, waiting};
 use crate::event::BranchStopped;
 use crate::flow::region;
-use crate::instance::{Instance, Measure, Place, Stage};
+use crate::instance::{ActivityState, Instance, Measure, Place, Stage, Visit};
 use crate::key::LocalId;
+use crate::{approval, is_refusal};
 
 /// The other tokens, as seen from work that is about to go out.
 struct Others {
     tokens: Vec<(LocalId, Point)>,
-    /// What lies behind the work. Waiting for any of it would never end. A branch that an event of an
-    /// activity has started, such as a reminder, is at that activity.
+    /// What lies behind the work. Waiting for any of it would never end. A reminder is at its activity.
     behind: BTreeSet<ElementIndex>,
     /// The places that they can come to without that.
     reach: BTreeSet<Point>,
@@ -33,8 +34,7 @@ struct Others {
 impl Others {
     fn of(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> Self {
         let (state, definition) = (ctx.state(), ctx.model.definition());
-        let hosts = state.branches_around(branch).filter_map(|it| state.branch(it).beside);
-        let hosts: Vec<Point> = hosts.map(|(host, _)| Point::In(host)).collect();
+        let hosts = reminded(ctx, branch).into_iter().map(Point::In);
         let mut behind = still_to_come(definition, &[Point::In(element)]);
         behind.extend(can_reach(definition, hosts, None).into_iter().map(Point::element));
         let mut tokens = tokens(state);
@@ -49,6 +49,48 @@ impl Others {
         let reach = way::reach_until(definition, places, is_wall);
         Self { tokens, behind, reach }
     }
+}
+
+/// The activities that a branch reminds of, because their events have started it. Beside a sub-process, that takes a
+/// timer, and holds only until somebody decides in the branch.
+pub(super) fn reminded(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
+    let is_timer = |it: &Visit| {
+        matches!(&ctx.element(it.element).kind, ElementKind::BoundaryEvent { catch, .. }
+            if catch.triggers.iter().all(|it| matches!(it, Trigger::Timer(_))))
+    };
+    let around = ctx.state().branches_around(branch).map(|it| ctx.state().branch(it));
+    let hosts = around.filter_map(|it| {
+        let (host, _) = it.beside?;
+        let reminds = !matches!(ctx.element(host).kind, ElementKind::SubProcess { .. })
+            || (it.path.first().is_some_and(is_timer)
+                && it.path.iter().all(|it| it.done.is_none()));
+        reminds.then_some(host)
+    });
+    hosts.collect()
+}
+
+/// The open tasks and calls that can only end in a refusal.
+fn about_to_refuse(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
+    let state = ctx.state();
+    if !state.account().has_refusal() && state.activities().sum(Measure::Calls) == 0 {
+        return Vec::new();
+    }
+    let activities = state.activities();
+    let open = activities.having(Measure::Tasks).chain(activities.having(Measure::Calls));
+    let refusing = open.filter(|(id, it)| {
+        let refuses = || match &it.state {
+            ActivityState::Call(call) => call
+                .child
+                .is_some_and(|child| called::inside(ctx, child, called::refuses) == Some(true)),
+            _ => {
+                state.account().has_refusal()
+                    && rules_of(ctx, it.element).on_reject != OnReject::Line
+                    && is_refusal(&approval::if_silence_approves(ctx, **id))
+            }
+        };
+        ctx.model.is_main(it.element) && !state.is_of_another_run(it.branch, branch) && refuses()
+    });
+    refusing.map(|it| it.1.element).collect()
 }
 
 /// True in an event sub-process that a timer starts beside the flow, such as a reminder.
@@ -94,6 +136,7 @@ pub(crate) fn is_being_settled(ctx: &Ctx<'_>, branch: LocalId, element: ElementI
     });
     let mut nodes: Vec<ElementIndex> = asked_again(ctx).collect();
     nodes.extend(outdated(ctx, branch).iter().map(|it| it.element));
+    nodes.extend(about_to_refuse(ctx, branch));
     // Another token may still bring a temporary step to a node that this one has passed.
     let steps = state.inserted().iter().filter(|(id, _)| state.account().visits_before(**id) > 0);
     let is_behind =

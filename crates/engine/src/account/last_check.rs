@@ -7,7 +7,7 @@ use bpmn::ElementIndex;
 
 use super::{
     Entry, Point, called, calls, can_approve, debts, elsewhere, locals, refusals, rests, tokens,
-    way,
+    waivers, way,
 };
 use crate::back::Spot;
 use crate::ctx::Ctx;
@@ -30,6 +30,7 @@ pub(crate) fn missing(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         debts::at(ctx, spot, &mut found);
         found.extend(called::kept_there(ctx, spot));
     }
+    found.extend(waivers::changed_by_steps(ctx));
     found.extend(failed_checks(ctx));
     found
 }

@@ -13,10 +13,12 @@ pub(crate) mod words;
 pub(crate) mod refusals;
 mod trail;
 pub(crate) mod rests;
+mod times;
 pub(crate) mod choices;
 mod derived;
 pub(crate) mod locals;
 pub(crate) mod calls;
+mod handed_in;
 pub(crate) mod called;
 pub(crate) mod refused_ends;
 pub(crate) mod elsewhere;
@@ -95,6 +97,11 @@ impl Entry {
             DebtKind::Value if self.id == calls::OF_CALLERS => {
                 format!(
                     "{names} is not what a calling process has approved, and only that can ask again: set it to that value, or reroute the caller"
+                )
+            }
+            DebtKind::Value if waivers::is_outgrown(ctx, self) => {
+                format!(
+                    "{names} has changed since an administrator waived {node}: set it back, or reroute to that node"
                 )
             }
             DebtKind::Value if called::kept_there(ctx, self.spot).is_some() => {

@@ -98,7 +98,7 @@ impl Refused<'_> {
         // A reminder belongs to its task, and what the refusal has started is drawn for it.
         let is_free = !ctx.model.is_main(element)
             && (state.branch(branch).path[0].gave > chose_at
-                || state.branches_around(branch).any(|it| state.branch(it).beside.is_some()));
+                || !elsewhere::reminded(ctx, branch).is_empty());
         let first = path[0].element;
         !is_free
             && !refusals::was_set_off(ctx, branch, chose_at)

@@ -11,7 +11,9 @@ use bpmn::{ElementIndex, ElementKind, FieldAccess, ServiceTask};
 use expr::Value;
 
 use super::words::{EVERY, is_approval};
-use super::{Entry, LateChange, Point, called, calls, can_approve, choices, derived, locals, way};
+use super::{
+    Entry, LateChange, Point, called, calls, can_approve, choices, derived, locals, times, way,
+};
 use crate::back::{Spot, rules_of};
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -24,6 +26,7 @@ use crate::instance::{
     ActivityState, DECISION, Holder, Instance, Measure, Opening, Place, Transition, Visit, kept,
 };
 use crate::key::LocalId;
+use crate::model::Model;
 use crate::people;
 
 /// A variable that has another value now than at an earlier revision.
@@ -145,9 +148,12 @@ pub(super) fn guards_source_of(ctx: &Ctx<'_>, node: ElementIndex, name: &str) ->
 /// True if the people of a node saw a variable, if only as an empty field of the start.
 pub(crate) fn saw(ctx: &Ctx<'_>, node: ElementIndex, it: &Changed) -> bool {
     rules_of(ctx, node).fields.access(&it.name) != FieldAccess::Hidden
-        && (it.then.is_some()
-            || ctx.model.is_in_start_form(&it.name)
-            || ctx.model.field(&it.name).is_some_and(|field| !field.later))
+        && (it.then.is_some() || is_field_of_start(ctx.model, &it.name))
+}
+
+/// True for a field that the start has, even if it was left empty.
+pub(super) fn is_field_of_start(model: &Model, name: &str) -> bool {
+    model.is_in_start_form(name) || model.field(name).is_some_and(|it| !it.later)
 }
 
 /// True if a change outdates the votes of a node.
@@ -338,7 +344,7 @@ fn of_call(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, opened_at: u64) -> Vec
         called::had_approved(ctx, visit, &it.name)
             || (is_whole && calls::rests_on(ctx, node, &it.name, it.is_by_submit))
     };
-    // What was not there before counts if the called process names it, and has not set it itself.
+    // What was not there before counts if it is expected, and has not set it itself.
     let is_later = |it: &Changed| {
         visit.left > 0 && state.account().was_changed(&it.name, visit.left.max(since), u64::MAX)
     };
@@ -349,8 +355,8 @@ fn of_call(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, opened_at: u64) -> Vec
     let mut changed = changed(state, branch, since, visit.gave);
     changed.append(&mut later);
     changed.retain(|it| {
-        let was_there =
-            it.was_set() || (is_later(it) && calls::names_as_guarded(ctx, node, &it.name));
+        let is_of_others = is_later(it) || is_at(state, branch, node);
+        let was_there = it.was_set() || (is_of_others && calls::expects(ctx, node, &it.name));
         (was_there && concerns(it))
             || (is_later(it) && calls::hands_back_guarded(ctx, node, &it.name))
     });
@@ -358,7 +364,7 @@ fn of_call(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit, opened_at: u64) -> Vec
 }
 
 /// True while a branch waits for the instance that it has called at a node.
-fn is_at(state: &Instance, branch: LocalId, call: ElementIndex) -> bool {
+pub(super) fn is_at(state: &Instance, branch: LocalId, call: ElementIndex) -> bool {
     let Place::Activity(id) = state.branch(branch).at else { return false };
     state
         .activity(id)
@@ -426,6 +432,7 @@ fn outdated_before(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         let mut names: BTreeSet<Arc<str>> = of_visit(ctx, spot.branch, visit).into_iter().collect();
         if is_open_task(state, spot) {
             names.extend(of_people(ctx, spot.branch, visit.element));
+            names.extend(times::outdated_by(ctx, spot.branch, visit.element));
         }
         // Beside the flow, people are asked again only for what is guarded.
         let counts = |name: &str| {

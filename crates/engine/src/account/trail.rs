@@ -101,8 +101,16 @@ impl Trail {
             let chosen = route::choose(ctx, spot.branch, visit.element, &inputs).ok().flatten();
             chosen.is_none_or(|it| it.flows != choice.flows)
         };
-        !choice.inputs.keys().all(is_known) || (1..read[0].1.values.len()).any(chooses_otherwise)
+        !choice.inputs.keys().all(is_known)
+            || is_told_apart((1..read[0].1.values.len()).map(chooses_otherwise))
     }
+}
+
+/// Whether lines tell a refusal from an approval. `differs` says for each approval in its place whether they would
+/// choose otherwise: first for one without a name, then for each approving end of a called process.
+pub(super) fn is_told_apart(differs: impl Iterator<Item = bool>) -> bool {
+    matches!(differs.collect::<Vec<_>>().as_slice(), [first, named @ ..]
+        if *first || (!named.is_empty() && !named.contains(&false)))
 }
 
 /// True for a variable that holds a decision or the end of a call, or is computed from one.

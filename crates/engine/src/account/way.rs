@@ -11,7 +11,7 @@ use crate::flow::reach;
 use crate::instance::{Instance, Place, Visit};
 use crate::key::LocalId;
 
-/// The visits on the way to a branch, or all that stand. Of the decisions of one node only the
+/// The visits on the way to a branch, or all that stand. Of the decisions or calls of one node only the
 /// newest counts, but each run of a repeated activity has its own.
 pub(super) fn current(definition: &Definition, state: &Instance, to: Option<LocalId>) -> Vec<Spot> {
     let mut left_out = BTreeSet::new();
@@ -45,7 +45,9 @@ pub(super) fn current(definition: &Definition, state: &Instance, to: Option<Loca
                 if !repeats {
                     branches.extend(inner(visit));
                 }
-                if !repeats && visit.done.is_none() && visit.decision.is_none() {
+                let is_decided =
+                    visit.done.is_some() || visit.decision.is_some() || !visit.called.is_empty();
+                if !repeats && !is_decided {
                     found.push(spot);
                 } else if newest
                     .get(&visit.element)

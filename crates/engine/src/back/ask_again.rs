@@ -195,7 +195,9 @@ fn can_go_straight_on(ctx: &Ctx<'_>, entry: &Entry, to: Spot) -> bool {
 /// Asks the node of a debt again. False if the flow can't go back there.
 pub(crate) fn for_debt(ctx: &mut Ctx<'_>, entry: &Entry) -> bool {
     let own = Some(entry.spot).filter(|_| {
-        entry.id != account::calls::OF_CALLERS && !rests::is_replaced(ctx, entry.element)
+        entry.id != account::calls::OF_CALLERS
+            && !rests::is_replaced(ctx, entry.element)
+            && !account::waivers::is_outgrown(ctx, entry)
     });
     own.and_then(|spot| target(ctx.state(), spot)).map(|to| go_back(ctx, entry, to)).is_some()
 }
@@ -226,7 +228,8 @@ fn outdated(ctx: &Ctx<'_>) -> Option<(Entry, Spot)> {
         let counts =
             |it: &Point| ctx.model.is_main(it.element()) || !ctx.model.is_main(entry.element);
         let behind: Vec<_> = behind.filter(|(_, at)| counts(at)).collect();
-        let is_open = entry.spot.index + 1 == state.branch(entry.spot.branch).path.len();
+        let own = state.branch(entry.spot.branch);
+        let is_open = entry.spot.index + 1 == own.path.len() && !matches!(own.at, Place::Merged(_));
         (is_open
             || behind.is_empty()
             || behind.iter().any(|(branch, at)| needs(ctx, *branch, *at, entry.element)))

@@ -14,6 +14,7 @@ mod computed_values;
 mod derived_values;
 mod unknown_values;
 mod other_choosers;
+mod rounds_and_calls;
 mod owed_people;
 mod imported_files;
 mod ended_calls;

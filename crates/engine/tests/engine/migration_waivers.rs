@@ -100,3 +100,21 @@ fn a_new_task_in_a_branch_that_waits_at_its_join_is_named() {
     assert_eq!(waived(old, "start\ncomplete law\ncomplete seal", &new).len(), 1);
     assert_eq!(waived(old, "start\ncomplete fin", &new), [""; 0]);
 }
+
+#[test]
+fn a_guard_is_named_if_the_new_version_lacks_what_has_left_it_out() {
+    let rest = "user a who=cfo +guarded=amount -> b\nuser b who=bob -> e\nend e";
+    let flagged = |id: &str| {
+        let script = crate::computed_values::computes(id, "big", "amount > 1000");
+        format!("start s -> {id}\n{script}\nflow {id} -> x\nxor x -> a [= big], b default\n{rest}")
+    };
+    let start = "start by=ines $amount=5";
+    let told =
+        ["a: the new version lacks what has left out a, so a change can't lead there any more"];
+    assert_eq!(waived(&flagged("t"), start, &flagged("t")), [""; 0]);
+    assert_eq!(waived(&flagged("t"), start, &flagged("renamed")), told);
+    let skipped =
+        format!("start s -> a\n{}", rest.replace("+guarded", "+autoSkip==amount~<~1000 +guarded"));
+    let gated = format!("start s -> x\nxor x -> a [= amount > 1000], b default\n{rest}");
+    assert_eq!(waived(&skipped, start, &gated), told);
+}

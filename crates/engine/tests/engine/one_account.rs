@@ -110,7 +110,7 @@ impl Family {
         }
     }
 
-    fn incident(&self) -> u32 {
+    pub(crate) fn incident(&self) -> u32 {
         self.members[0].instance.incidents().keys().next().expect("it has stopped").0
     }
 }

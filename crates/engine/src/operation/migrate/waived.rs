@@ -11,9 +11,9 @@ use bpmn::{Definition, ElementIndex, ElementKind, FlowIndex};
 
 use super::waits::Versions;
 use crate::ctx::{Ctx, Warning};
-use crate::event::{DebtKind, DebtsWaived, Waived};
+use crate::event::{Automatic, DebtKind, DebtsWaived, Waived};
 use crate::flow::reach;
-use crate::{Instance, Transition, Visit, is_refusal};
+use crate::{Instance, Transition, Visit, is_refusal, model};
 
 const WAIVED: &str = "WAIVED";
 
@@ -84,8 +84,43 @@ impl Versions<'_> {
         let told =
             |id: &str| format!("the instance has passed the place of {id}, which is not asked");
         let passed = after.passed.iter().filter(|it| is_task(new, **it)).filter(is_new);
-        let passed = passed.map(|it| Waiver::of(new, (DebtKind::Decision, *it, 0), told));
-        Waivers { dropped, passed: passed.collect() }
+        let passed: Nodes = passed.copied().collect();
+        let unfollowed = &(&self.unfollowed(state) - &after.ahead) - &passed;
+        let lost = |id: &str| {
+            format!(
+                "the new version lacks what has left out {id}, so a change can't lead there any more"
+            )
+        };
+        let passed = passed.iter().map(|it| Waiver::of(new, (DebtKind::Decision, *it, 0), told));
+        let unfollowed =
+            unfollowed.iter().map(|it| Waiver::of(new, (DebtKind::Decision, *it, 0), lost));
+        Waivers { dropped, passed: passed.chain(unfollowed).collect() }
+    }
+
+    /// The guarding nodes of the new version that nobody was asked at, behind a result or a choice that it lacks.
+    fn unfollowed(&self, state: &Instance) -> Nodes {
+        let (old, new, visits) =
+            (self.old.definition(), self.new.definition(), state.visits_that_stand());
+        let is_lost = |visit: &&Visit| {
+            let was_skipped =
+                visit.done.as_ref().is_some_and(|it| it.automatic == Some(Automatic::Skipped));
+            let source = old.element(visit.element);
+            match self.pair(visit.element).map(|it| &it.1.kind) {
+                Some(ElementKind::UserTask(task)) => {
+                    was_skipped && task.rules().auto_skip.is_none()
+                }
+                Some(_) => false,
+                None => visit.decision.is_some() || model::results(source).next().is_some(),
+            }
+        };
+        let lost = visits.iter().map(|it| it.1).filter(is_lost).map(|it| it.element).collect();
+        let asked = visits.iter().filter(|(_, it)| !it.decided.is_empty() || !it.called.is_empty());
+        let behind = &reached(old, lost, |_| false) - &asked.map(|it| it.1.element).collect();
+        let guards = |it: &ElementIndex| match &new.element(*it).kind {
+            ElementKind::UserTask(task) => !task.rules().guarded.is_empty(),
+            kind => matches!(kind, ElementKind::CallActivity(_)),
+        };
+        behind.into_iter().filter_map(|it| self.indexes.element(it)).filter(guards).collect()
     }
 
     /// Decisions that stand at nodes which the new version lacks.

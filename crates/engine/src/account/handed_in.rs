@@ -1,0 +1,73 @@
+//! What a caller has made of a variable for its call: calculated fields, mappings, runs and the name of the
+//! process. The called instance has only the results, so it can't follow a change of that variable itself.
+
+use bpmn::{CallActivity, ElementKind, Expression, Repeat, Text};
+
+use super::rests::Changed;
+use super::{calls, choices};
+use crate::command::Variables;
+use crate::ctx::Ctx;
+use crate::data::evaluate;
+use crate::element::io_mapping;
+use crate::instance::{Activity, Instance};
+
+/// True if the call would have been another for the new value, in a way that a guard depends on.
+pub(super) fn is_stale(ctx: &Ctx<'_>, change: &Changed) -> bool {
+    let parent = ctx.state().parent().and_then(|it| ctx.library.instance(it.instance));
+    let Some(parent) = parent else { return false };
+    let is_stale = |caller: &Ctx<'_>, open: &Activity, copies: &Variables| {
+        let source = caller.element(open.element);
+        let ElementKind::CallActivity(call) = &source.kind else { return false };
+        let mut old = parent.variables_seen(open.branch);
+        old.retain(|name, value| caller.state().variable(open.branch, name) != Some(value));
+        if old.is_empty() {
+            return false;
+        }
+        let is_guarded = choices::is_guarded(ctx, &change.name);
+        let other = |text: &Text| {
+            let Text::Expression(it) = text else { return None };
+            other_value(caller, open, it, &old)
+        };
+        let calls_other_guards = other(&call.called).is_some_and(|key| {
+            let would_guard = |name: &str| calls::would_guard(caller, open.element, &key, name);
+            is_guarded || copies.keys().any(|it| would_guard(it))
+        });
+        let has_other_runs = matches!(&source.extras().repeat, Some(Repeat::MultiInstance(runs))
+            if is_guarded && runs.collection.iter().chain(&runs.cardinality).any(|it| other(it).is_some()));
+        let [then, now] = [old, Variables::new()].map(|it| given(caller, open, call, it));
+        let counts = |name: &str| {
+            let may_choose = || ctx.model.has_calls() || ctx.model.used_names().contains(name);
+            choices::is_guarded(ctx, name) || (is_guarded && may_choose())
+        };
+        let has_old_result = now.iter().any(|(name, new)| {
+            let own = ctx.state().variable(Instance::ROOT_BRANCH, name);
+            own != Some(new) && own.is_some() && own == then.get(name) && counts(name)
+        });
+        calls_other_guards || has_other_runs || has_old_result
+    };
+    calls::as_if_handed_back(ctx, change, is_stale) == Some(true)
+}
+
+/// What an expression gives now, if it gave something else with the old values.
+fn other_value(
+    caller: &Ctx<'_>,
+    open: &Activity,
+    expression: &Expression,
+    old: &Variables,
+) -> Option<String> {
+    let with = |more: &Variables| evaluate::value_with(caller, open.branch, expression, more).ok();
+    let now = with(&Variables::new());
+    (now != with(old)).then(|| now.map(|it| it.to_text()).unwrap_or_default())
+}
+
+/// All that a call can hand in, if some variables had these values.
+fn given(caller: &Ctx<'_>, open: &Activity, call: &CallActivity, values: Variables) -> Variables {
+    let mut all = caller.state().variables_seen(open.branch);
+    all.extend(values);
+    let locals = &caller.element(open.element).extras().inputs;
+    for mappings in [locals, &call.own.inputs, &call.inputs] {
+        let made = io_mapping::evaluated_with(caller, open.branch, mappings, &all);
+        all.extend(made.unwrap_or_default());
+    }
+    all
+}

@@ -1,0 +1,243 @@
+//! The account across rounds of a drawn loop, calls, events of sub-processes, waivers and times.
+
+use crate::computed_values::computes;
+use crate::derived_values::{BUY, IDLE, mapping};
+use crate::one_account::Family;
+use crate::owed_people::{after, says};
+
+const PAY: &str = "job pay -> e\nend e";
+const CFO: &str = "start s -> a\nuser a who=cfo +guarded=amount -> e\nend e";
+
+fn form(fields: &str) -> String {
+    format!(
+        "<extensionElements><fields xmlns='https://quorate.dev/form'>\
+         <field name='amount' type='number'/>{fields}</fields></extensionElements>"
+    )
+}
+
+#[test]
+fn a_line_for_another_end_has_not_read_the_rejection_of_a_call() {
+    let urgent =
+        "start s -> a\nuser a assignee=ann -> x\nxor x -> urgent [= amount > 1000], e default
+        end e outcome=e\nend urgent outcome=urgent";
+    let approved =
+        "start s -> a\nuser a assignee=ann -> x\nxor x -> e [= amount > 1000], approved default
+        end e outcome=e\nend approved outcome=approved";
+    for (called, line, wanted) in [
+        (urgent, "calledOutcome = \"urgent\"", "rejected c"),
+        (urgent, "calledOutcome = \"refused\"", "rejected c"),
+        (urgent, "calledOutcomeClass = \"rejected\"", "b"),
+        (urgent, "calledOutcome = \"a\"", "b"),
+        (approved, "calledOutcome = \"approved\"", "pay"),
+    ] {
+        let caller =
+            format!("start s -> c\nCALL\nflow c -> x\nxor x -> b [= {line}], pay default\n{BUY}");
+        let mut family = Family::start(&caller, called);
+        family.child("complete a user=ann decision=reject");
+        assert_eq!(family.state(), wanted, "{line}");
+    }
+}
+
+/// A draft, the node `c`, and a line back to the draft that sends a mail.
+fn with_rework(node: &str, line: &str) -> String {
+    format!(
+        "start s -> d\nuser d assignee=ines -> c\n{node}\nxor x -> mail [= {line}], pay default
+        job mail -> d\n{PAY}"
+    )
+}
+
+const CORRECTED: &str = "complete-job mail; complete d user=ines $amount=90";
+
+#[test]
+fn a_call_of_an_earlier_round_does_not_count_against_the_next() {
+    let caller = with_rework("CALL\nflow c -> x", "calledOutcomeClass = \"rejected\"");
+    let mut family = Family::start(&caller, CFO);
+    family.caller("complete d user=ines");
+    family.child("complete a user=cfo decision=reject");
+    family.caller(CORRECTED);
+    family.child("complete a user=cfo");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn forks_and_runs_of_an_earlier_round_do_not_count_against_the_next() {
+    let fork =
+        "and c -> a, f\nuser a who=ann +guarded=amount -> j\nuser f who=cfo +guarded=amount -> j
+        and j -> x";
+    let runs = "<userTask id='c'><extensionElements><quorate:approval guarded='amount'>\
+        <quorate:participant users='= it'/></quorate:approval></extensionElements>\
+        <multiInstanceLoopCharacteristics isSequential='true' quorate:elementVariable='it' \
+        quorate:collection='= [\"ann\", \"cfo\"]'/></userTask>\nflow c -> x";
+    for (node, [first, second]) in [(fork, ["a", "f"]), (runs, ["c", "c"])] {
+        let round = format!("complete {first} user=ann; complete {second} user=cfo");
+        let acts = format!(
+            "start by=ines $amount=100; complete d user=ines; {round} decision=reject; {CORRECTED}; {round}"
+        );
+        says(&after(&with_rework(node, "decision = \"reject\""), &acts), "= pay");
+    }
+}
+
+#[test]
+fn a_field_that_was_empty_is_guarded_across_a_call() {
+    let bonus = form("<field name='bonus' type='number'/>");
+    let caller = format!("{bonus}\nstart s -> c\nCALL\nflow c -> b\n{BUY}");
+    let mut family = Family::start(&caller, "start s -> a\nuser a who=cfo +guarded=* -> e\nend e");
+    family.child("complete a user=cfo");
+    family.caller("complete b user=bob $bonus=90000");
+    assert_eq!(family.state(), "c");
+
+    let caller =
+        format!("{bonus}\nstart s -> a\nuser a who=cfo +guarded=* -> c\nCALL\nflow c -> e\nend e");
+    let mut family =
+        Family::start(&caller, "start s -> b\nuser b assignee=bob -> pay\njob pay -> e\nend e");
+    family.caller("complete a user=cfo");
+    says(&family.child("complete b user=bob $bonus=90000"), "! FIELD_NOT_ALLOWED");
+}
+
+#[test]
+fn a_called_process_does_not_pay_with_what_its_caller_made_of_the_old_value() {
+    let called = "start s -> b\nuser b assignee=bob -> x\nxor x -> a [= big], pay default
+        user a who=cfo +guarded=amount -> pay\njob pay -> e\nend e";
+    let calculated =
+        form("<field name='big' type='yesno' calculate='= amount > 1000'/>") + "\nCALL";
+    let mapped = mapping("input", "amount > 1000", "big")
+        .replace("<zeebe:ioMapping>", "<zeebe:calledElement processId='child'/><zeebe:ioMapping>");
+    for call in [calculated, format!("<callActivity id='c'>{mapped}</callActivity>")] {
+        let mut family =
+            Family::start(&format!("start s -> c\n{call}\nflow c -> e\nend e outcome=e"), called);
+        says(&family.child("complete b user=bob $amount=90000"), "! FIELD_NOT_ALLOWED");
+        family.child("complete b user=bob $amount=90; complete-job pay");
+        assert_eq!(family.state(), "completed e");
+    }
+}
+
+#[test]
+fn what_an_event_of_a_sub_process_starts_waits_for_the_account_inside() {
+    let process = format!(
+        "start s -> p\nsub p -> e2 {{
+            start ps -> a\nuser a who=cfo +guarded=amount -> up\nthrow up escalation=X -> z
+            user z assignee=zed -> x\nxor x -> y [= decision = \"reject\"], pe default
+            user y assignee=yan -> no\nend no outcome=no rejected\nend pe
+        }}\nend e2 outcome=e2\nboundary t on=p escalation=X keep -> b\n{BUY} outcome=e"
+    );
+    let state = |acts: &str| {
+        let mut family = Family::start(&process, IDLE);
+        family.caller(&format!("complete a user=cfo; {acts}"));
+        let instance = &family.members[0].instance;
+        (instance.activities().keys().any(|it| instance.job(*it).is_some()), family.state())
+    };
+    assert!(state("complete b user=bob").0);
+    assert!(!state("complete b user=bob $amount=90000").0);
+    assert!(state("complete b user=bob $amount=90000; complete a user=cfo").0);
+    let refused = "complete z user=zed decision=reject; complete b user=bob";
+    assert!(!state(refused).0);
+    assert_eq!(state(&format!("{refused}; complete y user=yan")), (false, "rejected no".into()));
+}
+
+#[test]
+fn work_waits_for_a_task_or_a_call_that_can_only_refuse() {
+    let beside = |node: &str, line: &str| {
+        format!(
+            "start s -> f\nand f -> c, b\n{node}\nxor x -> no [= {line}], e2 default
+            end no outcome=no rejected\nend e2 outcome=e2\n{BUY} outcome=e"
+        )
+    };
+    let has_job = |family: &Family| {
+        let instance = &family.members[0].instance;
+        instance.activities().keys().any(|it| instance.job(*it).is_some())
+    };
+    let both = beside("user c who=ann,cy +mode=all +waitAll=true -> x", "decision = \"reject\"");
+    let call = beside("CALL\nflow c -> x", "calledOutcomeClass = \"rejected\"");
+    let called =
+        "start s -> c\nuser c assignee=ann -> x\nxor x -> z [= decision = \"reject\"], z2 default
+        user z assignee=cy -> no\nuser z2 assignee=cy -> e\nend no outcome=no rejected\nend e outcome=e";
+    for (process, last) in [(both, "c"), (call, "z")] {
+        for word in ["approve", "reject"] {
+            let mut family = Family::start(&process, called);
+            family.child(&format!("complete c user=ann decision={word}"));
+            family.caller("complete b user=bob");
+            assert_eq!(has_job(&family), word == "approve");
+            if word == "reject" {
+                family.child(&format!("complete {last} user=cy"));
+                assert_eq!(family.state(), "rejected no");
+            }
+        }
+    }
+}
+
+const WAIVE: &str = "reroute to=b user=root groups=admin reason=r";
+const WAIVED: &str = "start s -> a\nuser a who=cfo +guarded=amount -> b";
+
+#[test]
+fn a_waiver_does_not_cover_what_a_later_step_makes_of_the_value() {
+    let out = mapping("output", "invoice", "amount");
+    let script = computes("t", "amount", "invoice");
+    for steps in [
+        format!("<userTask id='b'>{out}</userTask>\nflow b -> pay"),
+        format!("user b -> t\n{script}\nflow t -> pay"),
+    ] {
+        for amount in [100, 90_000] {
+            let mut family = Family::start(&format!("{WAIVED}\n{steps}\n{PAY}"), IDLE);
+            family.members[0].may_stop = amount > 100;
+            family.caller(&format!("{WAIVE}; complete b user=bob $invoice={amount}"));
+
+            if amount > 100 {
+                says(&family.state(), "amount has changed since an administrator waived a");
+                family.caller(&format!("mend #{} skip user=root groups=admin", family.incident()));
+            }
+            assert_eq!(family.state(), "pay");
+        }
+    }
+}
+
+#[test]
+fn a_waiver_is_for_the_values_of_its_time_in_a_called_process_too() {
+    let caller = format!("{WAIVED}\nuser b -> c\nCALL\nflow c -> pay\n{PAY}");
+    let mut family = Family::start(&caller, "start s -> z\nuser z -> e\nend e");
+    family.caller(&format!("{WAIVE}; complete b user=bob"));
+    says(&family.child("complete z user=zed $amount=90000"), "! FIELD_NOT_ALLOWED");
+    family.child("complete z user=zed $note=1");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_return_changes_a_waived_value_only_if_it_leads_to_before_the_node() {
+    let process = format!(
+        "start s -> d\nuser d assignee=ines -> a\nuser a who=cfo +guarded=amount -> b
+        user b assignee=bob -> z\nuser z assignee=zed -> pay\n{PAY}"
+    );
+    let acts =
+        format!("start by=ines $amount=100; complete d user=ines; {WAIVE}; complete b user=bob");
+    says(
+        &after(&process, &format!("{acts}; return z user=zed to=b $amount=90000")),
+        "! FIELD_NOT_ALLOWED",
+    );
+    says(&after(&process, &format!("{acts}; return z user=zed to=d $amount=90000")), "= d");
+}
+
+#[test]
+fn a_time_that_passes_a_task_is_computed_again() {
+    let when = "= if amount > 1000 then \"P30D\" else \"PT1H\"";
+    let task = |more: &str| {
+        format!(
+            "<userTask id='a'><extensionElements><quorate:approval guarded='amount'>\
+             <quorate:participant users='cfo'/></quorate:approval>{more}</extensionElements></userTask>\nflow a -> m"
+        )
+    };
+    let deadline = task(&format!("<quorate:deadline action='pass' after='{when}'/>"));
+    let timer = format!(
+        "{}\n<boundaryEvent id='t' attachedToRef='a'><timerEventDefinition><timeDuration>{when}\
+         </timeDuration></timerEventDefinition></boundaryEvent>\nflow t -> m",
+        task("")
+    );
+    for node in [deadline, timer] {
+        let process = format!(
+            "start s -> f\nand f -> a, b\n{node}\nxor m -> j\nuser b assignee=bob -> j\nand j -> pay\n{PAY}"
+        );
+        for (amount, is_paid) in [(200, true), (90_000, false)] {
+            let mut family = Family::start(&process, IDLE);
+            family.caller(&format!("complete b user=bob $amount={amount}; wait 3600000"));
+            assert_eq!(family.state() == "pay", is_paid, "{}", family.state());
+        }
+    }
+}
