@@ -137,7 +137,7 @@ enum BackupCommand {
         #[command(flatten)]
         place: PlaceArguments,
         /// Go to the last cut at or before this time, as in 2027-07-01T09:00:00Z
-        #[arg(long, value_name = "TIME", default_value = "latest")]
+        #[arg(long, value_name = "TIME|latest", default_value = "latest")]
         until: backup::Until,
         /// A setting that overrides file and environment, as in node.id=2; may be repeated
         #[arg(long = "set", value_name = "SECTION.KEY=VALUE")]
