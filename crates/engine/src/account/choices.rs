@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex};
+use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex, Throw};
 use expr::Value;
 
 use super::{Point, calls, can_approve, can_reach, goes_out, locals, refusals, rests, way};
@@ -151,10 +151,11 @@ impl LeftOut {
             found.into_iter().filter(|it| matches!(it, Point::In(_))).map(Point::element).collect()
         };
         let is_wall = |at| matches!(at, Point::In(element) if is_met(element));
-        let near = entered(way::reach_until(definition, others.iter().copied(), is_wall));
+        let mut near = entered(way::reach_until(definition, others.iter().copied(), is_wall));
         let ahead =
             |from: &[Point], wall| entered(can_reach(definition, from.iter().copied(), wall));
         let [own, other] = [taken, others].map(|from| ahead(from, Some(visit.element)));
+        near.extend(own.difference(&other).flat_map(|it| terminated_by(ctx, *it)));
         let mut far = BTreeSet::new();
         if own.difference(&other).chain(&near).any(|it| has_results(ctx, *it)) {
             far = ahead(others, None);
@@ -202,6 +203,29 @@ impl LeftOut {
             || self.near.iter().chain(&self.far).any(is_guarding)
             || (self.refuses && made.iter().any(|it| is_guarded(ctx, it)))
     }
+}
+
+/// The tasks and calls that a terminate end has broken off.
+fn terminated_by(ctx: &Ctx<'_>, end: ElementIndex) -> Vec<ElementIndex> {
+    let source = ctx.element(end);
+    if ctx.state().visits(end) == 0
+        || !matches!(&source.kind, ElementKind::EndEvent(it) if it.throws.contains(&Throw::Terminate))
+    {
+        return Vec::new();
+    }
+    let visits = ctx.state().visits_that_stand().into_iter().map(|it| it.1);
+    let open = visits.filter(|it| it.done.is_none() && it.left == 0 && it.element != end);
+    let is_work = |it: &ElementIndex| {
+        let it = ctx.element(*it);
+        it.parent == source.parent
+            && matches!(
+                it.kind,
+                ElementKind::UserTask(_)
+                    | ElementKind::CallActivity(_)
+                    | ElementKind::SubProcess { .. }
+            )
+    };
+    open.map(|it| it.element).filter(is_work).collect()
 }
 
 /// True if an expression reads a variable that is neither a decision nor a field of the form.

@@ -132,7 +132,11 @@ fn approve(ctx: &mut Ctx<'_>, task: LocalId, index: u32, word: Option<&str>) {
     }
     let (branch, element) = (activity.branch, activity.element);
     let rules = approval::rules_of(ctx.model, activity);
-    if let Some(why) = who_must_decide(ctx, task, rules) {
+    let was_over = due(ctx, branch, &rules.deadlines[index as usize])
+        .is_ok_and(|it| it.due < activity.opened_at);
+    let had_no_time =
+        (activity.visit > 1 && was_over).then_some("it was over before the task was opened again");
+    if let Some(why) = who_must_decide(ctx, task, rules).or(had_no_time) {
         let why = format!("its deadline approves it, and {why}");
         return trouble(ctx, task, IncidentCode::NoParticipant, &why);
     }

@@ -241,3 +241,30 @@ fn a_time_that_passes_a_task_is_computed_again() {
         }
     }
 }
+
+#[test]
+fn a_date_that_has_gone_by_does_not_pass_a_task_that_is_asked_again() {
+    let process = format!(
+        "start s -> a\nuser a who=cfo +guarded=amount deadline=2026-02-01T00:00:00Z/pass -> b\n{BUY}"
+    );
+    let mut family = Family::start(&process, IDLE);
+    family.caller("wait 86400000; complete b user=bob $amount=90000; wait 1");
+    assert_eq!(family.state(), "a");
+    family.caller("complete a user=cfo");
+    assert_eq!(family.state(), "pay");
+}
+
+#[test]
+fn a_gateway_to_a_terminate_end_has_left_out_those_whom_it_broke_off() {
+    let process = format!(
+        "start s -> p\nsub p -> b {{
+            start ps -> f\nand f -> z, a\nuser a who=cfo +guarded=amount -> e1\nend e1
+            user z assignee=zed -> x\nxor x -> e2 [= amount > 1000], e3 default\nend e2\nend e3 terminate
+        }}\n{BUY}"
+    );
+    for (amount, wanted) in [(200, "pay"), (90_000, "z, a")] {
+        let mut family = Family::start(&process, IDLE);
+        family.caller(&format!("complete z user=zed; complete b user=bob $amount={amount}"));
+        assert_eq!(family.state(), wanted);
+    }
+}
