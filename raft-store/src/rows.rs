@@ -121,7 +121,12 @@ impl<'a> Rows<'a> {
 
     /// The changes as one write.
     pub(crate) fn batch(&self) -> WriteBatch {
-        let mut batch = WriteBatch::default();
+        // The most that RocksDB adds to a row, or to the batch. A batch that grew would leave its copies behind.
+        const FRAME_BYTES: usize = 12;
+        let rows = self.changes.iter();
+        let bytes =
+            rows.map(|(key, value)| FRAME_BYTES + key.len() + value.as_ref().map_or(0, Vec::len));
+        let mut batch = WriteBatch::with_capacity_bytes(FRAME_BYTES + bytes.sum::<usize>());
         for (key, value) in &self.changes {
             match value {
                 Some(value) => batch.put(key, value),
