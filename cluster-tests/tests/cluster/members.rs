@@ -327,3 +327,36 @@ async fn a_folder_of_another_cluster_with_the_same_name_is_refused() {
     cluster.spawn(3);
     cluster.wait_ready();
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_moves_before_or_after_the_command_although_the_files_have_its_old_address() {
+    let cluster = Cluster::start_with(Settings::quick(3).partitions(1).spare(2));
+    let client = cluster.client_of(3).await;
+    let order = |node_id, address| client.call(v1::MoveNodeRequest { node_id, address });
+    let restart_at = |node: u64, spare: u64| {
+        cluster.kill(node);
+        let mut server = Command::new(server_binary());
+        server.arg("server").arg("--config").arg(cluster.config(node));
+        server.env("QUORATE_LISTEN__PEER", cluster.peer_address(spare));
+        cluster.spawn_as(node, server);
+    };
+    assert_eq!(order(9, "a:1".into()).await.unwrap_err().code, "MEMBER_NOT_FOUND");
+    assert_eq!(order(1, cluster.peer_address(2)).await.unwrap_err().code, "OPERATION_NOT_POSSIBLE");
+    let status = order(1, cluster.peer_address(4)).await.unwrap();
+    assert_eq!(status.nodes[0].peer_addr, cluster.peer_address(4));
+    assert!(status.nodes[0].reachable, "it has not moved yet, and its connections stay");
+    restart_at(1, 4);
+    cluster.wait_ready();
+    restart_at(2, 5);
+    within(PATIENCE, "it is moved", async || order(2, cluster.peer_address(5)).await.ok()).await;
+    cluster.kill(3);
+    cluster.spawn(3);
+    for node in cluster.ids() {
+        let reaches_all =
+            |it: &v1::GetStatusReply| it.nodes.iter().all(|it| it.reachable && it.ready);
+        within(PATIENCE, "all are reached", async || {
+            cluster.status(node).await.filter(reaches_all)
+        })
+        .await;
+    }
+}

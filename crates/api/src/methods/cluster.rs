@@ -35,6 +35,11 @@ pub(super) fn methods(to: &mut Methods) {
         let joins = Some(new_node(("node_id", it.node_id), it.address)?);
         change(&api, Change { joins, leaves: None }, it.wait_ms).await
     })
+    .method(async |api: Api, it: v1::MoveNodeRequest| {
+        host_and_port(&it.address).map_err(|error| ApiError::invalid(error.message))?;
+        api.local()?.router.move_node(it.node_id, &it.address).await?;
+        api.status().await
+    })
     .method(async |api: Api, it: v1::RemoveNodeRequest| {
         change(&api, Change { joins: None, leaves: Some(it.node_id) }, it.wait_ms).await
     })

@@ -280,6 +280,7 @@ pub(super) const TABLE: &[Entry] = &[
     entry("cluster drain", "DrainNode", super::cluster::leaders_text),
     entry("cluster transfer", "TransferLeader", super::cluster::leaders_text).must("to"),
     members("cluster add", "AddNode").must("address"),
+    entry("cluster move", "MoveNode", super::cluster::members_text).must("address"),
     members("cluster remove", "RemoveNode"),
     members("cluster replace", "ReplaceNode").flags(&[("new_node_id", "with")]).must("with"),
 ];

@@ -14,9 +14,10 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Write as _};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use raft_store::{FatalHook, KEEP_FOLDER, Membership, NodeId};
+use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 use uuid::Uuid;
 
@@ -32,12 +33,30 @@ pub const OF_ANOTHER_FOUNDING: &str = "PEER_OF_ANOTHER_CLUSTER: the two nodes ar
      clusters with one name, and a restored cluster is a new one; find out which \
      data folder is the wrong one, move it aside and keep it, and start its node with an empty one";
 
+/// What the file has beside the roster.
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Outdated {
+    /// The addresses that `cluster.peers` had for nodes when those were moved. They no longer count.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    outdated: BTreeMap<NodeId, String>,
+}
+
+/// The content of the file.
+#[derive(Serialize)]
+struct Written<'a> {
+    #[serde(flatten)]
+    roster: &'a Roster,
+    #[serde(flatten)]
+    outdated: &'a Outdated,
+}
+
 /// The newest roster that this node knows.
 pub struct Members {
     /// This node.
     pub node: NodeId,
     /// The addresses in `cluster.peers`.
     configured: BTreeMap<NodeId, String>,
+    outdated: Mutex<Outdated>,
     path: PathBuf,
     fatal: FatalHook,
     /// Locked while the roster is changed.
@@ -53,14 +72,17 @@ impl Members {
     /// `MEMBERS_DAMAGED`.
     pub fn open(config: &Config, fatal: FatalHook) -> Result<Self, Coded> {
         let (path, peers) = (config.node.data.join(FILE), &config.cluster.peers);
-        let roster = match path.exists() {
-            true => std::fs::read(&path).and_then(|it| Ok(serde_json::from_slice(&it)?)),
-            false => Ok(Roster::configured(peers)),
+        let parse = |it: Vec<u8>| Ok((serde_json::from_slice(&it)?, serde_json::from_slice(&it)?));
+        let read = match path.exists() {
+            true => std::fs::read(&path).and_then(parse),
+            false => Ok((Roster::configured(peers), Outdated::default())),
         };
-        let roster = roster.map_err(|error| damaged(&path, &format!("can't be read: {error}")))?;
+        let (roster, outdated) =
+            read.map_err(|error| damaged(&path, &format!("can't be read: {error}")))?;
         Ok(Self {
             node: config.node.id,
             configured: peers.iter().map(|it| (it.id, it.address.clone())).collect(),
+            outdated: Mutex::new(outdated),
             path,
             fatal,
             changing: Mutex::default(),
@@ -86,11 +108,13 @@ impl Members {
     }
 
     /// The members and the configured nodes, with the addresses at which this node reaches them.
-    /// The configuration comes first, so an operator can move a node.
+    /// The configuration comes first, unless it is still as it was when a command moved the node.
     pub fn addresses(&self) -> BTreeMap<NodeId, String> {
         let roster = self.roster();
         let stored = roster.members.iter().map(|(node, it)| (node, &it.address));
-        let all = stored.chain(&self.configured).filter(|(node, _)| !roster.removed.contains(node));
+        let Outdated { outdated } = self.outdated().clone();
+        let configured = self.configured.iter().filter(|it| outdated.get(it.0) != Some(it.1));
+        let all = stored.chain(configured).filter(|(node, _)| !roster.removed.contains(node));
         let mut addresses = BTreeMap::new();
         addresses.extend(all.map(|(node, address)| (*node, address.clone())));
         addresses
@@ -193,7 +217,15 @@ impl Members {
 
     fn change(&self, next: impl FnOnce(&Roster) -> Option<Roster>) {
         let _one_at_a_time = self.changing.lock().unwrap_or_else(PoisonError::into_inner);
-        let Some(next) = next(&self.roster()) else { return };
+        let now = self.roster();
+        let Some(next) = next(&now) else { return };
+        // Before the founding, the roster is only this node's own configuration.
+        for (node, member) in next.members.iter().filter(|_| now.founding.is_some()) {
+            let has_moved = now.members.get(node).is_some_and(|it| it.address != member.address);
+            if let Some(configured) = self.configured.get(node).filter(|_| has_moved) {
+                self.outdated().outdated.insert(*node, configured.clone());
+            }
+        }
         if next.founding.is_some()
             && let Err(error) = self.write(&next)
         {
@@ -209,11 +241,16 @@ impl Members {
         self.roster.send_replace(Arc::new(next));
     }
 
+    fn outdated(&self) -> MutexGuard<'_, Outdated> {
+        self.outdated.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Replaces the file, so that a crash leaves the old one or the new one.
     fn write(&self, roster: &Roster) -> io::Result<()> {
         let new = self.path.with_extension("new");
         let mut file = File::create(&new)?;
-        file.write_all(&serde_json::to_vec_pretty(roster)?)?;
+        let outdated = self.outdated().clone();
+        file.write_all(&serde_json::to_vec_pretty(&Written { roster, outdated: &outdated })?)?;
         file.sync_all()?;
         std::fs::rename(new, &self.path)?;
         self.path.parent().map_or(Ok(()), |folder| File::open(folder)?.sync_all())

@@ -155,6 +155,26 @@ impl Roster {
         }
     }
 
+    /// The roster in which a member has another address. None if it has that address already.
+    ///
+    /// # Errors
+    /// If it is no member, another member has the address, or a node joins or leaves.
+    pub(crate) fn moved(&self, node: NodeId, address: &str) -> Result<Option<Self>, Failure> {
+        let mut next = Self { revision: self.revision + 1, ..self.clone() };
+        next.members.get_mut(&node).ok_or_else(|| self.no_member(node))?.address = address.into();
+        if next.members == self.members {
+            return Ok(None);
+        }
+        if let Some((other, _)) = self.members.iter().find(|(_, it)| it.address == address) {
+            let message = format!("node {other} has the address {address}; move that one first");
+            return Err(refused("OPERATION_NOT_POSSIBLE", message));
+        }
+        if self.is_changing() {
+            return Err(refused("MEMBERS_CHANGING", self.under_way()));
+        }
+        Ok(Some(next))
+    }
+
     /// The roster after the present change.
     pub(crate) fn finished(&self) -> Self {
         let mut next = Self { revision: self.revision + 1, ..self.clone() };

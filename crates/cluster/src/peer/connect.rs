@@ -181,7 +181,7 @@ impl Link {
             .http2_keep_alive_interval(KEEPALIVE_INTERVAL)
             .keep_alive_timeout(KEEPALIVE_TIMEOUT)
             .keep_alive_while_idle(true);
-        let target = (self.address().to_owned(), tls.map(|tls| tls.dial(self.node())));
+        let target = (self.address(), tls.map(|tls| tls.dial(self.node())));
         let dial = tower::service_fn(move |_| {
             let (address, tls) = target.clone();
             async move {

@@ -156,6 +156,10 @@ pub enum Kind {
     Differs = 16,
     /// A node looks for the cut of a backup.
     Backup = 17,
+    /// A damaged node asks for rows, or whether it may restart. Release 0.1.0 lacks this call.
+    Heal = 30,
+    /// An operator gives a node another address. Release 0.1.0 lacks this call.
+    Move = 31,
     /// The answer to a call.
     Answer = 100,
     /// The call was not served. The payload is a text that says why.

@@ -4,7 +4,7 @@
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use actors::SpanCause;
@@ -64,7 +64,7 @@ pub enum LinkState {
 /// This node's stream to one peer.
 pub struct Link {
     node: u64,
-    address: String,
+    address: Mutex<String>,
     next_id: AtomicU64,
     /// The protocol of its last greeting.
     protocol: AtomicU32,
@@ -97,7 +97,7 @@ impl Link {
     pub(crate) fn new(node: u64, address: String) -> Self {
         Self {
             node,
-            address,
+            address: Mutex::new(address),
             next_id: AtomicU64::new(1),
             protocol: AtomicU32::new(0),
             wire: Mutex::default(),
@@ -111,8 +111,14 @@ impl Link {
     }
 
     /// The peer's address.
-    pub(crate) fn address(&self) -> &str {
-        &self.address
+    pub(crate) fn address(&self) -> String {
+        self.address.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Sets the address for the next connection. The present one stays, because the peer may not have
+    /// moved yet.
+    pub(super) fn move_to(&self, address: String) {
+        *self.address.lock().unwrap_or_else(PoisonError::into_inner) = address;
     }
 
     /// The state of the link and its changes.
@@ -123,6 +129,11 @@ impl Link {
     /// True if it is connected.
     pub fn is_up(&self) -> bool {
         *self.state.borrow() == LinkState::Up
+    }
+
+    /// True if the peer ran release 0.1.0 when it last greeted.
+    pub(crate) fn is_of_first_release(&self) -> bool {
+        self.protocol.load(Ordering::Relaxed) == protocol_10::PROTOCOL
     }
 
     /// True if the connection is not only lost: a new one has failed too.
@@ -142,7 +153,7 @@ impl Link {
         payload: Bytes,
         timeout: Duration,
     ) -> Result<Bytes, CallError> {
-        if self.protocol.load(Ordering::Relaxed) == protocol_10::PROTOCOL {
+        if self.is_of_first_release() {
             return Box::pin(protocol_10::call(self, kind, partition, payload, timeout)).await;
         }
         self.call(kind, partition, payload, timeout).await

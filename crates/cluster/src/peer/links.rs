@@ -68,9 +68,11 @@ impl Links {
         let mut wanted = self.members.addresses();
         wanted.remove(&self.members.node);
         let mut links = self.links.write().unwrap_or_else(PoisonError::into_inner);
-        links.retain(|node, link| wanted.get(node).is_some_and(|it| it == link.address()));
+        links.retain(|node, _| wanted.contains_key(node));
         for (node, address) in wanted {
-            links.entry(node).or_insert_with(|| Arc::new(Link::new(node, address)));
+            let link =
+                links.entry(node).or_insert_with(|| Arc::new(Link::new(node, String::new())));
+            link.move_to(address);
         }
     }
 

@@ -9,7 +9,7 @@ use actors::ports::ProposeError;
 use actors::request::Failure;
 use engine::Partition;
 use futures::future::{join_all, try_join_all};
-use raft_store::{Harm, NodeId, Part};
+use raft_store::{Harm, NodeId, Part, StoredMembership};
 use tokio::time::{Instant, sleep};
 
 use super::Router;
@@ -25,10 +25,7 @@ const NEW_NODE_TIMEOUT: Duration = Duration::from_secs(3);
 impl Router {
     /// Begins a change, unless it has begun already. Then waits until it is over, or `wait` is.
     pub async fn change_members(&self, change: &Change, wait: Duration) -> Result<(), Failure> {
-        if !self.config.source.tenant.is_empty() {
-            let message = "all tenants have the same nodes; ask the operator of the server";
-            return Err(refused("OPERATION_NOT_POSSIBLE", message.into()));
-        }
+        self.check_is_server()?;
         let attempt = |group, leader, left| {
             self.at(group, leader, left, (Kind::Members, change), async move || {
                 self.change_members_here(change).await
@@ -50,6 +47,67 @@ impl Router {
         }
     }
 
+    /// Gives a member another address. Each node uses it for its next connection to that member.
+    pub async fn move_node(&self, node: NodeId, address: &str) -> Result<(), Failure> {
+        self.check_is_server()?;
+        if let Some(old) = self.links.all().iter().find(|it| it.is_of_first_release()) {
+            let old = old.node();
+            let message = format!("node {old} would keep the old address; upgrade it first");
+            return Err(refused("OPERATION_NOT_POSSIBLE", message));
+        }
+        let moved = &(node, address.to_owned());
+        let attempt = |group, leader, left| {
+            self.at(group, leader, left, (Kind::Move, moved), async move || {
+                self.move_node_here(moved).await
+            })
+        };
+        let until = Instant::now() + self.config.request_timeout();
+        let roster: Roster = self.at_leader(Partition(0), until, true, attempt).await?;
+        let members = &self.links.members;
+        members.hear(&roster).map_err(|message| Failure::Unavailable { message })?;
+        let Some(other) = members.addresses().remove(&node).filter(|it| it != address) else {
+            return Ok(());
+        };
+        let message = format!(
+            "the cluster has this address already, but node {} reaches node {node} at {other}; correct its cluster.peers",
+            members.node
+        );
+        Err(refused("OPERATION_NOT_POSSIBLE", message))
+    }
+
+    /// Moves a member if this node leads. Returns the roster that has the address.
+    pub(super) async fn move_node_here(&self, to: &(NodeId, String)) -> Result<Roster, Failure> {
+        let committed = self.newest_members().await?;
+        let now = self.links.members.roster();
+        let Some(next) = now.moved(to.0, &to.1)? else { return Ok(Roster::clone(&now)) };
+        let written = copy_roster(&self.groups[0], &committed, &next).await;
+        written.map_err(|message| Failure::Unavailable { message })?;
+        self.links.members.hear(&next).map_err(|message| Failure::Unavailable { message })?;
+        tracing::info!(event = "node_moved", node = to.0, address = to.1);
+        Ok(next)
+    }
+
+    fn check_is_server(&self) -> Result<(), Failure> {
+        if self.config.source.tenant.is_empty() {
+            return Ok(());
+        }
+        let message = "all tenants have the same nodes; ask the operator of the server";
+        Err(refused("OPERATION_NOT_POSSIBLE", message.into()))
+    }
+
+    /// The members of partition 0, if this node leads it. The roster is at least as new then.
+    async fn newest_members(&self) -> Result<StoredMembership, Failure> {
+        let group = &self.groups[0];
+        group.barrier.pass().await.map_err(|error| match error {
+            ProposeError::NotLeader { leader } => Failure::NotLeader { leader },
+            error => Failure::Unavailable { message: error.to_string() },
+        })?;
+        let committed = group.reader.membership();
+        let committed = committed.map_err(|it| Failure::Unavailable { message: it.to_string() })?;
+        self.links.members.committed(committed.membership());
+        Ok(committed)
+    }
+
     /// True once the change of this roster has ended, and the groups here show that.
     fn is_over(&self, begun: &Roster) -> bool {
         let last = begun.revision + u64::from(begun.is_changing());
@@ -69,13 +127,7 @@ impl Router {
     /// Begins a change if this node leads. Returns the roster that has it.
     pub(super) async fn change_members_here(&self, change: &Change) -> Result<Roster, Failure> {
         let (group, members) = (&self.groups[0], &self.links.members);
-        group.barrier.pass().await.map_err(|error| match error {
-            ProposeError::NotLeader { leader } => Failure::NotLeader { leader },
-            error => Failure::Unavailable { message: error.to_string() },
-        })?;
-        let committed = group.reader.membership();
-        let committed = committed.map_err(|it| Failure::Unavailable { message: it.to_string() })?;
-        members.committed(committed.membership());
+        let committed = self.newest_members().await?;
         let now = members.roster();
         let Some(next) = now.begin(change)? else { return Ok(Roster::clone(&now)) };
         let has_all = self.config.check_no_tenant_is_left_out().and(members.check_tenants());

@@ -24,6 +24,10 @@ impl Router {
                 let change = |change| async move { self.change_members_here(&change).await };
                 return Ok(answer(&call, change).await);
             }
+            Kind::Move => {
+                let moved = |to| async move { self.move_node_here(&to).await };
+                return Ok(answer(&call, moved).await);
+            }
             _ => {}
         }
         let group = self.groups.get(usize::from(call.partition));
