@@ -1,6 +1,7 @@
 //! The `quorate` program: the server's commands and the client's.
 
 mod help;
+mod restart;
 
 use std::io::{ErrorKind, Write as _};
 use std::path::PathBuf;
@@ -327,6 +328,7 @@ async fn run_server(arguments: StartArguments) -> Result<(), Coded> {
     let handle = tokio::select! {
         started = start => started?,
         () = stop.next() => return Ok(()),
+        never = ask_systemd_for_time() => match never {},
     };
     let addresses = handle.addresses();
     tracing::info!(
@@ -350,11 +352,25 @@ async fn run_server(arguments: StartArguments) -> Result<(), Coded> {
         () = serves => Ok(()),
         () = stop.next() => Ok(()),
         removed = handle.removed() => removed,
+        () = handle.healed() => {
+            tell_systemd(&[NotifyState::Status("restarts to heal")]);
+            stop_node(handle, stop).await;
+            failed(&restart::again("its healing is prepared"));
+        }
     };
     tell_systemd(&[NotifyState::Stopping, NotifyState::Status("hands its leaderships over")]);
     stop_node(handle, stop).await;
     spans::finish().await;
     outcome
+}
+
+/// A node that heals before it opens its groups may start for longer than systemd would wait.
+async fn ask_systemd_for_time() -> std::convert::Infallible {
+    const PAUSE_SECONDS: u32 = 10;
+    loop {
+        tokio::time::sleep(std::time::Duration::from_secs(PAUSE_SECONDS.into())).await;
+        tell_systemd(&[NotifyState::ExtendTimeoutUsec(3 * PAUSE_SECONDS * 1_000_000)]);
+    }
 }
 
 /// Does nothing unless systemd has started the process.
@@ -409,6 +425,7 @@ fn fatal_hook() -> FatalHook {
             Stop::Storage(message) => Coded { code: "STORAGE_FAILED", message, exit: EXIT_FATAL },
             Stop::Fault(message) => Coded { code: "FAULT", message, exit: EXIT_FATAL },
             Stop::Folder(error) => Coded::data(error.code(), error.to_string()),
+            Stop::Restart(why) => restart::again(&why),
         };
         tracing::error!(event = "fatal", code = error.code, reason = error.message);
         logging::finish();

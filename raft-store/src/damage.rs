@@ -11,11 +11,11 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use serde::{Deserialize, Serialize};
 
-use crate::error::{KEEP_FOLDER, ReadError, Result};
+use crate::error::{ReadError, Result};
 use crate::identity;
 
 /// This file is in a data folder while it counts as damaged. It says why.
-const FILE: &str = "damaged";
+pub(crate) const FILE: &str = "damaged";
 
 /// How badly a data folder is damaged, from the least to the worst.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -34,6 +34,7 @@ pub struct Damage {
     folder: PathBuf,
     found: Mutex<Found>,
     is_halted: AtomicBool,
+    is_in_log: AtomicBool,
 }
 
 #[derive(Default)]
@@ -52,7 +53,8 @@ impl Damage {
             log(data, why);
         }
         let found = Mutex::new(Found { why, times: 0 });
-        Ok(Self { folder: data.to_owned(), found, is_halted: AtomicBool::new(false) })
+        let (is_halted, is_in_log) = Default::default();
+        Ok(Self { folder: data.to_owned(), found, is_halted, is_in_log })
     }
 
     /// How bad it is now.
@@ -72,6 +74,18 @@ impl Damage {
             self.note(&error.to_string());
         }
         shows_damage
+    }
+
+    /// True if the log was found damaged since the start. A copy of the state does not heal that.
+    #[must_use]
+    pub fn is_in_log(&self) -> bool {
+        self.is_in_log.load(Ordering::SeqCst)
+    }
+
+    /// Notes damage in the log.
+    pub(crate) fn note_in_log(&self, why: &str) {
+        self.is_in_log.store(true, Ordering::SeqCst);
+        self.note(why);
     }
 
     /// Notes the damage that a read has met, and returns its result.
@@ -118,6 +132,7 @@ impl Damage {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
                 _ => found.why = None,
             }
+            self.is_in_log.store(false, Ordering::SeqCst);
             tracing::info!(event = "damage_gone", folder = %self.folder.display());
         }
         Ok(())
@@ -152,6 +167,6 @@ fn log(folder: &Path, why: &str) {
         code = "DATA_FOLDER_DAMAGED",
         folder = %folder.display(),
         why,
-        "the node gives its leaderships away, and still votes. {KEEP_FOLDER}"
+        "the node gives its leaderships away, and heals if another one has a sound copy. Keep this data folder, because it may have the only copy of some commands; see docs/operate/repair.md"
     );
 }

@@ -135,6 +135,8 @@ impl OpenError {
         }
         match error.kind() {
             rocksdb::ErrorKind::Corruption => damaged(text),
+            // The file that names the manifest has no checksum.
+            _ if text.contains("No such file") && text.contains("MANIFEST") => damaged(text),
             _ => Self::Io(io::Error::other(text)),
         }
     }
@@ -174,6 +176,9 @@ impl From<crate::codec::CodecError> for ReadError {
 
 impl From<ReadError> for io::Error {
     fn from(error: ReadError) -> Self {
-        Self::other(error.to_string())
+        match error {
+            ReadError::Corrupt(_) => Self::new(io::ErrorKind::InvalidData, error.to_string()),
+            ReadError::Installing | ReadError::Damaged(_) => Self::other(error.to_string()),
+        }
     }
 }

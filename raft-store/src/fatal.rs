@@ -23,6 +23,9 @@ pub enum Stop {
     /// The program has a fault.
     #[error("{0}")]
     Fault(String),
+    /// It has met damage that only a new start can heal.
+    #[error("{0}")]
+    Restart(String),
 }
 
 /// Remembers whether the node must stop, and why.

@@ -47,8 +47,13 @@ impl Store {
     /// # Errors
     /// If a file can't be read. Damage is noted in [`Store::damage`].
     pub fn check_more(&self, check: FileCheck) -> io::Result<Option<FileCheck>> {
+        let is_log = matches!(check.part, Checked::Log);
         self.check_step(check).inspect_err(|error| {
-            self.damage().notice(error);
+            if is_log && is_damage(error) {
+                self.damage().note_in_log(&error.to_string());
+            } else {
+                self.damage().notice(error);
+            }
         })
     }
 
@@ -90,9 +95,12 @@ impl Store {
 }
 
 /// Reads one step of the rows that begin with `prefix`. Returns the key of the next row, if there is one.
-fn read(db: &DB, from: &[u8], prefix: &[u8]) -> io::Result<Option<Vec<u8>>> {
+pub(crate) fn read(db: &DB, from: &[u8], prefix: &[u8]) -> io::Result<Option<Vec<u8>>> {
     let mut options = ReadOptions::default();
     options.fill_cache(false);
+    // A compaction reads purged rows too, and would fail on them.
+    #[expect(deprecated, reason = "no other read reaches the blocks below a removed range")]
+    options.set_ignore_range_deletions(true);
     let (mut rows, mut bytes) = (db.raw_iterator_opt(options), 0);
     rows.seek(from.max(prefix));
     while let Some((key, value)) = rows.item().filter(|(key, _)| key.starts_with(prefix)) {

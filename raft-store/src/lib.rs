@@ -13,6 +13,7 @@ mod error;
 mod fatal;
 mod file_check;
 mod formats;
+mod healing;
 mod peer_memory;
 mod identity;
 mod keys;
@@ -42,6 +43,7 @@ pub use error::{KEEP_FOLDER, OpenError, ReadError};
 pub use fatal::{FatalHook, Stop};
 pub use file_check::FileCheck;
 pub use formats::{Formats, formats};
+pub use healing::{VOTER_FILE, set_aside_at_next_start};
 pub use identity::{FORMAT_VERSION, Identity};
 pub use level::{FIRST_LEVEL, Level, Release};
 pub use log::{LogReader, LogStore};
@@ -52,7 +54,8 @@ pub use peer_memory::Held;
 pub use proposer::{NotCommitted, Proposer};
 pub use room::FolderBytes;
 pub use snapshot::{
-    CHUNK_BYTES_MAX, SnapshotBuilder, SnapshotChunk, SnapshotChunks, SnapshotData, SnapshotReceiver,
+    CHUNK_BYTES_MAX, SnapshotBuilder, SnapshotChunk, SnapshotChunks, SnapshotData,
+    SnapshotReceiver, SoundCopy,
 };
 pub use state::{Mark, StateMachine, StateReader};
 pub use store::{Figures, Store};

@@ -93,7 +93,8 @@ impl Store {
         let row = codec::encode(&now);
         let written =
             self.log.shared.db.put_opt(keys::peer_held(node), row, &WriteOptions::default());
-        written.map_err(|error| self.fatal.raise(&format!("the log can't be written: {error}")))
+        written
+            .map_err(|error| self.log.shared.failed(&format!("the log can't be written: {error}")))
     }
 
     /// The most that another node is known to have had on its disk, by partition.

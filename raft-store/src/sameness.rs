@@ -47,6 +47,7 @@ impl Store {
     }
 
     fn noted(&self, written: Result<(), rocksdb::Error>) -> io::Result<()> {
-        written.map_err(|error| self.fatal.raise(&format!("the log can't be written: {error}")))
+        written
+            .map_err(|error| self.log.shared.failed(&format!("the log can't be written: {error}")))
     }
 }

@@ -12,6 +12,7 @@ use engine::Partition;
 use crate::damage::Damage;
 use crate::error::OpenError;
 use crate::fatal::{Fatal, FatalHook};
+use crate::healing;
 use crate::identity::{self, Identity};
 use crate::level::{FIRST_LEVEL, Level, Release};
 use crate::log::{Log, LogStore};
@@ -69,25 +70,71 @@ impl Store {
         fatal: FatalHook,
         options: &Options,
     ) -> Result<Self, OpenError> {
+        Self::open_after(data, identity, fatal, options, false)
+    }
+
+    /// Opens the folder, after the steps of a healing if `heals` is true.
+    pub(crate) fn open_after(
+        data: &Path,
+        identity: &Identity,
+        fatal: FatalHook,
+        options: &Options,
+        heals: bool,
+    ) -> Result<Self, OpenError> {
         if identity.partitions == 0 || identity.partitions > Partition::COUNT_MAX {
             let most = Partition::COUNT_MAX;
             return Err(OpenError::Invalid(format!("a cluster has 1 to {most} partitions")));
         }
         fs::create_dir_all(data)?;
         identity::check_folder(data)?;
+        if heals {
+            healing::set_aside(data, identity)?;
+        }
         let fatal = Arc::new(Fatal::new(fatal));
         let log = Log::open(data, identity, options, &fatal)?;
+        if heals {
+            healing::take_copy(data, identity, &log)?;
+        }
         let state = State::open(data, identity.partitions, options, &fatal)?;
         let markers = install::markers(&state.shared)?;
         let snapshots = Arc::new(Snapshots::open(data, identity.partitions, &markers)?);
         install::redo(&state.shared, &snapshots, &markers)?;
         check_purged(&log, &state)?;
-        let partitions = identity.partitions;
-        let remembering = Mutex::default();
-        let store =
-            Self { folder: data.to_owned(), partitions, log, state, snapshots, fatal, remembering };
+        let store = Self::of(data, identity, log, state, snapshots);
         Release::this().knows(store.level()?)?;
         Ok(store)
+    }
+
+    /// Opens the log of a folder whose state can't be used. It changes neither the state nor its snapshots.
+    pub(crate) fn open_halted(
+        data: &Path,
+        identity: &Identity,
+        fatal: FatalHook,
+        options: &Options,
+    ) -> Result<Self, OpenError> {
+        let (fatal, stand_in) = (Arc::new(Fatal::new(fatal)), data.join(healing::STAND_IN));
+        let log = Log::open(data, identity, options, &fatal)?;
+        let snapshots = Arc::new(Snapshots::open(&stand_in, identity.partitions, &[])?);
+        let state = State::unusable(data, &stand_in, identity.partitions, options, &fatal)?;
+        Ok(Self::of(data, identity, log, state, snapshots))
+    }
+
+    fn of(
+        data: &Path,
+        identity: &Identity,
+        log: Log,
+        state: State,
+        snapshots: Arc<Snapshots>,
+    ) -> Self {
+        let (partitions, fatal) = (identity.partitions, log.shared.fatal.clone());
+        let remembering = Mutex::default();
+        Self { folder: data.to_owned(), partitions, log, state, snapshots, fatal, remembering }
+    }
+
+    /// The folder that it writes to.
+    #[must_use]
+    pub fn folder(&self) -> &Path {
+        &self.folder
     }
 
     /// Number of partitions.

@@ -1,6 +1,6 @@
 //! Checks the free space on the disk of the data folder regularly.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -57,13 +57,18 @@ impl Disk {
         }
     }
 
-    fn look(&self) {
-        let Ok(stat) = rustix::fs::statvfs(&self.data) else { return };
+    /// The disk of a folder as it is now, if the system tells.
+    pub(crate) fn space_of(folder: &Path) -> Option<Space> {
+        let stat = rustix::fs::statvfs(folder).ok()?;
         let [bytes, free_bytes] =
             [stat.f_blocks, stat.f_bavail].map(|it| it.saturating_mul(stat.f_frsize));
-        *self.space.lock().unwrap_or_else(PoisonError::into_inner) =
-            Some(Space { bytes, free_bytes });
-        let is_full = free_bytes < self.free_bytes_min;
+        Some(Space { bytes, free_bytes })
+    }
+
+    fn look(&self) {
+        let Some(space) = Self::space_of(&self.data) else { return };
+        *self.space.lock().unwrap_or_else(PoisonError::into_inner) = Some(space);
+        let is_full = space.free_bytes < self.free_bytes_min;
         if self.is_full.swap(is_full, Ordering::Relaxed) != is_full {
             let data = self.data.display();
             if is_full {

@@ -287,6 +287,12 @@ impl Accounts {
     }
 }
 
+/// Whether a node votes now. None if it does not answer. The question tells it nothing about this node.
+pub(crate) async fn asks_whether_it_votes(link: &Link, own: NodeId) -> Option<bool> {
+    let told = crate::codec::encode(&(own, Vec::<raft_store::Held>::new()));
+    Some(ask(link, &told).await?.0.votes)
+}
+
 /// The account of a node, and its clock as the difference to the time that has passed here.
 async fn ask(link: &Link, told: &Bytes) -> Option<(Account, i64)> {
     let asked = passed_ms();

@@ -17,7 +17,7 @@ use rustix::time::{ClockId, clock_gettime};
 use cluster::disk::Disk;
 use cluster::node_reports::Accounts;
 use cluster::peer::Links;
-use cluster::raft::{Group, Groups};
+use cluster::raft::{Group, Groups, Healing};
 use cluster::spans;
 
 pub(crate) struct Vitals {
@@ -27,6 +27,7 @@ pub(crate) struct Vitals {
     pub(crate) accounts: Arc<Accounts>,
     pub(crate) store: Arc<Store>,
     pub(crate) disk: Arc<Disk>,
+    pub(crate) healing: Arc<Healing>,
     pub(crate) tls: Option<Arc<Tls>>,
 }
 
@@ -66,7 +67,7 @@ impl Vitals {
     }
 
     /// A value that this node does not know is left out.
-    fn gauges(&self) -> [(&'static str, &'static str, Option<u64>); 10] {
+    fn gauges(&self) -> [(&'static str, &'static str, Option<u64>); 12] {
         let (space, own) = (self.disk.space(), self.accounts.account());
         let others = self.links.all();
         let reached = others.iter().filter(|it| self.accounts.reaches(it.node())).count() + 1;
@@ -80,6 +81,16 @@ impl Vitals {
                 "node_damaged",
                 "1 if a file of any tenant does not match its checksums",
                 Some(own.soundness.is_damaged.into()),
+            ),
+            (
+                "node_healing",
+                "1 while the node fetches a sound copy, or waits for its restart",
+                Some(self.healing.is_at_work().into()),
+            ),
+            (
+                "node_healings",
+                "Attempts of the node to heal in the last 24 hours, for all tenants",
+                Some(self.healing.attempts.recent() as u64),
             ),
             (
                 "tenants_missing",

@@ -14,7 +14,7 @@ use prometheus_client::registry::Registry;
 use tower::ServiceExt;
 
 use super::port::Answer;
-use super::ready::Readiness;
+use super::ready::{Readiness, Report};
 use super::tenant::Running;
 use api::access::{Door, Visitor};
 
@@ -38,6 +38,20 @@ pub(super) fn answer(door: Arc<Door>, tenants: &[Running]) -> Answer {
         .with_state(Arc::new(Admin { door, readiness, registries }));
     Box::new(move |visitor, mut request| {
         request.extensions_mut().insert(visitor.clone());
+        routes.clone().oneshot(request).map(IntoResponse::into_response).boxed()
+    })
+}
+
+/// What a node answers that heals before it opens its groups. A supervisor must not take it for dead.
+pub(super) fn while_healing() -> Answer {
+    let ready = async || {
+        let missing = vec!["the node heals its damaged data folder; see the log".to_owned()];
+        (StatusCode::SERVICE_UNAVAILABLE, Json(Report { ready: false, missing }))
+    };
+    let routes = Router::new()
+        .route("/health/live", get(async || "live\n"))
+        .route("/health/ready", get(ready));
+    Box::new(move |_, request| {
         routes.clone().oneshot(request).map(IntoResponse::into_response).boxed()
     })
 }

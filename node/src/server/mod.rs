@@ -11,6 +11,7 @@ mod tenant;
 mod listeners;
 mod ready;
 mod duplicate_id;
+mod healing;
 
 pub use listeners::Listeners;
 pub use raft_store::FatalHook;
@@ -23,7 +24,7 @@ use access::{Port, Tls};
 use actors::request::{Answer, Ask, Failure};
 use engine::Partition;
 use futures::FutureExt;
-use futures::future::{join_all, try_join_all};
+use futures::future::join_all;
 use tokio_util::sync::CancellationToken;
 
 use self::port::Listening;
@@ -34,6 +35,7 @@ use cluster::config::{Addresses, Config};
 use cluster::exit_error::Coded;
 use cluster::members::Members;
 use cluster::peer::{self};
+use cluster::raft::{self, HealingAttempts};
 
 use cluster::router::{Router, follow_roster};
 
@@ -69,6 +71,8 @@ impl Server {
         let (mut tasks, mut greeting) = (Tasks::default(), Vec::new());
         check_not_half_restored(&config.node.data)?;
         let members = Arc::new(Members::open(&config, fatal.clone())?);
+        let attempts = Arc::new(HealingAttempts::open(&config.node.data, members.clone()));
+        let fatal = attempts.clone().restart_on_damage(fatal);
         let listen = |port, stop: &CancellationToken, answer| {
             Listening::new(port, &config, tls.clone(), stop.clone(), answer)
         };
@@ -76,13 +80,15 @@ impl Server {
             for tenant in config.all_tenants() {
                 let tenant = Config { accepts_loss: config.accepts_loss, ..tenant.clone() };
                 let (tls, fatal) = (tls.clone(), fatal.clone());
-                greeting.push(Greeting::begin(tenant, tls, &members, fatal, &mut tasks)?);
+                greeting
+                    .push(Greeting::begin(tenant, tls, &members, &attempts, fatal, &mut tasks)?);
             }
             let services = greeting.iter().map(|it| it.peer_service.clone()).collect();
             tasks.peers.spawn(
                 listen(Port::Peer, &tasks.stop_peers, for_peers(services)).serve(listeners.peer),
             );
-            try_join_all(greeting.iter().map(Greeting::open_groups)).await
+            let health = listen(Port::Public, &tasks.stop_peers, admin::while_healing());
+            healing::open_groups(&greeting, health, &listeners.admin, &fatal).await
         };
         let groups = match opening.await {
             Ok(groups) => groups,
@@ -102,13 +108,7 @@ impl Server {
             .map(|(it, groups)| it.run(groups.into(), &mut tasks))
             .collect();
         join_tenants(&tenants, greeters, &mut tasks);
-        let keepers = tenants.iter().map(|it| {
-            Keeper::new(it.router.config.clone(), it.api.clone(), it.router.accounts.clock.clone())
-        });
-        let pages = |it: &_, path: &_| {
-            crate::reference::answer(it).or_else(|| crate::console::answer(it, path))
-        };
-        let door = Arc::new(Door::new(keepers.collect::<Result<_, _>>()?, pages));
+        let door = Arc::new(door(&tenants)?);
         tasks.peers.spawn(
             listen(Port::Public, &tasks.stop_peers, admin::answer(door.clone(), &tenants))
                 .serve(listeners.admin),
@@ -122,6 +122,16 @@ impl Server {
         }
         Ok(ServerHandle { addresses, tenants, tasks })
     }
+}
+
+fn door(tenants: &[Running]) -> Result<Door, Coded> {
+    let keepers = tenants.iter().map(|it| {
+        Keeper::new(it.router.config.clone(), it.api.clone(), it.router.accounts.clock.clone())
+    });
+    let pages = |it: &_, path: &_| {
+        crate::reference::answer(it).or_else(|| crate::console::answer(it, path))
+    };
+    Ok(Door::new(keepers.collect::<Result<_, _>>()?, pages))
 }
 
 fn check_not_half_restored(data: &Path) -> Result<(), Coded> {
@@ -210,6 +220,12 @@ impl ServerHandle {
         let members = &self.tenants[0].router.links.members;
         members.removal_of(members.node).await;
         members.check_not_removed()
+    }
+
+    /// Heals damaged files for as long as it is awaited. When it returns, the node must be stopped and
+    /// started again.
+    pub async fn healed(&self) {
+        raft::heal(&Vec::from_iter(self.tenants.iter().map(|it| it.healing.clone()))).await;
     }
 
     /// Carries out a request, as if a client had sent it to this node.

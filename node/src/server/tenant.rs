@@ -16,7 +16,7 @@ use uuid::Uuid;
 use super::duplicate_id;
 use super::ready::Readiness;
 use crate::backup::BackupFigures;
-use crate::data_folder::{open_store, unwritable};
+use crate::data_folder::{identity, unopened, unwritable};
 use crate::metrics::{Metrics, Vitals};
 use api::{Api, Local, access::ldap, agreement, inbound};
 use cluster::config::Config;
@@ -24,8 +24,10 @@ use cluster::disk::Disk;
 use cluster::exit_error::Coded;
 use cluster::members::Members;
 use cluster::outside::NodeOutside;
-use cluster::peer::{Greeter, Guests, Hello, Links, PROTOCOL, PeerService, Serve};
-use cluster::raft::{self, Founding, Group, Groups, Memory, Voter, open_groups};
+use cluster::peer::{Greeter, Guests, Hello, Kind, Links, PROTOCOL, PeerService, Serve};
+use cluster::raft::{
+    self, Founding, Group, Groups, Healing, HealingAttempts, Memory, Voter, open_groups,
+};
 
 use crate::actor_ports;
 use api::orders;
@@ -62,6 +64,9 @@ pub(super) struct Greeting {
     serving_peers: ServePeers,
     fatal: FatalHook,
     pub(super) peer_service: PeerService,
+    pub(super) healing: Arc<Healing>,
+    /// Why no group can run on the store, if it serves only to heal.
+    unusable: Option<Coded>,
 }
 
 /// A running tenant.
@@ -74,6 +79,7 @@ pub(super) struct Running {
     pub(super) backups: BackupFigures,
     outside: Arc<NodeOutside>,
     pub(super) store: Arc<Store>,
+    pub(super) healing: Arc<Healing>,
 }
 
 impl Greeting {
@@ -81,18 +87,26 @@ impl Greeting {
         config: Config,
         tls: Option<Arc<Tls>>,
         members: &Arc<Members>,
+        attempts: &Arc<HealingAttempts>,
         fatal: FatalHook,
         tasks: &mut Tasks,
     ) -> Result<Self, Coded> {
         let config = Arc::new(config);
         let outside = Arc::new(NodeOutside::new(config.clone(), members.clone())?);
-        let store = Arc::new(open_store(&config, fatal.clone())?);
+        // The others can't be trusted to have more than a node that is to accept a loss.
+        let may_heal = !attempts.is_alone() && !config.accepts_loss;
+        let (data, options) = (&config.node.data, raft_store::Options::default());
+        let opened = Store::open_to_heal(data, &identity(&config), &fatal, &options, may_heal);
+        let (store, unusable) = opened.map_err(|error| unopened(&config, &error))?;
+        let (store, unusable) = (Arc::new(store), unusable.map(|it| unopened(&config, &it)));
         if config.source.tenant.is_empty() {
             members.check_folder(store.held().iter().any(|it| it.newest.is_some()))?;
             members.check_not_removed()?;
         }
-        level::check_hold(&config, &store)?;
-        let voter = Arc::new(Voter::open(&config.node.data));
+        if unusable.is_none() {
+            level::check_hold(&config, &store)?;
+        }
+        let voter = Arc::new(Voter::open(store.folder()));
         if config.accepts_loss {
             accept_loss(&voter)?;
         }
@@ -104,7 +118,11 @@ impl Greeting {
         tasks.peers.spawn(links.clone().run(greeter.clone(), stop.clone()));
         let (name, partitions) = (config.cluster.name(), config.cluster.partitions);
         let guests = Arc::new(Guests::new(name, partitions, boot, members.clone()));
-        let peer_service = PeerService { greeter, guests, serve: serving_peers.serve(), stop };
+        let healing =
+            Healing::new(&config, store.clone(), links.clone(), voter.clone(), attempts.clone());
+        let healing = Arc::new(healing);
+        let serve = serving_peers.serve(healing.clone());
+        let peer_service = PeerService { greeter, guests, serve, stop };
         Ok(Self {
             config,
             outside,
@@ -115,6 +133,8 @@ impl Greeting {
             serving_peers,
             fatal,
             peer_service,
+            healing,
+            unusable,
         })
     }
 
@@ -122,6 +142,10 @@ impl Greeting {
     /// open their groups, and a node that forgot its votes gets them back first.
     pub(super) async fn open_groups(&self) -> Result<Groups, Coded> {
         duplicate_id::id_is_free(&self.links).await?;
+        if let Some(error) = &self.unusable {
+            return Err(error.clone());
+        }
+        self.store.finish_healing().await.map_err(unwritable)?;
         self.memory.restore_votes().await.map_err(unwritable)?;
         open_groups(&self.config, &self.store, &self.links).await
     }
@@ -130,7 +154,9 @@ impl Greeting {
         let guests = self.peer_service.guests.clone();
         let tls = self.peer_service.greeter.tls.clone();
         let Self { config, outside, store, voter, links, memory, serving_peers, fatal, .. } = self;
+        let healing = self.healing;
         memory.groups_opened(groups.clone());
+        healing.groups_opened(groups.clone());
         for group in groups.iter() {
             let ends = group.clone().end_node_if_stopped(fatal.clone());
             tasks
@@ -156,6 +182,7 @@ impl Greeting {
             accounts: router.accounts.clone(),
             store: store.clone(),
             disk: router.disk.clone(),
+            healing: healing.clone(),
             tls,
         }));
         let backups = BackupFigures::new(config.backup.clone());
@@ -167,8 +194,16 @@ impl Greeting {
         (api.inbound, api.is_guarded) = (outside.sources.clone(), config.has_sign_in());
         api.local = Some(Local::new(router.clone(), outside.clone()));
         let founding = Arc::new(Founding { config, groups, links, voter, memory });
-        let running =
-            Running { router: router.clone(), readiness, api, registry, backups, outside, store };
+        let running = Running {
+            router: router.clone(),
+            readiness,
+            api,
+            registry,
+            backups,
+            outside,
+            store,
+            healing,
+        };
         running.lead(tasks, &metrics);
         serving_peers.begin(Serving { router, founding: founding.clone() });
         let vacancies = raft::fill_vacancies(founding.clone(), guests);
@@ -372,9 +407,13 @@ impl ServePeers {
         *self.0.write().expect("no code panics while it holds this") = Some(Arc::new(serving));
     }
 
-    fn serve(&self) -> Serve {
+    fn serve(&self, healing: Arc<Healing>) -> Serve {
         let slot = self.0.clone();
         Arc::new(move |call| {
+            if call.kind == Kind::Heal {
+                let healing = healing.clone();
+                return Box::pin(async move { healing.serve(&call).await });
+            }
             let serving = slot.read().expect("no code panics while it holds this").clone();
             Box::pin(async move {
                 match serving {

@@ -36,7 +36,9 @@ use crate::identity::{self, Identity};
 use crate::options::Options;
 
 /// File next to the database that remembers what was synced.
-const WATERMARK_FILE: &str = "log-synced";
+pub(crate) const WATERMARK_FILE: &str = "log-synced";
+/// Tells the next start that the log takes no writes because it is damaged.
+pub(crate) const DAMAGED_FILE: &str = "log-damaged";
 /// Folder of the database.
 pub(crate) const FOLDER: &str = "log";
 
@@ -70,6 +72,18 @@ pub(crate) struct LogShared {
     pub(crate) figures: LogFigures,
 }
 
+impl LogShared {
+    /// Stops the node because a write has failed. RocksDB also refuses all writes once a compaction has read
+    /// a damaged file, and only its text says so. That may be among the purged entries, which no start reads.
+    pub(crate) fn failed(&self, reason: &str) -> std::io::Error {
+        if !reason.contains("Corruption: ") {
+            return self.fatal.raise(reason);
+        }
+        identity::write_note(&self.data, DAMAGED_FILE, reason);
+        self.fatal.refuse(OpenError::LogDamaged(reason.to_owned()))
+    }
+}
+
 /// The open log of a node.
 pub(crate) struct Log {
     pub(crate) shared: Arc<LogShared>,
@@ -88,8 +102,7 @@ impl Log {
         options: &Options,
         fatal: &Arc<Fatal>,
     ) -> Result<Self, OpenError> {
-        let db = DB::open(&db_options(), data.join(FOLDER)).map_err(OpenError::log)?;
-        identity::check(&db, identity)?;
+        let db = open_db(data, identity)?;
         let watermark = Watermark::open(&data.join(WATERMARK_FILE), identity.partitions)?;
         let mut groups = Vec::with_capacity(usize::from(identity.partitions));
         let mut chains = Vec::with_capacity(usize::from(identity.partitions));
@@ -147,6 +160,12 @@ impl Drop for Log {
     fn drop(&mut self) {
         self.close();
     }
+}
+
+/// Opens the database, and checks that it belongs to this node.
+pub(crate) fn open_db(data: &Path, identity: &Identity) -> Result<DB, OpenError> {
+    let db = DB::open(&db_options(), data.join(FOLDER)).map_err(OpenError::log)?;
+    identity::check(&db, identity).map(|()| db)
 }
 
 fn db_options() -> DbOptions {

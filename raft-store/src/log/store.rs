@@ -9,15 +9,16 @@ use std::io;
 use std::ops::{Bound, Range, RangeBounds};
 use std::sync::Arc;
 
+use engine::Partition;
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
 use rocksdb::{Direction, IteratorMode, ReadOptions};
 use tokio::sync::oneshot;
 
-use super::LogShared;
 use super::entry;
 use super::group::{Group, end_of};
 use super::queue::Write;
+use super::{Log, LogShared};
 use crate::error::OpenError;
 use crate::identity::{AHEAD_FILE, write_note};
 use crate::keys;
@@ -44,8 +45,70 @@ impl LogStore {
         Self { reader: LogReader { shared, group }, state }
     }
 
+    /// Lets the log begin after a committed entry that it does not have, as a snapshot of its leader
+    /// would. Entries from that index on contradict it, so they can never be committed.
+    pub(crate) async fn begin_after(&mut self, id: LogId) -> io::Result<()> {
+        let (vote, purged, end) = {
+            let state = self.reader.group.lock();
+            (state.vote, state.purged, state.end())
+        };
+        let leader = Vote::new_committed(id.leader_id.term, id.leader_id.node_id);
+        let vote = vote.filter(|it| *it > leader).unwrap_or(leader);
+        self.save_vote(&vote).await?;
+        if end > id.index {
+            self.cut_after(purged).await?;
+        }
+        self.purge(id).await?;
+        // Writes keep their order, so the purge is on disk after this one.
+        self.save_vote(&vote).await
+    }
+
+    async fn cut_after(&self, last_log_id: Option<LogId>) -> io::Result<()> {
+        let group = self.reader.group.clone();
+        let (from, end) = {
+            let mut state = group.lock();
+            let end = state.end();
+            state.truncate(last_log_id);
+            (end_of(last_log_id.as_ref()).max(state.first), end)
+        };
+        if from >= end {
+            return Ok(());
+        }
+        // Waits for the cut, so that a snapshot that is installed next never meets the cut entries
+        // after a crash.
+        let (done, cut) = oneshot::channel();
+        self.push(Write::Truncate { group, from, end, done })?;
+        cut.await.map_err(|_| closed())?
+    }
+
     fn push(&self, write: Write) -> io::Result<()> {
         self.reader.shared.queue.push(write).map_err(|_| closed())
+    }
+}
+
+impl Log {
+    /// True if the log has this entry, or begins right after it.
+    pub(crate) fn holds(&self, partition: Partition, id: Option<LogId>) -> io::Result<bool> {
+        let group = self.shared.groups[usize::from(partition.0)].clone();
+        let purged = group.lock().purged;
+        let Some(id) = id.filter(|it| Some(*it) != purged) else { return Ok(id == purged) };
+        let reader = LogReader { shared: self.shared.clone(), group };
+        Ok(reader.read(id.index..id.index + 1, 0)?.first().is_some_and(|it| it.log_id == id))
+    }
+
+    /// True if it holds this entry, or the entry comes after `applied` and all committed ones.
+    pub(crate) fn can_go_on_from(
+        &self,
+        partition: Partition,
+        id: Option<LogId>,
+        applied: Option<LogId>,
+    ) -> io::Result<bool> {
+        let committed = {
+            let state = self.shared.groups[usize::from(partition.0)].lock();
+            state.committed.max(state.purged).max(applied)
+        };
+        let is_later = id > committed && end_of(id.as_ref()) > end_of(committed.as_ref());
+        Ok(is_later || self.holds(partition, id)?)
     }
 }
 
@@ -98,6 +161,14 @@ impl LogReader {
         Ok(entries)
     }
 
+    /// Damage stops the node, because the group can't go on without the entry.
+    fn unreadable(&self, error: rocksdb::Error) -> io::Error {
+        match error.kind() {
+            rocksdb::ErrorKind::Corruption => self.shared.fatal.refuse(OpenError::log(error)),
+            _ => io::Error::other(error),
+        }
+    }
+
     /// False if `bytes_max` was reached before the end of `range`.
     fn read_disk(
         &self,
@@ -114,7 +185,7 @@ impl LogReader {
         let mut next = range.start;
         let mut bytes = 0;
         for row in rows {
-            let (key, value) = row.map_err(io::Error::other)?;
+            let (key, value) = row.map_err(|error| self.unreadable(error))?;
             let index = keys::entry_index(partition, &key).ok_or_else(|| hole(next))?;
             if next != index {
                 return Err(hole(next));
@@ -226,20 +297,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             write_note(&self.reader.shared.data, AHEAD_FILE, &why);
             return Err(self.reader.shared.fatal.refuse(OpenError::Ahead(why)));
         }
-        let (from, end) = {
-            let mut state = group.lock();
-            let end = state.end();
-            state.truncate(last_log_id);
-            (end_of(last_log_id.as_ref()).max(state.first), end)
-        };
-        if from >= end {
-            return Ok(());
-        }
-        // Waits for the cut, so that a snapshot that is installed next never meets the cut entries
-        // after a crash.
-        let (done, cut) = oneshot::channel();
-        self.push(Write::Truncate { group, from, end, done })?;
-        cut.await.map_err(|_| closed())?
+        self.cut_after(last_log_id).await
     }
 
     /// First makes sure that the state has everything on disk that is purged here, because a

@@ -125,11 +125,10 @@ impl Writer {
     }
 
     fn try_write(&mut self, writes: &[Write]) -> Result<(), String> {
-        let fatal = self.shared.fatal.clone();
-        fatal.check().map_err(|error| error.to_string())?;
+        self.shared.fatal.check().map_err(|error| error.to_string())?;
         self.build_and_sync(writes).map_err(|error| {
             let reason = format!("the log can't be written: {error}");
-            fatal.raise(&reason);
+            self.shared.failed(&reason);
             reason
         })
     }

@@ -40,9 +40,11 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         let (shared, snapshots) = (self.shared.clone(), self.snapshots.clone());
         let partition = self.partition;
         let built = self.shared.blocking(move || build(&shared, &snapshots, partition)).await?;
-        // An error would end the group, and the others may need its vote.
-        let halted = self.snapshots.current(partition).filter(|_| self.shared.damage.is_halted());
-        built.or_else(|error| halted.ok_or(error))
+        built.or_else(|error| {
+            let is_damaged = self.shared.damage.notice(&error) || self.shared.damage.is_halted();
+            // An error would end the group, and the others may need its vote.
+            self.snapshots.current(partition).filter(|_| is_damaged).ok_or(error)
+        })
     }
 }
 

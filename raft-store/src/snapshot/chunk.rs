@@ -48,8 +48,48 @@ pub(crate) struct Totals {
 }
 
 impl Totals {
+    /// The next chunk, with these rows. Without any it is the last one.
+    pub(super) fn next_chunk(&mut self, data: Vec<u8>, rows: u64) -> SnapshotChunk {
+        if data.is_empty() {
+            return SnapshotChunk::new(self.chunks, true, codec::encode(self));
+        }
+        let chunk = SnapshotChunk::new(self.chunks, false, data);
+        self.add(&chunk, rows);
+        chunk
+    }
+
+    /// Checks that a chunk is the next one of a partition, and counts it. Returns its rows.
+    pub(super) fn take<'a>(
+        &mut self,
+        partition: Partition,
+        chunk: &'a SnapshotChunk,
+    ) -> io::Result<Vec<(&'a [u8], &'a [u8])>> {
+        if chunk.number != self.chunks {
+            let (found, wanted) = (chunk.number, self.chunks);
+            return Err(damaged(&format!("chunk {found} comes where {wanted} is wanted")));
+        }
+        if chunk.data.len() > DATA_BYTES_MAX {
+            return Err(damaged("a chunk is too long"));
+        }
+        chunk.check()?;
+        if chunk.last {
+            let totals: Self = codec::decode(&chunk.data)
+                .map_err(|error| damaged(&format!("the totals can't be read: {error}")))?;
+            if totals != *self {
+                return Err(damaged("chunks are missing: the totals do not agree"));
+            }
+            return Ok(Vec::new());
+        }
+        let (rows, prefix) = (chunk.rows()?, keys::group_prefix(partition));
+        if rows.is_empty() || rows.iter().any(|(key, _)| !key.starts_with(&prefix)) {
+            return Err(damaged("it holds rows of another partition"));
+        }
+        self.add(chunk, rows.len() as u64);
+        Ok(rows)
+    }
+
     /// Counts one chunk of rows.
-    pub(super) fn add(&mut self, chunk: &SnapshotChunk, rows: u64) {
+    fn add(&mut self, chunk: &SnapshotChunk, rows: u64) {
         self.chunks += 1;
         self.rows += rows;
         self.bytes += chunk.data.len() as u64;
@@ -158,13 +198,7 @@ impl Iterator for SnapshotChunks {
 impl Cut {
     fn next(&mut self) -> io::Result<SnapshotChunk> {
         let (data, rows) = self.rows()?;
-        let number = self.totals.chunks;
-        if data.is_empty() {
-            return Ok(SnapshotChunk::new(number, true, codec::encode(&self.totals)));
-        }
-        let chunk = SnapshotChunk::new(number, false, data);
-        self.totals.add(&chunk, rows);
-        Ok(chunk)
+        Ok(self.totals.next_chunk(data, rows))
     }
 
     /// Rows from `next` on, as many as fit into one chunk. The marker of an installation is left

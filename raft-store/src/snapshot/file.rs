@@ -11,10 +11,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use engine::Partition;
 
-use super::chunk::{DATA_BYTES_MAX, SnapshotChunk, SnapshotChunks, Totals, damaged, header};
+use super::chunk::{SnapshotChunk, SnapshotChunks, Totals, damaged, header};
 use super::{FILE_END, PART_END, Place, SnapshotData, Snapshots, remove, sync_folder};
 use crate::codec;
-use crate::keys::{self, RowKey, table};
+use crate::keys::{RowKey, table};
 use crate::types::SnapshotMeta;
 
 /// Numbers the transfers, so that two of them never use the same file.
@@ -50,29 +50,8 @@ impl SnapshotReceiver {
         if self.ended {
             return Err(damaged("a chunk comes after the last one"));
         }
-        if chunk.number != self.totals.chunks {
-            let (found, wanted) = (chunk.number, self.totals.chunks);
-            return Err(damaged(&format!("chunk {found} comes where {wanted} is wanted")));
-        }
-        if chunk.data.len() > DATA_BYTES_MAX {
-            return Err(damaged("a chunk is too long"));
-        }
-        chunk.check()?;
-        if chunk.last {
-            let totals: Totals = codec::decode(&chunk.data)
-                .map_err(|error| damaged(&format!("the totals can't be read: {error}")))?;
-            if totals != self.totals {
-                return Err(damaged("chunks are missing: the totals do not agree"));
-            }
-            self.ended = true;
-        } else {
-            let rows = chunk.rows()?;
-            let prefix = keys::group_prefix(self.partition);
-            if rows.is_empty() || rows.iter().any(|(key, _)| !key.starts_with(&prefix)) {
-                return Err(damaged("it holds rows of another partition"));
-            }
-            self.totals.add(chunk, rows.len() as u64);
-        }
+        self.totals.take(self.partition, chunk)?;
+        self.ended = chunk.last;
         let file = self.file.as_mut().ok_or_else(|| damaged("the transfer is over"))?;
         file.write_all(&header(chunk)?)?;
         file.write_all(&chunk.data)

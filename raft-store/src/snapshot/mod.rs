@@ -8,6 +8,7 @@
 
 mod build;
 mod chunk;
+mod copy;
 mod file;
 pub(crate) mod install;
 
@@ -25,6 +26,7 @@ pub(crate) use self::build::{build, renew};
 pub(crate) use self::chunk::Totals;
 pub use self::chunk::{CHUNK_BYTES_MAX, SnapshotChunk, SnapshotChunks};
 pub(crate) use self::chunk::{add_row, split_rows};
+pub use self::copy::SoundCopy;
 pub use self::file::SnapshotReceiver;
 use crate::error::OpenError;
 use crate::options::Options;
@@ -237,7 +239,7 @@ fn partition_of(path: &Path) -> Option<Partition> {
 }
 
 /// Removes a snapshot. If this fails, the next opening of the folder tries again.
-fn remove(path: &Path) {
+pub(crate) fn remove(path: &Path) {
     let removed = if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) };
     if let Err(error) = removed
         && error.kind() != io::ErrorKind::NotFound
@@ -246,7 +248,7 @@ fn remove(path: &Path) {
     }
 }
 
-fn open_checkpoint(path: &Path) -> io::Result<DB> {
+pub(crate) fn open_checkpoint(path: &Path) -> io::Result<DB> {
     let small = Options {
         state_cache_bytes: 1024 * 1024,
         state_memtable_bytes: 1024 * 1024,
@@ -263,6 +265,6 @@ fn meta_of(db: &DB, partition: Partition) -> io::Result<SnapshotMeta> {
 }
 
 /// Makes the names in a folder durable.
-fn sync_folder(folder: &Path) -> io::Result<()> {
+pub(crate) fn sync_folder(folder: &Path) -> io::Result<()> {
     fs::File::open(folder)?.sync_all()
 }

@@ -181,8 +181,9 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     type SnapshotBuilder = SnapshotBuilder;
 
     async fn applied_state(&mut self) -> Result<(Option<LogId>, StoredMembership), io::Error> {
-        let applied = meta::applied(&Rows::of(&self.shared.db), self.partition)?;
-        Ok((applied, meta::membership(&Rows::of(&self.shared.db), self.partition)?))
+        let (rows, damage) = (Rows::of(&self.shared.db), &self.shared.damage);
+        let applied = damage.seen(meta::applied(&rows, self.partition))?;
+        Ok((applied, damage.seen(meta::membership(&rows, self.partition))?))
     }
 
     async fn apply<Strm>(&mut self, mut entries: Strm) -> Result<(), io::Error>

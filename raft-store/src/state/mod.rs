@@ -204,10 +204,36 @@ impl State {
         fatal: &Arc<Fatal>,
     ) -> Result<Self, OpenError> {
         let db = DB::open(&db_options(options), data.join(FOLDER)).map_err(OpenError::state)?;
-        let mut groups = Vec::with_capacity(usize::from(partitions));
-        for number in 0..partitions {
-            let (applied, marks) = position(&db, Partition(number))
-                .map_err(|error| OpenError::StateDamaged(error.to_string()))?;
+        let positions = (0..partitions).map(|it| position(&db, Partition(it)));
+        let positions = positions.collect::<Result<_, _>>();
+        let positions = positions.map_err(|error| OpenError::StateDamaged(error.to_string()))?;
+        Self::of(db, positions, data, options, fatal)
+    }
+
+    /// A state that can't be used, and counts as empty. If its database still opens, the sound partitions
+    /// can be copied from it. Otherwise an empty one in `stand_in` takes its place.
+    pub(crate) fn unusable(
+        data: &Path,
+        stand_in: &Path,
+        partitions: u16,
+        options: &Options,
+        fatal: &Arc<Fatal>,
+    ) -> Result<Self, OpenError> {
+        let db = DB::open_for_read_only(&db_options(options), data.join(FOLDER), false);
+        let db = db.or_else(|_| DB::open(&db_options(options), stand_in.join(FOLDER)));
+        let positions = (0..partitions).map(|_| Default::default()).collect();
+        Self::of(db.map_err(OpenError::state)?, positions, data, options, fatal)
+    }
+
+    fn of(
+        db: DB,
+        positions: Vec<(Option<LogId>, Marks)>,
+        data: &Path,
+        options: &Options,
+        fatal: &Arc<Fatal>,
+    ) -> Result<Self, OpenError> {
+        let mut groups = Vec::with_capacity(positions.len());
+        for (applied, marks) in positions {
             let instances = InstanceCache::shared(options.instance_cache_bytes_max);
             groups.push(GroupState {
                 applied: Mutex::new(applied),

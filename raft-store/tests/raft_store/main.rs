@@ -8,5 +8,6 @@ mod state;
 mod directory;
 mod snapshot;
 mod damage;
+mod healing;
 mod suite;
 mod cluster;

@@ -27,11 +27,15 @@ async fn fill(client: &Client) -> Vec<i64> {
 
 /// Turns a bit in the largest file of rows. At a quarter of it stands the history of a few instances.
 fn flip(folder: &Path) {
+    flip_at(folder, "sst", 25);
+}
+
+fn flip_at(folder: &Path, extension: &str, percent: u64) {
     let files = std::fs::read_dir(folder).unwrap().map(|it| it.unwrap().path());
-    let tables = files.filter(|it| it.extension().is_some_and(|it| it == "sst"));
+    let tables = files.filter(|it| it.extension().is_some_and(|it| it == extension));
     let path = tables.max_by_key(|it| it.metadata().unwrap().len()).unwrap();
     let file = std::fs::File::options().read(true).write(true).open(path).unwrap();
-    let (at, mut byte) = (file.metadata().unwrap().len() / 4, [0]);
+    let (at, mut byte) = (file.metadata().unwrap().len() * percent / 100, [0]);
     file.read_exact_at(&mut byte, at).unwrap();
     file.write_all_at(&[byte[0] ^ 4], at).unwrap();
 }
@@ -40,6 +44,29 @@ fn spoil(cluster: &Cluster, node: u64) {
     assert!(cluster.stop(node).success());
     flip(&cluster.data(node).join("state"));
     cluster.spawn(node);
+}
+
+/// Lets a node believe that it has healed very often today.
+fn wear_out(cluster: &Cluster, node: u64) {
+    let now = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs();
+    std::fs::write(cluster.data(node).join("healings"), format!("{now}\n").repeat(9)).unwrap();
+}
+
+/// Waits until the nodes have found all their files sound after the damage, and checks their rows.
+async fn until_healed(cluster: &Cluster, nodes: &[u64], keys: &[i64]) {
+    for node in nodes.iter().copied() {
+        let is_checked =
+            || Some(cluster.printed(node).rsplit_once("damage_found")?.1.contains("files_checked"));
+        within(PATIENCE, "it heals", async || is_checked().filter(|it| *it)).await;
+    }
+    cluster.wait_ready();
+    until_all_agree(cluster).await;
+    for node in nodes {
+        let own = cluster.client_of(*node).await.stale();
+        for key in keys {
+            look(&own, *key).await.unwrap();
+        }
+    }
 }
 
 fn damaged(status: &v1::GetStatusReply) -> Vec<u64> {
@@ -59,12 +86,69 @@ fn replace(cluster: &Cluster, node: u64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn two_damaged_nodes_keep_voting_for_the_sound_one_and_are_replaced_without_a_loss() {
+async fn a_damaged_node_restarts_with_its_copy_only_when_the_others_can_spare_its_vote() {
+    let cluster = Cluster::start_with(Settings::quick(3).partitions(1));
+    let client = cluster.client_of(2).await;
+    let mut keys = fill(&client).await;
+    until_all_agree(&cluster).await;
+    cluster.kill(3);
+    spoil(&cluster, 1);
+    until_logged(&cluster, 1, "need the vote of this one", 1).await;
+    keys.push(instance(&client.call(start_of("wide", "meanwhile")).await.unwrap()));
+    let metrics = rest::get(&format!("{}/metrics", cluster.admin(1))).unwrap().text;
+    assert!(metrics.contains("quorate_node_healing 1"));
+    assert!(!cluster.printed(1).contains("node_restarts"));
+    cluster.spawn(3);
+    until_healed(&cluster, &[1], &keys).await;
+    assert!(!cluster.data(1).join("kept-1").exists(), "the copy and the log have everything");
+    let metrics = rest::get(&format!("{}/metrics", cluster.admin(1))).unwrap().text;
+    assert!(metrics.contains("quorate_node_healings 1"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn three_nodes_that_are_damaged_in_different_partitions_heal_each_other() {
+    let cluster = Cluster::start_with(Settings::quick(3).partitions(3));
+    let keys = fill(&cluster.client().await).await;
+    until_all_agree(&cluster).await;
+    for (node, percent) in [(1, 10), (2, 45), (3, 80)] {
+        assert!(cluster.stop(node).success());
+        flip_at(&cluster.data(node).join("state"), "sst", percent);
+    }
+    cluster.ids().for_each(|node| cluster.spawn(node));
+    until_healed(&cluster, &[1, 2, 3], &keys).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_state_and_a_log_that_do_not_open_heal_from_the_third_node() {
+    let settings = Settings::quick(3).partitions(1).with("raft", "snapshot_bytes", 200_000);
+    let cluster = Cluster::start_with(settings.with("raft", "keep_bytes", 0));
+    let keys = fill(&cluster.client().await).await;
+    until(&cluster, 1, "the purge", |it| it.partitions[0].first_index > 0).await;
+    until_all_agree(&cluster).await;
+    [1, 2].into_iter().for_each(|node| cluster.kill(node));
+    std::fs::write(cluster.data(1).join("state/CURRENT"), "MANIFEST-999999\n").unwrap();
+    flip_at(&cluster.data(2).join("log"), "log", 50);
+    cluster.spawn(2);
+    until_logged(&cluster, 2, "are no majority", 1).await;
+    assert_eq!(rest::get(&format!("{}/health/live", cluster.admin(2))).unwrap().status, 200);
+    assert!(cluster.data(2).join("voter").exists() && !cluster.is_ready(2));
+    cluster.spawn(1);
+    until_healed(&cluster, &[1, 2], &keys).await;
+    assert!(cluster.data(2).join("kept-1/log").exists());
+    assert!(cluster.printed(2).rsplit_once("node_restarts").unwrap().1.contains("node_caught_up"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn two_worn_out_nodes_keep_voting_for_the_sound_one_and_are_replaced_without_a_loss() {
     let cluster = Cluster::start_with(Settings::quick(3).partitions(1));
     let client = cluster.client_of(3).await;
     let keys = fill(&client).await;
     until_all_agree(&cluster).await;
-    [1, 2].into_iter().for_each(|node| spoil(&cluster, node));
+    for node in [1, 2] {
+        wear_out(&cluster, node);
+        spoil(&cluster, node);
+        until_logged(&cluster, node, "healing_pauses", 1).await;
+    }
     let has_moved = |it: &_| damaged(it) == [1, 2] && it.partitions[0].leader == Some(3);
     until(&cluster, 3, "the sound node leads", has_moved).await;
     assert!(!cluster.is_ready(1));

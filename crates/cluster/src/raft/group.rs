@@ -227,7 +227,7 @@ impl Group {
         let mut metrics = self.raft.server_metrics();
         while metrics.changed().await.is_ok() {}
         // A store that has failed ends the node itself, and knows the better reason.
-        if self.harm() == Harm::Halted {
+        if self.harm() > Harm::Sound {
             self.store.stop_as_damaged();
         } else if !self.store.has_failed() {
             let why = self.raft.is_initialized().await.err().map(|error| format!(": {error}"));

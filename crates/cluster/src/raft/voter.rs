@@ -14,10 +14,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard};
 
+use raft_store::VOTER_FILE;
 use tokio::sync::watch;
-
-/// The node has the right to vote if this file exists.
-const FILE: &str = "voter";
 
 /// Whether this node may vote.
 pub struct Voter {
@@ -30,14 +28,14 @@ pub struct Voter {
 impl Voter {
     /// Reads the right to vote from the data folder. The node does not vote yet.
     pub fn open(data: &Path) -> Self {
-        let path = data.join(FILE);
+        let path = data.join(VOTER_FILE);
         let has_right = Mutex::new(path.exists() || planted::is(planted::Bug::VoteAfterWipe));
         Self { path, has_right, votes: watch::Sender::new(false) }
     }
 
     /// True if a data folder has the right to vote. Then its groups were founded.
     pub fn is_in(data: &Path) -> bool {
-        data.join(FILE).exists()
+        data.join(VOTER_FILE).exists()
     }
 
     /// True while the node votes.
