@@ -172,7 +172,7 @@ fn tells(ctx: &Ctx<'_>, spot: Spot, call: ElementIndex, ends: &[Variables]) -> b
     seen.next() == Some(true)
         && seen.all(|it| it)
         && !has_fallen_through(ctx, visit.element, choice, call)
-        && is_told_apart(ends[1..].iter().map(chooses_otherwise))
+        && is_told_apart(ctx, visit, ends[1..].iter().map(chooses_otherwise))
 }
 
 /// True if a choice at a place can read how a call has ended.
@@ -277,7 +277,7 @@ pub(super) fn kept_there(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let has_results = broken_off.is_none_or(|it| it.is_by_error);
     let takes_all = call.own.all_out || (call.all_out && source.extras().outputs.is_empty());
     let opened_at = state.account().opening(visit.element)?.at;
-    if (has_results && takes_all)
+    if (has_results && takes_all && source.extras().inputs.is_empty())
         || opened_at > visit.gave
         || state.account().waived_at(DebtKind::Value, visit.gave).is_some()
     {
@@ -286,11 +286,15 @@ pub(super) fn kept_there(ctx: &Ctx<'_>, spot: Spot) -> Option<Entry> {
     let outputs = [&call.outputs, &call.own.outputs, &source.extras().outputs];
     let came_back = |name: &str| {
         let mut read = outputs.iter().flat_map(|it| ctx.model.read_by_mappings(it));
-        has_results && read.any(|it| &**it == name)
+        let is_local =
+            source.extras().inputs.iter().any(|it| it.target.first().is_some_and(|it| it == name));
+        has_results && ((takes_all && !is_local) || read.any(|it| &**it == name))
     };
     let mut own = state.variables_seen(spot.branch);
+    let changed = rests::changed(state, spot.branch, opened_at, 0);
     own.retain(|name, _| {
-        state.changed_at(name) < opened_at && calls::rests_on(ctx, visit.element, name, false)
+        changed.iter().all(|it| it.name != *name)
+            && calls::rests_on(ctx, visit.element, name, false)
     });
     let children = visit.called.iter().copied().chain(broken_off.map(|it| it.child));
     let differing = |there: &Ctx<'_>| {

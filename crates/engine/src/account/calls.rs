@@ -110,6 +110,30 @@ fn newest_called(ctx: &Ctx<'_>, model: &Model, call: ElementIndex) -> Option<Def
     Some(DefinitionRef { key: key.as_str().into(), version })
 }
 
+/// True if an expression or a guard of a process names a variable, or one of a process that it calls.
+pub(super) fn is_named_in(ctx: &Ctx<'_>, name: &str) -> bool {
+    is_named_from(ctx, ctx.model, name, DEPTH_MAX)
+}
+
+/// Likewise, for what one call hands in.
+pub(super) fn is_named_below(ctx: &Ctx<'_>, call: ElementIndex, name: &str) -> bool {
+    let model = ctx.state().account().called(call).and_then(|it| ctx.library.model(it));
+    model.is_none_or(|model| {
+        handed(ctx.model, call, name).iter().any(|it| is_named_from(ctx, &model, it, DEPTH_MAX))
+    })
+}
+
+fn is_named_from(ctx: &Ctx<'_>, model: &Model, name: &str, depth: usize) -> bool {
+    let mut all = (0u32..).map(ElementIndex).take(model.definition().elements.len());
+    let is_named_there = |call| {
+        let called = newest_called(ctx, model, call).and_then(|it| ctx.library.model(&it));
+        called.is_some_and(|called| {
+            handed(model, call, name).iter().any(|it| is_named_from(ctx, &called, it, depth - 1))
+        })
+    };
+    model.used_names().contains(name) || (depth > 0 && all.any(is_named_there))
+}
+
 /// True if the work of an element reaches outside of the family. That of a call does if the called
 /// process has such an element, or one of those that it calls.
 pub(crate) fn sends(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
@@ -323,8 +347,8 @@ pub(crate) fn check_writes(ctx: &Ctx<'_>, before: &Instance) -> Result<(), Rejec
         .find(|it| super::goes_out(&it.kind) && !matches!(it.kind, ElementKind::CallActivity(_)));
     let refused = changed.iter().filter_map(|it| {
         let (node, why) = match out {
-            Some(out) => (out.id.clone(), "a decision in a calling process rests on it, and it would go out here; return to the approver to change it"),
-            None => (work_left_behind(ctx, it)?, "a decision in a calling process rests on it, and this work has gone out since; return to the approver to change it"),
+            Some(out) => (out.id.clone(), "a decision or a result in a calling process rests on it, and it would go out here; return to the approver to change it"),
+            None => (work_left_behind(ctx, it)?, "a decision or a result in a calling process rests on it, and this work has gone out since; return to the approver to change it"),
         };
         Some((node, (it.name.to_string(), why)))
     });

@@ -17,7 +17,7 @@ use expr::Value;
 
 use self::stale::{Made, Stale, Values};
 use super::choices::{self, LeftOut};
-use super::{Entry, calls, rests};
+use super::{Entry, calls, rests, times};
 use crate::back::Spot;
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -246,7 +246,7 @@ impl<'w, 'a> Walk<'w, 'a> {
         }
     }
 
-    /// Judges the skip, the people and the runs of a visit, and what it hands to a called process.
+    /// Judges the skip, the people, the times and the runs of a visit, and what it hands to a called process.
     fn ask(&mut self, step: Step<'_>, has_locals: bool) {
         let (ctx, branch, element) = (self.ctx, step.spot.branch, step.visit.element);
         if self.values.is_empty() {
@@ -263,7 +263,7 @@ impl<'w, 'a> Walk<'w, 'a> {
         }
         let (mut now, mut causes) = (then.clone(), Vec::new());
         now.extend(self.values.known());
-        for asked in ctx.model.asks_at(element) {
+        for asked in ctx.model.asks_at(element).chain(times::of(ctx, element)) {
             let with = |more| evaluate::value_with(ctx, branch, asked, more).ok();
             let is_unknown = ctx.model.has_bean_call(asked);
             let differs = |it: &Stale| is_unknown || !it.is_known() || with(&now) != with(&then);
@@ -274,7 +274,9 @@ impl<'w, 'a> Walk<'w, 'a> {
                 || !calls::handed(ctx.model, element, name).is_empty()
         };
         let taken = self.values.differing(ctx.state(), branch).filter(|(name, it)| {
-            is_taken(name) && (!it.is_known() || now.get(*name) != then.get(*name))
+            // A guard on a local variable also covers its source, which is judged by itself.
+            let matters = || !then.contains_key(*name) || calls::is_named_below(ctx, element, name);
+            is_taken(name) && (!it.is_known() || now.get(*name) != then.get(*name)) && matters()
         });
         causes.extend(taken.map(|it| it.1.clone()));
         for cause in causes {

@@ -88,7 +88,10 @@ fn about_to_refuse(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
                     && is_refusal(&approval::if_silence_approves(ctx, **id))
             }
         };
-        ctx.model.is_main(it.element) && !state.is_of_another_run(it.branch, branch) && refuses()
+        ctx.model.is_main(it.element)
+            && !state.is_of_another_run(it.branch, branch)
+            && refuses()
+            && !refusals::was_set_off(ctx, branch, it.revision)
     });
     refusing.map(|it| it.1.element).collect()
 }

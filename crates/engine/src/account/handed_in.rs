@@ -36,8 +36,7 @@ pub(super) fn is_stale(ctx: &Ctx<'_>, change: &Changed) -> bool {
             if is_guarded && runs.collection.iter().chain(&runs.cardinality).any(|it| other(it).is_some()));
         let [then, now] = [old, Variables::new()].map(|it| given(caller, open, call, it));
         let counts = |name: &str| {
-            let may_choose = || ctx.model.has_calls() || ctx.model.used_names().contains(name);
-            choices::is_guarded(ctx, name) || (is_guarded && may_choose())
+            (is_guarded || choices::is_guarded(ctx, name)) && calls::is_named_in(ctx, name)
         };
         let has_old_result = now.iter().any(|(name, new)| {
             let own = ctx.state().variable(Instance::ROOT_BRANCH, name);

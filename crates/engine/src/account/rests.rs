@@ -432,8 +432,8 @@ fn outdated_before(ctx: &Ctx<'_>, to: Option<LocalId>) -> Vec<Entry> {
         let mut names: BTreeSet<Arc<str>> = of_visit(ctx, spot.branch, visit).into_iter().collect();
         if is_open_task(state, spot) {
             names.extend(of_people(ctx, spot.branch, visit.element));
-            names.extend(times::outdated_by(ctx, spot.branch, visit.element));
         }
+        names.extend(times::outdated_by(ctx, spot.branch, visit));
         // Beside the flow, people are asked again only for what is guarded.
         let counts = |name: &str| {
             ctx.model.is_main(visit.element) || locals::is_guarded_behind(ctx, visit.element, name)

@@ -1,24 +1,30 @@
-//! A time that ends a task without its people rests on the values that it was computed from.
+//! A time that ends an activity without its people rests on the values that it was computed from.
 
 use std::sync::Arc;
 
 use bpmn::{DeadlineAction, ElementIndex, ElementKind, Expression, Text, Trigger};
 use expr::Value;
 
-use super::rests;
+use super::{choices, rests};
 use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate;
+use crate::event::DebtKind;
+use crate::instance::{Activity, Place, Visit};
 use crate::key::LocalId;
 
-/// The guarded variables because of which an open task would get another such time now.
-pub(super) fn outdated_by(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) -> Vec<Arc<str>> {
-    let times = times(ctx, node);
-    let opening = ctx.state().account().opening(node).filter(|_| !times.is_empty());
-    let Some(opening) = opening else { return Vec::new() };
-    let mut changed = rests::changed(ctx.state(), branch, opening.at, 0);
-    changed.retain(|it| rests::guards_source_of(ctx, node, &it.name));
+/// The guarded variables because of which an open activity would get another such time now.
+pub(super) fn outdated_by(ctx: &Ctx<'_>, branch: LocalId, visit: &Visit) -> Vec<Arc<str>> {
+    let (state, node) = (ctx.state(), visit.element);
+    let Place::Activity(id) = state.branch(branch).at else { return Vec::new() };
+    let times = of(ctx, node);
+    let is_open =
+        |it: &&Activity| (it.element, it.visit) == (node, visit.number) && !times.is_empty();
+    let Some(open) = state.activity(id).filter(is_open) else { return Vec::new() };
+    let waived = state.account().waived_at(DebtKind::Value, visit.gave).unwrap_or(0);
+    let mut changed = rests::changed(state, branch, open.revision.max(waived), 0);
+    changed.retain(|it| choices::concerns(ctx, node, &it.name, false));
     let old = |it: rests::Changed| (it.name.clone(), it.into_old().map_or(Value::Null, |it| it.1));
     let then: Variables = changed.into_iter().map(old).collect();
     let differing = times.into_iter().filter(|time| {
@@ -29,7 +35,8 @@ pub(super) fn outdated_by(ctx: &Ctx<'_>, branch: LocalId, node: ElementIndex) ->
     read.filter(|it| then.contains_key(*it)).cloned().collect()
 }
 
-fn times<'a>(ctx: &Ctx<'a>, node: ElementIndex) -> Vec<&'a Expression> {
+/// The expressions for these times.
+pub(super) fn of<'a>(ctx: &Ctx<'a>, node: ElementIndex) -> Vec<&'a Expression> {
     let deadlines = rules_of(ctx, node).deadlines.iter();
     let deadlines = deadlines.filter_map(|it| match (&it.action, &it.after) {
         (DeadlineAction::Pass | DeadlineAction::Line(_), Text::Expression(after)) => Some(after),

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, Expression};
+use bpmn::{ElementIndex, ElementKind, Expression, FlowIndex};
 
 use super::{Point, can_approve};
 use crate::back::Spot;
@@ -15,7 +15,7 @@ use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::data::evaluate::{self, DECISIONS};
 use crate::flow::route;
-use crate::instance::{DECISION, Decision, OUTCOME_VARIABLES};
+use crate::instance::{DECISION, Decision, OUTCOME_VARIABLES, Visit};
 use crate::is_refusal;
 use crate::model::readers::Reader;
 
@@ -102,15 +102,35 @@ impl Trail {
             chosen.is_none_or(|it| it.flows != choice.flows)
         };
         !choice.inputs.keys().all(is_known)
-            || is_told_apart((1..read[0].1.values.len()).map(chooses_otherwise))
+            || is_told_apart(ctx, visit, (1..read[0].1.values.len()).map(chooses_otherwise))
     }
 }
 
 /// Whether lines tell a refusal from an approval. `differs` says for each approval in its place whether they would
 /// choose otherwise: first for one without a name, then for each approving end of a called process.
-pub(super) fn is_told_apart(differs: impl Iterator<Item = bool>) -> bool {
+pub(super) fn is_told_apart(
+    ctx: &Ctx<'_>,
+    visit: &Visit,
+    differs: impl Iterator<Item = bool>,
+) -> bool {
     matches!(differs.collect::<Vec<_>>().as_slice(), [first, named @ ..]
-        if *first || (!named.is_empty() && !named.contains(&false)))
+        if *first || (named.contains(&true) && (!named.contains(&false) || asks_more(ctx, visit))))
+}
+
+/// True if the lines that a visit has taken lead to people whom another line would spare. They can overrule.
+fn asks_more(ctx: &Ctx<'_>, visit: &Visit) -> bool {
+    let (definition, flows) = (ctx.model.definition(), ctx.element(visit.element).outgoing.iter());
+    let is_taken = |flow: &&FlowIndex| visit.decision.iter().any(|it| it.flows.contains(flow));
+    let (taken, others): (Vec<_>, Vec<_>) = flows.partition(is_taken);
+    let avoids = |flows: &[&FlowIndex], node| {
+        flows
+            .iter()
+            .any(|it| can_approve(definition, Point::In(definition.flow(**it).target), Some(node)))
+    };
+    let all = (0u32..).map(ElementIndex).zip(&definition.elements);
+    let mut nodes = all
+        .filter(|it| matches!(it.1.kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_)));
+    nodes.any(|(node, _)| !avoids(&taken, node) && avoids(&others, node))
 }
 
 /// True for a variable that holds a decision or the end of a call, or is computed from one.

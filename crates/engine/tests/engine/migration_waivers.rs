@@ -117,4 +117,6 @@ fn a_guard_is_named_if_the_new_version_lacks_what_has_left_it_out() {
         format!("start s -> a\n{}", rest.replace("+guarded", "+autoSkip==amount~<~1000 +guarded"));
     let gated = format!("start s -> x\nxor x -> a [= amount > 1000], b default\n{rest}");
     assert_eq!(waived(&skipped, start, &gated), told);
+    let labelled = flagged("t").replace("[= big]", "[= amount > 1000]");
+    assert_eq!(waived(&labelled, start, &gated), [""; 0]);
 }

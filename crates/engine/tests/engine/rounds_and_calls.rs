@@ -20,19 +20,17 @@ fn a_line_for_another_end_has_not_read_the_rejection_of_a_call() {
     let urgent =
         "start s -> a\nuser a assignee=ann -> x\nxor x -> urgent [= amount > 1000], e default
         end e outcome=e\nend urgent outcome=urgent";
-    let approved =
-        "start s -> a\nuser a assignee=ann -> x\nxor x -> e [= amount > 1000], approved default
-        end e outcome=e\nend approved outcome=approved";
-    for (called, line, wanted) in [
-        (urgent, "calledOutcome = \"urgent\"", "rejected c"),
-        (urgent, "calledOutcome = \"refused\"", "rejected c"),
-        (urgent, "calledOutcomeClass = \"rejected\"", "b"),
-        (urgent, "calledOutcome = \"a\"", "b"),
-        (approved, "calledOutcome = \"approved\"", "pay"),
+
+    for (line, wanted) in [
+        ("calledOutcome = \"urgent\"", "rejected c"),
+        ("calledOutcome = \"refused\"", "rejected c"),
+        ("calledOutcomeClass = \"rejected\"", "b"),
+        ("calledOutcome = \"a\"", "b"),
+        ("calledOutcome != \"e\"", "b"),
     ] {
         let caller =
             format!("start s -> c\nCALL\nflow c -> x\nxor x -> b [= {line}], pay default\n{BUY}");
-        let mut family = Family::start(&caller, called);
+        let mut family = Family::start(&caller, urgent);
         family.child("complete a user=ann decision=reject");
         assert_eq!(family.state(), wanted, "{line}");
     }
@@ -267,4 +265,65 @@ fn a_gateway_to_a_terminate_end_has_left_out_those_whom_it_broke_off() {
         family.caller(&format!("complete z user=zed; complete b user=bob $amount={amount}"));
         assert_eq!(family.state(), wanted);
     }
+}
+
+fn mapped_call(kind: &str, source: &str, target: &str) -> String {
+    let called = "<zeebe:calledElement processId='child'/><zeebe:ioMapping>";
+    format!(
+        "<callActivity id='c'>{}</callActivity>",
+        mapping(kind, source, target).replace("<zeebe:ioMapping>", called)
+    )
+}
+
+#[test]
+fn an_approved_value_that_stays_with_the_mappings_of_a_call_stops_the_caller() {
+    let total = "start s -> a\nuser a who=cfo +guarded=total -> e\nend e";
+    for (call, called, name) in [
+        (mapped_call("input", "amount", "amount"), CFO, "amount"),
+        (mapped_call("input", "amount", "total"), total, "total"),
+        (mapped_call("output", "calledOutcome", "result"), CFO, "amount"),
+    ] {
+        for (amount, wanted) in [(100, "pay"), (50, "in the process that c called")] {
+            let mut family =
+                Family::start(&format!("start s -> c\n{call}\nflow c -> pay\n{PAY}"), called);
+            family.members[0].may_stop = true;
+            family.child(&format!("complete a user=cfo ${name}={amount}"));
+            says(&family.state(), wanted);
+        }
+    }
+}
+
+#[test]
+fn a_result_that_the_called_process_never_reads_holds_no_change_up() {
+    let called = "start s -> b\nuser b assignee=bob -> a\nuser a who=cfo +guarded=* -> pay\njob pay -> e\nend e";
+    let call = mapped_call("input", "amount * 2", "label");
+    let mut family =
+        Family::start(&format!("start s -> c\n{call}\nflow c -> e\nend e outcome=e"), called);
+    family.child("complete b user=bob $amount=90; complete a user=cfo; complete-job pay");
+    assert_eq!(family.state(), "completed e");
+}
+
+#[test]
+fn a_time_that_a_script_has_made_is_computed_again() {
+    let script = computes("t", "sla", "if amount > 1000 then \"P30D\" else \"PT1H\"");
+    let process = format!(
+        "start s -> t\n{script}\nflow t -> a\nuser a who=cfo +guarded=amount deadline==sla/pass -> b\n{BUY}"
+    );
+    let mut family = Family::start(&process, IDLE);
+    family.caller("complete a user=cfo; complete b user=bob $amount=90000; wait 3600000");
+    assert_eq!(family.state(), "a");
+}
+
+#[test]
+fn a_notice_that_a_refusing_call_sets_off_does_not_wait_for_it() {
+    let caller = format!(
+        "start s -> c\nCALL\nflow c -> pay\n{PAY}\nsub p event {{
+            start ps escalation=X keep -> mail\njob mail -> pe\nend pe\n}}"
+    );
+    let called =
+        "start s -> a\nuser a assignee=ann -> x\nxor x -> up [= decision = \"reject\"], e default
+        throw up escalation=X -> z\nuser z -> no\nend no outcome=no rejected\nend e outcome=e";
+    let mut family = Family::start(&caller, called);
+    family.child("complete a user=ann decision=reject");
+    assert!(!family.caller("complete-job mail").starts_with('!'));
 }

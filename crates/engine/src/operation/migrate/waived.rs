@@ -110,7 +110,10 @@ impl Versions<'_> {
                     was_skipped && task.rules().auto_skip.is_none()
                 }
                 Some(_) => false,
-                None => visit.decision.is_some() || model::results(source).next().is_some(),
+                None => {
+                    visit.decision.is_some()
+                        || model::results(source).any(|it| self.old.used_names().contains(it))
+                }
             }
         };
         let lost = visits.iter().map(|it| it.1).filter(is_lost).map(|it| it.element).collect();
