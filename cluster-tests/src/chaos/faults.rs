@@ -12,6 +12,7 @@ use rand::Rng as _;
 use rand::seq::IndexedRandom as _;
 use rustix::process::Signal;
 
+use super::bits;
 use super::disk::Tracer;
 use super::machine::{Need, shell};
 use super::network;
@@ -77,6 +78,10 @@ pub const FAULTS: &[Fault] = faults![
     "folder-wiped-old-leader" => |rig, nodes| wipe_witness(rig, [nodes[1], nodes[2], nodes[0]]),
     "folder-swapped" => |rig, nodes| swap_folders(rig, nodes[0], nodes[1]),
     "folder-old" => |rig, nodes| put_old_folder_back(rig, nodes[0]),
+    "bit-state" => |rig, nodes| bits::turn(rig, &nodes[..1], bits::STATE),
+    "bit-state-two" => |rig, nodes| bits::turn(rig, &nodes[..2], bits::STATE),
+    "bit-state-and-kill" => |rig, nodes| bits::turn_and_kill(rig, nodes[0]),
+    "bit-log" => |rig, nodes| bits::turn(rig, &nodes[..1], bits::LOG),
     "members-replace-dead" => |rig, nodes| replace_dead(rig, nodes),
     "members-replace-and-kill" => |rig, nodes| replace_and_kill(rig, nodes),
     "members-add-remove-and-cut" => |rig, nodes| add_and_remove(rig, nodes),

@@ -9,6 +9,7 @@ mod proxy;
 mod network;
 mod disk;
 mod rig;
+mod bits;
 mod faults;
 mod round;
 mod run;

@@ -23,12 +23,15 @@ fn nothing_is_lost_doubled_or_stuck_under_each_fault() {
         lack.skip();
     }
     take_turn(Load::Alone);
-    let deck = Deck::new(&[(String::new(), 1)], seed(), FAULTS.len().div_ceil(CLUSTERS));
+    // A turned bit may be met only much later, in the middle of another fault. The tests of damage aim theirs.
+    let faults = Vec::from_iter(FAULTS.iter().filter(|it| !it.name.starts_with("bit-")));
+    let weights = [("bit-".to_owned(), 0), (String::new(), 1)];
+    let deck = Deck::new(&weights, seed(), faults.len().div_ceil(CLUSTERS));
     let tally = run(CLUSTERS).all(deck.take(CLUSTERS), |_| true).unwrap();
     println!("{tally:?}");
     assert_eq!(tally.violations, [""; 0]);
     assert_eq!(tally.too_rare(), [""; 0], "too few of these were acknowledged");
-    for fault in FAULTS {
+    for fault in faults {
         let counts = if fault.is_possible() { &tally.faults } else { &tally.skipped };
         assert!(counts.contains_key(fault.name), "{} is not counted", fault.name);
     }
