@@ -25,6 +25,7 @@ mod room;
 mod rows;
 mod sameness;
 mod snapshot;
+mod sound_copy;
 mod state;
 mod store;
 mod tables;
@@ -54,9 +55,9 @@ pub use peer_memory::Held;
 pub use proposer::{NotCommitted, Proposer};
 pub use room::FolderBytes;
 pub use snapshot::{
-    CHUNK_BYTES_MAX, SnapshotBuilder, SnapshotChunk, SnapshotChunks, SnapshotData,
-    SnapshotReceiver, SoundCopy,
+    CHUNK_BYTES_MAX, SnapshotBuilder, SnapshotChunk, SnapshotChunks, SnapshotData, SnapshotReceiver,
 };
+pub use sound_copy::SoundCopy;
 pub use state::{Mark, StateMachine, StateReader};
 pub use store::{Figures, Store};
 pub use tables::business_key::BusinessKeyRow;

@@ -13,6 +13,7 @@ pub mod peer;
 pub mod codec;
 pub mod members;
 pub mod node_reports;
+pub mod healing;
 pub mod level;
 pub mod retention;
 pub mod outside;

@@ -15,9 +15,10 @@ use raft_store::{NodeId, Store};
 use rustix::time::{ClockId, clock_gettime};
 
 use cluster::disk::Disk;
+use cluster::healing::Healing;
 use cluster::node_reports::Accounts;
 use cluster::peer::Links;
-use cluster::raft::{Group, Groups, Healing};
+use cluster::raft::{Group, Groups};
 use cluster::spans;
 
 pub(crate) struct Vitals {

@@ -33,9 +33,9 @@ use crate::data_folder::RESTORING;
 use api::access::{Door, Keeper};
 use cluster::config::{Addresses, Config};
 use cluster::exit_error::Coded;
+use cluster::healing::{HealingAttempts, heal};
 use cluster::members::Members;
 use cluster::peer::{self};
-use cluster::raft::{self, HealingAttempts};
 
 use cluster::router::{Router, follow_roster};
 
@@ -225,7 +225,7 @@ impl ServerHandle {
     /// Heals damaged files for as long as it is awaited. When it returns, the node must be stopped and
     /// started again.
     pub async fn healed(&self) {
-        raft::heal(&Vec::from_iter(self.tenants.iter().map(|it| it.healing.clone()))).await;
+        heal(&Vec::from_iter(self.tenants.iter().map(|it| it.healing.clone()))).await;
     }
 
     /// Carries out a request, as if a client had sent it to this node.

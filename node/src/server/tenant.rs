@@ -22,12 +22,11 @@ use api::{Api, Local, access::ldap, agreement, inbound};
 use cluster::config::Config;
 use cluster::disk::Disk;
 use cluster::exit_error::Coded;
+use cluster::healing::{Healing, HealingAttempts};
 use cluster::members::Members;
 use cluster::outside::NodeOutside;
 use cluster::peer::{Greeter, Guests, Hello, Kind, Links, PROTOCOL, PeerService, Serve};
-use cluster::raft::{
-    self, Founding, Group, Groups, Healing, HealingAttempts, Memory, Voter, open_groups,
-};
+use cluster::raft::{self, Founding, Group, Groups, Memory, Voter, open_groups};
 
 use crate::actor_ports;
 use api::orders;

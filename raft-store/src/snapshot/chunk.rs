@@ -49,7 +49,7 @@ pub(crate) struct Totals {
 
 impl Totals {
     /// The next chunk, with these rows. Without any it is the last one.
-    pub(super) fn next_chunk(&mut self, data: Vec<u8>, rows: u64) -> SnapshotChunk {
+    pub(crate) fn next_chunk(&mut self, data: Vec<u8>, rows: u64) -> SnapshotChunk {
         if data.is_empty() {
             return SnapshotChunk::new(self.chunks, true, codec::encode(self));
         }
@@ -59,7 +59,7 @@ impl Totals {
     }
 
     /// Checks that a chunk is the next one of a partition, and counts it. Returns its rows.
-    pub(super) fn take<'a>(
+    pub(crate) fn take<'a>(
         &mut self,
         partition: Partition,
         chunk: &'a SnapshotChunk,

@@ -8,7 +8,6 @@
 
 mod build;
 mod chunk;
-mod copy;
 mod file;
 pub(crate) mod install;
 
@@ -26,7 +25,6 @@ pub(crate) use self::build::{build, renew};
 pub(crate) use self::chunk::Totals;
 pub use self::chunk::{CHUNK_BYTES_MAX, SnapshotChunk, SnapshotChunks};
 pub(crate) use self::chunk::{add_row, split_rows};
-pub use self::copy::SoundCopy;
 pub use self::file::SnapshotReceiver;
 use crate::error::OpenError;
 use crate::options::Options;
@@ -44,7 +42,7 @@ const PART_END: &str = ".part";
 
 /// Where a snapshot's rows are.
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Place {
+pub(crate) enum Place {
     /// A checkpoint of the whole state database.
     Checkpoint(PathBuf),
     /// A file of chunks.
@@ -77,7 +75,7 @@ pub struct SnapshotData {
 }
 
 impl SnapshotData {
-    fn new(partition: Partition, place: Place) -> Self {
+    pub(crate) fn new(partition: Partition, place: Place) -> Self {
         Self { partition, stored: Arc::new(Stored { place, kept: AtomicBool::new(false) }) }
     }
 

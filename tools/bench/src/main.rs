@@ -132,7 +132,7 @@ enum What {
     Idle,
     /// Memory of an import of 100,000 people, and the refusal of a longer list.
     Import,
-        /// An absence, a task for a group and a deployment, in a company and in one of ten times its size.
+    /// An absence, a task for a group and a deployment, in a company and in one of ten times its size.
     Growth,
     /// Time until a fresh node serves.
     Ready,
@@ -199,7 +199,7 @@ fn measure(what: What, options: &Options) -> Result<(), String> {
             What::Removal => removal::measure(options).await,
             What::Idle => idle::measure(options).await,
             What::Import => import::measure(options).await,
-                        What::Growth => growth::measure(options).await,
+            What::Growth => growth::measure(options).await,
             What::Ready => ready::measure(options).await,
             What::Rejoin => rejoin::measure(options).await,
         }

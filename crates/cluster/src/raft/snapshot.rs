@@ -177,7 +177,7 @@ fn push(mut receiver: SnapshotReceiver, part: Part) -> std::io::Result<SnapshotR
 }
 
 /// Runs work with files outside the tasks of the node.
-pub(super) async fn on_disk<T: Send + 'static>(
+pub(crate) async fn on_disk<T: Send + 'static>(
     work: impl FnOnce() -> std::io::Result<T> + Send + 'static,
 ) -> std::io::Result<T> {
     tokio::task::spawn_blocking(work).await.map_err(std::io::Error::other)?

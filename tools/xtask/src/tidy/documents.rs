@@ -29,8 +29,18 @@ const CODE_LIST: &str = "node/src/reference/codes.toml";
 
 /// Texts in those files that only look like codes: environment variables, names of arguments and
 /// protocols, and what the audit says of a success.
-const NOT_CODES: [&str; 9] =
-    ["ASKED", "POST", "CARGO_PKG_VERSION", "OUT_DIR", "NO_COLOR", "FILE", "JSON", "HTTP", "AGREED"];
+const NOT_CODES: [&str; 10] = [
+    "ASKED",
+    "POST",
+    "CARGO_PKG_VERSION",
+    "OUT_DIR",
+    "NO_COLOR",
+    "FILE",
+    "JSON",
+    "HTTP",
+    "AGREED",
+    "MANIFEST",
+];
 
 /// Files and folders that documents name but that do not exist. The specification is left out,
 /// because it names files of other projects.

@@ -24,7 +24,7 @@ fn a_repeat_names_its_attempt_in_a_header_and_can_have_the_same_body() {
         case.reaches("n3");
         let calls = case.told();
         assert_eq!(words(&calls, "attempt cluster_generation"), in_body);
-                assert!(calls[0].headers["traceparent"].ends_with("-00"), "nothing is recorded");
+        assert!(calls[0].headers["traceparent"].ends_with("-00"), "nothing is recorded");
         assert_eq!(calls[0].body == calls[1].body, endpoint == "strict");
         assert!(calls.iter().all(|it| it.headers["quorate-cluster-generation"] == "1"));
     }

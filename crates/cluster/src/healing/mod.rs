@@ -26,10 +26,9 @@ use tokio::time::{Instant, sleep};
 
 pub use self::attempts::HealingAttempts;
 use self::fetch::{Giving, RowsAsk};
-use super::group::Groups;
-use super::voter::Voter;
 use crate::config::Config;
 use crate::peer::{Call, Kind, Link, Links};
+use crate::raft::{Groups, Voter, on_disk};
 
 /// Pause between two looks at the damage, and at the other nodes.
 const PAUSE: Duration = Duration::from_millis(200);
@@ -166,7 +165,7 @@ impl Healing {
         while let Some(check) = next {
             let store = self.store.clone();
             // The store notes what it finds.
-            next = super::snapshot::on_disk(move || store.check_more(check)).await.ok().flatten();
+            next = on_disk(move || store.check_more(check)).await.ok().flatten();
         }
     }
 

@@ -9,11 +9,13 @@ use std::path::{Path, PathBuf};
 use engine::Partition;
 use rocksdb::{DB, ReadOptions, WriteBatch, WriteOptions};
 
-use super::chunk::{CHUNK_BYTES_MAX, SnapshotChunk, Totals, add_row};
-use super::{Place, SnapshotData, open_checkpoint, remove, sync_folder};
 use crate::error::ReadError;
 use crate::healing::{COPYING, SOUND};
 use crate::keys::{self, RowKey, table};
+use crate::snapshot::{
+    CHUNK_BYTES_MAX, Place, SnapshotChunk, SnapshotData, Totals, add_row, open_checkpoint, remove,
+    sync_folder,
+};
 use crate::store::Store;
 use crate::tables::meta;
 use crate::types::LogId;

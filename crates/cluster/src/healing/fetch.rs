@@ -17,8 +17,7 @@ use uuid::Uuid;
 
 use super::{HealAsk, Healing, PAUSE, Waits, ask};
 use crate::disk::Disk;
-use crate::raft::Group;
-use crate::raft::snapshot::on_disk;
+use crate::raft::{Group, on_disk};
 
 /// Longest wait for one piece, and for the question for the next one.
 const PIECE_TIMEOUT: Duration = Duration::from_secs(30);
