@@ -136,9 +136,7 @@ impl OpenError {
         match error.kind() {
             rocksdb::ErrorKind::Corruption => damaged(text),
             // The file that names the manifest has no checksum.
-            _ if text.contains("No such file") && text.to_lowercase().contains("/manifest-") => {
-                damaged(text)
-            }
+            _ if text.contains("No such file") && text.contains("MANIFEST") => damaged(text),
             _ => Self::Io(io::Error::other(text)),
         }
     }
