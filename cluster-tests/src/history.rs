@@ -155,6 +155,9 @@ pub struct Line {
     /// Code and message of an error, or the fault that the test caused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub err: Option<String>,
+    /// A restore has lost what happened between this time and that of the line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lost_since: Option<u64>,
 }
 
 /// Writes lines. Any thread may use it.
@@ -192,6 +195,13 @@ impl Recorder {
     /// Records a fault that the test caused.
     pub fn fault(&self, what: String) {
         self.add(Line { err: Some(what), ..line("nemesis", Kind::Info) });
+    }
+
+    /// Records that a restore has lost all that happened since this time. No client may be at work.
+    pub(crate) fn loss(&self, since: jiff::Timestamp) {
+        let ago = jiff::Timestamp::now().duration_since(since).unsigned_abs();
+        let lost_since = u64::try_from(self.since.elapsed().saturating_sub(ago).as_nanos()).ok();
+        self.add(Line { lost_since, ..line("nemesis", Kind::Info) });
     }
 
     /// Number of the next line.
@@ -234,7 +244,18 @@ impl Recorder {
 
 fn line(process: &str, kind: Kind) -> Line {
     let proc = process.to_owned();
-    Line { n: 0, t: 0, proc, node: None, kind, op: None, of: None, res: None, err: None }
+    Line {
+        n: 0,
+        t: 0,
+        proc,
+        node: None,
+        kind,
+        op: None,
+        of: None,
+        res: None,
+        err: None,
+        lost_since: None,
+    }
 }
 
 /// `fail` only if the server said that it refused.

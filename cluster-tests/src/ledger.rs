@@ -90,6 +90,7 @@ mod tests {
                 headers: [("idempotency-key".into(), key.into())].into(),
                 body: String::new(),
                 data,
+                at_ms: 0,
             }
         };
         violations(&calls.split(' ').map(call).collect::<Vec<_>>(), |_| true).len()

@@ -30,6 +30,8 @@ pub struct Call {
     pub body: String,
     /// The data of the event.
     pub data: Value,
+    /// When it arrived.
+    pub at_ms: i64,
 }
 
 impl Call {
@@ -179,7 +181,8 @@ impl Desk {
             .map(|(name, value)| (name.to_string(), value.to_str().unwrap_or_default().to_owned()));
         let (target, headers) =
             (format!("{} {}", request.method(), request.uri()), headers.collect());
-        let call = Call { target, headers, body: String::new(), data: Value::Null };
+        let at_ms = jiff::Timestamp::now().as_millisecond();
+        let call = Call { target, headers, body: String::new(), data: Value::Null, at_ms };
         if request.uri().path() == HANDLE {
             let service = tower::service_fn(move |event: tonic::Request<Event>| {
                 self.clone().over_grpc(call.clone(), event.into_inner())

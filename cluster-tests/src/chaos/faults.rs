@@ -1,7 +1,7 @@
 //! The list of faults. Each one strikes, lasts a while and is lifted. It may leave nodes down: the
 //! round starts them again.
 //!
-//! Each fault begins on a healthy cluster, and does nothing that may lose acknowledged commands.
+//! Each fault begins on a healthy cluster, and only those of `site.rs` may lose acknowledged commands.
 
 use std::time::Duration;
 
@@ -18,6 +18,7 @@ use super::machine::{Need, shell};
 use super::network;
 use super::proxy::Direction;
 use super::rig::{Rig, STORAGE_FAILED, Step};
+use super::site;
 use crate::skip::Lack;
 
 /// Exit code of a node that can't use its data folder.
@@ -82,6 +83,8 @@ pub const FAULTS: &[Fault] = faults![
     "bit-state-two" => |rig, nodes| bits::turn(rig, &nodes[..2], bits::STATE),
     "bit-state-and-kill" => |rig, nodes| bits::turn_and_kill(rig, nodes[0]),
     "bit-log" => |rig, nodes| bits::turn(rig, &nodes[..1], bits::LOG),
+    "site-lost" => |rig, _nodes| site::lose(rig),
+    "site-rewound" => |rig, _nodes| site::rewind(rig),
     "members-replace-dead" => |rig, nodes| replace_dead(rig, nodes),
     "members-replace-and-kill" => |rig, nodes| replace_and_kill(rig, nodes),
     "members-add-remove-and-cut" => |rig, nodes| add_and_remove(rig, nodes),

@@ -10,6 +10,7 @@ mod network;
 mod disk;
 mod rig;
 mod bits;
+mod site;
 mod faults;
 mod round;
 mod run;

@@ -16,7 +16,7 @@ use tokio::time::Instant;
 const PIECE_BYTES_MAX: usize = 16 * 1024;
 /// Most pieces that wait in one direction of a connection.
 const PIECES_MAX: usize = 1_024;
-/// In a greeting, this byte stands between the id of the cluster and the number of the node.
+/// In a greeting, this byte stands between the name of the cluster and the number of the node.
 const NODE_TAG: u8 = 0x10;
 
 /// The sender and the receiver.
@@ -34,15 +34,14 @@ struct Troubles {
 /// The proxies of a cluster. They end with the runtime.
 pub(super) struct Proxies {
     host: Ipv4Addr,
-    /// What stands before the number of the node in a greeting.
+    /// How the name of the cluster begins, in every generation.
     mark: Vec<u8>,
     troubles: watch::Sender<Troubles>,
 }
 
 impl Proxies {
     pub(super) fn new(host: Ipv4Addr, cluster: &str) -> Self {
-        let mark = [cluster.as_bytes(), &[NODE_TAG]].concat();
-        Self { host, mark, troubles: watch::Sender::default() }
+        Self { host, mark: cluster.into(), troubles: watch::Sender::default() }
     }
 
     /// Opens the proxy of a node whose peer port is `target`. Returns the address for its peers.
@@ -98,8 +97,10 @@ async fn connection(
     let mut greeting = Vec::new();
     let from = loop {
         caller.read_buf(&mut greeting).await.ok().filter(|bytes| *bytes > 0)?;
-        if let Some(found) = greeting.windows(mark.len() + 1).find(|it| it.starts_with(&mark)) {
-            break u64::from(found[mark.len()]);
+        if let Some(name) = greeting.windows(mark.len()).position(|it| it == mark)
+            && let Some(found) = greeting[name..].windows(2).find(|it| it[0] == NODE_TAG)
+        {
+            break u64::from(found[1]);
         }
     };
     let resets = |it: &Troubles| [from, to].map(|node| it.resets.get(&node).copied());

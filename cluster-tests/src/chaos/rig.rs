@@ -16,6 +16,7 @@ use super::machine::Need;
 use super::network::{self, Namespace};
 use super::proxy::Proxies;
 use super::round::{DEFINITION, Plan};
+use super::site;
 use crate::binary::server_binary;
 use crate::checker::{Violation, violation};
 use crate::third_party::ThirdParty;
@@ -57,6 +58,13 @@ pub(super) struct Rig {
     pub(super) random: StdRng,
     /// The node that may end with [`STORAGE_FAILED`], because a fault has hit its disk.
     pub(super) excused: Option<u64>,
+    /// Where the backups go, if a fault needs them.
+    pub(super) place: tempfile::TempDir,
+    pub(super) generation: u64,
+    /// The nodes with which this generation began.
+    pub(super) founders: Vec<u64>,
+    /// Set by a restore: all that has happened since this time is lost.
+    pub(super) lost_since: Option<jiff::Timestamp>,
     id: String,
     plan: Plan,
 }
@@ -74,6 +82,10 @@ impl Rig {
             network::make_hub();
             (hub, settings.host) = (network::HUB, network::host);
         }
+        let place = tempfile::tempdir().expect("a folder can be made");
+        if plan.faults.iter().any(|it| it.starts_with("site-")) {
+            settings = site::with_backups(settings, place.path());
+        }
         let erp = ThirdParty::start_at(hub);
         let settings = settings.endpoint("endpoints.erp", &erp.url());
         let cluster =
@@ -81,8 +93,21 @@ impl Rig {
         let shop = Shop::new(DEFINITION, &cluster, CLIENT_PAUSE);
         let id = format!("chaos-{}", uuid::Uuid::now_v7());
         let (proxies, random) = (Proxies::new(hub, &id), StdRng::seed_from_u64(plan.seed));
-        let (seats, plan) = (BTreeMap::new(), plan.clone());
-        let mut rig = Self { seats, cluster, proxies, erp, shop, random, excused: None, id, plan };
+        let mut rig = Self {
+            seats: BTreeMap::new(),
+            founders: cluster.ids().collect(),
+            cluster,
+            proxies,
+            erp,
+            shop,
+            random,
+            excused: None,
+            place,
+            generation: 1,
+            lost_since: None,
+            id,
+            plan: plan.clone(),
+        };
         for node in rig.cluster.ids() {
             rig.seat(node).await;
         }
@@ -116,12 +141,17 @@ impl Rig {
 
     /// Starts a node with this data folder.
     pub(super) fn start_in(&self, node: u64, data: &Path) {
+        self.cluster.spawn_as(node, self.command(node, data, &["server", "--insecure"]));
+    }
+
+    /// The program with these words, and with the settings and the seat of a node.
+    pub(super) fn command(&self, node: u64, data: &Path, words: &[&str]) -> Command {
         let (seat, program) = (&self.seats[&node], self.program());
         let in_namespace = seat.namespace.as_ref().map(|it| it.command(&program));
         let mut command = in_namespace.unwrap_or_else(|| Command::new(program));
-        command.args(["server", "--insecure", "--config"]).arg(self.cluster.config(node));
+        command.args(words).arg("--config").arg(self.cluster.config(node));
         // A node that was added must never found a cluster.
-        let is_listed = |id: u64| id != node || node <= self.plan.nodes as u64;
+        let is_listed = |id: u64| id != node || self.founders.contains(&node);
         let peers = self
             .seats
             .iter()
@@ -130,13 +160,14 @@ impl Rig {
         command
             .env("QUORATE_NODE__DATA", data)
             .env("QUORATE_CLUSTER__ID", &self.id)
+            .env("QUORATE_CLUSTER__GENERATION", self.generation.to_string())
             .env("QUORATE_CLUSTER__PEERS", peers.collect::<Vec<_>>().join(","))
             .env("QUORATE_LISTEN__CLIENT", self.cluster.endpoint(node))
             .env("QUORATE_LISTEN__PEER", self.cluster.peer_address(node))
             .env("QUORATE_LISTEN__ADMIN", self.cluster.admin(node).trim_start_matches("http://"))
             .envs(self.plan.bug.iter().map(|bug| (planted::VARIABLE, bug)));
         seat.clock.give_to(&mut command);
-        self.cluster.spawn_as(node, command);
+        command
     }
 
     fn program(&self) -> PathBuf {

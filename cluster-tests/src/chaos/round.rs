@@ -1,6 +1,7 @@
 //! One round: a new cluster, clients, some faults, and the checks.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -142,7 +143,15 @@ pub async fn round(plan: &Plan) -> Tally {
     let rig = Rig::new(plan).await;
     rig.erp.on(DEFINITION, fail_sometimes);
     let (tally, began) = (Tally { rounds: 1, ..Tally::default() }, jiff::Timestamp::now());
-    let mut round = Round { rig, clients: JoinSet::new(), seed: plan.seed, model, began, tally };
+    let mut round = Round {
+        rig,
+        clients: JoinSet::new(),
+        seed: plan.seed,
+        model,
+        began,
+        losses: Vec::new(),
+        tally,
+    };
     let mut found = Vec::from_iter(round.strike(plan, file).await.err());
     round.stop_clients().await;
     round.tally.count(&round.rig.shop.recorder.lines());
@@ -182,6 +191,8 @@ struct Round {
     seed: u64,
     model: bpmn::Definition,
     began: jiff::Timestamp,
+    /// The times that restores have lost.
+    losses: Vec<Range<jiff::Timestamp>>,
     tally: Tally,
 }
 
@@ -201,8 +212,13 @@ impl Round {
             self.rig.shop.recorder.fault(format!("{name} is lifted"));
             *self.tally.faults.entry(name.clone()).or_default() += 1;
             let lifted = Instant::now();
-            if nodes.iter().any(|node| !self.rig.seats.contains_key(node)) {
+            let lost_since = self.rig.lost_since.take();
+            if lost_since.is_some() || nodes.iter().any(|node| !self.rig.seats.contains_key(node)) {
                 self.stop_clients().await;
+                if let Some(since) = lost_since {
+                    self.rig.shop.recorder.loss(since);
+                    self.losses.push(since..jiff::Timestamp::now());
+                }
                 self.start_clients().await;
             }
             self.rig.heal().await?;
@@ -292,7 +308,9 @@ impl Round {
         found.extend(checker::check(&history, &held, &self.model, is_finished));
         found.extend(checker::check_times(replica, self.began..jiff::Timestamp::now()));
         if is_finished {
-            found.extend(checker::check_handlers(&self.rig.erp.calls(DEFINITION), replica));
+            let (calls, replica) =
+                checker::without_losses(self.rig.erp.calls(DEFINITION), replica, &self.losses);
+            found.extend(checker::check_handlers(&calls, &replica));
         }
         let text = serde_json::to_string(&held).expect("it is plain data");
         std::fs::write(self.rig.cluster.folder().join("replicas.json"), text).expect("it has room");

@@ -8,6 +8,7 @@ mod times;
 mod traces;
 mod replay;
 mod handlers;
+mod losses;
 mod replicas;
 
 #[cfg(test)]
@@ -16,6 +17,7 @@ mod tests;
 use bpmn::Definition;
 
 pub use self::handlers::check as check_handlers;
+pub use self::losses::without_losses;
 pub use self::times::check as check_times;
 use crate::history::{Kind, Line, Op, Res};
 use crate::replicas::Replica;
@@ -58,8 +60,9 @@ pub fn check(
     finished: bool,
 ) -> Vec<Violation> {
     // A repeat gets an old answer, so it stays out of the checks of the order.
-    let (repeats, done): (Vec<_>, Vec<_>) =
-        operations_of(history).into_iter().partition(|it| matches!(it.op, Op::Repeat { .. }));
+    let (repeats, done): (Vec<_>, Vec<_>) = losses::kept(operations_of(history), history)
+        .into_iter()
+        .partition(|it| matches!(it.op, Op::Repeat { .. }));
     let mut violations = replicas::equal(replicas);
     let Some(replica) = replicas.first() else { return violations };
     let instances = &replica.instances;

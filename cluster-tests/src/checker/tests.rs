@@ -102,6 +102,7 @@ fn good() -> Run {
             of: None,
             res: None,
             err: None,
+            lost_since: None,
         };
         let res = Res {
             instance: Some(INSTANCE),
@@ -274,6 +275,37 @@ fn a_repeat_must_get_the_first_reply() {
     assert_eq!(rules(&run, true), ["first-reply"]);
     run.history[13].kind = Kind::Info;
     assert_eq!(rules(&run, true), [""; 0]);
+}
+
+#[test]
+fn a_restore_loses_what_came_behind_its_cut_and_nothing_else() {
+    const SECOND: u64 = 1_000_000_000;
+    let restored = |cut: u64, has_last_decision: bool| {
+        let mut run = good();
+        run.history.iter_mut().for_each(|line| line.t *= SECOND);
+        let (n, last) = (run.history.len() as u64, run.history[run.history.len() - 1].clone());
+        let lost_since = Some(cut * SECOND + SECOND / 2);
+        run.history.push(Line {
+            n,
+            t: n * SECOND,
+            kind: Kind::Info,
+            of: None,
+            res: None,
+            lost_since,
+            ..last
+        });
+        if !has_last_decision {
+            everywhere(&mut run, |view| {
+                view.facts.retain(|it| it.operator.as_deref() != Some("bob"))
+            });
+        }
+        let found = rules(&run, false);
+        ["acknowledged-kept", "no-phantom"].map(|rule| found.contains(&rule))
+    };
+    // The last decision is sent at 10 and acknowledged at 11.
+    assert_eq!([restored(9, false), restored(9, true)], [[false, false], [false, true]]);
+    assert_eq!([restored(10, false), restored(10, true)], [[false, false]; 2]);
+    assert_eq!([restored(11, false), restored(11, true)], [[true, false], [false, false]]);
 }
 
 #[test]

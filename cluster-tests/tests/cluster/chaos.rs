@@ -24,8 +24,10 @@ fn nothing_is_lost_doubled_or_stuck_under_each_fault() {
     }
     take_turn(Load::Alone);
     // A turned bit may be met only much later, in the middle of another fault. The tests of damage aim theirs.
-    let faults = Vec::from_iter(FAULTS.iter().filter(|it| !it.name.starts_with("bit-")));
-    let weights = [("bit-".to_owned(), 0), (String::new(), 1)];
+    // Restores have a round of their own.
+    let weights = [("bit-", 0), ("site-", 0), ("", 1)].map(|(family, it)| (family.to_owned(), it));
+    let faults =
+        Vec::from_iter(Deck::new(&weights, 0, 0).cards().iter().map(|it| Fault::named(it)));
     let deck = Deck::new(&weights, seed(), faults.len().div_ceil(CLUSTERS));
     let tally = run(CLUSTERS).all(deck.take(CLUSTERS), |_| true).unwrap();
     println!("{tally:?}");
@@ -35,6 +37,15 @@ fn nothing_is_lost_doubled_or_stuck_under_each_fault() {
         let counts = if fault.is_possible() { &tally.faults } else { &tally.skipped };
         assert!(counts.contains_key(fault.name), "{} is not counted", fault.name);
     }
+}
+
+#[test]
+fn a_restore_under_load_keeps_all_before_its_cut_and_nothing_behind_it() {
+    take_turn(Load::Alone);
+    let faults = ["site-rewound", "site-lost"].map(str::to_owned).into();
+    let tally = run(1).one(Plan { seed: seed(), nodes: 3, faults, bug: None }).unwrap();
+    assert_eq!(tally.violations, [""; 0]);
+    assert_eq!(tally.struck("site-"), 2);
 }
 
 #[test]
