@@ -5,7 +5,7 @@
 //! gaps before its entries count as applied, so no applied row is ever skipped.
 
 use std::collections::BTreeMap;
-use std::ops::Bound::{Included, Unbounded};
+use std::ops::Bound::{Excluded, Included, Unbounded};
 use std::sync::{Mutex, MutexGuard};
 
 use rocksdb::DB;
@@ -26,11 +26,19 @@ pub(crate) struct Gaps(Mutex<Ranges>);
 
 /// True for a key of a table whose gaps are remembered.
 pub(super) fn is_queue(key: &[u8]) -> bool {
-    use table::{DISPATCH_CALLING, DUE, FINISHED, MAIL_DEADLINE, MAIL_OPEN, PARCEL, SIGNAL};
+    use table::{
+        DIRECTORY_CHANGE, DISPATCH_CALLING, DUE, FINISHED, MAIL_DEADLINE, MAIL_OPEN, PARCEL, SIGNAL,
+    };
     matches!(
         key[2],
         DUE | PARCEL | FINISHED | MAIL_DEADLINE | MAIL_OPEN | SIGNAL | DISPATCH_CALLING
-    )
+    ) || key[2] == DIRECTORY_CHANGE
+        || is_unordered(key)
+}
+
+/// True for a queue whose new rows stand anywhere among its tombstones, and not behind them.
+fn is_unordered(key: &[u8]) -> bool {
+    key[2] == table::UNDISTRIBUTED
 }
 
 impl Gaps {
@@ -41,20 +49,28 @@ impl Gaps {
         if gaps.len() >= GAPS_MAX {
             gaps.clear();
         }
-        let (begin, known) = match around(&mut gaps, from) {
+        let (begin, mut end) = match around(&mut gaps, from) {
             Some((begin, end)) => (begin.clone(), end.clone()),
             None => (from.to_vec(), from.to_vec()),
         };
         let table_end = keys::after_prefix(&from[..PREFIX_BYTES]);
-        if known == table_end {
-            return Ok(known);
+        if end == table_end {
+            return Ok(end);
         }
-        let mut options = rocksdb::ReadOptions::default();
-        options.set_iterate_upper_bound(table_end.clone());
-        let mut rows = db.raw_iterator_opt(options);
-        rows.seek(known);
-        rows.status()?;
-        let end = rows.key().map_or(table_end, <[u8]>::to_vec);
+        while end < table_end {
+            let mut later = gaps.range::<[u8], _>((Included(&end[..]), Excluded(&table_end[..])));
+            let next = is_unordered(from).then(|| later.find(|(begin, end)| begin < end)).flatten();
+            let (stop, behind) = next.unwrap_or((&table_end, &table_end));
+            let mut options = rocksdb::ReadOptions::default();
+            options.set_iterate_upper_bound(stop.clone());
+            let mut rows = db.raw_iterator_opt(options);
+            rows.seek(&end);
+            rows.status()?;
+            end = rows.key().unwrap_or(behind).to_vec();
+            if rows.valid() {
+                break;
+            }
+        }
         gaps.extract_if(begin.clone()..end.clone(), |_, _| true).for_each(drop);
         if begin < end {
             gaps.insert(begin, end.clone());
@@ -65,8 +81,11 @@ impl Gaps {
     /// Ends each gap at the first row that a write has put into it.
     pub(crate) fn follow(&self, changes: &Changes) {
         for (key, _) in changes.iter().filter(|(key, value)| value.is_some() && is_queue(key)) {
-            if let Some((_, end)) = around(&mut self.lock(), key) {
-                end.clone_from(key);
+            let mut gaps = self.lock();
+            let Some((_, end)) = around(&mut gaps, key) else { continue };
+            let end = std::mem::replace(end, key.clone());
+            if is_unordered(key) {
+                gaps.insert([&key[..], &[0]].concat(), end);
             }
         }
     }
@@ -101,9 +120,13 @@ mod tests {
 
     #[test]
     fn no_row_is_skipped_and_changes_are_seen_before_they_are_written() {
+        [table::DUE, table::UNDISTRIBUTED].into_iter().for_each(compare_with_a_set);
+    }
+
+    fn compare_with_a_set(table: u8) {
         let folder = tempfile::tempdir().unwrap();
         let db = DB::open_default(folder.path()).unwrap();
-        let prefix = RowKey::new(Partition(0), table::DUE);
+        let prefix = RowKey::new(Partition(0), table);
         let (gaps, mut wanted) = (Gaps::default(), BTreeSet::new());
         let mut random = StdRng::seed_from_u64(seeds::seed(1));
         for _ in 0..3_000 {

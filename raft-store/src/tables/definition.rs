@@ -3,11 +3,11 @@
 
 use engine::{DefinitionRow, Deploy, Digest, Partition};
 
-use super::{all, get};
+use super::get;
 use crate::codec;
 use crate::error::{ReadError, Result};
 use crate::keys::{RowKey, table};
-use crate::rows::Rows;
+use crate::rows::{Rows, Then};
 use crate::state::apply::DEPLOYING_PARTITION;
 
 fn version_key(partition: Partition, table: u8, key: &str, version: u32) -> RowKey {
@@ -147,5 +147,15 @@ pub(crate) fn delete_undistributed(
 /// Versions that other partitions may not have yet. This is the whole list, because somebody who
 /// waits for one of them must not miss it.
 pub(crate) fn undistributed(db: &Rows<'_>, partition: Partition) -> Result<Vec<(String, u32)>> {
-    all(db, &RowKey::new(partition, table::UNDISTRIBUTED))
+    let prefix = RowKey::new(partition, table::UNDISTRIBUTED);
+    let (mut found, mut from) = (Vec::new(), Some(prefix.bytes().to_vec()));
+    // Only a new search skips the tombstones behind a row.
+    while let Some(start) = from.take() {
+        db.scan(&prefix, &start, |key, value| {
+            found.push(codec::decode(value)?);
+            from = Some([key, &[0]].concat());
+            Ok(Then::Stop)
+        })?;
+    }
+    Ok(found)
 }

@@ -1,7 +1,5 @@
 //! Measures small jobs beside a directory and a list of definitions, and beside ten times as much.
 
-use std::ops::Range;
-
 use quorate_client::{Client, api as v1};
 
 use crate::approval::{connections, deploy_model};
@@ -57,7 +55,8 @@ async fn costs(times: usize, options: &Options) -> Result<[f64; 3], String> {
     client.call(import).await.map_err(|error| error.to_string())?;
     deploy(client, GROUP_TASK).await?;
     for first in (0..definitions).step_by(SMALL.1) {
-        deploy(client, &empty_processes(first..first + SMALL.1)).await?;
+        let processes = (first..first + SMALL.1).map(|it| empty_process(2 * it));
+        deploy(client, &String::from_iter(processes)).await?;
     }
 
     let absence = async |it: usize| {
@@ -76,8 +75,9 @@ async fn costs(times: usize, options: &Options) -> Result<[f64; 3], String> {
             v1::StartInstanceRequest { definition_key: "five".into(), ..Default::default() };
         client.call(start).await.map(drop).map_err(|error| error.to_string())
     };
-    let deployment =
-        async |it| deploy(client, &empty_processes(definitions + it..definitions + it + 1)).await;
+    // The new keys stand among the old ones.
+    let new = |it: usize| 2 * it * (definitions / DEPLOYMENTS) + 1;
+    let deployment = async |it| deploy(client, &empty_process(new(it))).await;
     Ok([
         cost(&servers, JOBS, absence).await?,
         cost(&servers, JOBS, task).await?,
@@ -99,11 +99,8 @@ async fn cost(
     Ok(servers.cpu_ms_since(cpu) / count as f64)
 }
 
-fn empty_processes(numbers: Range<usize>) -> String {
-    let process = |it| {
-        format!(r#"<process id="d{it}" isExecutable="true"><startEvent id="s{it}"/></process>"#)
-    };
-    numbers.map(process).collect()
+fn empty_process(it: usize) -> String {
+    format!(r#"<process id="d{it}" isExecutable="true"><startEvent id="s{it}"/></process>"#)
 }
 
 async fn deploy(client: &Client, processes: &str) -> Result<(), String> {
