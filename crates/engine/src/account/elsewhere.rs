@@ -56,7 +56,7 @@ impl Others {
 pub(super) fn reminded(ctx: &Ctx<'_>, branch: LocalId) -> Vec<ElementIndex> {
     let is_timer = |it: &Visit| {
         matches!(&ctx.element(it.element).kind, ElementKind::BoundaryEvent { catch, .. }
-            if catch.triggers.iter().all(|it| matches!(it, Trigger::Timer(_))))
+            if super::times::are_timers(&catch.triggers))
     };
     let around = ctx.state().branches_around(branch).map(|it| ctx.state().branch(it));
     let hosts = around.filter_map(|it| {
@@ -101,7 +101,7 @@ fn is_of_timer(ctx: &Ctx<'_>, element: ElementIndex) -> bool {
     let around = std::iter::successors(ctx.element(element).parent, |it| ctx.element(*it).parent);
     around.filter_map(|it| ctx.model.start_of_event_sub_process(it)).any(|it| {
         matches!(&ctx.element(it).kind, ElementKind::StartEvent(start)
-            if !start.interrupting && start.triggers.iter().all(|it| matches!(it, Trigger::Timer(_))))
+            if !start.interrupting && super::times::are_timers(&start.triggers))
     })
 }
 

@@ -38,9 +38,10 @@ pub(super) fn is_stale(ctx: &Ctx<'_>, change: &Changed) -> bool {
         let counts = |name: &str| {
             (is_guarded || choices::is_guarded(ctx, name)) && calls::is_named_in(ctx, name)
         };
-        let has_old_result = now.iter().any(|(name, new)| {
+        // A result that can't be computed for the new value counts as different.
+        let has_old_result = then.iter().any(|(name, old)| {
             let own = ctx.state().variable(Instance::ROOT_BRANCH, name);
-            own != Some(new) && own.is_some() && own == then.get(name) && counts(name)
+            own == Some(old) && own != now.get(name) && counts(name)
         });
         calls_other_guards || has_other_runs || has_old_result
     };
@@ -59,14 +60,18 @@ fn other_value(
     (now != with(old)).then(|| now.map(|it| it.to_text()).unwrap_or_default())
 }
 
-/// All that a call can hand in, if some variables had these values.
+/// All that a call can hand in, if some variables had these values. If mappings fail, their targets are missing.
 fn given(caller: &Ctx<'_>, open: &Activity, call: &CallActivity, values: Variables) -> Variables {
     let mut all = caller.state().variables_seen(open.branch);
     all.extend(values);
     let locals = &caller.element(open.element).extras().inputs;
     for mappings in [locals, &call.own.inputs, &call.inputs] {
-        let made = io_mapping::evaluated_with(caller, open.branch, mappings, &all);
-        all.extend(made.unwrap_or_default());
+        match io_mapping::evaluated_with(caller, open.branch, mappings, &all) {
+            Ok(made) => all.extend(made),
+            Err(_) => all.retain(|name, _| {
+                mappings.iter().all(|it| it.target.first().is_none_or(|target| **name != **target))
+            }),
+        }
     }
     all
 }

@@ -45,7 +45,12 @@ pub(super) fn of<'a>(ctx: &Ctx<'a>, node: ElementIndex) -> Vec<&'a Expression> {
     let model = ctx.model;
     let timers = ctx.element(node).boundary.iter().filter(|event| {
         matches!(&ctx.element(**event).kind, ElementKind::BoundaryEvent { interrupting: true, catch, .. }
-            if catch.triggers.iter().all(|it| matches!(it, Trigger::Timer(_))))
+            if are_timers(&catch.triggers))
     });
     deadlines.chain(timers.flat_map(|it| model.trigger_of(*it))).collect()
+}
+
+/// True if only time sets an event off.
+pub(super) fn are_timers(triggers: &[Trigger]) -> bool {
+    triggers.iter().all(|it| matches!(it, Trigger::Timer(_)))
 }

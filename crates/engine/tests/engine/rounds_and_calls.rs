@@ -110,6 +110,17 @@ fn a_called_process_does_not_pay_with_what_its_caller_made_of_the_old_value() {
 }
 
 #[test]
+fn a_mapping_that_fails_for_the_new_value_does_not_leave_its_old_result() {
+    let called = "start s -> b\nuser b assignee=bob -> x\nxor x -> a [= big], pay default
+        user a who=cfo +guarded=amount -> pay\njob pay -> e\nend e";
+    let mapped = mapping("input", "assert(false, amount &lt;= 1000)", "big")
+        .replace("<zeebe:ioMapping>", "<zeebe:calledElement processId='child'/><zeebe:ioMapping>");
+    let call = format!("<callActivity id='c'>{mapped}</callActivity>");
+    let mut family = Family::start(&format!("start s -> c\n{call}\nflow c -> e\nend e"), called);
+    says(&family.child("complete b user=bob $amount=90000"), "! FIELD_NOT_ALLOWED");
+}
+
+#[test]
 fn what_an_event_of_a_sub_process_starts_waits_for_the_account_inside() {
     let process = format!(
         "start s -> p\nsub p -> e2 {{
