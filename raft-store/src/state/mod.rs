@@ -316,9 +316,10 @@ pub(crate) fn db_options(options: &Options) -> DbOptions {
     table.set_pin_top_level_index_and_filter(true);
     table.set_pin_l0_filter_and_index_blocks_in_cache(true);
     db.set_block_based_table_factory(&table);
+    // With shortened keys in the index, a search behind a large row would unpack that row, and no cache holds it.
+    let mut more = "block_based_table_factory={index_shortening=kNoShortening}".to_owned();
     if options.is_stepped() {
-        let crashing = db.get_options_from_string("avoid_flush_during_shutdown=true");
-        return crashing.expect("RocksDB has this option");
+        more.push_str(";avoid_flush_during_shutdown=true");
     }
-    db
+    db.get_options_from_string(more).expect("RocksDB has these options")
 }

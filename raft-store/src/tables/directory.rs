@@ -96,11 +96,14 @@ pub(crate) fn delete_undistributed(
     partition: Partition,
     revision: u64,
 ) -> Result<()> {
-    for found in undistributed(db, partition)? {
-        if found <= revision {
-            db.delete(RowKey::new(partition, table::DIRECTORY_CHANGE).number(found));
-        }
+    let key = |revision| RowKey::new(partition, table::DIRECTORY_CHANGE).number(revision);
+    // The revisions follow each other. A scan would read the older ones that are removed, and may be large.
+    let last = revision.min(self::revision(db, partition)?);
+    let mut first = last + 1;
+    while first > 1 && db.get(key(first - 1))?.is_some() {
+        first -= 1;
     }
+    (first..=last).for_each(|it| db.delete(key(it)));
     Ok(())
 }
 
