@@ -318,6 +318,14 @@ async fn a_folder_of_another_cluster_with_the_same_name_is_refused() {
 
     cluster.put_back(3, &own);
     let file = cluster.data(3).join("members");
+    let sound = std::fs::read_to_string(&file).unwrap();
+    std::fs::write(&file, sound.replace(r#""removed": []"#, r#""removed": [1]"#)).unwrap();
+    cluster.spawn(3);
+    cluster.wait_ready();
+    assert!(cluster.printed(3).contains("members_mended"));
+    cluster.kill(3);
+    assert_eq!(std::fs::read_to_string(&file).unwrap(), sound);
+    std::fs::write(file.with_extension("copy"), "{").unwrap();
     for damage in [|it| std::fs::write(it, "{"), |it| std::fs::remove_file(it)] {
         damage(&file).unwrap();
         cluster.spawn(3);
@@ -342,9 +350,16 @@ async fn a_node_moves_before_or_after_the_command_although_the_files_have_its_ol
     };
     assert_eq!(order(9, "a:1".into()).await.unwrap_err().code, "MEMBER_NOT_FOUND");
     assert_eq!(order(1, cluster.peer_address(2)).await.unwrap_err().code, "OPERATION_NOT_POSSIBLE");
+    for node in [1, 3] {
+        let refusal = order(node, cluster.endpoint(node)).await.unwrap_err();
+        assert!(refusal.message.contains("is not the listen.peer"), "{refusal}");
+    }
     let status = order(1, cluster.peer_address(4)).await.unwrap();
     assert_eq!(status.nodes[0].peer_addr, cluster.peer_address(4));
     assert!(status.nodes[0].reachable, "it has not moved yet, and its connections stay");
+    // As if the new address were wrong.
+    restart_at(1, 1);
+    cluster.wait_ready();
     restart_at(1, 4);
     cluster.wait_ready();
     restart_at(2, 5);

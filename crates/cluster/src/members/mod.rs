@@ -5,50 +5,30 @@
 //! keep it in a file. So a node that missed a change finds the members before it has caught up.
 //! Only a committed roster must ever get here.
 
+mod file;
 mod roster;
 mod tenants;
 
 pub use roster::{Change, Roster, refused, revision_of};
 
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io::{self, Write as _};
+
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use raft_store::{FatalHook, KEEP_FOLDER, Membership, NodeId};
-use serde::{Deserialize, Serialize};
+use raft_store::{FatalHook, Membership, NodeId};
 use tokio::sync::watch;
 use uuid::Uuid;
 
+use self::file::{Content, Outdated};
 use self::tenants::Tenants;
 use crate::config::Config;
 use crate::exit_error::Coded;
-
-/// The file in the data folder that has the roster. It is written before the first entry of a log.
-const FILE: &str = "members";
 
 /// The refusal of a node whose cluster has the same name, but another founding.
 pub const OF_ANOTHER_FOUNDING: &str = "PEER_OF_ANOTHER_CLUSTER: the two nodes are of two \
      clusters with one name, and a restored cluster is a new one; find out which \
      data folder is the wrong one, move it aside and keep it, and start its node with an empty one";
-
-/// What the file has beside the roster.
-#[derive(Clone, Default, Serialize, Deserialize)]
-struct Outdated {
-    /// The addresses that `cluster.peers` had for nodes when those were moved. They no longer count.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    outdated: BTreeMap<NodeId, String>,
-}
-
-/// The content of the file.
-#[derive(Serialize)]
-struct Written<'a> {
-    #[serde(flatten)]
-    roster: &'a Roster,
-    #[serde(flatten)]
-    outdated: &'a Outdated,
-}
 
 /// The newest roster that this node knows.
 pub struct Members {
@@ -71,14 +51,10 @@ impl Members {
     /// # Errors
     /// `MEMBERS_DAMAGED`.
     pub fn open(config: &Config, fatal: FatalHook) -> Result<Self, Coded> {
-        let (path, peers) = (config.node.data.join(FILE), &config.cluster.peers);
-        let parse = |it: Vec<u8>| Ok((serde_json::from_slice(&it)?, serde_json::from_slice(&it)?));
-        let read = match path.exists() {
-            true => std::fs::read(&path).and_then(parse),
-            false => Ok((Roster::configured(peers), Outdated::default())),
-        };
-        let (roster, outdated) =
-            read.map_err(|error| damaged(&path, &format!("can't be read: {error}")))?;
+        let (path, peers) = (config.node.data.join(file::NAME), &config.cluster.peers);
+        let configured =
+            || Content { roster: Roster::configured(peers), outdated: Outdated::new() };
+        let Content { roster, outdated } = file::read(&path)?.unwrap_or_else(configured);
         Ok(Self {
             node: config.node.id,
             configured: peers.iter().map(|it| (it.id, it.address.clone())).collect(),
@@ -94,7 +70,7 @@ impl Members {
     /// Refuses a folder that has a log, but does not say of which cluster.
     pub fn check_folder(&self, has_log: bool) -> Result<(), Coded> {
         match self.roster().founding {
-            None if has_log => Err(damaged(&self.path, "is missing")),
+            None if has_log => Err(file::damaged(&self.path, "is missing")),
             _ => Ok(()),
         }
     }
@@ -112,12 +88,17 @@ impl Members {
     pub fn addresses(&self) -> BTreeMap<NodeId, String> {
         let roster = self.roster();
         let stored = roster.members.iter().map(|(node, it)| (node, &it.address));
-        let Outdated { outdated } = self.outdated().clone();
+        let outdated = self.outdated().clone();
         let configured = self.configured.iter().filter(|it| outdated.get(it.0) != Some(it.1));
         let all = stored.chain(configured).filter(|(node, _)| !roster.removed.contains(node));
         let mut addresses = BTreeMap::new();
         addresses.extend(all.map(|(node, address)| (*node, address.clone())));
         addresses
+    }
+
+    /// The address that `cluster.peers` has for a node, if that is not the present one.
+    pub(crate) fn former_address(&self, node: NodeId, present: &str) -> Option<&String> {
+        self.configured.get(&node).filter(|it| *it != present)
     }
 
     /// True if `cluster.peers` names this node. Otherwise it only joins a cluster that exists.
@@ -223,11 +204,12 @@ impl Members {
         for (node, member) in next.members.iter().filter(|_| now.founding.is_some()) {
             let has_moved = now.members.get(node).is_some_and(|it| it.address != member.address);
             if let Some(configured) = self.configured.get(node).filter(|_| has_moved) {
-                self.outdated().outdated.insert(*node, configured.clone());
+                self.outdated().insert(*node, configured.clone());
             }
         }
+        let content = Content { roster: next.clone(), outdated: self.outdated().clone() };
         if next.founding.is_some()
-            && let Err(error) = self.write(&next)
+            && let Err(error) = file::write(&self.path, &content)
         {
             let why = format!("{} can't be written: {error}", self.path.display());
             return (self.fatal)(raft_store::Stop::Storage(why));
@@ -244,24 +226,8 @@ impl Members {
     fn outdated(&self) -> MutexGuard<'_, Outdated> {
         self.outdated.lock().unwrap_or_else(PoisonError::into_inner)
     }
-
-    /// Replaces the file, so that a crash leaves the old one or the new one.
-    fn write(&self, roster: &Roster) -> io::Result<()> {
-        let new = self.path.with_extension("new");
-        let mut file = File::create(&new)?;
-        let outdated = self.outdated().clone();
-        file.write_all(&serde_json::to_vec_pretty(&Written { roster, outdated: &outdated })?)?;
-        file.sync_all()?;
-        std::fs::rename(new, &self.path)?;
-        self.path.parent().map_or(Ok(()), |folder| File::open(folder)?.sync_all())
-    }
 }
 
 fn folder(founding: Uuid, generation: u64) -> String {
     format!("generation-{generation}-{:08x}/", founding.as_fields().0)
-}
-
-fn damaged(path: &std::path::Path, what: &str) -> Coded {
-    let message = format!("{} {what}. {KEEP_FOLDER}", path.display());
-    Coded::data("MEMBERS_DAMAGED", message)
 }

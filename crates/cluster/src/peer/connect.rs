@@ -74,7 +74,16 @@ impl Link {
 
     /// Runs one connection from its start to its end. True if it was established.
     async fn connection(&self, greeter: &Greeter) -> bool {
-        let (closing, greeting, mut answers) = match self.greet(greeter).await {
+        let mut address = self.address();
+        let mut greeted = self.greet(greeter).await;
+        // The node may not have moved yet, or the new address may be wrong.
+        if greeted.is_err()
+            && let Some(former) = greeter.members.former_address(self.node(), &address)
+            && let Ok(open) = Box::pin(Self::new(self.node(), former.clone()).greet(greeter)).await
+        {
+            (address, greeted) = (former.clone(), Ok(open));
+        }
+        let (closing, greeting, mut answers) = match greeted {
             Ok(open) => open,
             Err(reason) => {
                 if reason.starts_with("NODE_REMOVED") {
@@ -86,7 +95,7 @@ impl Link {
         let protocol = greeting.protocol;
         (greeter.greeted)(greeting);
         self.connected(closing.0.clone(), protocol);
-        tracing::info!(event = "peer_connected", peer = self.node(), address = self.address());
+        tracing::info!(event = "peer_connected", peer = self.node(), address);
         loop {
             match answers.next().await {
                 Some(Ok(message)) => {

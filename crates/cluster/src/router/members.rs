@@ -10,7 +10,8 @@ use actors::request::Failure;
 use engine::Partition;
 use futures::future::{join_all, try_join_all};
 use raft_store::{Harm, NodeId, Part, StoredMembership};
-use tokio::time::{Instant, sleep};
+use tokio::net::TcpStream;
+use tokio::time::{Instant, sleep, timeout};
 
 use super::Router;
 use super::follow_roster::copy_roster;
@@ -55,6 +56,9 @@ impl Router {
             let message = format!("node {old} would keep the old address; upgrade it first");
             return Err(refused("OPERATION_NOT_POSSIBLE", message));
         }
+        if matches!(self.links.members.roster().moved(node, address), Ok(Some(_))) {
+            Box::pin(self.check_address(node, address)).await?;
+        }
         let moved = &(node, address.to_owned());
         let attempt = |group, leader, left| {
             self.at(group, leader, left, (Kind::Move, moved), async move || {
@@ -73,6 +77,35 @@ impl Router {
             members.node
         );
         Err(refused("OPERATION_NOT_POSSIBLE", message))
+    }
+
+    /// A node may not have moved yet. But if something listens at its new address, that must be the node.
+    async fn check_address(&self, node: NodeId, address: &str) -> Result<(), Failure> {
+        let connected = timeout(NEW_NODE_TIMEOUT / 4, TcpStream::connect(address)).await;
+        let Ok(Ok(there)) = connected.map(|it| it.and_then(|it| it.peer_addr())) else {
+            return Ok(());
+        };
+        let greeted = if node == self.config.node.id {
+            let own = self.config.listen.peer.rsplit(':').next().and_then(|it| it.parse().ok());
+            (own == Some(there.port())).then_some(()).ok_or_else(|| {
+                "it has another port; ask another node if that is forwarded".to_owned()
+            })
+        } else {
+            let starting = || Failure::Unavailable { message: "this node is starting".into() };
+            Link::try_out(
+                node,
+                address,
+                &self.greeters.get().ok_or_else(starting)?[0],
+                NEW_NODE_TIMEOUT,
+            )
+            .await
+        };
+        greeted.map_err(|why| {
+            refused(
+                "OPERATION_NOT_POSSIBLE",
+                format!("what listens at {address} is not the listen.peer of node {node}: {why}"),
+            )
+        })
     }
 
     /// Moves a member if this node leads. Returns the roster that has the address.
