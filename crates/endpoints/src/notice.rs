@@ -35,11 +35,11 @@ const BODY: [&str; 2] = [
     "流程：{process}\n任务：{task}\n结束于：{end}\n发起人：{initiator}\n操作人：{by}\n说明：{note}\n{link}",
 ];
 const OUTCOMES: [(&str, [&str; 2]); 8] = [
-    ("completed", ["Completed", "已完成"]),
+    ("completed", ["Completed", "已通过"]),
     ("rejected", ["Rejected", "已拒绝"]),
     ("terminated", ["Terminated", "已终止"]),
-    ("withdrawn", ["Withdrawn", "已撤销"]),
-    ("revoked", ["Revoked", "已废止"]),
+    ("withdrawn", ["Withdrawn", "已撤回"]),
+    ("revoked", ["Revoked", "已撤销"]),
     ("voided", ["Voided", "已作废"]),
     ("timed_out", ["Timed out", "已超时"]),
     ("abandoned", ["Abandoned", "已放弃"]),
