@@ -380,7 +380,11 @@ impl Provider {
         let (status, body) = tokio::time::timeout(FETCH_TIMEOUT, answer)
             .await
             .unwrap_or_else(|late| Err(late.into()))
-            .map_err(|error| format!("{url}: {error:?}"))?;
+            .map_err(|error| {
+                let first: &dyn std::error::Error = &*error;
+                let causes = std::iter::successors(Some(first), |it| it.source());
+                causes.fold(url.to_string(), |text, cause| format!("{text}: {cause}"))
+            })?;
         let document = serde_json::from_slice::<Value>(&body).ok().filter(Value::is_object);
         let said = |names: [&str; 2]| {
             let text = names.iter().find_map(|name| document.as_ref()?[*name].as_str());

@@ -177,7 +177,7 @@ impl Outside for NodeOutside {
                 }
             }
             if let Err(failed) = &answer
-                && dispatch.progress.failures >= dispatch.retries()
+                && (failed.is_final || dispatch.progress.failures >= dispatch.retries())
             {
                 tracing::warn!(event = "dispatch_failed", dispatch = %key, receiver = dispatch.receiver.name(), error = failed.message);
             }
