@@ -231,9 +231,11 @@ impl Accounts {
         self.reached().filter(may_lead).collect()
     }
 
-    /// True while this node gives its leaderships away, because it is drained or damaged.
+    /// True while this node gives its leaderships away, because it is drained or damaged, or lacks a tenant.
     pub(crate) fn is_drained(&self) -> bool {
-        self.placement.is_drained() || self.groups[0].harm() > Harm::Sound
+        self.placement.is_drained()
+            || self.groups[0].harm() > Harm::Sound
+            || !self.links.members.missing_tenants().is_empty()
     }
 
     /// How badly the store of this tenant is damaged on a node, as far as this one knows.

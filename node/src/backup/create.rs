@@ -33,9 +33,7 @@ pub(crate) async fn create(
 ) -> Result<ExitCode, Coded> {
     let place = Place::of(address, &BackupConfig::default())?;
     if !place.is_free(&[BEGUN, MANIFEST]).await? {
-        let message = format!(
-            "{place} is not empty; name a new folder for each backup, or remove one that was not finished"
-        );
+        let message = format!("{place} is not empty; name a new folder for each backup");
         return Err(Coded::data("BACKUP_TARGET_NOT_EMPTY", message));
     }
     let taken = match node {

@@ -149,7 +149,7 @@ impl Manifest {
         }
         if let Some(Stopped { node, entries_left_out }) = self.stopped {
             text += &format!(
-                "\nwarning: it has only what the stopped node {node} knew to be committed, without {entries_left_out} later entries of its logs; if that node lagged, its partitions may not fit together"
+                "\nwarning: it has only the tenants of the stopped node {node}, and what that knew to be committed, without {entries_left_out} later entries of its logs; these may have been acknowledged, so keep all data folders; if that node lagged, its partitions may not fit together"
             );
         }
         for name in &self.lost_objects {

@@ -105,6 +105,11 @@ impl Place {
         }
     }
 
+    /// True if a folder lacks this file. That happens to one whose mount comes or goes, but not to a bucket.
+    pub(super) async fn has_lost(&self, name: &str) -> bool {
+        self.bucket.is_none() && matches!(fs::try_exists(self.folder().join(name)).await, Ok(false))
+    }
+
     /// The content of a file that must be there.
     pub(super) async fn need(&self, name: &str) -> Result<Bytes, Coded> {
         self.read(name).await?.ok_or_else(|| self.damaged(name, "is missing"))

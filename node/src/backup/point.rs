@@ -7,7 +7,7 @@ use std::str::FromStr;
 
 use bytes::Bytes;
 use endpoints::Bucket;
-use futures::{Stream, StreamExt, TryStreamExt, stream};
+use futures::{Stream, StreamExt, stream};
 use uuid::Uuid;
 
 use super::archive::{Archive, BACKUPS, Base, GENERATION, Kept, LOG, Label, Segment, time};
@@ -18,6 +18,8 @@ use cluster::exit_error::Coded;
 
 /// Segments that are read at a time. Most of them are small.
 const READS_MAX: usize = 16;
+/// The clock of this machine may lag so far behind that of the cluster.
+const CLOCKS_APART_MS: u64 = 60_000;
 
 /// The latest time that a restore may go to, in milliseconds since 1970.
 #[derive(Debug, Clone, Copy)]
@@ -248,6 +250,11 @@ impl Contents {
                 "warning: the log has a gap from {at} on, and the cluster still ran at {next}"
             ));
         }
+        if (jiff::Timestamp::now().as_millisecond().unsigned_abs() + CLOCKS_APART_MS..u64::MAX)
+            .contains(&until.0)
+        {
+            notes.push(format!("warning: --until is in the future; the log ends at {at}"));
+        }
         let log = log.to_vec();
         Ok(Point { archive: self.archive, manifest, log, notes })
     }
@@ -276,13 +283,30 @@ pub(super) fn segments<'a>(
 async fn follow(archive: &Archive, base: &mut Base, log: &[Label]) -> Result<(), Coded> {
     check_formats(base.manifest.store_format, base.manifest.level)?;
     let (mut all, mut reached_ms) = (pin!(segments(archive, log)), base.own.at_ms);
-    while let Some((label, segment, entries)) = all.try_next().await? {
+    // Moving a segment away would only make the gap larger.
+    let broken = |what: &str, reached_ms| {
+        let at = time(reached_ms);
+        let message = format!(
+            "{what}. The log is whole up to {at}: restore with --until {at}, or from a later backup. Keep all its files, and take a new backup if the cluster runs"
+        );
+        Coded::data("BACKUP_DAMAGED", message)
+    };
+    while let Some(next) = all.next().await {
+        let (label, segment, entries) = next.map_err(|it| match it.code {
+            "BACKUP_DAMAGED" => {
+                broken(it.message.split(';').next().unwrap_or_default(), reached_ms)
+            }
+            _ => it,
+        })?;
         let gap = || {
-            let what = format!(
-                "does not follow the log before it, which is whole up to {}",
-                time(reached_ms)
-            );
-            archive.0.damaged(&label.name(), &what)
+            broken(
+                &format!(
+                    "{}/{} is not preceded by the segment that it follows",
+                    archive.0,
+                    label.name()
+                ),
+                reached_ms,
+            )
         };
         for (slice, entries) in segment.slices.iter().zip(&entries) {
             let points = base.position.get_mut(&slice.tenant);

@@ -96,8 +96,9 @@ async fn lead(tenants: &Arc<[Source]>, figures: &BackupFigures) {
     }
 }
 
-/// Returns if the archive is not as this node has left it.
-async fn work(tenants: &Arc<[Source]>, figures: &BackupFigures) -> Result<(), Coded> {
+/// Returns if the archive is not as this node has left it, or if a tenant is founded.
+async fn work(all: &[Source], figures: &BackupFigures) -> Result<(), Coded> {
+    let tenants = Source::founded(all);
     let (server, config) = (&tenants[0].router, &figures.config);
     // A restored cluster, or an exercise, never touches the backups that it came from.
     let founding = server.links.members.roster().founding.unwrap_or_default().as_u128() as u32;
@@ -121,7 +122,7 @@ async fn work(tenants: &Arc<[Source]>, figures: &BackupFigures) -> Result<(), Co
     };
     tokio::select! {
         ended = Box::pin(shipping) => ended,
-        () = Box::pin(shift.take_backups()) => Ok(()),
+        () = Box::pin(shift.take_backups(all)) => Ok(()),
     }
 }
 
@@ -130,11 +131,14 @@ impl Shift {
         &self.figures.config
     }
 
-    async fn take_backups(&self) {
+    async fn take_backups(&self, all: &[Source]) {
         let (mut taker, mut checked) = (Taker::new(self), Instant::now());
         let (mut pause, mut said) = (RETRY_PAUSE_FIRST, None);
         loop {
             sleep(LOOK_PAUSE).await;
+            if Source::founded(all).len() != self.tenants.len() {
+                return;
+            }
             if checked.elapsed() > RECHECK_PAUSE {
                 let ids = self.archive.ids(BACKUPS).await;
                 let own = self.newest.borrow().as_ref().map(|it| it.id.clone());

@@ -152,6 +152,42 @@ fn random_work_of_another_tenant_changes_nothing() {
     assert!(!callers[0].good("WhoAmI", json!({})).to_string().contains("tenant"));
 }
 
+fn backup(site: &Site, node: u64, timeout: &str) -> std::process::Output {
+    Command::new(server_binary())
+        .args(["backup", "create", "--timeout", timeout])
+        .arg(site.file("saved"))
+        .envs([("QUORATE_ENDPOINT", site.url(node)), ("QUORATE_TOKEN", root_token(""))])
+        .env("QUORATE_AUTHORITY", site.file("authority.pem"))
+        .output()
+        .unwrap()
+}
+
+#[test]
+fn damaged_logs_of_two_tenants_on_two_nodes_heal() {
+    let site = Site::start(3, B);
+    let callers = ["", "b"].map(|it| site.at(1, &root_token(it)));
+    let start =
+        |caller: &Caller| caller.code("StartInstance", json!({"definition_key": "one"})) == "OK";
+    for caller in &callers {
+        wait_for("it serves", || caller.code("ListDefinitions", json!({})) == "OK");
+        caller
+            .deploy(&Draft::new("one").job("j", "pay", "").end("done").path("start -> j -> done"))
+            .unwrap();
+        (0..20).for_each(|_| wait_for("it starts", || start(caller)));
+    }
+    let damaged = [(2, "log"), (3, "tenants/b/log")];
+    for (node, folder) in damaged {
+        site.cluster.kill(node);
+        crate::years::damage::flip_at(&site.cluster.data(node).join(folder), "log", 50);
+    }
+    damaged.iter().for_each(|it| site.cluster.spawn(it.0));
+    for (node, _) in damaged {
+        site.wait_ready(node);
+        assert!(site.cluster.printed(node).contains("node_restarts"));
+    }
+    callers.iter().for_each(|it| wait_for("it starts again", || start(it)));
+}
+
 #[test]
 fn a_tenant_is_added_node_by_node_and_outlives_one() {
     let site = Site::start(3, "");
@@ -160,6 +196,13 @@ fn a_tenant_is_added_node_by_node_and_outlives_one() {
         site.configure(node, B);
         site.cluster.spawn(node);
         site.wait_ready(node);
+        if node == 2 {
+            let output = backup(&site, node, "20s");
+            assert!(
+                output.status.success(),
+                "a tenant without data holds no backup up: {output:?}"
+            );
+        }
     }
     let callers = ["", "b"].map(|it| site.at(2, &root_token(it)));
     for caller in &callers {
@@ -211,13 +254,9 @@ fn a_node_that_lacks_a_tenant_is_not_ready_and_does_not_count_for_it() {
     wait_for("it serves", || third.code("ListDefinitions", json!({})) == "OK");
     assert!(site.admin(3, "/health/ready", "-").contains("lacks a tenant"));
     assert!(site.admin(3, "/metrics", &root_token("")).contains("quorate_tenants_missing 1"));
-    let backup = Command::new(server_binary())
-        .args(["backup", "create", "--timeout", "1s"])
-        .arg(site.file("saved"))
-        .envs([("QUORATE_ENDPOINT", site.url(3)), ("QUORATE_TOKEN", root_token(""))])
-        .env("QUORATE_AUTHORITY", site.file("authority.pem"))
-        .output()
-        .unwrap();
+    let is_drained = || operator.good("GetStatus", json!({}))["nodes"][2]["drained"] == true;
+    wait_for("it gives its leaderships away", is_drained);
+    let backup = backup(&site, 3, "1s");
     assert!(String::from_utf8_lossy(&backup.stderr).contains("the tenant `b`"), "{backup:?}");
     for method in ["DrainNode", "RemoveNode"] {
         wait_for("it is refused for the tenant", || {

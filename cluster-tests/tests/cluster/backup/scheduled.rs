@@ -189,14 +189,41 @@ async fn a_place_in_disorder_gets_a_whole_backup(old: &Cluster, place: &Path, wi
 }
 
 #[tokio::test]
+async fn a_place_whose_mount_was_away_gets_all_that_it_has_missed() {
+    let (old, folder) = (prepare(1, 1), tempfile::tempdir().unwrap());
+    let [link, place, below] = ["link", "place", "below"].map(|it| folder.path().join(it));
+    let mut keys = Vec::new();
+    for target in [&place, &below, &place] {
+        std::fs::create_dir_all(target).unwrap();
+        mount(target, &link);
+        if keys.is_empty() {
+            schedule(&old, &link, "log_every_ms = 100");
+            deploy(&run(&old).await, &two_steps("steps")).await;
+        }
+        // One round may have begun before the mount changed.
+        passes_now(&old, "shipped").await;
+        keys.push(instance(&start(&old.client().await, "steps").await));
+        passes_now(&old, "shipped").await;
+    }
+    old.kill(1);
+    assert!(old.printed(1).contains("check that the place is mounted"));
+    let new = prepare(1, 2);
+    restore(&place, &new, 1, "").await.unwrap();
+    let restored = listed(&run(&new).await, "steps").await.0;
+    assert!(keys.iter().all(|it| restored.contains(it)), "{restored:?}");
+}
+
+/// The link is never missing, or the node would make a folder of its name.
+fn mount(target: impl AsRef<Path>, link: &Path) {
+    std::os::unix::fs::symlink(target, link.with_extension("new")).unwrap();
+    std::fs::rename(link.with_extension("new"), link).unwrap();
+}
+
+#[tokio::test]
 async fn the_log_outlasts_an_absent_place_and_a_gap_is_never_bridged() {
     let (old, folder) = (prepare(1, 1), tempfile::tempdir().unwrap());
     let [link, place] = ["link", "place"].map(|it| folder.path().join(it));
-    // The link is never missing, or the node would make a folder of its name.
-    let mount = |target: &str| {
-        std::os::unix::fs::symlink(target, link.with_extension("new")).unwrap();
-        std::fs::rename(link.with_extension("new"), &link).unwrap();
-    };
+    let mount = |target: &str| mount(target, &link);
     let configure = |is_on: bool| {
         schedule(&old, if is_on { &link } else { Path::new("") }, "log_every_ms = 100");
         let text = std::fs::read_to_string(old.config(1)).unwrap();

@@ -30,7 +30,7 @@ fn flip(folder: &Path) {
     flip_at(folder, "sst", 25);
 }
 
-fn flip_at(folder: &Path, extension: &str, percent: u64) {
+pub(crate) fn flip_at(folder: &Path, extension: &str, percent: u64) {
     let files = std::fs::read_dir(folder).unwrap().map(|it| it.unwrap().path());
     let tables = files.filter(|it| it.extension().is_some_and(|it| it == extension));
     let path = tables.max_by_key(|it| it.metadata().unwrap().len()).unwrap();

@@ -1,7 +1,7 @@
 //! What a cluster needs to run for years: replicas that stay the same, upgrades, and a bound on its growth.
 
 mod sameness;
-mod damage;
+pub(crate) mod damage;
 mod upgrade;
 mod frozen;
 mod growth;

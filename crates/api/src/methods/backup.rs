@@ -51,7 +51,7 @@ async fn open(
 ) -> Answered<impl Stream<Item = Answered<v1::BackupPart>>> {
     let check = |api: &Api| tenants(api).map(drop);
     let api = api.for_audited_stream(pass, Rule::of(proto::TAKE_BACKUP), check).await?;
-    let (local, tenants) = (api.local()?, tenants(&api)?);
+    let (local, tenants) = (api.local()?, Source::founded(&tenants(&api)?));
     let has_all = tenants[0].router.config.check_no_tenant_is_left_out();
     has_all.map_err(|why| ApiError::new("OPERATION_NOT_POSSIBLE", why))?;
     let seat = local.backups.take("", "backups", BACKUPS_MAX)?;

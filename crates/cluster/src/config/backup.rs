@@ -1,6 +1,6 @@
 //! `[backup]`: where the cluster keeps its backups and its log, and how often it writes them.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use endpoints::{Bucket, BucketCredentials};
 use serde::{Deserialize, Serialize};
@@ -59,7 +59,7 @@ impl Default for BackupConfig {
 impl BackupConfig {
     /// The key, if there is one.
     pub fn key(&self) -> Result<Option<String>, Coded> {
-        let key = access::secret::read("backup.key_file", &self.key_file);
+        let key = access::secret::read("backup.key_file or --key-file", &self.key_file);
         let key = key.map_err(|why| Coded::config(CODE, why))?;
         let message = format!(
             "the key of backups needs at least {KEY_BYTES_MIN} characters; make one with `openssl rand -base64 32`"
@@ -89,7 +89,12 @@ impl BackupConfig {
             _ => Err("backup.s3_credentials is key, environment or instance; only key takes backup.s3_key_id and backup.s3_secret_file".to_owned()),
         }
         };
-        Bucket::at(path, &own.s3_server, &own.s3_region, credentials).map(Some)
+        Bucket::at(path, &own.s3_server, &own.s3_region, credentials).map(Some).map_err(|why| {
+            match is_own || self.s3_credentials == "environment" {
+                true => why,
+                false => format!("{why}; the settings of [backup] hold only for {}", self.place),
+            }
+        })
     }
 }
 
@@ -105,6 +110,8 @@ pub(super) fn check(config: &Config) -> Result<(), Coded> {
     }
     let bucket = backup.bucket(&backup.place);
     bucket.map_err(|why| Coded::config(CODE, format!("backup.place: {why}")))?;
+    let is_folder = !backup.place.starts_with('~') && !Path::new(&backup.place).is_file();
+    need(is_folder, CODE, "backup.place is a file, or begins with ~; write the path of a folder")?;
     let [place, data] = [backup.place.as_ref(), config.node.data.as_path()]
         .map(|it| std::path::absolute(it).unwrap_or_else(|_| it.to_owned()));
     let message = "backup.place is inside node.data, and would be lost with it; name another one";

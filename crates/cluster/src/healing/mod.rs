@@ -62,6 +62,8 @@ enum HealAsk {
 struct Health {
     /// True if it votes, and knows of no damage in its log.
     votes: bool,
+    /// True if it has forgotten nothing. It may wait for another tenant before it votes.
+    has_log: bool,
     is_restarting: bool,
     harm: Harm,
 }
@@ -225,8 +227,13 @@ impl Healing {
 
     /// A majority with sound logs has every acknowledged entry, and one sound state has the rest.
     fn check_log_is_spare(&self, others: &BTreeMap<NodeId, Health>) -> Result<(), String> {
-        let stays = |it: &Health| it.votes && !it.is_restarting;
-        if self.is_majority(|node| others.get(&node).is_some_and(stays))
+        let (stays, roster) =
+            (|it: &Health| it.has_log && !it.is_restarting, self.links.members.roster());
+        // A new node waits for the word of this one before it takes any entry.
+        let is_new =
+            |node, it: &Health| roster.part_of(node) == Some(Part::Joins) && it.harm == Harm::Sound;
+        if self
+            .is_majority(|node| others.get(&node).is_some_and(|it| stays(it) || is_new(node, it)))
             && others.values().any(|it| stays(it) && it.harm == Harm::Sound)
         {
             return Ok(());
@@ -252,6 +259,7 @@ impl Healing {
     fn health(&self) -> Health {
         Health {
             votes: self.voter.votes() && !self.store.damage().is_in_log(),
+            has_log: self.voter.has_right() && !self.store.damage().is_in_log(),
             is_restarting: self.attempts.is_restarting.load(Ordering::SeqCst),
             harm: self.store.damage().harm(),
         }
@@ -274,7 +282,7 @@ impl Healing {
     async fn health_of_first_release(&self, link: &Link) -> Option<Health> {
         let votes =
             crate::node_reports::asks_whether_it_votes(link, self.links.members.node).await?;
-        Some(Health { votes, is_restarting: false, harm: Harm::Sound })
+        Some(Health { votes, has_log: votes, is_restarting: false, harm: Harm::Sound })
     }
 }
 

@@ -35,6 +35,7 @@ const CUT_TIMEOUT: Duration = Duration::from_secs(8);
 const AGREEMENT_PAUSE: Duration = Duration::from_millis(100);
 
 /// What a backup needs of one tenant on this node.
+#[derive(Clone)]
 pub struct Source {
     pub router: Arc<Router>,
     pub store: Arc<Store>,
@@ -214,6 +215,17 @@ async fn wait_applied(
         }
     }
     Ok(())
+}
+
+impl Source {
+    /// The server itself, which comes first, and the tenants that have anything to back up.
+    pub fn founded(all: &[Self]) -> Arc<[Self]> {
+        all[..1]
+            .iter()
+            .chain(all[1..].iter().filter(|it| it.router.is_founded()))
+            .cloned()
+            .collect()
+    }
 }
 
 impl View {

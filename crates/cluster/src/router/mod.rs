@@ -162,19 +162,20 @@ impl Router {
         self.config.cluster.partitions
     }
 
-    /// The other tenants for which an order of this one's operator holds. A new tenant has nothing to lose
-    /// until all nodes have it.
+    /// False for a new tenant, which has nothing to lose until all nodes have it.
+    fn is_founded(&self) -> bool {
+        self.groups.iter().any(|group| group.applied_index() > 0)
+            || self.links.members.others_have(&self.config.source.tenant)
+    }
+
+    /// The other tenants for which an order of this one's operator holds.
     fn founded_tenants(&self) -> Vec<Arc<Self>> {
-        let is_founded = |it: &Arc<Self>| {
-            it.groups.iter().any(|group| group.applied_index() > 0)
-                || self.links.members.others_have(&it.config.source.tenant)
-        };
         self.tenants
             .get()
             .into_iter()
             .flatten()
             .filter_map(Weak::upgrade)
-            .filter(is_founded)
+            .filter(|it| it.is_founded())
             .collect()
     }
 
