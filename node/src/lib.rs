@@ -6,6 +6,7 @@
 pub mod program;
 pub mod logging;
 pub mod dev;
+mod standalone;
 pub mod cert;
 pub mod server;
 mod console;

@@ -18,7 +18,8 @@ use crate::dev;
 use crate::handler_check::HandlerCheck;
 use crate::logging;
 use crate::server::{FatalHook, Listeners, Server, ServerHandle};
-use cluster::config::{Config, Source, dump, load};
+use crate::standalone::Standalone;
+use cluster::config::{Addresses, Config, Source, dump, load};
 use cluster::exit_error::{Coded, EXIT_FATAL};
 use cluster::spans;
 
@@ -34,6 +35,13 @@ struct Cli {
 enum Command {
     /// Run a node on this machine with the console and a small invented company; data is kept between runs
     Dev(Dev),
+    /// Run a single node for a company, with sign-in, and print a link for its first administrator
+    Standalone {
+        #[command(flatten)]
+        node: Standalone,
+        #[command(flatten)]
+        source: SourceArguments,
+    },
     /// Run a node of a cluster
     Server(StartArguments),
     /// Look at the configuration of a node without starting it
@@ -211,6 +219,9 @@ pub fn main() -> ExitCode {
             }
             Command::Backup(command) => return Box::pin(run_backup(command)).await,
             Command::Dev(arguments) => tokio::spawn(run_dev(arguments)).await,
+            Command::Standalone { node, source } => {
+                tokio::spawn(run_standalone(node, source)).await
+            }
             Command::Server(arguments) => tokio::spawn(run_server(arguments)).await,
             Command::Cert(command) => {
                 Ok(command.run().map(|said| logging::print(std::io::stdout(), said)))
@@ -319,6 +330,22 @@ async fn run_server(arguments: StartArguments) -> Result<(), Coded> {
     config.accepts_loss = arguments.accept_loss;
     let addresses = config.check(arguments.server.insecure)?;
     logging::to_stderr(&config.log)?;
+    serve(config, addresses, None).await
+}
+
+async fn run_standalone(node: Standalone, source: SourceArguments) -> Result<(), Coded> {
+    let config = node.prepare(read(source)?)?;
+    let addresses = config.check(false)?;
+    logging::to_file(&config.log, &config.node.data.join(dev::LOG_FILE))?;
+    serve(config, addresses, Some(node)).await
+}
+
+/// Runs a node until it is stopped. One that stands alone greets when it is ready.
+async fn serve(
+    config: Config,
+    addresses: Addresses,
+    alone: Option<Standalone>,
+) -> Result<(), Coded> {
     spans::begin(&config)?;
     let mut stop = StopSignal::new()?;
     let listeners = Listeners::bind(&addresses).await?;
@@ -346,10 +373,13 @@ async fn run_server(arguments: StartArguments) -> Result<(), Coded> {
     let serves = async {
         handle.ready().await;
         tell_systemd(&[NotifyState::Status("has joined its cluster")]);
+        if let Some(node) = alone {
+            logging::print(std::io::stdout(), node.greeting(&handle).await?);
+        }
         std::future::pending().await
     };
     let outcome = tokio::select! {
-        () = serves => Ok(()),
+        failed = serves => failed,
         () = stop.next() => Ok(()),
         removed = handle.removed() => removed,
         () = handle.healed() => {

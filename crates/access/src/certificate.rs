@@ -151,7 +151,14 @@ pub fn issue(folder: &Path, file: &str, to: Certified, days: u32) -> Made {
     write(files(folder, file), &params.signed_by(&key, &issuer)?.pem(), &key)
 }
 
-fn files(folder: &Path, name: &str) -> [PathBuf; 2] {
+/// The certificate of the authority in a folder.
+#[must_use]
+pub fn authority_file(folder: &Path) -> PathBuf {
+    let [certificate, _] = files(folder, AUTHORITY);
+    certificate
+}
+
+pub(crate) fn files(folder: &Path, name: &str) -> [PathBuf; 2] {
     ["pem", "key"].map(|end| folder.join(format!("{name}.{end}")))
 }
 

@@ -80,7 +80,13 @@ impl Rights {
     /// Every right, for every definition.
     #[must_use]
     pub fn all() -> Self {
-        Self(NAMES.iter().map(|it| (it.0, None)).collect())
+        Self::of(NAMES.map(|it| it.0))
+    }
+
+    /// These rights, for every definition.
+    #[must_use]
+    pub fn of(rights: impl IntoIterator<Item = Right>) -> Self {
+        Self(rights.into_iter().map(|it| (it, None)).collect())
     }
 
     /// Reads words such as `start` and `see:expense`.

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use argon2::password_hash::{PasswordHash, SaltString};
-use argon2::{Argon2, PasswordHasher, PasswordVerifier};
+use argon2::{Argon2, AssociatedData, Params, ParamsBuilder, PasswordHasher, PasswordVerifier};
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
 use ring::rand::{SecureRandom, SystemRandom};
@@ -14,6 +14,9 @@ pub type Fingerprint = [u8; 32];
 
 /// Passwords that are hashed at a time. Each takes 19 MiB.
 static HASHERS: Semaphore = Semaphore::const_new(2);
+
+/// The letters of a first password: none is easily taken for another.
+const LETTERS: &[u8; 32] = b"abcdefghijkmnpqrstuvwxyz23456789";
 
 /// The fingerprint of a secret, or of a file.
 #[must_use]
@@ -36,6 +39,12 @@ pub fn random() -> String {
     let mut bytes = [0; 32];
     SystemRandom::new().fill(&mut bytes).expect("the system has random numbers");
     BASE64_URL_SAFE_NO_PAD.encode(bytes)
+}
+
+/// The key with which the first administrator is made. It follows from the root token, and tells nothing about it.
+#[must_use]
+pub fn setup_key(root: &Fingerprint) -> String {
+    BASE64_URL_SAFE_NO_PAD.encode(fingerprint(format!("first administrator {}", hex(root))))
 }
 
 /// Encrypts a text so that only the holder of a random secret can read it. A secret must seal only one text.
@@ -80,28 +89,61 @@ async fn hashing<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -
     tokio::task::spawn_blocking(move || (work(), seat).0).await.expect("hashing does not panic")
 }
 
-/// The argon2id hash of a password, with its salt and costs.
-pub async fn hash_password(password: String) -> String {
-    hashing(move || {
-        let salt =
-            SaltString::encode_b64(&fingerprint(random())[..16]).expect("16 bytes are a salt");
-        Argon2::default()
-            .hash_password(password.as_bytes(), &salt)
-            .expect("the default costs are valid")
-            .to_string()
-    })
-    .await
+fn hashed(hasher: &Argon2<'_>, password: &str) -> String {
+    let salt = SaltString::encode_b64(&fingerprint(random())[..16]).expect("16 bytes are a salt");
+    hasher.hash_password(password.as_bytes(), &salt).expect("the costs are valid").to_string()
 }
 
-/// True if a password has this hash. It takes as long without a hash, so nobody learns who exists.
+/// The argon2id hash of a password, with its salt and costs.
+pub async fn hash_password(password: String) -> String {
+    hashing(move || hashed(&Argon2::default(), &password)).await
+}
+
+/// A first password and its hash, which has the time at which it ends as associated data. Nobody can guess its
+/// 80 random bits, so the hash has the lowest costs, and a whole company gets its passwords at once.
+#[must_use]
+pub fn first_password(until_ms: u64) -> (String, String) {
+    let letter = |byte: &u8| char::from(LETTERS[usize::from(*byte) % LETTERS.len()]);
+    let bits = fingerprint(random());
+    let words = bits[..16].chunks(4).map(|it| String::from_iter(it.iter().map(letter)));
+    let password = Vec::from_iter(words).join("-");
+    let until = AssociatedData::new(&until_ms.to_be_bytes()).expect("8 bytes fit");
+    let costs = ParamsBuilder::new().m_cost(Params::MIN_M_COST).t_cost(1).data(until).build();
+    let hash = hashed(&costs.expect("the lowest costs are valid").into(), &password);
+    (password, hash)
+}
+
+/// When the first password with this hash ends. None for a password that somebody has chosen.
+#[must_use]
+pub fn first_until_ms(hash: &str) -> Option<u64> {
+    let costs = Params::try_from(&PasswordHash::new(hash).ok()?).ok()?;
+    Some(u64::from_be_bytes(costs.data().try_into().ok()?))
+}
+
+/// True if a password has this hash. It takes as long without a hash, or with that of a first password, so
+/// nobody learns who exists.
 pub async fn is_password(password: String, hash: Option<String>) -> bool {
-    let Some(hash) = hash else {
-        hash_password(password).await;
-        return false;
-    };
+    if hash.as_deref().is_none_or(|it| first_until_ms(it).is_some()) {
+        hash_password(password.clone()).await;
+    }
+    let Some(hash) = hash else { return false };
     hashing(move || {
         PasswordHash::new(&hash)
             .is_ok_and(|hash| Argon2::default().verify_password(password.as_bytes(), &hash).is_ok())
     })
     .await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn only_the_hash_of_a_first_password_says_when_it_ends() {
+        let (password, hash) = first_password(77);
+        assert_eq!(first_until_ms(&hash), Some(77));
+        assert!(is_password(password.clone(), Some(hash.clone())).await);
+        assert!(!is_password(first_password(77).0, Some(hash)).await);
+        assert_eq!(first_until_ms(&hash_password(password).await), None);
+    }
 }

@@ -13,7 +13,7 @@ use rustls::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::certificate::{Certified, node_name};
+use crate::certificate::{Certified, authority_file, files, node_name};
 use crate::secret::{Fingerprint, fingerprint};
 
 /// A certificate, and those between it and its authority.
@@ -128,6 +128,16 @@ pub(crate) fn is_local(url: &url::Url) -> bool {
 }
 
 impl TlsConfig {
+    /// Takes the certificate `file` of a folder of `quorate cert`. False if the node has one already.
+    pub fn take_from(&mut self, folder: &Path, file: &str) -> bool {
+        if [&self.certificate, &self.key, &self.authority].into_iter().any(|it| is_set(it)) {
+            return false;
+        }
+        [self.certificate, self.key] = files(folder, file);
+        self.authority = authority_file(folder);
+        true
+    }
+
     fn files(&self) -> Fingerprint {
         let all = [
             &self.certificate,

@@ -7,6 +7,7 @@ mod staff;
 mod columns;
 mod cells;
 mod names;
+pub(crate) mod notice;
 pub(crate) mod plan;
 #[cfg(test)]
 mod tests;

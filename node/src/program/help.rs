@@ -16,7 +16,7 @@ const GROUPS: [(&str, &[&str]); 7] = [
         &["instance", "incident", "dispatch", "order", "directory", "handover"],
     ),
     ("security administrators", &["token", "role", "user", "audit", "person", "hold", "cert"]),
-    ("operators", &["server", "config", "cluster", "backup", "storage"]),
+    ("operators", &["standalone", "server", "config", "cluster", "backup", "storage"]),
     ("everybody", &["sign-in", "sign-out", "whoami", "reference", "completions"]),
 ];
 
@@ -40,7 +40,7 @@ pub(super) fn grouped(program: Command) -> Command {
          {{before-help}}{header}Options:{header:#}\n{{options}}{{after-help}}"
     );
     program.help_template(template).before_help(lists.join("\n").trim_end().to_owned()).after_help(
-        "`quorate COMMAND --help` explains a command. To try things out, run `quorate dev`.",
+        "`quorate COMMAND --help` explains a command. To try things out, run `quorate dev`; for a company, `quorate standalone`.",
     )
 }
 

@@ -42,6 +42,9 @@ use cluster::router::{Router, follow_roster};
 /// Pause between two looks at the files of `[tls]`.
 const RELOAD_PAUSE: Duration = Duration::from_secs(1);
 
+/// Pause before a read that has failed is tried again.
+const ASK_AGAIN_PAUSE: Duration = Duration::from_millis(200);
+
 /// Longest wait for connections to other nodes to end.
 const PEERS_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -210,6 +213,16 @@ impl ServerHandle {
     pub async fn ready(&self) {
         // The sender exists as long as this handle.
         let _ = self.tenants[0].readiness.serves().wait_for(|serves| *serves).await;
+    }
+
+    /// False while the first administrator can be made. It waits until the node can tell.
+    pub(crate) async fn is_set_up(&self) -> bool {
+        loop {
+            match self.tenants[0].api.is_set_up().await {
+                Some(is_set_up) => return is_set_up,
+                None => tokio::time::sleep(ASK_AGAIN_PAUSE).await,
+            }
+        }
     }
 
     /// Waits until the node learns that it was removed from its cluster. It must be stopped then.

@@ -21,7 +21,7 @@ use tonic::Status;
 use tower::ServiceExt;
 
 use super::keeper::{Keeper, MARK, Pass, Proof};
-use super::{audit, browser, lacks, not_valid, strangers, too_often, unauthenticated};
+use super::{audit, browser, lacks, newcomers, not_valid, strangers, too_often, unauthenticated};
 use crate::check;
 use crate::error::{Answered, ApiError};
 use crate::overload::Permits;
@@ -252,6 +252,7 @@ impl Door {
         };
         let (keeper, proof) = shown.ok_or_else(not_valid)?;
         let pass = keeper.admit(proof.into(), visitor.address).await?;
+        newcomers::check_path(&pass, request.uri.path())?;
         visitor.may_stay.store(true, Ordering::Relaxed);
         keeper
             .requests
@@ -264,6 +265,9 @@ impl Door {
         let fingerprint = secret::fingerprint(token);
         if let Some(keeper) = self.keeper(|it| it.root == Some(fingerprint)) {
             return Some((keeper, Proof::Root));
+        }
+        if let Some(keeper) = self.keeper(|it| it.setup == Some(fingerprint)) {
+            return Some((keeper, Proof::Setup));
         }
         let Some(rest) = token.strip_prefix(MARK) else {
             return Some((

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use access::secret::{self, Fingerprint};
-use access::{OidcFailed, Provider, Rate, Rights};
+use access::{OidcFailed, Provider, Rate, Right, Rights};
 use actors::ports::Clock;
 use actors::request::Failure;
 use engine::{ADMIN_GROUP, ADMIN_OF, folded_name, is_same_name};
@@ -51,6 +51,8 @@ pub(super) fn is_admin_group(group: &str) -> bool {
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(crate) enum Proof {
     Root,
+    /// The key in the link for the first administrator.
+    Setup,
     /// The id of a token, and the fingerprint of all of it.
     Token(String, Fingerprint),
     Provider(String),
@@ -66,7 +68,29 @@ pub(crate) struct Caller {
     pub(crate) user: String,
     pub(crate) groups: Vec<String>,
     pub(crate) rights: Rights,
+    /// Set if they have signed in with a password of this server.
+    pub(crate) password: Option<PasswordKind>,
     expires_ms: u64,
+}
+
+/// Who has made a password.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum PasswordKind {
+    Own,
+    /// An administrator has seen it, so it gives no rights and must be replaced.
+    First,
+}
+
+impl Caller {
+    fn root(rights: Rights) -> Self {
+        Self {
+            user: "root".into(),
+            groups: Vec::new(),
+            rights,
+            password: None,
+            expires_ms: u64::MAX,
+        }
+    }
 }
 
 /// Says that credentials were valid, and of which tenant. Only a keeper makes one, so a request can't name a tenant.
@@ -84,6 +108,10 @@ pub struct Keeper {
     /// It serves the node itself, so nothing is checked.
     pub(crate) api: Api,
     pub(super) root: Option<Fingerprint>,
+    /// The fingerprint of the key for the first administrator.
+    pub(super) setup: Option<Fingerprint>,
+    /// Whoever makes the first administrator holds it.
+    pub(crate) setting_up: tokio::sync::Mutex<()>,
     pub(super) provider: Option<Provider>,
     pub(super) clock: Arc<dyn Clock>,
     pub(super) requests: Rate,
@@ -121,6 +149,7 @@ impl Pass {
     pub(crate) fn credentials(&self) -> String {
         match &*self.proof {
             Proof::Root => "root token".to_owned(),
+            Proof::Setup => "setup link".to_owned(),
             Proof::Token(id, _) => format!("token {id}"),
             Proof::Provider(_) => "oidc".to_owned(),
             Proof::Certificate(_) => "certificate".to_owned(),
@@ -148,8 +177,11 @@ impl Keeper {
     pub fn new(config: Arc<Config>, api: Api, clock: Arc<dyn Clock>) -> Result<Arc<Self>, Coded> {
         let [refusals, guesses] =
             [REFUSALS_MAX, GUESSES_MAX].map(|it| Rate::new(it, Duration::from_secs(60)));
+        let root = config.root_token()?;
         Ok(Arc::new(Self {
-            root: config.root_token()?,
+            root,
+            setup: root.map(|it| secret::fingerprint(secret::setup_key(&it))),
+            setting_up: Default::default(),
             provider: config.provider()?,
             requests: Rate::new(config.limits.requests_per_s, Duration::from_secs(1)),
             config,
@@ -252,12 +284,9 @@ impl Keeper {
     async fn learn(&self, proof: &Arc<Proof>) -> Answered<Arc<Caller>> {
         let revision = self.known().revision;
         let caller = Arc::new(match &**proof {
-            Proof::Root => Caller {
-                user: "root".into(),
-                groups: Vec::new(),
-                rights: Rights::all(),
-                expires_ms: u64::MAX,
-            },
+            Proof::Root => Caller::root(Rights::all()),
+            Proof::Setup if rows::is_set_up(&self.api).await? => return Err(not_valid()),
+            Proof::Setup => Caller::root(Rights::of([Right::ManagePeople])),
             Proof::Token(id, secret) => {
                 let token = rows::get::<Token>(&self.api, id)
                     .await?
@@ -288,13 +317,14 @@ impl Keeper {
         &self,
         user: String,
         origin: Origin,
-        expires_ms: u64,
+        mut expires_ms: u64,
     ) -> Answered<Caller> {
         let name = check::id("user", user).map_err(|_| not_valid())?;
         let MeantPerson { id: user, groups: listed } = rows::person(&self.api, &name).await?;
         let (mut groups, mut rights) =
             (BTreeSet::from_iter(listed.ok_or_else(not_valid)?), Rights::default());
-        let roles = if let Origin::Made(_) = origin {
+        let mut password = None;
+        let mut roles = if let Origin::Made(_) = origin {
             Vec::new()
         } else {
             rows::all::<Role>(&self.api).await?
@@ -305,10 +335,15 @@ impl Keeper {
                 groups.extend(claimed.into_iter().filter_map(|it| check::id("group", it).ok()))
             }
             Origin::Password(hash) => {
-                rows::get::<Password>(&self.api, &name)
+                let kept = rows::get::<Password>(&self.api, &name)
                     .await?
                     .filter(|it| secret::fingerprint(&it.0) == hash)
                     .ok_or_else(not_valid)?;
+                password = Some(PasswordKind::Own);
+                if let Some(until_ms) = secret::first_until_ms(&kept.0) {
+                    (password, expires_ms) = (Some(PasswordKind::First), expires_ms.min(until_ms));
+                    roles.clear();
+                }
             }
         }
         for (_, role) in roles {
@@ -322,6 +357,7 @@ impl Keeper {
             user,
             groups: groups.into_iter().filter(|it| !is_admin_group(it)).collect(),
             rights,
+            password,
             expires_ms,
         })
     }

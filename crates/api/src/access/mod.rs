@@ -6,6 +6,7 @@
 
 mod door;
 mod keeper;
+mod newcomers;
 mod strangers;
 mod sites;
 mod call;
@@ -21,7 +22,7 @@ pub mod ldap;
 pub(super) use call::{Asked, Call, Rule, guarded};
 pub use door::{Door, Visitor};
 pub use keeper::Keeper;
-pub(super) use keeper::{Pass, Proof, settle};
+pub(super) use keeper::{Pass, PasswordKind, Proof, settle};
 pub(super) use kept::Listener;
 pub(super) use process_draft::Part;
 pub use sites::refuse_other_site;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use access::Rights;
 use access::secret::Fingerprint;
+use access::{Right, Rights};
 use actors::request::Ask;
 use engine::{AccessChange, DirectoryEdit, KeptChange, folded_name};
 use futures::{StreamExt, TryStreamExt};
@@ -79,6 +79,14 @@ pub(super) struct SignOutHint(pub(super) Vec<u8>);
 #[derive(Serialize, Deserialize)]
 pub(super) struct LockedByLdap(pub(super) u64);
 
+/// A text about the company, such as its name.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct CompanyText(pub(crate) String);
+
+impl Row for CompanyText {
+    const PREFIX: &str = "company/";
+}
+
 impl Row for Token {
     const PREFIX: &str = "token/";
     const ATTACHED: Option<&str> = Some(SignOutHint::PREFIX);
@@ -141,7 +149,7 @@ pub(crate) async fn all<R: Row>(api: &Api) -> Answered<Vec<(String, R)>> {
 }
 
 /// The rows of a kind that has too many for one page, as far as they fit.
-pub(super) async fn fitting<R: Row>(
+pub(crate) async fn fitting<R: Row>(
     api: &Api,
     fits: impl Fn(&R) -> bool,
 ) -> Answered<Vec<(String, R)>> {
@@ -154,8 +162,15 @@ pub(super) async fn fitting<R: Row>(
     Ok(rows)
 }
 
+/// True once there is a password, or a role that gives rights. No first administrator is made after that.
+pub(crate) async fn is_set_up(api: &Api) -> Answered<bool> {
+    let roles = all::<Role>(api).await?;
+    Ok(roles.iter().any(|it| it.1.rights.has(Right::ManagePeople, None))
+        || !page::<Password>(api, "", 1).await?.is_empty())
+}
+
 /// The person whom a name means. A leader of release 0.1.0 knows only exact names.
-pub(super) async fn person(api: &Api, name: &str) -> Answered<MeantPerson> {
+pub(crate) async fn person(api: &Api, name: &str) -> Answered<MeantPerson> {
     match api.find(GetMeantPerson { name: name.to_owned() }).await {
         Err(error) if error.refusal().code == "LEVEL_TOO_LOW" => {
             let groups = api.find(GetGroups { user: name.to_owned() }).await?;
@@ -180,7 +195,7 @@ pub(crate) async fn write<R: Row>(
 /// Whole names, each with its new bytes or with none.
 type Encoded = Vec<(String, Option<Vec<u8>>)>;
 
-pub(super) fn encoded<R: Row>(rows: Vec<(String, Option<R>)>) -> Encoded {
+pub(crate) fn encoded<R: Row>(rows: Vec<(String, Option<R>)>) -> Encoded {
     let mut all = Vec::new();
     for (name, row) in rows {
         all.extend(R::ATTACHED.filter(|_| row.is_none()).map(|it| (it.to_owned() + &name, None)));
@@ -190,7 +205,7 @@ pub(super) fn encoded<R: Row>(rows: Vec<(String, Option<R>)>) -> Encoded {
 }
 
 /// Like [`write()`], for rows of several kinds at once.
-pub(super) async fn write_encoded(api: &Api, rows: Encoded) -> Answered<v1::AccessChanged> {
+pub(crate) async fn write_encoded(api: &Api, rows: Encoded) -> Answered<v1::AccessChanged> {
     if let Some(large) = rows.iter().flat_map(|it| &it.1).find(|it| it.len() > ROW_BYTES_MAX) {
         return Err(ApiError::too_large("what is to be kept", large.len(), ROW_BYTES_MAX));
     }

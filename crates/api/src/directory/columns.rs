@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
+use super::notice::{self, Notice};
 use crate::input::shown;
 use crate::input::table::Row;
 
@@ -173,7 +174,7 @@ pub(super) struct Header {
     /// The columns that may say that a person has gone, known or not, each with its place.
     pub(super) statuses: Vec<(usize, String)>,
     /// The places that are not read because another is preferred, each with its notice.
-    pub(super) passed_over: Vec<(usize, String)>,
+    pub(super) passed_over: Vec<(usize, Notice)>,
     /// The level and place of each column that has one name of the path of a department, in order.
     pub(super) levels: Vec<(usize, usize)>,
 }
@@ -210,7 +211,9 @@ impl Header {
                 {
                     if cells.iter().any(|it| it.2.column == *place && it.0 < own_rank) {
                         let (name, used, left) = (column.name(), shown(text), shown(cell.text));
-                        let notice = format!("{name} is read from {used}; {left} is left out");
+                        let message = format!("{name} is read from {used}; {left} is left out");
+                        let notice = notice::about("column-passed-over", name, message);
+                        let notice = notice::naming(notice, &[used, left]);
                         header.passed_over.push((cell.column, notice));
                         continue;
                     }
@@ -259,8 +262,9 @@ impl Header {
             if let Some(level) = level(cell.text) {
                 self.levels.push((level, cell.column));
                 self.levels.sort_unstable();
-                let notice = "the columns of levels give the department where no other column does";
-                self.passed_over.push((cell.column, notice.to_owned()));
+                let message =
+                    "the columns of levels give the department where no other column does";
+                self.passed_over.push((cell.column, notice::of("levels-read", message)));
                 continue;
             }
             let mut missing = COLUMNS.iter().filter(|it| !self.places.contains(&Some(it.0)));

@@ -10,6 +10,7 @@ use proto::text::{self, NoText};
 use proto::v1::{self, DirectoryFormat as Format};
 
 use super::columns::{Column, is_column};
+use super::notice::{self, Notice};
 use super::{FINDINGS_MAX, department_of, finding, json, person_of, staff};
 use crate::input::table::{self, Expected};
 use crate::input::{Archive, Packed, Unreadable, shown};
@@ -29,7 +30,7 @@ pub(crate) struct Asked {
     /// User and groups of the person who asks, if the file names them.
     pub(crate) operator: Option<(String, Vec<String>)>,
     /// How the file was understood, where its writer may have meant something else.
-    pub(crate) notices: Vec<String>,
+    pub(crate) notices: Vec<Notice>,
     /// Set for a table, which may use names instead of ids.
     pub(crate) origin: Option<Origin>,
 }
@@ -122,9 +123,9 @@ impl Entries {
         if is_gb18030 {
             let word = text.split(|it: char| it.is_ascii()).find(|it| !it.is_empty());
             let word = shown(word.unwrap_or_default());
-            self.notice(format!(
-                "the file is not UTF-8 and was read as GB18030, which gives {word}"
-            ));
+            let message =
+                format!("the file is not UTF-8 and was read as GB18030, which gives {word}");
+            self.notice(notice::about("read-as-gb18030", word, message));
         }
         match text.trim_start().chars().next() {
             None => Err(Unreadable::whole("the file is empty")),
@@ -156,10 +157,10 @@ impl Entries {
         self.findings.len() > FINDINGS_MAX
     }
 
-    pub(super) fn notice(&mut self, message: String) {
+    pub(super) fn notice(&mut self, notice: Notice) {
         let notices = &mut self.asked.notices;
-        if notices.len() < NOTICES_MAX && !notices.contains(&message) {
-            notices.push(message);
+        if notices.len() < NOTICES_MAX && !notices.contains(&notice) {
+            notices.push(notice);
         }
     }
 

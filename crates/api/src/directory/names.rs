@@ -10,6 +10,7 @@ use engine::{
 };
 
 use super::file::{Origin, Place};
+use super::notice::{self, Notice};
 use super::{FINDINGS_MAX, finding, listed};
 use crate::input::shown;
 
@@ -26,7 +27,7 @@ pub(crate) fn resolve(
     edit: &mut DirectoryEdit,
     origin: &Origin,
     stored: &Directory,
-) -> Result<Vec<String>, Vec<Finding>> {
+) -> Result<Vec<Notice>, Vec<Finding>> {
     let mut findings = Vec::new();
     let mut wrong = |id: &str, (sheet, line): Place, message: String| {
         if findings.len() < FINDINGS_MAX {
@@ -236,7 +237,7 @@ impl Tree {
 
     /// Adds the new departments to an edit. One that replaces the directory also gets those that it
     /// needs, since it names them.
-    fn add_to(self, edit: &mut DirectoryEdit) -> Vec<String> {
+    fn add_to(self, edit: &mut DirectoryEdit) -> Vec<Notice> {
         let mut wanted = BTreeSet::from_iter(&self.added);
         let mut open = Vec::from_iter(self.used.iter().filter(|_| edit.replace));
         let mut seen = HashSet::new();
@@ -251,7 +252,8 @@ impl Tree {
         }
         edit.departments.extend(wanted.into_iter().map(|id| (id.clone(), self.all[id].clone())));
         let added = Vec::from_iter(&self.added);
-        let notice = || format!("paths add {} department(s): {}", added.len(), listed(&added));
+        let message = format!("paths add {} department(s): {}", added.len(), listed(&added));
+        let notice = || notice::naming(notice::of("departments-added", message), &added);
         Vec::from_iter((!added.is_empty()).then(notice))
     }
 }

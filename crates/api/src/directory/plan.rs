@@ -6,6 +6,7 @@ use proto::v1;
 
 use super::file::Origin;
 use super::listed;
+use super::notice::{self, Notice};
 
 /// Most entries that a dry run lists.
 const CHANGES_MAX: usize = 1_000;
@@ -48,7 +49,7 @@ fn of_calendar(it: &engine::Calendar) -> Fields {
 }
 
 /// Notices about what is lost because a table lacks a column.
-pub(crate) fn losses(edit: &DirectoryEdit, origin: &Origin, stored: &Directory) -> Vec<String> {
+pub(crate) fn losses(edit: &DirectoryEdit, origin: &Origin, stored: &Directory) -> Vec<Notice> {
     let people = edit.people.iter().filter_map(|(id, new)| {
         let old = stored.people.get(id).filter(|it| *it != new)?;
         Some((0, id, of_person(old), of_person(new)))
@@ -68,8 +69,10 @@ pub(crate) fn losses(edit: &DirectoryEdit, origin: &Origin, stored: &Directory) 
     }
     let notice = |((kind, name), ids): ((usize, &str), Vec<&String>)| {
         let does = if name == "disabled" { "enables again" } else { "empties it for" };
-        let (count, whom, ids) = (ids.len(), ["person(s)", "department(s)"][kind], listed(&ids));
-        format!("the file has no column `{name}`, which {does} {count} {whom}: {ids}")
+        let (count, whom, first) = (ids.len(), ["person(s)", "department(s)"][kind], listed(&ids));
+        let message =
+            format!("the file has no column `{name}`, which {does} {count} {whom}: {first}");
+        notice::naming(notice::about("column-missing", name, message), &ids)
     };
     lost.into_iter().map(notice).collect()
 }
@@ -88,11 +91,29 @@ pub(crate) fn dry_run(
         (reply.written, reply.removed) = (count(change.rows() - removed), count(removed));
         reply.changes = changes(&change, stored);
         reply.notices.extend(stored.new_circle(&change));
+        let circles = reply.notices.iter().map(|it| notice::of("substitutes-circle", it));
+        reply.coded_notices.extend(circles);
         after.to_mut().apply(&change);
     }
     (reply.people, reply.departments) = (count(after.people.len()), count(after.departments.len()));
-    reply.notices.extend(after.dangling());
+    let dangling = after.dangling();
+    if !dangling.is_empty() {
+        let notice = notice::of("references-unknown", dangling.join("; "));
+        reply.coded_notices.push(notice::naming(notice, &unknown_in(&after)));
+    }
+    reply.notices.extend(dangling);
     Ok(reply)
+}
+
+/// The people and departments that a directory names but does not have.
+fn unknown_in(all: &Directory) -> Vec<&String> {
+    let (people, departments) = (|| all.people.iter().map(|it| it.1), || all.departments.values());
+    let leaders = people().map(|it| &it.leader).chain(departments().map(|it| &it.leader));
+    let substitutes = people().flat_map(|it| &it.absences).map(|it| &it.substitute);
+    let named = leaders.flatten().chain(substitutes).filter(|it| !all.people.contains_key(*it));
+    let places = people().map(|it| &it.department).chain(departments().map(|it| &it.parent));
+    let places = places.flatten().filter(|it| !all.departments.contains_key(*it));
+    Vec::from_iter(std::collections::BTreeSet::from_iter(named.chain(places)))
 }
 
 /// What is removed comes first and what is added last, so that a list that is cut shows the losses.

@@ -7,6 +7,7 @@ use proto::v1;
 use super::cells::{self, says_department};
 use super::columns::{COLUMNS, Column, Header};
 use super::file::Entries;
+use super::notice;
 use crate::input::table::{Row, Table};
 use crate::input::{Unreadable, shown};
 
@@ -44,7 +45,8 @@ pub(super) fn read(entries: &mut Entries, tables: &[Table]) -> Result<(), Unread
         return Err(no_id(tables.iter().flat_map(Table::rows).next()));
     }
     for table in others.into_iter().filter(|it| it.rows().next().is_some()) {
-        entries.notice(format!("the sheet {} has no known columns, and is left out", name(table)));
+        let message = format!("the sheet {} has no known columns, and is left out", name(table));
+        entries.notice(notice::about("sheet-left-out", name(table), message));
     }
     let (resource, mut with_people) = (entries.origin.resources[0].clone(), None);
     for table in &known {
@@ -172,7 +174,8 @@ impl<'a> Sheet<'a> {
             return (!path.is_empty()).then(|| path.trim_start().to_owned());
         };
         let Some((first, _)) = cell.split_once([';', '；']) else { return Some(cell) };
-        entries.notice("of several departments in a cell, the first is read".to_owned());
+        let message = "of several departments in a cell, the first is read";
+        entries.notice(notice::of("first-department", message));
         Some(first.trim().to_owned())
     }
 
@@ -193,9 +196,10 @@ impl<'a> Sheet<'a> {
 
     fn read(&self, entries: &mut Entries) {
         if !self.header.others.is_empty() {
-            let names = self.header.others.iter().take(NAMED_MAX).map(|it| it.1.as_str());
-            let names = Vec::from_iter(names).join(", ");
-            entries.notice(format!("these columns are not known, and are left out: {names}"));
+            let all = Vec::from_iter(self.header.others.iter().map(|it| it.1.as_str()));
+            let names = all[..all.len().min(NAMED_MAX)].join(", ");
+            let message = format!("these columns are not known, and are left out: {names}");
+            entries.notice(notice::naming(notice::of("columns-unknown", message), &all));
         }
         self.header.passed_over.iter().for_each(|it| entries.notice(it.1.clone()));
         let count = |it: &Entries| [it.asked.edit.people.len(), it.asked.edit.departments.len()];
@@ -222,7 +226,8 @@ impl<'a> Sheet<'a> {
     fn row(&self, entries: &mut Entries, row: Row<'_>) -> Result<(), String> {
         let line = row.line();
         if self.is_footer(row) {
-            entries.notice(format!("line {line} is a sum or a remark, and is left out"));
+            let message = format!("line {line} is a sum or a remark, and is left out");
+            entries.notice(notice::about("line-left-out", line, message));
             return Ok(());
         }
         if self.header.is_repeated_in(row) {
@@ -248,25 +253,27 @@ impl<'a> Sheet<'a> {
             "department"
         } else {
             if values.take(Column::Head).is_some() {
-                entries.notice(
+                entries.notice(notice::of(
+                    "head-left-out",
                     "the head of a department is not a person's manager, so that column is left \
-                     out; name heads in a list of departments"
-                        .to_owned(),
-                );
+                     out; name heads in a list of departments",
+                ));
             }
             let mut person = Self::person(id, self.is_disabled(row)?, &mut values);
             person.department = self.department(entries, row, person.department.take());
             let lists = [&person.groups, &person.roles, &person.posts];
             if let Some(name) = lists.into_iter().flatten().find(|it| it.contains(',')) {
-                entries.notice(format!("{} is one name; separate several with `;`", shown(name)));
+                let message = format!("{} is one name; separate several with `;`", shown(name));
+                entries.notice(notice::about("comma-in-name", shown(name), message));
             }
             entries.person(person, true, line);
             "person"
         };
         for (_, (_, name, _)) in values.0.iter().zip(&COLUMNS).filter(|it| it.0.is_some()) {
-            entries.notice(format!(
+            let message = format!(
                 "a {kind} has no {name}, so it is left out; the column `kind` says what a row is"
-            ));
+            );
+            entries.notice(notice::about("field-left-out", name, message));
         }
         Ok(())
     }
@@ -296,8 +303,9 @@ impl<'a> Sheet<'a> {
                 None if self.header.others.iter().any(|it| it.0 == cell.column) => {}
                 None if self.header.passed_over.iter().any(|it| it.0 == cell.column) => {}
                 None => {
-                    entries
-                        .notice(format!("column {} has no name, and is left out", cell.column + 1));
+                    let message =
+                        format!("column {} has no name, and is left out", cell.column + 1);
+                    entries.notice(notice::about("column-unnamed", cell.column + 1, message));
                 }
             }
         }

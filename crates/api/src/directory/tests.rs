@@ -103,7 +103,7 @@ fn import(into: &mut Directory, file: impl AsRef<[u8]>) -> Result<Vec<String>, S
     if let Some(change) = into.change(&asked.edit, Millis(0)).unwrap() {
         into.apply(&change);
     }
-    Ok(asked.notices)
+    Ok(asked.notices.into_iter().map(|it| it.message).collect())
 }
 
 fn imported(file: impl AsRef<[u8]>) -> Directory {
@@ -251,7 +251,7 @@ fn a_dry_run_tells_the_changes_and_what_missing_columns_would_do() {
         "the file has no column `disabled`, which enables again 1 person(s): ann",
         "the file has no column `leader`, which empties it for 1 person(s): ann",
     ];
-    assert_eq!(asked.notices, notices);
+    assert_eq!(Vec::from_iter(asked.notices.iter().map(|it| it.message.as_str())), notices);
     let reply = plan::dry_run(asked.edit.clone(), &stored, Millis(0)).unwrap();
     assert_eq!((reply.written, reply.removed, reply.people), (2, 1, 3));
     let changes = reply.changes.iter().map(|it| {

@@ -5,12 +5,12 @@ use proto::v1;
 
 use super::Methods;
 use crate::access::rows::{self, Origin, Password, Role, Row, Token};
-use crate::access::{Call, Proof, lacks};
+use crate::access::{Call, PasswordKind, Proof, lacks};
 use crate::error::{Answered, ApiError};
 use crate::{Api, check};
 use reads::queries::ReadAudit;
 
-const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
+pub(super) const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 const PASSWORD_CHARS_MIN: usize = 12;
 const PASSWORD_BYTES_MAX: usize = 1_024;
 
@@ -40,7 +40,7 @@ pub(super) fn methods(to: &mut Methods) {
 }
 
 /// While anybody is anybody, nobody may plant credentials for later.
-fn signed_in(api: &Api) -> Answered<&Call> {
+pub(super) fn signed_in(api: &Api) -> Answered<&Call> {
     api.call.as_deref().ok_or_else(|| {
         ApiError::new(
             "SIGN_IN_OFF",
@@ -61,6 +61,10 @@ async fn who_am_i(api: Api, _: v1::WhoAmIRequest) -> Answered<v1::WhoAmIReply> {
         rights: pass.caller.rights.words(),
         credentials: pass.credentials(),
         tenant: Some(pass.keeper().tenant().to_owned()).filter(|it| !it.is_empty()),
+        password_kind: pass.caller.password.map(|it| match it {
+            PasswordKind::Own => "own".to_owned(),
+            PasswordKind::First => "first".to_owned(),
+        }),
     })
 }
 
@@ -155,6 +159,19 @@ async fn list_roles(api: Api, _: v1::ListRolesRequest) -> Answered<v1::ListRoles
     Ok(v1::ListRolesReply { roles: rows::all(&api).await?.into_iter().map(shown).collect() })
 }
 
+/// Refuses a password that is too short or too long, and an id that nobody could sign in with.
+pub(super) fn check_password(user: &str, password: &str) -> Answered<()> {
+    if password.chars().count() < PASSWORD_CHARS_MIN
+        || password.len() > PASSWORD_BYTES_MAX
+        || user.contains([':', '/'])
+    {
+        return Err(ApiError::invalid(format!(
+            "a password has at least {PASSWORD_CHARS_MIN} characters and at most {PASSWORD_BYTES_MAX} bytes, and its user has no : or / in the id"
+        )));
+    }
+    Ok(())
+}
+
 async fn set_password(api: Api, it: v1::SetPasswordRequest) -> Answered<v1::AccessChanged> {
     let (call, user) = (signed_in(&api)?, check::id("person_id", it.person_id)?);
     let (keeper, caller) = (call.pass.keeper(), &call.pass.caller.user);
@@ -164,13 +181,10 @@ async fn set_password(api: Api, it: v1::SetPasswordRequest) -> Answered<v1::Acce
             "manage-people, so can only change their own password, with the old one",
         ));
     }
-    if it.password.chars().count() < PASSWORD_CHARS_MIN
-        || it.password.len() > PASSWORD_BYTES_MAX
-        || user.contains([':', '/'])
-    {
-        return Err(ApiError::invalid(format!(
-            "a password has at least {PASSWORD_CHARS_MIN} characters and at most {PASSWORD_BYTES_MAX} bytes, and its user has no : or / in the id"
-        )));
+    check_password(&user, &it.password)?;
+    let is_first = call.pass.caller.password == Some(PasswordKind::First);
+    if is_first && it.old_password.as_ref() == Some(&it.password) {
+        return Err(ApiError::invalid("others have seen the first password; choose another one"));
     }
     if let Some(old) = it.old_password {
         keeper.try_password(&user, old).await?.ok_or_else(|| {
@@ -186,7 +200,13 @@ async fn set_password(api: Api, it: v1::SetPasswordRequest) -> Answered<v1::Acce
 
 async fn list_users(api: Api, it: v1::ListUsersRequest) -> Answered<v1::ListUsersReply> {
     let (rows, next_cursor) = page::<Password>(&api, "", it.page).await?;
-    Ok(v1::ListUsersReply { users: rows.into_iter().map(|it| it.0).collect(), next_cursor })
+    let invited = rows.iter().filter(|(_, it)| secret::first_until_ms(&it.0).is_some());
+    let invited = invited.map(|it| it.0.clone()).collect();
+    Ok(v1::ListUsersReply {
+        users: rows.into_iter().map(|it| it.0).collect(),
+        next_cursor,
+        invited,
+    })
 }
 
 async fn read_audit(api: Api, it: v1::ReadAuditRequest) -> Answered<v1::ReadAuditReply> {

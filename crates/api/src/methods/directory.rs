@@ -8,7 +8,7 @@ use proto::v1;
 
 use super::{Answered, Methods};
 use crate::access::rows;
-use crate::directory::{self, Asked, finding, plan};
+use crate::directory::{self, Asked, finding, notice, plan};
 use crate::error::ApiError;
 use crate::{Api, check, cursor, reply};
 use reads::queries::{GetDepartment, GetDirectory, GetPerson, ListDirectory};
@@ -49,13 +49,13 @@ async fn change(api: Api, ask: Ask) -> Answered<v1::ChangeDirectoryReply> {
         people: changed.people,
         departments: changed.departments,
         notices: changed.notices,
-        changes: Vec::new(),
+        ..Default::default()
     })
 }
 
 /// Imports people and departments from a file. With `replace`, entries that are not in the file are
 /// removed, but not more than `removes_max` allows.
-async fn import(
+pub(super) async fn import(
     api: Api,
     request: v1::ImportDirectoryRequest,
 ) -> Answered<v1::ChangeDirectoryReply> {
@@ -69,16 +69,17 @@ async fn import(
         if dry_run {
             let (Asked { edit, notices, .. }, now) = (asked, api.now()?);
             let reply = aside(move || Ok(plan::dry_run(edit, &stored, now)?)).await?;
-            let notices = [notices, reply.notices].concat();
-            return Ok(v1::ChangeDirectoryReply { position, notices, ..reply });
+            let reply = notice::before(&notices, reply);
+            let coded_notices = [notices, reply.coded_notices].concat();
+            return Ok(v1::ChangeDirectoryReply { position, coded_notices, ..reply });
         }
     }
     let reply = change(api, Ask::Directory(DirectoryAsk::Edit(asked.edit))).await?;
-    Ok(v1::ChangeDirectoryReply { notices: [asked.notices, reply.notices].concat(), ..reply })
+    Ok(notice::before(&asked.notices, reply))
 }
 
 /// Does work that may take seconds, without holding up other requests.
-async fn aside<T: Send + 'static>(
+pub(super) async fn aside<T: Send + 'static>(
     work: impl FnOnce() -> Answered<T> + Send + 'static,
 ) -> Answered<T> {
     let done = tokio::task::spawn_blocking(work).await;
@@ -86,7 +87,7 @@ async fn aside<T: Send + 'static>(
 }
 
 /// The newest directory, from the memory of this node.
-async fn stored(api: &Api) -> Answered<(Option<v1::Position>, Arc<engine::Directory>)> {
+pub(super) async fn stored(api: &Api) -> Answered<(Option<v1::Position>, Arc<engine::Directory>)> {
     let (newest, _) = api.read(ListDirectory { after: None, entries_max: 1 }, None).await?;
     let consistency = v1::Consistency::Stale.into();
     let own = v1::Freshness { consistency, at_least: Vec::from_iter(newest) };

@@ -2,6 +2,7 @@
 //! method that is a second name of another one has no function of its own.
 
 mod credentials;
+mod setup;
 mod personal;
 mod activity;
 mod approval;
@@ -154,6 +155,7 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
     let mut methods = Methods { api, handlers: BTreeMap::new() };
     for add in [
         credentials::methods,
+        setup::methods,
         personal::methods,
         activity::methods,
         approval::methods,
