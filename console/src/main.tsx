@@ -25,6 +25,7 @@ const PAGES: [RegExp, ComponentType<{ id: string }>][] = [
   [/^\/definitions\/?(.*)$/, lazy(async () => (await import('./definitions/page')).Definitions)],
   [/^\/directory\/?(.*)$/, lazy(async () => (await import('./directory/page')).Directory)],
   [/^\/access\/?(.*)$/, lazy(async () => (await import('./access/page')).Access)],
+  [/^\/setup\/?(.*)$/, lazy(async () => (await import('./setup/page')).Setup)],
   [/^\/cluster()$/, lazy(async () => (await import('./cluster/page')).Cluster)],
 ];
 const Door = lazy(async () => (await import('./shell/door')).Door);
@@ -74,8 +75,10 @@ function Doubt() {
   );
 }
 
+const isIn = () => session.value.user && session.value.password_kind !== 'first';
+
 function Console() {
-  if (mustSignIn.value || !session.value.user) return <Door />;
+  if (mustSignIn.value || !isIn() || /^\/(welcome|password)$/.test(address.value.pathname)) return <Door />;
   return (
     <div
       class={`shell ${/^\/(instances|designer)\//.test(address.value.pathname) || parameter('template') ? 'slim' : ''}`}
@@ -102,4 +105,4 @@ for (;;) {
   await pause(1000);
 }
 render(<Console />, document.body);
-if (session.value.user) followChanges();
+if (isIn()) followChanges();

@@ -164,7 +164,7 @@ test('roles, tokens, passwords and sessions are kept, and the audit has it all',
 
   await click(page, 'Passwords');
   await click(page, 'Set a password…');
-  await page.getByLabel('User name').fill('eve');
+  await choose(page, 'Person', 'Eve');
   await page.getByLabel('New password').fill('short');
   await click(page, 'Save');
   await sees(page.getByRole('alert'), '12');

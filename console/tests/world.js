@@ -122,13 +122,14 @@ class Server {
    * Opens a page as a person, for the length of a test. The test fails if the page throws, breaks its content policy, or
    * asks another server.
    */
-  async open(test, path, { user, language = 'en', theme = 'light', width = 1440, height = 900 } = {}) {
+  async open(test, path, { user, language = 'en', theme = 'light', width = 1440, height = 900, timezoneId } = {}) {
     const executablePath = process.env.CHROMIUM ?? execFileSync('sh', ['-c', 'command -v chromium']).toString().trim();
     browser ??= chromium.launch({ executablePath, args: ['--disable-gpu'] });
     const [baseURL, faults] = [await this.pages(), []];
     const options = {
       baseURL,
       locale: language,
+      timezoneId,
       colorScheme: theme,
       viewport: { width, height },
       hasTouch: width < 640,
@@ -154,6 +155,13 @@ export async function company(language = 'en') {
   const port = await freePort();
   const words = ['dev', '--data', folder(), '--port', port, '--lang', language];
   return new Server(port, words, it => it.child.printed.includes(`Console  ${it.url}/`)).start();
+}
+
+/** `quorate standalone` in a folder that is not there yet. */
+export async function standalone() {
+  const [port, data] = [await freePort(), join(folder(), 'data')];
+  const words = ['standalone', '--data', data, '--port', port];
+  return Object.assign(new Server(port, words, it => it.child.printed.includes('Console  ')), { data }).start();
 }
 
 /** Empty nodes of one cluster. If it `signsIn`, the calls of the test have the root token. */

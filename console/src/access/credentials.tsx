@@ -1,15 +1,18 @@
 // What people and systems sign in with: tokens, sessions and local passwords.
 
-import { useRef } from 'preact/hooks';
+import { useMemo, useRef, useState } from 'preact/hooks';
 import { change, get, pages, type Schema } from '../api/client';
-import { nameOf } from '../api/known';
+import { nameOf, person } from '../api/known';
 import { useLoad } from '../api/live';
 import { session } from '../api/session';
-import { Asking, Entry, OWN_CHANGES, Telling, textIn } from '../kit/asking';
+import { Asking, Entry, OWN_CHANGES, refusal, Telling, textIn } from '../kit/asking';
 import { openDialog } from '../kit/dialog';
 import { Labelled, Note, Who } from '../kit/parts';
+import { Picker } from '../kit/picker';
 import type { Column } from '../kit/table';
+import { newPasswordIn } from '../shell/password';
 import { date, daysUntil, joined, t, when } from '../words';
+import { Invite, ResetPassword, useAccounts } from './invite';
 import { actions, ENTRIES_MAX, Listing, opener } from './listing';
 import { RightFields, Rights, rightsIn } from './rights';
 
@@ -181,32 +184,40 @@ function Revoke({ token, isSession }: { token: Token; isSession?: boolean }) {
   );
 }
 
-const USERS: Column<{ id: string }>[] = [
+const USERS: Column<{ id: string; isInvited: boolean }>[] = [
   { label: t('Person', '人员'), width: 220, value: it => nameOf(it.id), draw: it => <Who id={it.id} /> },
   { label: t('User name', '用户名'), class: 'q', value: it => it.id },
-  actions(({ id }) => [
-    opener(t('Change', '修改'), id, <SetPassword id={id} />),
-    opener(t('Remove', '删除'), id, <RemovePassword id={id} />),
-  ]),
+  { label: t('State', '状态'), class: 'q spare', value: it => (it.isInvited ? t('Invited', '待激活') : '') },
+  actions(
+    ({ id }) => [
+      person(id) && opener(t('Reset', '重置'), id, <ResetPassword id={id} />),
+      opener(t('Change', '修改'), id, <SetPassword id={id} />),
+      opener(t('Remove', '删除'), id, <RemovePassword id={id} />),
+    ],
+    220,
+  ),
 ];
 
 export function Passwords() {
-  const read = async () =>
-    (
-      await pages(
-        page => get('/v1/users', page),
-        it => it.users.map(id => ({ id })),
-        ENTRIES_MAX,
-      )
-    ).items;
+  const accounts = useAccounts();
+  const { users, invited } = accounts.data ?? {};
+  const data = useMemo(() => users && [...users].map(id => ({ id, isInvited: invited!.has(id) })), [users]);
+  const invite = (
+    <Telling title={t('Invite people', '批量邀请')}>
+      <Invite />
+    </Telling>
+  );
   return (
     <Listing
-      of={useLoad(read, [], OWN_CHANGES)}
+      of={{ ...accounts, data }}
       columns={USERS}
       label={t('Passwords', '密码')}
       empty={t('Nobody has a password here', '还没有人设置本地密码')}
       says={t('These people sign in with a password of this server.', '这些人使用本服务器的密码登录。')}
     >
+      <button class="btn" onClick={() => openDialog(invite)}>
+        {t('Invite people…', '批量邀请…')}
+      </button>
       <button class="btn" onClick={() => openDialog(<SetPassword />)}>
         {t('Set a password…', '设置密码…')}
       </button>
@@ -215,14 +226,38 @@ export function Passwords() {
 }
 
 function SetPassword({ id }: { id?: string }) {
+  const [[person_id], setChosen] = useState<string[]>(id ? [id] : []);
   const act = async (fields: FormData) => {
-    const person_id = textIn(fields, 'person');
-    await change('put', '/v1/users/{person_id}', { person_id, password: String(fields.get('password')) });
+    if (!person_id)
+      throw refusal(
+        t(
+          'Choose a person of the directory. Somebody new must be added there first.',
+          '请从组织中选择一个人。新同事请先添加到组织中。',
+        ),
+      );
+    await change('put', '/v1/users/{person_id}', { person_id, password: newPasswordIn(fields) });
     return t(`${nameOf(person_id)} has a new password.`, `已为${nameOf(person_id)}设置新密码。`);
   };
   return (
     <Asking title={t('Set a password', '设置密码')} confirm={t('Save', '保存')} act={act}>
-      <Entry label={t('User name', '用户名')} name="person" value={id} required readOnly={Boolean(id)} />
+      {id ? (
+        <Who id={id} />
+      ) : (
+        <div>
+          <span class="caption">{t('Person', '人员')}</span>
+          <Picker label={t('Person', '人员')} value={person_id ? [person_id] : []} onChange={setChosen} />
+        </div>
+      )}
+      {person_id && (
+        <Note tone={id || person(person_id) ? undefined : 'ga'}>
+          {id || person(person_id)
+            ? t(`They sign in as ${person_id}.`, `登录用户名是${person_id}。`)
+            : t(
+                `The directory has nobody called ${person_id}. This makes a new account with that user name.`,
+                `组织中没有${person_id}，保存后会新建一个使用该用户名的账号。`,
+              )}
+        </Note>
+      )}
       <Entry
         label={t('New password, at least 12 characters', '新密码，至少12个字符')}
         name="password"
@@ -230,7 +265,7 @@ function SetPassword({ id }: { id?: string }) {
         required
       />
       <p class="q">
-        {id === session.value.user
+        {person_id === session.value.user
           ? t('You will have to sign in again.', '你需要重新登录。')
           : t('The sessions of an old password end.', '使用旧密码的会话随即结束。')}
       </p>

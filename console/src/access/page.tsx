@@ -64,8 +64,8 @@ function SignInOff() {
         <h2>{t('Nobody signs in at this server', '这台服务器没有开启登录')}</h2>
         <p class="q">
           {t(
-            'Everybody is whoever they say, and may do everything. That suits a trial on one machine. To turn sign-in on:',
-            '任何人都可以自称任何身份，执行任何操作，只适合在本机试用。开启登录的方法：',
+            'Everybody is whoever they say, and may do everything. That suits a trial on one machine. For real use, “quorate standalone” comes with sign-in. To turn it on in a cluster:',
+            '任何人都可以自称任何身份，执行任何操作，只适合在本机试用。正式使用请运行quorate standalone，它自带登录。为集群开启登录的方法：',
           )}
         </p>
         <ol class="told">

@@ -8,14 +8,16 @@ export interface Session {
   groups: string[];
   /** Null if nobody signs in at this server, so that everybody may do everything. */
   rights: string[] | null;
+  /** `own` or `first`, if the person has signed in with a password of this server. */
+  password_kind?: string | null;
 }
 
 export const session = signal<Session>({ user: '', groups: [], rights: null });
 
 export async function openSession() {
   try {
-    const { user, groups = [], rights = [] } = await get('/v1/me');
-    session.value = { user, groups, rights };
+    const { user, groups = [], rights = [], password_kind } = await get('/v1/me');
+    session.value = { user, groups, rights, password_kind };
   } catch (error) {
     if (problemOf(error).code !== 'SIGN_IN_OFF') throw error;
     const user = localStorage.getItem('user') ?? '';

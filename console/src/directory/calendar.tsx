@@ -4,15 +4,17 @@ import { useState } from 'preact/hooks';
 import { get, problemOf, type Problem, type Schema } from '../api/client';
 import { may } from '../api/session';
 import { Findings, refusal } from '../kit/asking';
-import { toast } from '../kit/dialog';
-import { IconButton } from '../kit/parts';
+import { openDialog, toast } from '../kit/dialog';
+import { IconButton, Note } from '../kit/parts';
 import { isSame } from '../kit/same';
 import { t } from '../words';
 import { write } from './changes';
+import { ChineseHolidays, DaysOff, type Marks } from './holidays';
 
 type Days = Schema['Calendar'];
 
 const WEEK = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'];
+const CHINESE_ZONES = ['Asia/Shanghai', 'Asia/Urumqi', 'Asia/Chongqing', 'Asia/Harbin', 'PRC'];
 const DEFAULT: Days = { time_zone: 'UTC', weekdays: WEEK.slice(0, 5), holidays: [], workdays: [] };
 const format = (options: Intl.DateTimeFormatOptions) =>
   new Intl.DateTimeFormat(t('en-GB', 'zh-CN'), { ...options, timeZone: 'UTC' }).format;
@@ -25,18 +27,32 @@ const worksUsually = (days: Days, date: string) => days.weekdays.includes(WEEK[w
 const works = (days: Days, date: string) =>
   days.workdays.includes(date) || (worksUsually(days, date) && !days.holidays.includes(date));
 
-function toggled(days: Days, date: string): Days {
-  const [holidays, workdays] = [days.holidays, days.workdays].map(all => all.filter(it => it !== date));
-  if (works(days, date) === worksUsually(days, date)) (works(days, date) ? holidays : workdays).push(date);
+/** The lists hold only the days that differ from their day of the week. */
+function marked(days: Days, marks: Marks): Days {
+  const others = (all: string[]) => all.filter(it => !marks.some(([date]) => date === it));
+  const [holidays, workdays] = [days.holidays, days.workdays].map(others);
+  for (const [date, isWorking] of marks)
+    if (isWorking !== worksUsually(days, date)) (isWorking ? workdays : holidays).push(date);
   return { ...days, holidays: holidays.sort(), workdays: workdays.sort() };
 }
 
-export function Calendar({ kept }: { kept: Days | null }) {
+export const isUntouched = (kept: Days | null) => !kept || isSame(kept, DEFAULT);
+
+/** A calendar that nobody has set begins with the time zone of the browser. */
+function suggested(kept: Days | null) {
+  const time_zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const isWanted = may('manage-people') && isUntouched(kept) && time_zone !== DEFAULT.time_zone;
+  return isWanted ? { days: { ...DEFAULT, time_zone }, from: kept } : undefined;
+}
+
+/** As a step of a guide, it calls `next` once it is saved. */
+export function Calendar({ kept, next }: { kept: Days | null; next?(): void }) {
   const [year, setYear] = useState(new Date().getFullYear());
-  const [draft, setDraft] = useState<{ days: Days; from: Days | null }>();
+  const [draft, setDraft] = useState<{ days: Days; from: Days | null } | undefined>(() => suggested(kept));
   const [problem, setProblem] = useState<Problem>();
   const days = draft?.days ?? kept ?? DEFAULT;
   const edit = may('manage-people') ? (days: Days) => setDraft({ days, from: draft ? draft.from : kept }) : undefined;
+  const mark = (marks: Marks) => edit!(marked(days, marks));
   const discard = () => (setDraft(undefined), setProblem(undefined));
   const save = async () => {
     if (!isSame((await get('/v1/directory', { page_size: 1 })).calendar, draft!.from)) {
@@ -55,6 +71,7 @@ export function Calendar({ kept }: { kept: Days | null }) {
         '日历已保存，对此后开始的时限生效。',
       ),
     });
+    next?.();
   };
   const weekday = (name: string, at: number) => {
     const isOn = days.weekdays.includes(name);
@@ -93,11 +110,32 @@ export function Calendar({ kept }: { kept: Days | null }) {
         )}
         {draft && (
           <button class="btn go" onClick={() => save().catch(error => setProblem(problemOf(error)))}>
-            {t('Save', '保存')}
+            {next ? t('Save and continue', '保存并继续') : t('Save', '保存')}
+          </button>
+        )}
+        {next && !draft && (
+          <button class="btn" onClick={next}>
+            {t('Next', '下一步')}
           </button>
         )}
       </div>
       <Findings problem={problem} />
+      {draft && isUntouched(kept) && (
+        <Note>
+          {t(
+            'Until you save, days are counted in UTC, from Monday to Friday, without holidays.',
+            '保存之前，系统按世界标准时间、周一至周五计算工作日，不含节假日。',
+          )}
+        </Note>
+      )}
+      {edit && (
+        <div class="btns">
+          <button class="btn" onClick={() => openDialog(<DaysOff mark={mark} />)}>
+            {t('Add holidays…', '添加假期…')}
+          </button>
+          {CHINESE_ZONES.includes(days.time_zone) && <ChineseHolidays year={year} mark={mark} />}
+        </div>
+      )}
       <div class="btns q">
         <span class="day free unusual">{t('holiday', '休息')}</span>
         <span class="day unusual">{t('extra working day', '调休上班')}</span>
@@ -126,7 +164,7 @@ function Month({ year, month, days, edit }: { year: number; month: number; days:
         style={at ? {} : { gridColumn: `${weekdayOf(first) + 1}` }}
         aria-label={label}
         disabled={!edit}
-        onClick={() => edit!(toggled(days, text))}
+        onClick={() => edit!(marked(days, [[text, !isWorking]]))}
       >
         {at + 1}
       </button>

@@ -1,29 +1,16 @@
 // The import of a file. What would change stored entries is shown before it is done.
 
 import { useState } from 'preact/hooks';
-import type { Schema } from '../api/client';
 import { Asking, Telling, textIn } from '../kit/asking';
 import { openDialog } from '../kit/dialog';
-import { Labelled, Note } from '../kit/parts';
-import { number, t } from '../words';
+import { Labelled } from '../kit/parts';
+import { t } from '../words';
 import { importFile } from './changes';
+import { Changes, Result } from './preview';
+import { saveStaffTemplate } from './staff-template';
 
-type Reply = Schema['ChangeDirectoryReply'];
-
-const LINES_MAX = 20;
-
-const ACTIONS: Record<string, string> = {
-  add: t('Add', '新增'),
-  change: t('Change', '修改'),
-  remove: t('Remove', '删除'),
-};
-const KINDS: Record<string, string> = {
-  person: t('person', '人员'),
-  department: t('department', '部门'),
-  calendar: t('the calendar', '日历'),
-};
-
-export function Import() {
+/** If it `previews`, it also shows a file that only adds, and offers no removals. */
+export function Import({ previews }: { previews?: boolean }) {
   const [replaces, setReplaces] = useState(false);
   const act = async (fields: FormData) => {
     const file = fields.get('file') as File;
@@ -31,17 +18,17 @@ export function Import() {
     // The bytes are read once, so that what is imported is what was shown.
     const content = new Blob([await file.arrayBuffer()]);
     const type = /\.json$/i.test(file.name) ? 'application/json' : 'application/octet-stream';
+    const plan = await importFile(content, type, { ...query, dry_run: 'true' });
     const carryOut = async () => {
       const reply = await importFile(content, type, query);
       openDialog(
         <Telling title={t(`${file.name} is imported`, `已导入${file.name}`)}>
-          <Result of={reply} />
+          <Result of={reply} plan={plan} />
         </Telling>,
       );
     };
-    const plan = await importFile(content, type, { ...query, dry_run: 'true' });
     const onlyAdds = plan.changes.every(it => it.action === 'add');
-    if (onlyAdds && !fields.has('shows')) return carryOut();
+    if (onlyAdds && !previews && !fields.has('shows')) return carryOut();
     openDialog(
       <Asking
         title={t(`What ${file.name} would change`, `${file.name}将带来的变化`)}
@@ -49,13 +36,18 @@ export function Import() {
         destroys={plan.removed > 0}
         act={carryOut}
       >
-        <Result of={plan} />
+        <Result of={plan} plan={plan} />
         <Changes of={plan} />
       </Asking>,
     );
   };
   return (
-    <Asking title={t('Import a file', '导入文件')} confirm={t('Import', '导入')} destroys={replaces} act={act}>
+    <Asking
+      title={t('Import a file', '导入文件')}
+      confirm={previews ? t('Preview', '预览') : t('Import', '导入')}
+      destroys={replaces}
+      act={act}
+    >
       <p class="q">
         {t(
           'Each entry of the file replaces the one with its id. If anything is wrong, nothing is imported. A table needs a row that names its columns:',
@@ -68,14 +60,19 @@ export function Import() {
           '工号,姓名,部门,直属上级,用户组\nann,李安,销售部/华北,bob,文员；董事会',
         )}
       </p>
+      <div>
+        <button type="button" class="btn" onClick={saveStaffTemplate}>
+          {t('Download the template', '下载模板')}
+        </button>
+      </div>
       <Labelled label={t('Excel workbook, JSON or CSV', 'Excel工作簿、JSON或CSV')}>
         <input class="in" type="file" name="file" accept=".xlsx,.csv,.tsv,.txt,.json,.zip" required />
       </Labelled>
-      <label class="ticked">
+      <label class="ticked" hidden={previews}>
         <input type="checkbox" name="shows" />
         {t('Show the changes first, even if the file only adds', '即使只有新增，也先显示变化')}
       </label>
-      <label class="ticked">
+      <label class="ticked" hidden={previews}>
         <input type="checkbox" checked={replaces} onChange={it => setReplaces(it.currentTarget.checked)} />
         {t('Remove people and departments that are not in the file', '删除文件中没有的人员和部门')}
       </label>
@@ -85,43 +82,5 @@ export function Import() {
         </Labelled>
       )}
     </Asking>
-  );
-}
-
-function Result({ of: { written, removed, people, departments, notices } }: { of: Reply }) {
-  return (
-    <>
-      <p>
-        {t(
-          `${number(written)} new or changed, ${number(removed)} removed. People in all: ${number(people)}; departments: ${number(departments)}.`,
-          `新增或修改${number(written)}项，删除${number(removed)}项。共${number(people)}人、${number(departments)}个部门。`,
-        )}
-      </p>
-      {notices.length > 0 && (
-        <Note tone="ga">
-          {notices.slice(0, LINES_MAX).map(it => (
-            <p>{it}</p>
-          ))}
-          {notices.length > LINES_MAX && '…'}
-        </Note>
-      )}
-    </>
-  );
-}
-
-function Changes({ of: { changes, written, removed } }: { of: Reply }) {
-  const rest = written + removed - LINES_MAX;
-  const value = (text: string) => text || t('(none)', '（空）');
-  const fieldsOf = ({ action, fields }: Schema['EntryChange']) =>
-    fields.map(it => `${it.name}: ${action === 'add' ? '' : `${value(it.before)} → `}${value(it.after)}`).join(', ');
-  return (
-    <ul class="told">
-      {changes.slice(0, LINES_MAX).map(it => (
-        <li>
-          <b>{`${ACTIONS[it.action]} ${KINDS[it.kind]} ${it.id}`}</b> <span class="q">{fieldsOf(it)}</span>
-        </li>
-      ))}
-      {rest > 0 && <li>{t(`And ${number(rest)} more.`, `另有${number(rest)}项。`)}</li>}
-    </ul>
   );
 }

@@ -174,7 +174,7 @@ function Setting({
 }
 
 export function Myself() {
-  const { user, rights } = session.value;
+  const { user, rights, password_kind } = session.value;
   const signOut = () =>
     send<{ location: string } | null>('/auth/sign-out', { method: 'POST' }).then(
       next => (sessionStorage.clear(), location.assign(next?.location ?? outer('/'))),
@@ -199,10 +199,15 @@ export function Myself() {
             apply={applyTheme}
           />
         </div>
-        <div class="btns">
+        <div class="btns mine">
           <a class="btn" href={`/directory/${encodeURIComponent(user)}`} onClick={closeDialog}>
             {t('Stand-in and notices', '代办与通知')}
           </a>
+          {password_kind && (
+            <a class="btn" href="/password" onClick={closeDialog}>
+              {t('Change password', '修改密码')}
+            </a>
+          )}
           {rights && (
             <button class="btn" onClick={signOut}>
               {t('Sign out', '退出登录')}

@@ -1,14 +1,18 @@
-// The first page: signing in. On a server without sign-in, the person chooses who to be.
+// The pages without a side bar: signing in, choosing a password, and the first administrator. On a server
+// without sign-in, the person chooses who to be.
 
 import { useState } from 'preact/hooks';
 import { outer } from '../api/base';
-import { get, mustSignIn, problemOf, send, type Problem, type Schema } from '../api/client';
+import { get, mustSignIn, type Schema } from '../api/client';
 import { directory } from '../api/known';
 import { useLoad } from '../api/live';
+import { session } from '../api/session';
 import { Logo } from '../kit/icons';
-import { Face, Labelled, Note, Refusal, Waiting } from '../kit/parts';
+import { Face, Labelled, Waiting } from '../kit/parts';
 import { address } from '../route';
-import { count, t } from '../words';
+import { Welcome } from '../setup/welcome';
+import { count, isChinese, t } from '../words';
+import { ChoosePassword, DoorForm, signIn, signInName, type Credentials } from './password';
 
 const PEOPLE_SHOWN_MAX = 12;
 
@@ -20,41 +24,50 @@ export function Door() {
           <Logo />
           Quorate
         </div>
-        <h1>{mustSignIn.value ? t('Sign in', '登录') : t('Who do you want to be?', '以谁的身份进入？')}</h1>
-        {mustSignIn.value ? <SignIn /> : <ChoosePerson />}
+        <Entrance />
       </div>
     </main>
   );
 }
 
-function SignIn() {
-  const [problem, setProblem] = useState<Problem>();
+function Entrance() {
+  const { pathname, search, hash } = address.value;
+  const [inLink, { user, rights, password_kind }] = [new URLSearchParams(hash.slice(1)), session.value];
+  const [name, password] = [inLink.get('user'), inLink.get('password')];
+  const [typed, setTyped] = useState<Credentials>();
+  if (pathname === '/welcome') return <Welcome secret={inLink.get('key') ?? ''} />;
+  const isOwnPage = pathname === '/password';
+  const first = isOwnPage && name && password ? { name, password } : typed;
+  if (first || password_kind === 'first' || (isOwnPage && password_kind))
+    return (
+      <ChoosePassword key={hash} user={first?.name ?? user} first={first} then={isOwnPage ? '/' : pathname + search} />
+    );
+  const signsIn = mustSignIn.value || rights;
+  return (
+    <>
+      <h1>{signsIn ? t('Sign in', '登录') : t('Who do you want to be?', '以谁的身份进入？')}</h1>
+      {signsIn ? <SignIn onFirst={setTyped} /> : <ChoosePerson />}
+    </>
+  );
+}
+
+function SignIn({ onFirst }: { onFirst(typed: Credentials): void }) {
   const tenant = new URLSearchParams(location.search).get('tenant') ?? '';
   const provider = `/auth/sign-in?${new URLSearchParams({ tenant, then: address.value.pathname + location.search })}`;
   const hasProvider = useLoad(
     async () => (await fetch(outer(provider), { redirect: 'manual' })).type === 'opaqueredirect',
     [],
   ).data;
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
-    const form = new FormData(event.currentTarget as HTMLFormElement);
-    const pair = new TextEncoder().encode(`${tenant && `${tenant}/`}${form.get('name')}:${form.get('password')}`);
-    const headers = { authorization: `Basic ${btoa(String.fromCharCode(...pair))}` };
-    send('/auth/password', { method: 'POST', headers }).then(
-      () => location.reload(),
-      it => setProblem(problemOf(it)),
-    );
+  const act = async (fields: FormData) => {
+    const typed = { name: signInName(String(fields.get('name')), tenant), password: String(fields.get('password')) };
+    await signIn(typed);
+    if ((await get('/v1/me')).password_kind === 'first') onFirst(typed);
+    else location.reload();
   };
+  // In English, the server also says how a person of a tenant signs in.
+  const words = isChinese ? { UNAUTHENTICATED: '用户名或密码不正确。' } : undefined;
   return (
-    <form class="asks" onSubmit={submit}>
-      {!isSecureContext && (
-        <Note tone="ga">
-          {t(
-            'A browser keeps a session only over TLS. Open this page with https.',
-            '浏览器只在TLS连接上保存会话，请用https打开本页。',
-          )}
-        </Note>
-      )}
+    <DoorForm confirm={t('Sign in', '登录')} words={words} isSecondary={hasProvider} act={act}>
       {hasProvider && (
         <a class="btn go" href={provider}>
           {t('Use the account of your company', '使用公司账号')}
@@ -66,13 +79,7 @@ function SignIn() {
       <Labelled label={t('Password', '密码')}>
         <input class="in" name="password" type="password" required autocomplete="current-password" />
       </Labelled>
-      {problem?.code === 'UNAUTHENTICATED' ? (
-        <Note tone="ci">{t(`${problem.message.replace(/^t/, 'T')}.`, '用户名或密码不正确。')}</Note>
-      ) : (
-        <Refusal problem={problem} />
-      )}
-      <button class={`btn ${hasProvider ? '' : 'go'}`}>{t('Sign in', '登录')}</button>
-    </form>
+    </DoorForm>
   );
 }
 

@@ -52,6 +52,7 @@ const SECTIONS: [string, Link[]][] = [
       { path: '/directory', icon: 'people', label: t('Directory', '组织') },
       { path: '/access', icon: 'key', label: t('Rights and tokens', '权限与令牌'), needs: ['manage-people', 'audit'] },
       { path: '/cluster', icon: 'node', label: t('Cluster', '集群'), needs: ['operate'] },
+      { path: '/setup', icon: 'list', label: t('Setup guide', '初始设置'), needs: ['manage-people'] },
     ],
   ],
 ];
@@ -77,6 +78,7 @@ export function Side() {
     live: true,
   }).data;
   useLoad(() => (may('deploy') ? null : get('/v1/drafts').then(it => (hasDrafts.value = it.drafts.length > 0))), []);
+  const company = useLoad(() => get('/v1/company'), [], { live: 'own' }).data?.name;
   const badges: Record<string, [number | undefined, string]> = {
     '/': [counts && counts.assigned + counts.offered, 'hot'],
     '/copies': [counts?.unread_copies, ''],
@@ -106,7 +108,9 @@ export function Side() {
     <nav class="side" aria-label={t('Pages', '页面')}>
       <div class="brand">
         <Logo />
-        <span>Quorate</span>
+        <span class="cut" title={company ?? undefined}>
+          {company ?? 'Quorate'}
+        </span>
       </div>
       {SECTIONS.map(
         ([title, all]) =>
