@@ -185,8 +185,8 @@ function Revoke({ token, isSession }: { token: Token; isSession?: boolean }) {
 }
 
 const USERS: Column<{ id: string; isInvited: boolean }>[] = [
-  { label: t('Person', '人员'), width: 220, value: it => nameOf(it.id), draw: it => <Who id={it.id} /> },
-  { label: t('User name', '用户名'), class: 'q', value: it => it.id },
+  { label: t('Person', '人员'), value: it => nameOf(it.id), draw: it => <Who id={it.id} /> },
+  { label: t('User name', '用户名'), class: 'q spare', value: it => it.id },
   { label: t('State', '状态'), class: 'q spare', value: it => (it.isInvited ? t('Invited', '待激活') : '') },
   actions(
     ({ id }) => [

@@ -103,21 +103,23 @@ export function Calendar({ kept, next }: { kept: Days | null; next?(): void }) {
         />
         <datalist id="zones">{edit && Intl.supportedValuesOf('timeZone').map(it => <option value={it} />)}</datalist>
         <span class="grow" />
-        {draft && (
-          <button class="btn" onClick={discard}>
-            {t('Discard', '放弃')}
-          </button>
-        )}
-        {draft && (
-          <button class="btn go" onClick={() => save().catch(error => setProblem(problemOf(error)))}>
-            {next ? t('Save and continue', '保存并继续') : t('Save', '保存')}
-          </button>
-        )}
-        {next && !draft && (
-          <button class="btn" onClick={next}>
-            {t('Next', '下一步')}
-          </button>
-        )}
+        <div class="btns">
+          {draft && (
+            <button class="btn" onClick={discard}>
+              {t('Discard', '放弃')}
+            </button>
+          )}
+          {draft && (
+            <button class="btn go" onClick={() => save().catch(error => setProblem(problemOf(error)))}>
+              {next ? t('Save and continue', '保存并继续') : t('Save', '保存')}
+            </button>
+          )}
+          {next && !draft && (
+            <button class="btn" onClick={next}>
+              {t('Next', '下一步')}
+            </button>
+          )}
+        </div>
       </div>
       <Findings problem={problem} />
       {draft && isUntouched(kept) && (

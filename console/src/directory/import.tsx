@@ -14,7 +14,12 @@ export function Import({ previews }: { previews?: boolean }) {
   const [replaces, setReplaces] = useState(false);
   const act = async (fields: FormData) => {
     const file = fields.get('file') as File;
-    const query = { resource: file.name, replace: String(replaces), removes_max: textIn(fields, 'removes_max') || '0' };
+    const query = {
+      resource: file.name,
+      adds_departments: 'true',
+      replace: String(replaces),
+      removes_max: textIn(fields, 'removes_max') || '0',
+    };
     // The bytes are read once, so that what is imported is what was shown.
     const content = new Blob([await file.arrayBuffer()]);
     const type = /\.json$/i.test(file.name) ? 'application/json' : 'application/octet-stream';

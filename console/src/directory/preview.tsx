@@ -59,7 +59,7 @@ function noticeWords({ code, message, subject, names, count }: Schema['Directory
     'line-left-out': `第${subject}行是合计或备注，已忽略。`,
     'first-department': '一个单元格中有多个部门时，只取第一个。',
     'comma-in-name': `“${subject}”被当作一个名称；多个名称请用分号隔开。`,
-    'departments-added': `根据部门路径新建${number(count)}个部门：${listed}。`,
+    'departments-added': `根据名单中填写的部门，新建${number(count)}个部门：${listed}。`,
     'column-missing':
       subject === 'disabled'
         ? `文件中没有“已离职”列，${number(count)}位已离职的人会恢复在职：${listed}。`

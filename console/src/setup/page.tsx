@@ -159,9 +159,7 @@ function People({ people, departments, next }: { people: number; departments: nu
           `The directory has ${count(people, 'person', 'people')} and ${count(departments, 'department')}. `,
           `组织中现有${number(people)}人、${number(departments)}个部门。`,
         )}
-        <a href="/directory">
-          {t('Open it', '查看组织')}
-        </a>
+        <a href="/directory">{t('Open it', '查看组织')}</a>
       </Note>
     </Step>
   );

@@ -40,9 +40,7 @@ export function Processes({ published }: { published: Schema['Definition'][] }) 
       {names && (
         <Note tone="az" icon="check">
           {t(`Published: ${names}. `, `已发布：${names}。`)}
-          <a href="/start">
-            {t('Start a request', '发起申请')}
-          </a>
+          <a href="/start">{t('Start a request', '发起申请')}</a>
         </Note>
       )}
     </>

@@ -44,6 +44,8 @@ pub(crate) struct Origin {
     pub(super) departments: Vec<Place>,
     /// The columns that the people lack, and those that the departments lack.
     pub(super) missing: [Vec<Column>; 2],
+    /// True if a name that no department has makes one, as a path does.
+    pub(crate) adds_departments: bool,
 }
 
 /// One of `Origin::resources`, and a line.

@@ -34,7 +34,7 @@ pub(crate) fn resolve(
             findings.push(finding(&origin.resources[sheet], Some(id), line, message));
         }
     };
-    let mut tree = Tree::of(edit, stored);
+    let mut tree = Tree { adds_any: origin.adds_departments, ..Tree::of(edit, stored) };
     // A path can be followed only when the departments on it have their parents.
     let mut order = Vec::from_iter(edit.departments.iter_mut().zip(&origin.departments));
     order.sort_by_key(|it| it.0.1.parent.as_ref().map_or(0, |it| it.matches(STEPS).count()));
@@ -104,6 +104,8 @@ struct Tree {
     used: BTreeSet<String>,
     /// Those that only a path names.
     added: BTreeSet<String>,
+    /// True if a single name counts as a path.
+    adds_any: bool,
 }
 
 impl Tree {
@@ -154,7 +156,7 @@ impl Tree {
             return Ok(id);
         }
         let path = steps(text, if text.contains('>') { &['>'][..] } else { &STEPS[..] });
-        if !text.contains(STEPS) || path.is_empty() {
+        if !(self.adds_any || text.contains(STEPS)) || path.is_empty() {
             return Ok(text.to_owned());
         }
         let (depth, ids) = self.walk(&path);

@@ -111,6 +111,9 @@ fn asked(request: v1::ImportDirectoryRequest) -> Answered<Asked> {
     }
     asked.edit.replace |= replace;
     asked.edit.removes_max = removes_max;
+    if let Some(origin) = &mut asked.origin {
+        origin.adds_departments = request.adds_departments;
+    }
     Ok(asked)
 }
 

@@ -257,13 +257,16 @@ struct Import {
     /// How many people and departments may be removed, if that is more than a tenth
     #[arg(long, value_name = "COUNT", requires = "replace", default_value_t = 0)]
     removes_max: u32,
+    /// Also add a missing department that a table names without a path
+    #[arg(long)]
+    adds_departments: bool,
     /// List what the import would change, but change nothing
     #[arg(long)]
     dry_run: bool,
 }
 
 async fn import(command: Import, client: &Client, flags: &Flags) -> Result<(), Failure> {
-    let Import { file, replace, removes_max, dry_run } = command;
+    let Import { file, replace, removes_max, adds_departments, dry_run } = command;
     let is_json = file.extension().is_some_and(|it| it.eq_ignore_ascii_case("json"));
     let format = if is_json { v1::DirectoryFormat::Json } else { v1::DirectoryFormat::Csv };
     let (resource, content) = (file.display().to_string(), read_file(&file)?);
@@ -274,6 +277,7 @@ async fn import(command: Import, client: &Client, flags: &Flags) -> Result<(), F
         replace,
         removes_max,
         dry_run,
+        adds_departments,
     };
     let said = format!("importing {}", file.display());
     let reply = json::value(&with_progress(said, client.call(request)).await?);
