@@ -27,6 +27,7 @@ const status = async (authorization, path, method = 'GET', body = undefined) => 
   const headers = { authorization, 'content-type': 'application/json' };
   return (await fetch(server.url + path, { method, headers, body: JSON.stringify(body) })).status;
 };
+const firstOf = user => invitations.find(it => it[3] === user)[4];
 const basic = (name, password) => `Basic ${Buffer.from(`${name}:${password}`).toString('base64')}`;
 const signsIn = async (name, password) => (await status(basic(name, password), '/v1/sessions', 'POST', {})) === 200;
 
@@ -68,7 +69,7 @@ async function isFine(page) {
   await isAccessible(page);
 }
 
-test('the link makes an administrator, whom the guide leads to a published process', async t => {
+test('the link makes an administrator, whom the guide leads to the templates', async t => {
   link = new URL(/http\S+#key=\S+/.exec(server.child.printed)[0]);
   const key = `Bearer ${link.hash.slice('#key='.length)}`;
   assert.equal(statSync(join(server.data, 'root.token')).mode & 0o77, 0);
@@ -96,15 +97,12 @@ test('the link makes an administrator, whom the guide leads to a published proce
 
   const workbook = await downloaded(page, '下载模板');
   fillIn(workbook, 1, STAFF);
-  fillIn(workbook, 2, [
-    ['01', '研发部', '', '员工3'],
-    ['02', '财务部', '', '0004'],
-  ]);
+  fillIn(workbook, 2, [['01', '研发部', '', '员工3']]);
   await click(page, '导入名单…');
   const file = { name: '员工名单.xlsx', mimeType: 'application/octet-stream', buffer: Buffer.from(zipSync(workbook)) };
   await page.getByLabel('Excel工作簿').setInputFiles(file);
   await click(page, '预览');
-  await sees(page, '根据部门路径新建3个部门');
+  await sees(page, '新建4个部门');
   await page.getByRole('row', { name: '0007 员工7 研发部 员工4' }).waitFor();
   await sees(page, '组织中现有1人');
   await isFine(page);
@@ -130,6 +128,7 @@ test('the link makes an administrator, whom the guide leads to a published proce
   const { calendar } = await server.get('/v1/directory?page_size=1');
   assert.deepEqual(calendar.holidays.slice(-3), ['2026-10-07', '2027-01-01', '2027-01-04']);
   assert.deepEqual([calendar.time_zone, calendar.workdays.at(-1)], ['Asia/Shanghai', '2026-10-10']);
+  assert.equal((await server.get('/v1/directory/departments/01')).department.leader, '0003');
   const secrets = [link.hash.slice('#key='.length), invitations[0][4], OF_ADMIN];
   const kept = JSON.stringify(await server.get('/v1/audit')) + readFileSync(join(server.data, 'quorate.log'));
   assert(kept.includes('CreateFirstAdministrator') && !secrets.some(it => kept.includes(it)));
@@ -144,7 +143,22 @@ test('a second start has the same data, and the link is dead', async t => {
   await sees(page, '链接已失效');
 });
 
-test('a first password allows nothing but to choose one’s own, and then a request', async t => {
+// A name has only ten attempts at its password in a minute, so each test has its own person.
+test('a first password allows nothing but to choose one’s own', async () => {
+  const first = firstOf('0006');
+  const headers = { authorization: basic('0006', first), 'content-type': 'application/json' };
+  const { secret } = await (await fetch(`${server.url}/v1/sessions`, { method: 'POST', headers, body: '{}' })).json();
+  const withFirst = (...call) => status(`Bearer ${secret}`, ...call);
+  const choose = (user, password) => withFirst(`/v1/users/${user}`, 'PUT', { password, old_password: first });
+  assert.equal(await withFirst('/v1/directory'), 403);
+  assert.deepEqual(
+    [await choose('0005', OWN), await choose('0006', first), await choose('0006', OWN)],
+    [403, 400, 200],
+  );
+  assert.deepEqual([await withFirst('/v1/me'), await signsIn('0006', first)], [401, false]);
+});
+
+test('a person replaces their first password, starts what names them, and changes the password again', async t => {
   const process = (key, more) => `<process id="${key}" isExecutable="true" ${more}>
     <startEvent id="${key}-a"/><userTask id="${key}-b" quorate:assignee="0001"/>
     <sequenceFlow id="${key}-c" sourceRef="${key}-a" targetRef="${key}-b"/></process>`;
@@ -152,13 +166,7 @@ test('a first password allows nothing but to choose one’s own, and then a requ
     xmlns:quorate="https://quorate.dev/bpmn" targetNamespace="test">
     ${process('open', 'name="领用申请"')}${process('closed', 'name="调薪" quorate:candidateStarterUsers="0002"')}
     </definitions>`);
-  const [, , , user, first] = invitations.find(it => it[3] === '0007');
-  const headers = { authorization: basic(user, first), 'content-type': 'application/json' };
-  const { secret } = await (await fetch(`${server.url}/v1/sessions`, { method: 'POST', headers, body: '{}' })).json();
-  const withFirst = (...call) => status(`Bearer ${secret}`, ...call);
-  assert.equal(await withFirst('/v1/directory'), 403);
-  assert.equal(await withFirst(`/v1/users/${user}`, 'PUT', { password: first, old_password: first }), 400);
-
+  const [user, first] = ['0007', firstOf('0007')];
   const page = await server.open(t, '/start', PHONE);
   await signIn(page, user, first);
   await choosePassword(page, '太短');
@@ -168,7 +176,6 @@ test('a first password allows nothing but to choose one’s own, and then a requ
   await click(page, '继续');
   await sees(page, '领用申请');
   assert.equal(await page.getByText('调薪').count(), 0);
-  assert.deepEqual([await withFirst('/v1/me'), await signsIn(user, first)], [401, false]);
   const started = await page.evaluate(async () => {
     const headers = { 'content-type': 'application/json', 'x-requested-with': 'test' };
     const start = key => fetch('/v1/instances', { method: 'POST', headers, body: `{"definition_key":"${key}"}` });
@@ -191,6 +198,7 @@ test('a first password allows nothing but to choose one’s own, and then a requ
 });
 
 test('an administrator resets a password, and its link works once', async t => {
+  await server.call('PUT', '/v1/users/0002', { password: LATER });
   const admin = await server.open(t, '/access/passwords', CHINESE);
   await signIn(admin, '0001', OF_ADMIN);
   await click(admin, '设置密码…');
@@ -199,10 +207,10 @@ test('an administrator resets a password, and its link works once', async t => {
   await click(admin, '保存');
   await sees(admin, '请从组织中选择一个人');
   await click(admin, '取消');
-  await click(admin, '重置 0007');
+  await click(admin, '重置 0002');
   await click(admin, '重置');
   const invitation = await admin.getByLabel('邀请链接').inputValue();
-  assert(!(await signsIn('0007', LATER)));
+  assert(!(await signsIn('0002', LATER)));
 
   const page = await server.open(t, invitation, PHONE);
   await choosePassword(page, OWN);
