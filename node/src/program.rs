@@ -330,14 +330,14 @@ async fn run_server(arguments: StartArguments) -> Result<(), Coded> {
     config.accepts_loss = arguments.accept_loss;
     let addresses = config.check(arguments.server.insecure)?;
     logging::to_stderr(&config.log)?;
-    serve(config, addresses, None).await
+    Box::pin(serve(config, addresses, None)).await
 }
 
 async fn run_standalone(node: Standalone, source: SourceArguments) -> Result<(), Coded> {
     let config = node.prepare(read(source)?)?;
     let addresses = config.check(false)?;
     logging::to_file(&config.log, &config.node.data.join(dev::LOG_FILE))?;
-    serve(config, addresses, Some(node)).await
+    Box::pin(serve(config, addresses, Some(node))).await
 }
 
 /// Runs a node until it is stopped. One that stands alone greets when it is ready.

@@ -65,8 +65,8 @@ async fn create_first_administrator(
         None => {
             let shown = check::optional_id("name", it.name)?;
             let content = json!({"people": [{"id": id, "name": shown}]}).to_string().into_bytes();
-            import(api.clone(), v1::ImportDirectoryRequest { content, ..Default::default() })
-                .await?;
+            let request = v1::ImportDirectoryRequest { content, ..Default::default() };
+            Box::pin(import(api.clone(), request)).await?;
         }
     }
     let admins =
