@@ -13,6 +13,7 @@ mod cursor;
 mod input;
 mod directory;
 pub mod error;
+mod export;
 #[cfg(test)]
 mod fixtures;
 pub mod inbound;

@@ -20,6 +20,7 @@ pub struct Local {
     pub(super) streams: Arc<Seats>,
     pub(super) uploads: Arc<Seats>,
     pub(super) backups: Arc<Seats>,
+    pub(super) exports: Arc<Seats>,
     /// All tenants, for backups. Only the server itself has them.
     pub tenants: OnceLock<Arc<[Source]>>,
     /// A node sends one piece of an upload at a time. So a command waits behind few of them.
@@ -28,13 +29,14 @@ pub struct Local {
 
 impl Local {
     pub fn new(router: Arc<Router>, outside: Arc<NodeOutside>) -> Arc<Self> {
-        let (streams, uploads, backups, tenants) = Default::default();
+        let (streams, uploads, backups, exports, tenants) = Default::default();
         Arc::new(Self {
             router,
             outside,
             streams,
             uploads,
             backups,
+            exports,
             tenants,
             piece_turn: Semaphore::new(1),
         })

@@ -50,15 +50,20 @@ impl BackupStream {
     }
 
     async fn part(&mut self) -> Result<Part, Error> {
-        let message = match self.parts.message().await {
-            Ok(Some(message)) => Ok(message),
-            Ok(None) => Err(Status::unavailable("it broke off")),
-            Err(status) if proto::detail_of(&status).is_some() => Err(status),
-            // The connection has failed, whatever it calls that.
-            Err(status) => Err(Status::unavailable(status.message())),
-        };
-        let message = message.map_err(|status| Error::of_status(&status, "the backup"))?;
+        let message = next_of(&mut self.parts, "the backup").await?;
         let part = v1::BackupPart::decode(message).map_err(Error::unreadable)?.part;
         part.ok_or_else(|| Error::unreadable("the backup has a part of an unknown kind"))
     }
+}
+
+/// The next message of a stream that must not end yet. `what` names the stream in an error.
+pub(crate) async fn next_of(parts: &mut Streaming<Bytes>, what: &str) -> Result<Bytes, Error> {
+    let message = match parts.message().await {
+        Ok(Some(message)) => Ok(message),
+        Ok(None) => Err(Status::unavailable("it broke off")),
+        Err(status) if proto::detail_of(&status).is_some() => Err(status),
+        // The connection has failed, whatever it calls that.
+        Err(status) => Err(Status::unavailable(status.message())),
+    };
+    message.map_err(|status| Error::of_status(&status, what))
 }

@@ -15,7 +15,9 @@ pub mod text;
 pub use nearest_name::{distance, near};
 pub use openapi::{comment, openapi};
 pub use prost_reflect as reflect;
-pub use request::{ApiRequest, NamedPerson, STREAM_JOBS, SUBSCRIBE, TAKE_BACKUP, WATCH_CHANGES};
+pub use request::{
+    ApiRequest, EXPORT_INSTANCES, NamedPerson, STREAM_JOBS, SUBSCRIBE, TAKE_BACKUP, WATCH_CHANGES,
+};
 pub use status::{detail_of, status_of};
 
 /// Version 1 of the API.

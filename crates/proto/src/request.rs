@@ -67,6 +67,8 @@ pub const SUBSCRIBE: &str = "/quorate.v1.FeedService/Subscribe";
 pub const TAKE_BACKUP: &str = "/quorate.v1.BackupService/TakeBackup";
 /// Path of the stream of changed instances. It takes a [`v1::WatchChangesRequest`] and sends [`v1::Changes`].
 pub const WATCH_CHANGES: &str = "/quorate.v1.FeedService/WatchChanges";
+/// Path of the stream of an export. It takes a [`v1::ExportInstancesRequest`] and sends [`v1::ExportPart`].
+pub const EXPORT_INSTANCES: &str = "/quorate.v1.ExportService/ExportInstances";
 
 include!(concat!(env!("OUT_DIR"), "/requests.rs"));
 

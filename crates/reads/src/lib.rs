@@ -8,6 +8,7 @@ pub mod queries;
 pub mod tagged;
 pub mod convert;
 pub mod trace;
+pub mod words;
 mod substitutes;
 pub mod store;
 pub mod clock;

@@ -17,7 +17,7 @@ async fn read<Q: Query>(cluster: &Cluster, node: usize, query: Q) -> Q::Answer {
 }
 
 fn person(user: &str, items_max: u32, behind: Option<Rank>) -> PersonQuery {
-    PersonQuery { user: user.into(), items_max, behind }
+    PersonQuery { user: user.into(), items_max, behind, narrow: None }
 }
 
 async fn started(nodes: usize, starts: usize) -> Cluster {

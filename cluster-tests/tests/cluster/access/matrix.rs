@@ -26,6 +26,7 @@ pub(super) fn request(method: &MethodDescriptor, (instance, task): &(Value, Valu
             "definition_key" => json!("raise"),
             "node" => json!("a"),
             "partition" => json!(text(instance).parse::<u64>().unwrap() >> 55),
+            "instance_keys" => json!([instance]),
             "users" => json!(["carl"]),
             "items" => json!([{"task_key": task}]),
             "to" | "reason" | "text" | "name" | "person_id" | "department_id" | "owner" => {
@@ -59,6 +60,13 @@ pub(super) fn ask(
             })
             .map(|it| format!("{it:?}")),
         "TakeBackup" => RUNTIME.block_on(caller.0.take_backup()).map(|it| format!("{:?}", it.0)),
+        "ExportInstances" => RUNTIME.block_on(async {
+            let (definition_key, format) = ("raise".into(), v1::ExportFormat::Csv.into());
+            let request =
+                v1::ExportInstancesRequest { definition_key, format, ..Default::default() };
+            let bytes = caller.0.export(request, drop).await?.1.receive().await?;
+            Ok(String::from_utf8(bytes.unwrap()).unwrap())
+        }),
         "WatchChanges" => RUNTIME
             .block_on(async {
                 caller.0.watch_changes(Some("c1-0-0".into())).await?.receive().await

@@ -230,7 +230,7 @@ async fn lists(business: &Business) {
     let initiated = |cursor| v1::ListInitiatedRequest {
         user: business.user("n1").user,
         page: Some(v1::Page { page_size: 5, cursor }),
-        freshness: None,
+        ..Default::default()
     };
     let mine = client.call(initiated(None)).await.expect("it answers");
     assert_eq!((mine.instances.len(), mine.truncated), (5, true));

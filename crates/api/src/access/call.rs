@@ -206,6 +206,23 @@ impl Api {
         }
     }
 
+    /// The same for a stream that itself leaves out what forms hide from its caller.
+    pub(crate) async fn for_limited_stream(
+        self,
+        pass: Option<Pass>,
+        rule: &'static Rule,
+    ) -> Answered<Self> {
+        if !self.is_guarded {
+            return Ok(self);
+        }
+        let call = Call::begin(pass, rule, None).await?;
+        if call.has_right() {
+            Ok(Self { call: Some(call.into()), ..self })
+        } else {
+            Err(call.lacks(None))
+        }
+    }
+
     /// The same for a stream that stands in the audit and whose request is empty. `check` may refuse it too.
     pub(crate) async fn for_audited_stream(
         self,

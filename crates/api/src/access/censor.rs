@@ -12,12 +12,11 @@ use futures::future::try_join_all;
 use prost::Message;
 use proto::reflect::{DynamicMessage, ReflectMessage, Value};
 use proto::v1;
-use serde_json::Map;
 
 use super::Call;
 use super::call::broken;
 use crate::error::{Answered, ApiError};
-use reads::request::{HIDDEN, Sight};
+use reads::request::{HIDDEN, Sight, keep_shown};
 
 /// Fields with variables by name. Every other field with JSON is left out as a whole.
 const VARIABLES: [&str; 3] = ["variables_json", "fields_json", "inputs_json"];
@@ -205,16 +204,7 @@ fn quoting_fields(message: &DynamicMessage) -> &'static [&'static str] {
 }
 
 fn shown(sight: &Sight, json: &str) -> String {
-    let mut variables: Map<String, serde_json::Value> =
-        serde_json::from_str(json).unwrap_or_default();
-    variables.retain(|name, value| {
-        if sight.shown.has_whole(name) || sight.own.contains(&(name.clone(), value.to_string())) {
-            return true;
-        }
-        // A searchable table or object is a text, from which nothing can be taken out.
-        let whole = expr::Value::parse_json(value.to_string()).ok().filter(|_| !value.is_string());
-        let part = whole.and_then(|it| sight.shown.part_of(name, &it));
-        part.map(|part| *value = part.to_json()).is_some()
-    });
+    let mut variables = serde_json::from_str(json).unwrap_or_default();
+    keep_shown(sight, &mut variables);
     serde_json::Value::Object(variables).to_string()
 }

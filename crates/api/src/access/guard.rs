@@ -70,6 +70,19 @@ impl Call {
         })
     }
 
+    /// The caller, if the forms of a definition may hide something from them.
+    pub(crate) fn limited_in(&self, definition: &str) -> Option<Operator> {
+        let caller = &self.pass.caller;
+        let person = || Operator { user: caller.user.clone(), groups: caller.groups.clone() };
+        (!self.sees_all(Some(definition))).then(person)
+    }
+
+    /// Refuses a filter on the list of somebody else, whose cursor would say whether a guess has found something.
+    pub(crate) fn check_own_filter(&self, definition: Option<&str>) -> Answered<()> {
+        let is_allowed = self.acts_for.is_none() || self.has(Right::ActFor, definition);
+        is_allowed.then_some(()).ok_or_else(|| self.lacks(definition))
+    }
+
     pub(super) fn lacks(&self, definition: Option<&str>) -> ApiError {
         let caller = &self.pass.caller;
         let has_own = self.rule.rights.is_empty()

@@ -14,6 +14,7 @@ mod decision;
 mod definition;
 mod directory;
 mod dispatch;
+mod export;
 mod feed;
 mod file;
 mod govern;
@@ -38,6 +39,7 @@ mod unary;
 pub use bulk::Part as HandoverPart;
 pub use file::object_name;
 pub(super) use message::publish_message;
+pub(super) use search::search;
 
 use std::collections::{BTreeMap, HashMap};
 use std::marker::PhantomData;
@@ -167,6 +169,7 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
         definition::methods,
         directory::methods,
         dispatch::methods,
+        export::methods,
         feed::methods,
         file::methods,
         govern::methods,

@@ -60,7 +60,12 @@ where
 {
     let (mut all, mut behind) = (Vec::new(), None);
     loop {
-        let of = PersonQuery { user: user.to_owned(), items_max: check::PAGE_ITEMS_MAX, behind };
+        let of = PersonQuery {
+            user: user.to_owned(),
+            items_max: check::PAGE_ITEMS_MAX,
+            behind,
+            narrow: None,
+        };
         let page = api.find(list(of)).await?;
         all.extend(page.items.iter().map(|it| it.0.key.instance()));
         behind = page.next;

@@ -4,6 +4,7 @@ use engine::{DispatchState, IncidentCode};
 use proto::v1;
 use raft_store::{CardKind, Scale};
 
+use super::lists::narrow;
 use super::{Methods, version};
 use crate::error::{Answered, ApiError};
 use crate::{Api, check, cursor, reply};
@@ -12,6 +13,18 @@ use reads::request::{FieldComparison, Hit, Rank, Search};
 
 /// Most conditions of a filter.
 const CONDITIONS_MAX: usize = 32;
+
+/// The classes of outcomes.
+pub(super) const OUTCOMES: [&str; 8] = [
+    "completed",
+    "rejected",
+    "terminated",
+    "withdrawn",
+    "revoked",
+    "voided",
+    "timed_out",
+    "abandoned",
+];
 
 /// Carries out a search, and makes a reply of its page.
 macro_rules! page {
@@ -50,10 +63,13 @@ async fn list_initiated(
     api: Api,
     request: v1::ListInitiatedRequest,
 ) -> Answered<v1::ListInitiatedReply> {
-    let filter =
-        v1::Filter { initiator: Some(check::id("user", request.user)?), ..Default::default() };
+    let (since_ms, before_ms) =
+        request.filter.as_ref().map_or((None, None), |it| (it.since_ms, it.before_ms));
+    let initiator = Some(check::id("user", request.user)?);
+    let filter = v1::Filter { initiator, since_ms, before_ms, ..Default::default() };
     let mut search = search(CardKind::Instance, Some(filter), None, request.page)?;
     (search.backwards, search.only_roots) = (true, true);
+    search.own = narrow(&api, request.filter)?;
     page!(api, search, request.freshness, Instance in ListInitiatedReply.instances)
 }
 
@@ -102,13 +118,10 @@ fn abilities(kind: CardKind) -> Abilities {
         sorts,
     };
     match kind {
-        CardKind::Instance => of(
-            "instances",
-            "state, code",
-            "running suspended incident finished completed rejected terminated withdrawn revoked \
-             voided timed_out abandoned",
-            "time",
-        ),
+        CardKind::Instance => Abilities {
+            states: [&["running", "suspended", "incident", "finished"][..], &OUTCOMES].concat(),
+            ..of("instances", "state, code, holder", "", "time")
+        },
         CardKind::Task => of(
             "tasks",
             "state, holder, offered_to, due_before",
@@ -130,7 +143,7 @@ fn abilities(kind: CardKind) -> Abilities {
 }
 
 /// Checks a request for a list.
-pub(super) fn search(
+pub(crate) fn search(
     kind: CardKind,
     filter: Option<v1::Filter>,
     sorting: Option<v1::Sorting>,
@@ -169,9 +182,9 @@ pub(super) fn search(
     Ok(Search {
         kind,
         comparisons: filter.conditions.iter().map(comparison).collect::<Answered<_>>()?,
+        held_by: filter.holder.clone().filter(|_| kind == CardKind::Instance),
         filter,
         instance,
-
         scale,
         backwards: sorting.descending != (scale == Some(Scale::Priority)),
         items_max: check::page_size(page.page_size)?,
@@ -219,17 +232,20 @@ fn check_fields(it: &v1::Filter, can: &Abilities) -> Answered<()> {
     Ok(())
 }
 
-fn check_values(it: &v1::Filter, can: &Abilities) -> Answered<()> {
-    for (field, value, words) in
-        [("state", &it.state, &can.states[..]), ("code", &it.code, &IncidentCode::NAMES)]
-    {
-        if let Some(value) = value.as_deref().filter(|value| !words.contains(value)) {
-            return Err(ApiError::invalid(format!(
-                "{field} is `{value}`; send one of {}",
-                words.join(", ")
-            )));
-        }
+/// Refuses a value that is none of these words.
+pub(super) fn check_one_of(field: &str, value: Option<&str>, words: &[&str]) -> Answered<()> {
+    match value.filter(|value| !words.contains(value)) {
+        Some(value) => Err(ApiError::invalid(format!(
+            "{field} is `{value}`; send one of {}",
+            words.join(", ")
+        ))),
+        None => Ok(()),
     }
+}
+
+fn check_values(it: &v1::Filter, can: &Abilities) -> Answered<()> {
+    check_one_of("state", it.state.as_deref(), &can.states)?;
+    check_one_of("code", it.code.as_deref(), &IncidentCode::NAMES)?;
     let is_closed = DispatchState::ALL
         .iter()
         .any(|(state, name)| state.is_closed() && it.state.as_deref() == Some(name));

@@ -66,6 +66,7 @@ fn inbox(request: v1::ListInboxRequest) -> Answered<InboxPage> {
         opened_from: time("opened_from", request.opened_from_ms)?,
         opened_to: time("opened_to", request.opened_to_ms)?,
         due_before: time("due_before", request.due_before_ms)?,
+        text: check::optional_id("text", request.text)?,
     };
     let inbox = Inbox {
         user: check::id("user", request.user)?,
@@ -93,7 +94,7 @@ fn sort(sort: i32, descending: bool) -> Answered<Option<InboxSort>> {
     Ok(Some(InboxSort { by, descending }))
 }
 
-fn time(field: &str, millis: Option<i64>) -> Answered<Option<Millis>> {
+pub(super) fn time(field: &str, millis: Option<i64>) -> Answered<Option<Millis>> {
     let time = |millis: i64| {
         u64::try_from(millis).map(Millis).map_err(|_| {
             ApiError::invalid(format!("{field} is before 1970; send a time since then"))

@@ -14,7 +14,8 @@ use crate::check;
 use crate::error::{ApiError, UNSUPPORTED_MEDIA_TYPE};
 
 /// Media type of an `.xlsx` file.
-const WORKBOOK: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
+pub(crate) const WORKBOOK: &str =
+    "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
 /// Media types of a ZIP archive. The last one leaves it to the content.
 const ARCHIVES: [&str; 3] =
     ["application/zip", "application/x-zip-compressed", "application/octet-stream"];

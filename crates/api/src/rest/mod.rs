@@ -2,6 +2,7 @@
 //! parameters. So this module names no operation, except those whose bodies are not JSON.
 
 mod encoding;
+mod export;
 mod files;
 mod raw;
 pub(super) mod problem;
@@ -13,7 +14,7 @@ use axum::body::{Body, Bytes};
 use axum::extract::{
     DefaultBodyLimit, FromRequest, FromRequestParts, Query, RawPathParams, Request,
 };
-use axum::http::header::CONTENT_TYPE;
+use axum::http::header::{ACCEPT, CONTENT_TYPE};
 use axum::http::{Extensions, Method};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodFilter, MethodRouter, get, on};
@@ -24,7 +25,7 @@ use proto::reflect::{DynamicMessage, MethodDescriptor};
 use tonic::{Code, Status};
 
 use self::encoding::Packing;
-pub(crate) use self::files::file_bytes_max;
+pub(crate) use self::files::{WORKBOOK, file_bytes_max};
 use self::problem::problem;
 use crate::check;
 use crate::error::{
@@ -79,10 +80,14 @@ fn handler(services: Arc<Services>, route: Route) -> MethodRouter {
         let answer = |request: Request| async {
             let caller = request.extensions().clone();
             let last_id = request.headers().get("last-event-id").cloned();
+            let accept = request.headers().get(ACCEPT).cloned();
             let message = read(&route, request, bytes_max).await?;
             match route.method.name() {
                 "GetFile" => return raw::file(&services, &message, caller).await,
                 "WatchChanges" => return raw::changes(&services, &message, last_id, caller).await,
+                "ExportInstances" => {
+                    return export::answer(&services, &message, (&path, accept), caller).await;
+                }
                 _ => {}
             }
             let reply = call(&services, &route.method, &message, caller).await?;

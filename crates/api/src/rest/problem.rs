@@ -14,25 +14,9 @@ const PROBLEM_JSON: &str = "application/problem+json";
 
 /// The response to a refused request.
 pub(crate) fn problem(status: &Status, path: String) -> Response {
-    let unknown = || v1::ErrorDetail {
-        code: INTERNAL.to_owned(),
-        message: status.message().to_owned(),
-        ..v1::ErrorDetail::default()
-    };
-    let detail = proto::detail_of(status).unwrap_or_else(unknown);
-    let http = if status.code() == Code::NotFound { 404 } else { class_of(&detail.code).http };
-    let mut body = proto::json::value(&detail);
-    let members = body.as_object_mut().expect("a message is an object");
-    let message = members.remove("message").unwrap_or_default();
-    let own: [(&str, Value); 5] = [
-        ("type", format!("urn:quorate:problem:{}", detail.code).into()),
-        ("title", title(&detail.code).into()),
-        ("status", http.into()),
-        ("detail", message),
-        ("instance", path.into()),
-    ];
-    members.extend(own.map(|(name, value)| (name.to_owned(), value)));
-    let status = StatusCode::from_u16(http).expect("the table has valid statuses");
+    let (body, detail) = (document(status, path), detail_of(status));
+    let status =
+        StatusCode::from_u16(http_of(status, &detail)).expect("the table has valid statuses");
     let mut response = (status, body.to_string()).into_response();
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(PROBLEM_JSON));
@@ -43,6 +27,35 @@ pub(crate) fn problem(status: &Status, path: String) -> Response {
         headers.insert(RETRY_AFTER, HeaderValue::from(wait_ms.div_ceil(1000).max(1)));
     }
     response
+}
+
+/// The body of that response.
+pub(super) fn document(status: &Status, path: String) -> Value {
+    let detail = detail_of(status);
+    let mut body = proto::json::value(&detail);
+    let members = body.as_object_mut().expect("a message is an object");
+    let message = members.remove("message").unwrap_or_default();
+    let own: [(&str, Value); 5] = [
+        ("type", format!("urn:quorate:problem:{}", detail.code).into()),
+        ("title", title(&detail.code).into()),
+        ("status", http_of(status, &detail).into()),
+        ("detail", message),
+        ("instance", path.into()),
+    ];
+    members.extend(own.map(|(name, value)| (name.to_owned(), value)));
+    body
+}
+
+fn detail_of(status: &Status) -> v1::ErrorDetail {
+    proto::detail_of(status).unwrap_or_else(|| v1::ErrorDetail {
+        code: INTERNAL.to_owned(),
+        message: status.message().to_owned(),
+        ..v1::ErrorDetail::default()
+    })
+}
+
+fn http_of(status: &Status, detail: &v1::ErrorDetail) -> u16 {
+    if status.code() == Code::NotFound { 404 } else { class_of(&detail.code).http }
 }
 
 /// `TASK_NOT_OPEN` in words: "Task not open".

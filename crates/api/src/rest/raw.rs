@@ -10,7 +10,7 @@ use axum::http::header::{
 };
 use axum::http::{Extensions, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
-use futures::{StreamExt, stream};
+use futures::{Stream, StreamExt, stream};
 use prost::Message;
 use proto::reflect::DynamicMessage;
 use proto::{ApiRequest, json, v1};
@@ -19,15 +19,15 @@ use tonic::codec::BufferSettings;
 use tonic::{Status, Streaming};
 use tonic_prost::ProstDecoder;
 
-use super::{broken, call_encoded, invalid, reply_of};
+use super::{WORKBOOK, broken, call_encoded, invalid, reply_of};
 use crate::methods::Services;
 
 const BYTES: &str = "application/octet-stream";
-const EVENTS: &str = "text/event-stream";
+pub(super) const EVENTS: &str = "text/event-stream";
 /// How long a browser waits until it opens a stream again.
 const RETRY_MS: u32 = 1_000;
 
-/// A file as a download. Somebody else wrote it, so no browser may run it as a page of this server.
+/// A file that was stored.
 pub(super) async fn file(
     services: &Services,
     asked: &DynamicMessage,
@@ -36,14 +36,19 @@ pub(super) async fn file(
     let reply = call_encoded(services, v1::GetFileRequest::PATH, &asked.encode_to_vec(), caller);
     let reply = v1::GetFileReply::decode(reply.await?).map_err(|it| broken(it.to_string()))?;
     let name = json::text_at(asked, "name").or_else(|| json::text_at(asked, "digest"));
-    let disposition = disposition(&name.unwrap_or_default());
+    Ok(download(&name.unwrap_or_default(), BYTES, reply.content.into()))
+}
+
+/// A file as a download. Somebody else wrote it, so no browser may run it as a page of this server.
+pub(super) fn download(name: &str, media_type: &str, content: Body) -> Response {
+    let disposition = disposition(name);
     let headers = [
-        (CONTENT_TYPE, BYTES),
+        (CONTENT_TYPE, media_type),
         (CONTENT_DISPOSITION, &disposition),
         (X_CONTENT_TYPE_OPTIONS, "nosniff"),
         (CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'"),
     ];
-    Ok((headers, reply.content).into_response())
+    (headers, content).into_response()
 }
 
 /// The name as RFC 5987 writes it.
@@ -80,13 +85,18 @@ pub(super) async fn changes(
         Some((event, messages))
     });
     let events = stream::iter([format!("retry: {RETRY_MS}\n")]).chain(events);
+    Ok(event_stream(events))
+}
+
+/// Server-sent events.
+pub(super) fn event_stream(events: impl Stream<Item = String> + Send + 'static) -> Response {
     // The last header tells proxies not to collect the events.
     let headers = [
         (CONTENT_TYPE.as_str(), EVENTS),
         (CACHE_CONTROL.as_str(), "no-store"),
         ("x-accel-buffering", "no"),
     ];
-    Ok((headers, Body::from_stream(events.map(Ok::<_, Infallible>))).into_response())
+    (headers, Body::from_stream(events.map(Ok::<_, Infallible>))).into_response()
 }
 
 /// Adds these media types to the description of the API.
@@ -94,7 +104,12 @@ pub(super) fn describe(description: &mut serde_json::Value) {
     let file = json!({ BYTES: { "schema": { "type": "string", "format": "binary" } } });
     let paths = &mut description["paths"];
     paths["/v1/files"]["post"]["requestBody"]["content"] = file.clone();
-    paths["/v1/files/{digest}"]["get"]["responses"]["200"]["content"] = file;
+    paths["/v1/files/{digest}"]["get"]["responses"]["200"]["content"] = file.clone();
     let changes = &mut paths["/v1/changes"]["get"]["responses"]["200"]["content"];
     *changes = json!({ EVENTS: changes["application/json"].take() });
+    let export =
+        &mut paths["/v1/definitions/{definition_key}/export"]["get"]["responses"]["200"]["content"];
+    let (parts, text) =
+        (export["application/json"].take(), json!({ "schema": { "type": "string" } }));
+    *export = json!({ WORKBOOK: file[BYTES], "text/csv": text, EVENTS: parts });
 }

@@ -8,6 +8,7 @@ mod arguments;
 mod access;
 mod cluster;
 mod storage;
+mod export;
 mod fields;
 mod files;
 mod flags;

@@ -13,6 +13,7 @@ use crate::Client;
 use crate::cli::access::{self, Audit, SetPassword, SignIn};
 use crate::cli::arguments::{json_of, read_file, read_text, resource};
 use crate::cli::cluster::{self, Status, Wait};
+use crate::cli::export::{self, Export};
 use crate::cli::files::{self, Get, Put};
 use crate::cli::flags::{Flags, OutputFormat};
 use crate::cli::print::{out, pretty, show, table, talk, with_progress, write_out};
@@ -68,6 +69,9 @@ pub(super) const SPECIAL: &[Special] = &[
     }),
     special("instance trace", Trace::augment_args, |it, client, flags| {
         Box::pin(trace(read(it), client, flags))
+    }),
+    special("instance export", Export::augment_args, |it, client, flags| {
+        Box::pin(export::run(read(it), client, flags))
     }),
     special("directory import", Import::augment_args, |it, client, flags| {
         Box::pin(import(read(it), client, flags))

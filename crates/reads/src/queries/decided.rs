@@ -32,7 +32,7 @@ impl Decided {
         self.undone.get(self.revisions.get(&(item, at))?)
     }
 
-    fn note(&mut self, revision: u64, event: &Event) {
+    pub(super) fn note(&mut self, revision: u64, event: &Event) {
         self.substitutes.note(event);
         match event {
             Event::Task(TaskEvent::Decided(it)) if it.is_vote => {

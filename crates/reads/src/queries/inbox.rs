@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use engine::{DefinitionRef, Key, Model};
+use engine::{DefinitionRef, Key, Model, Operator};
 use proto::v1;
 use raft_store::{ItemRow, ListedItem, PAGE_ROWS_MAX, StateReader, TasksOf};
 use serde::{Deserialize, Serialize};
@@ -13,7 +13,7 @@ use super::query::{Partitions, Query, Subject, answers, queries};
 use super::{Answered, Reading, Reads, merge, merge_ranked, task_view, unreadable};
 use crate::convert;
 use crate::request::{
-    Inbox, InboxFilter, InboxNarrow, InboxSort, InboxSortBy, Page, Paged, Rank, Ranked,
+    Inbox, InboxFilter, InboxNarrow, InboxSort, InboxSortBy, Narrow, Page, Paged, Rank, Ranked,
 };
 use crate::trace::origin_word;
 
@@ -45,6 +45,10 @@ impl Query for ListInbox {
         })
     }
 
+    fn is_long(&self) -> bool {
+        self.inbox.narrow.text.is_some()
+    }
+
     fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
         on.in_order_of_creation(self)
     }
@@ -70,6 +74,10 @@ impl Query for SortInbox {
 
     fn partitions(&self) -> Partitions<Self> {
         Partitions::All(|query, parts| merge_ranked(query.page.items_max, answers(parts).collect()))
+    }
+
+    fn is_long(&self) -> bool {
+        self.inbox.narrow.text.is_some()
     }
 
     fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
@@ -139,7 +147,7 @@ fn rank(sort: InboxSort, key: Key, row: &ItemRow) -> Rank {
 /// A scan of a person's open work in the order of the keys.
 struct Walk<'a> {
     reading: &'a Reading<'a>,
-    narrow: &'a InboxNarrow,
+    inbox: &'a Inbox,
     of: Vec<TasksOf<'a>>,
     page: std::vec::IntoIter<ListedItem>,
     page_rows: usize,
@@ -168,7 +176,7 @@ impl<'a> Walk<'a> {
         }
         Self {
             reading,
-            narrow: &query.narrow,
+            inbox: query,
             of,
             page: Vec::new().into_iter(),
             page_rows,
@@ -195,7 +203,7 @@ impl<'a> Walk<'a> {
             };
             self.looked_at += 1;
             self.after = Some(item.key);
-            if *self.narrow == InboxNarrow::default() || self.is_wanted(&item)? {
+            if self.inbox.narrow == InboxNarrow::default() || self.is_wanted(&item)? {
                 return Ok(Some(item));
             }
         }
@@ -203,7 +211,7 @@ impl<'a> Walk<'a> {
     }
 
     fn is_wanted(&self, item: &ListedItem) -> Answered<bool> {
-        let (narrow, row) = (self.narrow, item.row().map_err(unreadable)?);
+        let (narrow, row) = (&self.inbox.narrow, item.row().map_err(unreadable)?);
         let is = |wanted: &Option<String>, found: Option<&str>| {
             wanted.as_deref().is_none_or(|wanted| found == Some(wanted))
         };
@@ -213,8 +221,17 @@ impl<'a> Walk<'a> {
             && narrow.opened_from.is_none_or(|from| row.opened_at >= from)
             && narrow.opened_to.is_none_or(|to| row.opened_at < to)
             && narrow.due_before.is_none_or(|before| row.data.due.is_some_and(|due| due < before));
-        let Some(node) = narrow.node.as_ref().filter(|_| passes) else { return Ok(passes) };
-        Ok(self.reading.model(&row.about.definition)?.definition().element(row.element).id == *node)
+        let passes = passes
+            && match &narrow.node {
+                Some(node) => {
+                    self.reading.model(&row.about.definition)?.definition().element(row.element).id
+                        == *node
+                }
+                None => true,
+            };
+        let Some(text) = narrow.text.clone().filter(|_| passes) else { return Ok(passes) };
+        let person = Operator { user: self.inbox.user.clone(), groups: self.inbox.groups.clone() };
+        self.reading.passes(item.key, &Narrow { text: Some(text), ..Narrow::default() }, &person)
     }
 }
 

@@ -12,11 +12,13 @@ mod decisions;
 mod definitions;
 mod directory;
 mod dispatches;
+mod export;
 mod feed;
 mod form;
 mod inbox;
 mod orders;
 mod merge;
+mod narrow;
 mod people;
 mod preview;
 mod reach;
@@ -24,6 +26,7 @@ mod report;
 mod route;
 mod search;
 mod starters;
+mod summary;
 mod workers;
 
 pub use access::*;
@@ -31,6 +34,7 @@ pub use decisions::*;
 pub use definitions::*;
 pub use directory::*;
 pub use dispatches::*;
+pub use export::*;
 pub use feed::*;
 pub use form::*;
 pub use inbox::*;
@@ -50,6 +54,7 @@ pub use search::versions::*;
 pub use sight::GetSight;
 pub use sight::changes::{Audience, Changed};
 pub use starters::*;
+pub use summary::ListSummaries;
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -74,6 +79,7 @@ pub(crate) const ALL: &[&[Served]] = &[
     definitions::SERVED,
     directory::SERVED,
     dispatches::SERVED,
+    export::SERVED,
     feed::SERVED,
     form::SERVED,
     inbox::SERVED,
@@ -91,6 +97,7 @@ pub(crate) const ALL: &[&[Served]] = &[
     search::versions::SERVED,
     sight::SERVED,
     starters::SERVED,
+    summary::SERVED,
 ];
 
 /// A page of a trace or feed ends after this many bytes of facts, and a reply with jobs after this

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use engine::{Instance, Key, Millis};
+use engine::{Instance, Key, Millis, Operator};
 use proto::v1;
-use raft_store::{Card, CardKind, DoneRow, ListPlace, TasksOf, Thing};
+use raft_store::{Card, CardKind, DoneRow, ListPlace, PAGE_ROWS_MAX, TasksOf, Thing};
 use serde::{Deserialize, Serialize};
 
 use super::decided::Decided;
@@ -14,6 +14,9 @@ use super::search::described;
 use super::{Answered, Reading, merge, merge_ranked, unreadable};
 use crate::convert;
 use crate::request::{COUNT_MAX, CountsView, Page, Paged, PersonQuery, Rank, Ranked, Shown};
+
+/// Most rows of a partition that one page with a filter looks at. Then it is returned unfinished.
+const ROWS_MAX: usize = 2_000;
 
 queries!(ListDone, ListRemarks, ListCopies, CountInbox, ListUnacknowledged);
 
@@ -32,6 +35,10 @@ impl Query for ListDone {
 
     fn partitions(&self) -> Partitions<Self> {
         Partitions::All(|query, parts| merge_ranked(query.of.items_max, answers(parts).collect()))
+    }
+
+    fn is_long(&self) -> bool {
+        self.of.narrow.is_some()
     }
 
     fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
@@ -77,6 +84,10 @@ impl Query for ListCopies {
 
     fn partitions(&self) -> Partitions<Self> {
         Partitions::All(|query, parts| merge_ranked(query.of.items_max, answers(parts).collect()))
+    }
+
+    fn is_long(&self) -> bool {
+        self.of.narrow.is_some()
     }
 
     fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
@@ -154,29 +165,51 @@ fn title_and_fields(instance: &Instance, shown: &Shown) -> (Option<String>, Stri
     described(instance.description().map(Arc::as_ref), |name| shown.has_whole(name))
 }
 
-/// Turns rows into items. Rows without an item are left out.
-fn part<R, T>(
-    query: &PersonQuery,
-    rows: Vec<R>,
-    rank_of: impl Fn(&R) -> Rank,
-    mut item: impl FnMut(R) -> Answered<Option<T>>,
-) -> Answered<Ranked<T>> {
-    let is_full = rows.len() == query.items_max as usize;
-    let next = rows.last().map(&rank_of).filter(|_| is_full);
-    let mut items = Vec::with_capacity(rows.len());
-    for row in rows {
-        let rank = rank_of(&row);
-        items.extend(item(row)?.map(|item| (rank, item)));
-    }
-    Ok(Ranked { items, next, is_cut: false })
-}
-
 impl Reading<'_> {
+    /// Turns the rows that fit into items, until the page is full. Rows without an item are left out.
+    fn part<R, T>(
+        &self,
+        query: &PersonQuery,
+        rows: impl Fn(Option<ListPlace>, usize) -> Result<Vec<R>, raft_store::ReadError>,
+        place_of: impl Fn(&R) -> ListPlace,
+        mut item: impl FnMut(R) -> Answered<Option<T>>,
+    ) -> Answered<Ranked<T>> {
+        let (narrow, items_max) =
+            (query.narrow.clone().unwrap_or_default(), query.items_max as usize);
+        let person = Operator { user: query.user.clone(), groups: Vec::new() };
+        let too_new =
+            narrow.before.map(|at| rank(&ListPlace { at, key: Key(u64::MAX), number: u32::MAX }));
+        let (mut at, mut items) = (query.behind.max(too_new), Vec::new());
+        let (limit, reads) = match query.narrow {
+            Some(_) => (PAGE_ROWS_MAX, ROWS_MAX.div_ceil(PAGE_ROWS_MAX)),
+            None => (items_max, 1),
+        };
+        for _ in 0..reads {
+            let rows = rows(at.map(place), limit).map_err(unreadable)?;
+            let is_last = rows.len() < limit;
+            for row in rows {
+                let place = place_of(&row);
+                if narrow.since.is_some_and(|since| place.at < since) {
+                    return Ok(Ranked { items, next: None, is_cut: false });
+                }
+                at = Some(rank(&place));
+                if self.passes(place.key, &narrow, &person)? {
+                    items.extend(item(row)?.map(|item| (rank(&place), item)));
+                }
+                if items.len() == items_max {
+                    return Ok(Ranked { items, next: at, is_cut: false });
+                }
+            }
+            if is_last {
+                return Ok(Ranked { items, next: None, is_cut: false });
+            }
+        }
+        Ok(Ranked { items, next: at, is_cut: false })
+    }
+
     /// Work items that a person decided or returned.
     fn done(&self, query: &PersonQuery) -> Answered<Ranked<v1::DoneItem>> {
-        let after = query.behind.map(place);
-        let rows =
-            self.reader.done(&query.user, after, query.items_max as usize).map_err(unreadable)?;
+        let rows = |after, limit| self.reader.done(&query.user, after, limit);
         // A person often decides several times in one instance, and then it is read once.
         let mut last: Option<(Arc<Instance>, Decided)> = None;
         let item = |(place, row): (ListPlace, DoneRow)| {
@@ -186,7 +219,7 @@ impl Reading<'_> {
             }
             last.as_ref().map(|of| self.done_view(of, &query.user, place, row)).transpose()
         };
-        part(query, rows, |(place, _)| rank(place), item)
+        self.part(query, rows, |(place, _)| *place, item)
     }
 
     fn done_view(
@@ -225,17 +258,14 @@ impl Reading<'_> {
     }
 
     fn remarks(&self, query: &PersonQuery) -> Answered<Ranked<()>> {
-        let rows =
-            self.reader.remarks(&query.user, query.behind.map(place), query.items_max as usize);
-        part(query, rows.map_err(unreadable)?, rank, |_| Ok(Some(())))
+        let rows = |after, limit| self.reader.remarks(&query.user, after, limit);
+        self.part(query, rows, |place| *place, |_| Ok(Some(())))
     }
 
     /// Copies that a person got.
     fn copies(&self, query: &PersonQuery, unread: bool) -> Answered<Ranked<v1::CopyItem>> {
-        let after = query.behind.map(place);
-        let count_max = query.items_max as usize;
-        let rows = self.reader.copies(&query.user, unread, after, count_max).map_err(unreadable)?;
-        part(query, rows, rank, |place| self.copy_view(place))
+        let rows = |after, limit| self.reader.copies(&query.user, unread, after, limit);
+        self.part(query, rows, |place| *place, |place| self.copy_view(place))
     }
 
     fn copy_view(&self, place: ListPlace) -> Answered<Option<v1::CopyItem>> {

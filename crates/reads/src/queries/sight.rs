@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::query::{Partitions, Query, Subject, queries};
 use super::{Answered, Facts, Reading, unreadable};
+use crate::request::{JsonVariables, keep_shown};
 use crate::trace::trace;
 
 queries!(GetSight);
@@ -101,13 +102,39 @@ impl Reading<'_> {
         let Some(instance) = self.reader.instance(key).map_err(unreadable)? else {
             return Ok(None);
         };
-        let model = self.model(instance.definition())?;
-        let Some(person) = person else { return Ok(Some(Sight::of(&model, &instance))) };
-        let work = self.work_in(&instance)?;
-        let open_to_all = [
-            self.open_to_all(&instance, Shown::by)?,
-            self.open_to_all(&instance, Shown::writable)?,
-        ];
-        Ok(Some(Sight::of_person(&model, &instance, &work, open_to_all, person)))
+        Ok(Some(match person {
+            Some(person) => self.sight_of(&instance, person)?,
+            None => Sight::of(&*self.model(instance.definition())?, &instance),
+        }))
     }
+
+    pub(super) fn sight_of(&self, instance: &Arc<Instance>, person: &Operator) -> Answered<Sight> {
+        let (model, work) = (self.model(instance.definition())?, self.work_in(instance)?);
+        let open_to_all =
+            [self.open_to_all(instance, Shown::by)?, self.open_to_all(instance, Shown::writable)?];
+        Ok(Sight::of_person(&model, instance, &work, open_to_all, person))
+    }
+
+    /// The variables that a person sees, and what the forms show them. Without a person, these are all.
+    pub(super) fn seen_by(
+        &self,
+        instance: &Arc<Instance>,
+        person: Option<&Operator>,
+    ) -> Answered<(JsonVariables, Shown)> {
+        let mut variables = json_of(instance);
+        // The history is read only if some form hides something.
+        if let Some(person) = person
+            && self.open_to_all(instance, Shown::by)? != Shown::ALL
+            && let Some(sight) = Some(self.sight_of(instance, person)?).filter(|it| !it.administers)
+        {
+            keep_shown(&sight, &mut variables);
+            return Ok((variables, sight.shown));
+        }
+        Ok((variables, Shown::ALL))
+    }
+}
+
+/// All variables of the process.
+pub(super) fn json_of(instance: &Instance) -> JsonVariables {
+    instance.variables().iter().map(|(name, value)| (name.to_string(), value.to_json())).collect()
 }

@@ -46,6 +46,23 @@ pub struct InboxNarrow {
     pub opened_to: Option<Millis>,
     /// It is due before this time.
     pub due_before: Option<Millis>,
+    /// As in [`Narrow`].
+    pub text: Option<String>,
+}
+
+/// Conditions for the other lists of a person. A field that is none sets no condition.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub struct Narrow {
+    /// Definition key of the instance.
+    pub definition: Option<String>,
+    /// It came into the list at this time or later.
+    pub since: Option<Millis>,
+    /// It came into the list before this time.
+    pub before: Option<Millis>,
+    /// The state of a summary, or `finished`. `running` stands for every instance that has not finished.
+    pub state: Option<String>,
+    /// Words that must all be in what the person reads of the request.
+    pub text: Option<String>,
 }
 
 /// An order of tasks. Tasks without a due date come last in either direction.
@@ -99,6 +116,8 @@ pub struct PersonQuery {
     pub items_max: u32,
     /// The position to continue after.
     pub behind: Option<Rank>,
+    /// Which items to return; all if none.
+    pub narrow: Option<Narrow>,
 }
 
 /// Counts of a person's open work. Each number is exact below [`COUNT_MAX`], which means this many

@@ -8,7 +8,7 @@ use proto::v1;
 use raft_store::{CardKind, Scale, Term};
 use serde::{Deserialize, Serialize};
 
-use super::Rank;
+use super::{Narrow, Rank};
 
 /// A search through the cards of one kind.
 #[derive(Debug, Default, Clone, PartialEq, Serialize, Deserialize)]
@@ -27,6 +27,10 @@ pub struct Search {
     pub ticket: Option<u64>,
     /// Leaves out called instances.
     pub only_roots: bool,
+    /// Only the instances in which this person has open work.
+    pub held_by: Option<String>,
+    /// Conditions of the list of the filter's initiator.
+    pub own: Option<Narrow>,
     /// Leaves out this version.
     pub not_version: Option<u32>,
     /// The only definitions that the caller may see, unless these are all.

@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 
 use actors::request::Failure;
-use engine::DefinitionRef;
+use engine::{DefinitionRef, Operator};
 use expr::Value;
 use raft_store::{Card, CardKind, Drawer, Thing};
 
 use super::Searching;
 use crate::convert;
+use crate::queries::narrow::folded;
+use crate::queries::summary::holders;
 use crate::queries::unreadable;
 use crate::queries::{Answered, Reading, definitions};
 use crate::request::{Search, Shown};
@@ -20,11 +22,6 @@ const NAMES_MAX: usize = 30;
 
 fn is(wanted: &Option<String>, found: Option<&str>) -> bool {
     wanted.is_none() || wanted.as_deref() == found
-}
-
-/// A text in which the case of letters makes no difference.
-fn folded(text: &str) -> String {
-    text.chars().flat_map(char::to_uppercase).collect()
 }
 
 impl Reading<'_> {
@@ -165,6 +162,20 @@ impl Searching<'_> {
         Ok(fitting.iter().any(|(name, _)| shown.has_whole(name)))
     }
 
+    /// Checks the conditions that no card answers.
+    fn has_fitting_instance(&self, card: &Card) -> Answered<bool> {
+        if let Some(holder) = &self.search.held_by {
+            let instance = self.reading.reader.instance(card.key).map_err(unreadable)?;
+            if !instance.is_some_and(|it| holders(&it).any(|it| it == holder)) {
+                return Ok(false);
+            }
+        }
+        let (Some(own), Some(user)) = (&self.search.own, &self.search.filter.initiator) else {
+            return Ok(true);
+        };
+        self.reading.passes(card.key, own, &Operator { user: user.clone(), groups: Vec::new() })
+    }
+
     pub(super) fn accepts(&self, card: &Card) -> Answered<bool> {
         let (filter, about, at) = (&self.search.filter, card.head().1, convert::millis(card.at));
         let is_wanted = match &card.thing {
@@ -206,7 +217,8 @@ impl Searching<'_> {
                 .iter()
                 .all(|it| field(&it.name).is_some_and(|value| it.holds(value)))
             && self.has_text(card)?
-            && !self.asks_for_hidden(card)?;
+            && !self.asks_for_hidden(card)?
+            && self.has_fitting_instance(card)?;
         if !is_wanted || !self.names_drawers() {
             return Ok(is_wanted);
         }

@@ -9,6 +9,8 @@ pub(super) mod groups;
 mod hit;
 pub(super) mod versions;
 
+use std::collections::BTreeSet;
+
 use engine::{Directory, Key};
 use raft_store::{
     Card, CardIndex, CardKind, CardPlace, Catalogue, Drawer, PAGE_ROWS_MAX, Scale, TasksOf, Term,
@@ -41,6 +43,7 @@ impl Query for Search {
         // Such cards lie far apart and cost a block each, so partitions are searched side by side.
         self.filter.initiator.is_some()
             || self.filter.text.is_some()
+            || self.held_by.is_some()
             || self.scale == Some(raft_store::Scale::Priority)
     }
 
@@ -103,6 +106,9 @@ impl Searching<'_> {
         let (drawers, mut page) = (self.drawers()?, self.sorted(Vec::new())?);
         for budget in BUDGETS {
             if let Some(cards) = self.of_holder(budget * PLACES_PER_CARD)? {
+                return self.sorted(cards);
+            }
+            if let Some(cards) = self.held_instances(budget)? {
                 return self.sorted(cards);
             }
             page = match self.narrow(drawers.as_deref(), budget)? {
@@ -253,6 +259,24 @@ impl Searching<'_> {
             after = next;
         }
         Ok(None)
+    }
+
+    /// The instances in which the wanted person has open work, if they are few.
+    fn held_instances(&self, tasks_max: usize) -> Answered<Option<Vec<Card>>> {
+        let (reader, Some(holder)) = (self.reading.reader, &self.search.held_by) else {
+            return Ok(None);
+        };
+        let tasks =
+            reader.inbox(&[TasksOf::Assignee(holder)], None, tasks_max).map_err(unreadable)?;
+        if tasks.next.is_some() {
+            return Ok(None);
+        }
+        let mut cards = Vec::new();
+        for key in BTreeSet::from_iter(tasks.keys.into_iter().map(Key::instance)) {
+            let instance = reader.instance(key).map_err(unreadable)?;
+            cards.extend(instance.iter().flat_map(|it| Card::all_of(it, CardKind::Instance)));
+        }
+        Ok(Some(cards))
     }
 
     /// Walks through the best index that has the wanted order.

@@ -1,0 +1,82 @@
+//! Says whether a request fits the filter of a person's list. Nothing is found by a value that the person does not see.
+
+use std::sync::Arc;
+
+use engine::{Instance, Key, Model, Operator};
+use proto::v1::{FieldType, FormField};
+use serde_json::Value;
+
+use super::summary::state_of;
+use super::{Answered, Reading, unreadable};
+use crate::convert;
+use crate::request::Narrow;
+use crate::words::{Language, Words, fields_with, value_at};
+
+/// A text in which the case of letters makes no difference.
+pub(super) fn folded(text: &str) -> String {
+    text.chars().flat_map(char::to_uppercase).collect()
+}
+
+impl Reading<'_> {
+    /// True if the instance of a key fits. The times are left to the list, because each has its own.
+    pub(super) fn passes(&self, key: Key, narrow: &Narrow, person: &Operator) -> Answered<bool> {
+        if narrow.definition.is_none() && narrow.state.is_none() && narrow.text.is_none() {
+            return Ok(true);
+        }
+        let instance = self.reader.instance(key).map_err(unreadable)?;
+        let is_of = |it: &Arc<Instance>| {
+            narrow.definition.as_deref().is_none_or(|key| *key == *it.definition().key)
+        };
+        let Some(instance) = instance.filter(is_of) else { return Ok(false) };
+        let model = self.model(instance.definition())?;
+        let has_state = narrow.state.as_deref().is_none_or(|state| match state {
+            "running" => instance.outcome().is_none(),
+            "finished" => instance.outcome().is_some(),
+            _ => state == state_of(&model, &instance),
+        });
+        let Some(wanted) = narrow.text.as_ref().filter(|_| has_state) else { return Ok(has_state) };
+        let all = folded(&self.texts(&model, &instance, person)?.join("\n"));
+        Ok(folded(wanted).split_whitespace().all(|word| all.contains(word)))
+    }
+
+    /// All that a person reads of a request in a row and in its form.
+    fn texts(
+        &self,
+        model: &Model,
+        instance: &Arc<Instance>,
+        person: &Operator,
+    ) -> Answered<Vec<String>> {
+        let directory = &*self.reader.directory().map_err(unreadable)?;
+        let words = Words { directory, language: Language::English };
+        let process = model.definition().name.as_ref().unwrap_or(&model.definition().key);
+        let initiator = instance.initiator().map(|it| words.person(it));
+        let titles = [Language::English, Language::Chinese].map(|it| it.title(process, initiator));
+        let mut all = Vec::from(titles);
+        all.extend(instance.description().and_then(|it| it.title.clone()));
+        all.push(instance.business_key().map_or_else(|| instance.key().to_string(), str::to_owned));
+        let started = jiff::Timestamp::from_millisecond(convert::millis(instance.started_at()));
+        let local = started.and_then(|it| it.in_tz(&directory.calendar.time_zone));
+        all.extend(local.map(|it| it.date().to_string()));
+        let (variables, _) = self.seen_by(instance, Some(person))?;
+        for field in fields_with(convert::form::of_process(model), variables.keys()) {
+            add_text(words, &field, value_at(&variables, &field.name), &mut all);
+        }
+        Ok(all)
+    }
+}
+
+/// The labels of columns stand in every request, so only the cells of a table count.
+fn add_text(words: Words<'_>, field: &FormField, value: Option<&Value>, to: &mut Vec<String>) {
+    match (field.r#type(), value) {
+        (FieldType::Table, Some(Value::Array(rows))) => {
+            for row in rows.iter().filter_map(Value::as_object) {
+                field
+                    .columns
+                    .iter()
+                    .for_each(|it| add_text(words, it, value_at(row, &it.name), to));
+            }
+        }
+        (_, None | Some(Value::Bool(_))) => {}
+        (_, Some(value)) => to.push(words.text(field, value)),
+    }
+}
