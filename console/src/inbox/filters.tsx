@@ -117,6 +117,18 @@ function FilterDialog({ items, filter: first, onChange, name: old }: Props & { n
             />
           </Labelled>
         </div>
+        <div class="other">
+          {(['from', 'to'] as const).map(end => (
+            <Labelled label={end === 'from' ? t('Received from', '收到日期从') : t('To', '至')}>
+              <input
+                class="in"
+                type="date"
+                value={filter[end]}
+                onChange={it => set({ [end]: it.currentTarget.value })}
+              />
+            </Labelled>
+          ))}
+        </div>
         <Labelled label={t('Save it under this name', '保存为')}>
           <input class="in" value={name} maxLength={60} onInput={it => setName(it.currentTarget.value)} />
         </Labelled>

@@ -1,7 +1,7 @@
 // The four lists of a person as rows of one kind, and the filters over them.
 
 import { command, get, pages, type Schema, type Variables } from '../api/client';
-import { decided } from '../api/explain';
+import { decided, outcomeWords } from '../api/explain';
 import { groupName } from '../api/groups';
 import { definitionOf, nameOf } from '../api/known';
 import { asMe, me, session } from '../api/session';
@@ -44,13 +44,55 @@ function doneWord({ undone, returned, decision }: Schema['DoneItem']) {
   return returned ? t('returned', '退回') : decided(decision);
 }
 
-/** Versions make a list slower, and only a batch needs them. */
+/** The states by which a list can be filtered. */
+export const STATES = 'running returned completed rejected withdrawn revoked terminated voided timed_out'.split(' ');
+
+/** The word for the state of a request, and its colour. */
+export function stateWords(state?: string | null): [string, string] {
+  const words: Record<string, [string, string]> = {
+    running: [t('Running', '进行中'), 'az'],
+    returned: [t('Returned', '已退回'), 'ga'],
+    suspended: [t('Suspended', '已挂起'), ''],
+    finished: [t('Finished', '已结束'), ''],
+  };
+  return words[state ?? 'running'] ?? outcomeWords(state);
+}
+
+/** When a day of a date field begins, or the day after it. A year that is still being typed counts as 1970. */
+function midnight(day = '', later = 0) {
+  const at = new Date(`${day}T00:00`);
+  return new Date(Math.max(0, at.setDate(at.getDate() + later))).toJSON() ?? undefined;
+}
+
+/** A filter as the server takes it. A text that is the word for a state stands for that. */
+function askedBy({ definition, state, from, to, text = '' }: Filter) {
+  const words = text.trim();
+  const named = state ? undefined : STATES.find(it => stateWords(it)[0].toLowerCase() === words.toLowerCase());
+  return {
+    definition_key: definition || undefined,
+    state: state || named,
+    since: midnight(from),
+    before: midnight(to, 1),
+    text: (!named && words) || undefined,
+  };
+}
+
+/** The keys of the open work in whose forms the server finds a text. */
+export const tasksWith = (text: string, most: number) =>
+  pages(
+    page => get('/v1/inbox', { ...me(), ...page, text }),
+    reply => reply.tasks.map(it => it.key),
+    most,
+  ).then(it => new Set(it.items));
+
+/** Versions make a list slower, and only a batch needs them. Open work is read without the filter. */
 export function loadItems(
   list: List,
   most: number,
   withVersions = false,
+  filter: Filter = {},
 ): Promise<{ items: Item[]; hasMore: boolean }> {
-  const { user } = session.value;
+  const own = { user: session.value.user, ...askedBy(filter) };
   switch (list) {
     case '':
       return pages(
@@ -67,7 +109,7 @@ export function loadItems(
         word: doneWord(it),
       });
       return pages(
-        page => get('/v1/done', { user, ...page }),
+        page => get('/v1/done', { ...own, ...page }),
         reply => reply.items.map(itemOf),
         most,
       );
@@ -81,7 +123,7 @@ export function loadItems(
         hangs: it.incident_count > 0,
       });
       return pages(
-        page => get('/v1/initiated', { user, ...page }),
+        page => get('/v1/initiated', { ...own, ...page }),
         reply => reply.instances.map(itemOf),
         most,
       );
@@ -96,7 +138,7 @@ export function loadItems(
         isUnread: !it.read_at,
       });
       return pages(
-        page => get('/v1/copies', { user, ...page }),
+        page => get('/v1/copies', { ...own, ...page }),
         reply => reply.copies.map(itemOf),
         most,
       );
@@ -105,7 +147,12 @@ export function loadItems(
 }
 
 export const processOf = (item: Item) => definitionOf(item)?.name ?? item.definition_key;
-export const titleOf = (item: Item) => item.title ?? processOf(item);
+export const titleOf = (item: Item) => item.title || untitled(processOf(item), item.initiator);
+
+/** The title of a request whose process gives it none. */
+export const untitled = (process: string, initiator?: string | null) =>
+  initiator ? t(`${process} from ${nameOf(initiator)}`, `${nameOf(initiator)}的${process}`) : process;
+
 export const amountIn = (item: Item) => amountOf(definitionOf(item)?.form, (item.fields ?? {}) as Variables);
 
 export const pathOf = (item: Item) =>
@@ -113,7 +160,7 @@ export const pathOf = (item: Item) =>
 
 export function hasText(item: Item, text: string) {
   const all = [
-    item.title,
+    titleOf(item),
     item.business_key,
     processOf(item),
     item.task?.name,
@@ -129,17 +176,25 @@ export interface Filter {
   /** Days from today in which it is due. */
   dueDays?: number;
   amountFrom?: number;
+  state?: string;
+  /** The first and the last day on which it came into the list. */
+  from?: string;
+  to?: string;
   text?: string;
 }
 
-export function fits(item: Item, { holder, definition, dueDays, amountFrom, text }: Filter) {
+export const isFiltered = (filter: Filter) => Object.values(filter).some(it => it != null && it !== '');
+
+/** True if open work fits a filter. Its text is not looked at. */
+export function fits(item: Item, { holder, definition, dueDays, amountFrom, from, to }: Filter) {
   const due = item.task?.due_at;
   return (
     (!holder || Boolean(item.task?.assignee) === (holder === 'me')) &&
     (!definition || item.definition_key === definition) &&
     (dueDays === undefined || Boolean(due && daysUntil(due) <= dueDays)) &&
     (amountFrom === undefined || (amountIn(item)?.value ?? -Infinity) >= amountFrom) &&
-    (!text || hasText(item, text))
+    (!from || Date.parse(item.at) >= Date.parse(midnight(from))) &&
+    (!to || Date.parse(item.at) < Date.parse(midnight(to, 1)))
   );
 }
 

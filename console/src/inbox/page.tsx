@@ -19,8 +19,11 @@ import {
   claim,
   fits,
   grouped,
+  hasText,
+  isFiltered,
   loadItems,
   pathOf,
+  tasksWith,
   type Filter,
   type Heading,
   type Item,
@@ -28,14 +31,17 @@ import {
 } from './items';
 
 import { Row } from './row';
+import { Summaries } from './summaries';
 
 const Peek = lazy(async () => (await import('./peek')).Peek);
 const Batch = lazy(async () => (await import('./batch')).Batch);
+const Narrow = lazy(async () => (await import('./narrow')).Narrow);
 
 const FIRST_ITEMS = 200;
 const ITEMS_MAX = 20_000;
+/** The server is asked once the typing rests so long. */
+const TYPING_MS = 200;
 const hasPane = matchMedia('(min-width: 1100px)');
-const isPhone = matchMedia('(max-width: 640px)');
 
 const WORDS: Record<List, [title: string, empty: string, next: string]> = {
   '': [
@@ -67,17 +73,27 @@ export const Work = ({ id }: { id: string }) => <OneList key={id} list={id as Li
 
 function useItems(list: List, filter: Filter, isPicking: boolean) {
   const [most, setMost] = useState(FIRST_ITEMS);
-  const loaded = useLoad(() => loadItems(list, most, isPicking), [most, isPicking], { live: true, keeps: true });
+  const options = { live: true, keeps: true, delayMs: TYPING_MS } as const;
+  const read = () => loadItems(list, most, isPicking, filter);
+  const loaded = useLoad(read, [most, isPicking, list && filter], { ...options, delayMs: list ? TYPING_MS : 0 });
   const hasMore = Boolean(loaded.data?.hasMore);
-  // Open work is sorted and counted here, so all of it is read. The same holds for a search.
-  useEffect(() => void (hasMore && (!list || filter.text) && setMost(ITEMS_MAX)), [hasMore, filter.text]);
+  // Open work is sorted and counted here, so all of it is read. Only the server knows the texts of its forms.
+  useEffect(() => void (hasMore && !list && setMost(ITEMS_MAX)), [hasMore]);
+  const text = (!list && filter.text?.trim()) || '';
+  const searched = useLoad(() => (text ? tasksWith(text, ITEMS_MAX) : null), [text], options);
   const items = useMemo(
     () => (loaded.data?.items ?? []).filter(it => !it.task || !decidedHere.value.has(it.key)),
     [loaded.data, decidedHere.value],
   );
+  const inForms = searched.isStale ? undefined : searched.data;
+  const found = useMemo(
+    () => (text ? items.filter(it => inForms?.has(it.key) || hasText(it, text)) : items),
+    [items, text, inForms],
+  );
   return {
     loaded,
     items,
+    found,
     hasMore,
     more: () => hasMore && setMost(Math.min(ITEMS_MAX, Math.max(most, loaded.data!.items.length * 3))),
   };
@@ -93,7 +109,7 @@ function useCursor(items: Item[], shown: Item[], first?: string) {
   const index = (last.current.index = found >= 0 ? found : Math.max(0, Math.min(last.current.index, shown.length - 1)));
   // If somebody else was quicker, it stays with that item. No key must decide one that the person has not come to.
   const isTaken =
-    key && last.current.at?.key === key && !decidedHere.value.has(key) && !items.some(it => it.key === key);
+    key && last.current.at?.task?.key === key && !decidedHere.value.has(key) && !items.some(it => it.key === key);
   const at = (last.current.at = isTaken ? last.current.at : (shown[index] as Item | undefined));
   useEffect(() => void (at && setKey(at.key)), [at?.key]);
   const pick = (item: Item, isRange: boolean) => {
@@ -119,15 +135,10 @@ function OneList({ list }: { list: List }) {
   const [isNewestFirst, setNewestFirst] = useState(false);
   const [isSent, setSent] = useState(false);
   const [isPicking, setPicking] = useState(false);
-  const { loaded, items, hasMore, more } = useItems(list, filter, isPicking);
+  const { loaded, items, found, hasMore, more } = useItems(list, filter, isPicking);
   const rows = useMemo(
-    () =>
-      grouped(
-        list,
-        items.filter(it => fits(it, filter)),
-        isNewestFirst,
-      ),
-    [items, filter, isNewestFirst],
+    () => grouped(list, list ? found : found.filter(it => fits(it, filter)), isNewestFirst),
+    [found, filter, isNewestFirst],
   );
   const shown = useMemo(() => rows.filter((it): it is Item => 'key' in it), [rows]);
   const { at, next, setKey, move, picks, setPicks, pick } = useCursor(items, shown, left[list]?.at);
@@ -176,12 +187,13 @@ function OneList({ list }: { list: List }) {
   const isBatch = picked.length > 0 || isSent;
   return (
     <div class={`work ${isBatch ? 'picking' : ''}`}>
-      <header class={`top ${list ? 'ruled' : ''}`}>
+      <Summaries />
+      <header class="top">
         <h1 class="nw">{title}</h1>
         <span class="f nw wide">{loaded.data && summary(list, items, hasMore)}</span>
         <span class="grow" />
         <Search
-          label={t('Title, number, person …', '标题、单号、发起人…')}
+          label={t('Title, number, person, content …', '标题、单号、发起人、内容…')}
           value={filter.text ?? ''}
           onInput={text => setFilter({ ...filter, text })}
         />
@@ -190,9 +202,11 @@ function OneList({ list }: { list: List }) {
           {t('Start a process', '发起流程')}
         </a>
       </header>
-      {!list && (
+      {list ? (
+        <Narrow items={items} filter={filter} onChange={setFilter} />
+      ) : (
         <div class="bar">
-          <Filters items={items} filter={filter} onChange={setFilter} />
+          <Filters items={found} filter={filter} onChange={setFilter} />
           <span class="grow" />
           <button class="pill" onClick={() => setNewestFirst(!isNewestFirst)}>
             {isNewestFirst ? t('Newest first', '最新在前') : t('Due first', '按到期时间')}
@@ -205,12 +219,12 @@ function OneList({ list }: { list: List }) {
           {!loaded.data ? (
             <Waiting of={loaded} />
           ) : !rows.length ? (
-            <Nothing list={list} isFiltered={items.length > 0} clear={() => setFilter({})} />
+            <Nothing list={list} hasFilter={isFiltered(filter)} clear={() => setFilter({})} />
           ) : (
             <Rows
               label={title}
               rows={rows}
-              heightOf={it => ('heading' in it ? 34 : isPhone.matches ? 60 : 46)}
+              heightOf={it => ('heading' in it ? 34 : 70)}
               draw={draw}
               at={at && rows.indexOf(at)}
               onEnd={more}
@@ -238,8 +252,8 @@ function summary(list: List, items: Item[], hasMore: boolean) {
   return list === 'mine' && !hasMore ? t(`${running} running`, `${running}项进行中`) : all;
 }
 
-function Nothing({ list, isFiltered, clear }: { list: List; isFiltered: boolean; clear(): void }) {
-  if (!isFiltered) return <Empty title={WORDS[list][1]}>{WORDS[list][2]}</Empty>;
+function Nothing({ list, hasFilter, clear }: { list: List; hasFilter: boolean; clear(): void }) {
+  if (!hasFilter) return <Empty title={WORDS[list][1]}>{WORDS[list][2]}</Empty>;
   return (
     <Empty title={t('Nothing fits', '没有符合条件的事项')}>
       <button class="btn" onClick={clear}>

@@ -1,9 +1,9 @@
 // The pane beside a list. It has enough of an approval to decide it without opening it.
 
 import { useRef, useState } from 'preact/hooks';
-import { Problem, problemOf } from '../api/client';
+import { Problem, problemOf, type Variables } from '../api/client';
 import { wasTooLate, whereItIs } from '../api/explain';
-import { definitionOf } from '../api/known';
+import { definitionOf, nameOf } from '../api/known';
 import { useLoad } from '../api/live';
 import { dropUnsent, unsent, useUnsent } from '../api/unsent';
 import {
@@ -25,11 +25,13 @@ import { fieldsOf, isEmpty, textOf, valueOf, type Field } from '../form/fields';
 import { toast, toastProblem } from '../kit/dialog';
 import { useKeys } from '../kit/keys';
 import { lateWords } from '../kit/owed';
-import { Refusal, Waiting } from '../kit/parts';
+import { Note, Refusal, Waiting } from '../kit/parts';
 import { go } from '../route';
-import { t } from '../words';
+import { t, when } from '../words';
 import { hold, markDecided } from './held';
 import { pathOf, processOf, titleOf, type Item } from './items';
+import { useSummary } from './summaries';
+import { tableWords } from './table-words';
 
 const FACTS_MAX = 6;
 const DEEDS_MAX = 3;
@@ -67,6 +69,7 @@ export function Peek({ item, next }: { item: Item; next?: Item }) {
           </div>
           <h2>{titleOf(item)}</h2>
         </div>
+        <Told item={item} />
         {of ? <Summary of={of} /> : <Waiting of={loaded} />}
       </div>
       {of &&
@@ -78,6 +81,33 @@ export function Peek({ item, next }: { item: Item; next?: Item }) {
     </>
   );
 }
+
+/** A reminder to the reader, and the last comment. */
+function Told({ item }: { item: Item }) {
+  const summary = useSummary(item.instance_key);
+  const reminded = item.task?.reminded_at;
+  return (
+    <>
+      {reminded && (
+        <Note tone="ga" icon="clock">
+          {t(`You were reminded ${when(reminded)}.`, `${when(reminded)}收到催办，请尽快处理。`)}
+        </Note>
+      )}
+      {summary?.commented_by && (
+        <Note>
+          <div class="q">
+            {nameOf(summary.commented_by)}{' '}
+            {t(`commented ${when(summary.commented_at!)}`, `${when(summary.commented_at!)}留言`)}
+          </div>
+          {summary.comment}
+        </Note>
+      )}
+    </>
+  );
+}
+
+const wordsOf = (field: Field, value: unknown) =>
+  field.type === 'table' && Array.isArray(value) ? tableWords(field, value as Variables[]) : textOf(field, value);
 
 function Summary({ of }: { of: Case }) {
   const { variables } = of;
@@ -98,7 +128,7 @@ function Summary({ of }: { of: Case }) {
               {it.label}
             </dt>
             <dd class={it.type === 'money' ? 'strong' : ''}>
-              {textOf(it, valueOf(variables, it.name))}{' '}
+              {wordsOf(it, valueOf(variables, it.name))}{' '}
               {it.name in changed && <span class="tag ga">{t('changed', '已被修改')}</span>}
               {it.name in late && <p class="ga">{late[it.name]}</p>}
             </dd>

@@ -1,11 +1,15 @@
 // One row of a person's list.
 
-import { dueWords, outcomeWords } from '../api/explain';
+import type { Variables } from '../api/client';
+import { dueWords } from '../api/explain';
 import { definitionOf, nameOf } from '../api/known';
-
+import { amountOf, fieldsOf, isEmpty, textOf } from '../form/fields';
 import { Face, Quorum } from '../kit/parts';
 import { briefly, clock, count, daysUntil, joined, since, t } from '../words';
-import { amountIn, claim, pathOf, processOf, titleOf, type Item } from './items';
+import { claim, pathOf, processOf, stateWords, titleOf, type Item } from './items';
+import { useSummary, type Summary } from './summaries';
+
+const FIELDS_MAX = 3;
 
 interface Props {
   item: Item;
@@ -18,6 +22,8 @@ interface Props {
 }
 
 export function Row({ item, isAt, isPicked, needsDay, onClick, onPick }: Props) {
+  const summary = useSummary(item.instance_key);
+  const values = { ...(item.fields as Variables), ...(summary?.variables as Variables) };
   const steps = item.task?.name ?? joined(item.nodes.map(it => definitionOf(item)?.nameOf(it) ?? it));
   const absent = item.substituted_from && nameOf(item.substituted_from);
   const parts = [
@@ -40,35 +46,64 @@ export function Row({ item, isAt, isPicked, needsDay, onClick, onPick }: Props) 
           item.isUnread && <i class="unread" role="img" aria-label={t('unread', '未读')} />
         )}
       </span>
-      <div class="cut">
+      <div class="head">
         <a class="cut" href={pathOf(item)} aria-current={isAt || undefined}>
           {titleOf(item)}
         </a>
-        <div class="sub cut">{parts.join(' · ')}</div>
+        <Marks item={item} summary={summary} />
       </div>
-      <span class="who spare">
+      <div class="gist cut">{gistOf(item, values)}</div>
+      <div class="sub">
         {item.initiator && (
-          <>
+          <span class="who">
             <Face id={item.initiator} />
-            <span class="cut">{nameOf(item.initiator).split(' ')[0]}</span>
-          </>
+            <span class="cut">{nameOf(item.initiator)}</span>
+          </span>
         )}
+        <span class="cut">{parts.join(' · ')}</span>
+      </div>
+      <span class="state">
+        <State item={item} state={item.outcome ?? summary?.state} />
       </span>
-      <span class="r cut">{amountIn(item)?.text}</span>
-      <span class="spare">
-        <Progress item={item} />
-      </span>
+      <span class="r nw">{amountOf(definitionOf(item)?.form, values)?.text}</span>
       <End item={item} needsDay={needsDay} />
     </div>
   );
 }
 
-function Progress({ item: { task, outcome, hangs } }: { item: Item }) {
-  if (hangs) return <span class="tag ci">{t('Hangs', '异常')}</span>;
-  if (outcome) return <span class={`tag ${outcomeWords(outcome)[1]}`}>{outcomeWords(outcome)[0]}</span>;
-  if (task?.suspended) return <span class="tag">{t('Suspended', '已挂起')}</span>;
-  if (task?.origin === 'return') return <span class="tag ga">{t('Returned', '被退回')}</span>;
-  if (!task?.votes) return task?.has_draft ? <span class="tag">{t('Draft', '草稿')}</span> : null;
+/** The first fields of the form, without the amount and the title, which have places of their own. */
+function gistOf(item: Item, values: Variables) {
+  const form = definitionOf(item)?.form;
+  const filled = form ? fieldsOf(form, values).filter(it => !isEmpty(values[it.name]) && it.type !== 'table') : [];
+  const amount = filled.find(it => it.type === 'money') ?? filled.find(it => it.name === 'amount');
+  const fields = filled.filter(it => it !== amount && values[it.name] !== item.title).slice(0, FIELDS_MAX);
+  // A text or a choice says itself what it is.
+  const label = (type: string | null, words: string) => (/text|choice/.test(type ?? '') ? '' : `${words} `);
+  return fields.map(it => label(it.type, it.label) + textOf(it, values[it.name])).join(' · ');
+}
+
+/** Whether somebody has sent a reminder, and the comments. */
+function Marks({ item: { task }, summary }: { item: Item; summary?: Summary }) {
+  const comments = summary?.comment_count;
+  return (
+    <>
+      {(task ?? summary)?.reminded_at && <span class="tag ga">{t('Reminded', task ? '催办' : '已催办')}</span>}
+      {Boolean(comments) && (
+        <span class="tag" title={`${nameOf(summary!.commented_by!)}${t(': ', '：')}${summary!.comment}`}>
+          {t(count(comments!, 'comment'), `${comments}条留言`)}
+        </span>
+      )}
+    </>
+  );
+}
+
+function State({ item: { task, hangs }, state }: { item: Item; state?: string }) {
+  const tag = ([words, tone]: string[]) => <span class={`tag ${tone ?? ''}`}>{words}</span>;
+  if (hangs) return tag([t('Hangs', '异常'), 'ci']);
+  if (!task) return tag(stateWords(state));
+  if (task.suspended) return tag(stateWords('suspended'));
+  if (task.origin === 'return' || state === 'returned') return tag(stateWords('returned'));
+  if (!task.votes) return tag([task.has_draft ? t('Draft', '草稿') : t('Pending', '待处理')]);
   const { decided, rejected, pending, needed } = task.votes;
   const [yes, all] = [decided - rejected, decided + pending];
   const label = t(`${yes} of ${count(needed ?? all, 'vote')}`, `${yes}票，需${needed ?? all}票`);
@@ -92,7 +127,12 @@ function End({ item: { task, word, at }, needsDay }: { item: Item; needsDay: boo
         </button>
       </span>
     );
-  if (!task?.due_at) return <span class="r q cut">{word ?? briefly(at)}</span>;
+  if (!task?.due_at)
+    return (
+      <span class="r q cut">
+        {word} {briefly(at)}
+      </span>
+    );
   const days = daysUntil(task.due_at);
   if (since(task.due_at) > 0) return <span class="r ci nw">{dueWords(task.due_at)[0]}</span>;
   return (

@@ -62,7 +62,9 @@ export function useRowKeys<T>(rows: T[], open: (row: T) => void) {
 /** A spreadsheet runs a text that begins like a formula, so such a text gets an apostrophe. */
 function csvField(value: string | number | null | undefined) {
   const text = typeof value === 'string' ? value.replace(/^(?=\s*[=+\-@＝＋－＠]|[\t\r\n])/, "'") : String(value ?? '');
-  return /[",;\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+  // Without a tab, it would round a long key to 15 digits.
+  const kept = typeof value === 'string' && /^\d+$/.test(text) ? `${text}\t` : text;
+  return /[",;\t\r\n]/.test(kept) ? `"${kept.replaceAll('"', '""')}"` : kept;
 }
 
 /** Saves rows as a file. It begins with a byte order mark, without which Excel does not read UTF-8. */

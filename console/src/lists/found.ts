@@ -52,10 +52,12 @@ async function extend(kind: Kind, found: Found, wanted: number): Promise<Found> 
 }
 
 export function useFound(kind: Kind, line: string) {
-  const { fault } = filterOf(kind, line);
+  const { fault, filter } = filterOf(kind, line);
+  // Who is meant by a name is known only once the directory has come.
+  const inputs = [kind, line, fault, filter?.initiator, filter?.holder];
   const held = useMemo(
     () => ({ wanted: kind === 'incidents' ? PAGE_ITEMS : FIRST_ITEMS, own: -1, found: undefined as Found | undefined }),
-    [kind, line],
+    inputs,
   );
   const read = async () => {
     const own = ownChanges.peek();
@@ -63,7 +65,7 @@ export function useFound(kind: Kind, line: string) {
       standsStill(held.found) && held.own === own ? held.found! : await begin(kind, filterOf(kind, line).filter!);
     return Object.assign(held, { own, found: await extend(kind, from, held.wanted) }).found;
   };
-  const loaded = useLoad(() => (fault ? null : read()), [kind, line], { live: true });
+  const loaded = useLoad(() => (fault ? null : read()), inputs, { live: true });
   const more = () => {
     if (!loaded.data?.cursor) return;
     held.wanted = Math.max(held.wanted, loaded.data.items.length) + PAGE_ITEMS;

@@ -4,6 +4,8 @@ import { get, type Schema } from '../api/client';
 import { outcomeWords } from '../api/explain';
 import { definitionOf, nameOf } from '../api/known';
 import { may } from '../api/session';
+import { textOf } from '../form/fields';
+import { untitled } from '../inbox/items';
 import type { Column } from '../kit/table';
 import { briefly, joined, number, t } from '../words';
 import type { Filter, Kind } from './query';
@@ -17,6 +19,7 @@ export interface Item {
   definition_version?: number;
   business_key?: string | null;
   title?: string | null;
+  initiator?: string | null;
   fields?: unknown;
 }
 
@@ -52,7 +55,10 @@ const KEY: Column<Item> = {
   value: it => it.business_key ?? it.instance_key,
   draw: it => <a href={pathOf(it)}>{it.business_key ?? it.instance_key}</a>,
 };
-const TITLE: Column<Item> = { label: t('Title', '标题'), value: it => it.title ?? processName(it) };
+const TITLE: Column<Item> = {
+  label: t('Title', '标题'),
+  value: it => it.title || untitled(processName(it) ?? '', it.initiator),
+};
 const PROCESS: Column<Item> = { label: t('Process', '流程'), width: 140, class: 'q spare', value: processName };
 const NODE: Column<Item & { node: string | null }> = {
   label: t('Node', '节点'),
@@ -64,7 +70,8 @@ const SINCE: Column<Item> = {
   label: t('Since', '开始'),
   width: 80,
   class: 'q r',
-  value: it => it.at,
+  // The local time, as spreadsheets read it.
+  value: it => new Date(it.at).toLocaleString('sv'),
   draw: it => <time title={it.at}>{briefly(it.at)}</time>,
 };
 
@@ -226,19 +233,20 @@ export const offeredKinds = () =>
 const FIELD_COLUMNS_MAX = 2;
 
 /** The instances of one process show its searchable variables instead of its name. */
-export function columnsOf(kind: Kind, filter: Filter, items: Item[], most = FIELD_COLUMNS_MAX) {
+export function columnsOf(kind: Kind, filter: Filter, items: Item[]) {
   const { columns } = LISTS[kind];
   if (kind !== 'instances' || !filter.definition_key) return columns;
   const fields = (it: Item) => (it.fields ?? {}) as Record<string, unknown>;
-  // A file has every column. The table takes its few from the first rows.
-  const sample = most > FIELD_COLUMNS_MAX ? items : items.slice(0, 100);
+  const sample = items.slice(0, 100);
   const column = (name: string): Column<Item> => {
-    const value = (it: Item) =>
-      typeof fields(it)[name] === 'number' ? (fields(it)[name] as number) : fields(it)[name]?.toString();
+    const value = (it: Item) => {
+      const [found, field] = [fields(it)[name], definition(it)?.form.find(own => own.name === name)];
+      return typeof found === 'number' ? found : field ? textOf(field, found) : found?.toString();
+    };
     const draw = (it: Item, found = value(it)) => (typeof found === 'number' ? number(found) : found);
     const label = definition(items[0])?.form?.find(it => it.name === name)?.label || name;
     return { label, width: 110, class: sample.some(it => typeof value(it) === 'number') ? 'r' : 'spare', value, draw };
   };
-  const names = [...new Set(sample.flatMap(it => Object.keys(fields(it))))].slice(0, most);
+  const names = [...new Set(sample.flatMap(it => Object.keys(fields(it))))].slice(0, FIELD_COLUMNS_MAX);
   return columns.flatMap(it => (it === PROCESS ? names.map(column) : it));
 }

@@ -15,7 +15,8 @@ import { ACTS, type Act, type Run } from './acts';
 import { Confirm } from './confirm';
 import { standsStill, useFound, type Found } from './found';
 import { columnsOf, LISTS, nodeName, offeredKinds, processName, type Incident, type Item } from './kinds';
-import { sharedWords, type Kind } from './query';
+import { isClear } from './people';
+import { isPerson, sharedWords, wordsOf, type Kind } from './query';
 import { Results } from './results';
 import { addressOf, SearchLine, Views } from './search';
 import { useSelection, type Selection } from './selection';
@@ -102,16 +103,20 @@ function save(kind: Kind, { filter, items }: Found) {
   const code: Column<Incident> = { label: t('Code', '错误码'), value: it => it.code };
   saveCsv(
     kind,
-    [...columnsOf(kind, filter, items, Infinity), ...(kind === 'incidents' ? [code] : []), instance] as Column<Item>[],
+    [...columnsOf(kind, filter, items), ...(kind === 'incidents' ? [code] : []), instance] as Column<Item>[],
     items,
   );
 }
 
 function Nothing({ kind, line }: { kind: Kind; line: string }) {
   const [title, words] = LISTS[kind].empty;
+  const stranger = wordsOf(line).find(it => isPerson(it) && !isClear(it.value))?.value;
   if (line)
     return (
       <Empty title={t('Nothing fits this search', '没有符合条件的内容')}>
+        {stranger && (
+          <p>{t(`Nobody in the directory is called “${stranger}”.`, `通讯录中没有叫“${stranger}”的人。`)}</p>
+        )}
         <a class="btn" href={addressOf(kind, '')}>
           {t('Show all', '显示全部')}
         </a>

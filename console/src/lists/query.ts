@@ -2,6 +2,7 @@
 
 import type { Args } from '../api/client';
 import { joined, t } from '../words';
+import { meantBy } from './people';
 
 export type Kind = 'instances' | 'incidents' | 'jobs' | 'dispatches';
 export type Filter = Omit<
@@ -18,6 +19,7 @@ const NAMES: Record<string, [keyof Filter, string, Kind[]?]> = {
   before: ['before', '早于'],
   node: ['node', '节点'],
   by: ['initiator', '发起人'],
+  with: ['holder', '处理人', ['instances']],
   key: ['business_key', '单号'],
   instance: ['instance_key', '实例'],
   code: ['code', '错误码', ['instances', 'incidents']],
@@ -36,6 +38,9 @@ export interface Word {
   sign: string;
   value: string;
 }
+
+/** True for a word whose value is a person. */
+export const isPerson = (word?: Word) => word?.sign === ':' && ['by', 'with'].includes(word.name);
 
 const unquoted = (text: string) => text.replace(/^"(.*)"$/, '$1');
 
@@ -101,6 +106,13 @@ export function filterOf(kind: Kind, line: string): { filter?: Filter; fault?: s
             `“${value}”不是时间。可以写今天、昨天、2h、7d或2027-03-01。`,
           ),
         };
+    } else if (isPerson({ name, sign, value })) {
+      const [id, ...others] = meantBy(value);
+      if (others.length)
+        return {
+          fault: t(`Several people are called “${value}”. Choose one.`, `有多人名叫“${value}”，请选择其中一位。`),
+        };
+      Object.assign(filter, { [NAMES[name][0]]: id });
     } else if (name === 'key' && value.endsWith('*')) filter.business_key_prefix = value.slice(0, -1);
     else Object.assign(filter, { [NAMES[name][0]]: name === 'version' ? Number(value) || value : value });
   }

@@ -1,16 +1,18 @@
 // The search line, and the views that a person has saved.
 
 import { useId, useRef, useState } from 'preact/hooks';
-import { allDefinitions, preferences, setPreference } from '../api/known';
+import { allDefinitions, nameOf, preferences, setPreference } from '../api/known';
 import { useLoad } from '../api/live';
 import { Asking, Entry, textIn } from '../kit/asking';
 import { openDialog, toastProblem } from '../kit/dialog';
 import { Icon } from '../kit/icons';
 import { useKeys, type Key } from '../kit/keys';
+import { openExport } from '../reports/export';
 import { go } from '../route';
 import { t } from '../words';
 import { LISTS } from './kinds';
-import { lineOf, namesOf, shownName, wordsOf, type Kind, type Word } from './query';
+import { isClear, People } from './people';
+import { isPerson, lineOf, namesOf, shownName, wordsOf, type Kind, type Word } from './query';
 
 export const addressOf = (kind: Kind, line: string) =>
   `/operate/${kind}${line && `?${new URLSearchParams({ q: line })}`}`;
@@ -51,49 +53,62 @@ export function SearchLine({ kind, line, onSave }: Props & { onSave(): void }) {
     ['/', t('search', '查找'), () => field.current?.focus()],
     ['s', t('save the view', '保存视图'), () => line && save()],
   ]);
+  // A name that is being typed, or one in the line that does not say who is meant.
+  const typing = wordsOf(typed).findLast(isPerson);
+  const unclear = typing ?? words.find(it => isPerson(it) && !isClear(it.value));
+  const choose = (value: string) => add(`${typed} ${lineOf([{ ...unclear!, value }])}`);
   return (
-    <div class="ask" role="search">
-      <Icon name="search" />
-      {words.map(it => (
-        <span class="tag">
-          {it.sign === ':' ? shownName(it.name) : it.sign && `${it.name} ${it.sign}`} <b class="cut">{it.value}</b>
-          <button
-            aria-label={t(`Remove ${lineOf([it])}`, `移除${lineOf([it])}`)}
-            onClick={() => show(words.filter(other => other !== it))}
-          >
-            <Icon name="x" />
+    <>
+      <div class="ask" role="search">
+        <Icon name="search" />
+        {words.map(it => (
+          <span class="tag">
+            {it.sign === ':' ? shownName(it.name) : it.sign && `${it.name} ${it.sign}`}{' '}
+            <b class="cut">{isPerson(it) ? nameOf(it.value) : it.value}</b>
+            <button
+              aria-label={t(`Remove ${lineOf([it])}`, `移除${lineOf([it])}`)}
+              onClick={() => show(words.filter(other => other !== it))}
+            >
+              <Icon name="x" />
+            </button>
+          </span>
+        ))}
+        <input
+          ref={field}
+          list={hints}
+          autocomplete="off"
+          aria-label={t('Search', '查找')}
+          value={typed}
+          onInput={onInput}
+          onKeyDown={onKeyDown}
+          placeholder={
+            line
+              ? t('Another word …', '添加条件…')
+              : t(
+                  'Title, key, or words such as process:travel since:today amount>1000',
+                  '标题、单号，或条件，如：流程:travel 自:今天 amount>1000',
+                )
+          }
+        />
+        <Hints id={hints} kind={kind} />
+        <kbd class="wide">{typed ? '↵' : '/'}</kbd>
+        {line && (
+          <button class="pill" onClick={save}>
+            <Icon name="star" />
+            {t('Save view', '保存视图')}
           </button>
-        </span>
-      ))}
-      <input
-        ref={field}
-        list={hints}
-        autocomplete="off"
-        aria-label={t('Search', '查找')}
-        value={typed}
-        onInput={onInput}
-        onKeyDown={onKeyDown}
-        placeholder={
-          line
-            ? t('Another word …', '添加条件…')
-            : t(
-                'Title, key, or words such as process:travel since:today amount>1000',
-                '标题、单号，或条件，如：流程:travel 自:今天 amount>1000',
-              )
-        }
-      />
-      <Hints id={hints} kind={kind} />
-      <kbd class="wide">{typed ? '↵' : '/'}</kbd>
-      {line && (
-        <button class="pill" onClick={save}>
-          <Icon name="star" />
-          {t('Save view', '保存视图')}
+        )}
+        <button class="pill" title={t('Save the rows that are loaded', '保存已加载的行')} onClick={onSave}>
+          CSV
         </button>
-      )}
-      <button class="pill" onClick={onSave}>
-        CSV
-      </button>
-    </div>
+        {kind === 'instances' && (
+          <button class="pill" onClick={() => openExport(words.find(it => it.name === 'process')?.value)}>
+            {t('Export …', '导出数据…')}
+          </button>
+        )}
+      </div>
+      {unclear && <People text={unclear.value} onChoose={choose} />}
+    </>
   );
 }
 

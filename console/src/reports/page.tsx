@@ -10,6 +10,7 @@ import { IconButton, Empty, Note, Waiting, Who } from '../kit/parts';
 import { saveCsv, type Column } from '../kit/table';
 import { go, parameter, setParameters, useTitle } from '../route';
 import { count, duration, joined, number, since, t, when } from '../words';
+import { openExport } from './export';
 
 type Figures = Schema['ReportLine'];
 type Task = Schema['Task'];
@@ -61,6 +62,11 @@ export function Reports({ id }: { id: string }) {
           </select>
         )}
         <span class="grow" />
+        {key && (
+          <button class="btn" onClick={() => openExport(key)}>
+            {t('Export …', '导出数据…')}
+          </button>
+        )}
         <IconButton icon="again" label={t('Renew', '刷新')} onClick={loaded.reload} />
       </header>
       <div class="bar">
