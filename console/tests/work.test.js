@@ -134,7 +134,7 @@ test('the initiator reminds and withdraws; a copy is read; anything is found', a
   await button(page.getByRole('dialog'), 'Withdraw').click();
   await sees(row(page, 'PO-1195'), 'Withdrawn');
   await page.keyboard.press('ControlOrMeta+k');
-  await page.getByRole('combobox').fill('interfero');
+  await page.getByRole('combobox', { name: 'Find and do' }).fill('interfero');
   await page.getByRole('option', { name: 'Interferometer' }).waitFor();
   await isAccessible(page);
   await page.keyboard.press('Enter');
