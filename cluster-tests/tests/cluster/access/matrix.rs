@@ -16,7 +16,7 @@ pub(super) fn request(method: &MethodDescriptor, (instance, task): &(Value, Valu
             "definition_key" | "activity_key" | "key" if names.contains(&"instance_key") => {
                 return None;
             }
-            "text" if names.contains(&"conditions") => return None,
+            "text" if names.contains(&"conditions") || names.contains(&"cursor") => return None,
             "to" if method.name() == "ReturnTask" => json!("previous"),
             "to" if method.name() == "TransferLeader" => json!(1),
             "digest" => json!("0".repeat(64)),
