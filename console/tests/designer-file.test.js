@@ -4,7 +4,17 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { after, test } from 'node:test';
-import { EDITS, flat, flawsOf, hasEveryNodeOnce, outline, treeOf, without } from './designer-oracle.js';
+import {
+  dropUnusedHeads,
+  EDITS,
+  flat,
+  flawsOf,
+  hasEveryNodeOnce,
+  isOfLoop,
+  outline,
+  treeOf,
+  without,
+} from './designer-oracle.js';
 import { fileFunctions, TEMPLATES } from './designer.js';
 import { cluster, companyFile, end, ROOT } from './world.js';
 
@@ -283,6 +293,9 @@ function newCard(pick, id) {
     ask(id, approval({ onReject: 'initiator' }), rule('quorate:return', { to: 'initiator' })),
     { kind: 'copy', id, name: '抄送', rules: [rule('quorate:copy', { users: 'mia' })] },
     { kind: 'auto', id, name: 'Book', own: { 'quorate:jobType': 'book' } },
+    { kind: 'wait', id, name: 'Wait', own: { 'event:time': 'P1D' } },
+    { kind: pick(['send', 'receive']), id, name: 'Paid', own: { 'event:message': 'paid' } },
+    { kind: 'group', id, name: 'Checks', branches: [{ steps: [ask(`${id}a`)] }] },
     { kind: 'end', id, name: 'Stopped early' },
     { kind: 'choice', id, name: 'How much is it?', branches: branches() },
     { kind: 'choice', id, branches: [{ when: '= amount = 0', steps: [{ kind: 'end', id: `${id}e` }] }, ...branches()] },
@@ -329,6 +342,7 @@ function randomEdit(pick, process, others, id) {
   const anonymous = it => ({
     ...it,
     id: undefined,
+    to: it.to && 'copied',
     branches: it.branches.map(it => ({ ...it, steps: it.steps.map(anonymous) })),
   });
   const adds = [
@@ -339,7 +353,7 @@ function randomEdit(pick, process, others, id) {
   const pastes = copied && [
     ['paste', place, source.id, copied.id],
     () => paste(process, place, copyOf(source, copied.id)).xml,
-    tree => EDITS.insert(tree, place, anonymous(copied)),
+    tree => !isOfLoop(copied) && EDITS.insert(tree, place, anonymous(copied)),
   ];
   const ofForks = fork && [
     plain('addBranch', fork.id),
@@ -364,6 +378,8 @@ function randomEdit(pick, process, others, id) {
   );
 }
 
+const innerIdsOf = (process, id) => [...file.linesOf(process, id).text.matchAll(/\sid="(.*?)"/g)].map(it => it[1]);
+
 /** Fails unless the texts are the same, apart from what an edit of the flow has to touch. */
 function keepsTheRest(before, after, words, isRedrawn) {
   const [old, now] = [before, after].map(it => new Set([...it.xml.matchAll(/\sid="(.*?)"/g)].map(it => it[1])));
@@ -373,6 +389,12 @@ function keepsTheRest(before, after, words, isRedrawn) {
       ? before.cards.get(words[1])
       : words[0] === 'moveBranch' && file.cardOf(before, words[1]);
   const ofFork = fork ? [...fork.nodes, ...fork.branches.map(it => it.id)] : [];
+  // What enters or leaves a group gets another place in the file, and a group whose steps change is drawn anew.
+  const groupsOf = it => [...it.cards.values()].filter(card => card.kind === 'group');
+  const inGroups = [before, after].flatMap(it => groupsOf(it).map(group => flat([group]).flatMap(card => card.nodes)));
+  const moved =
+    words[0] === 'move' && inGroups.length ? flat([before.cards.get(words[1])]).flatMap(it => it.nodes) : [];
+  const redrawn = [...moved, ...inGroups.flat()].flatMap(id => [id, ...innerIdsOf(before, id)]);
   const [oldFields, fields] = [before, after].map(it => it.rules.find(it => it.name === 'form:fields')?.children ?? []);
   const isCut = (name, value) =>
     ['incoming', 'outgoing', 'flowNodeRef', 'BPMNEdge', 'return'].includes(name) ||
@@ -381,11 +403,15 @@ function keepsTheRest(before, after, words, isRedrawn) {
     (name === 'fields' && words[0] === 'paste') ||
     isOnOneSide(value('id')) ||
     isOnOneSide(value('bpmnElement')) ||
+    [value('id'), value('sourceRef')].some(it => moved.includes(it)) ||
+    redrawn.includes(value('bpmnElement')) ||
     ofFork.includes(value('id'));
   const rest = it =>
     without(it.xml, isCut)
       .replace(/\s+(targetRef|onReject|quorate:outcome|xmlns:\w+)="[^"]*"/g, '')
-      .replace(/\s*<(\w+:)?extensionElements\s*\/>/g, '');
+      .replace(/\s*<(\w+:)?extensionElements\s*\/>/g, '')
+      // Shapes make room for a new one.
+      .replace(/\s(x|y|width|height)="[-\d.]*"/g, '');
   const [kept, wanted] = [after, before].map(it => without(rest(it), () => false));
   const at = kept.split('').findIndex((it, at) => it !== wanted[at]);
   assert.equal(...[kept, wanted].map(it => (at < 0 ? it.length : it.slice(Math.max(0, at - 80), at + 80))));
@@ -423,6 +449,7 @@ test('random edits do what the oracle does, keep the rest, and make no error tha
       const tree = modelOf(before);
       const known = new Set(flat(tree).flatMap(it => [it.id, ...it.branches.map(it => it.id)]));
       const isAllowed = model(tree);
+      dropUnusedHeads(tree);
       try {
         let xml;
         try {

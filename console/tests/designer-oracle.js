@@ -7,9 +7,10 @@ import { BpmnModdle } from 'bpmn-moddle';
 const moddle = new BpmnModdle();
 
 export const treeOf = steps =>
-  steps.map(({ id, kind, branches, linesOut }) => ({
+  steps.map(({ id, kind, own, branches, linesOut }) => ({
     id,
     kind,
+    to: own['loop:to'],
     stops: !linesOut.length && !branches.length,
     branches: branches.map(({ id, isOtherwise, steps }) => ({ id, isOtherwise, steps: treeOf(steps) })),
   }));
@@ -24,6 +25,17 @@ export function outline(steps, known) {
 export const flat = steps => steps.flatMap(it => [it, ...it.branches.flatMap(it => flat(it.steps))]);
 const stops = card => (card.branches.length ? card.branches.every(it => ends(it.steps)) : card.stops);
 const ends = steps => steps.length > 0 && stops(steps.at(-1));
+/** True for the way back to a step outside of the card, and for the gateway at which a loop begins. */
+export const isOfLoop = card =>
+  card.kind === 'again' || flat([card]).some(({ to }) => to && !flat([card]).some(it => it.id === to));
+
+/** The gateway at which a loop begins goes with the last way back to it. */
+export function dropUnusedHeads(steps, tree = steps) {
+  for (const card of [...steps]) {
+    if (card.kind === 'again' && !flat(tree).some(it => it.to === card.id)) steps.splice(steps.indexOf(card), 1);
+    for (const it of card.branches) dropUnusedHeads(it.steps, tree);
+  }
+}
 const newEnd = () => ({ kind: 'end', stops: true, branches: [] });
 
 /** The list that holds a card, or that a branch is, with the forks around it. `at` is -1 for a branch. */
@@ -52,10 +64,11 @@ function put(tree, place, card) {
 function take(tree, id) {
   const { steps, at, forks } = find(tree, id);
   const [card, { fork, branch } = {}] = [steps[at], forks.at(-1)];
-  if (steps === tree && !at) return false;
+  if ((steps === tree && !at) || card.kind === 'back') return false;
   const isAlone = stops(card) && (!fork || stops(fork));
   const other = isAlone && fork?.branches.find(it => it !== branch && it.steps.at(-1).kind === 'end');
   if (isAlone && !other && card.kind === 'end') return false;
+  for (const it of flat(tree)) if (it.to === id && !flat([card]).includes(it)) it.to = steps[at + 1].id;
   steps.splice(at, 1, ...(isAlone && !other ? [newEnd()] : []));
   if (other) find(tree, fork.id).steps.push(other.steps.pop());
   return card;
@@ -68,21 +81,24 @@ export const EDITS = {
   move(tree, id, place) {
     const [target, { steps, at, forks }] = [place.after ?? place.branch, find(tree, id)];
     if (target === id || target === (steps[at - 1] ?? forks.at(-1)?.branch)?.id) return true;
-    if (find([steps[at]], target)) return false;
+    if (find([steps[at]], target) || isOfLoop(steps[at])) return false;
     const card = take(tree, id);
     return card && put(tree, place, card);
   },
   addBranch(tree, id) {
     const fork = flat(tree).find(it => it.id === id);
+    if (fork.kind === 'group') return false;
     const branch = { steps: stops(fork) ? [newEnd()] : [] };
     return fork.branches.splice(fork.branches.length - fork.branches.at(-1).isOtherwise, 0, branch);
   },
   removeBranch(tree, id) {
     const { fork, branch } = find(tree, id).forks.at(-1);
     const others = fork.branches.filter(it => it !== branch);
+    if (others.every(it => it.steps.at(-1)?.kind === 'back')) return false;
     if (!stops(fork) && others.every(it => ends(it.steps))) return false;
     if (others.length > 1) return !branch.isOtherwise && (fork.branches = others);
     const { steps, at } = find(tree, fork.id);
+    for (const it of flat(tree)) if (it.to === fork.id) it.to = (others[0].steps[0] ?? steps[at + 1])?.id;
     return steps.splice(at, 1, ...others[0].steps);
   },
   moveBranch(tree, id, by) {
@@ -92,7 +108,9 @@ export const EDITS = {
   },
   setForkKind(tree, id, kind) {
     const fork = flat(tree).find(it => it.id === id);
-    if (kind === fork.kind) return true;
+    if (kind === fork.kind || fork.kind === 'group') return true;
+    const leaves = ({ steps }) => flat(steps).some(({ to }) => to && !flat(steps).some(it => it.id === to));
+    if (kind !== 'choice' && fork.branches.some(leaves)) return false;
     if (kind !== 'choice' && flat([fork]).some(it => it.kind === 'end' || it.hasEnd)) return false;
     const otherwise = fork.branches.findLast(it => !it.steps.length) ?? fork.branches.at(-1);
     if (kind === 'both' || fork.kind === 'both')

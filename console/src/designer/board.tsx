@@ -63,6 +63,13 @@ const ICONS: Record<Kind, IconName> = {
   auto: 'job',
   table: 'table',
   call: 'flow',
+  wait: 'clock',
+  receive: 'inbox',
+  send: 'send',
+  group: 'list',
+  manual: 'pen',
+  back: 'back',
+  again: 'again',
   end: 'check',
   choice: 'fork',
   each: 'fork',
@@ -78,8 +85,9 @@ export function branchTitle(branch: Branch, process: Process) {
   if (branch.name) return branch.name;
   if (branch.isOtherwise) return t('otherwise', '其他情况');
   if (branch.when) return conditionWords(branch.when, process);
-  const isParallel = [...process.cards.values()].some(it => it.kind === 'both' && it.branches.includes(branch));
-  if (!isParallel) return t('no condition yet', '还没有条件');
+  const fork = [...process.cards.values()].find(it => it.branches.includes(branch));
+  if (fork?.kind === 'group') return titleOf(fork);
+  if (fork?.kind !== 'both') return t('no condition yet', '还没有条件');
   return branch.steps.length ? titleOf(branch.steps[0]) : t('no step yet', '还没有步骤');
 }
 
@@ -196,6 +204,9 @@ function Sheet(drawing: Drawing) {
   return (
     <div class="board-sheet" style={{ width: `${layout.width}px`, transform: `scale(${scale})` }}>
       <svg class="board-lines" width={layout.width} height={layout.height} aria-hidden="true">
+        {layout.frames.map(it => (
+          <rect {...it} rx={12} />
+        ))}
         {lines.map(it => (
           <path d={it.path} data-state={it.state} />
         ))}
@@ -240,6 +251,7 @@ function Placed({ item, of }: { item: Item; of: Drawing }) {
 
 function foldedWords(fork: Card) {
   const [branches, steps] = [fork.branches.length, within([fork]).length - 1];
+  if (fork.kind === 'group') return t(count(steps, 'step'), `${steps}个步骤`);
   return t(`${count(branches, 'branch', 'branches')}, ${count(steps, 'step')}`, `${branches}个分支，${steps}个步骤`);
 }
 
@@ -298,13 +310,17 @@ function ForkButtons({ card, isFolded, of }: { card: Card; isFolded: boolean; of
         class="board-fold"
         tabIndex={-1}
         aria-expanded={!isFolded}
-        aria-label={t(`Branches of ${title}`, `“${title}”的分支`)}
+        aria-label={
+          card.kind === 'group'
+            ? t(`Steps of ${title}`, `“${title}”中的步骤`)
+            : t(`Branches of ${title}`, `“${title}”的分支`)
+        }
         title={isFolded ? t('Unfold (Space)', '展开（空格）') : t('Fold (Space)', '收起（空格）')}
         onClick={() => of.fold(card)}
       >
         <Icon name={isFolded ? 'right' : 'down'} />
       </button>
-      {!isFolded && of.onAddBranch && (
+      {!isFolded && of.onAddBranch && card.kind !== 'group' && (
         <button
           type="button"
           class="board-branch"

@@ -5,12 +5,14 @@ import { count, joined, t } from '../words';
 import { wordsOfCondition } from './condition';
 import { firstFormOf, type Attributes, type Card, type Kind, type Process } from './file/cards';
 import { newId, type NewCard, type Place } from './file/edit';
+import { MESSAGE, TIME } from './file/events';
 import { KIND_NAMES } from './file/names';
 import { spoken } from './sentence';
 import { firstTarget, OUT_OF_PARALLEL } from './settings/back';
+import { waitSentence } from './settings/events';
 import { ruleIn, subjectsOf } from './settings/names';
 import { APPROVAL, isTrue, listOf, newRule, RETURN, Sheet } from './settings/sheet';
-import { sectionsOf } from './settings/steps';
+import { backWords, sectionsOf } from './settings/steps';
 import { tallyOf } from './settings/tally';
 import { Meter, thresholdWords } from './settings/vote';
 import { briefly, COPY, isFormula, PARTICIPANT, participantsOf } from './settings/who';
@@ -54,6 +56,11 @@ function describeAsk(card: Card, process: Process) {
   return only && (only.resolver || isFormula(only.users ?? '')) ? who : t(`${who}, any one`, `${who}，任一人处理`);
 }
 
+function describeMessage({ kind, own: { [MESSAGE]: name } }: Card) {
+  if (!name) return t('No message named yet', '还没有指定消息');
+  return kind === 'send' ? t(`Sends “${name}”`, `发送“${name}”`) : t(`Waits for “${name}”`, `等待“${name}”`);
+}
+
 /** The second line of a card. */
 export function describe(card: Card, process: Process): ComponentChildren {
   if (card.kind === 'ask') return describeAsk(card, process);
@@ -61,11 +68,14 @@ export function describe(card: Card, process: Process): ComponentChildren {
   const isNamed = card.name && card.name !== KIND_NAMES[card.kind];
   if (card.kind === 'table') return isNamed ? KIND_NAMES.table : t('Looks a value up', '查表得出一个值');
   if (card.kind === 'call') return isNamed ? KIND_NAMES.call : t('Runs it, then goes on', '走完另一个流程再继续');
+  if (card.kind === 'wait') return spoken(waitSentence(new Sheet(card, process)));
+  if (card.kind === 'back') return backWords(new Sheet(card, process));
+  if (card.kind === 'send' || card.kind === 'receive') return describeMessage(card);
+  if (card.kind === 'manual') return t('Nobody gets a task', '不产生待办');
   if (card.kind === 'part')
     return t(`${count(card.nodes.length, 'shape')}, in BPMN only`, `${card.nodes.length} 个图形，在 BPMN 图中修改`);
   if (card.kind !== 'copy') return '';
   const copies = card.rules.filter(it => it.name === COPY).map(it => it.attributes);
-  if (!copies.length) return t('Nothing happens here', '这一步不做任何事');
   const who = namesOf(copies, process);
   return who ? t(`${who}, to know`, `${who}，只需知晓`) : NOBODY;
 }
@@ -109,6 +119,10 @@ export function newCard(process: Process, kind: Kind, who: Attributes = { users:
   if (kind === 'auto') return { ...card, own: { 'quorate:jobType': '' } };
   if (kind === 'table') return { ...card, own: { 'quorate:resultVariable': freeResult(process) } };
   if (kind === 'call') return { ...card, own: { 'quorate:inheritVariables': 'true' } };
+  if (kind === 'wait') return { ...card, own: { [TIME]: 'P1D' } };
+  if (kind === 'receive') return { ...card, own: { [MESSAGE]: '' } };
+  // Without a time to live, a message that comes a moment too early is lost.
+  if (kind === 'send') return { ...card, own: { [MESSAGE]: '', 'quorate:timeToLive': 'P1D' } };
   if (kind === 'end') return { ...card, own: { 'quorate:outcome': 'approved' } };
   if (kind !== 'ask') return card;
   const isBeforeForm = firstFormOf(process) && place && 'after' in place && place.after === process.steps[0].id;

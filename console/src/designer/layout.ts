@@ -13,6 +13,8 @@ export interface Layout {
   items: Item[];
   /** `ids` are the lines of the file that a drawn line stands for. */
   lines: { path: string; ids: string[] }[];
+  /** The boxes around groups. `x` is their left edge. */
+  frames: (At & { width: number; height: number })[];
   /** Where the parts beside the flow begin. */
   asideY: number;
   width: number;
@@ -31,7 +33,7 @@ export interface Options {
 const [CARD_HEIGHT, PILL_HEIGHT, FORK_HEIGHT, LABEL_HEIGHT] = [54, 30, 24, 22];
 const [GAP, STUB, RADIUS, BRANCH_GAP, EMPTY_WIDTH, INDENT, MARGIN] = [30, 13, 9, 20, 132, 16, 14];
 
-export const isPill = (card: Card) => card.kind === 'start' || card.kind === 'end';
+export const isPill = (card: Card) => card.kind === 'start' || card.kind === 'end' || card.kind === 'again';
 
 /** False if every way ends in this card. */
 export function goesOn(card?: Card): boolean {
@@ -52,11 +54,14 @@ function pathOf(...all: [number, number][]) {
 }
 
 export function layOut(process: Process, { cardWidth, hasPlaces, isStacked, isFolded }: Options): Layout {
-  const [items, lines]: [Item[], Layout['lines']] = [[], []];
+  const [items, lines, frames]: [Item[], Layout['lines'], Layout['frames']] = [[], [], []];
   const isOpen = (card: Card) => card.branches.length > 0 && !isFolded?.(card);
   const widthOf = (steps: Card[]): number =>
     Math.max(EMPTY_WIDTH, ...steps.map(it => (isOpen(it) && !isStacked ? spanOf(it) : cardWidth)));
-  const spanOf = (fork: Card) => fork.branches.reduce((sum, it) => sum + widthOf(it.steps) + BRANCH_GAP, -BRANCH_GAP);
+  const spanOf = ({ kind, branches }: Card) =>
+    kind === 'group'
+      ? Math.max(cardWidth, widthOf(branches[0].steps)) + 2 * INDENT
+      : branches.reduce((sum, it) => sum + widthOf(it.steps) + BRANCH_GAP, -BRANCH_GAP);
   const offer = (place: Place, x: number, y: number) => hasPlaces && items.push({ place, x, y: y + GAP / 2 });
 
   /** Each of these functions draws from `y` downwards, and gives the `y` at which it has ended. */
@@ -64,13 +69,24 @@ export function layOut(process: Process, { cardWidth, hasPlaces, isStacked, isFo
     steps.forEach((card, at) => {
       const height = isOpen(card) ? FORK_HEIGHT : isPill(card) ? PILL_HEIGHT : CARD_HEIGHT;
       items.push({ card, x, y, width, height });
-      y = isOpen(card) ? drawFork(card, x, y + height, width) : y + height;
+      y = isOpen(card) ? (card.kind === 'group' ? drawGroup : drawFork)(card, x, y + height, width) : y + height;
       if (goesOn(card)) offer({ after: card.id }, x, y);
       if (at === steps.length - 1) return;
       if (goesOn(card)) lines.push({ path: pathOf([x, y], [x, y + GAP]), ids: card.linesOut });
       y += GAP;
     });
     return y;
+  }
+
+  function drawGroup(group: Card, x: number, y: number, width: number) {
+    const [{ id, steps }, span] = [group.branches[0], isStacked ? width : spanOf(group)];
+    lines.push({ path: pathOf([x, y], [x, y + GAP]), ids: [id] });
+    offer({ branch: id }, x, y);
+    const end = drawSteps(steps, x, y + GAP, isStacked ? width - 2 * INDENT : width);
+    const [top, bottom] = [y - FORK_HEIGHT / 2, end + (steps.length ? GAP : STUB)];
+    lines.push({ path: pathOf([x, end], [x, bottom]), ids: steps.at(-1)?.linesOut ?? [id] });
+    frames.unshift({ x: x - span / 2, y: top, width: span, height: bottom - top });
+    return bottom;
   }
 
   function drawFork(fork: Card, x: number, y: number, width: number) {
@@ -109,5 +125,5 @@ export function layOut(process: Process, { cardWidth, hasPlaces, isStacked, isFo
   const width = widthOf([...process.steps, ...process.aside]) + 2 * MARGIN;
   const asideY = drawSteps(process.steps, width / 2, MARGIN, cardWidth) + GAP;
   const height = process.aside.reduce((y, it) => drawSteps([it], width / 2, y, cardWidth) + STUB, asideY + 24);
-  return { items, lines, asideY, width, height: process.aside.length ? height : asideY - GAP + MARGIN };
+  return { items, lines, frames, asideY, width, height: process.aside.length ? height : asideY - GAP + MARGIN };
 }

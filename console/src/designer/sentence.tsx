@@ -245,7 +245,7 @@ export function Several({
 }
 
 interface Typing {
-  type?: 'text' | 'date';
+  type?: 'text' | 'date' | 'time';
   hint?: string;
   /** Says what is wrong with a text, if anything is. */
   check?: (text: string) => string | false | undefined;

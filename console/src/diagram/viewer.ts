@@ -5,6 +5,7 @@ import type Canvas from 'diagram-js/lib/core/Canvas';
 import type ElementRegistry from 'diagram-js/lib/core/ElementRegistry';
 import type EventBus from 'diagram-js/lib/core/EventBus';
 import { all, isNode, parse, processOf } from './model';
+import { keepWordsWhole, type TextRenderer } from './words';
 
 export interface Point {
   x: number;
@@ -70,6 +71,7 @@ export class Viewer {
       },
       textRenderer: { defaultStyle: { fontFamily, fontSize: 13 }, externalStyle: { fontSize: 12 } },
     });
+    keepWordsWhole(this.viewer.get<TextRenderer>('textRenderer'));
     this.canvas = this.viewer.get<Canvas>('canvas');
     this.elements = this.viewer.get<ElementRegistry>('elementRegistry');
     this.viewer.on('canvas.viewbox.changed', () => {

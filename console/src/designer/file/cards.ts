@@ -1,7 +1,9 @@
 // Cards: a view of a BPMN file. Every node of the process is in exactly one card. Nothing here changes the file.
 
+import { eventKindOf } from './events';
 import {
   backward,
+  deepGraphOf,
   forward,
   graphOf,
   idOf,
@@ -12,18 +14,20 @@ import {
   type Line,
   type Node,
 } from './graph';
+import { BACK_TO, linesBack, settleLoops, withoutLoops } from './loops';
 import { settingsOf, type Settings } from './settings';
 import { all, child, get, lineAt, parse, sourceOf, textOf, type Element } from './xml';
 
 export type { Attributes, Rule, Settings } from './settings';
 
-export type Kind = 'start' | 'ask' | 'copy' | 'auto' | 'table' | 'call' | 'end' | 'choice' | 'each' | 'both' | 'part';
+/** A loop has a card `back`, which is no node. It may begin at a gateway of its own, which is a card `again`. */
+export type Kind = keyof typeof TAGS | 'manual' | 'back' | 'again' | 'part';
 
-/** A part has the id and the settings of the node at which it begins. */
+/** A part has the id and the settings of the node at which it begins. A group has its steps in its only branch. */
 export interface Card extends Settings {
   kind: Kind;
   branches: Branch[];
-  /** The gateway that closes a fork. The branches of a choice may also meet without one. */
+  /** The gateway that closes a fork, or the end of a group. The branches of a choice may also meet without one. */
   close?: string;
   /** The nodes that the card stands for, without those in its branches. */
   nodes: string[];
@@ -61,6 +65,10 @@ export const TAGS = {
   auto: 'serviceTask',
   table: 'businessRuleTask',
   call: 'callActivity',
+  wait: 'intermediateCatchEvent',
+  receive: 'receiveTask',
+  send: 'sendTask',
+  group: 'subProcess',
   end: 'endEvent',
   choice: 'exclusiveGateway',
   each: 'inclusiveGateway',
@@ -85,8 +93,7 @@ const treeOf = (process: Process) => trees.get(process) ?? trees.set(process, pa
 /** Reads the process with this id, else the first that runs. Throws an error for people if there is none. */
 export function read(xml: string, key?: string): Process {
   const scope = processOf(parse(xml), key);
-  const graph = graphOf(scope);
-  const flow = flowOf(graph);
+  const [graph, flow] = [deepGraphOf(scope), flowOf(graphOf(scope))];
   const owners = new Map<string, Card>();
   for (const card of flow.cards.values())
     for (const node of card.nodes.map(it => graph.nodes.get(it)!))
@@ -108,9 +115,9 @@ export function linesOf(process: Process, id: string) {
 
 /** The text of all nodes of a card, and of the lines that leave them. */
 export function sourceOfCard(process: Process, card: Card) {
-  const elements = processOf(treeOf(process), process.id).children;
-  return elements
-    .filter(it => process.owners.get(idOf(it)) === card)
+  const isOwn = (it?: Element) => process.owners.get(idOf(it)) === card;
+  return all(processOf(treeOf(process), process.id))
+    .filter(it => isOwn(it) && !isOwn(it.parent))
     .map(sourceOf)
     .join('');
 }
@@ -135,6 +142,15 @@ export function forksAround(flow: Flow, id: string) {
   return search(flow.steps) ?? [];
 }
 
+/** True for a fork whose branches may run at the same time. */
+export const isParallel = (card: Card) => card.kind === 'each' || card.kind === 'both';
+
+/** True for a card that is, or holds, the way back to a step outside of it. */
+export function leadsOutOfItself(card: Card) {
+  const cards = within([card]);
+  return cards.some(({ kind, own }) => kind === 'back' && !cards.some(it => it.id === own[BACK_TO]));
+}
+
 /** The step in which the initiator fills in the form, if the process begins with one. */
 export function firstFormOf(flow: Flow) {
   const [start, card] = flow.steps;
@@ -149,17 +165,26 @@ export function firstFormOf(flow: Flow) {
 export const within = (steps: Card[]): Card[] =>
   steps.flatMap(it => [it, ...it.branches.flatMap(it => within(it.steps))]);
 
+const connectedTo = (graph: Graph, id: string) => [...reach(graph, [id], it => [...forward(it), ...backward(it)])];
+
+/** A loop that cards can't show stays in a part. */
+function stepsWithLoops(graph: Graph, first: Node, back = linesBack(graph, first)): Card[] {
+  const open = withoutLoops(graph, back);
+  const steps = stepsOf(open, open.nodes.get(first.id)!, connectedTo(open, first.id));
+  const shown = settleLoops(steps, back);
+  return shown.length === back.length ? steps : stepsWithLoops(graph, first, shown);
+}
+
 export function flowOf(graph: Graph): Flow {
   const nodes = [...graph.nodes.values()];
   const starts = nodes.filter(it => it.element.key === 'startEvent');
   const first = starts.find(it => kindOf(it)) ?? starts[0] ?? nodes.find(it => !it.ins.length && it.outs.length);
-  const around = (node: Node) => [...reach(graph, [node.id], it => [...forward(it), ...backward(it)])];
-  const steps = first ? stepsOf(graph, first, around(first)) : [];
+  const steps = first ? stepsWithLoops(graph, first) : [];
   const taken = new Set(within(steps).flatMap(it => it.nodes));
   const aside: Card[] = [];
   for (const node of [...nodes.filter(it => !it.ins.length), ...nodes]) {
     if (taken.has(node.id)) continue;
-    aside.push(cardFor(node, 'part', around(node), []));
+    aside.push(cardFor(node, 'part', connectedTo(graph, node.id), []));
     aside.at(-1)!.nodes.forEach(it => taken.add(it));
   }
   return { steps, aside, cards: new Map([...within(steps), ...aside].map(it => [it.id, it])) };
@@ -180,10 +205,11 @@ function stepsOf(graph: Graph, first: Node, connected: string[]) {
   return rest.length ? [...steps, cardFor(next, 'part', rest, [])] : steps;
 }
 
-/** Goes on until the flow ends, meets lines from elsewhere, or comes to a gateway that may close the fork. */
+/** Goes on until the flow or its group ends, it meets lines from elsewhere, or comes to a gateway that may close the fork. */
 function walk(graph: Graph, { steps, open }: Run, fork?: Node): Run {
   while (open.length) {
     const node = graph.nodes.get(open[0].to)!;
+    if (node.isExit) break;
     const others = node.ins.filter(it => !open.includes(it));
     if (node.element.key === fork?.element.key && !others.length && isClose(node)) break;
     const behind = others.length ? reach(graph, [node.id], forward) : undefined;
@@ -196,24 +222,43 @@ function walk(graph: Graph, { steps, open }: Run, fork?: Node): Run {
   return { steps, open };
 }
 
-const isClose = (node: Node) => isGateway(node.element) && KINDS.has(node.element.key) && isPlain(node);
+const isClose = (node: Node) => isGateway(node.element) && KINDS.has(node.element.key) && isPlain(node) && !node.isHead;
 const conditionOf = (line: Line) => textOf(child(line.element, 'conditionExpression')).trim();
 const isPlain = (node: Node) => node.outs.length < 2 && node.outs.every(it => it.id && !conditionOf(it));
 
-function kindOf({ element }: Node) {
+function kindOf({ element, isHead, outs }: Node): Kind | undefined {
+  const isEvent = /^(intermediate\w+|sendTask|receiveTask)$/.test(element.key);
+  if (isEvent && !element.children.some(it => it.key.endsWith('LoopCharacteristics'))) return eventKindOf(element);
   if (element.children.some(it => WITHOUT_CARD.test(it.key))) return undefined;
   const isTask = element.key === 'task' || element.key === 'manualTask';
-  if (isTask) return child(child(element, 'extensionElements'), 'quorate:copy') && 'copy';
-  return KINDS.get(element.key);
+  if (isTask) return child(child(element, 'extensionElements'), 'quorate:copy') ? 'copy' : 'manual';
+  return element.key === TAGS.choice && isHead && outs.length === 1 ? 'again' : KINDS.get(element.key);
 }
 
 function step(graph: Graph, node: Node): Run | undefined {
+  const { id, backTo } = node;
+  if (backTo) return { steps: [{ ...cardFor(node, 'back', [id], []), id, own: { [BACK_TO]: backTo } }], open: [] };
   const kind = kindOf(node);
   if (!kind) return undefined;
-  if (isGateway(node.element))
+  if (isGateway(node.element) && kind !== 'again')
     return node.outs.length > 1 && node.outs.every(it => it.id) ? fork(graph, node, kind) : undefined;
   if (!isPlain(node) || (kind === 'end' && node.outs.length)) return undefined;
-  return { steps: [cardFor(node, kind, [node.id], node.outs)], open: node.outs };
+  const card = kind === 'group' ? group(node) : cardFor(node, kind, [id], node.outs);
+  return card && { steps: [card], open: node.outs };
+}
+
+/** A sub-process has a card if all its ways lead from one plain start to one plain end. */
+function group(node: Node): Card | undefined {
+  const graph = graphOf(node.element);
+  const [end, ...otherEnds] = [...graph.nodes.values()].filter(it => it.element.key === TAGS.end);
+  if (!end || otherEnds.length || !kindOf(end) || get(node.element, 'triggeredByEvent') === 'true') return undefined;
+  end.isExit = true;
+  const { steps, aside } = flowOf(graph);
+  const [start, inner] = [steps[0], steps.slice(1, -1)];
+  const isWhole = start.kind === 'start' && steps.at(-1)!.nodes.join() === end.id && steps.at(-2)!.linesOut.length;
+  if (!isWhole || aside.length) return undefined;
+  const branch = { id: start.linesOut[0], name: '', when: '', isOtherwise: false, steps: inner };
+  return { ...cardFor(node, 'group', [node.id, start.id, end.id], node.outs), close: end.id, branches: [branch] };
 }
 
 function fork(graph: Graph, node: Node, kind: Kind): Run | undefined {

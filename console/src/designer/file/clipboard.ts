@@ -1,8 +1,8 @@
 // Copies of cards. A copy is a small BPMN file with the card, and with the fields and messages that the card needs.
 
 import { t } from '../../words';
-import { firstFormOf, TAGS, type Process } from './cards';
-import { idOf, isNode, referenceOf } from './graph';
+import { firstFormOf, leadsOutOfItself, TAGS, type Process } from './cards';
+import { idOf, isNode, randomId, referenceOf } from './graph';
 import { DECISION, expressionsOf, finish, listOf, NAMING } from './mend';
 import { addInOrder } from './settings';
 import {
@@ -14,7 +14,8 @@ import {
   indexBefore,
   link,
   nodesOf,
-  randomId,
+  rehome,
+  staysInLoop,
   type Place,
   type Work,
 } from './work';
@@ -45,8 +46,10 @@ export function copyOf(process: Process, id: string) {
   const work = begin(process);
   const { root, scope } = work;
   const card = closed(work, id);
+  if (card.kind === 'again' || leadsOutOfItself(card)) throw staysInLoop();
   const nodes = nodesOf([card]);
   for (const line of exitsOf(work, card).lines) set(line, 'targetRef', '');
+  rehome(work, nodes, scope);
   const isInside = (it: Element, key: string) => nodes.includes(referenceOf(it, key));
   const isOfCard = (it: Element) =>
     isInside(it, 'id') || (isInside(it, 'sourceRef') && (it.key === 'sequenceFlow' || isInside(it, 'targetRef')));
@@ -129,15 +132,16 @@ export function paste(process: Process, place: Place, text: string, { keepsIds =
   renameIds(copy.parent!, fresh);
   for (const it of own.filter(isNode)) [...children(it, 'incoming'), ...children(it, 'outgoing')].forEach(drop);
 
+  const scope = gap.lines[0].parent!;
   const made = [...missing, ...own].map(it => {
     if (it.parent !== copy) return adopt(work.root, it, work.root.children.indexOf(work.scope));
-    return adopt(work.scope, it, indexBefore(work, it.key === 'association' ? '' : gap.next));
+    return adopt(scope, it, indexBefore(scope, it.key === 'association' ? '' : gap.next));
   });
   // The schema wants associations behind all nodes and lines.
-  work.scope.children.sort(
+  scope.children.sort(
     (a, b) => +(made.includes(a) && a.key === 'association') - +(made.includes(b) && b.key === 'association'),
   );
-  for (const it of made.filter(isNode)) work.placed.add(idOf(it));
+  for (const it of made.flatMap(it => all(it)).filter(isNode)) work.placed.add(idOf(it));
   addFields(work.scope, formOf(copy)?.children ?? []);
   const id = fresh.get(entry) ?? entry;
   link(work, gap.lines, id);

@@ -2,9 +2,10 @@
 
 import { isSame } from '../../kit/same';
 import type { Process, Rule } from './cards';
-import { idOf, processOf } from './graph';
+import { messagesNamed } from './events';
+import { idOf, isNode, processOf } from './graph';
 import { contentOf, movedBetween, outlineOf, type Item } from './outline';
-import { child, get, isDeclaration, localOf, parse, textOf, type Element } from './xml';
+import { all, child, get, isDeclaration, localOf, parse, textOf, type Element } from './xml';
 
 /** A setting as the file has it, with its value before and after. */
 export type Difference = [name: string, before?: string, after?: string];
@@ -40,9 +41,9 @@ export function compare(before: Process, after: Process): Change[] {
 
 /** The entries of `after`, and each one that only `before` has behind the entry that it followed there. */
 export function withRemoved(before: string[], after: string[]) {
-  const [all, kept] = [[...after], new Set(after)];
-  before.forEach((id, at) => kept.has(id) || all.splice(all.indexOf(before[at - 1]) + 1, 0, id));
-  return all;
+  const [both, kept] = [[...after], new Set(after)];
+  before.forEach((id, at) => kept.has(id) || both.splice(both.indexOf(before[at - 1]) + 1, 0, id));
+  return both;
 }
 
 /** The process with the cards and branches that were removed from it, each in its old place. It is only for drawing. */
@@ -139,17 +140,23 @@ export function restOf(process: Process) {
   const scope = processOf(root, process.id);
   const branches = new Set([...process.cards.values()].flatMap(it => it.branches.map(branch => branch.id)));
   const rest = new Map<string, Rest>();
-  const isSetting = (it: Element) => it.parent === scope && /^(documentation|extensionElements)$/.test(it.key);
-  const elements = [...root.children, ...scope.children].filter(it => it !== scope && !UNSAID.test(it.key));
-  for (const element of elements.filter(it => !isSetting(it))) {
+  const kindOf = (it: Element) => process.cards.get(idOf(it))?.kind ?? '';
+  const nodes = all(scope).filter(isNode);
+  const told = nodes.filter(it => /^(send|receive)$/.test(kindOf(it))).flatMap(messagesNamed);
+  const isTold = (it: Element) => it.key === 'message' && told.includes(idOf(it)) && !it.children.length;
+  const isSetting = (it: Element) =>
+    it.parent === root ? isTold(it) : /^(documentation|extensionElements)$/.test(it.key);
+  const elements = [root, scope, ...nodes.filter(it => kindOf(it) === 'group')].flatMap(it => it.children);
+  for (const element of elements.filter(it => it !== scope && !UNSAID.test(it.key) && !isSetting(it))) {
     const [id, data] = [idOf(element), dataOf(element)];
     const card = process.owners.get(id);
     const leave = (attributes: RegExp, children = /^$/) => {
       for (const name in data.attributes) if (attributes.test(name)) delete data.attributes[name];
       data.children = data.children.filter(it => !children.test(it.name));
     };
-    if (card?.id === id)
-      leave(card.kind === 'part' ? /^(?!default$|lines$)/ : /./, /^(documentation|extensionElements)$/);
+    if (card?.id === id && card.kind === 'part') leave(/^(?!default$|lines$)/, /^(documentation|extensionElements)$/);
+    else if (card?.id === id)
+      leave(/./, card.kind === 'group' ? /./ : /^(documentation|extensionElements|\w+EventDefinition)$/);
     else if (branches.has(id)) leave(/^(name|sourceRef|targetRef)$/, /^conditionExpression$/);
     else if (card?.close === id) leave(/^(lines|gatewayDirection)$/);
     else if (card && (card.kind !== 'part' || card.linesOut.includes(id))) leave(/^(sourceRef|targetRef)$/);

@@ -2,9 +2,23 @@
 // No edit touches a character that it need not touch.
 
 import { t } from '../../words';
-import { forksAround, TAGS, takeTree, within, type Kind, type Process, type Settings } from './cards';
+import {
+  forksAround,
+  leadsOutOfItself,
+  read,
+  TAGS,
+  takeTree,
+  within,
+  type Branch,
+  type Card,
+  type Kind,
+  type Process,
+  type Settings,
+} from './cards';
 import { renameIds } from './clipboard';
-import { forward, graphOf, idOf, isGateway, processOf, reach, type Node } from './graph';
+import { TIMER } from './events';
+import { deepGraphOf, forward, idOf, isGateway, processOf, randomId, reach, type Node } from './graph';
+import { BACK_TO } from './loops';
 import { finish, giveOutcomes, lacksOutcomes } from './mend';
 import { settingsOf, writeSettings } from './settings';
 import { drawAll, isTidy } from './shapes';
@@ -12,6 +26,7 @@ import {
   addLine,
   addNode,
   begin,
+  bypass,
   branchIn,
   cardIn,
   closeAll,
@@ -22,6 +37,7 @@ import {
   exitsOf,
   gapAt,
   goesOn,
+  holdsEnd,
   idAt,
   isGone,
   lift,
@@ -29,13 +45,15 @@ import {
   nodesOf,
   noneGoesOn,
   placeOf,
-  randomId,
+  rehome,
   reread,
   setCondition,
+  staysInLoop,
   type Place,
   type Work,
 } from './work';
 import {
+  add,
   all,
   child,
   drop,
@@ -80,7 +98,7 @@ export const change = (process: Process, id: string, mutate: (copy: Settings) =>
 
 /** Changes the process and every card. */
 export const changeAll = (process: Process, mutate: (copy: Settings) => void) =>
-  changeEach(process, [process.id, ...process.cards.keys()], mutate);
+  changeEach(process, [process.id, ...[...process.cards.keys()].filter(it => process.owners.has(it))], mutate);
 
 /** Gives the process another key. */
 export const renameProcess = (process: Process, key: string) => change(process, process.id, it => (it.id = key));
@@ -134,17 +152,25 @@ function leadsOn(steps: NewCard[] = []): boolean {
 /** Writes cards behind these lines, and gives the lines that leave the last. */
 function build(work: Work, steps: NewCard[], lines: Element[], next: string): Element[] {
   for (const card of steps) {
-    if (card.kind === 'start' || card.kind === 'part')
+    if (card.kind === 'start' || !(card.kind in TAGS))
       throw new Error(t('Such a step can’t be added.', '不能添加这种环节。'));
     refuseTaken(work.root, [card.id]);
-    const element = addNode(work, TAGS[card.kind], card.id, next);
+    const element = addNode(work, TAGS[card.kind as keyof typeof TAGS], card.id, next);
+    if (card.kind === 'wait') add(element, TIMER);
     const { name = '', documentation = '', own = {}, rules = [] } = card;
     writeSettings(element, { name, documentation, own, rules });
     link(work, lines, card.id);
+    if (card.kind === 'group') buildGroup(work, card, element);
     if (isFork(card.kind)) lines = buildBranches(work, card, element, next);
     else lines = card.kind === 'end' ? [] : [addLine(work, card.id, next)];
   }
   return lines;
+}
+
+function buildGroup(work: Work, card: NewCard, element: Element) {
+  const [start, end] = [TAGS.start, TAGS.end].map(tag => idOf(add(element, tag, { id: randomId(tag.slice(0, -5)) })));
+  const [branch] = card.branches ?? [];
+  link(work, build(work, branch?.steps ?? [], [addLine(work, start, end, branch?.id || undefined)], end), end);
 }
 
 function buildBranches(work: Work, card: NewCard, gateway: Element, next: string) {
@@ -193,25 +219,13 @@ export function removeNode(process: Process, id: string) {
   dropNodes(work, gone);
   // A gateway that brought these ways together may have nothing left to do.
   for (const met of new Set(gone.flatMap(it => forward(graph.nodes.get(it)!)))) {
-    work.graph = graphOf(work.scope);
+    work.graph = deepGraphOf(work.scope);
     const { element, ins, outs } = work.graph.nodes.get(met) ?? {};
     const hasLost = ins?.length === 1 && graph.nodes.get(met)!.ins.length > 1;
     if (hasLost && isGateway(element!) && outs!.length === 1 && process.owners.get(met)?.kind === 'part')
       bypass(work, met);
   }
   return finish(work);
-}
-
-/** Removes a gateway that has one line out. */
-function bypass(work: Work, id: string) {
-  work.graph = graphOf(work.scope);
-  const { ins, outs } = work.graph.nodes.get(id)!;
-  link(
-    work,
-    ins.flatMap(it => it.element ?? []),
-    outs[0]?.to ?? '',
-  );
-  dropNodes(work, [id]);
 }
 
 export function move(process: Process, id: string, place: Place) {
@@ -223,27 +237,35 @@ export function move(process: Process, id: string, place: Place) {
     throw new Error(t('A step can’t be moved into itself.', '不能把环节移到它自己里面。'));
   if (process.aside.includes(card))
     throw new Error(t('This runs beside the flow, and can’t be moved into it.', '它在流程之外运行，不能移入流程。'));
+  if (card.kind === 'again' || leadsOutOfItself(card)) throw staysInLoop();
   const work = begin(process);
   closed(work, id);
   lift(work, id);
   const nodes = nodesOf([cardIn(work.flow, id)]);
-  const someEnd = nodes.some(it => elementOf(work, it).key === TAGS.end);
+  const someEnd = holdsEnd(work, cardIn(work.flow, id));
   const exits = exitsOf(work, cardIn(work.flow, id)).lines;
   for (const line of exits) set(line, 'targetRef', '');
+  // A group with loose steps in it would have no card.
+  rehome(work, nodes, work.scope);
   reread(work);
   const gap = gapAt(work, place, { someEnd, goesOn: exits.length > 0 });
+  rehome(work, nodes, gap.lines[0].parent!, gap.next);
   link(work, gap.lines, id);
   link(work, exits, gap.next);
   nodes.forEach(it => work.placed.add(it));
   return finish(work);
 }
 
+const isInside = ({ steps }: Branch, back: Card) => within(steps).some(it => it.id === back.own[BACK_TO]);
+
 /** Branches that all run lose their conditions. Branches that get conditions have one for all other cases. */
 export function setForkKind(process: Process, id: string, kind: Kind) {
   const old = cardIn(process, id);
   if (old.kind === kind || !isFork(old.kind) || !isFork(kind)) return process.xml;
   const work = begin(process);
-  if (kind !== 'choice' && nodesOf([old]).some(it => elementOf(work, it).key === TAGS.end)) throw endsInParallel();
+  if (kind !== 'choice' && holdsEnd(work, old)) throw endsInParallel();
+  const leaves = (it: Card) => it.kind === 'back' && !old.branches.some(one => isInside(one, it));
+  if (kind !== 'choice' && within([old]).some(leaves)) throw staysInLoop();
   closeAll(work, id);
   const fork = cardIn(work.flow, id);
   for (const node of fork.nodes) rename(elementOf(work, node), TAGS[kind]);
@@ -275,12 +297,15 @@ export function addBranch(process: Process, forkId: string, id = randomId('line'
 export function removeBranch(process: Process, id: string) {
   const work = begin(process);
   const forkId = branchIn(process, id).fork.id;
+  if (!isFork(cardIn(process, forkId).kind)) throw isGone();
   const place = placeOf(process, forkId);
   if (place && 'after' in place) closed(work, place.after);
   closeAll(work, forksAround(process, id)[0].fork.id);
   const { fork, branch } = branchIn(work.flow, id);
   const others = fork.branches.filter(it => it !== branch);
   if (fork.close && !others.some(it => goesOn(it.steps))) throw noneGoesOn();
+  if (others.every(it => it.steps.at(-1)?.kind === 'back'))
+    throw new Error(t('The loop needs this branch as its way out.', '这个分支是循环的出口，不能删除。'));
   if (branch.isOtherwise && others.length > 1)
     throw new Error(
       t('The branch for all other cases stays while there are several others.', '还有多个分支时，不能删除“其他情况”。'),
@@ -289,6 +314,13 @@ export function removeBranch(process: Process, id: string) {
   drop(elementOf(work, id));
   if (others.length === 1) for (const gateway of fork.nodes) bypass(work, gateway);
   return finish(work);
+}
+
+/** Puts the steps of a group in its place. */
+export function ungroup(process: Process, id: string) {
+  for (const step of cardIn(process, id).branches[0].steps.toReversed())
+    process = read(move(process, step.id, { after: id }), process.id);
+  return remove(process, id);
 }
 
 /** Moves a branch by so many places. The engine tries the branches in this order. */
@@ -318,7 +350,7 @@ export function changeBranch(
   const { fork, branch } = branchIn(process, id);
   const root = takeTree(process);
   const scope = processOf(root, process.id);
-  const graph = graphOf(scope);
+  const graph = deepGraphOf(scope);
   const line = graph.lines.get(id)!.element!;
   const { name = branch.name, isOtherwise = branch.isOtherwise && !wanted.when?.trim() } = wanted;
   const when = wanted.isOtherwise ? '' : wanted.when;

@@ -16,6 +16,10 @@ export interface Node {
   element: Element;
   ins: Line[];
   outs: Line[];
+  /** Only cards have these: a loop begins here, a loop goes back from here, or a group ends here. */
+  isHead?: boolean;
+  backTo?: string;
+  isExit?: boolean;
 }
 
 export interface Graph {
@@ -27,6 +31,12 @@ export const isSubProcess = (it: Element) => /^(subProcess|adHocSubProcess|trans
 export const isNode = (it: Element) => /^(task|callActivity|\w+(Task|Event|Gateway))$/.test(it.key) || isSubProcess(it);
 export const isGateway = (it: Element) => it.key.endsWith('Gateway');
 export const idOf = (it: Element | undefined) => get(it, 'id');
+
+/** An id that FEEL can read as a name. It is random, so that two people never make the same. */
+export function randomId(word: string) {
+  const letters = crypto.getRandomValues(new Uint8Array(7));
+  return `${word}_${Array.from(letters, it => (it % 36).toString(36)).join('')}`;
+}
 
 /** The id that an attribute names. Some tools write a prefix before it. */
 export const referenceOf = (it: Element, key: string) => localOf(get(it, key));
@@ -67,6 +77,16 @@ export function graphOf(scope: Element): Graph {
     for (const to of children(scope, 'intermediateCatchEvent'))
       if (linkOf(from) === linkOf(to)) join(idOf(from), idOf(to));
   return { nodes, lines };
+}
+
+/** The graph of a process together with those of its sub-processes. No line leads from one into another. */
+export function deepGraphOf(scope: Element): Graph {
+  const graph = graphOf(scope);
+  for (const inner of children(scope, 'subProcess').map(deepGraphOf)) {
+    inner.nodes.forEach((it, id) => graph.nodes.set(id, it));
+    inner.lines.forEach((it, id) => graph.lines.set(id, it));
+  }
+  return graph;
 }
 
 /** These nodes and all that `next` leads to from them, the nearest first. */

@@ -96,8 +96,9 @@ function levelsOf(rows: { up: number; down: number }[]) {
 function runBlock(sheet: Sheet, steps: Card[]): Block {
   const blocks = steps.map(card => {
     if (card.kind === 'part') return partBlock(sheet, card);
+    if (card.kind === 'back') return { width: 0, up: 0, down: 0, put() {} };
     for (const id of card.branches.length && !card.close ? [] : card.linesOut) sheet.levels.set(id, 0);
-    return card.branches.length ? forkBlock(sheet, card) : nodeBlock(sheet, card.id);
+    return card.branches.length && card.kind !== 'group' ? forkBlock(sheet, card) : nodeBlock(sheet, card.id);
   });
   return {
     width: Math.max(0, sum(blocks.map(it => it.width + GAP_PX)) - GAP_PX),
@@ -261,6 +262,7 @@ function drawLines(sheet: Sheet, graph: Graph) {
   const { boxes, labels, ways, levels } = sheet;
   const shapes = [...graph.nodes.keys()].flatMap(it => [boxes.get(it), labels.get(it)]).filter(it => !!it);
   const pieces: Box[] = [];
+  for (const it of graph.lines.values()) if (boxes.get(it.to)!.x <= boxes.get(it.from)!.x) levels.delete(it.id);
   for (const line of [...graph.lines.values()].sort((a, b) => +levels.has(b.id) - +levels.has(a.id))) {
     const [from, to, level] = [boxes.get(line.from)!, boxes.get(line.to)!, levels.get(line.id)];
     const target = graph.nodes.get(line.to)!;

@@ -2,11 +2,12 @@
 // `incoming` and `outgoing`, lanes, and whatever was attached to a node that is gone.
 
 import { t } from '../../words';
-import { firstFormOf, forksAround } from './cards';
-import { backward, forward, idOf, reach, referenceOf, type Graph } from './graph';
+import { firstFormOf, forksAround, isParallel, type Flow } from './cards';
+import { messagesNamed } from './events';
+import { backward, forward, idOf, isNode, reach, referenceOf, type Graph, type Node } from './graph';
 import { addInOrder } from './settings';
-import { drawAll, drawChanges } from './shapes';
-import { elementOf, idsOf, nodesOf, reread, type Work } from './work';
+import { drawAll, drawChanges, drawCollapsed, undraw } from './shapes';
+import { bypass, elementOf, idsOf, nodesOf, reread, type Work } from './work';
 import { add, all, child, children, drop, get, set, setText, textOf, write, type Element } from './xml';
 
 /** The attribute with which each rule names steps. */
@@ -36,20 +37,40 @@ export function expressionsOf(element: Element) {
 /** Gives the new text of the file. */
 export function finish(work: Work) {
   reread(work);
+  mendLoops(work);
   const ids = idsOf(work.scope);
   mendNames(work, ids);
   for (const id of work.placed) mendReturn(work, id);
   if (lacksOutcomes(work.scope)) giveOutcomes(work.scope);
   mendMentions(work);
-  mendLanes(work);
+  const rehomed = [...work.homes].flatMap(([it, home]) => (it.parent === home ? [] : it));
+  undraw(work.root, rehomed);
+  mendLanes(work, rehomed.map(idOf));
+  const named = messagesNamed(work.root);
+  for (const it of children(work.root, 'message'))
+    if (work.old.messages.includes(idOf(it)) && !named.includes(idOf(it))) drop(it);
   dropAttached(
     work.root,
     [...work.old.ids].filter(it => !ids.has(it)),
   );
   if (work.old.isTidy) drawAll(work.scope, work.flow);
   else drawChanges(work.scope, work.old.graph);
+  drawCollapsed(work.scope, work.old.graph);
   return write(work.root);
 }
+
+/** The gateway at which a loop began goes with the last way back to it. */
+function mendLoops(work: Work) {
+  for (const { id, kind } of work.old.flow.cards.values()) {
+    if (kind !== 'again' || !work.graph.nodes.has(id)) continue;
+    const behind = reach(work.graph, [id], forward);
+    if (work.graph.nodes.get(id)!.ins.some(it => behind.has(it.from))) continue;
+    bypass(work, id);
+    reread(work);
+  }
+}
+
+const groupsOf = (flow: Flow) => [...flow.cards.values()].filter(it => it.kind === 'group');
 
 const endsOf = (scope: Element) => children(scope, 'endEvent');
 
@@ -67,20 +88,30 @@ export function giveOutcomes(scope: Element) {
 }
 
 /** Tells whether the step with an id is there, and comes before a node. */
-function precedence(graph: Graph, ids: Set<string>) {
+function precedence({ graph, flow }: { graph: Graph; flow: Flow }, ids: Set<string>) {
   const earlier = new Map<string, Set<string>>();
+  const [shown, groups] = [new Set([...flow.cards.values()].flatMap(it => it.nodes)), groupsOf(flow)];
+  // Going backwards, a group is entered at its end, and left at its start.
+  const before = (node: Node) => [
+    ...backward(node).map(id => groups.find(it => it.id === id)?.close ?? id),
+    ...groups.filter(it => it.nodes[1] === node.id).map(it => it.id),
+  ];
   return (id: string, node: string) => {
-    if (!graph.nodes.has(id) || !graph.nodes.get(node)?.ins.length) return ids.has(id);
-    if (!earlier.has(node)) earlier.set(node, reach(graph, [node], backward));
+    if (!shown.has(id) || !graph.nodes.get(node)?.ins.length) return ids.has(id);
+    if (!earlier.has(node)) earlier.set(node, reach(graph, [node], before));
     return earlier.get(node)!.has(id);
   };
 }
 
+const isInFlow = (it: Element) => isNode(it) || it.key === 'sequenceFlow';
+
 /** A way back that has lost its step leads to the initiator. People and conditions can't be guessed, so they refuse. */
 function mendNames(work: Work, ids: Set<string>) {
-  const [was, is] = [precedence(work.old.graph, work.old.ids), precedence(work.graph, ids)];
+  const [was, is] = [precedence(work.old, work.old.ids), precedence(work, ids)];
   const [oldForm, form] = [firstFormOf(work.old.flow)?.id, firstFormOf(work.flow)?.id];
-  for (const holder of work.scope.children) {
+  const groups = groupsOf(work.flow).map(it => elementOf(work, it.id));
+  const holders = [work.scope.children, ...groups.map(it => it.children.filter(isInFlow))].flat();
+  for (const holder of holders.filter(it => !groups.includes(it))) {
     const node = holder.key === 'sequenceFlow' ? get(holder, 'sourceRef') : idOf(holder);
     const isNew = node && !work.old.ids.has(node);
     const isLost = (id: string) => !WORDS.includes(id) && (isNew || was(id, node)) && !is(id, node);
@@ -118,7 +149,7 @@ function isNeeded(work: Work, id: string, holder: Element) {
 
 /** A return out of a parallel part ends the other branches. Otherwise all behind the join would come twice. */
 function mendReturn(work: Work, id: string) {
-  const branch = forksAround(work.flow, id).findLast(it => it.fork.kind !== 'choice')?.branch;
+  const branch = forksAround(work.flow, id).findLast(it => isParallel(it.fork))?.branch;
   if (!branch || work.flow.cards.get(id)?.kind !== 'ask') return;
   const rules = child(elementOf(work, id), 'extensionElements');
   const back = child(rules, 'quorate:return');
@@ -155,14 +186,15 @@ function mendMentions({ graph, old }: Work) {
     }
 }
 
-/** A new node stands in the lanes of the nearest node before it. */
-function mendLanes({ scope, graph, old }: Work) {
+/** A new node stands in the lanes of the nearest node before it. So does one that has left or entered a group. */
+function mendLanes({ scope, graph, old }: Work, rehomed: string[]) {
   const references = children(scope, 'laneSet')
     .flatMap(it => all(it))
     .filter(it => it.key === 'flowNodeRef');
   if (!references.length) return;
-  const naming = (id: string) => references.filter(it => textOf(it).trim() === id);
-  for (const id of [...graph.nodes.keys()].filter(it => !old.ids.has(it))) {
+  for (const it of references) if (rehomed.includes(textOf(it).trim())) drop(it);
+  const naming = (id: string) => (rehomed.includes(id) ? [] : references.filter(it => textOf(it).trim() === id));
+  for (const id of [...graph.nodes.keys()].filter(it => !old.ids.has(it) || rehomed.includes(it))) {
     const near = [...reach(graph, [id], backward), ...reach(graph, [id], forward)].find(it => naming(it).length);
     for (const { parent } of naming(near ?? '')) {
       const at = parent!.children.findLastIndex(it => it.key === 'flowNodeRef') + 1;

@@ -1,5 +1,6 @@
 // The settings of a node or process as plain data, and how changed settings get back into the file.
 
+import { eventOf, MESSAGE, MESSAGE_KEY, TIME, writeEvent } from './events';
 import { add, all, child, drop, get, isDeclaration, set, setText, textOf, type Element } from './xml';
 
 /** The keys have the usual prefix, whatever the file uses: `calledElement`, `quorate:jobType`, `camunda:assignee`. */
@@ -25,7 +26,7 @@ export interface Settings {
   rules: Rule[];
 }
 
-const NOT_OWN = ['id', 'name', 'default'];
+const NOT_OWN = ['id', 'name', 'default', 'messageRef', TIME, MESSAGE, MESSAGE_KEY];
 const PERFORMERS = ['performer', 'humanPerformer', 'potentialOwner'];
 /** The schema of BPMN wants these children first, in this order. */
 const ORDER = [
@@ -43,7 +44,7 @@ export function settingsOf(element: Element): Settings {
     id: get(element, 'id'),
     name: get(element, 'name'),
     documentation: textOf(child(element, 'documentation')).trim(),
-    own: attributesOf(element, NOT_OWN),
+    own: { ...attributesOf(element, NOT_OWN), ...eventOf(element) },
     rules: [...(child(element, 'extensionElements')?.children.map(ruleOf) ?? []), ...performersOf(element).values()],
   };
 }
@@ -52,6 +53,7 @@ export function settingsOf(element: Element): Settings {
 export function writeSettings(element: Element, wanted: Omit<Settings, 'id'>) {
   if (wanted.name !== get(element, 'name')) set(element, 'name', wanted.name || undefined);
   writeAttributes(element, wanted.own, NOT_OWN);
+  writeEvent(element, wanted.own);
   const documentation = child(element, 'documentation');
   if (wanted.documentation.trim() !== textOf(documentation).trim()) {
     if (wanted.documentation.trim())

@@ -1,9 +1,10 @@
-// The shapes in the file (BPMN DI). A tidy drawing is drawn anew after each edit. In any other drawing no shape is ever
-// moved: new ones get a free place, and only lines with a new end get a new way.
+// The shapes in the file (BPMN DI). A tidy drawing is drawn anew after each edit. Any other drawing keeps its
+// arrangement: it opens where a new step stands on its line, and only lines with a new end get a new way.
 
 import type { Flow } from './cards';
 import { backward, forward, graphOf, idOf, isSubProcess, reach, referenceOf, type Graph } from './graph';
 import { HEAD_PX, layOut, type Drawing } from './layout';
+import { isClear, roomsOn, widened, type Ties } from './room';
 import {
   around,
   bottom,
@@ -86,16 +87,27 @@ export function drawAll(scope: Element, cards?: Flow) {
 
 /** Draws what has no shape yet, and the lines whose ends differ from those in `old`. */
 export function drawChanges(scope: Element, old: Graph) {
-  const [plane, graph] = [planeOf(scope), graphOf(scope)];
+  const [graph, first] = [graphOf(scope), planeOf(scope)];
+  // An open sub-process whose steps have changed is drawn anew, where it stood.
+  const changed = children(scope, 'subProcess').filter(
+    it => first.boxes.has(idOf(it)) && !first.collapsed.has(idOf(it)) && hasChanged(it, old),
+  );
+  const tied = changed.flatMap(it => [...graph.nodes.get(idOf(it))!.ins, ...graph.nodes.get(idOf(it))!.outs]);
+  undraw(rootOf(scope), [...changed, ...tied.flatMap(it => it.element ?? [])]);
+  const plane = changed.length ? planeOf(scope) : first;
   const isMissing = (id: string) => !plane.boxes.has(id);
   if ([...graph.nodes.keys()].every(isMissing)) return drawAll(scope);
   const stale = [...graph.lines.values()].filter(it => old.lines.get(it.id)?.to !== it.to || !plane.ways.has(it.id));
+  const oldWays = new Map(plane.ways);
   for (const { id } of stale) [plane.ways, plane.labels].forEach(it => it.delete(id));
   let tidy: Drawing | undefined;
   for (const id of graph.nodes.keys()) {
     if (!isMissing(id)) continue;
     const group = reach(graph, [id], it => [...forward(it), ...backward(it)].filter(isMissing));
-    drawGroup(plane, graph, group, (tidy ??= layOut(scope, plane.collapsed, true)));
+    const entry = [...group].flatMap(it => graph.nodes.get(it)!.ins).find(it => !group.has(it.from));
+    const stood = changed.map(idOf).find(it => group.has(it));
+    const site = stood ? first.boxes.get(stood) : oldWays.get(entry?.id ?? '');
+    drawGroup(plane, graph, group, (tidy ??= layOut(scope, plane.collapsed, true)), site);
   }
   for (const { id, from, to, element } of stale.filter(it => !plane.ways.has(it.id))) {
     const way = route(
@@ -114,19 +126,83 @@ export function drawChanges(scope: Element, old: Graph) {
   drawTies(plane, id => stale.some(it => it.id === id));
 }
 
-/** Puts nodes that belong together at a free place, arranged as in the tidy drawing. */
-function drawGroup(plane: Plane, graph: Graph, group: Set<string>, tidy: Drawing) {
+const hasChanged = (scope: Element, old: Graph) =>
+  all(scope).some(it => it.key === 'sequenceFlow' && old.lines.get(idOf(it))?.to !== get(it, 'targetRef'));
+
+/** A closed sub-process may have a drawing of its own. */
+export function drawCollapsed(scope: Element, old: Graph) {
+  const changed = all(scope).filter(it => it.key === 'subProcess' && hasChanged(it, old));
+  for (const it of changed) {
+    const { element } = planeOf(it);
+    if (element && element !== planeOf(it.parent!).element) drawChanges(it, old);
+  }
+}
+
+/** Removes the shapes of these elements and of all in them, so that they are drawn anew. */
+export function undraw(root: Element, elements: Element[]) {
+  const ids = new Set(elements.flatMap(it => all(it).map(idOf)).filter(Boolean));
+  for (const it of ids.size ? all(root) : [])
+    if (ids.has(referenceOf(it, 'bpmnElement'))) drop(it.key === 'bpmndi:BPMNPlane' ? it.parent! : it);
+}
+
+function tiesOf(plane: Plane): Ties {
+  const elements = all(rootOf(plane.scope));
+  const isOpen = (it: Element) => isSubProcess(it) && it.children.some(it => plane.boxes.has(idOf(it)));
+  const frames = elements.filter(it => /^(participant|lane|group)$/.test(it.key) || isOpen(it));
+  const edges = elements.filter(it => it.key === 'boundaryEvent');
+  return {
+    frames: new Set(frames.map(idOf)),
+    ends: new Map(elements.filter(it => plane.ways.has(idOf(it))).map(it => [idOf(it), endsOf(it)])),
+    hosts: new Map(edges.map(it => [idOf(it), referenceOf(it, 'attachedToRef')])),
+  };
+}
+
+/**
+ * Opens the drawing for something of this size, on an old line or where an old shape stood, and gives its place.
+ * `level` is how far below its top it is entered.
+ */
+function makeRoom(plane: Plane, site: Point[] | Box, size: Box, level: number, isOne: boolean) {
+  const ties = tiesOf(plane);
+  const grow = (box: Box) => {
+    const by = Math.max(0, Math.round(size.width - box.width));
+    return { moved: widened(plane, ties, 'x', centre(box).x, by), middle: shifted(centre(box), { x: by / 2, y: 0 }) };
+  };
+  // Of the frames, only pools and lanes may hold the new shapes.
+  const open = new Set(
+    [...ties.frames].filter(id => !all(plane.scope).some(it => isSubProcess(it) && idOf(it) === id)),
+  );
+  for (const { moved, middle } of Array.isArray(site) ? roomsOn(site, size, plane, ties, isOne) : [grow(site)]) {
+    const place = { ...size, x: middle.x - size.width / 2, y: middle.y - level };
+    const isAcross = (id: string) => {
+      const frame = moved.boxes.get(id) ?? plane.boxes.get(id);
+      return frame && overlap(frame, place) && (place.y < frame.y || bottom(place) > bottom(frame));
+    };
+    const isFree = !framesOf(plane).some(isAcross) && isClear(plane, moved, ties.frames, grown(place, 8));
+    const covers = (id: string) => !open.has(id) && overlap(moved.boxes.get(id) ?? plane.boxes.get(id)!, place);
+    if (!isFree || [...ties.frames].filter(it => plane.boxes.has(it)).some(covers)) continue;
+    writeDrawing(plane, moved, true);
+    return place;
+  }
+}
+
+/** Puts nodes that belong together on their line, or else at a free place, arranged as in the tidy drawing. */
+function drawGroup(plane: Plane, graph: Graph, group: Set<string>, tidy: Drawing, site?: Point[] | Box) {
   const nodes = [...group].map(it => graph.nodes.get(it)!);
   const inner = nodes.flatMap(it => it.outs).filter(it => it.id && group.has(it.to));
   const ids = new Set([...nodes.flatMap(it => all(it.element).map(idOf)), ...inner.map(it => it.id)]);
   const { boxes, labels, ways } = part(tidy, it => ids.has(it), { x: 0, y: 0 });
   const size = around([...boxes.values(), ...labels.values(), ...[...ways.values()].flatMap(piecesOf)]);
   const entry = nodes.flatMap(it => it.ins).find(it => !group.has(it.from));
+  const level = centre(boxes.get(entry?.to ?? nodes[0].id)!).y - size.y;
+  const at = (place: Box) =>
+    part(tidy, it => ids.has(it), { x: Math.round(place.x - size.x), y: Math.round(place.y - size.y) });
+  const room = site && makeRoom(plane, site, size, level, group.size === 1);
+  if (room) return writeDrawing(plane, at(room));
   const source = plane.boxes.get(entry?.from ?? '') ?? around(obstaclesOf(plane));
   const next = plane.boxes.get(nodes.flatMap(forward).find(it => !group.has(it)) ?? '');
   const middle = next ? (right(source) + next.x - size.width) / 2 : right(source) + MARGIN_PX;
   const x = Math.max(middle, centre(source).x + MARGIN_PX / 2);
-  const y = centre(source).y - centre(boxes.get(entry?.to ?? nodes[0].id)!).y + size.y;
+  const y = centre(source).y - level;
   const frames = framesOf(plane).filter(it => plane.boxes.has(it));
   const lane = frames
     .map(it => plane.boxes.get(it)!)
@@ -136,7 +212,7 @@ function drawGroup(plane: Plane, graph: Graph, group: Set<string>, tidy: Drawing
     [...obstaclesOf(plane), ...[...plane.ways.values()].flatMap(piecesOf)],
     lane,
   );
-  const drawing = part(tidy, it => ids.has(it), { x: Math.round(place.x - size.x), y: Math.round(place.y - size.y) });
+  const drawing = at(place);
   const lack = lane ? right(place) + MARGIN_PX / 2 - right(lane) : 0;
   for (const id of lack > 0 ? frames : []) {
     const box = plane.boxes.get(id)!;
@@ -174,6 +250,12 @@ function part(drawing: Drawing, isWanted: (id: string) => boolean, by: Point): D
   };
 }
 
+function endsOf(line: Element) {
+  const ends = ['sourceRef', 'targetRef'].map(key => referenceOf(line, key) || textOf(child(line, key)).trim());
+  if (line.key.startsWith('data')) ends[+line.key.includes('Input')] = idOf(line.parent);
+  return ends;
+}
+
 /** Draws the associations and message flows that have no edge, or an end that has moved. */
 function drawTies(plane: Plane, hasMoved: (id: string) => boolean) {
   const ways = new Map<string, Point[]>();
@@ -182,8 +264,7 @@ function drawTies(plane: Plane, hasMoved: (id: string) => boolean) {
     (plane.ways.has(id) ? grown({ ...centre(piecesOf(plane.ways.get(id)!)[0]), width: 0, height: 0 }, 1) : undefined);
   for (const it of [plane.scope, ...children(rootOf(plane.scope), 'collaboration')].flatMap(it => all(it))) {
     if (!/^(association|messageFlow|data(In|Out)putAssociation)$/.test(it.key)) continue;
-    const ends = ['sourceRef', 'targetRef'].map(key => referenceOf(it, key) || textOf(child(it, key)).trim());
-    if (it.key.startsWith('data')) ends[+it.key.includes('Input')] = idOf(it.parent);
+    const ends = endsOf(it);
     const [from, to] = ends.map(boxOf);
     const isDue = plane.drawn.has(idOf(it)) ? ends.some(hasMoved) : it.key === 'association';
     if (from && to && isDue && idOf(it)) ways.set(idOf(it), straight(from, to));
@@ -231,7 +312,8 @@ function planeOf(scope: Element): Plane {
   return plane;
 }
 
-function writeDrawing(plane: Plane, drawing: Drawing) {
+/** If the drawing `isMove`, only numbers change. */
+function writeDrawing(plane: Plane, drawing: Drawing, isMove = false) {
   let elements: Map<string, Element> | undefined;
   const drawnFor = (id: string, key: string) => {
     const old = plane.drawn.get(id);
@@ -258,8 +340,9 @@ function writeDrawing(plane: Plane, drawing: Drawing) {
   );
   for (const [id, box] of drawing.boxes) {
     const [isNew, shape, element] = [!plane.drawn.has(id), drawnFor(id, 'bpmndi:BPMNShape'), subProcesses.get(id)];
-    if (frames.has(id) && (isNew || get(shape, 'isHorizontal') === 'false')) set(shape, 'isHorizontal', 'true');
-    if (element?.children.some(it => drawing.boxes.has(idOf(it)))) set(shape, 'isExpanded', 'true');
+    if (!isMove && frames.has(id) && (isNew || get(shape, 'isHorizontal') === 'false'))
+      set(shape, 'isHorizontal', 'true');
+    if (!isMove && element?.children.some(it => drawing.boxes.has(idOf(it)))) set(shape, 'isExpanded', 'true');
     writeNumbers(child(shape, 'dc:Bounds') ?? add(shape, 'dc:Bounds'), box);
     writeLabel(plane, id, drawing.labels.get(id));
     plane.boxes.set(id, box);
@@ -271,7 +354,7 @@ function writeDrawing(plane: Plane, drawing: Drawing) {
     way.forEach((it, at) => writeNumbers(points[at] ?? add(edge, 'di:waypoint', {}, end()), it));
     points.slice(way.length).forEach(drop);
     // Some tools also name the shapes at the ends, which may be others now.
-    for (const key of ['sourceElement', 'targetElement']) if (get(edge, key)) set(edge, key, undefined);
+    for (const key of ['sourceElement', 'targetElement']) if (!isMove && get(edge, key)) set(edge, key, undefined);
     writeLabel(plane, id, drawing.labels.get(id));
     plane.ways.set(id, way);
   }

@@ -3,19 +3,23 @@
 
 import { t } from '../../words';
 import { flowOf, forksAround, TAGS, takeTree, within, type Card, type Flow, type Process } from './cards';
-import { graphOf, idOf, isNode, processOf, type Graph } from './graph';
+import { messagesNamed } from './events';
+import { deepGraphOf, graphOf, idOf, isNode, processOf, randomId, referenceOf, type Graph } from './graph';
 import { isTidy } from './shapes';
-import { add, all, child, children, drop, get, set, setText, type Element } from './xml';
+import { add, all, child, drop, get, moveInto, set, setText, type Element } from './xml';
 
 export interface Work {
   root: Element;
   scope: Element;
+  /** It also has what is in groups. */
   graph: Graph;
   flow: Flow;
   /** How the process was. */
-  old: { graph: Graph; flow: Flow; ids: Set<string>; isTidy: boolean };
+  old: { graph: Graph; flow: Flow; ids: Set<string>; messages: string[]; isTidy: boolean };
   /** The nodes that are new, or whose place among the others has changed. */
   placed: Set<string>;
+  /** The sub-process or process from which a node was taken. */
+  homes: Map<Element, Element>;
 }
 
 /** A line is a place inside a part. */
@@ -32,20 +36,20 @@ export const idsOf = (root: Element) => new Set(all(root).map(idOf).filter(Boole
 export function begin(process: Process): Work {
   const root = takeTree(process);
   const scope = processOf(root, process.id);
-  const graph = graphOf(scope);
-  const old = { graph, flow: process, ids: idsOf(scope), isTidy: isTidy(scope, process) };
-  return { root, scope, graph, flow: process, old, placed: new Set() };
+  const graph = deepGraphOf(scope);
+  const old = {
+    graph,
+    flow: process,
+    ids: idsOf(scope),
+    messages: messagesNamed(scope),
+    isTidy: isTidy(scope, process),
+  };
+  return { root, scope, graph, flow: process, old, placed: new Set(), homes: new Map() };
 }
 
 export function reread(work: Work) {
-  work.graph = graphOf(work.scope);
-  work.flow = flowOf(work.graph);
-}
-
-/** An id that FEEL can read as a name. It is random, so that two people never make the same. */
-export function randomId(word: string) {
-  const letters = crypto.getRandomValues(new Uint8Array(7));
-  return `${word}_${Array.from(letters, it => (it % 36).toString(36)).join('')}`;
+  work.graph = deepGraphOf(work.scope);
+  work.flow = flowOf(graphOf(work.scope));
 }
 
 export const isGone = () => new Error(t('This is no longer in the process.', '它已不在流程中。'));
@@ -66,8 +70,29 @@ export const nodesOf = (steps: Card[]) => within(steps).flatMap(it => it.nodes);
 export const elementOf = (work: Work, id: string) => (work.graph.nodes.get(id) ?? work.graph.lines.get(id))!.element!;
 export const goesOn = (steps: Card[]) => steps.at(-1)?.linesOut.length !== 0;
 
+/** True if the process ends in this card. The end of a group is no such end. */
+export const holdsEnd = (work: Work, card: Card) =>
+  within([card]).some(it => it.kind !== 'group' && it.nodes.some(id => elementOf(work, id).key === TAGS.end));
+
+/** The process or sub-process that has a node, also a new one. */
+export const scopeOf = (work: Work, id: string) =>
+  (id && all(work.scope).find(it => idOf(it) === id && isNode(it))?.parent) || work.scope;
+
+/** Takes the nodes of a card, with their lines, into another process or sub-process, before the node `next`. */
+export function rehome(work: Work, nodes: string[], scope: Element, next = '') {
+  const from = scopeOf(work, nodes[0]);
+  if (from === scope) return;
+  const isTied = (it: Element, ...keys: string[]) => keys.every(key => nodes.includes(referenceOf(it, key)));
+  const isOwn = (it: Element) =>
+    it.key === 'association' ? isTied(it, 'sourceRef', 'targetRef') : isTied(it, isNode(it) ? 'id' : 'sourceRef');
+  for (const it of from.children.filter(isOwn)) {
+    if (!work.homes.has(it)) work.homes.set(it, from);
+    moveInto(scope, it, it.key === 'association' ? undefined : indexBefore(scope, next));
+  }
+}
+
 /** The index at which a node that comes before `next` is written. */
-export function indexBefore({ scope }: Work, next: string) {
+export function indexBefore(scope: Element, next: string) {
   const at = scope.children.findIndex(it => idOf(it) === next && isNode(it));
   return at >= 0
     ? at
@@ -76,19 +101,21 @@ export function indexBefore({ scope }: Work, next: string) {
 
 export function addNode(work: Work, tag: string, id: string, next: string) {
   work.placed.add(id);
-  return add(work.scope, tag, { id }, indexBefore(work, next));
+  const scope = scopeOf(work, next);
+  return add(scope, tag, { id }, indexBefore(scope, next));
 }
 
 /** A line stands behind its node, or with the other lines if the file keeps them apart. */
 export function addLine(work: Work, from: string, to: string, id = randomId('line')) {
-  const elements = work.scope.children;
+  const scope = scopeOf(work, from);
+  const elements = scope.children;
   const isLine = (it?: Element) => it?.key === 'sequenceFlow';
   const isOldNode = (it: Element) => work.old.graph.nodes.has(idOf(it));
   const isApart = elements.findIndex(isLine) > elements.findLastIndex(isOldNode);
   const source = elements.findIndex(it => idOf(it) === from);
   const sibling = elements.findLastIndex(it => isLine(it) && get(it, 'sourceRef') === from);
   const at = sibling >= 0 ? sibling : isApart ? elements.findLastIndex(isLine) : source;
-  return add(work.scope, 'sequenceFlow', { id, sourceRef: from, targetRef: to }, at + 1);
+  return add(scope, 'sequenceFlow', { id, sourceRef: from, targetRef: to }, at + 1);
 }
 
 export function setCondition(line: Element, when: string) {
@@ -110,8 +137,20 @@ export function link(work: Work, lines: Element[], to: string) {
 
 /** Removes nodes with the lines that leave them. */
 export function dropNodes(work: Work, ids: string[]) {
-  for (const line of children(work.scope, 'sequenceFlow')) if (ids.includes(get(line, 'sourceRef'))) drop(line);
+  for (const it of all(work.scope)) if (it.key === 'sequenceFlow' && ids.includes(get(it, 'sourceRef'))) drop(it);
   for (const id of ids) drop(elementOf(work, id));
+}
+
+/** Removes a gateway that has one line out. */
+export function bypass(work: Work, id: string) {
+  work.graph = deepGraphOf(work.scope);
+  const { ins, outs } = work.graph.nodes.get(id)!;
+  link(
+    work,
+    ins.flatMap(it => it.element ?? []),
+    outs[0]?.to ?? '',
+  );
+  dropNodes(work, [id]);
 }
 
 /** Lets the lines meet in a new gateway. */
@@ -147,8 +186,10 @@ export function gapOf(work: Work, ids: string[]): Gap {
 
 /** The lines that leave a card. A step at which the flow just stops gets one; a card that ends the flow has none. */
 export function exitsOf(work: Work, card: Card): Gap {
-  const stops = !card.linesOut.length && !['end', 'part'].includes(card.kind) && (card.close || !card.branches.length);
-  return stops ? { lines: [addLine(work, card.close ?? card.id, '')], next: '' } : gapOf(work, card.linesOut);
+  const stops =
+    !card.linesOut.length && !['end', 'back', 'part'].includes(card.kind) && (card.close || !card.branches.length);
+  const last = card.kind === 'group' ? card.id : (card.close ?? card.id);
+  return stops ? { lines: [addLine(work, last, '')], next: '' } : gapOf(work, card.linesOut);
 }
 
 /** The place at which a card stands. The first card and those beside the flow have none. */
@@ -175,6 +216,8 @@ export function gapAt(work: Work, wanted: Place, ways: Ways): Gap {
       ? [...work.flow.cards.values()].find(it => it.nodes.includes(work.graph.lines.get(place.line)!.from))
       : undefined;
   const around = forksAround(work.flow, holder?.id ?? idAt(place));
+  if (ways.someEnd && around.some(it => it.fork.kind === 'group'))
+    throw new Error(t('A stage can’t contain an end. Put it after the stage.', '阶段里不能放结束，请放在阶段之后。'));
   if (ways.someEnd && (holder || around.some(it => it.fork.kind !== 'choice'))) throw endsInParallel();
   const { fork, branch } = around.at(-1) ?? {};
   const isFollowed = !('after' in place) || cardIn(work.flow, place.after).linesOut.length > 0;
@@ -186,6 +229,7 @@ export function gapAt(work: Work, wanted: Place, ways: Ways): Gap {
   }
   if ('branch' in place) branchIn(work.flow, place.branch);
   const gap = 'after' in place ? exitsOf(work, closed(work, place.after)) : gapOf(work, [idAt(place)]);
+  if ('after' in place && cardIn(work.flow, place.after).kind === 'back') throw staysInLoop();
   if (!gap.lines.length)
     throw new Error(
       t('Nothing can follow here, because the process has ended.', '流程到这里已经结束，后面不能再加环节。'),
@@ -196,6 +240,14 @@ export function gapAt(work: Work, wanted: Place, ways: Ways): Gap {
 export const endsInParallel = () =>
   new Error(
     t('An end can’t stand where other branches may run at the same time.', '可能有其他分支同时进行的地方不能放结束。'),
+  );
+
+export const staysInLoop = () =>
+  new Error(
+    t(
+      'This belongs to its loop and stays in place. To remove the loop, delete the branch that goes back.',
+      '它属于所在的循环，位置不能改变。要去掉循环，请删除回到前面的那个分支。',
+    ),
   );
 
 export const noneGoesOn = () =>
@@ -220,6 +272,7 @@ export function lift(work: Work, id: string) {
   const place = placeOf(work.flow, id);
   if (!place)
     throw new Error(t('The process begins here, so this stays where it is.', '流程从这里开始，不能移动或删除。'));
+  if (cardIn(work.flow, id).kind === 'back') throw staysInLoop();
   if ('after' in place) closed(work, place.after);
   const card = cardIn(work.flow, id);
   const next = card.linesOut.length ? gapOf(work, card.linesOut).next : rejoin(work, card);

@@ -30,8 +30,11 @@ export function writingOf(process: Process): Writing {
 
 /** True if `result` lacks a change from `base` to `side`. Only the nodes that `stay` count. */
 export function lacksWriting(base: Writing, side: Writing, result: Writing, stays: (node: string) => boolean) {
+  const hasGrown = [...side.values()].some(it => it.node && !base.has(it.node));
   return [...base, ...side].some(([key, { node }]) => {
     const [old, wanted, now] = [base, side, result].map(it => it.get(key)?.said);
+    // A shape that has made room for a new step stands elsewhere once it has made room for those of both sides.
+    if (hasGrown && key === node && !isSame(old, now)) return false;
     return (!node || stays(node)) && !isSame(old, wanted) && !isSame(wanted, now);
   });
 }

@@ -221,6 +221,18 @@ export function adopt(parent: Element, source: Element, at = parent.children.len
   return copy;
 }
 
+/** Moves an element into another parent of the same file, and indents it for that place. */
+export function moveInto(parent: Element, element: Element, at = parent.children.length) {
+  const old = spaceBefore(element);
+  const { before } = addNamed(parent, element.key, element.name, at);
+  drop(element);
+  [parent.children[at], element.parent] = [element, parent];
+  const indented = (space: string) => (old && before ? space.replaceAll(old, before) : space);
+  for (const it of all(element))
+    [it.before, it.last] = [indented(it.before), it.children.length ? indented(it.last) : it.last];
+  element.before = before;
+}
+
 function addNamed(parent: Element, key: string, name: string, at: number) {
   const beside = parent.children[at - 1] ?? parent.children[at];
   const outer = spaceBefore(parent);

@@ -28,7 +28,7 @@ export const stepNames = (branch: Branch) =>
 export function isMeantToWin(earlier: Branch, later: Branch, advice: Advice[]) {
   const isLadder = ({ rule, detail, elements: [, loser] }: Advice) =>
     rule === 'branches-overlap' && detail === 'narrower' && loser === later.id;
-  const isShortCut = !earlier.steps.length || earlier.steps.at(-1)!.kind === 'end';
+  const isShortCut = !earlier.steps.length || ['end', 'back'].includes(earlier.steps.at(-1)!.kind);
   return isShortCut || !later.steps.length || advice.some(isLadder);
 }
 

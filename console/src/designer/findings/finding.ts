@@ -39,7 +39,7 @@ export function branchOf(process: Process, line: string): [fork: Card, branch: B
 
 /** Branches can't run together if the process ends in one of them. */
 export function takeAll(fork: Card): Repair | undefined {
-  if (within([fork]).some(it => it.kind === 'end')) return undefined;
+  if (within([fork]).some(it => it.kind === 'end' || it.kind === 'back')) return undefined;
   return { words: t('Take all that apply', '成立的都走'), make: process => setForkKind(process, fork.id, 'each') };
 }
 

@@ -105,6 +105,7 @@ const noConditionHere =
   ];
 
 const NO_TABLE = t('It does not say which decision table it uses.', '还没有选择决策表。');
+const NO_MESSAGE = t('Its message has no name yet.', '还没有填写消息名称。');
 
 const RULES: Record<string, string | ((found: Found) => Said)> = {
   'task-open-to-all': namesNobody,
@@ -186,9 +187,11 @@ const RULES: Record<string, string | ((found: Found) => Said)> = {
   ),
   'cycle-without-wait': t('The way runs in a circle in which nobody has work.', '这里形成了循环，且其中没有人处理。'),
   'service-task-no-implementation': ({ process, id }) =>
-    process.cards.get(id)?.kind === 'table'
-      ? NO_TABLE
-      : t('It does not say which job your system does.', '还没有写明由业务系统做什么。'),
+    ({ table: NO_TABLE, send: NO_MESSAGE })[process.cards.get(id)?.kind as string] ??
+    t('It does not say which job your system does.', '还没有写明由业务系统做什么。'),
+  'name-missing': ({ process, id }) => (process.cards.get(id)?.kind === 'part' ? undefined : NO_MESSAGE),
+  'timer-invalid': t('Its time is missing or can’t be read.', '等待的时间没有填写，或者无法识别。'),
+  'time-to-live-invalid': t('The time for which its message is kept can’t be read.', '消息的保留时长无法识别。'),
   'job-type-too-long': t('The name of its job is too long.', '任务名称太长。'),
   'called-element-missing': t('It does not say which process it runs.', '还没有选择子流程。'),
   'decision-missing': NO_TABLE,

@@ -8,7 +8,7 @@ import { isSame } from '../../kit/same';
 import { count, joined, t } from '../../words';
 import { branchTitle, titleOf } from '../board';
 import { chosen, edit, main, process, undo } from '../draft';
-import { cardOf, within, type Card, type Process } from '../file/cards';
+import { cardOf, leadsOutOfItself, within, type Card, type Process } from '../file/cards';
 import * as file from '../file/edit';
 import { branchAt, placeAt, placeBeside } from './walk';
 
@@ -37,8 +37,8 @@ export function endAll() {
 
 /** The first line of a branch stands for the branch, any other line for the step that it leaves. */
 export function chooseShape(id: string) {
-  const isBranch = branchAt(process.value, id)?.branch.id === id;
   const card = cardOf(process.value, id);
+  const isBranch = branchAt(process.value, id)?.branch.id === id && card?.kind !== 'group';
   batch(() => {
     clicked.value = isBranch || (card?.kind !== 'part' && !card?.nodes.includes(id)) ? '' : id;
     chosen.value = isBranch ? id : (card?.id ?? '');
@@ -96,8 +96,11 @@ export function moveBranchBy(id: string, by: -1 | 1) {
   if (fork?.branches[fork.branches.indexOf(branch!) + by]) edit(it => file.moveBranch(it, branch!.id, by));
 }
 
-/** A process has one start, and a part beside the flow has no place in it. */
-export const isMovable = (id: string) => process.value.cards.has(id) && Boolean(file.placeOf(process.value, id));
+/** A process has one start, a part beside the flow has no place in it, and a loop stays together. */
+export function isMovable(id: string) {
+  const card = process.value.cards.get(id);
+  return Boolean(card && card.kind !== 'again' && !leadsOutOfItself(card) && file.placeOf(process.value, id));
+}
 
 /** Gives the text for the clipboard. */
 export function copy(id: string) {

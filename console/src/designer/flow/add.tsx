@@ -10,6 +10,7 @@ import { newCard } from '../describe';
 import { process } from '../draft';
 import type { Attributes, Kind } from '../file/cards';
 import type { Place } from '../file/edit';
+import { KIND_NAMES } from '../file/names';
 import { add, adding, copied, moveTo, moving, paste } from './acts';
 import { List, type Entry } from './list';
 import { branchAt } from './walk';
@@ -23,6 +24,10 @@ const KINDS: [Kind, string, string, string][] = [
   ['auto', 'S', t('Automatic', '自动处理'), t('One of your systems does it', '由业务系统完成')],
   ['table', 'D', t('Decision table', '决策表'), t('Looks a value up', '查表得出一个值')],
   ['call', 'U', t('Another process', '子流程'), t('Runs it, then goes on', '走完另一个流程再继续')],
+  ['wait', 'W', KIND_NAMES.wait, t('For a time, or until a date', '等一段时间，或等到某个日期')],
+  ['receive', 'R', KIND_NAMES.receive, t('From a system or another process', '收到业务系统或其他流程的消息再继续')],
+  ['send', 'M', KIND_NAMES.send, t('To another process', '通知另一个流程继续')],
+  ['group', 'G', KIND_NAMES.group, t('An embedded sub-process of several steps', '内嵌子流程，把几个步骤归为一组')],
   ['end', 'E', t('End', '结束'), t('With its outcome', '写明结果')],
 ];
 /** What people who know other products type for a kind. */
@@ -32,7 +37,11 @@ const OTHER_WORDS: Partial<Record<Kind, string>> = {
   choice: 'branch if 条件分支',
   both: 'parallel 并行',
   auto: 'service system 系统',
-  call: 'subprocess',
+  call: 'subprocess sub-process call 调用',
+  wait: 'timer delay pause date 定时器 延时 延迟 计时 日期',
+  receive: 'receive event callback 接收消息 回调 事件',
+  send: 'publish event 发消息 事件',
+  group: 'embedded subprocess sub-process group phase 内嵌子流程 嵌入 分组',
 };
 const PEOPLE_SHOWN_MAX = 6;
 const NAMES_SHOWN_MAX = 3;
@@ -94,8 +103,8 @@ function entriesFor(place: Place, text: string): Entry[] {
   const adds = (kind: Kind, name?: string, rule?: Attributes) => () =>
     add(place, it => ({ ...newCard(it, kind, rule, place), ...(name && { name }) }));
   const hasLetter = (letter: string) => Number(letter.toLowerCase() === typed);
-  // A fork in a part has no card, so nobody could give it conditions or delete it.
-  const kinds = KINDS.filter(([kind]) => !('line' in place && (kind === 'choice' || kind === 'both')))
+  // A fork or group in a part has no card, so nobody could fill it or delete it.
+  const kinds = KINDS.filter(([kind]) => !('line' in place && ['choice', 'both', 'group'].includes(kind)))
     .filter(([kind, letter, title]) => hasLetter(letter) || fits(typed, title, OTHER_WORDS[kind] ?? ''))
     .sort((a, b) => hasLetter(b[1]) - hasLetter(a[1]))
     .map(([kind, letter, title, more]): Entry => ({ icon: iconOf({ kind }), title, more, letter, act: adds(kind) }));
@@ -142,8 +151,9 @@ function whereOf(place: Place) {
     const title = titleOf(of.cards.get(place.after) ?? { kind: 'part' });
     return t(`after ${title}`, `在“${title}”之后`);
   }
-  const branch = branchAt(of, place.branch)?.branch;
+  const { fork, branch } = branchAt(of, place.branch) ?? {};
   const title = branch && branchTitle(branch, of);
+  if (fork?.kind === 'group') return t(`at the start of ${title}`, `在“${title}”开头`);
   return t(`in the branch ${title}`, `在分支“${title}”开头`);
 }
 

@@ -35,7 +35,10 @@ function pinsOf(of: Process) {
     it => !id || isDragging.value || moving.value || near.some(one => isSame(it, one)),
   );
   const card = of.cards.get(id);
-  const inPart = card?.kind === 'part' && !moving.value && !isDragging.value ? linesFrom(of, shape.value) : [];
+  const inPart =
+    card?.kind === 'part' && card.nodes.includes(shape.value) && !moving.value && !isDragging.value
+      ? linesFrom(of, shape.value)
+      : [];
   for (const place of [...inPart.map(line => ({ line })), ...shown])
     pins['after' in place ? of.cards.get(place.after)!.linesOut[0] : Object.values(place)[0]] = <Plus place={place} />;
   if (card && !moving.value && !renaming.value) pins[shape.value] = <Pad id={id} />;
@@ -83,7 +86,7 @@ function Pad({ id }: { id: string }) {
   return (
     <div class="flow-pad">
       <IconButton icon="pen" class="sm" label={t('Rename', '改名')} onClick={() => (renaming.value = true)} />
-      {card.branches.length > 0 && (
+      {card.branches.length > 0 && card.kind !== 'group' && (
         <IconButton icon="fork" class="sm" label={t('Add a branch', '添加分支')} onClick={() => addBranch(card)} />
       )}
       {card.kind !== 'start' && (

@@ -4,7 +4,8 @@ import type { IconName } from '../../kit/icons';
 import { joined, t } from '../../words';
 import { read, TAGS, type Card, type Process } from '../file/cards';
 import { insert, remove, type NewCard, type Place, placeOf } from '../file/edit';
-import { forward, graphOf, processOf, reach, type Graph, type Node } from '../file/graph';
+import { eventKindOf } from '../file/events';
+import { deepGraphOf, forward, processOf, reach, type Graph, type Node } from '../file/graph';
 import { settingsOf } from '../file/settings';
 import { child, get, parse, textOf, type Element } from '../file/xml';
 
@@ -72,12 +73,13 @@ function wordsOf({ element, outs }: Node): [IconName, string] {
 
 function shapeOf(node: Node): Shape {
   const [icon, does] = wordsOf(node);
-  const kind = (['ask', 'auto', 'table', 'call'] as const).find(it => TAGS[it] === node.element.key);
+  const kind =
+    (['ask', 'auto', 'table', 'call'] as const).find(it => TAGS[it] === node.element.key) ?? eventKindOf(node.element);
   const card = kind && { ...settingsOf(node.element), kind, branches: [], nodes: [node.id], linesOut: [] };
   return { id: node.id, icon, name: get(node.element, 'name'), does, card };
 }
 
-const graphIn = (process: Process) => graphOf(processOf(parse(process.xml), process.id));
+const graphIn = (process: Process) => deepGraphOf(processOf(parse(process.xml), process.id));
 
 /** The lines that leave a shape, and can take a step. */
 export function linesFrom(process: Process, id: string) {
@@ -125,7 +127,8 @@ function replacementOf(graph: Graph, nodes: Node[]): Replacement | undefined {
   const [kept, differences] = [new Set<string>(), [] as string[]];
   const cardFor = (node: Node): NewCard | [] => {
     const { card, does } = shapeOf(node);
-    if (!card) return [];
+    // A new message could not keep what the file says beside its name.
+    if (!card || eventKindOf(node.element)) return [];
     const name = card.name || does;
     const limit = card.kind === 'ask' && timeLimitOf(graph, node);
     kept.add(node.id);

@@ -7,7 +7,8 @@ import { useBeforeFrame, usePieces } from '../../kit/pieces';
 import { t } from '../../words';
 import { Board, branchTitle, iconOf, titleOf, type Look } from '../board';
 import { describe } from '../describe';
-import { chosen, mayEdit, openTab, pace, process, takenBy } from '../draft';
+import { chosen, edit, mayEdit, openTab, pace, process, takenBy } from '../draft';
+import { ungroup } from '../file/edit';
 import { FindingBar, findingsAt } from '../findings';
 import { Frame } from '../frame';
 import { spoken } from '../sentence';
@@ -145,7 +146,9 @@ function Actions() {
             isMovable && [t('Move to…', '移动到…'), () => (acts.moving.value = id)],
             beside(-1) && [t('Move left', '左移'), () => acts.moveBranchBy(id, -1)],
             beside(1) && [t('Move right', '右移'), () => acts.moveBranchBy(id, 1)],
-            card?.kind !== 'start' && [t('Delete', '删除'), () => ((acts.clicked.value = ''), acts.remove(id))],
+            card?.kind === 'group' && [t('Ungroup', '取消阶段，保留步骤'), () => edit(it => ungroup(it, id))],
+            card?.kind !== 'start' &&
+              card?.kind !== 'back' && [t('Delete', '删除'), () => ((acts.clicked.value = ''), acts.remove(id))],
           ]}
         >
           <Icon name="more" />
@@ -168,7 +171,7 @@ function stepsFor(text: string): Entry[] {
     const entry = { icon: iconOf(card), title: titleOf(card), more, act: () => (chosen.value = card.id) };
     if (fits(entry.title)) named.push(entry);
     else if (fits(more)) others.push(entry);
-    for (const branch of text && card.kind !== 'both' ? card.branches : []) {
+    for (const branch of text && card.kind !== 'both' && card.kind !== 'group' ? card.branches : []) {
       const title = branchTitle(branch, of);
       if (fits(title)) named.push({ icon: 'fork', title, more: entry.title, act: () => (chosen.value = branch.id) });
     }

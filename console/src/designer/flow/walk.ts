@@ -31,9 +31,9 @@ export function placeBeside(process: Process, id: string, by: -1 | 1): Place | u
   return at < 0 ? undefined : places[at + by];
 }
 
-/** A branch that runs side by side has no name to choose, as long as it has steps. */
+/** The branch of a group has no name to choose. Neither has one that runs side by side, as long as it has steps. */
 const entriesOf = (fork: Card, branch: Branch) => [
-  ...(fork.kind === 'both' && branch.steps.length ? [] : [branch.id]),
+  ...(fork.kind === 'group' || (fork.kind === 'both' && branch.steps.length) ? [] : [branch.id]),
   ...branch.steps.map(it => it.id),
 ];
 
@@ -44,7 +44,7 @@ export function neighbour(process: Process, id: string, direction: Direction): s
   const column = around ? entriesOf(around.fork, around.branch) : [...process.steps, ...process.aside].map(it => it.id);
   const at = column.indexOf(id);
   if (direction === 'down')
-    return card?.branches.length ? entriesOf(card, card.branches[0])[0] : (column[at + 1] ?? behind(process, id));
+    return (card?.branches[0] && entriesOf(card, card.branches[0])[0]) ?? column[at + 1] ?? behind(process, id);
   if (direction === 'up') return at > 0 ? lastIn(process, column[at - 1]) : around?.fork.id;
   if (!around) return;
   const { fork, branch } = around;
@@ -64,5 +64,6 @@ function behind(process: Process, id: string): string | undefined {
 
 function lastIn(process: Process, id: string): string {
   const fork = process.cards.get(id);
-  return fork?.branches.length ? lastIn(process, entriesOf(fork, fork.branches[0]).at(-1)!) : id;
+  const last = fork?.branches[0] && entriesOf(fork, fork.branches[0]).at(-1);
+  return last ? lastIn(process, last) : id;
 }

@@ -92,6 +92,7 @@ function placeOf(process: Process, { id, parent, branch }: Item) {
   const name = at || !around.branch ? '' : branchTitle(around.branch, process);
   if (branch)
     return t(`branch ${at + 1} of “${titleOf(around.card!)}”`, `“${titleOf(around.card!)}”的第${at + 1}个分支`);
+  if (!at && outline.get(around.parent)?.card?.kind === 'group') return t(`in “${name}”`, `在“${name}”中`);
   if (!at) return name ? t(`in the branch “${name}”`, `在分支“${name}”中`) : t('at the beginning', '在最前面');
   const earlier = titleOf(outline.get(around.children[at - 1])!.card!);
   return t(`after “${earlier}”`, `在“${earlier}”之后`);

@@ -44,7 +44,7 @@ function contentsOf(process: Process, { others }: Files): Entry[] {
   const labels = fieldsOf(process).map(it => it.label);
   const head = { area: 'flow', state: 'new' } as const;
   const form = { ...head, at: process.steps[0]?.id, title: t('The form', '表单'), lines: [{ after: joined(labels) }] };
-  const cards = [...process.cards.values()].filter(it => !['start', 'end', 'both'].includes(it.kind));
+  const cards = [...process.cards.values()].filter(it => !['start', 'end', 'both', 'again'].includes(it.kind));
   const steps = cards.map(card => {
     // The words are made when they are drawn, a few cards at a time.
     const lines = computed(() => aboutNew(process, { card }, others));
@@ -63,7 +63,9 @@ function contentsOf(process: Process, { others }: Files): Entry[] {
 /** "5 changes of the flow, 1 of the form". */
 export function summaryOf({ drawn, entries, hasChanges }: Comparison) {
   if (!hasChanges) {
-    const steps = [...drawn.cards.values()].filter(it => !it.branches.length && !['start', 'end'].includes(it.kind));
+    const steps = [...drawn.cards.values()].filter(
+      it => !it.branches.length && !['start', 'end', 'again', 'back'].includes(it.kind),
+    );
     const fields = fieldsOf(drawn).length;
     return t(`${count(steps.length, 'step')}, ${count(fields, 'field')}`, `${steps.length}个步骤，${fields}个字段`);
   }

@@ -1,7 +1,16 @@
 // Where the flow goes after a rejection or a return.
 
 import { t } from '../../words';
-import { firstFormOf, forksAround, read, within, type Attributes, type Process, type Settings } from '../file/cards';
+import {
+  firstFormOf,
+  forksAround,
+  isParallel,
+  read,
+  within,
+  type Attributes,
+  type Process,
+  type Settings,
+} from '../file/cards';
 import { insert, newId } from '../file/edit';
 import { namesIn } from '../form/fields';
 import { Pick, say, type Option } from '../sentence';
@@ -25,7 +34,7 @@ import {
 export const firstTarget = (process: Process) => firstFormOf(process)?.id ?? 'initiator';
 /** If the other branches went on, everything behind their join would run twice. */
 export const OUT_OF_PARALLEL = { outOfParallel: 'true', siblings: 'cancel' };
-const isBeside = ({ process, card }: Sheet) => forksAround(process, card.id).some(it => it.fork.kind !== 'choice');
+const isBeside = ({ process, card }: Sheet) => forksAround(process, card.id).some(it => isParallel(it.fork));
 const letOut = (sheet: Sheet) => (copy: Settings) =>
   isBeside(sheet) &&
   !isTrue(ruleIn(copy, RETURN)?.attributes.outOfParallel ?? '') &&
@@ -68,7 +77,7 @@ function withRejectedWay(xml: string, { process, card }: Sheet) {
     name: t('Rejected', '已拒绝'),
     own: { 'quorate:outcome': 'rejected', 'quorate:outcomeClass': 'rejected' },
   };
-  // A branch that others wait for can't end, so the way parts where they have met again.
+  // Neither a group nor a branch that others wait for can end the process, so the way parts behind them.
   const around = forksAround(process, card.id).find(it => it.fork.kind !== 'choice')?.fork;
   const rejected = around
     ? { when: `= ${decisionName(card)} = "reject"` }

@@ -5,6 +5,7 @@ import { directory, type Directory } from '../../api/known';
 import { t } from '../../words';
 import type { Subject } from '../condition';
 import { forksAround, type Card, type Process, type Settings } from '../file/cards';
+import { KIND_NAMES } from '../file/names';
 import { fieldsOf, withColumns } from '../form/fields';
 import type { Option } from '../sentence';
 import { spelt } from './feel';
@@ -49,7 +50,10 @@ export const fieldChooser = (process: Process) => ({
   nameOf: (path: string) => fieldName(process, path),
   none: t('no field', '（未选字段）'),
 });
-export const stepName = (process: Process, id: string) => process.cards.get(id)?.name || id;
+export function stepName(process: Process, id: string) {
+  const card = process.cards.get(id);
+  return card ? card.name || KIND_NAMES[card.kind] : id;
+}
 
 const DIALECTS = ['quorate', 'camunda', 'flowable', 'activiti'];
 export const keysOf = (name: string) => DIALECTS.map(it => `${it}:${name}`);

@@ -32,13 +32,18 @@ export function Pane({ actions, inner }: { actions?: ComponentChildren; inner?: 
   return (
     <aside class="pane settings" aria-label={t('Settings', '设置')}>
       <header>
-        <Name key={id} value={(branch ?? sheet.card).name} unnamed={unnamed} onChange={rename} />
+        <Name
+          key={id}
+          value={(branch ?? sheet.card).name}
+          unnamed={unnamed}
+          onChange={card?.kind === 'back' ? undefined : rename}
+        />
         {actions}
       </header>
       <div class="scroll" key={id}>
         {id && findingsAt(id).map(it => <FindingLine finding={it} isInPlace />)}
         <Sections sections={sections} sheet={sheet}>
-          {card && card.branches.length > 0 && <Branches fork={card} />}
+          {card && card.branches.length > 0 && card.kind !== 'group' && <Branches fork={card} />}
         </Sections>
       </div>
     </aside>
@@ -50,16 +55,16 @@ function branchWords({ isOtherwise, when }: Branch) {
 }
 
 /** The typed name is held here until it is confirmed, so that news from the server don't take it away. */
-function Name({ value, unnamed, onChange }: { value: string; unnamed: string; onChange(name: string): void }) {
+function Name({ value, unnamed, onChange }: { value: string; unnamed: string; onChange?(name: string): void }) {
   const [typed, setTyped] = useState<string>();
-  const commit = () => (typed !== undefined && typed.trim() !== value && onChange(typed.trim()), setTyped(undefined));
+  const commit = () => (typed !== undefined && typed.trim() !== value && onChange?.(typed.trim()), setTyped(undefined));
   return (
     <input
       data-name
       aria-label={t('Name', '名称')}
       autocomplete="off"
       placeholder={unnamed}
-      readOnly={!mayEdit.value}
+      readOnly={!mayEdit.value || !onChange}
       value={typed ?? value}
       onInput={it => setTyped(it.currentTarget.value)}
       onBlur={commit}

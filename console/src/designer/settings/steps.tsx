@@ -4,11 +4,13 @@ import { useShelf } from '../../definitions/shelf';
 import { count, t } from '../../words';
 import type { Branch, Card, Kind } from '../file/cards';
 import { changeBranch, moveBranch, setForkKind } from '../file/edit';
+import { BACK_TO } from '../file/loops';
 import { fieldsOf } from '../form/fields';
 import { Pick, say, Spoken, Typed, upTo, type Option } from '../sentence';
 import { askSections } from './approval';
+import { messageSection, waitSection } from './events';
 import { isName } from './feel';
-import { keyIn, keysOf, ruleIn } from './names';
+import { keyIn, keysOf, ruleIn, stepName } from './names';
 import { processSections } from './process';
 import { always, oneOf, rare, type Line, type Section, type Sheet, type Spot, type Wanted } from './sheet';
 import { copySection } from './who';
@@ -26,6 +28,16 @@ const SECTIONS: Record<Kind, (sheet: Sheet) => Section[]> = {
       : workSection(sheet),
   ],
   call: sheet => [callSection(sheet)],
+  wait: sheet => [waitSection(sheet)],
+  receive: sheet => [messageSection(sheet, false)],
+  send: sheet => [wayOf(sheet) ? workSection(sheet) : messageSection(sheet, true)],
+  group: () => [plainSection(ABOUT_GROUP)],
+  manual: sheet => [
+    plainSection(t('Nobody gets a task here, and the process does not wait.', '这里不产生待办，流程也不会等待。')),
+    copySection(sheet, t('Who gets a copy', '抄送给谁'), 'passed'),
+  ],
+  back: backSections,
+  again: () => [plainSection(t('A later branch leads back to this point.', '后面有分支会回到这里。'))],
   end: sheet => [endSection(sheet)],
   choice: forkSections,
   each: forkSections,
@@ -37,6 +49,7 @@ const SECTIONS: Record<Kind, (sheet: Sheet) => Section[]> = {
 export function sectionsOf(sheet: Sheet): Section[] {
   const { card } = sheet;
   const sections = 'kind' in card ? SECTIONS[(card as Card).kind](sheet) : processSections(sheet);
+  if ((card as Card).kind === 'back') return sections;
   const topic = t('Description', '说明');
   const note = Typed({
     label: topic,
@@ -79,6 +92,27 @@ function startSections({ own, card, process }: Sheet): Section[] {
         },
       ],
     },
+  ];
+}
+
+function plainSection(words: string): Section {
+  const title = t('What happens', '作用');
+  return { title, lines: [{ topic: title, says: words, isUsual: true }] };
+}
+
+const ABOUT_GROUP = t(
+  'Its steps form an embedded sub-process, which shares the form. The process continues once they are done.',
+  '其中的环节组成一个内嵌子流程，共用同一张表单。全部完成后流程继续。',
+);
+
+export const backWords = ({ process, own }: Sheet) =>
+  t(`Repeats from “${stepName(process, own.get(BACK_TO))}”`, `从“${stepName(process, own.get(BACK_TO))}”再走一遍`);
+
+function backSections(sheet: Sheet): Section[] {
+  const title = t('Loop', '循环');
+  return [
+    { title, lines: [{ topic: title, says: backWords(sheet) }] },
+    plainSection(t('To remove the loop, delete this branch.', '要去掉循环，请删除所在的分支。')),
   ];
 }
 

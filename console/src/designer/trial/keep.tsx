@@ -77,7 +77,8 @@ export const editCase = (kept: Case) =>
     () => openDialog(<Keeping kept={kept} isOld />),
   );
 
-const stepsToExpect = () => allCards().filter(it => !it.branches.length && !['start', 'end', 'part'].includes(it.kind));
+const stepsToExpect = () =>
+  allCards().filter(it => !it.branches.length && !['start', 'end', 'part', 'again', 'back'].includes(it.kind));
 
 const peopleAt = (of: Expectation | null | undefined, node: string) =>
   of?.reached?.find(it => it.node === node)?.people;

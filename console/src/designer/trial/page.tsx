@@ -202,7 +202,7 @@ function SoFar({ walk: { reply, moves } }: { walk: Walk }) {
       <li>
         <Face id={it.user} icon={it.kind === 'result' ? 'job' : undefined} />
         {it.kind === 'result' ? (
-          <span>{t(`${step(it.node)} has its result`, `${step(it.node)}有了结果`)}</span>
+          <span>{t(`${step(it.node)} is done`, `${step(it.node)}已完成`)}</span>
         ) : (
           <>
             <span>

@@ -63,6 +63,7 @@ export function warningsOf(reasons: Reason[], isTaken: (line: string) => boolean
 const STOPS: Record<string, string> = {
   NO_ROUTE_MATCHED: t('no condition applies', '没有一个条件成立'),
   EXPRESSION_FAILED: t('a value that it needs is empty, or of another kind', '需要的值没有填写，或者类型不对'),
+  TIMER_INVALID: t('its time is missing or can’t be read', '等待的时间没有填写，或者无法识别'),
   NO_PARTICIPANT: t('it finds too few people', '找不到足够的人'),
   NO_WAY_BACK: t('a rejection cannot lead back from there', '拒绝后无法退回'),
   STUCK_JOIN: t('it waits for a branch that never comes', '在等一个不会到来的分支'),

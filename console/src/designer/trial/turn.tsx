@@ -8,7 +8,7 @@ import { wants } from '../../approval/decide';
 import { otherWords } from '../../approval/other-words';
 import { fieldsOfWork, isEmpty, problemsOf, textOf, typedOf, type Field } from '../../form/fields';
 import { Form } from '../../form/form';
-import { Icon } from '../../kit/icons';
+import { Icon, type IconName } from '../../kit/icons';
 import { useKeys, type Key } from '../../kit/keys';
 import { Face, Labelled, Menu, type Choice } from '../../kit/parts';
 import { count, joined, t } from '../../words';
@@ -22,6 +22,7 @@ import type { Move, Turn, Wait, Work } from './trial';
 
 const FACTS_MAX = 4;
 const OTHERS_MAX = 16;
+const WAIT_ICONS: Record<string, IconName> = { timer: 'clock', event: 'inbox', call: 'flow' };
 
 interface Props {
   turn: Turn;
@@ -41,8 +42,13 @@ function whoIs({ person: id, work }: Turn) {
 export function TurnHead({ turn, turns, onChange }: { turn: Turn; turns: Turn[]; onChange(id: string): void }) {
   const name = (it: Turn) => stepName(process.value, it.node);
   const away = turn.work?.stands_in_for;
+  const isAwaited = turn.wait?.kind === 'timer' || turn.wait?.kind === 'event';
   const about = turn.wait
-    ? [t('Nobody can know it here, so you choose it.', '试运行无法知道，由你来选。')]
+    ? [
+        isAwaited
+          ? t('A trial does not really wait.', '试运行不会真的等待。')
+          : t('A trial calls no system, so you choose the result.', '试运行不会调用系统，结果由你指定。'),
+      ]
     : [turn.person && person(turn.person)?.title, name(turn), away && t(`for ${nameOf(away)}`, `代${nameOf(away)}`)];
   // Each step is offered before one of them fills the list with its people.
   const nodes = [...new Set(turns.map(it => it.node))];
@@ -51,15 +57,14 @@ export function TurnHead({ turn, turns, onChange }: { turn: Turn; turns: Turn[];
   );
   return (
     <div class="turn-head">
-      <Face
-        id={turn.person}
-        icon={turn.wait && (turn.wait.kind === 'timer' ? 'clock' : turn.wait.kind === 'call' ? 'flow' : 'job')}
-      />
+      <Face id={turn.person} icon={turn.wait && (WAIT_ICONS[turn.wait.kind!] ?? 'job')} />
       <div class="grow" aria-live="polite">
         <h2>
-          {turn.wait
-            ? t(`The result of ${step(turn.node)}`, `${step(turn.node)}的结果`)
-            : t(`You are ${whoIs(turn)} now`, `你现在是${whoIs(turn)}`)}
+          {isAwaited
+            ? t(`Waiting at ${step(turn.node)}`, `正在${step(turn.node)}等待`)
+            : turn.wait
+              ? t(`The result of ${step(turn.node)}`, `${step(turn.node)}的结果`)
+              : t(`You are ${whoIs(turn)} now`, `你现在是${whoIs(turn)}`)}
         </h2>
         <p class="f">{about.filter(Boolean).join(t(', ', '，'))}</p>
       </div>
@@ -242,8 +247,9 @@ function Buttons({ work, act }: { work: Work; act(move: Move): void }) {
   );
 }
 
-function doneWords({ kind }: Wait) {
+function doneWords({ kind, node }: Wait) {
   if (kind === 'timer') return t('The time is up', '时间到了');
+  if (process.value.cards.get(node)?.kind === 'receive') return t('The message arrives', '收到消息');
   return kind === 'event' ? t('It happens', '事件发生') : t('It is done', '已完成');
 }
 

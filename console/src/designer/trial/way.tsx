@@ -10,7 +10,7 @@ import { Icon } from '../../kit/icons';
 import { joined, t } from '../../words';
 import { Board, type Look, type State } from '../board';
 import { checked, process } from '../draft';
-import type { Card } from '../file/cards';
+import { forksAround, type Card } from '../file/cards';
 import { findingsAt } from '../findings';
 import { findingOf, warningsOf, type Reason } from './reasons';
 import type { Reply, Turn } from './trial';
@@ -22,7 +22,16 @@ const isOnTheWay = (reply: Reply, line: string) => wasTaken(reply, line) || Bool
 
 export const warningsIn = (reply: Reply) => warningsOf(reply.reasons, line => isOnTheWay(reply, line));
 
+/** The card that leads back has no node. It looks like the line that leads to it. */
+function stateOfBack(reply: Reply, card: Card): State {
+  const { id, steps } = forksAround(process.value, card.id).at(-1)!.branch;
+  const lines = steps.at(-2)?.linesOut ?? [id];
+  if (lines.some(it => wasTaken(reply, it))) return 'done';
+  return lines.some(it => isOnTheWay(reply, it)) ? 'ahead' : 'unreached';
+}
+
 function stateOf(reply: Reply, card: Card): State {
+  if (card.kind === 'back') return stateOfBack(reply, card);
   const isHere = (it: { node: string }) => card.nodes.includes(it.node);
   const visited = reply.nodes.filter(it => isHere(it) && ['done', 'skipped', 'current'].includes(it.state!));
   if (
@@ -56,6 +65,7 @@ function resultWords(result: unknown): string {
 /** Who has acted or will act at a card. Without words, the card says what it always says. */
 function wordsOf(reply: Reply, card: Card, state: State, turn?: Turn) {
   const isHere = (it: { node: string }) => card.nodes.includes(it.node);
+  if (card.kind === 'back') return undefined;
   if (state === 'unreached')
     return reply.way?.outcome || reply.outcome ? t('Not reached', '不会进行') : t('Not known yet', '还不确定');
   const [work, ahead] = [reply.work.filter(isHere), reply.way?.steps.filter(isHere) ?? []];
