@@ -11,9 +11,18 @@ export const TEMPLATES = join(ROOT, 'console/src/designer/templates');
 export const templateFile = (name, language = 'en') =>
   readFileSync(join(TEMPLATES, name), 'utf8').replace(/«(.*?)\|(.*?)»/g, language === 'en' ? '$1' : '$2');
 
-/** The files of the purchase template. Its key is `purchase-contract`. */
+/** Only the first branch that applies is taken, which forgets a new supplier, and a system applies the seal. */
+const withFlawAndJob = xml =>
+  xml
+    .replaceAll('inclusiveGateway', 'exclusiveGateway')
+    .replace(/<userTask (id="seal" name=".*?").*?<\/userTask>/s, '<serviceTask $1 quorate:jobType="seal-contract"/>');
+
+/** The files of the purchase template, changed so that there is more to find. Its key is `purchase-contract`. */
 export const purchaseFiles = language =>
-  ['purchase.bpmn', 'limit.dmn', 'admission.bpmn'].map(name => ({ name, content: templateFile(name, language) }));
+  ['purchase.bpmn', 'limit.dmn', 'admission.bpmn'].map(name => ({
+    name,
+    content: withFlawAndJob(templateFile(name, language)),
+  }));
 
 /** Makes a draft from files, or from the text of one. It replaces a draft of this key. */
 export async function makeDraft(server, key, files, { cases = [], user = 'dora' } = {}) {
