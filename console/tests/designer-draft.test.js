@@ -59,7 +59,7 @@ test('an undo while its change is on the way to the server is saved too', async 
   await opened('undone');
   t.after(page.follow());
   onSave = async send => ((onSave = undefined), await page.undo(), send());
-  write('Manager decides', 'Boss decides');
+  write('Manager approval', 'Boss decides');
   await until('both are saved', () => page.draft.value.version === 3);
   assert.equal(await stored('undone'), leave('undone'));
 });
@@ -69,7 +69,7 @@ test('a late answer about another draft changes nothing', async () => {
   const state = page.draft.value;
   await opened('later');
   page.takeState(state);
-  write('Manager decides', 'Boss decides');
+  write('Manager approval', 'Boss decides');
   await page.saved();
   assert.equal(await stored('earlier'), leave('earlier'));
   assert.match(await stored('later'), /Boss decides/);
@@ -84,7 +84,7 @@ test('the version to publish is the one that the page shows', async () => {
 test('work whose save was refused is still there after another draft was open', async () => {
   await opened('refused');
   onSave = () => Response.json({ code: 'UNAUTHENTICATED' }, { status: 401 });
-  write('Manager decides', 'Boss decides');
+  write('Manager approval', 'Boss decides');
   await assert.rejects(page.saved());
   onSave = undefined;
   await opened('between');
@@ -96,7 +96,7 @@ test('work whose save was refused is still there after another draft was open', 
 
 test('a draft that somebody began from an older version stays outdated', async () => {
   await server.deploy(leave('old'));
-  await server.deploy(leave('old').replace('Manager decides', 'Boss decides'));
+  await server.deploy(leave('old').replace('Manager approval', 'Boss decides'));
   await page.open('old');
   const files = [{ name: 'old.bpmn', content: leave('old') }];
   await server.call('PUT', '/v1/drafts/old', { expected_version: 0, base_version: 1, files });
@@ -180,7 +180,7 @@ test('a further process in the file is named if it would replace one that runs',
   await server.deploy(purchase().others[1].xml);
   assert.deepEqual(await page.replacedWith(both), []);
   await server.deploy(purchase().others[1].xml.replace('"quality"', '"law"'));
-  assert.deepEqual(await page.replacedWith(both), ['Admission of a supplier']);
+  assert.deepEqual(await page.replacedWith(both), ['Supplier vetting']);
 });
 
 test('advice knows that a field may not appear, and offers no repair that would be refused', async () => {

@@ -190,9 +190,9 @@ test('a copy brings its fields and messages into another process', () => {
     pasted(read(textOf(join(ROOT, 'tools/demo/order.bpmn'))), 'wait', process)[0].xml,
     /<s:message id='(\w+)'.*messageRef='\1'/s,
   );
-  assert.throws(() => paste(process, { after: 's' }, 'Dear Mia'), /holds no step/);
+  assert.throws(() => paste(process, { after: 's' }, 'Dear Mia'), /no step on the clipboard/);
   const withAmount = type => read(process.xml.replace(/(name=.amount.[^>]*type=.)\w+/, `$1${type}`));
-  assert.throws(() => pasted(process, id, withAmount('text')), /another kind of value/);
+  assert.throws(() => pasted(process, id, withAmount('text')), /a different type/);
   pasted(process, id, withAmount('number'));
 });
 

@@ -59,9 +59,9 @@ async function drag(page, from, to, key) {
 test('keys choose, find, add, move and delete steps', async it => {
   const page = await open(it, KEY, purchaseFiles());
   await press(page, 'ArrowDown', 'ArrowDown', 'ArrowDown', 'ArrowRight');
-  await isChosen(page, 'Finance checks');
+  await isChosen(page, 'Finance review');
   await press(page, 'ArrowDown');
-  await isChosen(page, 'Heads vote');
+  await isChosen(page, 'Department heads vote');
 
   await press(page, '+');
   const list = page.getByRole('combobox', { name: 'A step, a department or a person' });
@@ -78,7 +78,7 @@ test('keys choose, find, add, move and delete steps', async it => {
   await press(page, 'Backspace');
   await isChosen(page, 'Finance approves');
   await press(page, 'Shift+ArrowDown');
-  await follow(page, 'Heads vote', 'Finance approves', 'Chief executive');
+  await follow(page, 'Department heads vote', 'Finance approves', 'CEO approval');
   const id = await page.locator('.board [aria-pressed=true]').getAttribute('data-id');
   const xml = await savedFile(server, page, KEY);
   assert.deepEqual([nextOf(xml, 'heads'), nextOf(xml, id)], [['large'], ['chief']]);
@@ -92,21 +92,35 @@ test('keys choose, find, add, move and delete steps', async it => {
   await press(page, '/');
   await page.getByRole('combobox', { name: 'Find a step' }).fill('law ch');
   await press(page, 'Enter');
-  await isChosen(page, 'Law checks');
+  await isChosen(page, 'Legal review');
   // In the pane, no key deletes the card.
   await press(page, 'Enter');
   await page.locator('.pane [data-name]:focus').waitFor();
   await press(page, 'Tab', 'Backspace', 'Escape');
-  await isChosen(page, 'Law checks');
+  await isChosen(page, 'Legal review');
 });
 
 test('a card is dragged, copied to another process, and a branch asks before its steps are deleted', async it => {
   await makeDraft(server, 'drawn-elsewhere', EXPENSE);
   const page = await open(it, KEY, purchaseFiles());
-  await drag(page, card(page, 'archive'), button(page, 'Add a step after Heads vote'));
-  await follow(page, 'Heads vote', 'Copy to the archive', 'Chief executive', 'Admit the supplier', 'Seal it');
+  await drag(page, card(page, 'archive'), button(page, 'Add a step after Department heads vote'));
+  await follow(
+    page,
+    'Department heads vote',
+    'Copy to the archive',
+    'CEO approval',
+    'Vet the supplier',
+    'Apply the seal',
+  );
   await drag(page, card(page, 'heads'), button(page, 'Add a step in the branch otherwise'), 'Alt');
-  await follow(page, 'Heads vote', 'Copy to the archive', 'Chief executive', 'Admit the supplier', 'Heads vote');
+  await follow(
+    page,
+    'Department heads vote',
+    'Copy to the archive',
+    'CEO approval',
+    'Vet the supplier',
+    'Department heads vote',
+  );
 
   await button(page, 'Add a branch to By condition').click();
   await isChosen(page, 'no condition yet');
@@ -114,9 +128,9 @@ test('a card is dragged, copied to another process, and a branch asks before its
   await isChosen(page, 'By condition');
   await card(page, 'large-admit').click();
   await press(page, 'Delete');
-  await sees(page.getByRole('dialog'), 'It holds 1 step: Admit the supplier');
+  await sees(page.getByRole('dialog'), 'It contains 1 step: Vet the supplier');
   await button(page.getByRole('dialog'), 'Delete').click();
-  await follow(page, 'Chief executive', 'Heads vote');
+  await follow(page, 'CEO approval', 'Department heads vote');
   const xml = await savedFile(server, page, KEY);
   assert.deepEqual(
     [nextOf(xml, 'heads'), nextOf(xml, 'seal'), nextOf(xml, 'large').length],
@@ -129,14 +143,14 @@ test('a card is dragged, copied to another process, and a branch asks before its
   await page.goto('/designer/drawn-elsewhere/flow');
   await card(page, 'director-approval').click();
   await press(page, 'ControlOrMeta+v');
-  await follow(page, 'Director approves', 'Law checks', 'Finance checks', 'Look up the limit');
+  await follow(page, 'Director approves', 'Legal review', 'Finance review', 'Look up the limit');
   assert.match(await savedFile(server, page, 'drawn-elsewhere'), /participant groups="law" asOne="true"/);
 });
 
 test('the diagram edits the same file, and a part without a card is replaced when one knows the difference', async it => {
   const page = await open(it, 'drawn-elsewhere', EXPENSE);
   await card(page, 'finance-objection').click();
-  await sees(page.locator('.pane'), 'Goes on when time is up');
+  await sees(page.locator('.pane'), 'Continues when time is up');
   await button(page, 'Open it in the diagram').click();
   await shape(page, 'no-objection').and(page.locator('[data-state=current]')).waitFor();
   await shape(page, 'no-objection').dblclick();
@@ -155,7 +169,7 @@ test('the diagram edits the same file, and a part without a card is replaced whe
   // Nobody could give a fork in a part its conditions, or delete it again.
   await button(page, 'Add a step on this line').click();
   await page.getByRole('option', { name: 'Decision table' }).waitFor();
-  assert.equal(await page.getByRole('option', { name: /Conditions|Side by side/ }).count(), 0);
+  assert.equal(await page.getByRole('option', { name: /Conditions|In parallel/ }).count(), 0);
   await press(page, 'Escape');
 
   await shape(page, 'director-approval').click();

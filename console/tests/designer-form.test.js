@@ -49,7 +49,7 @@ test('a form is typed and pasted, gets its rules and rights, and the engine take
   await type(page, 'New field', 'Payment: on delivery, in advance');
   await type(page, 'New field', '交货日期 必填');
   await page.getByLabel('New field', { exact: true }).fill('Share');
-  await page.getByLabel('Kind of the new field').selectOption('percent');
+  await page.getByLabel('Type of the new field').selectOption('percent');
   await button(page, 'Add').click();
   await type(page, 'New field', 'Items: Item, Units, Price, Sum');
   await page.getByLabel('New field', { exact: true }).evaluate(input => {
@@ -62,7 +62,7 @@ test('a form is typed and pasted, gets its rules and rights, and the engine take
   await page.getByRole('button', { name: /^Option 1/ }).click();
   await page.getByRole('textbox', { name: 'Option 1' }).fill('in advance');
   await button(page, 'OK').click();
-  await sees(page, 'Another option has this text.');
+  await sees(page, 'This option already exists.');
   await page.keyboard.press('Escape');
 
   await button(page, 'Rules of Share').click();
@@ -105,8 +105,8 @@ test('a form is typed and pasted, gets its rules and rights, and the engine take
   await cell(page, 'payment a').press('Delete');
   await button(page.getByRole('dialog'), 'A rule of the field “Share”').click();
   await sees(page, 'Otherwise people read');
-  await page.getByLabel('Kind of How we pay').focus();
-  await page.getByLabel('Kind of How we pay').selectOption('date');
+  await page.getByLabel('Type of How we pay').focus();
+  await page.getByLabel('Type of How we pay').selectOption('date');
   await button(page.getByRole('dialog'), 'Close').click();
 
   const form = await formOf(page, 'made');

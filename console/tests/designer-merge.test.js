@@ -58,10 +58,10 @@ test('steps that both add at one place are both there, also behind a step that i
 test('where both change the same, mine holds, and what one has worked in is not removed', () => {
   const same = merged([text('66%', '80%')], [text('66%', '50%')]);
   assert.match(same.xml, /passAt="80%"/);
-  assert.deepEqual(same.conflicts, ['Both of you changed “Heads vote”. Your change holds.']);
+  assert.deepEqual(same.conflicts, ['Both of you changed “Department heads vote”. Your change was kept.']);
   const edits = [[remove('large')], [set('chief', it => (it.name = 'Boss'))]];
   for (const result of [merged(...edits), merged(...edits.reverse())]) {
-    assert.deepEqual(compare(edited(base, text('Chief executive', 'Boss')), result), []);
+    assert.deepEqual(compare(edited(base, text('CEO approval', 'Boss')), result), []);
     assert.deepEqual(result.conflicts, ['One of you removed “By condition” while the other changed it. It stays.']);
   }
 });

@@ -19,7 +19,9 @@ export const treeOf = steps =>
 export function outline(steps, known) {
   const name = it => (known.has(it.id) ? it.id : '');
   const branch = it => `${name(it)}${it.isOtherwise ? '*' : ''}: ${outline(it.steps, known)}`;
-  return steps.map(it => `${it.kind}<${name(it)}>${it.branches.map(it => `(${branch(it)})`).join('')}`).join(' ');
+  // Of the ends that a part leads to, any one may be the card behind it.
+  const card = (it, at) => `${it.kind}<${it.kind === 'end' && steps[at - 1]?.kind === 'part' ? '' : name(it)}>`;
+  return steps.map((it, at) => card(it, at) + it.branches.map(it => `(${branch(it)})`).join('')).join(' ');
 }
 
 export const flat = steps => steps.flatMap(it => [it, ...it.branches.flatMap(it => flat(it.steps))]);
@@ -146,8 +148,9 @@ export async function flawsOf(xml, key) {
   const planes = (rootElement.diagrams ?? []).flatMap(it => it.plane.planeElement ?? []);
   const drawn = new Map(planes.map(it => [it.bpmnElement, it]));
   const flaws = warnings.map(it => it.message.replace(/line: \d+|column: \d+/g, ''));
-  const nodes = process.flowElements.filter(it => it.$instanceOf('bpmn:FlowNode'));
-  const lines = process.flowElements.filter(it => it.$type === 'bpmn:SequenceFlow');
+  const inside = it => (it.flowElements ?? []).flatMap(it => [it, ...(drawn.get(it)?.isExpanded ? inside(it) : [])]);
+  const nodes = inside(process).filter(it => it.$instanceOf('bpmn:FlowNode'));
+  const lines = inside(process).filter(it => it.$type === 'bpmn:SequenceFlow');
   const inLanes = process.laneSets?.flatMap(it => it.lanes ?? []).flatMap(it => it.flowNodeRef ?? []) ?? [];
   const hasMentions = nodes.some(it => it.incoming || it.outgoing);
   const ids = list =>
@@ -161,24 +164,30 @@ export async function flawsOf(xml, key) {
     if (hasMentions && ids(node.incoming) + ids(node.outgoing) !== ids(ins) + ids(outs))
       flaws.push(`${node.id} names wrong lines`);
     if (node.default && !outs.includes(node.default)) flaws.push(`${node.id} has a wrong default`);
-    if (inLanes.length && !inLanes.includes(node)) flaws.push(`${node.id} is in no lane`);
+    if (inLanes.length && inLanes.includes(node) !== (node.$parent === process))
+      flaws.push(`${node.id} is in no lane, or in one from inside a sub-process`);
   }
   for (const line of lines.filter(it => [it, it.sourceRef, it.targetRef].every(it => drawn.has(it)))) {
     const [way, from, to] = [drawn.get(line).waypoint, drawn.get(line.sourceRef), drawn.get(line.targetRef)];
     if (!touches(way[0], from.bounds) || !touches(way.at(-1), to.bounds)) flaws.push(`${line.id} misses its ends`);
   }
-  const shapes = nodes.filter(it => !it.attachedToRef).map(it => [it.id, drawn.get(it)?.bounds]);
-  const labels = [...nodes, ...lines].map(it => [`label of ${it.id}`, drawn.get(it)?.label?.bounds]);
+  const shapes = nodes.filter(it => !it.attachedToRef).map(it => [it.id, drawn.get(it)?.bounds, it]);
+  const labels = [...nodes, ...lines].map(it => [`label of ${it.id}`, drawn.get(it)?.label?.bounds, it]);
+  const isIn = (it, frame) => Boolean(it.$parent) && (it.$parent === frame || isIn(it.$parent, frame));
   const boxes = [...shapes, ...labels].filter(it => it[1]);
-  for (const [at, [one, box]] of boxes.entries())
-    for (const [other, second] of boxes.slice(0, at)) if (overlap(box, second)) flaws.push(`${one} covers ${other}`);
+  for (const [at, [one, box, own]] of boxes.entries())
+    for (const [other, second, theirs] of boxes.slice(0, at))
+      if (overlap(box, second) !== (isIn(own, theirs) || isIn(theirs, own)))
+        flaws.push(`${one} covers ${other}, or is outside of it`);
   return flaws;
 }
 
 /** Fails unless every node of the process is in exactly one card. */
 export async function hasEveryNodeOnce(process) {
   const { rootElement } = await moddle.fromXML(process.xml);
-  const elements = rootElement.rootElements.find(it => it.id === process.id).flowElements ?? [];
+  const inside = ({ flowElements = [] }) =>
+    flowElements.flatMap(it => [it, ...(process.cards.get(it.id)?.kind === 'group' ? inside(it) : [])]);
+  const elements = inside(rootElement.rootElements.find(it => it.id === process.id));
   const nodes = elements.filter(it => it.$instanceOf('bpmn:FlowNode')).map(it => it.id);
   assert.deepEqual([...process.cards.values()].flatMap(it => it.nodes).sort(), nodes.sort());
 }

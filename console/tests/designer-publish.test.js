@@ -75,15 +75,15 @@ test('an owner asks, another person rejects and then agrees, and the starter rea
   await sees(ada, 'Every step finds somebody today');
   const [file] = await Promise.all([ada.waitForEvent('download'), button(ada, 'Export BPMN').click()]);
   assert.deepEqual(readFileSync(await file.path()), Buffer.from(trip('agreed')));
-  await button(ada, 'Who may do what').click();
-  await choose(ada, 'Must agree', 'Bob');
+  await button(ada, 'Permissions').click();
+  await choose(ada, 'Must approve', 'Bob');
   await choose(ada, 'Editors: groups', 'clerks');
   await isAccessible(ada);
   await button(ada, 'Save').click();
-  await ada.getByLabel('Note, shown to those who start one').fill('Book the train yourself.');
-  await button(ada, 'Ask for agreement').click();
+  await ada.getByLabel('Note, shown to initiators').fill('Book the train yourself.');
+  await button(ada, 'Request approval').click();
   await button(ada, 'Withdraw').click();
-  await button(ada, 'Ask for agreement').click();
+  await button(ada, 'Request approval').click();
   await sees(ada, 'Not yet');
   const { rights } = (await server.get('/v1/drafts/agreed')).draft;
   assert.deepEqual([rights.approvers.users, rights.editors.groups], [['bob'], ['clerks']]);
@@ -97,7 +97,7 @@ test('an owner asks, another person rejects and then agrees, and the starter rea
   await bob.getByLabel('Reason').fill('Not this week');
   await button(bob.getByRole('dialog'), 'Reject').click();
   await sees(ada, 'Bob Judge has rejected the last publication. Not this week');
-  await button(ada, 'Ask for agreement').click();
+  await button(ada, 'Request approval').click();
   await sees(ada, 'Not yet');
 
   // What is changed after the request is neither shown to Bob as part of it, nor published.
@@ -137,11 +137,11 @@ test('the changes stand in words and on the cards, instances move, and an old ve
   assert.equal((await running('moved')).xml, changed);
   assert.equal((await server.get(`/v1/instances/${instance_key}`)).standing.definition_version, 2);
   await sees(page, 'Version 2 is published');
-  assert.equal(await page.getByRole('link', { name: 'Start one' }).getAttribute('href'), '/start/moved');
+  assert.equal(await page.getByRole('link', { name: 'Start a request' }).getAttribute('href'), '/start/moved');
 
   await button(page, 'Versions').click();
   await button(page.getByRole('listitem', { name: 'version 1' }), 'Compare').click();
-  await button(page, 'Bring back version 1').click();
+  await button(page, 'Restore version 1').click();
   await sees(page, 'Compared with version 2');
   assert.equal(await savedFile(server, page, 'moved'), trip('moved'));
 
@@ -154,7 +154,7 @@ test('the changes stand in words and on the cards, instances move, and an old ve
   await entries(page, 'Their changes').filter({ hasText: 'Chief decides' }).waitFor();
   await entries(page).filter({ hasText: 'Town' }).waitFor();
   assert(await button(page, 'Publish version 4').isDisabled());
-  await button(page, 'Take them in').click();
+  await button(page, 'Merge their changes').click();
   await button(page, 'Publish version 4').click();
   await sees(page, 'Version 4 is published');
   assert.equal(
@@ -168,14 +168,14 @@ test('a process of the company decides, and whoever only takes part in it learns
   await owned('ruled', trip('ruled'));
   const ada = await signedIn(t, 'ada', '/designer/ruled/publish', { width: 390, height: 600 });
   await button(ada, 'Change').click();
-  await ada.getByLabel('Who decides about a publication').selectOption('board');
+  await ada.getByLabel('Who approves a publication').selectOption('board');
   await button(ada, 'Save').click();
   await sees(ada.getByRole('complementary', { name: 'Publish' }), 'The process “Change board”');
-  await button(ada, 'Ask for agreement').click();
+  await button(ada, 'Request approval').click();
   await sees(ada, 'Not yet');
   const bob = await signedIn(t, 'bob', '/designer/ruled/publish');
   await button(bob, 'Approve').click();
-  await sees(bob, 'It is decided');
-  const { y, height } = await ada.getByRole('link', { name: 'Start one' }).boundingBox();
+  await sees(bob, 'The decision is made');
+  const { y, height } = await ada.getByRole('link', { name: 'Start a request' }).boundingBox();
   assert(y > 0 && y + height <= 600, 'a phone shows the result');
 });

@@ -174,7 +174,7 @@ test('a rejection that takes another way is never lost, also in branches that ru
 
   const adviceOf = xml => designer.adviceFor(read(xml)).find(it => it.card === 'law');
   assert.equal(adviceOf(xml), undefined);
-  assert.match(adviceOf(designer.move(read(xml), 'seal', { after: 'law' })).words, /“Seal it” is still done/);
+  assert.match(adviceOf(designer.move(read(xml), 'seal', { after: 'law' })).words, /“Apply the seal” is still done/);
   xml = designer.remove(read(xml), read(xml).steps[2].id);
   assert.match(adviceOf(xml).words, /as if approved/);
   assert.equal(adviceOf(adviceOf(xml).repair.make(read(xml))), undefined);
@@ -250,14 +250,14 @@ test('a vote, a condition and a decision table are set in words', async t => {
   await pane.getByRole('textbox', { name: 'Approvals needed' }).fill('3');
   await page.keyboard.press('Enter');
   await sees(pane, 'It fails with 3 rejections');
-  await sees(page.locator('[data-id=heads]'), '3 of 5 agree');
+  await sees(page.locator('[data-id=heads]'), '3 of 5 must approve');
   await word(/^All$/);
   await pick('Who: ', 'A manager');
   await sees(pane, 'Mia Young');
   await pick('Example initiator', 'Mia Young');
   await sees(pane.locator('.faces'), 'Dora Lang');
 
-  await pick('After a rejection', 'takes another way');
+  await pick('After a rejection', 'takes another route');
   await page.getByRole('button', { name: /^rejected/ }).click();
   await word(/^or$/);
   await pick('Field: choose', 'Amount');
@@ -292,11 +292,11 @@ test('a vote, a condition and a decision table are set in words', async t => {
   });
   assert.equal(tables[0].result, 77);
 
-  await word('Take it out of the draft');
-  await word('Make a new table');
+  await word('Remove it from the draft');
+  await word('Create a table');
   await pick('Column: ', 'Payment');
   await word(/^Row$/);
-  await pane.getByRole('textbox', { name: 'Payment, row 1' }).fill('In parts, On delivery');
+  await pane.getByRole('textbox', { name: 'Payment, row 1' }).fill('In instalments, On delivery');
   await pane.getByRole('textbox', { name: 'Result, row 1' }).fill('low');
   await pick('Add a column', 'Valid until');
   await pane.getByRole('textbox', { name: 'Valid until, row 1' }).fill('< 2030-01-01');

@@ -26,14 +26,14 @@ test('a trial finds the forgotten admission, one click mends it, and the case ho
   await left.getByLabel('Amount').fill('864000');
   await left.getByLabel('New supplier').selectOption('Yes');
   await shows(page, 'large-admit', 'untaken');
-  await sees(page, 'Only the first way that applies is taken, so “Admit the supplier” is left out');
+  await sees(page, 'Only the first branch that applies is taken, so “Vet the supplier” is left out');
   await isAccessible(page);
 
-  await button(left, 'Keep this').click();
-  await page.getByRole('dialog').getByLabel('Admit the supplier').selectOption('must be reached');
+  await button(left, 'Save as a test case').click();
+  await page.getByRole('dialog').getByLabel('Vet the supplier').selectOption('must be reached');
   await page.getByRole('dialog').getByLabel('Name').fill('New and large');
-  await button(page, 'Keep').click();
-  await sees(left, 'It does not reach “Admit the supplier”.');
+  await button(page, 'Save').click();
+  await sees(left, 'It does not reach “Vet the supplier”.');
 
   await button(page, 'Take all that apply').click();
   await shows(page, 'admit', 'ahead');
@@ -53,16 +53,16 @@ test('a person is each of the people in turn, and the trial outlives a change of
   const page = await server.open(t, `/designer/${KEY}/try`, { user: 'dora' });
   const pane = page.locator('.pane');
   const press = async key => (await answered(page), page.keyboard.press(key));
-  await sees(pane, 'You are Lea Novak now');
+  await sees(pane, 'You are acting as Lea Novak');
   await press('t');
   await sees(pane, 'This needs a reason.');
   await pane.getByLabel('Reason').fill('The draft is missing');
   await page.keyboard.press('Enter');
-  await sees(pane, 'Law checks: The draft is missing');
-  await button(pane, 'Submit again').click();
-  await sees(pane, 'You are Lea Novak now');
+  await sees(pane, 'Legal review: The draft is missing');
+  await button(pane, 'Resubmit').click();
+  await sees(pane, 'You are acting as Lea Novak');
   await press('a');
-  await sees(pane, 'You are Fin Okafor now');
+  await sees(pane, 'You are acting as Fin Okafor');
   await press('a');
   await sees(pane, 'Budget item must be filled in');
   await pane.getByLabel('Budget item').fill('Machines');
@@ -74,10 +74,10 @@ test('a person is each of the people in turn, and the trial outlives a change of
   await shows(page, 'heads', 'current');
   await press('Shift+ArrowRight');
   await button(pane, 'It is done').click();
-  await sees(pane, 'It has ended: Signed');
+  await sees(pane, 'Finished: Signed');
   await press('ArrowLeft');
   await shows(page, 'seal', 'current');
-  await button(page, 'Again').click();
+  await button(page, 'Restart').click();
   await shows(page, 'law', 'current');
 });
 
@@ -110,10 +110,10 @@ test('findings are said in words, and each repair leaves nothing to find', async
   </form:field>`;
   const drafts = [
     [forked(['amount > 100', 'amount > 500']), 'never taken, because “way 0” always applies first', 'Try it first'],
-    [forked(['days > 3']), 'If “Days” stays empty, the process hangs here.', 'Make it required'],
-    [forked(['amount > 1'], approval('mode="vote"')), 'It does not say how many votes are enough.', 'More than half'],
-    [forked(['amount > 1'], `${approval('')}<q:return to="gone"/>`), 'does not come before', 'Do not return there'],
-    [forked(['amount > 1'], `${approval('')}<q:return to="step0"/>`), 'does not come before', 'Do not return there'],
+    [forked(['days > 3']), 'If “Days” stays empty, the request gets stuck here.', 'Make it required'],
+    [forked(['amount > 1'], approval('mode="vote"')), 'It does not say how many votes are needed.', 'More than half'],
+    [forked(['amount > 1'], `${approval('')}<q:return to="gone"/>`), 'does not come before', 'Remove that target'],
+    [forked(['amount > 1'], `${approval('')}<q:return to="step0"/>`), 'does not come before', 'Remove that target'],
     [forked(['amount > 1'], '<q:approval onReject="finish"/>'), 'It names nobody', 'Ask the direct manager'],
     [forked(['weight > 3']), 'It reads “weight”, but the form has no such field.'],
     [withField('<form:field name="sum" type="number" calculate="= days * rate"/>'), 'It reads “rate”, but'],
@@ -130,7 +130,7 @@ test('findings are said in words, and each repair leaves nothing to find', async
     await sees(bar, words);
     if (!repair) continue;
     await button(bar, repair).click();
-    await sees(bar, 'The check finds nothing wrong.');
+    await sees(bar, 'No problems found.');
     await savedFile(server, page, `forked${at}`);
   }
 });
@@ -156,9 +156,9 @@ test('one click frees the cases that reject or return at a deleted step', async 
   await page.locator('.board [data-id=heads]').click();
   await page.keyboard.press('Delete');
   await page.getByRole('link', { name: 'Publish' }).click();
-  await sees(page, 'A step at which it acts is gone.');
+  await sees(page, 'A step at which it acts was deleted.');
   await button(page, 'Stop expecting deleted steps').click();
-  await sees(page, 'A case fails');
+  await sees(page, 'A test case fails');
   await savedFile(server, page, 'freed');
   const [refused, returned, approved] = (await server.get('/v1/drafts/freed')).cases;
   const nodes = list => (list ?? []).map(it => it.node).join();
@@ -188,10 +188,10 @@ test('one click each frees the draft of what deleted steps leave behind: their f
   await page.locator('.board [data-id=level]').click();
   await page.keyboard.press('Delete');
   await page.getByRole('link', { name: 'Publish' }).click();
-  await sees(page, 'A case fails');
+  await sees(page, 'A test case fails');
   await button(page, 'Stop expecting deleted steps').click();
-  await sees(page, 'The case goes as expected');
-  const takeOut = button(page, 'Take it out of the draft');
+  await sees(page, 'The test case passes');
+  const takeOut = button(page, 'Remove it from the draft');
   assert.equal(await takeOut.count(), 0, 'the admission still needs the table');
 
   await page.getByRole('link', { name: 'Flow' }).click();

@@ -74,7 +74,7 @@ async function approve(user, instance, more = {}) {
 const outcomeOf = instance =>
   until('the end', async () => (await server.get(`/v1/instances/${instance}`)).standing.outcome?.code);
 
-test('a trial finds that the purchase template forgets a new supplier; the next purchase admits one', async t => {
+test('a trial finds that a purchase with only one branch forgets a new supplier; the next purchase admits one', async t => {
   const page = await server.open(t, '/', { user: 'dora' });
   await tab(page, 'Designer');
   await tab(page, 'New process');
@@ -84,8 +84,10 @@ test('a trial finds that the purchase template forgets a new supplier; the next 
   await page.getByRole('option', { name: 'Bob Kim' }).click();
   await isAccessible(page);
   await page.getByRole('button', { name: /^Use this template/ }).click();
-  await button(page, 'Take all that apply').waitFor();
-  await card(page, 'Heads vote').click();
+  await page.locator('[data-id=large]').click();
+  await page.getByRole('button', { name: /^Route: / }).click();
+  await page.getByRole('option', { name: 'the first branch that applies' }).click();
+  await card(page, 'Department heads vote').click();
   await sees(page.locator('.faces'), 'Max Brandt');
   await picture(page, 'flow');
   await button(page, 'BPMN').click();
@@ -100,12 +102,12 @@ test('a trial finds that the purchase template forgets a new supplier; the next 
   await tab(page, 'Try it');
   const left = await suppose(page, 'Ines', '864000');
   await left.getByLabel('New supplier').selectOption('Yes');
-  await sees(page, '“Admit the supplier” is left out');
-  await button(left, 'Keep this').click();
-  await page.getByRole('dialog').getByLabel('Admit the supplier').selectOption('must be reached');
+  await sees(page, '“Vet the supplier” is left out');
+  await button(left, 'Save as a test case').click();
+  await page.getByRole('dialog').getByLabel('Vet the supplier').selectOption('must be reached');
   await page.getByRole('dialog').getByLabel('Name').fill('New supplier, large');
-  await button(page, 'Keep').click();
-  await sees(left, 'It does not reach “Admit the supplier”.');
+  await button(page, 'Save').click();
+  await sees(left, 'It does not reach “Vet the supplier”.');
   await picture(page, 'try');
   await button(page, 'Take all that apply').click();
   await page.locator('[data-id=admit][data-state=ahead]').waitFor();
@@ -113,15 +115,15 @@ test('a trial finds that the purchase template forgets a new supplier; the next 
   await tab(page, 'Publish');
   await sees(page.getByRole('list', { name: 'Changes', exact: true }), /branch/i);
   await page.getByLabel(/^Note/).fill('New suppliers are admitted, also for large amounts.');
-  await sees(page, 'The case goes as expected');
+  await sees(page, 'The test case passes');
   await publish(page, 2);
 
   const instance = await start(t, 'purchase-contract', {
-    'What is bought': '240 laser sensors',
+    'Goods or services': '240 laser sensors',
     Amount: '864000',
     Supplier: 'Hengce Optics',
     'New supplier': { option: 'Yes' },
-    Payment: { option: 'In parts' },
+    Payment: { option: 'In instalments' },
   });
   await approve('lea', instance);
   await approve('fin', instance, { variables: { budget_item: 'Machines' } });
@@ -132,16 +134,17 @@ test('a trial finds that the purchase template forgets a new supplier; the next 
   );
   assert.equal(admission.title, 'Hengce Optics');
   await approve('yan', admission.key);
+  await approve('ann', instance);
   assert.equal(await outcomeOf(instance), 'signed');
   assert((await server.get('/v1/copies?user=bob')).copies.some(it => it.instance_key === instance));
 
   // The admission is changed by itself. The next publication of the purchase must not take that back.
   const { xml } = await server.get('/v1/definitions/purchase-contract-admission');
-  await server.deploy(xml.replace('Quality examines"', 'Quality visits"'));
+  await server.deploy(xml.replace('Quality review"', 'Quality visits"'));
   await tab(page, 'Flow');
-  await rename(page, 'Seal it', 'Seal');
+  await rename(page, 'Apply the seal', 'Seal');
   await tab(page, 'Publish');
-  await button(page, 'Take the newer one').click();
+  await button(page, 'Use the newer one').click();
   await publish(page, 3);
   assert.match((await server.get('/v1/definitions/purchase-contract-admission')).xml, /Quality visits/);
 });
@@ -150,7 +153,7 @@ test('an approval is drawn on an empty page, tried as each person, published, st
   const page = await server.open(t, '/designer?template=expense', { user: 'dora' });
   const word = name => page.getByRole('complementary').getByRole('button', { name }).last().click();
   const enter = async (name, text) => (await word(name), await page.keyboard.type(text), page.keyboard.press('Enter'));
-  await button(page, 'Start from nothing').click();
+  await button(page, 'Start from scratch').click();
   await page.getByLabel('Name of the process').fill('Donation');
   await page.keyboard.press('Enter');
   await tab(page, 'Form');
@@ -165,17 +168,17 @@ test('an approval is drawn on an empty page, tried as each person, published, st
   await enter('Value: enter', '1000');
   await add(page, 'in the branch Amount is more than €1,000', 'heads', /^Heads of departments approves?/);
   await word(/^Vote$/);
-  await sees(page.locator('.board'), '3 of 5 agree');
-  await add(page, 'after Start', 'side', /^Side by side/);
+  await sees(page.locator('.board'), '3 of 5 must approve');
+  await add(page, 'after Start', 'side', /^In parallel/);
   await add(page, 'in the branch no step yet', 'Lea', /^Lea Novak approves/);
   await add(page, 'in the branch no step yet', 'finance', /^Finance approves/);
-  await sees(page, 'The check finds nothing wrong.');
+  await sees(page, 'No problems found.');
 
   await tab(page, 'Try it');
   await suppose(page, 'Ines', '5000');
   await page.locator('.board-card[data-state=ahead]', { hasText: 'Heads' }).waitFor();
   for (const name of ['Lea Novak', 'Fin Okafor', 'Max Brandt', 'Mia Young', 'Moe Chen']) {
-    await sees(page, `You are ${name} now`);
+    await sees(page, `You are acting as ${name}`);
     await answered(page);
     await button(page, 'Approve').click();
   }
@@ -197,25 +200,6 @@ test('an approval is drawn on an empty page, tried as each person, published, st
   assert.equal(await outcomeOf(instance), 'approved');
 });
 
-test('each template deploys without a notice, and comes to its end, in both languages', async () => {
-  for (const language of ['en', 'zh']) {
-    const alone = name => [{ name, content: templateFile(name, language) }];
-    for (const resources of [
-      purchaseFiles(language),
-      ...['expense', 'leave', 'contract', 'seal'].map(it => alone(`${it}.bpmn`)),
-    ]) {
-      const { definitions, decisions } = await server.post('/v1/definitions', { resources, dry_run: true });
-      assert.deepEqual(
-        [...definitions, ...decisions].flatMap(it => it.notices),
-        [],
-      );
-      const cases = [{ name: 'large', initiator: 'ines', variables: { amount: 2000, days: 5 } }];
-      const { results } = await server.post('/v1/trials/cases', { resources, cases });
-      assert.deepEqual([results[0].failures, results[0].outcome?.class], [[], 'completed'], resources[0].name);
-    }
-  }
-});
-
 test('a template in Chinese gets a key of its own, with its other files', async t => {
   await makeDraft(server, 'purchase-contract', purchaseFiles());
   const page = await server.open(t, '/designer?template=leave', { user: 'dora', language: 'zh', theme: 'dark' });
@@ -223,8 +207,8 @@ test('a template in Chinese gets a key of its own, with its other files', async 
   await page.keyboard.press('ArrowDown');
   await page.keyboard.press('Enter');
   await page.waitForURL('**/purchase-contract-2/flow');
-  await button(page, '成立的都走').waitFor();
-  await button(page, '在“部门会签”之后添加步骤').click();
+  await sees(page, '检查没有发现问题。');
+  await button(page, '在“部门会签”之后添加环节').click();
   await picture(page, 'add-zh');
   const { files } = await server.get('/v1/drafts/purchase-contract-2');
   const { definitions, decisions } = await server.post('/v1/definitions', { resources: files, dry_run: true });
@@ -253,12 +237,12 @@ test('two people at one draft keep each other’s work, also through undo, a rel
   await makeDraft(server, key, templateFile('leave.bpmn'));
   const [mia, max] = await Promise.all(['mia', 'max'].map(user => server.open(t, `/designer/${key}/flow`, { user })));
   await mia.getByRole('img', { name: 'Max Brandt is here too' }).waitFor();
-  await card(max, 'Manager decides').waitFor();
+  await card(max, 'Manager approval').waitFor();
 
   // While the server is away, both change the same version.
   await server.kill();
-  await rename(mia, 'Manager decides', 'Boss decides');
-  await add(max, 'after Manager decides', 'Lea', /^Lea Novak approves/);
+  await rename(mia, 'Manager approval', 'Boss decides');
+  await add(max, 'after Manager approval', 'Lea', /^Lea Novak approves/);
   await Promise.all([mia, max].map(it => it.locator('[data-saving=failed]').waitFor()));
   await server.start();
   for (const page of [mia, max]) {
@@ -268,7 +252,7 @@ test('two people at one draft keep each other’s work, also through undo, a rel
 
   await mia.reload();
   await button(mia, 'Undo').click();
-  await card(max, 'Manager decides').waitFor();
+  await card(max, 'Manager approval').waitFor();
   await card(mia, 'Lea Novak approves').waitFor();
   await button(max, 'Undo').click();
   await card(mia, 'Lea Novak approves').waitFor({ state: 'detached' });

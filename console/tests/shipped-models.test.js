@@ -3,9 +3,12 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, test } from 'node:test';
-import { company, end, ROOT } from './world.js';
+import { after, before, test } from 'node:test';
+import { fileFunctions, templateFile } from './designer.js';
+import { company, end, ROOT, until } from './world.js';
 
+let server, functions;
+before(async () => (server = await company()));
 after(end);
 
 const FOLDERS = ['console/src/designer/templates', 'node/demo', 'tools/demo'];
@@ -32,8 +35,8 @@ function approvalsOf(xml) {
 }
 
 test('the search finds the models and their approvals', () => {
-  assert(MODELS.length >= 15);
-  assert(MODELS.flatMap(([, xml]) => approvalsOf(xml)).length >= 36);
+  assert(MODELS.length >= 22);
+  assert(MODELS.flatMap(([, xml]) => approvalsOf(xml)).length >= 57);
 });
 
 for (const [path, xml] of MODELS)
@@ -49,13 +52,97 @@ for (const [path, xml] of MODELS)
       assert.equal(rules.onSelf, 'superior', `the initiator has no say at ${id}`);
 
       assert.match(rules.onEmpty ?? '', /^(superior, )?admins$/, `${id} always finds a person`);
+      if (text.includes('leadersUpTo'))
+        assert.deepEqual([rules.mode, rules.order], ['all', 'sequential'], `${id} asks all managers, in order`);
       const endings = elementsOf(text, 'quorate:deadline').filter(it => ['pass', 'line'].includes(it.action));
       assert.deepEqual([rules.autoSkip, endings], [undefined, []], `${id} waits for a person`);
     }
   });
 
+/** Values with which a template asks everybody whom it can ask. */
+const LARGE = { cause: 'new', hours: 9, abroad: true, new_supplier: true, department: 'sales', successor: 'ann' };
+const EXAMPLES = { money: 900_000, number: 5, date: '2020-03-02', files: [{ name: 'a.pdf', reference: 'a' }] };
+const valuesFor = fields =>
+  Object.fromEntries(
+    fields.map(({ attributes: { name, type }, children }) => [
+      name,
+      LARGE[name] ?? EXAMPLES[type] ?? (type === 'choice' ? children[0].attributes.value : 'text'),
+    ]),
+  );
+
+/** Decides all work of a request and of what it calls, with a rejection at one step. Gives its end, and who was asked. */
+async function decideAll(key, process, rejecting) {
+  const { people } = JSON.parse(english('node/demo/company/people.json'));
+  const later = process.rules.at(-1).children.filter(it => it.attributes.later);
+  const standingOf = async id => (await server.get(`/v1/instances/${id}`)).standing;
+  const taskIn = async ({ current_nodes: nodes }) => {
+    const called = nodes.find(it => it.waits_for.kind === 'child')?.waits_for.instance_key;
+    return nodes.find(it => it.waits_for.kind === 'task') ?? (called && taskIn(await standingOf(called)));
+  };
+  for (const asked = []; ;) {
+    const { outcome, task } = await until(`${process.id} goes on`, async () => {
+      const now = await standingOf(key);
+      return now.outcome ? now : (await taskIn(now)) && { task: await taskIn(now) };
+    });
+    if (outcome) return { outcome, asked };
+    const { assignee, candidate_groups: groups } = task.waits_for;
+    const user = assignee ?? people.find(it => it.groups?.includes(groups[0])).id;
+    const needed = process.cards.get(task.node)?.rules.find(it => it.attributes.access === 'required')?.attributes.name;
+    asked.push([task.node, user]);
+    await server.post(`/v1/tasks/${task.key}/complete`, {
+      operator: { user, groups },
+      decision: task.node === rejecting ? 'reject' : 'approve',
+      opinion: 'Seen',
+      signature: { kind: 'picture', reference: 'ink' },
+      variables: valuesFor(later.filter(it => it.attributes.name === needed)),
+    });
+  }
+}
+
+const TEMPLATES = [...english('console/src/designer/templates/all.ts').matchAll(/^ {2}(\w+): \{/gm)].map(it => it[1]);
+test('there are twelve templates', () => assert.equal(TEMPLATES.length, 12));
+
+for (const name of TEMPLATES)
+  test(`the template ${name} has no findings, and runs to approved and to rejected, in both languages`, async () => {
+    const { read } = await (functions ??= fileFunctions());
+    for (const language of ['en', 'zh']) {
+      const names = [`${name}.bpmn`, ...(name === 'purchase' ? ['limit.dmn', 'admission.bpmn'] : [])];
+      const resources = names.map(it => ({ name: it, content: templateFile(it, language) }));
+      const { findings, advice } = await server.post('/v1/trials/check', { resources });
+      // The head of the company has no manager.
+      assert.deepEqual([...findings, ...advice.filter(it => it.rule !== 'people-without-leader')], []);
+      await server.post('/v1/definitions', { resources });
+      const process = read(resources[0].content);
+      const cards = [...process.cards.values()];
+      assert(cards.every(it => it.kind !== 'part'));
+      const isGiven = ({ attributes: it }) => it.required || it.name in LARGE;
+      const variables = valuesFor(process.rules.at(-1).children.filter(isGiven));
+      const run = async rejecting => {
+        const started = await server.post('/v1/instances', {
+          definition_key: process.id,
+          initiator: 'ines',
+          variables,
+        });
+        return decideAll(started.instance_key, process, rejecting);
+      };
+      const steps = cards.filter(it => it.kind === 'ask').map(it => it.id);
+      const { outcome, asked } = await run();
+      assert.equal(outcome.class, 'completed');
+      assert.deepEqual(
+        steps.filter(id => !asked.some(([node]) => node === id)),
+        [],
+        'every step asks somebody',
+      );
+      if (steps.includes('managers'))
+        assert.deepEqual(
+          asked.slice(0, 2).map(it => it[1]),
+          ['mia', 'dora'],
+        );
+      assert.equal((await run(steps.at(language === 'en' ? 0 : -1))).outcome.class, 'rejected');
+    }
+  });
+
 test('whoever starts a model of the company or a template, others decide each step', async () => {
-  const server = await company();
   const people = JSON.parse(english('node/demo/company/people.json')).people;
   const mia = people.find(it => it.id === 'mia');
   const absences = [{ substitute: 'fin', from: '2000-01-01T00:00:00Z', until: '2999-01-01T00:00:00Z' }];

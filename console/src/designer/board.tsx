@@ -22,7 +22,7 @@ const STATES = {
   new: t('new', '新增'),
   ahead: t('ahead', '将会经过'),
   current: t('now', '进行中'),
-  done: t('done', '已经过'),
+  done: t('done', '已完成'),
 };
 export type State = keyof typeof STATES;
 
@@ -88,7 +88,7 @@ export function branchTitle(branch: Branch, process: Process) {
   const fork = [...process.cards.values()].find(it => it.branches.includes(branch));
   if (fork?.kind === 'group') return titleOf(fork);
   if (fork?.kind !== 'both') return t('no condition yet', '还没有条件');
-  return branch.steps.length ? titleOf(branch.steps[0]) : t('no step yet', '还没有步骤');
+  return branch.steps.length ? titleOf(branch.steps[0]) : t('no step yet', '还没有环节');
 }
 
 const holds = (fork: Card, id?: string) =>
@@ -139,7 +139,7 @@ export function Board(props: Props) {
     zoomTo(scale * ZOOM_STEP ** Math.max(-1, Math.min(1, -event.deltaY / 50)));
   };
   return (
-    <section class="board" aria-label={t('The steps of the process', '流程的步骤')}>
+    <section class="board" aria-label={t('The steps of the process', '流程的环节')}>
       <div
         class="board-view"
         ref={view}
@@ -160,7 +160,7 @@ export function Board(props: Props) {
             class="btn bare sm"
             onClick={() => (zoom ? setZoom(undefined) : zoomTo(Math.min(wide, high)))}
           >
-            {zoom ? t('Usual size', '正常大小') : t('Fit', '全图')}
+            {zoom ? t('Actual size', '正常大小') : t('Fit', '全图')}
           </button>
         </div>
       )}
@@ -220,7 +220,7 @@ function Sheet(drawing: Drawing) {
         );
       })}
       {process.aside.length > 0 && (
-        <h3 style={{ top: `${layout.asideY}px` }}>{t('Beside the flow', '流程之外的部分')}</h3>
+        <h3 style={{ top: `${layout.asideY}px` }}>{t('Outside the main flow', '流程之外的部分')}</h3>
       )}
     </div>
   );
@@ -251,8 +251,8 @@ function Placed({ item, of }: { item: Item; of: Drawing }) {
 
 function foldedWords(fork: Card) {
   const [branches, steps] = [fork.branches.length, within([fork]).length - 1];
-  if (fork.kind === 'group') return t(count(steps, 'step'), `${steps}个步骤`);
-  return t(`${count(branches, 'branch', 'branches')}, ${count(steps, 'step')}`, `${branches}个分支，${steps}个步骤`);
+  if (fork.kind === 'group') return t(count(steps, 'step'), `${steps}个环节`);
+  return t(`${count(branches, 'branch', 'branches')}, ${count(steps, 'step')}`, `${branches}个分支，${steps}个环节`);
 }
 
 function Step({ card, look, isFolded, of }: { card: Card; look?: Look; isFolded: boolean; of: Drawing }) {
@@ -312,10 +312,10 @@ function ForkButtons({ card, isFolded, of }: { card: Card; isFolded: boolean; of
         aria-expanded={!isFolded}
         aria-label={
           card.kind === 'group'
-            ? t(`Steps of ${title}`, `“${title}”中的步骤`)
+            ? t(`Steps of ${title}`, `“${title}”中的环节`)
             : t(`Branches of ${title}`, `“${title}”的分支`)
         }
-        title={isFolded ? t('Unfold (Space)', '展开（空格）') : t('Fold (Space)', '收起（空格）')}
+        title={isFolded ? t('Expand (Space)', '展开（空格）') : t('Collapse (Space)', '收起（空格）')}
         onClick={() => of.fold(card)}
       >
         <Icon name={isFolded ? 'right' : 'down'} />

@@ -39,10 +39,10 @@ function describeAsk(card: Card, process: Process) {
   if (tally && !tally.isByWeight)
     return [
       <Meter tally={tally} />,
-      t(` ${tally.needed} of ${tally.all} agree`, ` ${tally.all} 人中 ${tally.needed} 人同意`),
+      t(` ${tally.needed} of ${tally.all} must approve`, ` ${tally.all} 人中须 ${tally.needed} 人同意`),
     ];
   if (mode === 'vote')
-    return t(`${who}, ${thresholdWords(passAt)} must agree`, `${who}，${thresholdWords(passAt)}同意`);
+    return t(`${who}, ${thresholdWords(passAt)} must approve`, `${who}，${thresholdWords(passAt)}同意`);
   const deciding = participants.filter(it => it.part !== 'assist');
   const only = deciding.length === 1 ? deciding[0] : undefined;
   if (deciding.some(it => it.part === 'lead') || (only && meansOne(only))) return who;
@@ -53,7 +53,9 @@ function describeAsk(card: Card, process: Process) {
       : t(`${who}, all of them`, `${who}，全部同意`);
   if (order === 'sequential' && !isShared) return t(`${who}, the first one decides`, `${who}，由第一人决定`);
   // A field or a system may well name only one person.
-  return only && (only.resolver || isFormula(only.users ?? '')) ? who : t(`${who}, any one`, `${who}，任一人处理`);
+  return only && (only.resolver || isFormula(only.users ?? ''))
+    ? who
+    : t(`${who}, any one of them`, `${who}，任一人处理`);
 }
 
 function describeMessage({ kind, own: { [MESSAGE]: name } }: Card) {
@@ -66,18 +68,21 @@ export function describe(card: Card, process: Process): ComponentChildren {
   if (card.kind === 'ask') return describeAsk(card, process);
   if (card.kind === 'auto') return t('Done by a system', '系统自动完成');
   const isNamed = card.name && card.name !== KIND_NAMES[card.kind];
-  if (card.kind === 'table') return isNamed ? KIND_NAMES.table : t('Looks a value up', '查表得出一个值');
-  if (card.kind === 'call') return isNamed ? KIND_NAMES.call : t('Runs it, then goes on', '走完另一个流程再继续');
+  if (card.kind === 'table') return isNamed ? KIND_NAMES.table : t('Looks up a value', '查表得出一个值');
+  if (card.kind === 'call') return isNamed ? KIND_NAMES.call : t('Runs it, then continues', '走完另一个流程再继续');
   if (card.kind === 'wait') return spoken(waitSentence(new Sheet(card, process)));
   if (card.kind === 'back') return backWords(new Sheet(card, process));
   if (card.kind === 'send' || card.kind === 'receive') return describeMessage(card);
   if (card.kind === 'manual') return t('Nobody gets a task', '不产生待办');
   if (card.kind === 'part')
-    return t(`${count(card.nodes.length, 'shape')}, in BPMN only`, `${card.nodes.length} 个图形，在 BPMN 图中修改`);
+    return t(
+      `${count(card.nodes.length, 'shape')}, edited in the diagram`,
+      `${card.nodes.length} 个图形，在 BPMN 图中修改`,
+    );
   if (card.kind !== 'copy') return '';
   const copies = card.rules.filter(it => it.name === COPY).map(it => it.attributes);
   const who = namesOf(copies, process);
-  return who ? t(`${who}, to know`, `${who}，只需知晓`) : NOBODY;
+  return who ? t(`${who}, for information`, `${who}，只需知晓`) : NOBODY;
 }
 
 export interface Sentence {

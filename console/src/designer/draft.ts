@@ -289,7 +289,7 @@ function restoreUnsaved() {
   const restored = apply(unsaved.from, unsaved.to, content.value);
   if (isSameContent(restored, content.value)) return;
   replace(restored, unsaved.takenVersion);
-  toast({ words: t('Your changes that were not saved are back.', '已恢复你上次未保存的改动。') });
+  toast({ words: t('Your unsaved changes have been restored.', '已恢复你上次未保存的改动。') });
 }
 
 /** Reads a draft. A deployed process without one is shown as it runs, and gets one with the first change. */

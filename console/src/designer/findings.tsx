@@ -102,7 +102,7 @@ export function FindingBar({ first = [], children }: { first?: Finding[]; childr
             checked.value && (
               <div class="finding f">
                 <Icon name="check" />
-                <p>{t('The check finds nothing wrong.', '检查没有发现问题。')}</p>
+                <p>{t('No problems found.', '检查没有发现问题。')}</p>
               </div>
             )
           )}

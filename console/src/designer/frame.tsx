@@ -59,7 +59,13 @@ export function Frame({ actions, children }: { actions?: ComponentChildren; chil
             </span>
           ))}
           {mayEdit.value && (
-            <IconButton icon="back" class="sm" label={t('Undo', '撤销')} disabled={!canUndo.value} onClick={undo} />
+            <IconButton
+              icon="back"
+              class="sm"
+              label={t('Undo', '撤消上一步')}
+              disabled={!canUndo.value}
+              onClick={undo}
+            />
           )}
           {canRedo.value && <IconButton icon="again" class="sm" label={t('Redo', '重做')} onClick={redo} />}
         </div>

@@ -27,7 +27,7 @@ function Opened() {
   useEffect(follow, []);
   useTitle(process.value.name || process.value.id);
   useKeys([
-    ['mod+z', t('undo', '撤销'), outsideText(undo, 'undo')],
+    ['mod+z', t('undo', '撤消上一步'), outsideText(undo, 'undo')],
     ['mod+shift+z', t('redo', '重做'), outsideText(redo, 'redo')],
   ]);
   const Shown = TABS[address.value.pathname.split('/')[3]] ?? FlowTab;

@@ -152,7 +152,7 @@ export function paste(process: Process, place: Place, text: string, { keepsIds =
 function copyIn(text: string) {
   const copy = text.includes('copiedCard=') ? child(parse(text.trim()), 'process') : undefined;
   if (!copy?.children.some(it => isNode(it) && idOf(it) === get(copy, 'copiedCard')))
-    throw new Error(t('The clipboard holds no step. Copy one first.', '剪贴板里没有环节。请先复制一个。'));
+    throw new Error(t('There is no step on the clipboard. Copy one first.', '剪贴板里没有环节。请先复制一个。'));
   return copy;
 }
 
@@ -173,7 +173,7 @@ function refuseOtherKinds(form: Element | undefined, copied: Element | undefined
   if (field)
     throw new Error(
       t(
-        `The step needs “${label}” with another kind of value than this form has. Change the kind of that field first.`,
+        `The step needs “${label}” with a different type than it has in this form. Change the type of that field first.`,
         `这个环节需要的“${label}”与本表单中的类型不同。请先修改该字段的类型。`,
       ),
     );

@@ -236,7 +236,9 @@ export function move(process: Process, id: string, place: Place) {
   if (holder && within([card]).includes(holder))
     throw new Error(t('A step can’t be moved into itself.', '不能把环节移到它自己里面。'));
   if (process.aside.includes(card))
-    throw new Error(t('This runs beside the flow, and can’t be moved into it.', '它在流程之外运行，不能移入流程。'));
+    throw new Error(
+      t('This runs outside the main flow, and can’t be moved into it.', '它在流程之外运行，不能移入流程。'),
+    );
   if (card.kind === 'again' || leadsOutOfItself(card)) throw staysInLoop();
   const work = begin(process);
   closed(work, id);
@@ -362,6 +364,15 @@ export function changeBranch(
   if (isOtherwise !== branch.isOtherwise)
     set(graph.nodes.get(fork.id)!.element, 'default', isOtherwise ? id : undefined);
   if (redraws) drawAll(scope);
+  return write(root);
+}
+
+/** Sets the condition of a line in a part. */
+export function changeCondition(process: Process, id: string, when: string) {
+  const root = takeTree(process);
+  const line = deepGraphOf(processOf(root, process.id)).lines.get(id)?.element;
+  if (!line) throw isGone();
+  setCondition(line, when);
   return write(root);
 }
 

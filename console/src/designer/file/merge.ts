@@ -98,10 +98,10 @@ function fileWith(three: Three<Process>, wanted: Outline, settings: Map<string, 
 
 function sentenceOf(how: Parameters<Say>[0], name: string) {
   if (how === 'both')
-    return t(`Both of you changed “${name}”. Your change holds.`, `你们都修改了“${name}”，保留了你的修改。`);
+    return t(`Both of you changed “${name}”. Your change was kept.`, `你们都修改了“${name}”，保留了你的修改。`);
   if (how === 'rest')
     return t(
-      `Both of you changed what has no card. Yours holds, and their change at “${name}” is left out.`,
+      `Both of you changed what has no card. Yours was kept, and their change at “${name}” is left out.`,
       `你们都修改了没有卡片的部分，保留了你的，对方在“${name}”的改动没有并入。`,
     );
   if (how === 'my writing')
@@ -120,7 +120,7 @@ function sentenceOf(how: Parameters<Say>[0], name: string) {
       `一人删除了“${name}”，另一人修改了它，已保留。`,
     );
   return t(
-    `The changes at “${name}” do not fit together. Look at it once more.`,
+    `The changes at “${name}” do not fit together. Please check it.`,
     `对“${name}”的修改无法合并，请再检查一遍。`,
   );
 }

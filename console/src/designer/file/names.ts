@@ -21,6 +21,6 @@ export const KIND_NAMES: Record<Kind, string> = {
   end: t('End', '结束'),
   choice: t('By condition', '按条件'),
   each: t('All that apply', '成立的都走'),
-  both: t('Side by side', '同时进行'),
-  part: t('Part', '图形部分'),
+  both: t('In parallel', '同时进行'),
+  part: t('BPMN fragment', 'BPMN 片段'),
 };

@@ -223,7 +223,7 @@ export function gapAt(work: Work, wanted: Place, ways: Ways): Gap {
   const isFollowed = !('after' in place) || cardIn(work.flow, place.after).linesOut.length > 0;
   if (!ways.goesOn && isFollowed) {
     if (!fork || (branch!.steps.at(-1) ?? branch!).id !== idAt(place))
-      throw new Error(t('An end can only stand at the end of a branch.', '结束只能放在分支的末尾。'));
+      throw new Error(t('An end can only be placed at the end of a branch.', '结束只能放在分支的末尾。'));
     if (!fork.branches.some(it => it !== branch && goesOn(it.steps))) throw noneGoesOn();
     closeAll(work, around[0].fork.id);
   }
@@ -239,7 +239,10 @@ export function gapAt(work: Work, wanted: Place, ways: Ways): Gap {
 
 export const endsInParallel = () =>
   new Error(
-    t('An end can’t stand where other branches may run at the same time.', '可能有其他分支同时进行的地方不能放结束。'),
+    t(
+      'An end can’t be placed where other branches may run at the same time.',
+      '可能有其他分支同时进行的地方不能放结束。',
+    ),
   );
 
 export const staysInLoop = () =>
@@ -253,7 +256,7 @@ export const staysInLoop = () =>
 export const noneGoesOn = () =>
   new Error(
     t(
-      'One branch must go on, or nothing reaches the steps behind it.',
+      'One branch must continue, or nothing reaches the steps after it.',
       '至少要有一个分支继续，否则后面的环节永远走不到。',
     ),
   );

@@ -45,7 +45,7 @@ export function adviceFor(process: Process): Finding[] {
   if (cards.every(it => it.kind === 'start' || it.kind === 'end'))
     found.push({
       isError: false,
-      words: t('Nobody decides yet. Add a step with “+”.', '还没有审批步骤。点“+”添加一步。'),
+      words: t('Nobody decides yet. Add a step with “+”.', '还没有审批环节。点“+”添加一步。'),
     });
   return found;
 }
@@ -61,12 +61,12 @@ function lostRejection(process: Process, card: Card): Finding[] {
   const words = name
     ? t(`After a rejection, ${name} is still done, as if it were approved.`, `拒绝后仍会像同意一样进行${name}。`)
     : t(
-        'No condition after it asks for the decision, so a rejection goes on as if approved.',
+        'No condition after it asks for the decision, so a rejected request continues as if it were approved.',
         '后面没有条件读取审批结果，拒绝后流程会像同意一样继续。',
       );
   const make = (now: Process) =>
     change(now, card.id, it => void (ruleIn(it, APPROVAL)!.attributes.onReject = 'finish'));
-  return [{ card: card.id, isError: false, words, repair: { words: t('Let a rejection end it', '拒绝即结束'), make } }];
+  return [{ card: card.id, isError: false, words, repair: { words: t('End on rejection', '拒绝即结束'), make } }];
 }
 
 function passesEmpty(card: Card): Finding[] {
@@ -115,8 +115,8 @@ function emptyFork(fork: Card): Finding[] {
       isError: false,
       words:
         fork.kind === 'group'
-          ? t('It has no steps yet.', '里面还没有步骤。')
-          : t('None of its branches has a step yet.', '各个分支里都还没有步骤。'),
+          ? t('It has no steps yet.', '里面还没有环节。')
+          : t('None of its branches has a step yet.', '各个分支里都还没有环节。'),
       repair,
     },
   ];
@@ -156,7 +156,10 @@ function hangsWithout(field: Field, card: string): Finding {
   const label = quoted(field.label);
   // Neither a default nor a duty fills a field that does not appear.
   if (field.attributes.show) {
-    const words = t(`If ${label} does not appear, the process hangs here.`, `如果${label}没有出现，流程会卡在这里。`);
+    const words = t(
+      `If ${label} does not appear, the request gets stuck here.`,
+      `如果${label}没有出现，流程会卡在这里。`,
+    );
     return { card, isError: false, words };
   }
   const make = (now: Process) =>
@@ -167,7 +170,7 @@ function hangsWithout(field: Field, card: string): Finding {
   return {
     card,
     isError: false,
-    words: t(`If ${label} stays empty, the process hangs here.`, `如果${label}没有填写，流程会卡在这里。`),
+    words: t(`If ${label} stays empty, the request gets stuck here.`, `如果${label}没有填写，流程会卡在这里。`),
     repair: isOn(field, 'later') ? undefined : { words: t('Make it required', '设为必填'), make },
   };
 }

@@ -70,7 +70,7 @@ const WITHOUT_LEADER: Record<string, string> = {
   admins: t('An administrator decides their requests.', '他们的申请由流程管理员审批。'),
   users: t('The people who are named for that case decide.', '他们的申请由指定的人审批。'),
   superior: t('Their nearest manager decides, if they have one.', '他们的申请由最近的上级审批。'),
-  incident: t('Their requests hang here.', '他们的申请会卡在这一步。'),
+  incident: t('Their requests get stuck here.', '他们的申请会卡在这一步。'),
 };
 
 function withoutLeader({ element, people, count, needed, detail }: Advice, process: Process): Said {
@@ -119,7 +119,7 @@ const RULES: Record<string, (advice: Advice, process: Process, all: Advice[]) =>
   'branch-never-taken': neverTaken,
   'branches-overlap': overlap,
   'branches-leave-gap': () => ({
-    words: t('If no condition applies, the process hangs here.', '如果所有条件都不成立，流程会卡在这里。'),
+    words: t('If no condition applies, the request gets stuck here.', '如果所有条件都不成立，流程会卡在这里。'),
   }),
 };
 

@@ -49,18 +49,18 @@ function namesNobody({ id, tag, process }: Found): Said {
 function namesWrongStep({ id, tag, attribute, names: [wrong] }: Found): Said {
   if (attribute === 'onReject')
     return [
-      t('A rejection leads back to a step that does not come before this one.', '拒绝后要退回的步骤不在本步骤之前。'),
-      setting(id, t('Return to whoever started it', '退回给发起人'), 'approval', { onReject: 'initiator' }),
+      t('A rejection leads back to a step that does not come before this one.', '拒绝后要退回的环节不在本环节之前。'),
+      setting(id, t('Return to the initiator', '退回给发起人'), 'approval', { onReject: 'initiator' }),
     ];
   if (tag !== 'return')
     return t(
       'It names the people of a step that does not come before this one.',
-      '指定了某一步的处理人，但那一步不在本步骤之前。',
+      '指定了某一步的处理人，但那一步不在本环节之前。',
     );
   const others = ({ attributes }: Rule) => attributes.to.split(/\s*,\s*/).filter(it => it !== wrong);
   return [
-    t('It may be returned to a step that does not come before this one.', '可退回的步骤不在本步骤之前。'),
-    mend(id, t('Do not return there', '不再退回到那里'), copy => {
+    t('It may be returned to a step that does not come before this one.', '可退回的环节不在本环节之前。'),
+    mend(id, t('Remove that target', '不再退回到那里'), copy => {
       const rule = ruleOf(copy, 'return')!;
       rule.attributes.to = others(rule).join(', ') || 'initiator';
     }),
@@ -68,11 +68,11 @@ function namesWrongStep({ id, tag, attribute, names: [wrong] }: Found): Said {
 }
 
 function wrongExpression({ process, id, tag, attribute }: Found): Said {
-  if (attribute === 'calculate') return t('Its formula cannot be read.', '计算公式写得不对。');
-  if (attribute === 'check') return t('Its check cannot be read.', '校验规则写得不对。');
+  if (attribute === 'calculate') return t('Its formula cannot be read.', '计算公式有误。');
+  if (attribute === 'check') return t('Its check cannot be read.', '校验规则有误。');
   if (branchOf(process, id) || ['autoSkip', 'condition', 'show'].includes(attribute))
-    return t('Its condition cannot be read.', '条件写得不对。');
-  return tag ? t('One of its formulas cannot be read.', '有一个公式写得不对。') : undefined;
+    return t('Its condition cannot be read.', '条件有误。');
+  return tag ? t('One of its formulas cannot be read.', '有一个公式有误。') : undefined;
 }
 
 const nameResults: Repair = {
@@ -113,21 +113,24 @@ const RULES: Record<string, string | ((found: Found) => Said)> = {
   'participant-kind-invalid': namesNobody,
   'threshold-invalid': ({ id, attribute }) =>
     attribute === 'rejectAt'
-      ? t('The number of rejections that are enough is not right.', '多少票拒绝就不通过，写得不对。')
+      ? t('The number of rejections needed is not valid.', '不通过所需的票数有误。')
       : [
-          t('It does not say how many votes are enough.', '没有写明多少票通过。'),
+          t('It does not say how many votes are needed.', '没有写明多少票通过。'),
           setting(id, t('More than half', '过半数通过'), 'approval', { passAt: '50.01%' }),
         ],
   'deadline-invalid': t(
     'A rule for “no answer” does not say when, or who gets the work then.',
-    '“没有回应”的规则没有写明时间，或者交给谁。',
+    '“超时未处理”的规则没有写明时间，或者交给谁。',
   ),
   'approval-node-unknown': namesWrongStep,
   'approval-node-not-manual': namesWrongStep,
   'approval-node-not-upstream': namesWrongStep,
   'reject-out-of-parallel': ({ id }) => [
-    t('A rejection cannot lead back while other steps go on beside it.', '其他步骤还在同时进行，拒绝后无法退回。'),
-    setting(id, t('End the others then', '同时取消其他步骤'), 'return', { outOfParallel: 'true', siblings: 'cancel' }),
+    t('A rejection cannot lead back while other steps go on beside it.', '其他环节还在同时进行，拒绝后无法退回。'),
+    setting(id, t('Cancel the other steps', '同时取消其他环节'), 'return', {
+      outOfParallel: 'true',
+      siblings: 'cancel',
+    }),
   ],
   'reject-ends-instance': ({ id, process }) => [
     t(
@@ -135,7 +138,7 @@ const RULES: Record<string, string | ((found: Found) => Said)> = {
       '没有写明拒绝后怎么办，所以拒绝会结束流程。',
     ),
     process.cards.get(id)?.kind === 'ask'
-      ? setting(id, t('That is right', '就这样'), 'approval', { onReject: 'finish' })
+      ? setting(id, t('Confirm this', '确认'), 'approval', { onReject: 'finish' })
       : undefined,
   ],
   'dedupe-unguarded': t(
@@ -151,7 +154,7 @@ const RULES: Record<string, string | ((found: Found) => Said)> = {
     ),
   ),
   'condition-ignored': noConditionHere(
-    t('Branches side by side are all taken, so its condition has no effect.', '同时进行的分支都会走，条件不起作用。'),
+    t('Parallel branches are all taken, so its condition has no effect.', '同时进行的分支都会走，条件不起作用。'),
   ),
   'expression-invalid': wrongExpression,
   'variable-unknown': readsUnknown,
@@ -176,16 +179,16 @@ const RULES: Record<string, string | ((found: Found) => Said)> = {
       `${quoted(stepName(process, task))}被拒绝后会走到这个结束，但它算作通过。`,
     ),
   'outcome-missing': () => [t('This end does not name its result.', '这个结束没有写明结果。'), nameResults],
-  'element-not-reachable': t('No way leads here.', '没有哪条路会走到这里。'),
+  'element-not-reachable': t('Nothing leads here.', '没有哪条路会走到这里。'),
   'implicit-end': t(
-    'Nothing follows it, so its way ends here without a result.',
-    '后面没有步骤，这条路会在这里结束，且没有结果。',
+    'Nothing follows it, so the request ends here without a result.',
+    '后面没有环节，这条路会在这里结束，且没有结果。',
   ),
   'unsynchronised-merge': t(
-    'Several ways meet here, and what follows is done once for each.',
-    '几条路在这里汇合，后面的步骤会重复进行。',
+    'Several branches meet here, and what follows is done once for each.',
+    '几条路在这里汇合，后面的环节会重复进行。',
   ),
-  'cycle-without-wait': t('The way runs in a circle in which nobody has work.', '这里形成了循环，且其中没有人处理。'),
+  'cycle-without-wait': t('This loop never waits for anybody or anything.', '这里形成了循环，且其中没有人处理。'),
   'service-task-no-implementation': ({ process, id }) =>
     ({ table: NO_TABLE, send: NO_MESSAGE })[process.cards.get(id)?.kind as string] ??
     t('It does not say which job your system does.', '还没有写明由业务系统做什么。'),
@@ -210,12 +213,12 @@ const RULES: Record<string, string | ((found: Found) => Said)> = {
       : t(`It has too many ${things}.`, `${things}太多。`);
   },
   'form-attribute-not-allowed': t(
-    'One of its rules does not fit its kind or its other rules.',
+    'One of its rules does not fit its type or its other rules.',
     '有一条规则与字段类型或其他规则不符。',
   ),
-  'form-default-invalid': t('Its default is not a value that it takes.', '默认值不是这个字段可以填写的值。'),
+  'form-default-invalid': t('Its default is not a valid value.', '默认值不是这个字段可以填写的值。'),
   'form-reads-unknown': readsUnknown,
-  'form-circle': t('Its formula needs its own result.', '计算公式互相引用，算不出结果。'),
+  'form-circle': t('Its formula depends on its own result.', '计算公式互相引用，算不出结果。'),
   'form-check-hidden': checkTellsHidden,
 };
 

@@ -12,8 +12,8 @@ export function unusedFiles(xml: string, others: File[]): Finding[] {
     const title = quoted(joined(offered.map(it => get(it, 'name') || idOf(it))) || file.name);
     return {
       isError: false,
-      words: t(`No step uses ${title}, but it is published too.`, `没有步骤用到${title}，但它仍会一起发布。`),
-      repair: { words: t('Take it out of the draft', '从草稿中移除'), removes: file.name },
+      words: t(`No step uses ${title}, but it is published too.`, `没有环节用到${title}，但它仍会一起发布。`),
+      repair: { words: t('Remove it from the draft', '从草稿中移除'), removes: file.name },
     };
   });
 }

@@ -132,7 +132,7 @@ export function remove(id: string, asks = true) {
       if (!edit(it => (card ? file.remove(it, id) : file.removeBranch(it, id)))) return;
       const isLeft = (it: string) => process.value.cards.has(it) || branchAt(process.value, it);
       beforeDrawing(() => (chosen.value = near.find(isLeft) ?? ''));
-      offerUndo(t(`“${title}” is deleted`, `已删除“${title}”`));
+      offerUndo(t(`Deleted “${title}”`, `已删除“${title}”`));
     });
   };
   if (!asks || !inside.length) return act();
@@ -144,7 +144,7 @@ export function remove(id: string, asks = true) {
       act={async () => (closeDialog(), act())}
     >
       <p>
-        {t(`It holds ${count(inside.length, 'step')}: `, `里面的${inside.length}个步骤也会删除：`)}
+        {t(`It contains ${count(inside.length, 'step')}: `, `里面的${inside.length}个环节也会删除：`)}
         {joined(inside.map(titleOf))}
       </p>
     </Asking>,
@@ -154,7 +154,7 @@ export function remove(id: string, asks = true) {
 /** The offer ends with the next edit, because it would then undo that one. */
 function offerUndo(words: string) {
   const { xml } = main.value;
-  const close = toast({ words, more: <button onClick={() => undo()}>{t('Undo', '撤销')}</button> });
+  const close = toast({ words, more: <button onClick={() => undo()}>{t('Undo', '撤消上一步')}</button> });
   const end = main.subscribe(it => it.xml !== xml && (close(), end()));
 }
 

@@ -18,16 +18,16 @@ import { branchAt } from './walk';
 /** The kind, its letter, its name, and what it is for. */
 const KINDS: [Kind, string, string, string][] = [
   ['ask', 'A', t('Approval', '审批'), t('One or several people decide', '一个人或几个人决定')],
-  ['copy', 'C', t('Copy', '抄送'), t('They only get to know', '只需知晓，不用处理')],
-  ['choice', 'B', t('Conditions', '按条件分支'), t('The form decides which way', '按表单内容走不同的路')],
-  ['both', 'P', t('Side by side', '同时进行'), t('Several things at once, then go on', '几件事一起做，都完成再继续')],
+  ['copy', 'C', t('Copy', '抄送'), t('For information only', '只需知晓，不用处理')],
+  ['choice', 'B', t('Conditions', '按条件分支'), t('The form decides the route', '按表单内容走不同的路')],
+  ['both', 'P', t('In parallel', '同时进行'), t('Branches that all run at once', '几件事一起做，都完成再继续')],
   ['auto', 'S', t('Automatic', '自动处理'), t('One of your systems does it', '由业务系统完成')],
-  ['table', 'D', t('Decision table', '决策表'), t('Looks a value up', '查表得出一个值')],
-  ['call', 'U', t('Another process', '子流程'), t('Runs it, then goes on', '走完另一个流程再继续')],
+  ['table', 'D', t('Decision table', '决策表'), t('Looks up a value', '查表得出一个值')],
+  ['call', 'U', t('Another process', '子流程'), t('Runs it, then continues', '走完另一个流程再继续')],
   ['wait', 'W', KIND_NAMES.wait, t('For a time, or until a date', '等一段时间，或等到某个日期')],
   ['receive', 'R', KIND_NAMES.receive, t('From a system or another process', '收到业务系统或其他流程的消息再继续')],
   ['send', 'M', KIND_NAMES.send, t('To another process', '通知另一个流程继续')],
-  ['group', 'G', KIND_NAMES.group, t('An embedded sub-process of several steps', '内嵌子流程，把几个步骤归为一组')],
+  ['group', 'G', KIND_NAMES.group, t('An embedded sub-process of several steps', '内嵌子流程，把几个环节归为一组')],
   ['end', 'E', t('End', '结束'), t('With its outcome', '写明结果')],
 ];
 /** What people who know other products type for a kind. */
@@ -67,7 +67,7 @@ function namesOf(ids: string[]) {
 function* whoFits(typed: string): Generator<Who> {
   const manager = t('Direct manager', '直属上级');
   if (fits(typed, manager, 'boss superior 主管 领导'))
-    yield { icon: 'user', name: manager, more: t('Of whoever starts it', '发起人的上级'), rule: { leader: '1' } };
+    yield { icon: 'user', name: manager, more: t('The initiator’s manager', '发起人的上级'), rule: { leader: '1' } };
   const known = directory(true);
   const people = [...(known?.people.values() ?? [])].filter(it => !it.disabled);
   const sets = [
@@ -136,7 +136,7 @@ export function AddList() {
   return (
     <List
       key={JSON.stringify(place)}
-      label={t('A step, a department or a person', '步骤、部门或人，例如 财务')}
+      label={t('A step, a department or a person', '环节、部门或人，例如 财务')}
       beside={`[data-place="${CSS.escape(JSON.stringify(place))}"]`}
       entriesFor={typed => entriesFor(place, typed)}
       onClose={() => (adding.value = undefined)}
@@ -167,7 +167,7 @@ export function Plus({ place }: { place: Place }) {
       class="flow-plus"
       data-place={JSON.stringify(place)}
       tabIndex={moved ? 0 : -1}
-      aria-label={moved ? t(`Put it ${where}`, `放${where}`) : t(`Add a step ${where}`, `${where}添加步骤`)}
+      aria-label={moved ? t(`Put it ${where}`, `放${where}`) : t(`Add a step ${where}`, `${where}添加环节`)}
       aria-expanded={isSame(place, adding.value)}
       onClick={() => (moved ? moveTo(moved, place) : (adding.value = place))}
     >

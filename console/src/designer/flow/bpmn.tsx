@@ -71,7 +71,7 @@ export function Drawing() {
       {mayEdit.value && (
         <button
           class="btn sm flow-tidy"
-          title={t('Places all shapes anew', '重新排列全部图形')}
+          title={t('Rearranges all shapes', '重新排列全部图形')}
           onClick={() => edit(tidy)}
         >
           {t('Tidy up', '整理')}

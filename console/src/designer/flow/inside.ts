@@ -26,8 +26,8 @@ const TASKS: Record<string, [IconName, string]> = {
   receiveTask: ['inbox', t('Waits for a message', '等待消息')],
   businessRuleTask: ['table', t('Decision table', '决策表')],
   callActivity: ['flow', t('Another process', '子流程')],
-  task: ['right', t('Nobody gets work', '不产生待办')],
-  manualTask: ['right', t('Done outside, by hand', '线下完成')],
+  task: ['right', t('Nobody gets a task', '不产生待办')],
+  manualTask: ['right', t('Done offline', '线下完成')],
 };
 
 /** The icon of an event, what it waits for, and what it does when it acts itself. */
@@ -38,7 +38,7 @@ const EVENTS: Record<string, [IconName, string, string?]> = {
   error: ['alert', t('on an error', '出错'), t('Ends with an error', '以错误结束')],
   escalation: ['up', t('on an escalation', '被上报'), t('Escalates', '上报')],
   conditional: ['filter', t('when a condition holds', '条件成立')],
-  compensate: ['back', t('when it is undone', '被撤销'), t('Undoes earlier steps', '撤销之前的步骤')],
+  compensate: ['back', t('when it is undone', '被补偿'), t('Undoes earlier steps', '补偿之前的环节')],
   cancel: ['x', t('when it is cancelled', '被取消'), t('Cancels', '取消')],
   terminate: ['x', '', t('Ends everything', '结束全部')],
   link: ['right', t('after a jump', '跳转到这里'), t('Jumps', '跳转')],
@@ -54,19 +54,19 @@ function eventWords(element: Element): [IconName, string] {
   if (element.key === 'intermediateThrowEvent') return [icon, does ?? ''];
   if (element.key === 'startEvent') return [icon, t(`Starts ${when}`, `${when}时开始`)];
   const isBeside = get(element, 'cancelActivity') === 'false';
-  return [icon, isBeside ? t(`Also runs ${when}`, `${when}时另走一路`) : t(`Goes on ${when}`, `${when}就继续`)];
+  return [icon, isBeside ? t(`Also runs ${when}`, `${when}时另走一路`) : t(`Continues ${when}`, `${when}就继续`)];
 }
 
 function wordsOf({ element, outs }: Node): [IconName, string] {
   if (element.key.endsWith('Event')) return eventWords(element);
   if (element.key === 'eventBasedGateway') return ['fork', t('Takes what happens first', '先发生哪个走哪个')];
   if (element.key.endsWith('Gateway')) {
-    if (outs.length < 2) return ['fork', t('Ways meet', '汇合')];
+    if (outs.length < 2) return ['fork', t('Branches meet', '汇合')];
     const isParallel = element.key === 'parallelGateway';
-    return isParallel ? ['split', t('Side by side', '同时进行')] : ['fork', t('By condition', '按条件')];
+    return isParallel ? ['split', t('In parallel', '同时进行')] : ['fork', t('By condition', '按条件')];
   }
   const isHandler = get(element, 'triggeredByEvent') === 'true';
-  const group = isHandler ? t('Steps for an event', '事件发生时的步骤') : t('A group of steps', '一组步骤');
+  const group = isHandler ? t('Steps for an event', '事件发生时的环节') : t('A group of steps', '一组环节');
   const [icon, does] = TASKS[element.key] ?? ['flow', group];
   return [icon, repeats(element) ? t(`${does}, several times`, `${does}，重复多次`) : does];
 }
@@ -87,11 +87,36 @@ export function linesFrom(process: Process, id: string) {
   return node?.element.key === 'eventBasedGateway' ? [] : (node?.outs.map(it => it.id).filter(Boolean) ?? []);
 }
 
+export interface Way {
+  id: string;
+  title: string;
+  when: string;
+  isOtherwise: boolean;
+}
+
+/** The lines that have a condition, or that a gateway chooses among. */
+function waysFrom(graph: Graph, node: Node): Way[] {
+  const titleOf = (it: Node) => shapeOf(it).name || shapeOf(it).does;
+  const lines = node.outs.filter(it => it.element);
+  const chooses = /^(exclusive|inclusive)Gateway$/.test(node.element.key) && lines.length > 1;
+  const ways = lines.map(({ id, to, element }) => ({
+    id,
+    title: `${titleOf(node)} → ${titleOf(graph.nodes.get(to)!)}`,
+    when: textOf(child(element, 'conditionExpression')).trim(),
+    isOtherwise: get(node.element, 'default') === id,
+  }));
+  return ways.filter(it => chooses || it.when);
+}
+
 export function insideOf(process: Process, part: Card) {
   const graph = graphIn(process);
   const nodes = part.nodes.map(it => graph.nodes.get(it)!);
   const canGo = placeOf(process, part.id) && part.linesOut.length;
-  return { shapes: nodes.map(shapeOf), replacement: canGo ? replacementOf(graph, nodes) : undefined };
+  return {
+    shapes: nodes.map(shapeOf),
+    ways: nodes.flatMap(it => waysFrom(graph, it)),
+    replacement: canGo ? replacementOf(graph, nodes) : undefined,
+  };
 }
 
 /** A way from the first node out of the part. It takes the line that has most of the part still ahead. */
@@ -138,7 +163,7 @@ function replacementOf(graph: Graph, nodes: Node[]): Replacement | undefined {
     differences.push(
       t(
         `If nobody answers “${name}” in time, it passes, and the record says “approved”.`,
-        `“${name}”到时间没有回应就算同意，记录里会写“同意”。`,
+        `“${name}”超时未处理就算同意，记录里会写“同意”。`,
       ),
     );
     const deadline = { name: 'quorate:deadline', attributes: { after: limit.after, action: 'pass' }, children: [] };
@@ -150,7 +175,9 @@ function replacementOf(graph: Graph, nodes: Node[]): Replacement | undefined {
   const names = joined(lost.map(it => (it.name ? `“${it.name}”` : it.does.toLowerCase())));
   if (lost.length) differences.push(t(`These are deleted: ${names}.`, `这些会被删除：${names}。`));
   if (nodes.some(it => it.outs.filter(line => line.element).length > 1))
-    differences.push(t('The flow always takes this one way, and never goes back.', '流程总是只走这一条路，不再回头。'));
+    differences.push(
+      t('The flow always takes this one route, and never goes back.', '流程总是只走这一条路，不再回头。'),
+    );
   return cards.length ? { cards, differences } : undefined;
 }
 

@@ -40,18 +40,18 @@ function editingKeys(): Key[] {
   // The browser's own events do these three. With a capital letter a key is only listed.
   const listed = (key: string, words: string): Key => [key, words, () => {}];
   return [
-    ['+', t('add a step', '添加步骤'), acts.openList],
+    ['+', t('add a step', '添加环节'), acts.openList],
     ['=', '', acts.openList],
     ['F2', t('rename', '改名'), rename],
     ['Backspace', t('delete', '删除'), () => acts.remove(chosen.value)],
     ['Delete', '', () => acts.remove(chosen.value)],
-    ['shift+ArrowUp', t('move the step up', '上移步骤'), moves(-1)],
-    ['shift+ArrowDown', t('move the step down', '下移步骤'), moves(1)],
+    ['shift+ArrowUp', t('move the step up', '上移环节'), moves(-1)],
+    ['shift+ArrowDown', t('move the step down', '下移环节'), moves(1)],
     ['shift+ArrowLeft', t('move the branch left', '左移分支'), () => acts.moveBranchBy(chosen.value, -1)],
     ['shift+ArrowRight', t('move the branch right', '右移分支'), () => acts.moveBranchBy(chosen.value, 1)],
-    listed('mod+C', t('copy the step', '复制步骤')),
-    listed('mod+X', t('cut the step', '剪切步骤')),
-    listed('mod+V', t('paste behind the step', '粘贴到这一步之后')),
+    listed('mod+C', t('copy the step', '复制环节')),
+    listed('mod+X', t('cut the step', '剪切环节')),
+    listed('mod+V', t('paste after the step', '粘贴到这一步之后')),
   ];
 }
 
@@ -61,7 +61,7 @@ export function Keys() {
     (chosen.value = neighbour(process.value, chosen.value, direction) ?? chosen.value);
   const escape = () => (acts.moving.value ? (acts.moving.value = undefined) : (chosen.value = ''));
   const always: Key[] = [
-    ['/', t('find a step', '查找步骤'), () => (acts.isFinding.value = true)],
+    ['/', t('find a step', '查找环节'), () => (acts.isFinding.value = true)],
     ['v', t('cards or BPMN', '卡片或 BPMN'), () => (acts.showsDiagram.value = !acts.showsDiagram.value)],
   ];
   const atCards: Key[] = [

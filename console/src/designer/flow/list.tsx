@@ -91,7 +91,7 @@ export function List({ label, beside, entriesFor, onClose }: Props) {
           </li>
         ))}
       </ul>
-      {!entries.length && <p class="q">{t('Nothing has this name.', '没有找到。')}</p>}
+      {!entries.length && <p class="q">{t('No matches.', '没有找到。')}</p>}
     </div>
   );
 }

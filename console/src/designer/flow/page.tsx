@@ -29,7 +29,7 @@ export function FlowTab() {
   const piece = usePieces(2);
   const actions = (
     <>
-      <IconButton icon="search" label={t('Find a step', '查找步骤')} onClick={() => (acts.isFinding.value = true)} />
+      <IconButton icon="search" label={t('Find a step', '查找环节')} onClick={() => (acts.isFinding.value = true)} />
       <div class="seg">
         <button aria-pressed={!showsDiagram} onClick={() => (acts.showsDiagram.value = false)}>
           {t('Cards', '卡片')}
@@ -112,7 +112,7 @@ function Moving() {
   if (!card) return null;
   return (
     <div class="flow-moving" role="status">
-      <span class="cut">{t(`Choose the line for “${titleOf(card)}”`, `把“${titleOf(card)}”放到哪条线上？`)}</span>
+      <span class="cut">{t(`Choose where to put “${titleOf(card)}”`, `把“${titleOf(card)}”放到哪条线上？`)}</span>
       <button class="btn sm" onClick={() => (acts.moving.value = undefined)}>
         {t('Cancel', '取消')}
       </button>
@@ -134,7 +134,7 @@ function Actions() {
   const copy = () => acts.copyAndTell(id);
   return (
     <>
-      {isMovable && <IconButton icon="copy" class="sm" label={t('Copy the step', '复制步骤')} onClick={copy} />}
+      {isMovable && <IconButton icon="copy" class="sm" label={t('Copy the step', '复制环节')} onClick={copy} />}
       {mayEdit.value && (
         <Menu
           class="btn bare ic sm"
@@ -146,7 +146,7 @@ function Actions() {
             isMovable && [t('Move to…', '移动到…'), () => (acts.moving.value = id)],
             beside(-1) && [t('Move left', '左移'), () => acts.moveBranchBy(id, -1)],
             beside(1) && [t('Move right', '右移'), () => acts.moveBranchBy(id, 1)],
-            card?.kind === 'group' && [t('Ungroup', '取消阶段，保留步骤'), () => edit(it => ungroup(it, id))],
+            card?.kind === 'group' && [t('Ungroup', '取消阶段，保留环节'), () => edit(it => ungroup(it, id))],
             card?.kind !== 'start' &&
               card?.kind !== 'back' && [t('Delete', '删除'), () => ((acts.clicked.value = ''), acts.remove(id))],
           ]}
@@ -182,6 +182,6 @@ function stepsFor(text: string): Entry[] {
 function Finder() {
   if (!acts.isFinding.value) return null;
   return (
-    <List label={t('Find a step', '查找步骤')} entriesFor={stepsFor} onClose={() => (acts.isFinding.value = false)} />
+    <List label={t('Find a step', '查找环节')} entriesFor={stepsFor} onClose={() => (acts.isFinding.value = false)} />
   );
 }

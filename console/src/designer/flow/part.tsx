@@ -8,15 +8,18 @@ import { Icon } from '../../kit/icons';
 import { IconButton } from '../../kit/parts';
 import { joined, t } from '../../words';
 import { titleOf } from '../board';
+import { Condition } from '../condition';
 import { chosen, edit, mayEdit, process } from '../draft';
 import type { Card } from '../file/cards';
+import { changeCondition } from '../file/edit';
 import { FindingLine, findingsAt } from '../findings';
+import { subjectsOf } from '../settings/names';
 import { Pane } from '../settings/pane';
 import { clicked, showsDiagram } from './acts';
-import { insideOf, replaced, type Replacement } from './inside';
+import { insideOf, replaced, type Replacement, type Way } from './inside';
 
 export function PartPane({ part, actions }: { part: Card; actions: ComponentChildren }) {
-  const { shapes, replacement } = useMemo(() => insideOf(process.value, part), [part]);
+  const { shapes, ways, replacement } = useMemo(() => insideOf(process.value, part), [part]);
   const inner = shapes.find(it => it.id === clicked.value)?.card;
   const back = (
     <IconButton
@@ -28,7 +31,7 @@ export function PartPane({ part, actions }: { part: Card; actions: ComponentChil
   );
   if (inner) return <Pane inner={inner} actions={back} />;
   return (
-    <aside class="pane flow-part" aria-label={titleOf(part)}>
+    <aside class="pane settings flow-part" aria-label={titleOf(part)}>
       <header>
         <h2 class="grow cut">{titleOf(part)}</h2>
         {actions}
@@ -36,15 +39,15 @@ export function PartPane({ part, actions }: { part: Card; actions: ComponentChil
       <div class="scroll" tabIndex={0}>
         <p class="q">
           {t(
-            'This part has no card. It runs, and the file keeps it as it is.',
-            '这一部分没有对应的卡片。它照常运行，也会原样保留在文件里。',
+            'Cards can’t show this part. It runs as drawn, and you can change its steps and conditions.',
+            '这一部分无法用卡片表示。它按图运行，其中的环节和条件可以修改。',
           )}
         </p>
         {findingsAt(part.id).map(it => (
           <FindingLine finding={it} isInPlace />
         ))}
         <div class="set">
-          <h3>{t('In it', '里面有')}</h3>
+          <h3>{t('Contents', '包含')}</h3>
           <ul>
             {shapes.map(it => (
               <li class="voice">
@@ -61,6 +64,9 @@ export function PartPane({ part, actions }: { part: Card; actions: ComponentChil
             ))}
           </ul>
         </div>
+        {ways.map(it => (
+          <WaySettings key={it.id} way={it} />
+        ))}
         {!showsDiagram.value && (
           <div class="set">
             <button class="btn" onClick={() => (showsDiagram.value = true)}>
@@ -71,6 +77,22 @@ export function PartPane({ part, actions }: { part: Card; actions: ComponentChil
         {mayEdit.value && replacement && <Offer part={part} replacement={replacement} />}
       </div>
     </aside>
+  );
+}
+
+function WaySettings({ way: { id, title, when, isOtherwise } }: { way: Way }) {
+  const set = (next: string) => edit(it => changeCondition(it, id, next));
+  return (
+    <section class="set" aria-label={title}>
+      <h3>{title}</h3>
+      <fieldset disabled={!mayEdit.value}>
+        {isOtherwise ? (
+          t('If no other branch applies.', '其他分支都不成立时。')
+        ) : (
+          <Condition value={when} onChange={set} fields={subjectsOf(process.value)} />
+        )}
+      </fieldset>
+    </section>
   );
 }
 

@@ -44,7 +44,7 @@ export function Add({ table, onAdded }: { table?: Field; onAdded?(): void }) {
         <>
           <select
             class="tag az"
-            aria-label={t('Kind of the new field', '新字段的类型')}
+            aria-label={t('Type of the new field', '新字段的类型')}
             value={guessed.type}
             onInput={it => setCorrected({ ...corrected, type: it.currentTarget.value })}
           >
@@ -65,7 +65,7 @@ export function Add({ table, onAdded }: { table?: Field; onAdded?(): void }) {
           </button>
         </>
       )}
-      <span class="f cut wide tip">{t('Or paste the head of a spreadsheet', '也可以粘贴Excel表头')}</span>
+      <span class="f cut wide tip">{t('Or paste the header row of a spreadsheet', '也可以粘贴Excel表头')}</span>
     </form>
   );
 }

@@ -38,7 +38,7 @@ const WORDS: Record<Calculation['kind'], [name: string, english: string, chinese
   minus: [t('One field minus another', '两项相减'), 'Calculated as {0} − {1}', '自动计算：{0} − {1}'],
   days: [
     t('The days between two dates', '两个日期间的天数'),
-    'Calculated as the days from {1} to {0}, with both',
+    'Calculated as the days from {1} to {0}, inclusive',
     '自动计算：{1}至{0}的天数，含首尾',
   ],
 };
@@ -253,10 +253,10 @@ export function Checked(props: Props) {
       <p>
         {bounds
           ? bounds.map(bound)
-          : [say('Must hold: {0}', '必须满足：{0}', <Formula {...formula} />), remove(() => setCheck(field, ''))]}
+          : [say('Must satisfy: {0}', '必须满足：{0}', <Formula {...formula} />), remove(() => setCheck(field, ''))]}
         {isOpen && bounds && <AsFormula {...formula} />}
       </p>
-      {isOpen && <p>{say('Otherwise people read: {0}', '否则提示：{0}', said)}</p>}
+      {isOpen && <p>{say('Error message: {0}', '否则提示：{0}', said)}</p>}
     </>
   );
 }

@@ -206,7 +206,7 @@ function Head({ step, column, isChosen }: { step: Card; column: number; isChosen
       <button title={titleOf(step)} aria-pressed={isChosen} onClick={() => (chosen.value = step.id)}>
         <span class="cut">{titleOf(step)}</span>
         <small class="cut">
-          {!column ? t('Starter', '发起人') : people.length === 1 ? nameOf(people[0]) : several}
+          {!column ? t('Initiator', '发起人') : people.length === 1 ? nameOf(people[0]) : several}
         </small>
       </button>
     </div>
@@ -298,7 +298,7 @@ function Label({ cursor, row, stop, drag }: LineProps) {
         onBlur={rename}
       />
       <select
-        aria-label={t(`Kind of ${field.label}`, `${field.label}的类型`)}
+        aria-label={t(`Type of ${field.label}`, `${field.label}的类型`)}
         value={field.type}
         disabled={isFixed}
         tabIndex={tabIndex}

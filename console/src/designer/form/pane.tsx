@@ -95,7 +95,7 @@ export function Pane(props: Props) {
   const people = props.isFirst ? [] : peopleAt(props.step);
   const one = people.length === 1 ? people[0] : undefined;
   const title = props.isFirst
-    ? t('What the starter sees', '发起人看到的表单')
+    ? t('What the initiator sees', '发起人看到的表单')
     : one
       ? t(`What ${nameOf(one)} sees`, `${nameOf(one)}看到的表单`)
       : t('What this step sees', '这一步看到的表单');
@@ -106,12 +106,12 @@ export function Pane(props: Props) {
         <div class="grow">
           <h2 class="cut">{title}</h2>
           <p class="f cut">
-            {props.isFirst ? t('Try it: nothing is kept', '可以试填，不会保存') : titleOf(props.step)}
+            {props.isFirst ? t('Try it out; nothing is saved', '可以试填，不会保存') : titleOf(props.step)}
           </p>
         </div>
         <div class="seg wide">
           <button aria-pressed={!isPhone} onClick={() => setPhone(false)}>
-            {t('Desk', '电脑')}
+            {t('Desktop', '电脑')}
           </button>
           <button aria-pressed={isPhone} onClick={() => setPhone(true)}>
             {t('Phone', '手机')}

@@ -15,7 +15,7 @@ function wordsOf({ id, kind, name }: Reader) {
   const cards = process.value.cards;
   const branch = [...cards.values()].flatMap(it => it.branches).find(it => it.id === id);
   const title = branch ? branchTitle(branch, process.value) : titleOf(cards.get(id)!);
-  return branch ? t(`The condition “${title}”`, `条件“${title}”`) : t(`The step “${title}”`, `步骤“${title}”`);
+  return branch ? t(`The condition “${title}”`, `条件“${title}”`) : t(`The step “${title}”`, `环节“${title}”`);
 }
 
 /** True if nothing reads the field, or this option of it. Otherwise it tells the person what does. */
@@ -32,7 +32,7 @@ export function isFree(field: Field, option?: Field['options'][0]) {
   const lead = (to: Reader) => (closeDialog(), to.field ? setParameters({ field: to.field }) : openTab('flow', to.id));
   openDialog(
     <Telling title={title}>
-      <p class="q">{t('These read it. Change them first.', '以下设置用到了它，请先修改这些设置。')}</p>
+      <p class="q">{t('These settings use it. Change them first.', '以下设置用到了它，请先修改这些设置。')}</p>
       {readers.map(it => (
         <button class="btn" onClick={() => lead(it)}>
           <span class="cut">{wordsOf(it)}</span>

@@ -85,7 +85,7 @@ export function Rules({ field, table, isOpen, showsColumns }: Props) {
 const Foreign = ({ field }: { field: Field }) => (
   <p class="q">
     {t(
-      'This field comes from the form of another engine. Here you can change only the rights to it.',
+      'This field comes from the form of another engine. Here you can change only who may see and edit it.',
       '这个字段来自其他引擎的表单，在这里只能修改它的权限。',
     )}
     {field.options.length > 0 && t(' Its options: ', '选项：') + joined(field.options.map(it => it.label))}
@@ -209,8 +209,8 @@ function Options({ field }: { field: Field }) {
     const rest = options.toSpliced(at, 1);
     const check = (text: string) =>
       text
-        ? rest.some(it => it.label === text) && t('Another option has this text.', '已有相同的选项。')
-        : t('Enter a text.', '请输入内容。');
+        ? rest.some(it => it.label === text) && t('This option already exists.', '已有相同的选项。')
+        : t('Enter some text.', '请输入内容。');
     return (
       <Word key={option.value} label={label} words={option.label}>
         {close => (
@@ -223,7 +223,7 @@ function Options({ field }: { field: Field }) {
             {at > 0 && (
               <IconButton
                 icon="left"
-                label={t('Move it forward', '前移')}
+                label={t('Move earlier', '前移')}
                 onClick={() => (close(), save(rest.toSpliced(at - 1, 0, option)))}
               />
             )}
@@ -283,8 +283,8 @@ function Acts({ field, peers, among, addShow }: ActsProps) {
       <AddCalculation field={field} peers={peers} />
       <span class="grow" />
       {name}
-      <IconButton icon="up" label={t('Move it up', '上移')} {...move(among[at - 1])} />
-      <IconButton icon="down" label={t('Move it down', '下移')} {...move(among[at + 1])} />
+      <IconButton icon="up" label={t('Move up', '上移')} {...move(among[at - 1])} />
+      <IconButton icon="down" label={t('Move down', '下移')} {...move(among[at + 1])} />
       <button class="btn bare sm" onClick={() => remove(field)}>
         {t('Delete', '删除')}
       </button>

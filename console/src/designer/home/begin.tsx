@@ -72,7 +72,7 @@ export function FromNothing() {
     await begin(key, [{ name: `${key}.bpmn`, xml: emptyFile(key, name) }]);
   };
   return (
-    <Asking title={t('Start from nothing', '从空白开始')} confirm={t('Begin', '开始')} act={act}>
+    <Asking title={t('Start from scratch', '从空白开始')} confirm={t('Create', '创建')} act={act}>
       <Name />
     </Asking>
   );
@@ -98,7 +98,7 @@ export function FromCopy() {
     await beginCopy([main, ...others], definition_key, String(fields.get('name')).trim());
   };
   return (
-    <Asking title={t('Copy one of yours', '复制现有流程')} confirm={t('Copy', '复制')} act={act}>
+    <Asking title={t('Copy a process', '复制现有流程')} confirm={t('Copy', '复制')} act={act}>
       <Labelled label={t('Which one', '复制哪一个')}>
         <select class="in" name="key" required>
           {all.map(it => (

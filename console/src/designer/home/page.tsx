@@ -34,16 +34,15 @@ function Discard({ of: { key, name, version, draft } }: { of: Listed }) {
       act={act}
     >
       <p>
-        {t('Its changes and its cases are gone for everybody.', '所有人的修改和案例都会删除。')}{' '}
-        {version > 0 && t(`Version ${version} goes on running.`, `第${version}版继续运行。`)}
+        {t('Its changes and test cases are deleted for everybody.', '所有人的修改和测试用例都会删除。')}{' '}
+        {version > 0 && t(`Version ${version} keeps running.`, `第${version}版继续运行。`)}
       </p>
     </Asking>
   );
 }
 
 function State({ of: { draft } }: { of: Listed }) {
-  if (draft?.publication?.state === 'waiting')
-    return <span class="tag ga">{t('Waits for agreement', '等待同意')}</span>;
+  if (draft?.publication?.state === 'waiting') return <span class="tag ga">{t('Awaiting approval', '等待同意')}</span>;
   return draft?.version && !draft.is_published ? <span class="tag az">{t('Draft', '草稿')}</span> : null;
 }
 
@@ -107,8 +106,8 @@ export function Home() {
       </header>
       {!found && <Waiting of={loaded} />}
       {found?.length === 0 && (
-        <Empty title={typed ? t('Nothing has this name', '没有找到') : t('There is no process yet', '还没有流程')}>
-          {!typed && t('Begin with a template, try it, and publish it.', '从模板开始，试运行，然后发布。')}
+        <Empty title={typed ? t('No matches', '没有找到') : t('No processes yet', '还没有流程')}>
+          {!typed && t('Start with a template, try it, and publish it.', '从模板开始，试运行，然后发布。')}
         </Empty>
       )}
       {Boolean(found?.length) && (
@@ -117,7 +116,7 @@ export function Home() {
             <thead>
               <tr>
                 <th>{t('Process', '流程')}</th>
-                <th>{t('Runs', '运行中')}</th>
+                <th>{t('Published', '已发布版本')}</th>
                 <th class="wide">{t('Changed', '最近修改')}</th>
                 <td />
               </tr>

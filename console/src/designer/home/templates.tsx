@@ -98,11 +98,11 @@ function Others() {
     <div class="others">
       <button class="btn" onClick={() => openDialog(<FromNothing />)}>
         <Icon name="plus" />
-        {t('Start from nothing', '从空白开始')}
+        {t('Start from scratch', '从空白开始')}
       </button>
       <button class="btn" onClick={() => openDialog(<FromCopy />)}>
         <Icon name="copy" />
-        {t('Copy one of yours', '复制现有流程')}
+        {t('Copy a process', '复制现有流程')}
       </button>
       <button class="btn" onClick={() => field.current!.click()}>
         <Icon name="drop" />
@@ -204,7 +204,7 @@ export function Templates() {
           <div class="scroll">
             <Fields of={shown} />
             <div class="set">
-              <h3>{t('Who that is', '由谁担任')}</h3>
+              <h3>{t('Who fills these roles', '由谁担任')}</h3>
               <ul>
                 {groups.map(it => (
                   <Role group={it} cast={cast} setCast={setCast} />

@@ -39,7 +39,7 @@ interface Voice {
 }
 
 const youOr = (user: string) => (user === session.value.user ? t('You', '你') : nameOf(user));
-const oneOf = (names: string) => (names ? t(`${names}, any one`, `${names}，任一人`) : t('Anybody', '任何人'));
+const oneOf = (names: string) => (names ? t(`${names}, any one of them`, `${names}，任一人`) : t('Anybody', '任何人'));
 
 function voicesOf({ standing, trace, work }: Case): Voice[] {
   const decided = trace.filter(it => ['task.decided', 'task.completed'].includes(it.kind) && it.operator);
@@ -71,7 +71,7 @@ const STANDS: Record<string, [words: string, tone: string]> = {
   n: [t('Rejected', '已拒绝'), 'ci'],
   m: [t('Your turn', '等你处理'), 'az'],
   '-': [t('Not yet', '待处理'), 'f'],
-  '': [t('Must agree', '须同意'), 'f'],
+  '': [t('Must approve', '须同意'), 'f'],
 };
 
 export function Agreement({ of }: { of?: Case }) {
@@ -81,8 +81,8 @@ export function Agreement({ of }: { of?: Case }) {
     <section class="set">
       <h2>
         {needsAgreement()
-          ? t('Publishing is an approval too', '发布也要审批')
-          : t('Nobody else must agree', '发布无须他人同意')}
+          ? t('Publishing needs approval', '发布也要审批')
+          : t('Nobody else needs to approve', '发布无须他人同意')}
         {asked && of && <a href={`/instances/${asked.instance_key}`}>{t('Open', '查看审批')}</a>}
         {!asked && draft.value.may_publish && <button onClick={openRights}>{t('Change', '更改')}</button>}
       </h2>
@@ -137,8 +137,8 @@ export function Deciding({ of, isShown }: { of?: Case; isShown: boolean }) {
   const approve = busy(async () => work && isShown && decide(work, { decision: 'approve' }));
   const withdraw = busy(() => change('post', '/v1/drafts/{definition_key}/withdraw', { definition_key: key.value }));
   useKeys(work ? [['mod+Enter', t('approve', '同意'), approve]] : []);
-  const state = of?.standing.outcome ? t('It is decided', '审批已结束') : t('It waits for agreement', '等待同意');
-  const words = work ? t('Yours is missing', '还差你 1 票') : state;
+  const state = of?.standing.outcome ? t('The decision is made', '审批已结束') : t('Awaiting approval', '等待同意');
+  const words = work ? t('Only your approval is missing', '只差你的同意') : state;
   const isLast = !draft.value.rights?.agreement_key && !cells.includes('-');
   return (
     <footer class="foot">

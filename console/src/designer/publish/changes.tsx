@@ -86,7 +86,7 @@ function titleIn(process: Process, { card, branch }: Item) {
 
 function placeOf(process: Process, { id, parent, branch }: Item) {
   const outline = outlineOf(process);
-  if (!outline.has(id)) return t('beside the flow', '在流程之外');
+  if (!outline.has(id)) return t('outside the main flow', '在流程之外');
   const around = outline.get(parent)!;
   const at = around.children.indexOf(id);
   const name = at || !around.branch ? '' : branchTitle(around.branch, process);

@@ -13,9 +13,9 @@ type Results = ReturnType<typeof useCaseResults>;
 
 /** Why the draft can't be published, as far as the checks know. */
 export function obstacleOf(results: Results) {
-  if (findings.value.some(it => it.isError)) return t('Mend the errors first', '请先改正错误');
-  if (findings.value.some(it => it.isNobody)) return t('A step finds nobody', '有步骤找不到人');
-  if (!results.isStale && results.data?.some(it => !it.holds)) return t('A case fails', '有案例未通过');
+  if (findings.value.some(it => it.isError)) return t('Fix the errors first', '请先改正错误');
+  if (findings.value.some(it => it.isNobody)) return t('A step finds nobody', '有环节找不到人');
+  if (!results.isStale && results.data?.some(it => !it.holds)) return t('A test case fails', '有测试用例未通过');
 }
 
 function Tick({ tone, children }: { tone: 'ma' | 'ci' | 'f'; children: ComponentChildren }) {
@@ -31,15 +31,18 @@ function Tick({ tone, children }: { tone: 'ma' | 'ci' | 'f'; children: Component
 
 function Cases({ results: { data, problem, isStale } }: { results: Results }) {
   const all = cases.value.length;
-  if (!all) return <Tick tone="f">{t('No trial is kept as a case', '还没有保存试运行案例')}</Tick>;
+  if (!all) return <Tick tone="f">{t('There are no test cases yet', '还没有测试用例')}</Tick>;
   if (problem && !problem.isOpen) return <Refusal problem={problem} />;
-  if (!data || isStale) return <Tick tone="f">{t('The cases are running …', '正在运行案例…')}</Tick>;
+  if (!data || isStale) return <Tick tone="f">{t('Running the test cases …', '正在运行测试用例…')}</Tick>;
   const failing = data.filter(it => !it.holds).length;
   return (
     <Tick tone={failing ? 'ci' : 'ma'}>
       {failing
-        ? t(`${failing} of ${count(all, 'case')} ${failing > 1 ? 'fail' : 'fails'}`, `${all}个案例中${failing}个未通过`)
-        : t(all > 1 ? `All ${all} cases go as expected` : 'The case goes as expected', `${all}个案例都符合预期`)}
+        ? t(
+            `${failing} of ${count(all, 'case')} ${failing > 1 ? 'fail' : 'fails'}`,
+            `${all}个测试用例中${failing}个未通过`,
+          )
+        : t(all > 1 ? `All ${all} test cases pass` : 'The test case passes', `${all}个测试用例都符合预期`)}
       {data
         .filter(it => verdictOf(it)[0] !== 'ma')
         .map(it => (
@@ -64,12 +67,12 @@ export function Checks({ results }: { results: Results }) {
       )}
       {checked.value && isTaken && (
         <>
-          <Tick tone="ma">{t('The engine takes this file', '引擎接受这个文件')}</Tick>
+          <Tick tone="ma">{t('The file has no errors', '文件没有错误')}</Tick>
           <Cases results={results} />
           {!findingsAndRemarks.value.some(it => it.isNobody || it.isAboutPeople) && (
             <Tick tone="ma">
               {checked.value.people.some(it => it.deciders?.depends_on)
-                ? t('Every step whose people are known finds somebody today', '能确定人选的步骤今天都找得到人')
+                ? t('Every step whose people are known finds somebody today', '能确定人选的环节今天都找得到人')
                 : t('Every step finds somebody today', '每一步今天都找得到人')}
             </Tick>
           )}

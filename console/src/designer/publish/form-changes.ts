@@ -14,10 +14,10 @@ const TOPICS: Record<string, string> = {
   label: t('Name', '名称'),
   help: t('Help', '提示'),
   section: t('Section', '分组'),
-  default: t('At first', '默认值'),
+  default: t('Default', '默认值'),
   currency: t('Currency', '币种'),
-  check: t('Must hold', '校验'),
-  message: t('If it does not hold', '校验不通过时'),
+  check: t('Validation', '校验'),
+  message: t('Error message', '校验不通过时'),
   calculate: t('Calculated', '计算'),
   show: t('Appears if', '显示条件'),
 };
@@ -38,9 +38,7 @@ export function formChanges(before: Process, after: Process): Entry[] {
     if (!is) return [{ ...head, state: 'removed', lines: REMOVED }];
     if (!was) return [{ ...head, state: 'new', lines: aboutNewField(after, is) }];
     const earlier = now.get(paths[paths.indexOf(path) - 1])?.label;
-    const place = earlier
-      ? t(`Moved behind “${earlier}”`, `移到“${earlier}”之后`)
-      : t('Moved to the top', '移到最前面');
+    const place = earlier ? t(`Moved after “${earlier}”`, `移到“${earlier}”之后`) : t('Moved to the top', '移到最前面');
     const [from, to] = [saidOf(before, was), saidOf(after, is)];
     const lines = [...new Set([...to.keys(), ...from.keys()])].map(topic => ({
       topic,
@@ -56,7 +54,7 @@ export function formChanges(before: Process, after: Process): Entry[] {
 function aboutNewField(process: Process, field: Field): Line[] {
   const writers = [...process.cards.values()]
     .filter(it => ['start', 'ask'].includes(it.kind) && ['write', 'required'].includes(rightOf(it, field)))
-    .map(it => (it.kind === 'start' ? t('the starter', '发起人') : `“${titleOf(it)}”`));
+    .map(it => (it.kind === 'start' ? t('the initiator', '发起人') : `“${titleOf(it)}”`));
   const words =
     writers.length && !field.attributes.calculate
       ? t(`New field, filled in by ${joined(writers)}`, `新增字段，${joined(writers)}填写`)
@@ -74,7 +72,7 @@ function saidOf(process: Process, field: Field) {
   const start = isOn(field, 'later') ? t('not asked for', '不填写') : t('asked for', '填写');
   const said = new Map([
     [
-      t('Kind', '类型'),
+      t('Type', '类型'),
       (KINDS[field.type] ?? field.type) + several + (isOn(field, 'required') ? t(', required', '，必填') : ''),
     ],
     [STARTER, start],

@@ -67,7 +67,7 @@ export function summaryOf({ drawn, entries, hasChanges }: Comparison) {
       it => !it.branches.length && !['start', 'end', 'again', 'back'].includes(it.kind),
     );
     const fields = fieldsOf(drawn).length;
-    return t(`${count(steps.length, 'step')}, ${count(fields, 'field')}`, `${steps.length}个步骤，${fields}个字段`);
+    return t(`${count(steps.length, 'step')}, ${count(fields, 'field')}`, `${steps.length}个环节，${fields}个字段`);
   }
   const areas = { flow: t('the flow', '流程'), form: t('the form', '表单'), file: t('files', '文件') };
   return Object.entries(areas)

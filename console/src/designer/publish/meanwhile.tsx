@@ -37,12 +37,12 @@ export function Meanwhile({ base, mine, theirs }: { base?: Files; mine: Files; t
   return (
     <section class="meanwhile">
       <Note tone="ga" icon="alert">
-        <p class="strong">{t(`${who} has published version ${version} meanwhile`, `${who}已经发布了第${version}版`)}</p>
+        <p class="strong">{t(`${who} has since published version ${version}`, `${who}已经发布了第${version}版`)}</p>
         <p>
           {base
-            ? t('Take their changes into your draft. Yours are kept.', '把对方的改动并入你的草稿，你的改动会保留。')
+            ? t('Merge their changes into your draft. Yours are kept.', '把对方的改动并入你的草稿，你的改动会保留。')
             : t(
-                'Your draft did not begin from it, so it would replace it.',
+                'Your draft is not based on that version, so publishing would replace it.',
                 '你的草稿不是从它开始的，发布后会整个替换它。',
               )}
         </p>
@@ -51,7 +51,7 @@ export function Meanwhile({ base, mine, theirs }: { base?: Files; mine: Files; t
         ))}
         {mayEdit.value && (
           <button class="btn sm" onClick={() => replace({ main: content.main, others: content.others }, version)}>
-            {base ? t('Take them in', '并入对方的改动') : t('Go on with my draft', '继续使用我的草稿')}
+            {base ? t('Merge their changes', '并入对方的改动') : t('Continue with my draft', '继续使用我的草稿')}
           </button>
         )}
       </Note>
@@ -72,13 +72,16 @@ export function Overtaken({ by }: { by: File[] }) {
   return (
     <section class="meanwhile">
       <Note tone="ga" icon="alert">
-        <p class="strong">{t(`Somebody has changed ${names} meanwhile`, `${names}已被他人修改`)}</p>
+        <p class="strong">{t(`Somebody has since changed ${names}`, `${names}已被他人修改`)}</p>
         <p>
-          {t('This draft has the older state, and would take that back.', '草稿里还是旧的内容，发布会撤销对方的改动。')}
+          {t(
+            'This draft has an older copy, and would overwrite that change.',
+            '草稿里还是旧的内容，发布会覆盖对方的改动。',
+          )}
         </p>
         {mayEdit.value && (
           <button class="btn sm" onClick={take}>
-            {t('Take the newer one', '改用新版本')}
+            {t('Use the newer one', '改用新版本')}
           </button>
         )}
       </Note>
@@ -95,7 +98,7 @@ export function Replaced() {
     <section class="meanwhile">
       <Note tone="ga" icon="alert">
         {t(
-          `This file also holds ${names}, in another state than the one that runs. Publishing replaces that too.`,
+          `This file also holds ${names}, which differs from the published version. Publishing replaces that too.`,
           `这个文件里还有${names}，内容与正在运行的不同。发布时也会替换它。`,
         )}
       </Note>

@@ -23,7 +23,7 @@ function Actions() {
   const files = resources.value.map((it, at): Choice => [it.name, exportOf(at)]);
   const acts: Choice[] = [
     [t('Versions', '版本'), () => openDialog(<Versions />)],
-    [t('Who may do what', '权限'), openRights],
+    [t('Permissions', '权限'), openRights],
   ];
   const label = t('Export BPMN', '导出 BPMN');
   return (
@@ -120,7 +120,7 @@ function Head({ of, name, isMine }: { of: Comparison; name: string; isMine: bool
         <div class="btns">
           {mayEdit.value && of.hasChanges && (
             <button class="btn sm" onClick={() => bringBack(earlier)}>
-              {t(`Bring back ${name}`, `恢复${name}`)}
+              {t(`Restore ${name}`, `恢复${name}`)}
             </button>
           )}
           <button class="btn bare sm" onClick={() => compareWith()}>

@@ -73,7 +73,7 @@ export function Pane({ running, comparison, isOvertaken }: Props) {
   const mayMove = Boolean(newest && isNewer && may_publish && may('administer', key.value) && !needsAgreement());
   const obstacle =
     isOutdated() || isOvertaken
-      ? t('Take in the newer version first', '请先并入新版本')
+      ? t('Merge the newer version first', '请先并入新版本')
       : isUnchanged
         ? t('Nothing to publish', '没有要发布的改动')
         : obstacleOf(results);
@@ -123,7 +123,7 @@ export function Pane({ running, comparison, isOvertaken }: Props) {
 function NoteField({ note, onInput }: { note: string; onInput?(text: string): void }) {
   return (
     <section class="set">
-      <Labelled label={t('Note, shown to those who start one', '说明，发起人会看到')}>
+      <Labelled label={t('Note, shown to initiators', '说明，发起人会看到')}>
         <textarea
           class="in"
           rows={2}
@@ -153,7 +153,7 @@ function Foot({ obstacle, isNewer, onPublish }: { obstacle?: string; isNewer: bo
       <p class="f grow">{obstacle ?? <kbd class="wide">{capOf('mod+Enter')}</kbd>}</p>
       <button class="btn go" disabled={!onPublish} onClick={onPublish}>
         {needsAgreement()
-          ? t('Ask for agreement', '提交发布申请')
+          ? t('Request approval', '提交发布申请')
           : isNewer
             ? t(`Publish version ${version}`, `发布第${version}版`)
             : t('Publish', '发布')}
@@ -180,12 +180,12 @@ function Outcome({ isUnchanged, agreement }: { isUnchanged: boolean; agreement?:
           <Icon name="done" />
           {t(`Version ${version} is published`, `第${version}版已发布`)}
         </h2>
-        <p class="q">{t('Whoever starts one now goes this way.', '从现在起，新的申请都按这一版流转。')}</p>
+        <p class="q">{t('New requests now follow this version.', '从现在起，新的申请都按这一版流转。')}</p>
         {by && <p class="f">{by.join(' · ')}</p>}
         {may('start', key.value) && (
           <a class="btn" href={`/start/${encodeURIComponent(key.value)}`}>
             <Icon name="play" />
-            {t('Start one', '发起一份')}
+            {t('Start a request', '发起申请')}
           </a>
         )}
       </section>

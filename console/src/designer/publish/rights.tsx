@@ -17,13 +17,13 @@ type People = Schema['NamedPeople'] | null | undefined;
 
 /** The process in which the named people agree. Nobody has to choose it. */
 export const AGREEMENT_KEY = 'quorate-publication';
-const TITLE = t('Who may do what', '权限');
+const TITLE = t('Permissions', '权限');
 const PARTS = [
   ['owners', t('Owners', '负责人'), t('edit, publish, and set these rights', '可以编辑、发布和设置权限')],
   ['editors', t('Editors', '编辑者'), t('edit and try', '可以编辑和试运行')],
   [
     'approvers',
-    t('Must agree', '须同意的人'),
+    t('Must approve', '须同意的人'),
     t('each person, and one of each group', '每个人都要同意，每个组任一人同意'),
   ],
 ] as const;
@@ -72,7 +72,7 @@ function Setting() {
   const act = async () => {
     const reply = await change('put', '/v1/drafts/{definition_key}/rights', { definition_key: key.value, rights });
     takeState(reply.draft!);
-    return t('The rights are set', '权限已保存');
+    return t('Permissions saved', '权限已保存');
   };
   const part = ([name, label, does]: (typeof PARTS)[number] | typeof READERS) => {
     const { users = [], groups = [] } = rights[name] ?? {};
@@ -100,7 +100,7 @@ function Setting() {
   return (
     <Asking title={TITLE} confirm={t('Save', '保存')} act={act}>
       {PARTS.slice(0, 2).map(part)}
-      <Labelled label={t('Who decides about a publication', '发布由谁决定')}>
+      <Labelled label={t('Who approves a publication', '发布由谁决定')}>
         <select
           class="in"
           value={rights.agreement_key ?? ''}

@@ -39,14 +39,14 @@ export function UnderWay({ counts, cards, isNewer, moves, onMoves }: Props) {
   const sum = versions.reduce((sum, it) => sum + it.running, 0);
   const all = number(sum) + (counts?.capped ? '+' : '');
   const own = counts ? joined(versions.map(it => versionWords(it.version))) : t('their own version', '原来的版本');
-  const stay = t(`They finish by ${own}. Nobody’s work changes.`, `继续按${own}走完，谁的待办都不变。`);
+  const stay = t(`They finish on ${own}. No open task changes.`, `继续按${own}走完，现有待办不受影响。`);
   const newest = draft.value.deployed_version;
   const older = versions.filter(it => it.version < newest && may('administer', key.value));
   if (counts && !sum)
     return (
       <section class="set">
-        <h2>{t('None is under way', '没有进行中的申请')}</h2>
-        <p class="q">{t('Nobody’s work changes.', '谁的待办都不变。')}</p>
+        <h2>{t('No requests in progress', '没有进行中的申请')}</h2>
+        <p class="q">{t('No open task changes.', '现有待办不受影响。')}</p>
       </section>
     );
   const option = (isOn: boolean, words: string) => (
@@ -57,13 +57,16 @@ export function UnderWay({ counts, cards, isNewer, moves, onMoves }: Props) {
   );
   return (
     <section class="set">
-      <h2>{counts ? t(`${all} under way`, `进行中的${all}份申请`) : t('Those under way', '进行中的申请')}</h2>
+      <h2>{counts ? t(`${all} in progress`, `进行中的${all}份申请`) : t('Requests in progress', '进行中的申请')}</h2>
       {moves === undefined ? (
         <p class="q">{stay}</p>
       ) : (
-        <div role="radiogroup" aria-label={t('Those under way', '进行中的申请')}>
+        <div role="radiogroup" aria-label={t('Requests in progress', '进行中的申请')}>
           {option(false, stay)}
-          {option(true, t('They move. You first see which of them can.', '迁移到新版本，迁移前先看哪些能迁。'))}
+          {option(
+            true,
+            t('Move them to the new version. You first see which can be moved.', '迁移到新版本，迁移前先看哪些能迁。'),
+          )}
         </div>
       )}
       {counts && <Places cards={cards} sum={sum} isNewer={isNewer} />}
@@ -93,10 +96,10 @@ function Places({ cards, sum, isNewer }: Pick<Props, 'cards' | 'isNewer'> & { su
   const stranded = shown.reduce((sum, [id, some]) => sum + (isGone(id) ? some : 0), 0);
   return (
     <>
-      <ul class="places" aria-label={t('Where they are', '当前所在步骤')}>
+      <ul class="places" aria-label={t('Where they are', '当前所在环节')}>
         {shown.map(([id, some]) => (
           <li class="voice">
-            <span class="cut">{id ? titleOf(cards.cards.get(id)!) : t('Steps of older versions', '旧版本的步骤')}</span>
+            <span class="cut">{id ? titleOf(cards.cards.get(id)!) : t('Steps of older versions', '旧版本的环节')}</span>
             <span class="cells">
               {Array.from({ length: Math.min(some, CELLS_MAX) }, () => (
                 <i />
@@ -110,14 +113,14 @@ function Places({ cards, sum, isNewer }: Pick<Props, 'cards' | 'isNewer'> & { su
         <p class="f small">
           {t(
             `${count(stranded, 'is', 'are')} at a step that the new version does not have.`,
-            `有${stranded}份所在的步骤在新版本中已删除。`,
+            `有${stranded}份所在的环节在新版本中已删除。`,
           )}
         </p>
       )}
       {data.truncated && (
         <p class="f small">
           {t(
-            `These are the places of ${data.instances.length} of the ${number(sum)}.`,
+            `This shows ${data.instances.length} of the ${number(sum)}.`,
             `以上是${number(sum)}份中${data.instances.length}份的位置。`,
           )}
         </p>

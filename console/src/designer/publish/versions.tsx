@@ -50,7 +50,7 @@ function Row({ of, at, by, note, isNow }: { of: Earlier; at: string; by: string;
     <li aria-label={name}>
       <div class="grow">
         <span class="strong">{name[0].toUpperCase() + name.slice(1)}</span>{' '}
-        {isNow && <span class="tag ma">{of.kind === 'save' ? t('newest', '最新') : t('runs', '使用中')}</span>}
+        {isNow && <span class="tag ma">{of.kind === 'save' ? t('newest', '最新') : t('live', '使用中')}</span>}
         <p class="q">
           {when(at)} · {by}
         </p>
@@ -61,7 +61,7 @@ function Row({ of, at, by, note, isNow }: { of: Earlier; at: string; by: string;
       </button>
       {mayEdit.value && (
         <button class="btn sm" onClick={() => bringBack(of)}>
-          {t('Bring back', '恢复')}
+          {t('Restore', '恢复')}
         </button>
       )}
     </li>
@@ -88,7 +88,7 @@ export function Versions() {
   const published = ({ version, deployed_at, resource }: (typeof deployed)[number]) => {
     const own = publications.find(it => it.version === version);
     const agreed = joined(own?.agreed_by.map(nameOf) ?? []);
-    const by = own ? nameOf(own.asked_by) + (agreed && t(`, agreed by ${agreed}`, `，${agreed}同意`)) : resource;
+    const by = own ? nameOf(own.asked_by) + (agreed && t(`, approved by ${agreed}`, `，${agreed}同意`)) : resource;
     return (
       <Row
         of={{ kind: 'version', version }}
@@ -106,7 +106,7 @@ export function Versions() {
         <div class="earlier scroll">
           <h3>{deployed.length ? t('Published', '已发布') : t('Nothing is published yet', '还没有发布过')}</h3>
           <ul>{deployed.map(published)}</ul>
-          {saves.length > 0 && <h3>{t('Saves of the draft', '草稿的保存记录')}</h3>}
+          {saves.length > 0 && <h3>{t('Saved drafts', '草稿的保存记录')}</h3>}
           <ul>
             {saves.map(({ version, saved_at, saved_by }, at) => (
               <Row of={{ kind: 'save', version }} at={saved_at} by={nameOf(saved_by)} isNow={!at} />

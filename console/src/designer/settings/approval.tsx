@@ -45,7 +45,7 @@ function ticksLine(sheet: Sheet, approval: Spot, back: Spot): Line {
   ));
   const words = joined(ticks.filter(it => it[1]).map(it => it[0])) || t('Nothing', '无');
   return {
-    topic: t('They may also', '他们还可以'),
+    topic: t('Approvers may also', '可用操作'),
     isUsual: ticks.every(it => it[1]),
     says: <Spoken words={words}>{boxes}</Spoken>,
   };
@@ -77,7 +77,7 @@ function maySection(sheet: Sheet): Section {
   ];
   const forDecisions = {
     options: decisions,
-    none: t('for nothing', '（未选）'),
+    none: t('for no decision', '（未选）'),
     join: (it: string[]) => it.join(t(' and ', '和')),
   };
   const depth = approval.get('addDepth');
@@ -94,15 +94,15 @@ function maySection(sheet: Sheet): Section {
     rareList(
       approval,
       'opinionFor',
-      t('Opinion', '必须写意见'),
-      ['An opinion is needed {0}', '{0}时必须写意见'],
+      t('Required comment', '必须写意见'),
+      ['A comment is required {0}', '{0}时必须写意见'],
       forDecisions,
     ),
     rareList(
       approval,
       'signatureFor',
       t('Signature', '必须签名'),
-      ['A signature is needed {0}', '{0}时必须签名'],
+      ['A signature is required {0}', '{0}时必须签名'],
       forDecisions,
     ),
     wordsLine(approval),
@@ -119,7 +119,7 @@ function maySection(sheet: Sheet): Section {
     choice(approval, 'reassignable'),
     choice(approval, 'resolveTo'),
   ];
-  return { title: t('They may also', '他们还可以'), lines };
+  return { title: t('Approvers may also', '可用操作'), lines };
 }
 
 const RIGHTS: [Right, english: string, chinese: string][] = [

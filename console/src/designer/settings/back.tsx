@@ -95,7 +95,7 @@ function withRejectedWay(xml: string, { process, card }: Sheet) {
 export function rejectLine(sheet: Sheet, spot: Spot): Line {
   const [targets, topic] = [targetsOf(sheet), t('After a rejection', '不通过之后')];
   const isRead = () => Boolean(untilDecisionRead(sheet.process, sheet.card));
-  const words: Attributes = { finish: t('ends', '结束'), line: t('takes another way', '走另一条路') };
+  const words: Attributes = { finish: t('ends', '结束'), line: t('takes another route', '走另一条路') };
   const nameOf = (it: string) => words[it] ?? t(`goes back to ${targets.nameOf(it)}`, `退回到${targets.nameOf(it)}`);
   const onChange = (onReject: string) => {
     if (onReject !== 'line') return spot.set({ onReject }, onReject === 'finish' ? undefined : letOut(sheet));
@@ -131,7 +131,7 @@ export function returnTick(sheet: Sheet, back: Spot) {
 const SIBLINGS: Attributes = {
   cancel: t('ends the other branches', '会结束其他分支'),
   no: t('is not allowed', '不允许'),
-  keep: t('lets the other branches go on', '不影响其他分支'),
+  keep: t('lets the other branches continue', '不影响其他分支'),
   asked: t('asks about the other branches', '由退回人决定其他分支'),
 };
 

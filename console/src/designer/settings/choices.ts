@@ -9,7 +9,7 @@ const CHOICES = {
   order: [
     'parallel|sequential',
     t('One after the other', '依次审批'),
-    t('They are asked [all at once|one after the other]', '他们[同时|依次]审批'),
+    t('They are asked [all at once|one after the other]', '审批人[同时|依次]审批'),
   ],
   waitAll: [
     'false|true',
@@ -36,13 +36,13 @@ const CHOICES = {
   ],
   retractable: [
     'true|false',
-    t('Taking a decision back', '撤回决定'),
-    t('They [may|may not] take a decision back', '他们[可以|不可以]撤回自己的决定'),
+    t('Taking a decision back', '收回决定'),
+    t('They [may|may not] take a decision back', '审批人[可以|不可以]收回自己的决定'),
   ],
   readBlocksRetract: [
     'false|true',
-    t('Taking back what was read', '已读后撤回'),
-    t('Once the next person has read it, they [may still|may not] take it back', '下一个人已读后，[仍可以|不可以]撤回'),
+    t('Taking back once read', '已读后收回'),
+    t('Once the next person has read it, they [may still|may not] take it back', '下一个人已读后，[仍可以|不可以]收回'),
   ],
   reassignable: [
     'true|false',
@@ -59,10 +59,10 @@ const CHOICES = {
   ],
   onSelf: [
     'approve|skip|superior',
-    t('One of them started it', '发起人自己在内'),
+    t('The initiator is an approver', '审批人是发起人'),
     t(
-      'One of them started it: [they decide anyway|that counts as approval|their manager decides]',
-      '发起人自己在内：[照常由本人审批|视为已同意|由其上级代为决定]',
+      'The initiator is an approver: [they decide anyway|that counts as approval|their manager decides]',
+      '审批人是发起人：[照常由本人审批|视为已同意|由其上级代为决定]',
     ),
   ],
   dedupe: [
@@ -70,13 +70,13 @@ const CHOICES = {
     t('Somebody has approved before', '已同意过的人'),
     t(
       'Whoever has approved before [is asked again|is not asked again|is not asked in the very next step|is not asked in the very next step, but not twice in a row]',
-      '已同意过的人[仍要再审批|不再问|在紧接的下一步不再问|在紧接的下一步不再问，但不连续跳过]',
+      '已同意过的人[仍须再次审批|无须再次审批|在紧接的下一步无须审批|在紧接的下一步无须审批，但不连续跳过]',
     ),
   ],
   substitutable: [
     'true|false',
     t('Somebody is away', '有人休假'),
-    t('Somebody is away: [their stand-in decides|it waits for them]', '有人休假：[由代理人代办|等本人处理]'),
+    t('Somebody is away: [their stand-in decides|it waits for them]', '有人休假：[由代理人处理|等本人处理]'),
   ],
   participant: [
     'original|compete',
@@ -88,35 +88,35 @@ const CHOICES = {
   ],
   onlyDissenters: [
     'false|true',
-    t('Who is asked again', '退回本环节时再问谁'),
+    t('Who is asked again', '退回本环节时谁重新审批'),
     t(
       'If it comes back here, [all|only those who did not approve] are asked',
-      '退回到本环节时，再问[所有人|没有同意的人]',
+      '退回到本环节时，由[所有人|没有同意的人]重新审批',
     ),
   ],
   restore: [
     'false|true',
     t('Values when it comes back', '退回本环节时的数据'),
-    t('If it comes back here, later changes [stay|are undone]', '退回到本环节时，后来的修改[保留|撤销]'),
+    t('If it comes back here, later changes [stay|are undone]', '退回到本环节时，后来的修改[保留|还原]'),
   ],
   withdraw: [
     'any_time|before_first_decision|never',
     t('Withdrawing', '撤回'),
     t(
-      'The initiator may withdraw it [at any time|until the first decision|never]',
+      'The initiator [can withdraw it at any time|can withdraw it until the first decision|can’t withdraw it]',
       '发起人[随时可以|在有人审批之前可以|不可以]撤回',
     ),
   ],
   cancelUnacknowledged: [
     'false|true',
     t('Without an acknowledgement', '未确认时'),
-    t('Without an acknowledgement, the request [goes on|is abandoned]', '没有确认时，申请[继续|作废]'),
+    t('Without an acknowledgement, the request [continues|is abandoned]', '没有确认时，申请[继续|作废]'),
   ],
   merge: [
     '|multi_instance|discriminator|synchronize',
-    t('Ways that meet without waiting', '未汇合的分支'),
+    t('Branches that meet without a join', '未汇合的分支'),
     t(
-      'Where ways meet without waiting for each other, [each goes on, with a notice|each goes on|only the first goes on|that is an error]',
+      'Where branches meet without waiting for each other, [each continues, with a notice|each continues|only the first continues|that is an error]',
       '几条路相遇却不互相等待时，[各自继续，并给出提示|各自继续|只有第一个继续|视为错误]',
     ),
   ],

@@ -113,7 +113,7 @@ function Part({ section, lines, offers, sheet }: { section: Section; lines: Line
         <h3>{title}</h3>
         {leadsToForm && (
           <button type="button" class="az" onClick={() => openTab('form')}>
-            {t('All rights', '全部权限')}
+            {t('All permissions', '全部权限')}
           </button>
         )}
         {mayEdit.value && (

@@ -89,8 +89,10 @@ function policyLines(spot: Spot) {
     Typed({
       label,
       value: days,
-      words: days ? t(`for ${count(+days, 'day')}`, `${days} 天内可以`) : t('never', '不可以'),
-      hint: t('A number of days. Leave it empty for never.', '填写天数，留空表示不可以。'),
+      words: days
+        ? t(`can be revoked for ${count(+days, 'day')}`, `${days} 天内可以`)
+        : t('can’t be revoked', '不可以'),
+      hint: t('A number of days. Leave it empty to forbid revoking.', '填写天数，留空表示不可以。'),
       check: it => it && upTo(REVOKE_DAYS_MAX)(it),
       onChange: it => spot.set({ revokeDays: it ? String(+it) : undefined }),
     });
@@ -98,8 +100,8 @@ function policyLines(spot: Spot) {
   const keep = (label: string) =>
     duration({
       label,
-      value: kept === 'forever' ? t('all time', '永久') : kept,
-      none: t('the usual time', '默认时长'),
+      value: kept === 'forever' ? t('ever', '永久') : kept,
+      none: t('the default period', '默认时长'),
       onChange: it => spot.set({ keepFinished: it || undefined }),
     });
   const acknowledge = (label: string) =>
@@ -112,9 +114,7 @@ function policyLines(spot: Spot) {
     });
   return [
     always(choice(spot, 'withdraw')),
-    always(
-      rare(spot, 'revokeDays', t('Revoking', '撤销'), ['After its end it can be revoked {0}', '结束后{0}撤销'], revoke),
-    ),
+    always(rare(spot, 'revokeDays', t('Revoking', '撤销'), ['A finished request {0}', '申请结束后{0}撤销'], revoke)),
     rareList(
       spot,
       'admins',
@@ -130,9 +130,7 @@ function policyLines(spot: Spot) {
         ['A finished request is kept for {0}', '结束的申请保存{0}'],
         keep,
       ),
-      acts: [
-        kept !== 'forever' && [t('Keep it for all time', '永久保存'), () => spot.set({ keepFinished: 'forever' })],
-      ],
+      acts: [kept !== 'forever' && [t('Keep it forever', '永久保存'), () => spot.set({ keepFinished: 'forever' })]],
     } satisfies Line,
     rare(
       spot,

@@ -119,11 +119,11 @@ function backSections(sheet: Sheet): Section[] {
 const FORKS: Option[] = [
   ['choice', t('the first branch that applies', '第一条成立的分支')],
   ['each', t('all branches that apply', '所有成立的分支')],
-  ['both', t('all branches, side by side', '所有分支，同时进行')],
+  ['both', t('all branches, in parallel', '所有分支，同时进行')],
 ];
 
 function forkSections({ card, edit }: Sheet): Section[] {
-  const [{ id, kind }, title] = [card as Card, t('Which way', '走哪条路')];
+  const [{ id, kind }, title] = [card as Card, t('Route', '分支方式')];
   const pick = Pick({
     label: title,
     value: kind,
@@ -143,10 +143,10 @@ export function branchSections(sheet: Sheet, branch: Branch): Section[] {
   const { kind, branches } = sheet.card as Card;
   const set = (wanted: Parameters<typeof changeBranch>[2]) =>
     sheet.edit(process => changeBranch(process, branch.id, wanted));
-  const [title, order, at] = [t('When it is taken', '什么时候走这条路'), t('Order', '顺序'), branches.indexOf(branch)];
+  const [title, order, at] = [t('Condition of the branch', '分支条件'), t('Order', '顺序'), branches.indexOf(branch)];
   const condition: Line =
     kind === 'both'
-      ? { topic: title, says: t('Always, side by side with the others.', '总是走，与其他分支同时进行。') }
+      ? { topic: title, says: t('Always, in parallel with the others.', '总是走，与其他分支同时进行。') }
       : branch.isOtherwise
         ? {
             topic: title,
@@ -188,7 +188,7 @@ export function branchSections(sheet: Sheet, branch: Branch): Section[] {
 const TASK_DEFINITION = 'zeebe:taskDefinition';
 const WAYS: Record<string, [words: string, hint: string]> = {
   jobType: [
-    t('A worker does the job', '由工作程序处理任务'),
+    t('A worker runs the job', '由工作程序处理任务'),
     t(
       'The type of job that your worker asks for. Your developers know it.',
       '工作程序领取的任务类型，请询问开发人员。',
@@ -199,7 +199,7 @@ const WAYS: Record<string, [words: string, hint: string]> = {
     t('The name of an endpoint in the configuration of the server.', '服务器配置中接口的名称。'),
   ],
   expression: [
-    t('It works out the formula', '计算公式'),
+    t('It evaluates the formula', '计算公式'),
     t('A formula in FEEL, such as = amount * 2', 'FEEL 公式，例如 = amount * 2'),
   ],
 };
@@ -269,7 +269,7 @@ function workSection(sheet: Sheet): Section {
     Typed({
       label,
       value: retries.get(key),
-      none: t('the usual number', '默认'),
+      none: t('the default number', '默认'),
       check: it => it && upTo(ATTEMPTS_MAX)(it),
       onChange: it => retries.set({ [key]: it || undefined }),
     });
@@ -374,7 +374,7 @@ function callSection(sheet: Sheet): Section {
   const passes = (direction: string, key: string, topic: string, sentence: [string, string]) => {
     const mappings = card.rules.filter(it => it.name.endsWith(`:${direction}`) || it.name === 'zeebe:ioMapping');
     const options: Option[] = [
-      ['false', mappings.length ? t('what the file names below', '下方列出的数据') : t('nothing', '空')],
+      ['false', mappings.length ? t('what the file names below', '下方列出的数据') : t('nothing', '无')],
       ['true', t('all fields', '所有字段')],
     ];
     return (
@@ -385,15 +385,15 @@ function callSection(sheet: Sheet): Section {
   const down = 'propagateAllParentVariables';
   const up = 'propagateAllChildVariables';
   const lines = [
-    { topic: title, says: say('It runs {0}, then goes on', '走完{0}再继续', pick) },
+    { topic: title, says: say('It runs {0}, then continues', '走完{0}再继续', pick) },
     passes(
       'in',
       isZeebe ? down : keyIn(card, own.has(keyIn(card, down)) ? down : 'inheritVariables'),
       t('What it gets', '传入的数据'),
       ['That process gets {0}', '传入的数据：{0}'],
     ),
-    passes('out', isZeebe ? up : keyIn(card, up), t('What it gives back', '传回的数据'), [
-      'It gives back {0}',
+    passes('out', isZeebe ? up : keyIn(card, up), t('What it returns', '传回的数据'), [
+      'It returns {0}',
       '传回的数据：{0}',
     ]),
   ];

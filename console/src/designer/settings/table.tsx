@@ -33,9 +33,9 @@ import { decisionOf } from './steps';
 
 const ROWS_AT_ONCE = 30;
 const POLICIES: Option[] = [
-  ['FIRST', t('the first row that fits', '第一条符合的行')],
-  ['UNIQUE', t('the only row that fits', '唯一符合的行')],
-  ['COLLECT', t('all rows that fit', '所有符合的行')],
+  ['FIRST', t('the first matching row', '第一条符合的行')],
+  ['UNIQUE', t('the only matching row', '唯一符合的行')],
+  ['COLLECT', t('all matching rows', '所有符合的行')],
 ];
 
 const inputOf = ({ name, label, type }: Subject): Input => ({ feel: spelt(name), label, isDate: type === 'date' });
@@ -65,13 +65,13 @@ export function Table({ sheet }: { sheet: Sheet }) {
       )}
       {root && !table && (
         <p class="today">
-          {t('This decision is no table, so it is not shown here.', '这个决策不是表格，这里无法显示。')}
+          {t('This decision is not a table, so it is not shown here.', '这个决策不是表格，这里无法显示。')}
         </p>
       )}
       {mayEdit.value && <Files sheet={sheet} own={own?.name} published={table && !own ? published : undefined} />}
       {table && !own && mayEdit.value && (
         <p class="today">
-          {t('A change of this table holds for every process that uses it.', '修改这张表会影响所有使用它的流程。')}
+          {t('A change to this table affects every process that uses it.', '修改这张表会影响所有使用它的流程。')}
         </p>
       )}
     </>
@@ -104,7 +104,7 @@ function Files({ sheet, own, published }: { sheet: Sheet; own?: string; publishe
     const xml = decode(new Uint8Array(await file.arrayBuffer()));
     const [decision] = [rootIn(xml)].flatMap(it => (it ? decisionsIn(it) : []));
     if (!decision)
-      return toast({ words: t('This file has no decision in DMN.', '这个文件中没有 DMN 决策。'), isBad: true });
+      return toast({ words: t('This file contains no DMN decision.', '这个文件中没有 DMN 决策。'), isBad: true });
     take(file.name.replace(/(\.\w+)?$/, '.dmn'), xml, get(decision, 'id'));
   };
   return (
@@ -116,7 +116,7 @@ function Files({ sheet, own, published }: { sheet: Sheet; own?: string; publishe
       )}
       {!own && (
         <button type="button" class="btn sm" onClick={make}>
-          {t('Make a new table', '新建决策表')}
+          {t('Create a table', '新建决策表')}
         </button>
       )}
       <button type="button" class="btn sm" onClick={() => chooser.current!.click()}>
@@ -124,7 +124,7 @@ function Files({ sheet, own, published }: { sheet: Sheet; own?: string; publishe
       </button>
       {own && (
         <button type="button" class="btn sm" onClick={() => setOther(own, null)}>
-          {t('Take it out of the draft', '从草稿中移除')}
+          {t('Remove it from the draft', '从草稿中移除')}
         </button>
       )}
       <input

@@ -49,7 +49,7 @@ export function Today({ card, of }: { card: Settings; of: 'people' | 'copies' })
   const away = standIns.map(it =>
     t(
       `${nameOf(it.absent)} is away, ${nameOf(it.person)} stands in`,
-      `${nameOf(it.absent)}休假，${nameOf(it.person)}代办`,
+      `${nameOf(it.absent)}休假，由${nameOf(it.person)}代理`,
     ),
   );
   const sentences = [
@@ -60,7 +60,7 @@ export function Today({ card, of }: { card: Settings; of: 'people' | 'copies' })
       found.some(it => !it.is_nobody) &&
       t('The rule finds nobody; see “What if”.', '按规则找不到人，见“例外情况”。'),
     isNamed && users.length > 0 && t(`${headcount(users.length)} today.`, `今天会是这 ${users.length} 人。`),
-    found.every(it => it.is_nobody) && <span class="ga">{t('Today this is nobody.', '今天找不到人。')}</span>,
+    found.every(it => it.is_nobody) && <span class="ga">{t('Nobody matches today.', '今天找不到人。')}</span>,
     away.length > 0 && joined(away) + t('.', '。'),
     ...depends,
   ];

@@ -85,7 +85,7 @@ function voteLines(spot: Spot, tally: ReturnType<typeof tallyOf>): Line[] {
   return [
     {
       topic: t('Approvals needed', '通过所需'),
-      says: [<Meter tally={tally} isBig />, say('{0} must agree', '{0}同意', pass), <span>{total}</span>, tooFew],
+      says: [<Meter tally={tally} isBig />, say('{0} must approve', '{0}同意', pass), <span>{total}</span>, tooFew],
     },
     {
       topic: t('Rejections needed', '不通过所需'),
@@ -154,7 +154,7 @@ export function passSection(sheet: Sheet): Section {
     choice(counting, 'order'),
     mode === 'all' && choice(spot, 'waitAll'),
     (mode !== 'any' || spot.has('veto')) &&
-      rare(spot, 'veto', t('Veto', '一票否决'), ['A veto has: {0}', '有一票否决权：{0}'], veto),
+      rare(spot, 'veto', t('Veto', '一票否决'), ['Can veto: {0}', '有一票否决权：{0}'], veto),
     participants.some(it => it.part === 'assist') && choice(spot, 'leadEndsAssist'),
     rejectLine(sheet, spot),
   ];

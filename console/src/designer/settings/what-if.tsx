@@ -23,7 +23,7 @@ import { chooserOf, Faint, personIn } from './who';
 
 const DEADLINE = 'quorate:deadline';
 
-const START_FIELDS = t('any field of the start', '发起时填写的任一字段');
+const START_FIELDS = t('any field that the initiator fills in', '发起时填写的任一字段');
 
 const FALLBACKS: Option[] = [
   ['superior', t("the initiator's manager", '交给发起人的上级')],
@@ -59,7 +59,7 @@ function nobodyLine(spot: Spot): Line {
         value: split(users),
         onChange: it => set(at, `users(${it.join(', ')})`),
       });
-    return [at > 0 && t(', else ', '，再'), pick, names && [t(': ', '：'), names]];
+    return [at > 0 && t(', otherwise ', '，仍找不到则'), pick, names && [t(': ', '：'), names]];
   });
   const next = FALLBACKS.find(([it]) => !steps.includes(it))![0];
   return {
@@ -67,16 +67,16 @@ function nobodyLine(spot: Spot): Line {
     isUsual: !written.length,
     says: say('Nobody found: {0}', '找不到人：{0}', words),
     acts: [
-      !FINAL.includes(steps.at(-1)!) && [t('Add what happens else', '再加一个办法'), () => set(steps.length, next)],
-      steps.length > 1 && [t('Remove the last', '删除最后一个办法'), () => set(steps.length - 1)],
+      !FINAL.includes(steps.at(-1)!) && [t('Add a fallback', '添加备选处理方式'), () => set(steps.length, next)],
+      steps.length > 1 && [t('Remove the last fallback', '删除最后一个处理方式'), () => set(steps.length - 1)],
     ],
   };
 }
 
 const ACTIONS: Option[] = [
-  ['remind', t('a reminder', '提醒')],
-  ['escalate', t('on to their manager', '交给上级')],
-  ['transfer', t('on to', '转交给')],
+  ['remind', t('they get a reminder', '提醒')],
+  ['escalate', t('it goes to their manager', '交给上级')],
+  ['transfer', t('it goes to', '转交给')],
   ['pass', t('it is approved', '自动同意')],
   ['reject', t('it is rejected', '自动拒绝')],
   ['line', t('it ends with the decision', '结束本环节，结果记为')],
@@ -85,7 +85,7 @@ const ACTIONS: Option[] = [
 function deadlineLine(sheet: Sheet, spot: Spot & { remove(): void }): Line {
   const action = spot.get('action');
   const after = duration({
-    label: t('Time without an answer', '多久没有回应'),
+    label: t('Time without an answer', '多久未处理'),
     value: spot.get('after'),
     isBusiness: isTrue(spot.get('businessTime')),
     onChange: (after, isBusiness) => spot.set({ after, businessTime: isBusiness ? 'true' : undefined }),
@@ -108,8 +108,8 @@ function deadlineLine(sheet: Sheet, spot: Spot & { remove(): void }): Line {
       ? personIn(spot, 'to', t('Who gets it', '转交给谁'), sheet.process)
       : action === 'line' && decision();
   return {
-    topic: t('No answer', '没有回应'),
-    says: [say('No answer in {0}: {1}', '{0}没有回应：{1}', after, what), more && [t(' ', ''), more]],
+    topic: t('No answer', '超时未处理'),
+    says: [say('No answer in {0}: {1}', '{0}未处理：{1}', after, what), more && [t(' ', ''), more]],
     acts: [[t('Remove', '删除'), spot.remove]],
   };
 }
@@ -122,8 +122,8 @@ export function whatIfSection(sheet: Sheet): Section {
   const guarded = rareList(
     spot,
     'guarded',
-    t('Fields that undo approvals', '改动后须重审的字段'),
-    ['They are asked again after a change of {0}', '{0}改动后，须重新审批'],
+    t('Changes that need a new approval', '改动后须重审的字段'),
+    ['They are asked again after a change to {0}', '{0}改动后，须重新审批'],
     {
       ...fields,
       options: () => [['*', START_FIELDS], ...fields.options()],
@@ -175,6 +175,6 @@ export function whatIfSection(sheet: Sheet): Section {
   return {
     title: t('What if', '例外情况'),
     lines,
-    adds: [[t('No answer in time', '超时没有回应'), () => sheet.add(DEADLINE, { ...next, businessTime: 'true' })]],
+    adds: [[t('No answer in time', '超时未处理'), () => sheet.add(DEADLINE, { ...next, businessTime: 'true' })]],
   };
 }

@@ -126,15 +126,17 @@ function managers(spot: Spot, kind: string, process: Process) {
   });
   if (kind === 'leader') return say('{0} of {1}', '{1}的{0}', level, of);
   const title = Pick({
-    label: t('Title', '职务'),
+    label: t('Job title', '职务'),
     value: spot.get('title'),
-    none: t('no title', '不限职务'),
-    options: () => [['', t('no title', '不限职务')], ...belongings('title')],
+    none: t('any job title', '不限职务'),
+    options: () => [['', t('any job title', '不限职务')], ...belongings('title')],
     nameOf: String,
     other: String,
     onChange: it => spot.set({ title: it || undefined }),
   });
-  return say('of {1}, up to {0}, stopping at {2}', '{1}的各级上级，直到{0}，止于{2}', level, of, title);
+  return spot.get('title')
+    ? say('of {1}, up to {0}, but no higher than {2}', '{1}的各级上级，直到{0}，遇到{2}为止', level, of, title)
+    : say('of {1}, up to {0}, with {2}', '{1}的各级上级，直到{0}，{2}', level, of, title);
 }
 
 function namesOf({ process, card }: Sheet, spot: Spot, kind: string) {
@@ -274,7 +276,7 @@ export function adopted(copy: Settings, process: Process): Rule[] {
 }
 
 const VOICES: Option[] = [
-  ['false', t('each for themselves', '每人各自处理')],
+  ['false', t('each individually', '每人各自处理')],
   ['true', t('any one of them', '任一人处理')],
 ];
 const PARTS: Option[] = [
@@ -296,7 +298,7 @@ function participantLine(sheet: Sheet, who: Attributes, at: number, all: Attribu
   const more = [
     spot.has('asOne') && oneOf(spot, 'asOne', t('Votes', '处理方式'), VOICES),
     (spot.has('weight') || `${passAt}${rejectAt}`.includes('weight')) && say('weight {0}', '权重 {0}', weight),
-    spot.has('part') && oneOf(spot, 'part', t('Part', '分工'), PARTS),
+    spot.has('part') && oneOf(spot, 'part', t('Role in the vote', '分工'), PARTS),
   ];
   const othersDecide = all.some(it => it !== who && it.part !== 'assist');
   return {
@@ -336,7 +338,7 @@ function assignedLine(sheet: Sheet): Line | false {
   return (
     Boolean(assignee && others) && {
       topic: t('Candidates', '候选人'),
-      says: say('If that is nobody: any one of {0}', '没有这个人时，由{0}中任一人处理', others),
+      says: say('If there is no such person: any one of {0}', '没有这个人时，由{0}中任一人处理', others),
     }
   );
 }

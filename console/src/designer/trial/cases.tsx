@@ -32,14 +32,14 @@ export const useCaseResults = () =>
 function failureWords({ kind, node, detail, message }: Schema['CaseFailure'], result: CaseResult) {
   const at = step(node ?? '');
   if (kind === 'not_reached' && !cardOf(process.value, node!))
-    return t('A step that it must reach is gone.', '它必须经过的一步已被删除。');
+    return t('A step that it must reach was deleted.', '它必须经过的一步已被删除。');
   if (kind === 'refused' && node && !cardOf(process.value, node))
-    return t('A step at which it acts is gone.', '它要操作的一步已被删除。');
+    return t('A step at which it acts was deleted.', '它要操作的一步已被删除。');
   const words: Record<string, () => string> = {
     not_reached: () => t(`It does not reach ${at}.`, `没有经过${at}。`),
     reached: () => t(`It reaches ${at}, and must not.`, `不应经过${at}，却经过了。`),
-    not_asked: () => t(`${at} does not ask ${nameOf(detail!)}.`, `${at}没有问${nameOf(detail!)}。`),
-    no_end: () => (node ? t(`It hangs at ${at}.`, `卡在${at}。`) : t('It comes to no end.', '走不到结束。')),
+    not_asked: () => t(`${at} does not ask ${nameOf(detail!)}.`, `${at}没有交给${nameOf(detail!)}审批。`),
+    no_end: () => (node ? t(`It gets stuck at ${at}.`, `卡在${at}。`) : t('It never finishes.', '走不到结束。')),
     outcome: () =>
       t(
         `It ends as “${endWords(result.outcome!)}”, not as “${outcomeTitle(detail!)}”.`,
@@ -76,8 +76,8 @@ function open({ name, initiator, variables = {}, moves = [] }: Case) {
 export function CaseLine({ name, result }: { name: string; result?: CaseResult }) {
   const [tone, words] = result ? verdictOf(result) : ['f', ''];
   const states: Record<string, string> = {
-    ma: t('holds', '通过'),
-    ga: t('holds, with a warning', '通过，有提醒'),
+    ma: t('passes', '通过'),
+    ga: t('passes, with a warning', '通过，有提醒'),
     ci: t('fails', '未通过'),
     f: t('not run', '未运行'),
   };
@@ -117,10 +117,10 @@ export function Cases({ onKeep }: { onKeep?(): void }) {
   return (
     <section class="cases">
       <h3>
-        {t('Cases', '案例')}
+        {t('Test cases', '测试用例')}
         {mayEdit.value && (
           <button class="link az" disabled={!onKeep} onClick={onKeep}>
-            {t('Keep this', '存为案例')}
+            {t('Save as a test case', '存为测试用例')}
           </button>
         )}
       </h3>
@@ -135,7 +135,7 @@ export function Cases({ onKeep }: { onKeep?(): void }) {
       ) : (
         <p class="f">
           {t(
-            'Keep a trial that matters. It is tried again before each publication.',
+            'Save an important trial, and it runs again before every publication.',
             '把重要的试运行存下来，每次发布前都会再跑一遍。',
           )}
         </p>

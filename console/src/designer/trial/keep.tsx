@@ -139,7 +139,7 @@ export function DeletedSteps() {
   return (
     <p>
       <button class="btn sm" onClick={() => freeAll().catch(toastProblem)}>
-        {t('Stop expecting deleted steps', '不再要求经过已删除的步骤')}
+        {t('Stop expecting deleted steps', '不再要求经过已删除的环节')}
       </button>
     </p>
   );
@@ -152,11 +152,13 @@ function Keeping({ kept, result, isOld }: { kept: Case; result?: CaseResult; isO
     const name = textIn(fields, 'name');
     const others = cases.value.filter(it => !isOld || it.name !== kept.name);
     if (!name || others.some(it => it.name === name))
-      throw refusal(t('Give it a name that no other case has.', '请起一个与其他案例不同的名称。'));
+      throw refusal(
+        t('Another test case has this name. Choose a different one.', '请起一个与其他测试用例不同的名称。'),
+      );
     const at = cases.value.findIndex(it => !others.includes(it));
     if (!setCases(others.toSpliced(at < 0 ? others.length : at, 0, { ...kept, name, expect }))) return;
     if (!isOld || trial.value.from === kept.name) setTrial({ from: name });
-    return t('The case is kept', '案例已保存');
+    return t('Test case saved', '测试用例已保存');
   };
   const ends = allCards().filter(it => it.kind === 'end');
   const outcomes = new Set(
@@ -164,8 +166,8 @@ function Keeping({ kept, result, isOld }: { kept: Case; result?: CaseResult; isO
   );
   return (
     <Asking
-      title={isOld ? t('Name and expectations', '名称和预期') : t('Keep this as a case', '存为案例')}
-      confirm={t('Keep', '保存')}
+      title={isOld ? t('Name and expectations', '名称和预期') : t('Save as a test case', '存为测试用例')}
+      confirm={t('Save', '保存')}
       act={save}
     >
       <Entry label={t('Name', '名称')} name="name" value={kept.name} required />
@@ -182,7 +184,7 @@ function Keeping({ kept, result, isOld }: { kept: Case; result?: CaseResult; isO
         </select>
       </Labelled>
       <div class="expected">
-        <span class="caption">{t('On its way, if all others approve', '其余的人都同意时，途中')}</span>
+        <span class="caption">{t('Along the way, if everybody else approves', '其余的人都同意时，途中')}</span>
         {stepsToExpect().map(card => (
           <Expected {...{ card, expect, result }} onChange={setExpect} />
         ))}
@@ -225,7 +227,7 @@ function Expected({
         <option value="reached">{t('must be reached', '必须经过')}</option>
         {people.length > 0 && (
           <option value="asks">
-            {t(`must ask ${joined(people.map(nameOf))}`, `必须问${joined(people.map(nameOf))}`)}
+            {t(`must ask ${joined(people.map(nameOf))}`, `须由${joined(people.map(nameOf))}审批`)}
           </option>
         )}
         <option value="not_reached">{t('must not be reached', '不能经过')}</option>

@@ -32,16 +32,16 @@ export function TrialTab() {
   const choose = (id: string) => setWanted(turns.find(it => cardOf(process.value, it.node)?.id === id)?.id ?? wanted);
   const again = (
     <>
-      <span class="f nw wide">{t('Nobody gets any work', '不会产生任何待办')}</span>
+      <span class="f nw wide">{t('No real tasks are created', '不会产生任何待办')}</span>
       <button class="btn" disabled={!trial.value.moves.length} onClick={() => (setTrial({ moves: [] }), setWanted(''))}>
         <Icon name="again" />
-        {t('Again', '重来')}
+        {t('Restart', '重新开始')}
       </button>
     </>
   );
   return (
     <Frame actions={again}>
-      <aside class="left trial" aria-label={t('What the trial supposes', '试运行的假设')}>
+      <aside class="left trial" aria-label={t('Inputs of the trial', '试运行的输入')}>
         <Suppose reply={walk?.reply} />
         <Cases onKeep={walk && !loaded.isStale ? () => keep(walk.moves) : undefined} />
       </aside>
@@ -72,7 +72,7 @@ function NoTrial({ loaded }: { loaded: Loaded<Walk> }) {
     <Empty title={t('The draft has errors', '草稿里还有错误')}>
       <p>
         {t(
-          'They stand below the cards. The trial goes on once they are mended.',
+          'They are listed below the cards. The trial continues once they are fixed.',
           '错误列在卡片下方，改好后试运行会继续。',
         )}
       </p>
@@ -156,13 +156,16 @@ function TheEnd({ reply }: { reply: Reply }) {
       <div class="grow">
         <h2>
           {outcome
-            ? t(`It has ended: ${endWords(outcome)}`, `流程结束：${endWords(outcome)}`)
-            : t('Nobody can go on', '没有人能继续')}
+            ? t(`Finished: ${endWords(outcome)}`, `流程结束：${endWords(outcome)}`)
+            : t('Nobody can continue', '没有人能继续')}
         </h2>
         <p class="f">
           {outcome
-            ? t('A case is tried again before each publication.', '存为案例后，每次发布前都会再跑一遍。')
-            : t('A real one would wait for an administrator here.', '真实的申请会停在这里，等管理员处理。')}
+            ? t(
+                'Save it as a test case, and it runs again before every publication.',
+                '存为测试用例后，每次发布前都会再跑一遍。',
+              )
+            : t('A real request would wait for an administrator here.', '真实的申请会停在这里，等管理员处理。')}
         </p>
       </div>
     </div>
@@ -174,7 +177,7 @@ function Why({ reply }: { reply: Reply }) {
   if (!said.length) return null;
   return (
     <>
-      <h3>{t('Why this way and these people', '为什么这样走、为什么是他们')}</h3>
+      <h3>{t('Why this route and these people', '路径和审批人的依据')}</h3>
       <ol class="log">
         {[...new Map(said).values()].map(it => {
           const [what, why] = reasonWords(it);
@@ -216,7 +219,7 @@ function SoFar({ walk: { reply, moves } }: { walk: Walk }) {
   };
   return (
     <>
-      <h3>{t('So far', '已经过')}</h3>
+      <h3>{t('So far', '处理记录')}</h3>
       <ol class="log">
         {reply.played.map(line).reverse()}
         <li>

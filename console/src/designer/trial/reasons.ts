@@ -62,7 +62,7 @@ export function warningsOf(reasons: Reason[], isTaken: (line: string) => boolean
 
 const STOPS: Record<string, string> = {
   NO_ROUTE_MATCHED: t('no condition applies', '没有一个条件成立'),
-  EXPRESSION_FAILED: t('a value that it needs is empty, or of another kind', '需要的值没有填写，或者类型不对'),
+  EXPRESSION_FAILED: t('a value that it needs is empty, or has the wrong type', '需要的值没有填写，或者类型不对'),
   TIMER_INVALID: t('its time is missing or can’t be read', '等待的时间没有填写，或者无法识别'),
   NO_PARTICIPANT: t('it finds too few people', '找不到足够的人'),
   NO_WAY_BACK: t('a rejection cannot lead back from there', '拒绝后无法退回'),
@@ -77,7 +77,7 @@ const HELPERS: Record<string, string> = {
   users: t('the people who are named for that case decide', '改由指定的人审批'),
   admins: t('an administrator decides', '改由流程管理员审批'),
   superior: t('a manager decides', '改由上级审批'),
-  pass: t('it is passed', '自动通过'),
+  pass: t('it is approved automatically', '自动通过'),
   reject: t('it is rejected', '自动拒绝'),
 };
 
@@ -91,19 +91,22 @@ export function reasonWords({ kind, node, person, detail, values, message }: Rea
   const [at, who, other] = [step(node), nameOf(person ?? ''), detail ?? ''];
   switch (kind) {
     case 'stands_in':
-      return [t(`${who} stands in at ${at}`, `${who}代办${at}`), t(`${nameOf(other)} is away`, `${nameOf(other)}不在`)];
+      return [
+        t(`${who} stands in at ${at}`, `${who}代理${at}`),
+        t(`${nameOf(other)} is away`, `${nameOf(other)}不在岗`),
+      ];
     case 'on_empty':
       return [t(`At ${at}, ${HELPERS[other]}`, `${at}${HELPERS[other]}`), t('Its rules find nobody', '按规则找不到人')];
     case 'repeated':
       return [
-        t(`${who} is not asked again at ${at}`, `${at}不再问${who}`),
+        t(`${who} is not asked again at ${at}`, `${who}在${at}无须重复审批`),
         t(`The approval at ${step(other)} counts`, `已在${step(other)}同意过`),
       ];
     case 'skipped':
       return [t(`${at} is skipped`, `跳过${at}`), conditionWords(other.replace(/^(?![=$#])/, '= '), process.value)];
     case 'on_self':
       return [
-        t(`${who} is not asked at ${at}`, `${at}不问${who}`),
+        t(`${who} is not asked at ${at}`, `${who}不参与${at}`),
         other === 'superior'
           ? t('It is their own request, so their manager decides', '这是本人的申请，由上级代为决定')
           : t('It is their own request', '这是本人的申请'),
@@ -113,7 +116,7 @@ export function reasonWords({ kind, node, person, detail, values, message }: Rea
     case 'taken':
       return [
         t(
-          `The way is ${lineWords(other) ?? `chosen at ${at}`}`,
+          `It takes ${lineWords(other) ?? `a branch at ${at}`}`,
           lineWords(other) ? `走${lineWords(other)}` : `在${at}选择了走向`,
         ),
         valueWords(readAt(node, values as Variables)),
@@ -123,13 +126,13 @@ export function reasonWords({ kind, node, person, detail, values, message }: Rea
       if (!branch)
         return [
           t(
-            `At ${at}, a second way applies too, but only the first is taken.`,
+            `At ${at}, a second branch applies too, but only the first is taken.`,
             `${at}还有一条路也成立，但只走了第一条。`,
           ),
         ];
       return [
         t(
-          `Only the first way that applies is taken, so ${stepNames(branch)} is left out.`,
+          `Only the first branch that applies is taken, so ${stepNames(branch)} is left out.`,
           `${lineWords(other)}也成立，但只走了第一条路，漏掉了${stepNames(branch)}。`,
         ),
       ];
@@ -137,11 +140,11 @@ export function reasonWords({ kind, node, person, detail, values, message }: Rea
     case 'nobody':
       return [t(`${at} finds nobody.`, `${at}找不到人。`)];
     case 'circle':
-      return [t(`The way comes to ${at} again and again.`, `流程会一再回到${at}。`)];
+      return [t(`The request keeps coming back to ${at}.`, `流程会一再回到${at}。`)];
     case 'stopped':
       return STOPS[other]
-        ? [t(`The process hangs at ${at}: ${STOPS[other]}.`, `流程会卡在${at}：${STOPS[other]}。`)]
-        : [t(`The way stops at ${at}.`, `走到${at}就停下了。`), message];
+        ? [t(`The request gets stuck at ${at}: ${STOPS[other]}.`, `流程会卡在${at}：${STOPS[other]}。`)]
+        : [t(`The request stops at ${at}.`, `走到${at}就停下了。`), message];
     case 'other_person':
       return [
         t(`At ${at}, ${who} acts, and no longer ${nameOf(other)}.`, `${at}现在由${who}处理，不再是${nameOf(other)}。`),
@@ -193,7 +196,7 @@ export function refusalWords(
   const at = step(node ?? '');
   if (GONE.includes(code))
     return t(
-      `What was done at ${at} no longer fits the way. The trial stands before it.`,
+      `What was done at ${at} no longer applies. The trial stops before that step.`,
       `之前在${at}的操作已不适用，试运行停在这一步之前。`,
     );
   if (code === 'RETURN_TARGET_NOT_ALLOWED')

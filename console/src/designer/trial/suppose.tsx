@@ -43,7 +43,7 @@ export function useFolded<T>(all: T[]) {
         aria-expanded={shown > 0}
         onClick={() => setShown(rest > 0 ? shown + UNFOLDED_FIELDS_MAX : 0)}
       >
-        {!shown ? words : rest > 0 ? t(`${rest} more`, `还有${rest}个`) : t('Fold them', '收起')}
+        {!shown ? words : rest > 0 ? t(`${rest} more`, `还有${rest}个`) : t('Show less', '收起')}
         <Icon name={rest > 0 ? 'down' : 'up'} />
       </button>
     );
@@ -76,7 +76,7 @@ export function Suppose({ reply }: { reply?: Reply }) {
   const label = t('Started by', '发起人');
   return (
     <section class="suppose">
-      <h3>{t('Suppose', '假设')}</h3>
+      <h3>{t('Scenario', '模拟申请')}</h3>
       <div
         class="form edits"
         onFocusOut={it => it.currentTarget.contains(it.relatedTarget as Node) || setChoosing(false)}
@@ -95,7 +95,7 @@ export function Suppose({ reply }: { reply?: Reply }) {
       <div>
         {unfold(
           t(
-            `${count(others.length, 'other field changes', 'other fields change')} nothing`,
+            `${count(others.length, 'other field does', 'other fields do')} not affect the route`,
             `其余${others.length}个字段不影响走向`,
           ),
         )}
@@ -127,7 +127,7 @@ function RealOnes() {
   ];
   return (
     <Menu class="link az" choices={found.data?.instances.map(choiceOf) ?? []}>
-      {t('Take the values of a real one', '用一份真实申请的内容')}
+      {t('Use the values of a real request', '用一份真实申请的内容')}
     </Menu>
   );
 }

@@ -35,7 +35,7 @@ function whoIs({ person: id, work }: Turn) {
   if (id) return nameOf(id);
   if (!work) return t('The result', '结果');
   return work.groups.length
-    ? t(`Somebody of ${joined(work.groups.map(groupName))}`, `${joined(work.groups.map(groupName))}的成员`)
+    ? t(`a member of ${joined(work.groups.map(groupName))}`, `${joined(work.groups.map(groupName))}的成员`)
     : t('Anybody', '任何人');
 }
 
@@ -64,12 +64,12 @@ export function TurnHead({ turn, turns, onChange }: { turn: Turn; turns: Turn[];
             ? t(`Waiting at ${step(turn.node)}`, `正在${step(turn.node)}等待`)
             : turn.wait
               ? t(`The result of ${step(turn.node)}`, `${step(turn.node)}的结果`)
-              : t(`You are ${whoIs(turn)} now`, `你现在是${whoIs(turn)}`)}
+              : t(`You are acting as ${whoIs(turn)}`, `你现在是${whoIs(turn)}`)}
         </h2>
         <p class="f">{about.filter(Boolean).join(t(', ', '，'))}</p>
       </div>
       <Menu class="btn sm" choices={others.map((it): Choice => [`${whoIs(it)} · ${name(it)}`, () => onChange(it.id)])}>
-        {t('Be another', '换人')}
+        {t('Switch person', '换人')}
         <Icon name="down" />
       </Menu>
     </div>
@@ -132,11 +132,8 @@ function voteWords({ voting }: Work, me?: string) {
   const votes = voting.approved + (voting.voices.find(it => it.person === me)?.weight ?? 1);
   const left = voting.needed - votes;
   return left > 0
-    ? t(
-        `Approving makes ${count(votes, 'vote')}, ${count(left, 'is', 'are')} missing.`,
-        `同意后为${votes}票，还差${left}票。`,
-      )
-    : t(`Approving makes ${count(votes, 'vote')}, which is enough.`, `同意后为${votes}票，达到通过票数。`);
+    ? t(`Your approval makes ${count(votes, 'vote')}; ${left} more needed.`, `同意后为${votes}票，还差${left}票。`)
+    : t(`Your approval makes ${count(votes, 'vote')}, which is enough.`, `同意后为${votes}票，达到通过票数。`);
 }
 
 export function PersonTurn({ turn, refused, play }: Props) {
@@ -166,7 +163,7 @@ export function PersonTurn({ turn, refused, play }: Props) {
           onChange={(name, value) => setTyped({ ...typed, [name]: value })}
         />
         {(wantsWords || opinion || wants(work.opinion_for, 'approve')) && (
-          <Labelled label={refused?.move.kind === 'return' ? t('Reason', '原因') : t('Opinion', '意见')} isRequired>
+          <Labelled label={refused?.move.kind === 'return' ? t('Reason', '原因') : t('Comment', '审批意见')} isRequired>
             <input
               class="in"
               aria-invalid={wantsWords && !opinion}
@@ -205,7 +202,7 @@ function Buttons({ work, act }: { work: Work; act(move: Move): void }) {
   ];
   useKeys(keys);
   const approve = isRequest
-    ? t('Submit again', '再次提交')
+    ? t('Resubmit', '重新提交')
     : wants(work.signature_for, 'approve')
       ? t('Sign', '签名同意')
       : t('Approve', '同意');
