@@ -13,7 +13,7 @@ export const TIMER = 'timerEventDefinition';
 const definitionsOf = (element: Element) => element.children.filter(it => /[eE]ventDefinition(Ref)?$/.test(it.key));
 
 /** The kind of the card. An event that says more than its time or its message has none. */
-export function eventKindOf(element: Element) {
+export function eventKindOf(element: Element): 'wait' | 'receive' | 'send' | undefined {
   if (element.key === 'sendTask') return 'send';
   if (element.key === 'receiveTask') return get(element, 'instantiate') === 'true' ? undefined : 'receive';
   if (!element.key.startsWith('intermediate')) return undefined;
