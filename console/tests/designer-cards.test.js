@@ -94,7 +94,7 @@ test('a stage, a message and a wait are drawn, tried and compared, and the progr
   await sees(page, '流程结束');
   await page.getByRole('link', { name: '发布' }).click();
   const changes = page.getByRole('list', { name: '改动', exact: true });
-  for (const words of ['在“阶段”中', '等待消息到货', '发送消息入库', '等到交货日期后 3 天 09:00'])
+  for (const words of ['在“阶段”中', '等待消息：到货', '发送消息：入库', '等到交货日期后 3 天 09:00'])
     await sees(changes, words);
   assert.doesNotMatch(await changes.textContent(), /message|timer|Event/i);
   await look(page, 'changes');

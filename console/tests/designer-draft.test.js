@@ -193,7 +193,7 @@ test('advice knows that a field may not appear, and offers no repair that would 
   ]);
   const { results } = await server.post('/v1/trials/cases', { resources, cases: [{ name: 'One', variables }] });
   assert.equal(results[0].holds, false);
-  assert.match(page.adviceFor(page.read(shown)).at(-1).words, /does not appear, the process hangs/);
+  assert.match(page.adviceFor(page.read(shown)).at(-1).words, /does not appear, the request gets stuck/);
 
   const ended = xml.replace(
     'sourceRef="admit" targetRef="large-end"/>',

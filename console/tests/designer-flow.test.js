@@ -90,7 +90,7 @@ test('keys choose, find, add, move and delete steps', async it => {
   await sees(page, '3 branches, 3 steps');
   assert.equal(await card(page, 'law').count(), 0);
   await press(page, '/');
-  await page.getByRole('combobox', { name: 'Find a step' }).fill('law ch');
+  await page.getByRole('combobox', { name: 'Find a step' }).fill('legal r');
   await press(page, 'Enter');
   await isChosen(page, 'Legal review');
   // In the pane, no key deletes the card.

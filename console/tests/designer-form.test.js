@@ -104,7 +104,7 @@ test('a form is typed and pasted, gets its rules and rights, and the engine take
 
   await cell(page, 'payment a').press('Delete');
   await button(page.getByRole('dialog'), 'A rule of the field “Share”').click();
-  await sees(page, 'Otherwise people read');
+  await sees(page, 'Error message');
   await page.getByLabel('Type of How we pay').focus();
   await page.getByLabel('Type of How we pay').selectOption('date');
   await button(page.getByRole('dialog'), 'Close').click();

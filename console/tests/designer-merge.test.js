@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { build } from 'esbuild';
-import { templateFile } from './designer.js';
+import { purchaseFiles } from './designer.js';
 import { ROOT } from './world.js';
 
 const PAIRS = Number(process.env.MERGE_PAIRS ?? 60);
@@ -15,7 +15,7 @@ const [bundle] = (await build({ stdin, bundle: true, format: 'esm', write: false
 const file = await import(`data:text/javascript;base64,${Buffer.from(bundle.contents).toString('base64')}`);
 const { read, compare, outlineOf } = file;
 
-const base = read(templateFile('purchase.bpmn'));
+const base = read(purchaseFiles('en')[0].content);
 const edited = (process, ...edits) => edits.reduce((it, edit) => read(edit(it)), process);
 const set = (id, mutate) => it => file.change(it, id, mutate);
 const text = (from, to) => it => (assert(it.xml.includes(from), from), it.xml.replace(from, to));
@@ -95,12 +95,29 @@ test('what has no card is compared and merged too', () => {
   assert(result.xml.includes('<message id="paid"') && result.cards.has('b') && !result.conflicts.length);
   assert.match(merged([message('paid')], [message('sent')]).conflicts.join(), /is left out/);
 
-  const timer =
-    after => `<intermediateCatchEvent id="archive"><timerEventDefinition><timeDuration>${after}</timeDuration>
+  const timer = after => `<intermediateCatchEvent id="archive"><timerEventDefinition><timeCycle>R/${after}</timeCycle>
     </timerEventDefinition></intermediateCatchEvent>`;
   const [one, two] = ['P1D', 'P2D'].map(it => read(base.xml.replace(/<task id="archive".*?<\/task>/s, timer(it))));
   const [change] = compare(one, two);
-  assert.deepEqual([change.id, change.rest], ['archive', [['timerEventDefinition timeDuration', 'P1D', 'P2D']]]);
+  assert.deepEqual([change.id, change.rest], ['archive', [['timerEventDefinition timeCycle', 'R/P1D', 'R/P2D']]]);
+});
+
+test('stages, waits and messages that both add come together', () => {
+  const put = card => it => file.insert(it, { after: 'heads' }, card);
+  const message = { kind: 'receive', id: 'paid', own: { 'event:message': 'paid' } };
+  const result = merged(
+    [
+      put({ kind: 'group', id: 'stage', branches: [{ steps: [message] }] }),
+      it => file.move(it, 'seal', { after: 'paid' }),
+    ],
+    [put({ kind: 'wait', id: 'pause', own: { 'event:time': 'P2D' } }), put({ ...message, kind: 'send', id: 'tell' })],
+  );
+  assert.deepEqual(result.conflicts, []);
+  assert.equal(ids(result.cards.get('stage').branches[0].steps), 'paid seal');
+  assert.deepEqual(
+    ['paid', 'tell', 'pause'].flatMap(id => Object.values(result.cards.get(id).own)),
+    ['paid', 'paid', 'P2D'],
+  );
 });
 
 /** Random edits. Each word that they write is unique, so that it can be looked for in the result. */

@@ -128,7 +128,7 @@ test('the changes stand in words and on the cards, instances move, and an old ve
   assert.match((await entries(page).allTextContents()).join('|'), /^1Head decides.*\|2AuditRemoved\|3DaysNew field/);
   assert.equal(await page.locator('[data-id=audit][data-state=removed] .board-number').textContent(), '2');
   await entries(page, 'Where they are').filter({ hasText: 'Head decides1' }).waitFor();
-  await page.getByRole('radio', { name: 'They move' }).check();
+  await page.getByRole('radio', { name: 'Move them' }).check();
   await isAccessible(page);
   await page.keyboard.press('Control+Enter');
   await button(page, 'Move 1 instance').click();

@@ -51,7 +51,7 @@ const said = (of, process) =>
   sentencesOf(of, process)
     .map(it => it.words)
     .join('\n');
-const PURCHASE = templateFile('purchase.bpmn');
+const PURCHASE = purchaseFiles('en')[0].content;
 
 const FOREIGN = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:camunda="http://camunda.org/schema/1.0/bpmn"
   xmlns:flowable="http://flowable.org/bpmn" xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" targetNamespace="urn:a">
@@ -176,7 +176,7 @@ test('a rejection that takes another way is never lost, also in branches that ru
   assert.equal(adviceOf(xml), undefined);
   assert.match(adviceOf(designer.move(read(xml), 'seal', { after: 'law' })).words, /“Apply the seal” is still done/);
   xml = designer.remove(read(xml), read(xml).steps[2].id);
-  assert.match(adviceOf(xml).words, /as if approved/);
+  assert.match(adviceOf(xml).words, /as if it were approved/);
   assert.equal(adviceOf(adviceOf(xml).repair.make(read(xml))), undefined);
 });
 
@@ -270,7 +270,7 @@ test('a vote, a condition and a decision table are set in words', async t => {
   await pane.getByRole('textbox', { name: 'Name' }).fill('refused or dear');
   await choose('level');
   await sees(page, 'refused or dear');
-  await page.getByRole('button', { name: /^above 500,000/ }).click();
+  await page.getByRole('button', { name: /^over 500,000/ }).click();
   await enter('Value: ', '400000');
   await page.getByRole('button', { name: /^Amount is more than €400,000/ }).waitFor();
 

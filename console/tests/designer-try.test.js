@@ -38,7 +38,7 @@ test('a trial finds the forgotten admission, one click mends it, and the case ho
   await button(page, 'Take all that apply').click();
   await shows(page, 'admit', 'ahead');
   await shows(page, 'chief', 'ahead');
-  await left.getByRole('img', { name: 'holds', exact: true }).waitFor();
+  await left.getByRole('img', { name: 'passes', exact: true }).waitFor();
   assert.match(await savedFile(server, page, KEY), /<inclusiveGateway id="large"/);
 
   const [download] = await Promise.all([page.waitForEvent('download'), left.getByText('Export').click()]);
@@ -67,7 +67,7 @@ test('a person is each of the people in turn, and the trial outlives a change of
   await sees(pane, 'Budget item must be filled in');
   await pane.getByLabel('Budget item').fill('Machines');
   await button(pane, 'Approve').click();
-  await sees(pane, 'Approving makes 1 vote, 3 are missing.');
+  await sees(pane, 'Your approval makes 1 vote; 3 more needed.');
 
   await page.getByRole('link', { name: 'Flow' }).click();
   await page.getByRole('link', { name: 'Try it' }).click();

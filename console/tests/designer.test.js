@@ -169,7 +169,7 @@ test('an approval is drawn on an empty page, tried as each person, published, st
   await add(page, 'in the branch Amount is more than €1,000', 'heads', /^Heads of departments approves?/);
   await word(/^Vote$/);
   await sees(page.locator('.board'), '3 of 5 must approve');
-  await add(page, 'after Start', 'side', /^In parallel/);
+  await add(page, 'after Start', 'parallel', /^In parallel/);
   await add(page, 'in the branch no step yet', 'Lea', /^Lea Novak approves/);
   await add(page, 'in the branch no step yet', 'finance', /^Finance approves/);
   await sees(page, 'No problems found.');

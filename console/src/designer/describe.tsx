@@ -74,11 +74,7 @@ export function describe(card: Card, process: Process): ComponentChildren {
   if (card.kind === 'back') return backWords(new Sheet(card, process));
   if (card.kind === 'send' || card.kind === 'receive') return describeMessage(card);
   if (card.kind === 'manual') return t('Nobody gets a task', '不产生待办');
-  if (card.kind === 'part')
-    return t(
-      `${count(card.nodes.length, 'shape')}, edited in the diagram`,
-      `${card.nodes.length} 个图形，在 BPMN 图中修改`,
-    );
+  if (card.kind === 'part') return t(`${count(card.nodes.length, 'BPMN shape')}`, `${card.nodes.length} 个 BPMN 图形`);
   if (card.kind !== 'copy') return '';
   const copies = card.rules.filter(it => it.name === COPY).map(it => it.attributes);
   const who = namesOf(copies, process);

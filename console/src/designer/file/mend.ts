@@ -6,7 +6,7 @@ import { firstFormOf, forksAround, isParallel, type Flow } from './cards';
 import { messagesNamed } from './events';
 import { backward, forward, idOf, isNode, reach, referenceOf, type Graph, type Node } from './graph';
 import { addInOrder } from './settings';
-import { drawAll, drawChanges, drawCollapsed, undraw } from './shapes';
+import { drawAll, drawChanges, drawCollapsed, lanesAround, undraw } from './shapes';
 import { bypass, elementOf, idsOf, nodesOf, reread, type Work } from './work';
 import { add, all, child, children, drop, get, set, setText, textOf, write, type Element } from './xml';
 
@@ -55,6 +55,7 @@ export function finish(work: Work) {
   );
   if (work.old.isTidy) drawAll(work.scope, work.flow);
   else drawChanges(work.scope, work.old.graph);
+  if (!work.old.isTidy) followLanes(work);
   drawCollapsed(work.scope, work.old.graph);
   return write(work.root);
 }
@@ -196,10 +197,25 @@ function mendLanes({ scope, graph, old }: Work, rehomed: string[]) {
   const naming = (id: string) => (rehomed.includes(id) ? [] : references.filter(it => textOf(it).trim() === id));
   for (const id of [...graph.nodes.keys()].filter(it => !old.ids.has(it) || rehomed.includes(it))) {
     const near = [...reach(graph, [id], backward), ...reach(graph, [id], forward)].find(it => naming(it).length);
-    for (const { parent } of naming(near ?? '')) {
-      const at = parent!.children.findLastIndex(it => it.key === 'flowNodeRef') + 1;
-      setText(add(parent!, 'flowNodeRef', {}, at), id);
-    }
+    for (const { parent } of naming(near ?? '')) putInLane(parent!, id);
+  }
+}
+
+function putInLane(lane: Element, id: string) {
+  const at = lane.children.findLastIndex(it => it.key === 'flowNodeRef') + 1;
+  setText(add(lane, 'flowNodeRef', {}, at || undefined), id);
+}
+
+/** The room for a new node may have been found where its line runs through another lane. */
+function followLanes({ scope, old }: Work) {
+  const references = children(scope, 'laneSet').flatMap(it => all(it).filter(it => it.key === 'flowNodeRef'));
+  const added = references.filter(it => !old.ids.has(textOf(it).trim()));
+  const around = added.length ? lanesAround(scope) : () => [];
+  for (const id of new Set(added.map(it => textOf(it).trim()))) {
+    const [lanes, own] = [around(id), added.filter(it => textOf(it).trim() === id)];
+    if (!lanes.length || own.every(it => lanes.includes(it.parent!))) continue;
+    own.forEach(drop);
+    lanes.forEach(it => putInLane(it, id));
   }
 }
 

@@ -222,6 +222,18 @@ function drawGroup(plane: Plane, graph: Graph, group: Set<string>, tidy: Drawing
   writeDrawing(plane, drawing);
 }
 
+/** Tells in which lanes a node is drawn. */
+export function lanesAround(scope: Element) {
+  const { boxes } = planeOf(scope);
+  const lanes = children(scope, 'laneSet').flatMap(it =>
+    all(it).filter(it => it.key === 'lane' && boxes.has(idOf(it))),
+  );
+  return (id: string) =>
+    lanes.filter(
+      it => boxes.has(id) && overlap(boxes.get(idOf(it))!, { ...centre(boxes.get(id)!), width: 1, height: 1 }),
+    );
+}
+
 /** The pool and the lanes of the process, the outer ones first. */
 const framesOf = ({ scope, pool }: Plane) => [
   pool ?? '',

@@ -1,6 +1,6 @@
 // A new process: the templates, each with its form and with the people of this company.
 
-import { useMemo, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { groupName } from '../../api/groups';
 import { directory, nameOf } from '../../api/known';
 import { openDialog, toastProblem } from '../../kit/dialog';
@@ -133,9 +133,11 @@ function Fields({ of }: { of: Process }) {
 
 function Shelf({ at, inChinese }: { at: string; inChinese: boolean }) {
   const all = useMemo(() => NAMES.map(it => read(inLanguage(TEMPLATES[it]['.bpmn'], inChinese))), [inChinese]);
+  const list = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => list.current!.querySelector('[aria-pressed=true]')!.scrollIntoView({ block: 'nearest' }), [at]);
   return (
     <div class="shelf">
-      <div class="scroll">
+      <div class="scroll" ref={list}>
         {all.map((it, index) => (
           <button aria-pressed={NAMES[index] === at} onClick={() => setParameters({ template: NAMES[index] })}>
             <Outline process={it} />

@@ -125,7 +125,7 @@ function maySection(sheet: Sheet): Section {
 const RIGHTS: [Right, english: string, chinese: string][] = [
   ['required', 'must fill in', '必须填写'],
   ['write', 'may fill in', '可以填写'],
-  ['read', 'only read', '只读'],
+  ['read', 'can only read', '只读'],
   ['hidden', "don't see", '看不到'],
 ];
 

@@ -105,8 +105,8 @@ export const waitSentence = (sheet: Sheet) =>
   timeSentence(sheet, readTime(sheet.own.get(TIME)), it => sheet.own.set({ [TIME]: writeTime(it) }));
 
 /** A sentence that explains, and sets nothing. */
-const remark = (topic: string, words: string): Line => ({
-  topic,
+export const remark = (words: string): Line => ({
+  topic: t('Note', '说明'),
   isUsual: true,
   says: (
     <Spoken words="">
@@ -124,7 +124,6 @@ export function waitSection(sheet: Sheet): Section {
     options: KINDS.filter(([it]) => it !== 'field' || dateFields(sheet).length),
     onChange: it => sheet.own.set({ [TIME]: writeTime(firstTime(it, sheet)) }),
   });
-  const topic = t('Note', '说明');
   const lines = [
     {
       topic: t('Kind of wait', '等待方式'),
@@ -133,7 +132,6 @@ export function waitSection(sheet: Sheet): Section {
     { topic: title, says: waitSentence(sheet) },
     kind === 'weekdays' &&
       remark(
-        topic,
         t(
           'Monday to Friday count. Holidays in the company calendar are not skipped.',
           '只计周一至周五，不考虑工作日历中的节假日和调休。',
@@ -141,7 +139,6 @@ export function waitSection(sheet: Sheet): Section {
       ),
     (kind === 'field' || kind === 'moment') &&
       remark(
-        topic,
         t(
           'The time is in the company’s time zone. If it has already passed, the request continues at once.',
           '按公司的时区计算。如果时间已过，则立即继续。',
@@ -191,7 +188,7 @@ function contentLine(sheet: Sheet): Line {
     });
   const topic = t('Fields in the message', '消息携带的字段');
   const fields = Several({ ...fieldChooser(sheet.process), label: topic, value, onChange });
-  return { topic, isUsual: !value.length, says: say('It carries {0}', '携带{0}', fields) };
+  return { topic, isUsual: !value.length, says: say('It carries {0}', '携带的字段：{0}', fields) };
 }
 
 function keptLine({ own, card }: Sheet): Line {
@@ -199,7 +196,7 @@ function keptLine({ own, card }: Sheet): Line {
   const kept = duration({
     label: topic,
     value: own.get(key),
-    none: t('no time at all', '不保留'),
+    none: t('no time', '不保留'),
     onChange: it => own.set({ [key]: it || undefined }),
   });
   return {
@@ -227,15 +224,15 @@ export function messageSection(sheet: Sheet, isSent: boolean): Section {
       )
     : t('Another process or one of your systems sends it.', '消息由其他流程或业务系统发来。');
   const says = isSent
-    ? say('Sends the message {0}', '发送消息{0}', name)
-    : say('Waits for the message {0}', '等待消息{0}', name);
+    ? say('Sends the message {0}', '发送消息：{0}', name)
+    : say('Waits for the message {0}', '等待消息：{0}', name);
   return {
     title,
     lines: [
       { topic: title, says },
       keyLine(sheet),
       ...(isSent ? [contentLine(sheet), keptLine(sheet)] : []),
-      remark(t('Note', '说明'), about),
+      remark(about),
     ],
   };
 }

@@ -8,7 +8,7 @@ import { BACK_TO } from '../file/loops';
 import { fieldsOf } from '../form/fields';
 import { Pick, say, Spoken, Typed, upTo, type Option } from '../sentence';
 import { askSections } from './approval';
-import { messageSection, waitSection } from './events';
+import { messageSection, remark, waitSection } from './events';
 import { isName } from './feel';
 import { keyIn, keysOf, ruleIn, stepName } from './names';
 import { processSections } from './process';
@@ -110,10 +110,8 @@ export const backWords = ({ process, own }: Sheet) =>
 
 function backSections(sheet: Sheet): Section[] {
   const title = t('Loop', '循环');
-  return [
-    { title, lines: [{ topic: title, says: backWords(sheet) }] },
-    plainSection(t('To remove the loop, delete this branch.', '要去掉循环，请删除所在的分支。')),
-  ];
+  const hint = remark(t('To remove the loop, delete this branch.', '要去掉循环，请删除所在的分支。'));
+  return [{ title, lines: [{ topic: title, says: backWords(sheet) }, hint] }];
 }
 
 const FORKS: Option[] = [
