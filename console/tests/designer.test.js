@@ -182,7 +182,7 @@ test('an approval is drawn on an empty page, tried as each person, published, st
     await answered(page);
     await button(page, 'Approve').click();
   }
-  await sees(page, 'It has ended');
+  await sees(page, 'Finished: ');
   await tab(page, 'Publish');
   await publish(page, 1);
   assert.match(await savedFile(server, page, 'donation'), /BPMNShape/);
