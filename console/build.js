@@ -6,13 +6,39 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, watch, writeFileSync } fr
 import { createServer, request } from 'node:http';
 import { basename, extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { brotliCompressSync, gzipSync } from 'node:zlib';
+import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 
 /** What a browser must load before it shows the first page, compressed. */
 const FIRST_LOAD_BYTES_MAX = 60_000;
+/** The best compression of a larger file would take seconds. */
+const SLOW_BYTES = 300_000;
+const QUICK = { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } };
 
 process.chdir(fileURLToPath(new URL('.', import.meta.url)));
+
+const PDF = 'node_modules/pdfjs-dist';
+const PDF_VERSION = JSON.parse(readFileSync(`${PDF}/package.json`)).version;
+
+/** PDF.js loads its decoders of scans by name. A browser keeps a file for ever, so that name gets the version. */
+const withVersion = text => text.replaceAll('_nowasm_fallback.js', `-${PDF_VERSION}.js`);
+const decoders = ['jbig2', 'openjpeg'].map(it => `${it}_nowasm_fallback.js`);
+
+/** `import address from 'pdfjs-dist/….mjs?address'` copies a script that is built already, with an ending that the program serves. */
+const addresses = {
+  name: 'addresses',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /\.mjs\?address$/ }, ({ path }) => ({
+      path: basename(path).replace(/\.mjs\?address$/, '.js'),
+      namespace: 'address',
+      pluginData: `node_modules/${path.replace('?address', '')}`,
+    }));
+    onLoad({ filter: /./, namespace: 'address' }, it => ({
+      contents: withVersion(readFileSync(it.pluginData, 'utf8')),
+      loader: 'file',
+    }));
+  },
+};
 
 /** All files by name, and the names of those that the first page needs. */
 async function bundle() {
@@ -20,7 +46,8 @@ async function bundle() {
     entryPoints: ['src/main.tsx', 'src/style/console.css', 'src/icon.svg'],
     absWorkingDir: process.cwd(),
     entryNames: '[name]-[hash]',
-    loader: { '.svg': 'copy', '.bpmn': 'text', '.dmn': 'text' },
+    loader: { '.svg': 'copy', '.bpmn': 'text', '.dmn': 'text', '.bcmap': 'binary' },
+    plugins: [addresses],
     outdir: 'dist',
     bundle: true,
     splitting: true,
@@ -32,6 +59,7 @@ async function bundle() {
     write: false,
   });
   const files = new Map(outputFiles.map(it => [basename(it.path), it.contents]));
+  for (const it of decoders) files.set(withVersion(it), readFileSync(`${PDF}/wasm/${it}`));
   const [script, style, icon] = ['main-', 'console-', 'icon-'].map(start =>
     [...files.keys()].find(it => it.startsWith(start)),
   );
@@ -57,7 +85,7 @@ function write({ files, first }) {
   // The page comes last, because make takes it for the end of the build.
   for (const [name, content] of files) {
     writeFileSync(`dist/${name}.gz`, gzipSync(content, { level: 9 }));
-    writeFileSync(`dist/${name}.br`, brotliCompressSync(content));
+    writeFileSync(`dist/${name}.br`, brotliCompressSync(content, content.length > SLOW_BYTES ? QUICK : {}));
     writeFileSync(`dist/${name}`, content);
   }
 }

@@ -10,6 +10,12 @@ const locale = isChinese ? 'zh-CN' : 'en-GB';
 /** The same words in English and in Chinese. */
 export const t = (english: string, chinese: string) => (isChinese ? chinese : english);
 
+/** The same in a table of words. */
+export type Said = [english: string, chinese: string];
+export const said = (words: Said) => t(...words);
+
+export const capital = (words: string) => words.charAt(0).toUpperCase() + words.slice(1);
+
 let numberFormat: Intl.NumberFormat;
 export const number = (value: number) =>
   (numberFormat ??= new Intl.NumberFormat(locale, { maximumFractionDigits: 20 })).format(value);

@@ -1,13 +1,15 @@
 // The audit, newest first.
 
 import { useRef } from 'preact/hooks';
-import { get, type Schema } from '../api/client';
-import { nameOf } from '../api/known';
+import { get, Problem, type Schema } from '../api/client';
+import { explain } from '../api/explain';
+import { departmentName, nameOf } from '../api/known';
 import { useLoad } from '../api/live';
 import { Telling } from '../kit/asking';
 import { saveCsv, type Column } from '../kit/table';
 import { clockWithSeconds, day, number, t } from '../words';
 import { actions, Listing, opener } from './listing';
+import { operationWords } from './operations';
 
 type Entry = Schema['AuditEntry'];
 
@@ -43,22 +45,52 @@ async function between(after: number, last: number) {
 const at = (it: Entry) => `${day(it.at)} ${clockWithSeconds(it.at)}`;
 const who = (it: Entry) =>
   nameOf(it.user) + (it.acted_for ? t(` for ${nameOf(it.acted_for)}`, `代表${nameOf(it.acted_for)}`) : '');
-const result = ({ result }: Entry) =>
-  result === 'OK' ? (
-    <span class="q">{t('Done', '成功')}</span>
-  ) : result === 'ASKED' ? (
-    <span class="tag ga">{t('Outcome not recorded', '没有记录结果')}</span>
-  ) : (
-    <span class="tag ci">{result}</span>
-  );
+const RESULTS: Record<string, [words: string, style: string]> = {
+  OK: [t('Done', '成功'), 'q'],
+  AGREED: [t('Approved and published', '审批通过并发布'), 'q'],
+  ASKED: [t('Outcome not recorded', '没有记录结果'), 'tag ga'],
+};
+const resultWords = ({ result }: Entry) => RESULTS[result]?.[0] ?? explain(new Problem({ code: result }));
+const result = (it: Entry) => (
+  <span class={RESULTS[it.result]?.[1] ?? 'ci'} title={it.result}>
+    {resultWords(it)}
+  </span>
+);
+
+/** The fields of a request that say what it is about, and how each is named. */
+const SUBJECTS: [field: string, label: string, name?: (id: string) => string][] = [
+  ['person_id', t('Person', '人员'), nameOf],
+  ['department_id', t('Department', '部门'), departmentName],
+  ['name', t('Name', '名称')],
+  ['owner', t('Owner', '持有人'), nameOf],
+  ['definition_key', t('Process', '流程')],
+  ['resource', t('File', '文件')],
+  ['instance_key', t('Instance', '实例')],
+  ['node_id', t('Node', '节点')],
+  ['from', t('From', '从'), nameOf],
+  ['to', t('To', '到'), nameOf],
+  ['reason', t('Reason', '原因')],
+];
+
+function subjectOf({ request }: Entry) {
+  const fields = (request ?? {}) as Record<string, unknown>;
+  const named = SUBJECTS.filter(([field]) => fields[field]);
+  return named.map(([field, label, name = String]) => label + t(': ', '：') + name(String(fields[field]))).join(' · ');
+}
 
 const COLUMNS: Column<Entry>[] = [
   { label: t('When', '时间'), width: 140, class: 'q', value: it => it.at, draw: at },
   { label: t('Who', '操作人'), width: 140, value: who },
-  { label: t('Act', '操作'), width: 150, value: it => it.operation },
-  { label: t('Result', '结果'), width: 170, value: it => it.result, draw: result },
-  { label: t('Request', '请求'), class: 'mono q spare', value: it => JSON.stringify(it.request) },
+  { label: t('Act', '操作'), width: 170, value: it => operationWords(it.operation) },
+  { label: t('Result', '结果'), width: 170, value: resultWords, draw: result },
+  { label: t('Subject', '对象'), class: 'q spare', value: subjectOf },
   { label: t('Address', '地址'), width: 110, class: 'mono q spare', value: it => it.address },
+];
+/** A file also has what programs read. */
+const EXACT: Column<Entry>[] = [
+  { label: t('Method', '方法'), value: it => it.operation },
+  { label: t('Code', '结果代码'), value: it => it.result },
+  { label: t('Request', '请求'), value: it => JSON.stringify(it.request) },
 ];
 const DETAILS = actions<Entry>(it => opener(t('Details', '详情'), `${it.number}`, <Details entry={it} />), 80);
 
@@ -100,7 +132,7 @@ export function Audit() {
           {t('Read older ones', '读取更早的')}
         </button>
       )}
-      <button class="btn" onClick={() => saveCsv('audit', COLUMNS, loaded.data ?? [])}>
+      <button class="btn" onClick={() => saveCsv('audit', [...COLUMNS, ...EXACT], loaded.data ?? [])}>
         CSV
       </button>
     </Listing>
@@ -110,7 +142,10 @@ export function Audit() {
 function Details({ entry }: { entry: Entry }) {
   return (
     <Telling
-      title={t(`Entry ${number(entry.number)}: ${entry.operation}`, `第${number(entry.number)}条：${entry.operation}`)}
+      title={t(
+        `Entry ${number(entry.number)}: ${operationWords(entry.operation)}`,
+        `第${number(entry.number)}条：${operationWords(entry.operation)}`,
+      )}
     >
       <dl class="facts">
         <dt>{t('When', '时间')}</dt>
@@ -123,6 +158,10 @@ function Details({ entry }: { entry: Entry }) {
         <dd>{entry.address}</dd>
         <dt>{t('Result', '结果')}</dt>
         <dd>{result(entry)}</dd>
+        <dt>{t('Method', '方法')}</dt>
+        <dd class="mono">
+          {entry.operation} · {entry.result}
+        </dd>
       </dl>
       {[entry.request, entry.effect].map(it => it != null && <pre class="verbatim">{JSON.stringify(it, null, 2)}</pre>)}
     </Telling>

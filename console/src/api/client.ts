@@ -27,7 +27,11 @@ export type Reply<P extends keyof paths, V extends Verb> = paths[P][V] extends {
 
 /** A refusal, or the lack of an answer. */
 export class Problem extends Error {
-  constructor(readonly body: Partial<Schema['Problem']> & { code: string }) {
+  constructor(
+    readonly body: Partial<Schema['Problem']> & { code: string },
+    /** What was requested. */
+    readonly path = '',
+  ) {
     super(body.detail ?? body.code);
   }
   get code() {
@@ -41,6 +45,14 @@ export class Problem extends Error {
 
 export const problemOf = (error: unknown) =>
   error instanceof Problem ? error : new Problem({ code: 'INTERNAL', detail: String(error) });
+
+/** The words for refusals. They come with the first refusal, or with the first page that is loaded later. */
+export const refusals = signal<typeof import('./refusals')>();
+export const loadRefusals = () =>
+  import('./refusals').then(
+    it => void (refusals.value = it),
+    () => {},
+  );
 
 /** When the server last answered, while it does not. */
 export const awaySince = signal<number | null>(null);
@@ -67,11 +79,13 @@ export async function send<R>(url: string, init: RequestInit = {}): Promise<R> {
     const detail = 'the request is larger than the proxy before the server allows';
     body = answer?.status === 413 ? { code: 'TOO_LARGE', detail } : { code: 'UNAVAILABLE' };
   }
-  const problem =
-    answer?.ok && body?.code !== 'UNAVAILABLE' ? null : new Problem(body?.code ? body : { code: 'UNAVAILABLE' });
+  const isDone = answer?.ok && body?.code !== 'UNAVAILABLE';
+  const problem = isDone ? null : new Problem(body?.code ? body : { code: 'UNAVAILABLE' }, url.split('?')[0]);
   if (!problem?.isOpen) answeredAt = Date.now();
   awaySince.value = problem?.isOpen ? answeredAt : null;
   if (problem?.code === 'UNAUTHENTICATED') mustSignIn.value = true;
+  // Nobody is told of the refusal with which the console finds out who is there.
+  if (problem && !problem.isOpen && url !== '/v1/me') await loadRefusals();
   if (problem) throw problem;
   return body;
 }

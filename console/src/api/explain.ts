@@ -1,9 +1,9 @@
 // Says refusals and outcomes in the words of the person.
 
-import { daysUntil, duration, joined, since, t, when } from '../words';
-import type { Problem, Schema } from './client';
+import { capital, daysUntil, duration, joined, since, t, when } from '../words';
+import { refusals, type Problem, type Schema } from './client';
 import { groupName } from './groups';
-import { definitionOf, nameOf } from './known';
+import { nameOf } from './known';
 import { session } from './session';
 
 export const you = (id: string) => (id === session.value.user ? t('You', '你') : nameOf(id));
@@ -20,14 +20,16 @@ export function decided(decision?: string | null) {
   return !decision || decision === 'approve' ? t('approved', '同意') : decision;
 }
 
-/** The word for the class of an outcome, and its colour. */
-export function outcomeWords(kind?: string | null): [string, string] {
+/** The word for an outcome or its class, and its colour. What ends without anybody's approval is only completed. */
+export function outcomeWords(outcome?: Schema['Outcome'] | string | null): [string, string] {
+  const [kind, last] = typeof outcome === 'string' ? [outcome, {}] : [outcome?.class, outcome?.last];
+  const isApproved = last && !('decision' in last && last.decision === 'reject');
   const words: Record<string, [string, string]> = {
-    completed: [t('Completed', '已完成'), 'ma'],
+    completed: [isApproved ? t('Approved', '已通过') : t('Completed', '已完成'), 'ma'],
     rejected: [t('Rejected', '已拒绝'), 'ci'],
     terminated: [t('Ended', '已终止'), ''],
-    withdrawn: [t('Withdrawn', '已撤销'), ''],
-    revoked: [t('Revoked', '已撤销生效'), ''],
+    withdrawn: [t('Withdrawn', '已撤回'), ''],
+    revoked: [t('Revoked', '已撤销'), ''],
     voided: [t('Void', '已作废'), ''],
     timed_out: [t('Timed out', '已超时'), 'ga'],
     abandoned: [t('Abandoned', '已放弃'), ''],
@@ -71,7 +73,7 @@ export function whereItIs(standing: Schema['Standing']) {
         `${actingFor(you(last.operator), last.substituted_from)}已于${when(last.at)}${decided(last.decision)}。`,
       )
     : '';
-  const now = standing.outcome ? outcomeWords(standing.outcome.class)[0] : joined(places(standing.current_nodes));
+  const now = standing.outcome ? outcomeWords(standing.outcome)[0] : joined(places(standing.current_nodes));
   return before + t(`Now: ${now}.`, `现在：${now}。`);
 }
 
@@ -80,38 +82,13 @@ export const wasTooLate = (problem?: Problem) =>
   ['TASK_NOT_OPEN', 'VOTE_CLOSED', 'INSTANCE_FINISHED', 'ALREADY_CLAIMED'].includes(problem?.code ?? '');
 
 export function explain(problem: Problem): string {
-  const { standing, missing = [] } = problem.body;
+  const { standing } = problem.body;
   if (wasTooLate(problem) && standing) return t('Somebody was quicker. ', '已有人先处理了。') + whereItIs(standing);
-  const label = (name: string) =>
-    (standing && definitionOf(standing)?.form.find(it => it.name === name)?.label) || name;
-  const fields = joined(missing.map(label));
-  const away = t(
-    'The server does not answer, so it is not known whether this counts. Look again once it is back.',
-    '服务器没有应答，还不知道是否生效。请在恢复后再查看。',
-  );
-  const words: Record<string, string> = {
-    UNAVAILABLE: away,
-    NODE_NOT_READY: away,
-    FIELD_REQUIRED: t(
-      `${fields} must be filled in before this can be approved.`,
-      `“${fields}”还没有填写，填好后才能同意。`,
-    ),
-    FIELD_INVALID: t('Some fields of the form are not right yet.', '表单中有些内容还不正确。'),
-    OPINION_REQUIRED: t('This decision needs an opinion.', '请先填写意见。'),
-    SIGNATURE_REQUIRED: t('This decision needs your signature.', '这一步需要你签名。'),
-    REASON_REQUIRED: t('This needs a reason.', '请先填写原因。'),
-    VERSION_CONFLICT: t('Somebody has changed this meanwhile. Look at it once more.', '内容已被他人修改，请再看一遍。'),
-    INSTANCE_SUSPENDED: t(
-      'This is suspended. It goes on when an administrator resumes it.',
-      '已挂起，管理员恢复后才能继续。',
-    ),
-    INSTANCE_NOT_FOUND: t(
-      'There is no such approval, or you take no part in it.',
-      '没有这项审批，或者你没有参与其中。',
-    ),
-    REMINDED_ALREADY: t('They were reminded a moment ago.', '刚刚已经催办过了。'),
-    DUPLICATE_APPROVER: t('This person takes part in this step already.', '此人已经在本环节中。'),
-    NOT_YOUR_TURN: t('It is not your turn yet.', '还没有轮到你。'),
-  };
-  return words[problem.code] ?? problem.message.charAt(0).toUpperCase() + problem.message.slice(1);
+  if (problem.code === 'OVERLOADED') return t('The server is busy. Try again in a moment.', '服务器繁忙，请稍后再试。');
+  if (problem.isOpen)
+    return t(
+      'The server does not answer, so it is not known whether this counts. Look again once it is back.',
+      '服务器没有应答，还不知道是否生效。请在恢复后再查看。',
+    );
+  return refusals.value?.wordsOf(problem) ?? capital(problem.message);
 }

@@ -39,21 +39,23 @@ export interface Directory {
 const ENTRIES_MAX = 120_000;
 const directories = shelf<Directory>();
 
+/** The directory as it is now, up to so many entries. */
+export async function readDirectory(most = ENTRIES_MAX): Promise<Directory> {
+  const departments = new Map<string, Schema['Department']>();
+  let revision = Infinity;
+  const peopleOf = (page: Schema['ListDirectoryReply']) => {
+    revision = Math.min(revision, page.revision);
+    page.departments.forEach(it => departments.set(it.id, it));
+    return page.people;
+  };
+  const { items, hasMore } = await pages(page => get('/v1/directory', page), peopleOf, most);
+  return { people: new Map(items.map(it => [it.id, it])), departments, hasMore, revision };
+}
+
 /** The first thousand entries are enough for most companies. Only a search needs all. */
 export function directory(isWhole = false): Directory | undefined {
-  const read = (most: number) => async () => {
-    const departments = new Map<string, Schema['Department']>();
-    let revision = Infinity;
-    const peopleOf = (page: Schema['ListDirectoryReply']) => {
-      revision = Math.min(revision, page.revision);
-      page.departments.forEach(it => departments.set(it.id, it));
-      return page.people;
-    };
-    const { items, hasMore } = await pages(page => get('/v1/directory', page), peopleOf, most);
-    return { people: new Map(items.map(it => [it.id, it])), departments, hasMore, revision };
-  };
-  const first = directories('first', read(1000)).value;
-  return (isWhole && first?.hasMore && directories('whole', read(ENTRIES_MAX)).value) || first;
+  const first = directories('first', () => readDirectory(1000)).value;
+  return (isWhole && first?.hasMore && directories('whole', readDirectory).value) || first;
 }
 
 const people = shelf<Schema['Person'] | null>();

@@ -11,7 +11,7 @@ import { Pick, type Choice } from '../kit/parts';
 import { Picker } from '../kit/picker';
 import { claim } from '../inbox/items';
 import { joined, t } from '../words';
-import type { Case } from './case';
+import { lastDecision, type Case } from './case';
 
 /** What the person has typed before the act, and what follows it. */
 export interface Before {
@@ -27,9 +27,9 @@ interface Props extends Before {
 const CAUSES: Record<string, string> = {
   not_allowed: t('the rules of this step do not allow it', '本环节的规则不允许'),
   not_passed: t('it has not been there', '还没有经过'),
-  undone: t('an earlier return has undone it', '已被之前的退回撤销'),
+  undone: t('an earlier return has undone it', '之前的退回已使它失效'),
   other_branch: t('it is on another branch', '在另一条分支上'),
-  parallel: t('it is outside this side-by-side part', '在并行部分之外'),
+  parallel: t('it is outside this parallel part', '在并行部分之外'),
   loop: t('it is outside this repeated part', '在重复部分之外'),
 };
 
@@ -108,7 +108,7 @@ function Return({ of, onDone, opinion, variables, ways }: Props & { ways: Schema
           {t('Straight back to this step', '直接回到本环节')}
         </Pick>
         <Pick group="then" isOn={isStraight === false} onPick={() => setStraight(false)}>
-          {t('The whole way again', '从头再走一遍')}
+          {t('Through all steps again', '从头再走一遍')}
         </Pick>
       </div>
       {asksSiblings && (
@@ -127,7 +127,7 @@ function Return({ of, onDone, opinion, variables, ways }: Props & { ways: Schema
 }
 
 const PASSING = {
-  transfer: [t('Hand over', '转办'), t('The other person decides in your place.', '由对方代替你做决定。')],
+  transfer: [t('Transfer', '转办'), t('The other person decides in your place.', '由对方代替你做决定。')],
   delegate: [
     t('Ask for help', '委派'),
     t('The other person gives an opinion, and then it comes back to you.', '对方给出意见后，再回到你这里。'),
@@ -292,26 +292,25 @@ export function openGiveBack({ work, standing }: Case, { onDone, opinion, variab
   );
 }
 
-export function openWithdraw({ standing }: Case) {
+const ENDS = {
+  withdraw: [t('Withdraw', '撤回'), t('Withdrawn', '已撤回')],
+  revoke: [t('Revoke', '撤销'), t('Revoked', '已撤销')],
+};
+
+function openEnd(how: keyof typeof ENDS, { standing }: Case) {
   const send = (sending: Sending) =>
-    command('/v1/instances/{instance_key}/withdraw', { instance_key: standing.instance_key, ...sending, ...asMe() });
-  const title = t('Withdraw', '撤销');
-  openDialog(
-    <EffectDialog
-      title={title}
-      confirm={title}
-      done={t('Withdrawn', '已撤销')}
-      standing={standing}
-      send={send}
-      reason="optional"
-      destroys
-    />,
-  );
+    command(`/v1/instances/{instance_key}/${how}`, { instance_key: standing.instance_key, ...sending, ...asMe() });
+  const [title, done] = ENDS[how];
+  const reason = how === 'revoke' ? 'required' : 'optional';
+  openDialog(<EffectDialog {...{ title, done, standing, send, reason }} confirm={title} destroys />);
 }
 
-/** The newest decision of this person that counts, while the approval runs. */
-export const ownDecision = ({ standing }: Case) =>
-  standing.outcome ? undefined : standing.decisions.findLast(it => it.operator === session.value.user && !it.undone);
+/** The initiator withdraws a request that runs, and revokes one that was approved. */
+export const openWithdraw = (of: Case) => openEnd('withdraw', of);
+export const openRevoke = (of: Case) => openEnd('revoke', of);
+
+/** The decision that this person may take back. */
+export const ownDecision = ({ standing, allows }: Case) => (allows.retract ? lastDecision(standing) : undefined);
 
 export function openRetract({ standing }: Case, decision: Schema['LastTransition']) {
   const send = (sending: Sending) =>
@@ -321,12 +320,12 @@ export function openRetract({ standing }: Case, decision: Schema['LastTransition
       ...sending,
       ...asMe(),
     });
-  const title = t('Take back', '撤回');
+  const title = t('Take back', '收回');
   openDialog(
     <EffectDialog
       title={title}
       confirm={title}
-      done={t('Taken back', '已撤回')}
+      done={t('Taken back', '已收回')}
       standing={standing}
       send={send}
       reason="optional"
@@ -366,5 +365,5 @@ export function passingChoices(of: Case, { onDone, opinion }: Before = {}): Choi
       ],
     ],
   ];
-  return [...all.filter(it => actions.includes(it[0])).map(it => it[1]), pass('copy')];
+  return [...all.filter(it => actions.includes(it[0])).map(it => it[1]), ...(of.allows.copy ? [pass('copy')] : [])];
 }

@@ -1,7 +1,7 @@
 // All that is known of one approval, and its story as people tell it.
 
-import { get, problemOf, type Schema } from '../api/client';
-import { session } from '../api/session';
+import { ask, get, problemOf, type Schema } from '../api/client';
+import { asMe, session } from '../api/session';
 
 type Fact = Schema['TraceEntry'];
 export type Case = Awaited<ReturnType<typeof loadCase>>;
@@ -41,6 +41,31 @@ export async function taskOf(task_key: string) {
   }
 }
 
+/** The newest decision of this person that counts. */
+export const lastDecision = (standing: Schema['Standing']) =>
+  standing.decisions.findLast(it => it.operator === session.value.user && !it.undone);
+
+/** What the engine lets this person do with the whole request. Only a dry run tells. */
+async function allowedIn(standing: Schema['Standing'], hasWork: boolean) {
+  const { instance_key, outcome, initiator } = standing;
+  const [isOwn, decision] = [initiator === session.value.user, lastDecision(standing)];
+  const plain = { instance_key, dry_run: true, view: 'none' as const, ...asMe() };
+  const dry = { ...plain, reason: '…' };
+  // A warning can be accepted, and without an answer nothing is known against it.
+  const passes = (tried: Promise<unknown>) =>
+    tried.then(
+      () => true,
+      error => problemOf(error).isOpen || problemOf(error).code === 'WEAK_BLOCKED',
+    );
+  const [withdraw, revoke, retract, copy] = await Promise.all([
+    isOwn && !outcome && passes(ask('/v1/instances/{instance_key}/withdraw', dry)),
+    isOwn && outcome?.class === 'completed' && passes(ask('/v1/instances/{instance_key}/revoke', dry)),
+    decision && !outcome && passes(ask('/v1/instances/{instance_key}/retract', { ...dry, node: decision.node })),
+    isOwn || hasWork || passes(ask('/v1/instances/{instance_key}/copies', { ...plain, users: [session.value.user] })),
+  ]);
+  return { withdraw, revoke, retract: Boolean(retract), copy };
+}
+
 /** `work` is the work item with this key; without a key, the first one of this person. */
 export async function loadCase(instance_key: string, task_key?: string) {
   const [instance, graph, trace, named] = await Promise.all([
@@ -52,7 +77,16 @@ export async function loadCase(instance_key: string, task_key?: string) {
   const standing = instance.standing!;
   const own = standing.current_nodes.find(isMine);
   const work = named?.actions.length ? named : own ? await taskOf(own.key) : null;
-  return { standing, title: instance.title, variables: work?.variables ?? instance.variables, graph, trace, work };
+  const allows = await allowedIn(standing, Boolean(work));
+  return {
+    standing,
+    title: instance.title,
+    variables: work?.variables ?? instance.variables,
+    graph,
+    trace,
+    work,
+    allows,
+  };
 }
 
 /** Something that a person, or a rule in the place of a person, has done. */
@@ -88,9 +122,12 @@ const TOLD = [
   'process.voided',
   'process.revoked',
   'debt.waived',
+  'copy.sent',
+  'copy.circulated',
 ];
 
 export const isDecision = (fact: Fact) => DECISIONS.includes(fact.kind);
+export const isCopy = (fact: Fact) => fact.kind === 'copy.sent' || fact.kind === 'copy.circulated';
 /** True if the engine itself has gone back, because the data are no longer those that were approved. */
 export const isAskedAgain = (fact: Fact) => fact.code === 'outdated';
 export const visitOf = (it: { node?: string | null; visit?: number | null }) => `${it.visit} ${it.node}`;
@@ -111,6 +148,12 @@ export function deedsOf({ trace, standing }: Case): Deed[] {
     if (fact.path || fact.kind === 'task.retracted') undo(deeds, fact);
     // The result of a vote only repeats its last voice.
     if (!TOLD.includes(fact.kind) || (fact.kind === 'task.completed' && voted.has(visit))) continue;
+    const last = deeds.at(-1);
+    // The trace has a fact for each recipient of a copy.
+    if (last && isCopy(fact) && (['kind', 'at', 'operator'] as const).every(it => last.fact[it] === fact[it])) {
+      last.fact = { ...last.fact, people: [...new Set([...last.fact.people!, ...fact.people!])] };
+      continue;
+    }
     const began = (isDecision(fact) || fact.kind === 'task.returned') && openedAt.get(visit);
     deeds.push({ fact, isUndone: false, tookMs: began ? Date.parse(fact.at) - Date.parse(began) : undefined });
   }

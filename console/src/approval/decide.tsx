@@ -6,10 +6,10 @@ import { explain, outcomeWords, places } from '../api/explain';
 import { definitionOf } from '../api/known';
 import { useLoad } from '../api/live';
 import { asMe, session } from '../api/session';
+import { stopWords } from '../api/troubles';
 import { dropUnsent } from '../api/unsent';
 import { store } from '../form/files';
 import { closeDialog, Dialog, openDialog } from '../kit/dialog';
-import { NOT_EARNED } from '../kit/owed';
 import { Labelled, Note, Refusal } from '../kit/parts';
 import { count, joined, t } from '../words';
 import { taskOf } from './case';
@@ -35,7 +35,7 @@ export function answersOf(work: Work) {
   if (isOwnRequest(work))
     return {
       decision: 'submit',
-      label: t('Submit again', '再次提交'),
+      label: t('Submit again', '重新提交'),
       done: t('Submitted', '已提交'),
       mayReject: false,
     };
@@ -75,17 +75,14 @@ export async function effectOf(work: Work, { decision, variables }: Decision) {
   const hangs = standing!.incidents.find(
     it => Date.parse(it.raised_at) >= Date.parse(standing!.last_transition?.at ?? ''),
   );
-  if (hangs?.code === NOT_EARNED)
-    return t('Then it stops, because an approval is missing.', '之后会暂停，因为还缺少审批。');
-  if (hangs) return t(`Then it hangs: ${hangs.message}.`, `之后会出现异常：${hangs.message}`);
+  if (hangs) return stopWords(hangs.code);
   if (outcome && standing!.parent_key) {
     const next = joined(places(family.flatMap(it => it.current_nodes)));
     return next
       ? t(`Then: ${next}.`, `之后：${next}。`)
       : t('Then the process that called it goes on.', '之后回到上级流程。');
   }
-  if (outcome)
-    return t(`Then it ends: ${outcomeWords(outcome.class)[0]}.`, `之后流程结束：${outcomeWords(outcome.class)[0]}。`);
+  if (outcome) return t(`Then it ends: ${outcomeWords(outcome)[0]}.`, `之后流程结束：${outcomeWords(outcome)[0]}。`);
   const { voting } = work;
   const votes = (voting?.approved ?? 0) + (decision === 'reject' ? 0 : 1);
   const isPlain = voting?.voices.every(
@@ -193,7 +190,7 @@ function Warning({ problem, done }: { problem: Problem; done(result: true): void
             {t('Cancel', '取消')}
           </button>
           <button class="btn go" onClick={() => done(true)}>
-            {t('Go on all the same', '仍然继续')}
+            {t('Continue anyway', '仍然继续')}
           </button>
         </div>
       </div>

@@ -23,17 +23,19 @@ import {
   openGiveBack,
   openRetract,
   openReturn,
+  openRevoke,
   openWithdraw,
   ownDecision,
   passingChoices,
   remind,
 } from './acts';
-import { deedsOf, isAskedAgain, loadCase, type Case } from './case';
+import { deedsOf, isAskedAgain, lastDecision, loadCase, type Case } from './case';
 import { answersOf, decide, EffectLine, isOwnRequest, onlyOnce, wants } from './decide';
 import { otherWords } from './other-words';
 import { AboutPublication } from './publication';
 import { useSeen } from './seen';
-import { Comments, commentsOf, RecordOfActs, Sheet, Way } from './tabs';
+import { Comments, commentsOf } from './comments';
+import { RecordOfActs, Sheet, Way } from './tabs';
 import { actorOf, didWords, Timeline } from './timeline';
 import { useTyping, type Typing } from './typing';
 
@@ -98,8 +100,8 @@ function Head({ of, definition }: Props) {
     : of.work
       ? [t('Waiting for you', '等你处理'), 'az']
       : standing.incidents.length
-        ? [t('Hangs', '异常'), 'ci']
-        : outcomeWords(standing.outcome?.class);
+        ? [t('Stopped', '异常'), 'ci']
+        : outcomeWords(standing.outcome);
   const mayStartAgain = standing.initiator === session.value.user && standing.outcome;
   return (
     <header class="top">
@@ -107,7 +109,7 @@ function Head({ of, definition }: Props) {
       <span class="q cut">
         {definition.name} {standing.business_key && <span class="f">· {standing.business_key}</span>}
       </span>
-      <span class={`tag wide ${tone}`}>{state}</span>
+      <span class={`tag ${tone}`}>{state}</span>
       <span class="grow" />
       {place.at >= 0 && (
         <>
@@ -128,9 +130,10 @@ function Head({ of, definition }: Props) {
         choices={[
           [t('Print, or save as PDF', '打印或存为PDF'), () => print()],
           ...(of.work ? [] : passingChoices(of)),
-          Boolean(of.work) && isOwnAndOpen(of) && [t('Withdraw …', '撤销…'), () => openWithdraw(of)],
+          Boolean(of.work) && of.allows.withdraw && [t('Withdraw …', '撤回…'), () => openWithdraw(of)],
+          of.allows.revoke && [t('Revoke …', '撤销…'), () => openRevoke(of)],
           Boolean(mayStartAgain) && [
-            t('Start again with these data', '再次发起'),
+            t('Submit a copy as a new request', '再次发起'),
             () => go(`/start/${encodeURIComponent(standing.definition_key)}?from=${standing.instance_key}`),
           ],
           may('see', standing.definition_key) && [
@@ -160,7 +163,7 @@ function Opened({ of, definition }: Props) {
     { id: 'progress', label: t('Progress', '进度'), class: 'folded' },
     { id: 'diagram', label: t('Diagram', '流程图') },
     { id: 'comments', label: t('Comments', '讨论'), badge: commentsOf(of).length },
-    { id: 'record', label: t('Record', '操作记录'), class: 'wide' },
+    { id: 'record', label: t('Record', '操作记录') },
   ];
   useKeys(tabs.filter(it => it.id !== 'progress').map((it, at): Key => [`${at + 1}`, it.label, () => setTab(it.id)]));
   const refuse = (refusal: Problem) => {
@@ -192,7 +195,7 @@ function Opened({ of, definition }: Props) {
             </div>
           )}
           {tab === 'diagram' && <Way of={of} definition={definition} />}
-          {tab === 'comments' && <Comments of={of} definition={definition} />}
+          {tab === 'comments' && <Comments of={of} />}
           {tab === 'record' && <RecordOfActs of={of} definition={definition} />}
         </section>
         <aside ref={side} class="scroll" tabIndex={0} aria-label={t('Progress', '进度')}>
@@ -376,7 +379,7 @@ function Deciding({
         </Menu>
         <Menu
           class="btn ic narrow"
-          label={t('Other acts', '其他操作')}
+          label={t('More actions', '其他操作')}
           choices={[can('return') && [t('Return …', '退回…'), back], ...passingChoices(of, before)]}
         >
           <Icon name="more" />
@@ -389,7 +392,7 @@ function Deciding({
             of={{ decision: pointsAtReject ? 'reject' : yes.decision, variables: typing.typed }}
           />
         )}
-        {typing.isSaved && <span class="f nw wide">{t('Draft saved', '已保存草稿')}</span>}
+        {typing.isSaved && <span class="f nw">{t('Draft saved', '已保存草稿')}</span>}
       </div>
     </footer>
   );
@@ -398,7 +401,7 @@ function Deciding({
 /** The bar of somebody who has no work in the approval now. */
 function Watching({ of }: { of: Case }) {
   const decision = ownDecision(of);
-  const wasAsked = parameter('task') && !of.standing.suspension && !decision;
+  const wasAsked = parameter('task') && !of.standing.suspension && !lastDecision(of.standing);
   if (!isOwnAndOpen(of) && !decision && !wasAsked) return null;
   return (
     <footer class="act">
@@ -409,18 +412,18 @@ function Watching({ of }: { of: Case }) {
       <div class="btns">
         {decision && (
           <button class="btn" onClick={() => openRetract(of, decision)}>
-            {t('Take back …', '撤回…')}
+            {t('Take back …', '收回…')}
           </button>
         )}
         {isOwnAndOpen(of) && (
-          <>
-            <button class="btn" onClick={() => remind(of)}>
-              {t('Remind', '催办')}
-            </button>
-            <button class="btn no" onClick={() => openWithdraw(of)}>
-              {t('Withdraw …', '撤销…')}
-            </button>
-          </>
+          <button class="btn" onClick={() => remind(of)}>
+            {t('Remind', '催办')}
+          </button>
+        )}
+        {of.allows.withdraw && (
+          <button class="btn no" onClick={() => openWithdraw(of)}>
+            {t('Withdraw …', '撤回…')}
+          </button>
         )}
       </div>
     </footer>

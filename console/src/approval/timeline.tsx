@@ -6,11 +6,13 @@ import { groupName } from '../api/groups';
 import { definitionOf, nameOf, type Definition } from '../api/known';
 import { useLoad } from '../api/live';
 import { may, session } from '../api/session';
+import { causeOf } from '../api/troubles';
 import { Icon, type IconName } from '../kit/icons';
 import { beyondOpen, labelsOf, NOT_EARNED, Owed } from '../kit/owed';
 import { Face, Note, Quorum } from '../kit/parts';
 import { briefly, count, duration, joined, t, when } from '../words';
-import { deedsOf, isAskedAgain, isDecision, visitOf, type Case, type Deed } from './case';
+import { deedsOf, isAskedAgain, isCopy, isDecision, visitOf, type Case, type Deed } from './case';
+import { withCopies } from './copies';
 
 type Voting = Schema['Voting'];
 type Fact = Schema['TraceEntry'];
@@ -28,9 +30,9 @@ export function didWords(fact: Fact, definition?: Definition) {
     'debt.waived': t(`waived ${waived}`, `免除了${waived}的审批`),
     'process.started': t('started it', '发起'),
     'task.returned': t(`returned it to ${to}`, `退回到${to}`),
-    'task.retracted': t('took the decision back', '撤回了决定'),
-    'task.transferred': t(`handed it over to ${people}`, `转办给${people}`),
-    'task.handed_over': t(`handed it over to ${people}`, `移交给${people}`),
+    'task.retracted': t('took the decision back', '收回了决定'),
+    'task.transferred': t(`transferred it to ${people}`, `转办给${people}`),
+    'task.handed_over': t(`handed it over to ${people}`, `交接给${people}`),
     'task.reassigned': t(`gave it to ${people}`, `改派给${people}`),
     'task.escalated': t(`passed it up to ${people}`, `上报给${people}`),
     'task.delegated': t(`asked ${people} for help`, `委派给${people}`),
@@ -50,21 +52,30 @@ export function didWords(fact: Fact, definition?: Definition) {
     'process.reopened_at': t(`reopened it at ${to}`, `重新打开，回到${to}`),
     'process.suspended': t('suspended it', '挂起'),
     'process.resumed': t('resumed it', '恢复'),
-    'process.withdrawn': t('withdrew it', '撤销'),
+    'process.withdrawn': t('withdrew it', '撤回'),
     'process.terminated': t('ended it', '终止'),
     'process.voided': t('declared it void', '作废'),
-    'process.revoked': t('revoked it', '撤销已生效'),
+    'process.revoked': t('revoked it', '撤销'),
   };
   if (!isDecision(fact)) return words[fact.kind];
-  const how = fact.kind.startsWith('task.auto') ? t(' by a rule', '（按规则）') : '';
-  return `${decided(fact.decision)}${how}${t(', ', '，')}${fact.node_name ?? fact.node}`;
+  // Who submits their own request again is not at a step of the process.
+  if (fact.decision === 'submit' && definition?.isStart(fact.node ?? '')) return t('submitted it again', '重新提交');
+  const [word, step] = [decided(fact.decision), fact.node_name ?? fact.node];
+  return fact.kind.startsWith('task.auto')
+    ? t(`${word} automatically, ${step}`, `自动${word}，${step}`)
+    : t(`${word}, ${step}`, `${word}，${step}`);
 }
 
 export const actorOf = (fact: Fact) =>
   fact.operator ? actingFor(nameOf(fact.operator), fact.substituted_from) : t('System', '系统');
 
-export const saidOf = (fact: Fact) =>
-  fact.opinion ?? (fact.kind.startsWith('task.auto') || isAskedAgain(fact) ? undefined : fact.message);
+/** True if the message is the engine's English, and not a person's reason. An end without a reason names its class. */
+const isByEngine = ({ kind, operator, message }: Fact) =>
+  kind.startsWith('task.auto') ||
+  (kind === 'task.returned' && !operator) ||
+  (kind.startsWith('process.') && kind.endsWith(`.${message}`));
+
+export const saidOf = (fact: Fact) => fact.opinion ?? (isByEngine(fact) ? undefined : fact.message);
 
 function Past({ deed: { fact, isUndone, tookMs }, of }: { deed: Deed; of: Case }) {
   const isNo = fact.decision === 'reject';
@@ -78,7 +89,7 @@ function Past({ deed: { fact, isUndone, tookMs }, of }: { deed: Deed; of: Case }
         : null;
   return (
     <li class={isUndone ? 'gone' : ''}>
-      <Face id={fact.operator} icon="job" />
+      <Face id={fact.operator} icon={isCopy(fact) ? 'copy' : 'job'} />
       {badge && (
         <span class={`badge ${badge[0]}`}>
           <Icon name={badge[1]} />
@@ -151,7 +162,7 @@ function Voice({ voice, said }: { voice: Schema['Voice']; said?: Voiced }) {
   const open: [string, string] = isMe
     ? [t('your turn', '待处理'), 'az']
     : !voice.person
-      ? [t('up for grabs', '待领取'), 'f']
+      ? [t('not claimed yet', '待领取'), 'f']
       : [voice.is_read ? t('has read it', '已读') : t('not read yet', '未读'), 'f'];
   const states: Record<string, [string, string]> = {
     approved: [decided('approve'), 'ma'],
@@ -207,7 +218,7 @@ export function Now({ of }: { of: Case }) {
                   : wait.kind === 'child'
                     ? t('another process', '子流程')
                     : wait.kind === 'repair'
-                      ? t('hangs', '异常')
+                      ? t('stopped', '异常')
                       : t('automatic', '自动')}
               </span>
             )
@@ -250,8 +261,8 @@ export function Now({ of }: { of: Case }) {
                 '因缺少审批而暂停，需要管理员重新发起审批或予以免除。',
               )
             : t(
-                `It hangs at “${definitionOf(standing)?.nameOf(it.node) ?? it.node}” until an administrator mends it.`,
-                `卡在“${definitionOf(standing)?.nameOf(it.node) ?? it.node}”，需要管理员处理。`,
+                `It has stopped at “${definitionOf(standing)?.nameOf(it.node) ?? it.node}”: ${causeOf(it.code)}. An administrator has to resolve this.`,
+                `卡在“${definitionOf(standing)?.nameOf(it.node) ?? it.node}”：${causeOf(it.code)}。需要管理员处理。`,
               )}{' '}
           {may('see', standing.definition_key) && (
             <a class="btn sm" href={`/operate/instances/${standing.instance_key}`}>
@@ -281,9 +292,9 @@ export function Ahead({ way, definition }: { way: Schema['Way']; definition?: De
     [isNeeded, definition?.key, definition?.version],
   );
   const reasonOf = (it: Schema['WayReason']) => it.name || (words.problem ? it.condition : words.data?.(it.condition));
+  const { copies, steps, atEnd } = withCopies(way, definition);
   const rounds = new Map<number, Schema['WayStep'][]>();
-  for (const step of way.steps)
-    if (step.kind !== 'passed' || step.passed_by) rounds.set(step.round, [...(rounds.get(step.round) ?? []), step]);
+  for (const step of steps) rounds.set(step.round, [...(rounds.get(step.round) ?? []), step]);
   const stop = way.stops[0];
   return (
     <ol class="time ahead">
@@ -294,38 +305,47 @@ export function Ahead({ way, definition }: { way: Schema['Way']; definition?: De
           ) : (
             <Face
               id={steps[0].people.length === 1 ? steps[0].people[0] : null}
-              icon={steps[0].kind === 'task' ? 'people' : 'job'}
+              icon={steps[0].kind === 'task' ? 'people' : copies.has(steps[0].node) ? 'copy' : 'job'}
             />
           )}
-          {steps.length > 1 && <div class="row">{t('Side by side', '同时进行')}</div>}
+          {steps.length > 1 && <div class="row">{t('In parallel', '同时进行')}</div>}
           <div class={steps.length > 1 ? 'side-by' : ''}>
             {steps.map(it => (
-              <Step step={it} because={joined(it.because.flatMap(it => reasonOf(it) || []))} />
+              <Step
+                step={it}
+                copies={copies.get(it.node)}
+                because={joined(it.because.flatMap(it => reasonOf(it) || []))}
+              />
             ))}
           </div>
         </li>
       ))}
+      {atEnd && (
+        <li class="next">
+          <Face icon="copy" />
+          <div class="row">{t(`At the end, a copy to ${joined(atEnd)}`, `结束时抄送${joined(atEnd)}`)}</div>
+        </li>
+      )}
       {stop && (
         <li class="next">
           <Face icon="more" />
-          <div class="row q" title={stop.reason}>
-            {t('What follows is not known yet.', '之后的环节还不能确定。')}
-          </div>
+          <div class="row q">{t('What follows is not known yet.', '之后的环节还不能确定。')}</div>
         </li>
       )}
     </ol>
   );
 }
 
-function Step({ step, because }: { step: Schema['WayStep']; because: string }) {
+function Step({ step, because, copies }: { step: Schema['WayStep']; because: string; copies?: string[] }) {
   const [name, who] = [step.name ?? step.node, [...step.people.map(you), ...step.groups.map(groupName)]];
   const others: Record<string, string> = {
-    passed: t('passed by a rule', '按规则跳过'),
-    timer: t('waits for a time', '定时等待'),
+    passed: step.passed_by ? t('skipped automatically', '自动跳过') : '',
+    timer: t('waits for a set time', '定时等待'),
     event: t('waits for an event', '等待事件'),
     call: t('another process', '子流程'),
   };
-  const isOne = step.kind === 'task' && who.length === 1;
+  // A group that has the work alone is often what the step is named after.
+  const isOne = step.kind === 'task' && who.length === 1 && !name.includes(who[0]);
   const needed =
     step.needed && step.needed < who.length
       ? t(`. ${count(step.needed, 'vote is', 'votes are')} enough.`, `，${step.needed}票通过`)
@@ -359,12 +379,9 @@ function Step({ step, because }: { step: Schema['WayStep']; because: string }) {
           )}
         </p>
       ))}
+      {copies && <p class="f">{t(`Copy to ${joined(copies)}`, `抄送${joined(copies)}`)}</p>}
       {because && <p class="az">{t(`Because: ${because}`, `因为${because}`)}</p>}
-      {step.doubt && (
-        <p class="f" title={step.doubt}>
-          {t('Not certain yet', '还不确定')}
-        </p>
-      )}
+      {step.doubt && <p class="f">{t('Not certain yet', '还不确定')}</p>}
     </div>
   );
 }
@@ -383,31 +400,37 @@ export const PastList = ({ of, deeds }: { of: Case; deeds: Deed[] }) => (
   </ol>
 );
 
+/** The outcome, and the name of the end if that says more. */
+function endWords(outcome: Schema['Outcome'], definition?: Definition) {
+  const [word, end] = [outcomeWords(outcome)[0], outcome.end_node && definition?.nameOf(outcome.end_node)];
+  const isPlain = !end || [word, outcome.end_node, t('End', '结束')].includes(end);
+  return isPlain ? word : t(`${word} (${end})`, `${word}（${end}）`);
+}
+
 export function Timeline({ of, way = of.graph.way }: { of: Case; way?: Schema['Way'] | null }) {
   const { standing } = of;
   const { outcome } = standing;
   const took = Date.parse(outcome?.finished_at ?? new Date().toISOString()) - Date.parse(standing.started_at);
   const open = new Set(standing.current_nodes.map(visitOf));
-  const steps = way?.steps.filter(it => !open.has(visitOf(it))) ?? [];
+  const rest = way && { ...way, steps: way.steps.filter(it => !open.has(visitOf(it))) };
+  const ahead = rest && withCopies(rest, definitionOf(standing));
   return (
     <>
       <div class="phase">
-        <span>{t('So far', '已经过')}</span>
+        <span>{t('So far', '审批进度')}</span>
         <span>{duration(Math.max(0, took))}</span>
       </div>
       <PastList of={of} deeds={pastOf(of)} />
       <Now of={of} />
       {outcome && (
         <Note>
-          {outcomeWords(outcome.class)[0]}
-          {outcome.end_node && t(': ', '：') + (definitionOf(standing)?.nameOf(outcome.end_node) ?? '')}{' '}
-          <span class="q">{when(outcome.finished_at)}</span>
+          {endWords(outcome, definitionOf(standing))} <span class="q">{when(outcome.finished_at)}</span>
         </Note>
       )}
-      {way && steps.length > 0 && (
+      {rest && (ahead!.steps.length > 0 || ahead!.atEnd) && (
         <>
-          <div class="phase">{t('Then, with the form as it is', '接下来，按当前表单推算')}</div>
-          <Ahead way={{ ...way, steps }} definition={definitionOf(standing)} />
+          <div class="phase">{t('Next, based on the current form', '接下来，按当前表单推算')}</div>
+          <Ahead way={rest} definition={definitionOf(standing)} />
         </>
       )}
     </>

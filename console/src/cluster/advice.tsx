@@ -109,7 +109,7 @@ function ailments(status: Status, node: Node): (Advice | false)[] {
       sign: t(`Node ${id} lags behind.`, `节点${id}落后于主节点。`),
       title: t('If it never catches up', '如果一直追不上'),
       steps: [
-        t('Look whether its disk or its link is too slow.', '检查它的磁盘或网络是否太慢。'),
+        t('Check whether its disk or its link is too slow.', '检查它的磁盘或网络是否太慢。'),
         t(
           'If snapshots time out, raise `raft.snapshot_chunk_timeout_ms`.',
           '如果快照传输超时，调大`raft.snapshot_chunk_timeout_ms`。',

@@ -1,13 +1,14 @@
 // Moves the running instances of one version to a newer one. A dry run says first which of them can go.
 
 import { useMemo, useState } from 'preact/hooks';
-import { command, get, ownChanges, problemOf, type Problem, type Schema } from '../api/client';
+import { command, get, ownChanges, Problem, problemOf, type Schema } from '../api/client';
+import { explain } from '../api/explain';
 import { useLoad } from '../api/live';
 import { asAdmin } from '../api/session';
 import { isNode, nameOrId, partsOf } from '../diagram/model';
 import { closeDialog, Dialog } from '../kit/dialog';
 import { Waived, waivedBy } from '../kit/effect';
-import { Labelled, Note, Quorum, Refusal, Waiting } from '../kit/parts';
+import { Labelled, Note, OriginalOf, Quorum, Refusal, Waiting } from '../kit/parts';
 import { count, number, t } from '../words';
 import { useFile, type Named } from './shelf';
 
@@ -66,6 +67,16 @@ const Links = ({ to }: { to: Schema['OrderResult'][] }) => (
   </p>
 );
 
+function Refused({ result }: { result: Schema['OrderResult'] }) {
+  const problem = new Problem({ code: result.refusal!, detail: result.message }, '/v1/orders/migrate');
+  return (
+    <>
+      {explain(problem)}
+      <OriginalOf problem={problem} />
+    </>
+  );
+}
+
 function Results({ reply: { order, results, truncated }, nameOf }: { reply: OrderReply; nameOf(id: string): string }) {
   const waiving = results.filter(it => waivedBy(it.warnings).length);
   const failures = results.filter(it => it.refusal);
@@ -109,7 +120,7 @@ function Results({ reply: { order, results, truncated }, nameOf }: { reply: Orde
       )}
       {reasons.map(reason => (
         <Note tone="ga" icon="alert">
-          {reason}
+          <Refused result={failures.find(it => it.message === reason)!} />
           <Links to={failures.filter(it => it.message === reason)} />
         </Note>
       ))}
@@ -175,7 +186,7 @@ export function Migrate({ of, from }: { of: Named & { version: number }; from: n
           </Labelled>
         </fieldset>
         <div class="effect">
-          <div class="strong">{placed ? t('What was done', '结果') : t('What this does', '会带来什么')}</div>
+          <div class="strong">{placed ? t('What was done', '结果') : t('What this does', '操作影响')}</div>
           <div class="effects" aria-live="polite">
             {shown ? <Results reply={shown} nameOf={nameOf} /> : !dry.problem && <Waiting of={{}} />}
             <Refusal problem={problem ?? dry.problem} withCode />

@@ -11,6 +11,7 @@ import { parameter, setParameters, useTitle } from '../route';
 import { number, t } from '../words';
 import { Compare } from './compare';
 import { Draft, read, type Dropped } from './draft';
+import { useLoadPins } from './load';
 import { Picture } from './picture';
 import { isSame, pathOf, useCounts, useFile, useShelf, type Deployed } from './shelf';
 import { Versions, versionWords } from './versions';
@@ -42,6 +43,7 @@ function Shown({ of }: { of: Deployed }) {
   const version = +parameter('version') || of.version;
   const against = +parameter('against') || undefined;
   const [file, other] = [useFile(of, version), useFile(of, against)];
+  const counts = useLoadPins(of, version);
   const show = (it: number) => setParameters({ version: String(it), against: '' });
   const compare = (it: number) =>
     it !== version && (
@@ -53,7 +55,7 @@ function Shown({ of }: { of: Deployed }) {
     );
   const picture = () => {
     if (!file.data || (against && !other.data)) return <Waiting of={file.data ? other : file} />;
-    if (!against) return <Picture xml={file.data} of={of} />;
+    if (!against) return <Picture xml={file.data} of={of} counts={counts} />;
     const sides = [
       { label: versionWords(against), xml: other.data! },
       { label: versionWords(version), xml: file.data },
@@ -167,7 +169,7 @@ export function Definitions({ id }: { id: string }) {
       <div class="cols">
         {shelf.length > 0 && (
           <div class="shelf">
-            {!found.length && <Empty title={t('Nothing has this name', '没有找到')} />}
+            {!found.length && <Empty title={t('No matches', '没有找到')} />}
             <Rows
               rows={found}
               heightOf={() => ROW_HEIGHT}

@@ -116,9 +116,11 @@ interface Props extends Partial<Choice> {
   of: Pick<Named, 'isDecision'> & Partial<Named>;
   label?: string;
   marks?: Mark[];
+  /** What stands at the nodes of a picture without marks. */
+  counts?: Record<string, ComponentChildren>;
 }
 
-export function Picture({ xml, of, label, marks = [], chosen, choose }: Props) {
+export function Picture({ xml, of, label, marks = [], counts, chosen, choose }: Props) {
   const parts = useMemo(() => [...partsOf(xml, of.key).keys()], [xml, of.key]);
   if (of.isDecision) return <Decisions xml={xml} id={of.key} />;
   const placed = marks.filter(it => it.at && parts.includes(it.at));
@@ -137,5 +139,7 @@ export function Picture({ xml, of, label, marks = [], chosen, choose }: Props) {
       </span>,
     );
   }
-  return <Diagram xml={xml} process={of.key} label={label} states={states} pins={pins} reveals={chosen?.at} />;
+  return (
+    <Diagram xml={xml} process={of.key} label={label} states={states} pins={counts ?? pins} reveals={chosen?.at} />
+  );
 }

@@ -1,14 +1,15 @@
 // The dialogs of those who keep the directory: a person and a department.
 
-import { useState } from 'preact/hooks';
 import { change, get, type Schema } from '../api/client';
-import { nameOf } from '../api/known';
+import { nameOf, renewDirectory } from '../api/known';
 import { Asking, Entry, listIn, refusal, textIn } from '../kit/asking';
+import { openDialog } from '../kit/dialog';
 import { Labelled } from '../kit/parts';
-import { Picker } from '../kit/picker';
+import { One } from '../kit/picker';
 import { go } from '../route';
 import { t } from '../words';
-import { changed, ifAny, readPerson, write, type Person } from './changes';
+import { changed, ifAny, MEMBERSHIPS, readPerson, write, type Person } from './changes';
+import { Leaver } from './leaver';
 
 export const CHANNELS = {
   mail: t('Mail', '邮件'),
@@ -16,35 +17,10 @@ export const CHANNELS = {
   wecom: t('WeCom', '企业微信'),
   feishu: t('Feishu', '飞书'),
 };
-export const MEMBERSHIPS = { groups: t('Groups', '用户组'), roles: t('Roles', '角色'), posts: t('Posts', '岗位') };
 export const entriesOf = <T extends object>(of: T) => Object.entries(of) as [keyof T & string, T[keyof T]][];
 export const personPath = (id: string) => `/directory/${encodeURIComponent(id)}`;
 
 const taken = (id: string) => refusal(t(`The id ${id} is taken.`, `标识${id}已被使用。`));
-
-/** One person or department, as a named field of a dialog. */
-export function One({
-  label,
-  name,
-  value,
-  kind,
-  except,
-}: {
-  label: string;
-  name: string;
-  value?: string | null;
-  kind?: 'departments';
-  except?: string;
-}) {
-  const [ids, setIds] = useState(value ? [value] : []);
-  return (
-    <div>
-      <span class="caption">{label}</span>
-      <Picker label={label} kind={kind} value={ids} onChange={setIds} except={except ? [except] : []} />
-      <input type="hidden" name={name} value={ids[0] ?? ''} />
-    </div>
-  );
-}
 
 export function EditPerson({ person }: { person?: Person }) {
   const act = async (fields: FormData) => {
@@ -65,6 +41,7 @@ export function EditPerson({ person }: { person?: Person }) {
       : { id, ...typed };
     await write({ people: [entry] });
     go(personPath(id) + location.search);
+    if (person && !person.disabled && typed.disabled) return (renewDirectory(), openDialog(<Leaver id={id} />));
     return t(`${typed.name ?? id} is saved.`, `已保存${typed.name ?? id}。`);
   };
   return (
@@ -135,7 +112,7 @@ export function RemovePerson({ id }: { id: string }) {
           )}
         </li>
         <li>
-          {t('Their open work stays with them until somebody hands it over.', '现有待办仍在此人名下，需要另行转交。')}
+          {t('Their open work stays with them, so hand it over first.', '现有待办仍在此人名下，请先办理离职交接。')}
         </li>
         <li>
           {t(

@@ -2,6 +2,7 @@
 
 import { useEffect, useState } from 'preact/hooks';
 import { get } from '../api/client';
+import { groupName } from '../api/groups';
 import { departmentName, directory, renewDirectory } from '../api/known';
 import { useLoad } from '../api/live';
 import { may, session } from '../api/session';
@@ -14,6 +15,7 @@ import { number, t } from '../words';
 import { Calendar } from './calendar';
 import { EditDepartment, EditPerson, personPath } from './edit';
 import { Import } from './import';
+import { Members } from './members';
 import { PersonPane } from './person';
 import { Departments, Groups, NARROWING, People } from './tables';
 
@@ -34,6 +36,12 @@ export function Directory({ id }: { id: string }) {
     { id: 'groups', label: t('Groups', '用户组') },
     { id: 'calendar', label: t('Calendar', '工作日历') },
   ];
+  const [Adding, adds] =
+    tab === 'departments'
+      ? [EditDepartment, t('Add a department…', '添加部门…')]
+      : tab === 'groups'
+        ? [Members, t('Add a group…', '添加用户组…')]
+        : [EditPerson, t('Add a person…', '添加人员…')];
   const content = () => {
     if (!all || !head.data) return <Waiting of={head} />;
     if (tab === 'calendar') return <Calendar kept={head.data.calendar} />;
@@ -57,7 +65,7 @@ export function Directory({ id }: { id: string }) {
         {tab !== 'calendar' && <Search value={typed} onInput={setTyped} label={t('Search', '查找')} />}
         {all?.people.has(session.value.user) && (
           <a class="btn" href={personPath(session.value.user)}>
-            {t('My absences', '我的代办')}
+            {t('My absences', '代理设置')}
           </a>
         )}
         {may('manage-people') && (
@@ -66,9 +74,9 @@ export function Directory({ id }: { id: string }) {
           </button>
         )}
         {may('manage-people') && (
-          <button class="btn" onClick={() => openDialog(tab === 'departments' ? <EditDepartment /> : <EditPerson />)}>
+          <button class="btn" onClick={() => openDialog(<Adding />)}>
             <Icon name="plus" />
-            {tab === 'departments' ? t('Add a department…', '添加部门…') : t('Add a person…', '添加人员…')}
+            {adds}
           </button>
         )}
       </header>
@@ -80,7 +88,7 @@ export function Directory({ id }: { id: string }) {
             title={t('Show all', '显示全部')}
             onClick={() => setParameters({ [name]: '' })}
           >
-            {name === 'department' ? departmentName(parameter(name)) : parameter(name)}
+            {name === 'department' ? departmentName(parameter(name)) : groupName(parameter(name))}
             <Icon name="x" />
           </button>
         ))}

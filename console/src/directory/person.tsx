@@ -2,6 +2,7 @@
 
 import { useRef, useState } from 'preact/hooks';
 import { change, type Schema } from '../api/client';
+import { groupName } from '../api/groups';
 import { allDefinitions, departmentName, directory, nameOf } from '../api/known';
 import { useLoad } from '../api/live';
 import { may, session } from '../api/session';
@@ -9,22 +10,19 @@ import { Asking, Entry, OWN_CHANGES, refusal, textIn } from '../kit/asking';
 import { openDialog, toastProblem } from '../kit/dialog';
 import { useKeys } from '../kit/keys';
 import { Empty, Face, IconButton, Labelled, Waiting } from '../kit/parts';
+import { One } from '../kit/picker';
 import { isSame } from '../kit/same';
 import { go } from '../route';
 import { clock, day, joined, t, when } from '../words';
-import { readPerson, type Person } from './changes';
-import { CHANNELS, EditPerson, entriesOf, MEMBERSHIPS, One, personPath, RemovePerson } from './edit';
+import { MEMBERSHIPS, readPerson, type Person } from './changes';
+import { CHANNELS, EditPerson, entriesOf, personPath, RemovePerson } from './edit';
+import { Leaver } from './leaver';
+import { leaderOf } from './tree';
 
 type Absence = Schema['Absence'];
 
 export const absenceNow = (person: Person, now = Date.now()) =>
   person.absences.find(it => Date.parse(it.from) <= now && now < Date.parse(it.until));
-
-/** The leader of a person, or else that of their department. */
-export function leaderOf(person: Person) {
-  const leader = person.leader ?? directory(true)?.departments.get(person.department ?? '')?.leader;
-  return leader === person.id ? undefined : leader;
-}
 
 export function PersonPane({ id, revision }: { id: string; revision?: number }) {
   const loaded = useLoad(() => readPerson(id), [id, revision], { ...OWN_CHANGES, keeps: true });
@@ -57,6 +55,9 @@ export function PersonPane({ id, revision }: { id: string; revision?: number }) 
           <button class="btn" onClick={() => openDialog(<EditPerson person={person} />)}>
             {t('Edit…', '编辑…')}
           </button>
+          <button class="btn" onClick={() => openDialog(<Leaver id={id} />)}>
+            {person.disabled ? t('Hand over…', '交接…') : t('Mark as left…', '办理离职…')}
+          </button>
           <span class="grow" />
           <button class="btn no" onClick={() => openDialog(<RemovePerson id={id} />)}>
             {t('Remove…', '删除…')}
@@ -68,7 +69,8 @@ export function PersonPane({ id, revision }: { id: string; revision?: number }) 
 }
 
 function Facts({ person }: { person: Person }) {
-  const leader = leaderOf(person);
+  const all = directory(true);
+  const leader = all && leaderOf(all, person);
   const facts = [
     [t('User name', '用户名'), person.id],
     [t('State', '状态'), person.disabled && t('Has left', '已离职')],
@@ -82,7 +84,7 @@ function Facts({ person }: { person: Person }) {
         </a>
       ),
     ],
-    ...entriesOf(MEMBERSHIPS).map(([name, label]) => [label, joined(person[name])]),
+    ...entriesOf(MEMBERSHIPS).map(([name, label]) => [label, joined(person[name].map(groupName))]),
     ...entriesOf(CHANNELS).map(([name, label]) => [label, person[name]]),
   ];
   return (
@@ -121,7 +123,7 @@ function Absences({ person, mayChange }: { person: Person; mayChange: boolean })
   return (
     <section>
       <div class="btns">
-        <h3 class="grow">{t('Absences', '不在岗与代办')}</h3>
+        <h3 class="grow">{t('Absences', '代理设置')}</h3>
         {mayChange && (
           <button class="btn sm" onClick={() => openDialog(<AddAbsence id={person.id} />)}>
             {t('Add an absence…', '添加…')}

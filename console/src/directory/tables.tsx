@@ -1,18 +1,21 @@
 // The people, the departments and the groups of the directory, each as a table.
 
 import { useMemo } from 'preact/hooks';
-import type { Schema } from '../api/client';
+import { groupName } from '../api/groups';
 import { departmentName, nameOf, type Directory } from '../api/known';
 import { may } from '../api/session';
 import { openDialog } from '../kit/dialog';
 import { Empty, Who } from '../kit/parts';
+import { hasPinyin, soundsLike } from '../kit/pinyin';
 import { Rows } from '../kit/rows';
 import { Line, LINE_HEIGHT, useRowKeys, type Column } from '../kit/table';
 import { go, parameter } from '../route';
 import { joined, t } from '../words';
-import type { Person } from './changes';
-import { EditDepartment, entriesOf, MEMBERSHIPS, personPath } from './edit';
-import { absenceNow, leaderOf } from './person';
+import { MEMBERSHIPS, type Person } from './changes';
+import { EditDepartment, entriesOf, personPath } from './edit';
+import { Members } from './members';
+import { absenceNow } from './person';
+import { byKey, leaderOf, treeOf, type Branch } from './tree';
 
 interface Props {
   all: Directory;
@@ -34,7 +37,7 @@ function Table<T>({
   isOn?(row: T): boolean;
 }) {
   const at = useRowKeys(rows, it => go(pathOf(it)));
-  if (!rows.length) return <Empty title={t('Nothing is found', '没有找到')} />;
+  if (!rows.length) return <Empty title={t('No matches', '没有找到')} />;
   const [first, ...rest] = columns;
   const linked = [{ ...first, draw: (it: T) => <a href={pathOf(it)}>{(first.draw ?? first.value)(it)}</a> }, ...rest];
   const draw = (row: T, index: number) => (
@@ -65,12 +68,17 @@ function stateOf(person: Person) {
     : substitute && t(`${nameOf(substitute)} stands in`, `由${nameOf(substitute)}代办`);
 }
 
-const PEOPLE: Column<Person>[] = [
+const columnsOf = (all: Directory): Column<Person>[] => [
   { label: t('Name', '姓名'), width: 180, value: it => it.name, draw: it => <Who id={it.id} /> },
   { label: t('Title', '职务'), class: 'q', value: it => it.title },
   { label: t('Department', '部门'), width: 150, value: it => it.department && departmentName(it.department) },
-  { label: t('Leader', '上级'), width: 120, class: 'q spare', value: it => leaderOf(it) && nameOf(leaderOf(it)!) },
-  { label: t('Groups', '用户组'), class: 'q spare', value: it => joined(it.groups) },
+  {
+    label: t('Leader', '上级'),
+    width: 120,
+    class: 'q spare',
+    value: it => leaderOf(all, it) && nameOf(leaderOf(all, it)!),
+  },
+  { label: t('Groups', '用户组'), class: 'q spare', value: it => joined(it.groups.map(groupName)) },
   {
     label: t('Away', '不在岗'),
     width: 170,
@@ -92,42 +100,18 @@ export function People({ all, wanted, open }: Props & { open: string }) {
       [it.id, it.name, it.title, it.mail, all.departments.get(it.department ?? '')?.name, ...it.groups]
         .join(' ')
         .toLowerCase();
-    return [...all.people.values()].filter(it => belongs(it) && (!wanted || text(it).includes(wanted)));
-  }, [all, wanted, department, ...names]);
+    const fits = (it: Person) => !wanted || text(it).includes(wanted) || soundsLike(it.name, wanted, true);
+    return [...all.people.values()].filter(it => belongs(it) && fits(it));
+  }, [all, wanted, hasPinyin(), department, ...names]);
   return (
     <Table
       rows={rows}
-      columns={PEOPLE}
+      columns={columnsOf(all)}
       pathOf={it => personPath(it.id) + location.search}
       isOn={it => it.id === open}
       label={t('People', '人员')}
     />
   );
-}
-
-type Branch = Schema['Department'] & { depth: number; count: number };
-
-function byKey<T>(items: Iterable<T>, keysOf: (item: T) => string[]) {
-  const found = new Map<string, T[]>();
-  for (const item of items) for (const key of keysOf(item)) found.get(key)?.push(item) ?? found.set(key, [item]);
-  return found;
-}
-
-/** Each department behind its parent. Parents may be missing, or form a circle. */
-function treeOf({ departments, people }: Directory) {
-  const [children, members] = [
-    byKey(departments.values(), it => [it.parent ?? '']),
-    byKey(people.values(), it => [it.department ?? '']),
-  ];
-  const tree = new Map<string, Branch>();
-  const add = (it: Schema['Department'], depth: number) => {
-    if (tree.has(it.id)) return;
-    tree.set(it.id, { ...it, depth, count: members.get(it.id)?.length ?? 0 });
-    children.get(it.id)?.forEach(child => add(child, depth + 1));
-  };
-  const all = [...departments.values()];
-  [...all.filter(it => !departments.has(it.parent ?? '')), ...all].forEach(it => add(it, 0));
-  return [...tree.values()];
 }
 
 export function Departments({ all, wanted }: Props) {
@@ -182,8 +166,17 @@ export function Groups({ all, wanted }: Props) {
       ),
     [all],
   );
+  const edit = ({ kind, name, members }: (typeof groups)[number]) => (
+    <button
+      class="btn bare sm"
+      aria-label={t(`Edit the members of ${groupName(name)}`, `编辑${groupName(name)}的成员`)}
+      onClick={() => openDialog(<Members kind={kind} name={name} members={members.map(it => it.id)} />)}
+    >
+      {t('Members…', '成员…')}
+    </button>
+  );
   const columns: Column<(typeof groups)[number]>[] = [
-    { label: t('Name', '名称'), width: 200, value: it => it.name },
+    { label: t('Name', '名称'), width: 160, value: it => groupName(it.name) },
     {
       label: t('Kind', '类别'),
       width: 80,
@@ -196,8 +189,9 @@ export function Groups({ all, wanted }: Props) {
       class: 'q',
       value: it => joined(it.members.slice(0, NAMED_MAX).map(member => member.name ?? member.id)),
     },
+    { label: '', width: 90, class: 'r', value: () => '', draw: it => may('manage-people') && edit(it) },
   ];
-  const rows = groups.filter(it => it.name.toLowerCase().includes(wanted));
+  const rows = groups.filter(it => `${it.name} ${groupName(it.name)}`.toLowerCase().includes(wanted));
   return (
     <Table
       rows={rows}

@@ -166,6 +166,7 @@ const CHINESE: Record<string, string> = {
   option: '请从可选项中选择。',
   read_only: '这一项不能修改。',
   calculated: '这一项是自动计算的。',
+  reserved: '这个名称由系统保留，不能使用。',
 };
 
 /** What is wrong with each field, by its name. */

@@ -3,9 +3,12 @@
 import { signal } from '@preact/signals';
 import { useRef, useState } from 'preact/hooks';
 import { problemOf, send, type Schema } from '../api/client';
+import { explain } from '../api/explain';
+import { openDialog } from '../kit/dialog';
 import { Icon } from '../kit/icons';
 import { t } from '../words';
 import type { Attachment } from './fields';
+import { canView, Thumbnail, Viewer } from './viewer';
 
 const FILE_BYTES_MAX = 10 * 1024 * 1024;
 const UPLOAD_MS_MAX = 600_000;
@@ -57,9 +60,17 @@ export function Files({ files, instance, onChange, label }: Props) {
         const others = now.current.files.filter(it => it.digest !== digest);
         now.current.onChange!([...others, { name: file.name, reference, digest }]);
       } catch (error) {
-        setWrong(`${file.name}: ${typeof error === 'string' ? error : problemOf(error).message}`);
+        setWrong(`${file.name}: ${typeof error === 'string' ? error : explain(problemOf(error))}`);
       }
     }
+  };
+  // The content policy allows no picture from another server.
+  const viewable = files.filter(it => canView(it.name) && addressOf(it)?.startsWith('/'));
+  const viewOf = (it: Attachment) => ({ name: it.name, address: addressOf(it, instance)! });
+  const view = (event: MouseEvent, file: Attachment) => {
+    if (!viewable.includes(file) || event.ctrlKey || event.metaKey) return;
+    event.preventDefault();
+    openDialog(<Viewer files={viewable.map(viewOf)} first={viewable.indexOf(file)} />);
   };
   const dropped = (event: DragEvent) => {
     event.preventDefault();
@@ -69,9 +80,9 @@ export function Files({ files, instance, onChange, label }: Props) {
     <div class={`files ${onChange ? 'takes' : ''}`} onDragOver={onChange && dropped} onDrop={onChange && dropped}>
       {files.map(it => (
         <span class="file">
-          <Icon name="file" />
-          <a class="cut" href={addressOf(it, instance)} target="_blank" rel="noreferrer">
-            {it.name}
+          <a href={addressOf(it, instance)} target="_blank" rel="noreferrer" onClick={event => view(event, it)}>
+            {viewable.includes(it) ? <Thumbnail key={it.reference} of={viewOf(it)} /> : <Icon name="file" />}
+            <span class="cut">{it.name}</span>
           </a>
           {onChange && (
             <button

@@ -7,10 +7,11 @@ import { definitionOf, nameOf } from '../api/known';
 import { may } from '../api/session';
 import { openDialog } from '../kit/dialog';
 import { labelsOf, lateWords, NOT_EARNED, Owed } from '../kit/owed';
-import { Note, Who } from '../kit/parts';
+import { Note, Original, Who } from '../kit/parts';
 import { clockWithSeconds, day, t, when } from '../words';
 import { isFailure, type Fact, type Seen } from './facts';
 import { IncidentCard } from './incident';
+import { kindWords } from './kinds';
 import { detailsOf, placeOf } from './trace';
 import { ChangeVariables, VariableList } from './variables';
 import { InstanceLink, waitWords } from './waits';
@@ -36,7 +37,7 @@ const More = ({ than, of }: { than: number; of: number }) =>
 function Halt({ standing: { suspension, outcome } }: Pick<Seen, 'standing'>) {
   const halt = outcome ?? suspension;
   if (!halt) return null;
-  const what = outcome ? outcomeWords(outcome.class)[0] : t('Suspended', '已挂起');
+  const what = outcome ? outcomeWords(outcome)[0] : t('Suspended', '已挂起');
   const parts = [when(outcome ? outcome.finished_at : suspension!.at), halt.operator && nameOf(halt.operator)];
   return (
     <Note tone={outcome ? undefined : 'ga'} icon={outcome ? 'done' : 'pause'}>
@@ -148,7 +149,7 @@ export function Then({
       <section class={`trouble ${isFailure(fact) ? '' : 'calm'}`} aria-label={t('This fact', '当前事件')}>
         <div class="spread">
           <h2>
-            {fact.sequence} · {fact.kind}
+            {fact.sequence} · {kindWords(fact.kind)}
           </h2>
           <button class="btn sm" onClick={onNow}>
             {t('Back to now', '回到现在')}
@@ -156,6 +157,7 @@ export function Then({
         </div>
         <p class="q">{about.filter(Boolean).join(' · ')}</p>
         {details && <p class="cause">{details}</p>}
+        <Original text={[fact.kind, fact.code, fact.message].filter(Boolean).join(' · ')} />
       </section>
       <Section title={t('Variables then', '当时的变量')}>
         <VariableList variables={variables} />

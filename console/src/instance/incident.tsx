@@ -1,75 +1,56 @@
 // An incident: its cause, the attempts before it, and the ways to mend it.
 
 import { useState } from 'preact/hooks';
-import { command, get, problemOf, type Problem, type Schema, type Variables } from '../api/client';
+import { get, problemOf, type Problem, type Schema, type Variables } from '../api/client';
 import { definitionOf } from '../api/known';
 import { useLoad } from '../api/live';
-import { asAdmin, may } from '../api/session';
-import { Asking, Entry, refusal, textIn } from '../kit/asking';
+import { may } from '../api/session';
+import { causeOf } from '../api/troubles';
+import { Asking, Entry, textIn } from '../kit/asking';
 import { closeDialog, Dialog, openDialog, toast, toastProblem } from '../kit/dialog';
 import { Icon } from '../kit/icons';
 import { useKeys } from '../kit/keys';
 import { NOT_EARNED, Owed } from '../kit/owed';
-import { Note, Refusal } from '../kit/parts';
-import { clockWithSeconds, count, duration, joined, number, since, t } from '../words';
+import { Original, Refusal } from '../kit/parts';
+import { capital, clockWithSeconds, count, duration, isChinese, number, since, t } from '../words';
 import { attemptsOf, type Seen } from './facts';
+import { GiveTo } from './give';
+import { mend, order } from './mend';
 import { NOT_RIGHT, useChanges, useFresh, type Instance } from './variables';
 
 type Incident = Schema['Incident'];
 
 const ATTEMPTS_SHOWN_MAX = 5;
-const ORDER_WAIT_MS = 20_000;
-const MENDED_BEFORE = t('Somebody has mended this already.', '已有人处理了这个异常。');
 
-/** An order for one incident has a dry run, and the trace says who placed it. A plain `resolve` has neither. */
-async function mend(
-  { key }: Incident,
-  how: { variables?: Variables; skip?: boolean; reason?: string; dry_run?: boolean } = {},
-) {
-  const { results } = await command('/v1/orders/mend-incidents', { key, wait_ms: ORDER_WAIT_MS, ...asAdmin(), ...how });
-  return results.at(0);
+/** Says what has come of a retry. */
+function tell({ again }: { again?: Incident }, done = t('It is tried again.', '已重试。')) {
+  const words = again && t(`It has stopped again: ${causeOf(again.code)}.`, `再次出现异常：${causeOf(again.code)}。`);
+  toast(words ? { words, isBad: true, more: <Original text={again.message} /> } : { words: done });
 }
 
-/** An order says in one English line where the instance stands, and whether the step has failed again. */
-const newFailure = (result: Schema['OrderResult']) => /; has an incident at \S+: (.*)/s.exec(result.message)?.[1];
-
-function Afterwards({ result, standing }: { result: Schema['OrderResult']; standing: Schema['Standing'] }) {
-  const failure = newFailure(result);
-  if (failure)
-    return (
-      <Note tone="ga" icon="alert">
-        {t('It would hang again: ', '仍会出现异常：')}
-        {failure}
-      </Note>
-    );
-  const ids = /^stands at ([^;]+)$/.exec(result.message)?.[1].split(', ');
-  const names = ids && joined(ids.map(it => definitionOf(standing)?.nameOf(it) ?? it));
-  return <p class="q">{names ? t(`Then it waits at: ${names}.`, `之后停在：${names}。`) : result.message}</p>;
-}
-
-function tell(result?: Schema['OrderResult'], done = t('It is tried again.', '已重试。')) {
-  if (!result || result.refusal === 'INCIDENT_NOT_OPEN') toast({ words: MENDED_BEFORE });
-  else if (result.refusal) toast({ words: result.message, isBad: true });
-  else if (newFailure(result))
-    toast({ words: t('It hangs again: ', '再次出现异常：') + newFailure(result), isBad: true });
-  else toast({ words: done });
-}
+/** The cause in the reader's language. The server's message has the particulars, and operators need them. */
+const Cause = ({ incident: { code, message } }: { incident: Incident }) => (
+  <div class="cause">
+    {capital(causeOf(code))}
+    <Original text={`${code}: ${message}`} isOpen={!isChinese} />
+  </div>
+);
 
 function ChangeAndTry({ opened, incident }: { opened: Instance; incident: Incident }) {
   const { fields, changes } = useChanges(useFresh(opened), incident.message);
   const [skip, setSkip] = useState(false);
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState<Problem>();
-  const tryOut = async () => changes && { result: await mend(incident, { variables: changes, skip, dry_run: true }) };
+  const tryOut = () => (changes ? order(incident, { variables: changes, skip, dry_run: true }) : null);
   const dry = useLoad(tryOut, [changes, skip], { delayMs: 150, live: opened.standing.instance_key });
-  const result = changes ? dry.data?.result : undefined;
+  const result = changes ? dry.data : undefined;
   const title = t('Change data and try', '修改变量后重试');
   const submit = async (event: Event) => {
     event.preventDefault();
     setBusy(true);
     try {
       tell(
-        await mend(incident, { variables: changes!, skip }),
+        await mend(opened.standing.instance_key, incident, { variables: changes!, skip }),
         skip ? t('The step is left out.', '已跳过。') : undefined,
       );
       closeDialog();
@@ -83,7 +64,7 @@ function ChangeAndTry({ opened, incident }: { opened: Instance; incident: Incide
       <form onSubmit={submit}>
         <div class="asks">
           <h2>{title}</h2>
-          <p class="cause">{incident.message}</p>
+          <Cause incident={incident} />
           {fields}
           <label class="who">
             <input type="checkbox" checked={skip} onChange={it => setSkip(it.currentTarget.checked)} />
@@ -91,15 +72,13 @@ function ChangeAndTry({ opened, incident }: { opened: Instance; incident: Incide
           </label>
         </div>
         <div class="effect">
-          <div class="strong">{t('What this does', '会带来什么')}</div>
+          <div class="strong">{t('What this does', '操作影响')}</div>
           <div class="effects" aria-live="polite">
             {changes ? <Changes changes={changes} before={opened.variables} /> : <p class="q">{NOT_RIGHT}</p>}
-            {changes && dry.data && !result && <Note>{MENDED_BEFORE}</Note>}
-            {result?.refusal && <Note tone="ci">{result.message}</Note>}
-            {result && !result.refusal && (
+            {result && (
               <div>
                 <h3>{skip ? t('The step is left out', '跳过这一步') : t('The step is tried again', '重试这一步')}</h3>
-                <Afterwards result={result} standing={opened.standing} />
+                <Original text={result.message} isOpen />
               </div>
             )}
             <Refusal problem={problem ?? dry.problem} withCode />
@@ -108,7 +87,7 @@ function ChangeAndTry({ opened, incident }: { opened: Instance; incident: Incide
             <button type="button" class="btn" onClick={closeDialog}>
               {t('Cancel', '取消')}
             </button>
-            <button class="btn go" disabled={isBusy || !result || Boolean(result.refusal)}>
+            <button class="btn go" disabled={isBusy || !result}>
               {skip ? t('Leave it out', '跳过') : t('Try again', '重试')}
             </button>
           </div>
@@ -121,8 +100,7 @@ function ChangeAndTry({ opened, incident }: { opened: Instance; incident: Incide
 function Waive({ opened, incident }: { opened: Instance; incident: Incident }) {
   const { standing } = useFresh(opened);
   const waive = async (fields: FormData) => {
-    const result = await mend(incident, { skip: true, reason: textIn(fields, 'reason') });
-    if (!result || result.refusal) throw refusal(result?.message ?? MENDED_BEFORE);
+    await order(incident, { skip: true, reason: textIn(fields, 'reason') });
     return t('It is waived.', '已免除。');
   };
   return (
@@ -187,12 +165,13 @@ export function IncidentCard({ incident, seen, isFirst }: { incident: Incident; 
   const mayMend = may('administer', standing.definition_key);
   const why = standing.suspension ? t('Resume the instance first.', '请先恢复实例。') : undefined;
   const isUnearned = incident.code === NOT_EARNED;
+  const hasNobody = incident.code === 'NO_PARTICIPANT';
   const retry = isUnearned ? t('Ask again', '重新审批') : t('Try again', '重试');
   const Otherwise = isUnearned ? Waive : ChangeAndTry;
   const again = async () => {
     if (isBusy || why) return;
     setBusy(true);
-    await mend(incident).then(
+    await mend(standing.instance_key, incident).then(
       it => tell(it, isUnearned ? t('It is asked again.', '已重新发起审批。') : undefined),
       toastProblem,
     );
@@ -216,9 +195,7 @@ export function IncidentCard({ incident, seen, isFirst }: { incident: Incident; 
       {isUnearned && standing.owed.length ? (
         <Owed debts={standing.owed} definition={definitionOf(standing)} />
       ) : (
-        <p class="cause">
-          {incident.message} <span class="q">{incident.code}</span>
-        </p>
+        <Cause incident={incident} />
       )}
       {attempts.length > 0 && (
         <ul class="attempts">
@@ -238,7 +215,22 @@ export function IncidentCard({ incident, seen, isFirst }: { incident: Incident; 
       )}
       {mayMend && (
         <div class="btns">
-          <button class={`btn ${isFirst ? 'go' : ''}`} disabled={isBusy || Boolean(why)} title={why} onClick={again}>
+          {hasNobody && (
+            <button
+              class={`btn ${isFirst ? 'go' : ''}`}
+              disabled={Boolean(why)}
+              title={why}
+              onClick={() => openDialog(<GiveTo opened={seen} incident={incident} />)}
+            >
+              {t('Give it to …', '指定审批人…')}
+            </button>
+          )}
+          <button
+            class={`btn ${isFirst && !hasNobody ? 'go' : ''}`}
+            disabled={isBusy || Boolean(why)}
+            title={why}
+            onClick={again}
+          >
             <Icon name="again" />
             {retry}
           </button>

@@ -21,7 +21,7 @@ import { WaitTable } from './waits';
 const titleOf = ({ title, standing }: Seen) => title ?? standing.business_key ?? standing.instance_key;
 
 function stateWords({ standing }: Seen) {
-  if (standing.outcome) return outcomeWords(standing.outcome.class);
+  if (standing.outcome) return outcomeWords(standing.outcome);
   if (standing.suspension) return [t('Suspended', '已挂起'), 'ga'];
   return standing.incident_count ? [t('Incident', '异常'), 'ci'] : outcomeWords();
 }
@@ -104,11 +104,7 @@ function Records({ seen, at, onAt, mayMove }: { seen: Seen; at?: number; onAt(at
       )}
       {tab === 'waits' && <WaitTable instance={seen} mayReassign={mayMove} />}
       {tab === 'hand' && (
-        <Trace
-          {...shared}
-          fits={isByHand}
-          empty={{ title: t('Nobody has moved, mended or stopped it', '没有人移动、重试或中止过它') }}
-        />
+        <Trace {...shared} fits={isByHand} empty={{ title: t('There are no manual changes', '没有人工修改') }} />
       )}
       {tab === 'json' && (
         <pre class="mono scroll grow" tabIndex={0} role="region" aria-label="JSON">

@@ -1,13 +1,16 @@
 // The facts of an instance as rows, newest first.
 
 import { useMemo } from 'preact/hooks';
-import { actingFor, decided } from '../api/explain';
+import { actingFor, decided, outcomeWords } from '../api/explain';
 import { nameOf, type Definition } from '../api/known';
+import { saidOf } from '../approval/timeline';
+import { textOf } from '../form/fields';
 import { labelsOf } from '../kit/owed';
 import { Empty } from '../kit/parts';
 import { Rows } from '../kit/rows';
 import { clockWithSeconds, day, joined, t, when } from '../words';
 import { isFailure, type Fact } from './facts';
+import { codeWords, kindWords } from './kinds';
 
 const ROW_HEIGHT = 34;
 
@@ -19,10 +22,26 @@ export const FILTERS: Record<string, [string, (fact: Fact) => boolean]> = {
   data: [t('Data', '变量'), it => /^(variables|locals|decision)\./.test(it.kind)],
 };
 
+/** A variable under the label of its field, and a choice or a person by its name. */
+function valueWords([name, value]: [string, unknown], definition?: Definition) {
+  const field = definition?.form.find(it => it.name === name);
+  if (name === 'decision' && typeof value === 'string') return t('Decision: ', '决定：') + decided(value);
+  if (!field) return `${name}: ${JSON.stringify(value)}`;
+  return field.label + t(': ', '：') + (textOf(field, value) || '–');
+}
+
 export const placeOf = (fact: Fact, definition?: Definition) => {
   const id = fact.node ?? fact.line;
   return fact.node_name ?? (id && (definition?.nameOf(id) ?? id));
 };
+
+/** The kinds whose message is the engine's English. Those of ends name the class of the outcome, unless they have a reason. */
+const OF_ENGINE = /^(incident\.raised|decision\.|decisions\.|effect\.)/;
+
+function messageOf(fact: Fact) {
+  if (fact.kind === 'process.finished' && /^[a-z_]+$/.test(fact.message ?? '')) return outcomeWords(fact.message)[0];
+  return OF_ENGINE.test(fact.kind) ? undefined : saidOf(fact);
+}
 
 /** All else that a fact says, in one line. */
 export function detailsOf(fact: Fact, definition?: Definition) {
@@ -34,16 +53,15 @@ export function detailsOf(fact: Fact, definition?: Definition) {
   ];
   const parts = [
     fact.decision && decided(fact.decision),
-    fact.opinion,
     fact.name,
     targets.length > 0 && `→ ${joined(targets)}`,
-    fact.message,
-    fact.code,
+    messageOf(fact),
+    fact.code && !fact.kind.startsWith('process.') && codeWords(fact.kind, fact.code),
     labelsOf(fact.names ?? [], definition),
     fact.attempt && t(`attempt ${fact.attempt}`, `第${fact.attempt}次`),
     fact.due_at && t(`until ${when(fact.due_at)}`, `到${when(fact.due_at)}`),
     fact.time_zone,
-    fact.variables && JSON.stringify(fact.variables),
+    ...Object.entries(fact.variables ?? {}).map(it => valueWords(it, definition)),
     fact.value != null && JSON.stringify(fact.value),
     fact.correlation_key,
     fact.related_key,
@@ -79,7 +97,9 @@ export function Trace({ facts, fits, definition, at, onAt, empty }: Props) {
       <span class="q">
         {spansDays && day(it.at)} {clockWithSeconds(it.at)}
       </span>
-      <b class={isFailure(it) ? 'ci' : ''}>{it.kind}</b>
+      <b class={isFailure(it) ? 'ci' : ''} title={it.kind}>
+        {kindWords(it.kind)}
+      </b>
       <span>{placeOf(it, definition)}</span>
       <span class="q">{it.operator && actingFor(nameOf(it.operator), it.substituted_from)}</span>
       <span class="q">{detailsOf(it, definition)}</span>

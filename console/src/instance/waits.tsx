@@ -41,7 +41,7 @@ export function waitWords(it: Waiting): ComponentChildren {
     case 'join':
       return t('the other branches', '其他分支');
     case 'repair':
-      return t('somebody who mends the incident', '有人处理异常');
+      return t('the incident to be resolved', '等待处理异常');
     case 'message':
       return t(
         `the message ${wait.name} with the key ${wait.correlation_key}`,
@@ -65,16 +65,16 @@ export function waitWords(it: Waiting): ComponentChildren {
         `各次执行，已完成${wait.done}/${wait.total ?? '?'}`,
       );
     case 'ad_hoc':
-      return t('somebody who starts its activities', '有人启动其中的活动');
+      return t('one of its activities to be started', '等待启动其中的活动');
     case 'undoing':
-      return t('the undoing of what it did before', '撤销之前的操作');
+      return t('its earlier work to be undone', '等待回滚之前的操作');
   }
 }
 
 export function WaitTable({ instance, mayReassign }: { instance: Instance; mayReassign: boolean }) {
   const { current_nodes, current_count } = instance.standing;
   const more = current_count - current_nodes.length;
-  if (!current_count) return <Empty title={t('It waits for nothing', '没有在等待什么')} />;
+  if (!current_count) return <Empty title={t('Nothing is pending', '没有等待中的节点')} />;
   return (
     <div class="scroll grow" tabIndex={0} role="region" aria-label={t('Waiting at', '当前节点')}>
       <table class="waits">

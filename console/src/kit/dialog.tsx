@@ -6,6 +6,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { problemOf } from '../api/client';
 import { explain } from '../api/explain';
 import { t } from '../words';
+import { OriginalOf } from './parts';
 
 const shown = signal<VNode | null>(null);
 let whenClosed: (() => void) | undefined;
@@ -62,7 +63,10 @@ export function toast(message: Toast) {
   return remove;
 }
 
-export const toastProblem = (error: unknown) => void toast({ words: explain(problemOf(error)), isBad: true });
+export function toastProblem(error: unknown) {
+  const problem = problemOf(error);
+  toast({ words: explain(problem), isBad: true, more: <OriginalOf problem={problem} /> });
+}
 
 export function Overlays() {
   return (

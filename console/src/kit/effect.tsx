@@ -7,10 +7,11 @@ import { explain, outcomeWords, you } from '../api/explain';
 import { groupName } from '../api/groups';
 import { definitionOf, nameOf } from '../api/known';
 import { useLoad } from '../api/live';
+import { stopWords, warningWords } from '../api/troubles';
 import { count, joined, t } from '../words';
 import { closeDialog, Dialog, toast } from './dialog';
-import { beyondOpen, NOT_EARNED, Owed } from './owed';
-import { Face, Labelled, Note, Refusal } from './parts';
+import { beyondOpen, Owed } from './owed';
+import { Face, Labelled, Note, Original, Refusal } from './parts';
 
 type CommandReply = Schema['CommandReply'];
 type Waiting = Schema['CurrentNode'];
@@ -95,7 +96,7 @@ export function EffectDialog(props: Props) {
           {isWarned ? <Note tone="ga">{explain(problem)}</Note> : <Refusal problem={problem} />}
         </div>
         <div class="effect">
-          <div class="strong">{t('What this does', '会带来什么')}</div>
+          <div class="strong">{t('What this does', '操作影响')}</div>
           <div class="effects" aria-live="polite" aria-busy={dry.isStale}>
             {!send ? (
               <p class="q">{props.hint}</p>
@@ -113,7 +114,7 @@ export function EffectDialog(props: Props) {
               class={`btn ${props.destroys ? 'destroys' : 'go'}`}
               disabled={!send || isBusy || !dry.data || dry.isStale}
             >
-              {isWarned ? t('Go on all the same', '仍然继续') : props.confirm}
+              {isWarned ? t('Continue anyway', '仍然继续') : props.confirm}
             </button>
           </div>
         </div>
@@ -171,12 +172,6 @@ export const Waived = ({ names, children }: { names: string[]; children?: Compon
   </Note>
 );
 
-const NOTICES: Record<string, (node: string) => string> = {
-  VOTES_ASKED_AGAIN: node =>
-    t(`“${node}” is asked again, because the data change.`, `数据有改动，“${node}”须重新审批。`),
-  [NOT_EARNED]: () => t('Then it stops, because an approval is missing.', '之后会暂停，因为还缺少审批。'),
-};
-
 /** Who gets work, who need not decide any more, and what no longer counts. */
 export function Effect({
   before,
@@ -203,7 +198,7 @@ export function Effect({
   const owed = after.outcome ? [] : beyondOpen(after);
   const waived = waivedBy(reply.warnings);
   const incidents = after.incidents.filter(it => !before.incidents.some(old => old.key === it.key));
-  const ends = after.outcome && after.outcome.class !== before.outcome?.class && outcomeWords(after.outcome.class)[0];
+  const ends = after.outcome && after.outcome.class !== before.outcome?.class && outcomeWords(after.outcome)[0];
   const pauses = Boolean(after.suspension) !== Boolean(before.suspension) && !ends;
   return (
     <>
@@ -247,16 +242,25 @@ export function Effect({
       )}
       {compensated.length > 0 && (
         <div>
-          <h3>{t('Must be undone outside', '需要在外部撤销')}</h3>
+          <h3>{t('Is undone in other systems', '将在业务系统中回滚')}</h3>
           <p class="q">{joined(compensated)}</p>
         </div>
       )}
       {!(ends || pauses || opened.length || closed.length) && (
         <p class="q">{t('Nobody gets or loses work now.', '目前没有人新增或减少待办。')}</p>
       )}
-      {[...reply.warnings.filter(it => !isWaiver(it)), ...incidents].map(it => (
+      {reply.warnings
+        .filter(it => !isWaiver(it))
+        .map(it => (
+          <Note tone="ga" icon="alert">
+            {warningWords(it, nodeName(it.node ?? ''))}
+            <Original text={it.message} />
+          </Note>
+        ))}
+      {incidents.map(it => (
         <Note tone="ga" icon="alert">
-          {NOTICES[it.code]?.(nodeName(it.node ?? '')) ?? it.message}
+          {stopWords(it.code)}
+          <Original text={it.message} />
         </Note>
       ))}
     </>

@@ -2,6 +2,7 @@
 
 import { signal } from '@preact/signals';
 import type { ComponentType } from 'preact';
+import { loadRefusals } from '../api/client';
 import { t } from '../words';
 import { Empty, Waiting } from './parts';
 
@@ -9,8 +10,8 @@ export function lazy<P extends object>(load: () => Promise<ComponentType<P>>) {
   const loaded = signal<ComponentType<P> | 'failed' | undefined>();
   let loading: unknown;
   return (props: P) => {
-    loading ??= load().then(
-      it => (loaded.value = it),
+    loading ??= Promise.all([load(), loadRefusals()]).then(
+      ([it]) => (loaded.value = it),
       () => (loaded.value = 'failed'),
     );
     const Loaded = loaded.value;

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { useRef } from 'preact/hooks';
-import type { Problem } from '../api/client';
+import { refusals, type Problem } from '../api/client';
 import { explain } from '../api/explain';
 import { nameOf } from '../api/known';
 import type { Loaded } from '../api/live';
@@ -85,12 +85,28 @@ export function Note({
   );
 }
 
+/** The server's own English message, for those who look for the cause. */
+export function Original({ text, isOpen }: { text?: string | null; isOpen?: boolean }) {
+  if (!text) return null;
+  return (
+    <details class="original" open={isOpen}>
+      <summary>{t('Technical details', '技术详情')}</summary>
+      <p lang="en">{text}</p>
+    </details>
+  );
+}
+
+export const OriginalOf = ({ problem }: { problem: Problem }) => (
+  <Original text={refusals.value?.originalOf(problem)} />
+);
+
 /** A refusal in words. Operators also see its code. */
 export function Refusal({ problem, withCode }: { problem?: Problem | null; withCode?: boolean }) {
   if (!problem) return null;
   return (
     <Note tone="ci">
       {explain(problem)} {withCode && <span class="mono q">{problem.code}</span>}
+      <OriginalOf problem={problem} />
     </Note>
   );
 }
@@ -106,7 +122,12 @@ export function Empty({ title, children }: { title: string; children?: Component
 
 /** What stands in the place of something that is not there yet, or can't be read. */
 export function Waiting({ of }: { of: Pick<Loaded<unknown>, 'problem'> }) {
-  if (of.problem && !of.problem.isOpen) return <Empty title={explain(of.problem)} />;
+  if (of.problem && !of.problem.isOpen)
+    return (
+      <Empty title={explain(of.problem)}>
+        <OriginalOf problem={of.problem} />
+      </Empty>
+    );
   return (
     <div class="bones" role="status" aria-label={t('Loading', '正在加载')}>
       {[70, 54, 62].map(width => (

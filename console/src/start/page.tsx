@@ -54,7 +54,7 @@ export function Start({ id }: { id: string }) {
   if (!all.length)
     return (
       <Empty title={t('You may not start anything yet', '你还不能发起流程')}>
-        {t('Ask an administrator for the right “start”.', '请向管理员申请“start”权限。')}
+        {t('Ask an administrator for the right to start requests.', '请联系管理员开通发起权限。')}
       </Empty>
     );
   const uses = (it: Schema['Startable']) =>
@@ -86,7 +86,7 @@ export function Start({ id }: { id: string }) {
         <nav class="shelf scroll" aria-label={t('Processes', '流程')}>
           {often.length > 0 && (
             <>
-              <h2>{t('Often used', '常用')}</h2>
+              <h2>{t('Frequently used', '常用')}</h2>
               {often.map(link)}
             </>
           )}
@@ -96,7 +96,7 @@ export function Start({ id }: { id: string }) {
               {others.map(link)}
             </>
           )}
-          {!found.length && <h2>{t('Nothing fits', '没有找到')}</h2>}
+          {!found.length && <h2>{t('No matches', '没有找到')}</h2>}
         </nav>
         {id ? (
           <Chosen key={id} id={id} />
@@ -299,14 +299,14 @@ function Filling({
         )}
         <div class="btns">
           <button class="btn go" disabled={isBusy || uploads.value > 0} onClick={submit}>
-            {problem?.code === 'WEAK_BLOCKED' ? t('Go on all the same', '仍然继续') : t('Submit', '提交')}{' '}
+            {problem?.code === 'WEAK_BLOCKED' ? t('Continue anyway', '仍然继续') : t('Submit', '提交')}{' '}
             <kbd class="wide" aria-hidden="true">
               {MOD}↵
             </kbd>
           </button>
         </div>
-        <span class="f wide">
-          {draft.savedAt && t(`Draft saved ${clock(draft.savedAt)}`, `${clock(draft.savedAt)}已自动保存`)}
+        <span class="f saved">
+          {draft.savedAt && t(`Draft saved ${clock(draft.savedAt)}`, `${clock(draft.savedAt)}已保存草稿`)}
         </span>
       </footer>
     </div>
