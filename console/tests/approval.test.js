@@ -237,7 +237,7 @@ test('a task for everybody takes a No and a word of its own, and an initiator wh
   const { instance_key: key } = await server.post('/v1/instances', { definition_key: 'sorted', initiator: 'moe' });
   const page = await server.open(t, `/instances/${key}`, { user: 'moe' });
   await page.getByLabel('Is it safe').selectOption('No');
-  await sees(page, 'Then it hangs');
+  await sees(page, 'Then it stops: no branch matches');
   await button(page, 'Decide otherwise').click();
   await page.getByRole('menuitem', { name: 'urgent' }).click();
   await waitsAt(key, 'hurry');

@@ -88,7 +88,7 @@ test('an incident shows its cause, is replayed, and is mended with other data', 
   await isAccessible(page);
 
   await page.keyboard.press('Shift+ArrowLeft');
-  await sees(page.locator('aside'), '· job.failed');
+  await sees(page.locator('aside'), '· Job failed');
   await isDrawn(page, 'check-receipts', 'current');
   await page.getByRole('slider').fill('1');
   await sees(page.locator('aside'), 'There are none.');
@@ -108,7 +108,7 @@ test('an incident shows its cause, is replayed, and is mended with other data', 
   await page.locator('.trouble').waitFor({ state: 'detached' });
   assert.equal((await read(key)).variables.cost_centre, '4100', 'a text stays a text');
   await page.getByRole('button', { name: 'Changes by hand' }).click();
-  await sees(page, 'incident.retried');
+  await sees(page, 'Incident retried');
 });
 
 test('R tries again, and a dialog says if somebody was quicker', async it => {

@@ -179,8 +179,8 @@ test('roles, tokens, passwords and sessions are kept, and the audit has it all',
   assert(!(await server.get('/v1/tokens?sessions=true')).tokens.some(it => it.owner === 'eve'));
 
   await click(page, 'Audit');
-  await sees(page, 'ROLE_NOT_FOUND');
-  assert.match(await page.locator('.line').nth(1).innerText(), /Ada Admin\s+RevokeToken\s+Done/);
+  await sees(page, 'There is no such role');
+  assert.match(await page.locator('.line').nth(1).innerText(), /Ada Admin\s+Revoke a token\s+Done/);
   await page.emulateMedia({ colorScheme: 'dark' });
   await isAccessible(page);
 });

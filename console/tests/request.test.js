@@ -56,7 +56,7 @@ test('pictures and PDF are shown, and a file that only has their name is not', a
     '照片.png': await page.screenshot(),
     '发票.pdf': PDF,
     '假的.png': SVG,
-    '图.svg': SVG,
+    '图.svg': `${SVG} `,
     '页.pdf': '<html>',
   };
   await page
