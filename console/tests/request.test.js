@@ -21,18 +21,22 @@ const EXPENSE = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL
     <userTask id="pay" name="付款" quorate:assignee="fin"/><sequenceFlow id="d" sourceRef="pay" targetRef="e"/><endEvent id="e"/>
   </process></definitions>`;
 
-/** One page with a red square, a Chinese word in a font that the file lacks, and a script. */
+/** One page with a red square, a black scan, a Chinese word in a font that the file lacks, and a script. */
 const PDF = `%PDF-1.4
 1 0 obj <</Type/Catalog/Pages 2 0 R/OpenAction<</S/JavaScript/JS(app.alert(1))>>>> endobj
 2 0 obj <</Type/Pages/Kids[3 0 R]/Count 1>> endobj
-3 0 obj <</Type/Page/Parent 2 0 R/MediaBox[0 0 200 200]/Contents 4 0 R/Resources<</Font<</F 5 0 R>>>>>> endobj
-4 0 obj <</Length 67>> stream
-BT /F 60 Tf 40 30 Td <53D17968> Tj ET 1 0 0 rg 0 100 100 100 re f
+3 0 obj <</Type/Page/Parent 2 0 R/MediaBox[0 0 200 200]/Contents 4 0 R/Resources<</XObject<</I 8 0 R>>/Font<</F 5 0 R>>>>>> endobj
+4 0 obj <</Length 96>> stream
+BT /F 60 Tf 40 30 Td <53D17968> Tj ET 1 0 0 rg 0 100 100 100 re f 100 0 0 100 100 100 cm /I Do
 endstream endobj
 5 0 obj <</Type/Font/Subtype/Type0/BaseFont/STSong-Light/Encoding/UniGB-UCS2-H/DescendantFonts[6 0 R]>> endobj
 6 0 obj <</Type/Font/Subtype/CIDFontType0/BaseFont/STSong-Light/FontDescriptor 7 0 R
 /CIDSystemInfo<</Registry(Adobe)/Ordering(GB1)/Supplement 2>>>> endobj
 7 0 obj <</Type/FontDescriptor/FontName/STSong-Light/Flags 6>> endobj
+8 0 obj <</Subtype/Image/Width 8/Height 8/BitsPerComponent 1/ColorSpace/DeviceGray/Length 10
+/Filter[/ASCIIHexDecode/CCITTFaxDecode]/DecodeParms[null<</K -1/Columns 8/Rows 8/BlackIs1 true>>]>> stream
+FF001001>
+endstream endobj
 trailer <</Root 1 0 R>>`;
 const SVG = '<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9" onload="alert(1)"/>';
 
@@ -82,9 +86,14 @@ test('pictures and PDF are shown, and a file that only has their name is not', a
   await button(viewer, '下一个文件').tap();
   const colours = await viewer.locator('canvas').evaluate(it => {
     const { data } = it.getContext('2d').getImageData(0, 0, it.width, it.height);
-    return [String(data.slice(0, 3)), data.slice(data.length * 0.6).some(value => value < 50)];
+    const scan = it.width * 4 * 9 - 40;
+    return [
+      String(data.slice(0, 3)),
+      String(data.slice(scan, scan + 3)),
+      data.slice(data.length * 0.6).some(value => value < 50),
+    ];
   });
-  assert.deepEqual(colours, ['255,0,0', true], 'the square and the word are drawn');
+  assert.deepEqual(colours, ['255,0,0', '0,0,0', true], 'the square, the scan and the word are drawn');
   await isAccessible(page);
   for (const name of ['假的.png', '页.pdf']) {
     await button(viewer, '下一个文件').tap();

@@ -7,7 +7,7 @@ import { departmentName, nameOf } from '../api/known';
 import { useLoad } from '../api/live';
 import { Telling } from '../kit/asking';
 import { saveCsv, type Column } from '../kit/table';
-import { clockWithSeconds, day, number, t } from '../words';
+import { clockWithSeconds, day, joined, number, t } from '../words';
 import { actions, Listing, opener } from './listing';
 import { operationWords } from './operations';
 
@@ -73,7 +73,12 @@ const SUBJECTS: [field: string, label: string, name?: (id: string) => string][] 
 ];
 
 function subjectOf({ request }: Entry) {
-  const fields = (request ?? {}) as Record<string, unknown>;
+  const { filter, resources, ...own } = (request ?? {}) as { filter?: object; resources?: { name?: string }[] };
+  const fields: Record<string, unknown> = {
+    resource: joined(resources?.map(it => it.name ?? '') ?? []),
+    ...filter,
+    ...own,
+  };
   const named = SUBJECTS.filter(([field]) => fields[field]);
   return named.map(([field, label, name = String]) => label + t(': ', '：') + name(String(fields[field]))).join(' · ');
 }

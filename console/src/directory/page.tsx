@@ -60,7 +60,7 @@ export function Directory({ id }: { id: string }) {
   return (
     <div class="directory">
       <header class="top">
-        <h1>{t('Directory', '组织')}</h1>
+        <h1 class="nw">{t('Directory', '组织')}</h1>
         <span class="grow" />
         {tab !== 'calendar' && <Search value={typed} onInput={setTyped} label={t('Search', '查找')} />}
         {all?.people.has(session.value.user) && (

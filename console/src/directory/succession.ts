@@ -2,7 +2,7 @@
 
 import { command, get, newId, pages, Problem, problemOf, type Schema } from '../api/client';
 import { explain } from '../api/explain';
-import { allDefinitions, definitionFrom, readDirectory, type Directory } from '../api/known';
+import { allDefinitions, definitionFrom, definitionOf, nameOf, readDirectory, type Directory } from '../api/known';
 import { asAdmin, may } from '../api/session';
 import { warningWords } from '../api/troubles';
 import { mayReplaceIn, namedIn, newestOf, replaceIn, type Published } from '../definitions/naming';
@@ -24,7 +24,7 @@ export interface Left {
 }
 
 /** The open work of a person; null if the reader may not know it. */
-export async function workOf(user: string) {
+async function workOf(user: string) {
   if (!may('see')) return null;
   const list = may('act-for')
     ? (page: object) => get('/v1/inbox', { user, ...page })
@@ -45,8 +45,8 @@ async function processesNaming(id: string) {
     for (const file of await Promise.all(keys.slice(at, at + FILES_AT_ONCE).map(newestOf))) {
       const nodes = new Set(namedIn(file.xml).flatMap(it => (it.person === id ? it.node : [])));
       if (!nodes.size) continue;
-      const { key, name, nameOf } = definitionFrom(file);
-      found.push({ file, name, steps: [...nodes].filter(it => it !== key).map(nameOf) });
+      const { key, name, nameOf: stepName } = definitionFrom(file);
+      found.push({ file, name, steps: [...nodes].filter(it => it !== key).map(stepName) });
     }
   }
   return found;
@@ -157,5 +157,8 @@ export async function handOver(from: string, to: string, parts: Part[]): Promise
   return [...work, ...processes];
 }
 
+/** "Ann · Leave · Line manager". */
 export const titleOf = (it: Schema['Task']) =>
-  `${it.title ?? it.business_key ?? it.definition_key} · ${it.name ?? it.node}`;
+  [it.initiator && nameOf(it.initiator), it.title ?? definitionOf(it)?.name ?? it.definition_key, it.name ?? it.node]
+    .filter(Boolean)
+    .join(' · ');

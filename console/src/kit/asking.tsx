@@ -3,7 +3,8 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { Problem, problemOf } from '../api/client';
-import { t } from '../words';
+import { explain } from '../api/explain';
+import { isChinese, t } from '../words';
 import { closeDialog, Dialog, toast } from './dialog';
 import { Labelled, Note, Refusal } from './parts';
 
@@ -66,6 +67,7 @@ export function Findings({ problem }: { problem?: Problem }) {
   const rest = findings.length - FINDINGS_MAX;
   return (
     <Note tone="ci">
+      {isChinese && <p>{explain(problem!)}</p>}
       {findings.slice(0, FINDINGS_MAX).map(it => (
         <p>
           {it.resource && it.line > 0 && <b>{t(`Line ${it.line}: `, `第${it.line}行：`)}</b>}

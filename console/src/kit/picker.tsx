@@ -34,9 +34,10 @@ function useOffers(kind: Kind, typed: string | null, place?: string): Offer[] {
   const all = typed === null ? undefined : directory(true);
   const wanted = typed?.trim() ?? '';
   return useMemo(() => {
-    // Without a directory, every name is a person.
-    if (all && !all[kind === 'departments' ? kind : 'people'].size) return wanted ? [{ id: wanted, name: wanted }] : [];
-    return all ? offersOf(all, kind, wanted.toLowerCase(), place) : [];
+    if (!all) return [];
+    const offers = offersOf(all, kind, wanted.toLowerCase(), place);
+    // Where the directory has nothing of this kind, every name is taken.
+    return wanted && !offers.length && !offersOf(all, kind, '').length ? [{ id: wanted, name: wanted }] : offers;
   }, [all, kind, wanted, place, hasPinyin()]);
 }
 
