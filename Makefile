@@ -33,8 +33,9 @@ setup:
 	@.ci/setup
 
 MODULES := console/node_modules/.package-lock.json
+# npm would warn of packages that want a newer Node, although they run only in the browser.
 $(MODULES): console/package-lock.json | setup
-	cd console && npm ci --ignore-scripts --no-audit --no-fund
+	cd console && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
 
 # The build of the program packs these files. They are written only after a change, because that compiles `node` again.
 CONSOLE := console/dist/index.html

@@ -406,12 +406,13 @@ function keepsTheRest(before, after, words, isRedrawn) {
     [value('id'), value('sourceRef')].some(it => moved.includes(it)) ||
     redrawn.includes(value('bpmnElement')) ||
     ofFork.includes(value('id'));
+  const needsRoom = words[0].startsWith('move') || [...now].some(id => !old.has(id));
   const rest = it =>
     without(it.xml, isCut)
       .replace(/\s+(targetRef|onReject|quorate:outcome|xmlns:\w+)="[^"]*"/g, '')
       .replace(/\s*<(\w+:)?extensionElements\s*\/>/g, '')
-      // Shapes make room for a new one.
-      .replace(/\s(x|y|width|height)="[-\d.]*"/g, '');
+      // Shapes move only to make room.
+      .replace(/\s(x|y|width|height)="[-\d.]*"/g, it => (needsRoom ? '' : it));
   const [kept, wanted] = [after, before].map(it => without(rest(it), () => false));
   const at = kept.split('').findIndex((it, at) => it !== wanted[at]);
   assert.equal(...[kept, wanted].map(it => (at < 0 ? it.length : it.slice(Math.max(0, at - 80), at + 80))));

@@ -10,11 +10,11 @@ const GROUPS: Record<string, string> = {
   directors: t('Chief executive', '总经理'),
   finance: t('Finance', '财务'),
   heads: t('Heads of departments', '部门负责人'),
-  law: t('Law', '法务'),
-  personnel: t('Personnel', '人事'),
+  law: t('Legal', '法务'),
+  personnel: t('HR', '人事'),
   quality: t('Quality', '质量'),
   'seal-keepers': t('Keeper of the seal', '印章保管人'),
-  'time-keeping': t('Time-keeping', '考勤'),
+  'time-keeping': t('Timekeeping', '考勤'),
 };
 
 export const groupName = (id: string) => (Object.hasOwn(GROUPS, id) ? GROUPS[id] : id);

@@ -48,7 +48,7 @@ function Undo({ undo }: { undo(): void }) {
   }, []);
   return (
     <button onClick={undo}>
-      {t('Undo', '撤销')} <span aria-hidden="true">{left}</span>
+      {t('Undo', '取消')} <span aria-hidden="true">{left}</span>
     </button>
   );
 }

@@ -40,7 +40,7 @@ export interface Item {
 export const cameFrom = { path: '/', items: [] as Item[] };
 
 function doneWord({ undone, returned, decision }: Schema['DoneItem']) {
-  if (undone) return undone.operation === 'retract' ? t('taken back', '已撤回') : t('undone', '不再计入');
+  if (undone) return undone.operation === 'retract' ? t('taken back', '已收回') : t('undone', '不再计入');
   return returned ? t('returned', '退回') : decided(decision);
 }
 

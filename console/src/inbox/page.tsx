@@ -154,7 +154,7 @@ function OneList({ list }: { list: List }) {
     ['shift+x', t('select up to here', '选中到这里'), () => at && shown.includes(at) && pick(at, true)],
     ['mod+a', t('select all', '全选'), () => setPicks(new Set(shown.map(it => it.key)))],
     ['c', t('claim', '领取'), () => at && !at.task!.assignee && claim(at.key)],
-    ['z', t('undo a decision that is not sent yet', '撤销还未发出的决定'), undoLast],
+    ['z', t('undo a decision that is not sent yet', '取消还未发出的决定'), undoLast],
   ];
   useKeys([
     ['j', t('down', '下一项'), () => move(1)],

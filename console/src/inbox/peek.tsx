@@ -259,14 +259,16 @@ function Watching({ of, open, wasAsked }: { of: Case; open: preact.VNode; wasAsk
             <button class="btn go grow" onClick={() => remind(of)}>
               {t('Remind', '催办')} <kbd aria-hidden="true">E</kbd>
             </button>
-            <button class="btn no" onClick={() => openWithdraw(of)}>
-              {t('Withdraw …', '撤销…')}
-            </button>
+            {of.allows.withdraw && (
+              <button class="btn no" onClick={() => openWithdraw(of)}>
+                {t('Withdraw …', '撤回…')}
+              </button>
+            )}
           </>
         ) : (
           decision && (
             <button class="btn" onClick={() => openRetract(of, decision)}>
-              {t('Take back …', '撤回…')}
+              {t('Take back …', '收回…')}
             </button>
           )
         )}
