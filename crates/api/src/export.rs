@@ -25,6 +25,9 @@ use self::layout::Layout;
 use crate::Api;
 use crate::error::{Answered, ApiError, TOO_LARGE};
 
+/// Media type of an `.xlsx` file.
+pub(crate) const WORKBOOK: &str =
+    "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
 /// Most instances of an export.
 const INSTANCES_MAX: usize = 1_000_000;
 /// Most columns of a sheet.

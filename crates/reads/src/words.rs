@@ -8,12 +8,12 @@ use crate::request::JsonVariables;
 
 /// The languages of texts that the server writes for people.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Language {
+pub enum Locale {
     English,
     Chinese,
 }
 
-impl Language {
+impl Locale {
     /// The one of two texts that is in this language.
     pub fn pick<T>(self, english: T, chinese: T) -> T {
         match self {
@@ -34,7 +34,7 @@ impl Language {
 #[derive(Clone, Copy)]
 pub struct Words<'a> {
     pub directory: &'a Directory,
-    pub language: Language,
+    pub language: Locale,
 }
 
 impl<'a> Words<'a> {

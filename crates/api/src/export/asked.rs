@@ -7,13 +7,13 @@ use engine::Directory;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use proto::v1;
-use raft_store::CardKind;
+
 use reads::queries::{GetDefinition, GetDirectory};
 use reads::request::{DefinitionName, Search};
-use reads::words::Language;
+use reads::words::Locale;
 
 use crate::error::{Answered, ApiError};
-use crate::{Api, check, methods};
+use crate::{Api, check};
 
 /// What is exported, and how.
 #[derive(Clone)]
@@ -26,7 +26,7 @@ pub(crate) struct Asked {
     /// The first and the last day.
     days: [Option<Date>; 2],
     pub(super) zone: TimeZone,
-    pub(super) language: Language,
+    pub(super) language: Locale,
     pub(super) format: v1::ExportFormat,
     /// The table whose rows a CSV file has.
     pub(super) table: Option<String>,
@@ -34,8 +34,12 @@ pub(crate) struct Asked {
 }
 
 impl Asked {
-    /// Checks the request, and the caller's right for its definition.
-    pub(crate) async fn of(api: &Api, request: v1::ExportInstancesRequest) -> Answered<Self> {
+    /// Checks the request, and the caller's right for its definition. `search` checks a filter.
+    pub(crate) async fn of(
+        api: &Api,
+        request: v1::ExportInstancesRequest,
+        search: fn(v1::Filter) -> Answered<Search>,
+    ) -> Answered<Self> {
         let key = check::id("definition_key", request.definition_key)?;
         let which = DefinitionName::Key { key: key.clone(), version: None };
         let newest = api.find(GetDefinition { which, with_file: false }).await?.definition;
@@ -57,7 +61,7 @@ impl Asked {
             before_ms,
             ..Default::default()
         };
-        let search = methods::search(CardKind::Instance, Some(filter), None, None)?;
+        let search = search(filter)?;
         Ok(Self {
             newest,
             search: Search { items_max: check::PAGE_ITEMS_MAX, ..search },
@@ -100,11 +104,11 @@ fn zone(name: &str) -> Answered<TimeZone> {
     })
 }
 
-fn language(tag: Option<&str>) -> Answered<Language> {
+fn language(tag: Option<&str>) -> Answered<Locale> {
     let tag = tag.unwrap_or("en");
     match tag.split(['-', '_']).next().unwrap_or(tag).to_lowercase().as_str() {
-        "en" => Ok(Language::English),
-        "zh" => Ok(Language::Chinese),
+        "en" => Ok(Locale::English),
+        "zh" => Ok(Locale::Chinese),
         _ => Err(ApiError::invalid(format!("language is `{tag}`; send en or zh"))),
     }
 }

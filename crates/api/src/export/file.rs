@@ -10,11 +10,11 @@ use proto::v1::{self, ExportFormat};
 use reads::queries::Exported;
 use rust_xlsxwriter::{Format, Workbook, Worksheet, XlsxError};
 
+use super::WORKBOOK;
 use super::cell::Cell;
 use super::layout::Layout;
 use super::{too_much, unwritten};
 use crate::error::{Answered, ApiError};
-use crate::rest::WORKBOOK;
 
 /// Most bytes of an export before it is compressed.
 const EXPORT_BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;

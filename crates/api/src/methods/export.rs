@@ -9,6 +9,7 @@ use cluster::router::unavailable;
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 use proto::v1;
 use proto::v1::export_part::Part;
+use raft_store::CardKind;
 use tokio::sync::mpsc;
 use tonic::{Response, Status};
 use tower::service_fn;
@@ -50,7 +51,8 @@ async fn open(
     request: v1::ExportInstancesRequest,
 ) -> Answered<impl Stream<Item = Answered<v1::ExportPart>>> {
     let api = api.for_limited_stream(pass, Rule::of(proto::EXPORT_INSTANCES)).await?;
-    let asked = Asked::of(&api, request).await?;
+    let search = |filter| super::search::search(CardKind::Instance, Some(filter), None, None);
+    let asked = Asked::of(&api, request, search).await?;
     let local = api.local()?;
     let take = |caller, max| local.exports.take(caller, "exports", max);
     let own =

@@ -39,7 +39,6 @@ mod unary;
 pub use bulk::Part as HandoverPart;
 pub use file::object_name;
 pub(super) use message::publish_message;
-pub(super) use search::search;
 
 use std::collections::{BTreeMap, HashMap};
 use std::marker::PhantomData;

@@ -12,10 +12,8 @@ use tonic::Status;
 use super::{bytes, invalid, is_of_type, members};
 use crate::check;
 use crate::error::{ApiError, UNSUPPORTED_MEDIA_TYPE};
+use crate::export::WORKBOOK;
 
-/// Media type of an `.xlsx` file.
-pub(crate) const WORKBOOK: &str =
-    "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
 /// Media types of a ZIP archive. The last one leaves it to the content.
 const ARCHIVES: [&str; 3] =
     ["application/zip", "application/x-zip-compressed", "application/octet-stream"];

@@ -25,7 +25,7 @@ use proto::reflect::{DynamicMessage, MethodDescriptor};
 use tonic::{Code, Status};
 
 use self::encoding::Packing;
-pub(crate) use self::files::{WORKBOOK, file_bytes_max};
+pub(crate) use self::files::file_bytes_max;
 use self::problem::problem;
 use crate::check;
 use crate::error::{

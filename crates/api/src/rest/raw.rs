@@ -19,7 +19,8 @@ use tonic::codec::BufferSettings;
 use tonic::{Status, Streaming};
 use tonic_prost::ProstDecoder;
 
-use super::{WORKBOOK, broken, call_encoded, invalid, reply_of};
+use super::{broken, call_encoded, invalid, reply_of};
+use crate::export::WORKBOOK;
 use crate::methods::Services;
 
 const BYTES: &str = "application/octet-stream";

@@ -10,7 +10,7 @@ use super::summary::state_of;
 use super::{Answered, Reading, unreadable};
 use crate::convert;
 use crate::request::Narrow;
-use crate::words::{Language, Words, fields_with, value_at};
+use crate::words::{Locale, Words, fields_with, value_at};
 
 /// A text in which the case of letters makes no difference.
 pub(super) fn folded(text: &str) -> String {
@@ -47,10 +47,10 @@ impl Reading<'_> {
         person: &Operator,
     ) -> Answered<Vec<String>> {
         let directory = &*self.reader.directory().map_err(unreadable)?;
-        let words = Words { directory, language: Language::English };
+        let words = Words { directory, language: Locale::English };
         let process = model.definition().name.as_ref().unwrap_or(&model.definition().key);
         let initiator = instance.initiator().map(|it| words.person(it));
-        let titles = [Language::English, Language::Chinese].map(|it| it.title(process, initiator));
+        let titles = [Locale::English, Locale::Chinese].map(|it| it.title(process, initiator));
         let mut all = Vec::from(titles);
         all.extend(instance.description().and_then(|it| it.title.clone()));
         all.push(instance.business_key().map_or_else(|| instance.key().to_string(), str::to_owned));
