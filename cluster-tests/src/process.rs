@@ -96,12 +96,25 @@ impl Server {
         Pid::from_child(&self.child)
     }
 
-    /// Sends a signal.
+    /// Sends a signal. After STOP it waits until all threads stand still, which takes a while on a busy machine.
     ///
     /// # Panics
     /// If the process is gone.
     pub fn signal(&self, signal: Signal) {
         kill_process(self.pid(), signal).expect("the process is ours and was not waited for");
+        let runs = |thread: std::fs::DirEntry| {
+            let stat = std::fs::read_to_string(thread.path().join("stat")).unwrap_or_default();
+            stat.rsplit_once(") ").is_some_and(|it| it.1.starts_with(['R', 'S']))
+        };
+        let threads = || {
+            std::fs::read_dir(format!("/proc/{}/task", self.child.id()))
+                .into_iter()
+                .flatten()
+                .flatten()
+        };
+        while signal == Signal::STOP && threads().any(runs) {
+            std::thread::sleep(Duration::from_millis(1));
+        }
     }
 
     /// Kills the process with SIGKILL and waits until it is gone.

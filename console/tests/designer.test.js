@@ -79,7 +79,7 @@ test('a trial finds that a purchase with only one branch forgets a new supplier;
   await tab(page, 'Designer');
   await tab(page, 'New process');
   await page.getByRole('button', { name: /^Purchase contract/ }).click();
-  await button(page, 'Law: Lea Novak').waitFor();
+  await button(page, 'Legal: Lea Novak').waitFor();
   await button(page, 'Archive: Ann Keller').click();
   await page.getByRole('option', { name: 'Bob Kim' }).click();
   await isAccessible(page);

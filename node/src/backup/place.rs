@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::io::{self, ErrorKind};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
 use bytes::Bytes;
@@ -24,6 +25,8 @@ pub(super) struct Place {
     bucket: Option<Box<Bucket>>,
     /// Set if its files are packed.
     seal: Option<Box<Seal>>,
+    /// The device and the inode that its folder must keep.
+    pin: Option<(u64, u64)>,
 }
 
 impl fmt::Display for Place {
@@ -39,19 +42,47 @@ impl Place {
         let bucket = bucket.map_err(|why| Coded::config("BACKUP_PLACE_INVALID", why))?;
         let short = Some(address.trim_end_matches('/')).filter(|it| !it.is_empty());
         let address = short.unwrap_or(address).to_owned();
-        Ok(Self { address, bucket: bucket.map(Box::new), seal: None })
+        Ok(Self { address, bucket: bucket.map(Box::new), seal: None, pin: None })
     }
 
     /// A folder in it.
     pub(super) fn within(&self, folder: &str) -> Self {
         let folder = folder.trim_end_matches('/');
         let bucket = self.bucket.as_ref().map(|it| Box::new(it.within(folder)));
-        Self { address: format!("{self}/{folder}"), bucket, seal: self.seal.clone() }
+        Self { address: format!("{self}/{folder}"), bucket, seal: self.seal.clone(), pin: None }
     }
 
     /// The same with packed files.
     pub(super) fn sealed(self, seal: Seal) -> Self {
         Self { seal: Some(Box::new(seal)), ..self }
+    }
+
+    /// Makes its folder, and writes into no other of that name. The files of a backup build on each other, so they
+    /// must not be spread over a mount and what lies below it.
+    pub(super) async fn pinned(mut self) -> Result<Self, Coded> {
+        if self.bucket.is_none() {
+            let made = async {
+                make_folder(self.folder()).await?;
+                self.identity().await
+            };
+            self.pin = Some(made.await.map_err(|error| self.failed("", error))?);
+        }
+        Ok(self)
+    }
+
+    /// Fails if its name now leads to another folder, or to none.
+    pub(super) async fn check_pin(&self) -> Result<(), Coded> {
+        if self.pin.is_none() || self.identity().await.ok() == self.pin {
+            return Ok(());
+        }
+        let message = format!(
+            "{self} is gone or is another folder now, so the backups go on from what is there; check that the place is mounted"
+        );
+        Err(Coded::unavailable("BACKUP_PLACE_FAILED", message))
+    }
+
+    async fn identity(&self) -> io::Result<(u64, u64)> {
+        fs::metadata(self.folder()).await.map(|it| (it.dev(), it.ino()))
     }
 
     /// A name for the content with this checksum.
@@ -82,6 +113,7 @@ impl Place {
             Some(bucket) => bucket.list(folder).await,
         };
         let mut names = listed.map_err(|why| self.failed(folder, why))?;
+        self.check_pin().await?;
         names.sort();
         Ok(names)
     }
@@ -105,11 +137,6 @@ impl Place {
         }
     }
 
-    /// True if a folder lacks this file. That happens to one whose mount comes or goes, but not to a bucket.
-    pub(super) async fn has_lost(&self, name: &str) -> bool {
-        self.bucket.is_none() && matches!(fs::try_exists(self.folder().join(name)).await, Ok(false))
-    }
-
     /// The content of a file that must be there.
     pub(super) async fn need(&self, name: &str) -> Result<Bytes, Coded> {
         self.read(name).await?.ok_or_else(|| self.damaged(name, "is missing"))
@@ -124,15 +151,18 @@ impl Place {
             let name = name.to_owned();
             content = blocking(move || seal.pack(&name, &content)).await.into();
         }
+        self.check_pin().await?;
         let written = match &self.bucket {
             None => write(self.folder(), name, &content).await.map_err(|it| it.to_string()),
             Some(bucket) => bucket.put(name, content).await,
         };
-        written.map_err(|why| self.failed(name, why))
+        written.map_err(|why| self.failed(name, why))?;
+        self.check_pin().await
     }
 
     /// Removes a file, if it is there.
     pub(super) async fn remove(&self, name: &str) -> Result<(), Coded> {
+        self.check_pin().await?;
         let removed = match &self.bucket {
             None => match fs::remove_file(self.folder().join(name)).await {
                 Err(error) if error.kind() != ErrorKind::NotFound => Err(error.to_string()),
@@ -215,18 +245,28 @@ fn list(folder: &Path) -> io::Result<Vec<String>> {
     }
 }
 
+/// Makes a folder and those above it, and brings their names to the disk.
+async fn make_folder(folder: &Path) -> io::Result<()> {
+    let folder = std::path::absolute(folder)?;
+    let mut changed = Vec::new();
+    for it in folder.ancestors() {
+        if fs::try_exists(it).await? {
+            break;
+        }
+        changed.extend(it.parent());
+    }
+    fs::create_dir_all(&folder).await?;
+    for parent in changed {
+        fs::File::open(parent).await?.sync_all().await?;
+    }
+    Ok(())
+}
+
 /// Writes a file that only its owner can read. It gets its name when it is on disk.
 pub(super) async fn write(folder: &Path, name: &str, content: &[u8]) -> io::Result<()> {
     let path = std::path::absolute(folder.join(name))?;
-    // Each of them gets a new entry, which must reach the disk too.
-    let mut changed = Vec::new();
-    for parent in path.ancestors().skip(1) {
-        changed.push(parent);
-        if fs::try_exists(parent).await? {
-            break;
-        }
-    }
-    fs::create_dir_all(changed[0]).await?;
+    let parent = path.parent().unwrap_or(folder);
+    make_folder(parent).await?;
     let new = folder.join(format!("{name}.{}.new", Uuid::new_v4().simple()));
     let mut file = fs::File::options().write(true).create_new(true).mode(0o600).open(&new).await?;
     let written = async {
@@ -241,8 +281,5 @@ pub(super) async fn write(folder: &Path, name: &str, content: &[u8]) -> io::Resu
         let _ = fs::remove_file(&new).await;
         return Err(error);
     }
-    for parent in changed {
-        fs::File::open(parent).await?.sync_all().await?;
-    }
-    Ok(())
+    fs::File::open(parent).await?.sync_all().await
 }

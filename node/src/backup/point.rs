@@ -287,7 +287,7 @@ async fn follow(archive: &Archive, base: &mut Base, log: &[Label]) -> Result<(),
     let broken = |what: &str, reached_ms| {
         let at = time(reached_ms);
         let message = format!(
-            "{what}. The log is whole up to {at}: restore with --until {at}, or from a later backup. Keep all its files, and take a new backup if the cluster runs"
+            "{what}. The log is whole up to {at}: restore with --until {at}, or from a later backup. Keep all its files. If the cluster runs, `quorate backup create` into another folder saves what came later"
         );
         Coded::data("BACKUP_DAMAGED", message)
     };

@@ -103,7 +103,7 @@ async fn work(all: &[Source], figures: &BackupFigures) -> Result<(), Coded> {
     // A restored cluster, or an exercise, never touches the backups that it came from.
     let founding = server.links.members.roster().founding.unwrap_or_default().as_u128() as u32;
     let folder = format!("{GENERATION}{}-{founding:08x}", server.config.cluster.generation);
-    let place = Place::of(&config.place, config)?.within(&folder);
+    let place = Place::of(&config.place, config)?.within(&folder).pinned().await?;
     let shift = Shift {
         tenants: tenants.clone(),
         archive: Archive::new(place, config.key()?.as_deref()),
@@ -120,8 +120,15 @@ async fn work(all: &[Source], figures: &BackupFigures) -> Result<(), Coded> {
         }
         Shipper::resume(&shift, newest).await?.run().await
     };
+    let watching = async {
+        loop {
+            sleep(LOOK_PAUSE).await;
+            shift.archive.0.check_pin().await?;
+        }
+    };
     tokio::select! {
         ended = Box::pin(shipping) => ended,
+        ended = Box::pin(watching) => ended,
         () = Box::pin(shift.take_backups(all)) => Ok(()),
     }
 }

@@ -12,7 +12,7 @@ use engine::{Partition, Upload};
 use futures::{StreamExt, TryStreamExt, stream};
 use tokio::time::{Instant, sleep_until};
 
-use super::archive::{BACKUPS, Base, LOG, Label, Position, Segment, Slice, id_after, sum};
+use super::archive::{Base, LOG, Label, Position, Segment, Slice, id_after, sum};
 use super::manifest::File;
 use super::place::TRANSFERS_MAX;
 use super::schedule::{Fetched, Shift, failed, fetch, listed, refused, report};
@@ -36,8 +36,6 @@ pub(super) struct Shipper<'a> {
     end: Option<(String, Position)>,
     /// True once this node has found that end in its own log.
     is_checked: bool,
-    /// The newest segment.
-    last: Option<Label>,
 }
 
 /// Why a cut was not shipped.
@@ -66,16 +64,16 @@ impl Drop for Hold {
 impl<'a> Shipper<'a> {
     /// Finds the end of the chain that the newest backup is in.
     pub(super) async fn resume(shift: &'a Shift, newest: Option<Base>) -> Result<Self, Coded> {
-        let (mut end, mut last) = (newest.map(|it| (it.own.chain, it.position)), None);
+        let mut end = newest.map(|it| (it.own.chain, it.position));
         if let Some((chain, position)) = &mut end {
-            let mut hours = shift.archive.hours(chain).await?;
+            let (mut hours, mut last) = (shift.archive.hours(chain).await?, None);
             while last.is_none()
                 && let Some(hour) = hours.pop()
             {
                 last = shift.archive.labels(chain, &hour).await?.into_iter().max();
             }
-            if let Some(last) = &last {
-                match shift.archive.segment(last).await {
+            if let Some(last) = last {
+                match shift.archive.segment(&last).await {
                     Ok((segment, _)) => *position = segment.to,
                     Err(error) if error.code == "BACKUP_DAMAGED" => {
                         note_gap(shift, &error.message);
@@ -85,14 +83,13 @@ impl<'a> Shipper<'a> {
                 }
             }
         }
-        Ok(Self { shift, end, is_checked: false, last })
+        Ok(Self { shift, end, is_checked: false })
     }
 
-    /// Returns if the archive has lost a file that the next segment would follow.
-    pub(super) async fn run(mut self) -> Result<(), Coded> {
+    /// Never returns.
+    pub(super) async fn run<T>(mut self) -> T {
         let (every, mut said) = (Duration::from_millis(self.shift.config().log_every_ms), None);
         loop {
-            self.check_archive().await?;
             let (since, mut rest) = (Instant::now(), Duration::ZERO);
             let shipped = async {
                 self.shift.check_tenants()?;
@@ -103,25 +100,6 @@ impl<'a> Shipper<'a> {
             report(&mut said, shipped.await.err());
             sleep_until(since + every.max(rest)).await;
         }
-    }
-
-    async fn check_archive(&self) -> Result<(), Coded> {
-        let (place, newest) = (&self.shift.archive.0, || self.shift.newest.borrow().clone());
-        let backup = newest();
-        let is_behind = |it: &&Label| {
-            backup.as_ref().is_none_or(|by| (&by.chain, by.sum) < (&it.chain, it.goal))
-        };
-        let segment = self.last.as_ref().filter(is_behind).map(Label::name);
-        for name in backup.iter().map(|it| format!("{BACKUPS}{}", it.id)).chain(segment) {
-            // A newer backup may have removed it.
-            if place.has_lost(&name).await && newest() == backup {
-                let message = format!(
-                    "{place}/{name} is gone, so the log goes on from what is there now; check that the place is mounted"
-                );
-                return Err(Coded::unavailable("BACKUP_PLACE_FAILED", message));
-            }
-        }
-        Ok(())
     }
 
     async fn reach(&mut self, cut: &LogCut) -> Result<(), Coded> {
@@ -186,8 +164,7 @@ impl<'a> Shipper<'a> {
             let line = serde_json::to_vec(&segment).expect("a segment is plain data");
             let content = [line, entries].join(&b'\n');
             shift.archive.0.write(&label.name(), content.into()).await.map_err(Hitch::Failed)?;
-            self.go_on(label.chain.clone(), segment.to);
-            self.last = Some(label);
+            self.go_on(label.chain, segment.to);
         }
         Ok(())
     }

@@ -23,7 +23,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use engine::Partition;
-use rocksdb::{DB, DBCompressionType, Options as DbOptions};
+use rocksdb::{DB, DBCompressionType, DBRecoveryMode, Options as DbOptions};
 
 pub(crate) use self::group::Group;
 use self::queue::Queue;
@@ -164,7 +164,12 @@ impl Drop for Log {
 
 /// Opens the database, and checks that it belongs to this node.
 pub(crate) fn open_db(data: &Path, identity: &Identity) -> Result<DB, OpenError> {
-    let db = DB::open(&db_options(), data.join(FOLDER)).map_err(OpenError::log)?;
+    let mut options = db_options();
+    // Without the watermark, nothing would show that a damaged end was dropped.
+    if !Watermark::is_sound(&data.join(WATERMARK_FILE), identity.partitions) {
+        options.set_wal_recovery_mode(DBRecoveryMode::AbsoluteConsistency);
+    }
+    let db = DB::open(&options, data.join(FOLDER)).map_err(OpenError::log)?;
     identity::check(&db, identity).map(|()| db)
 }
 

@@ -36,6 +36,17 @@ pub(super) struct Watermark {
 }
 
 impl Watermark {
+    /// False if the file is missing or cut short, or has a damaged slot.
+    pub(super) fn is_sound(path: &Path, partitions: u16) -> bool {
+        let bytes = std::fs::read(path).unwrap_or_default();
+        let slots = bytes.as_chunks::<SLOT_BYTES>().0;
+        (0..partitions).all(|it| {
+            slots.get(usize::from(it)).is_some_and(|slot| {
+                *slot == [0; SLOT_BYTES] || decode(Partition(it), slot).is_some()
+            })
+        })
+    }
+
     /// Opens the file, or creates it with a slot for every group.
     pub(super) fn open(path: &Path, partitions: u16) -> Result<Self, OpenError> {
         let file =

@@ -223,7 +223,7 @@ async fn a_log_that_ends_before_what_was_synced_is_refused() {
     assert!(error.to_string().contains("entry 19 was written"), "{error}");
 }
 
-/// The same through RocksDB itself: the last bytes of the WAL are overwritten.
+/// The same through RocksDB itself: the last bytes of the WAL are overwritten. The watermark may be damaged too.
 #[tokio::test]
 async fn a_damaged_wal_is_refused_although_rocksdb_opens_it() {
     let folder = tempfile::tempdir().unwrap();
@@ -232,11 +232,20 @@ async fn a_damaged_wal_is_refused_although_rocksdb_opens_it() {
     for index in 0..10 {
         append(&mut log, [blank(3, index)]).await;
     }
-    let crashed = tempfile::tempdir().unwrap();
-    copy(folder.path(), crashed.path());
-    damage_wal(&crashed.path().join("log"));
-    let error = try_open(crashed.path()).err().expect("the damage is noticed");
-    assert_eq!(error.code(), "LOG_DAMAGED", "{error}");
+    let marks = std::fs::read(folder.path().join("log-synced")).unwrap();
+    let mut turned = marks.clone();
+    turned[8] ^= 1;
+    for marks in [marks, turned, Vec::new()] {
+        let [crashed, sound] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        for it in [&crashed, &sound] {
+            copy(folder.path(), it.path());
+            std::fs::write(it.path().join("log-synced"), &marks).unwrap();
+        }
+        open(sound.path());
+        damage_wal(&crashed.path().join("log"));
+        let error = try_open(crashed.path()).err().expect("the damage is noticed");
+        assert_eq!(error.code(), "LOG_DAMAGED", "{error}");
+    }
 }
 
 fn damage_wal(folder: &Path) {

@@ -10,7 +10,7 @@ use actors::request::Failure;
 use engine::Partition;
 use futures::future::{join_all, try_join_all};
 use raft_store::{Harm, NodeId, Part, StoredMembership};
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, lookup_host};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::Router;
@@ -86,9 +86,11 @@ impl Router {
             return Ok(());
         };
         let greeted = if node == self.config.node.id {
-            let own = self.config.listen.peer.rsplit(':').next().and_then(|it| it.parse().ok());
-            (own == Some(there.port())).then_some(()).ok_or_else(|| {
-                "it has another port; ask another node if that is forwarded".to_owned()
+            let mut own = lookup_host(&self.config.listen.peer).await.into_iter().flatten();
+            let is_own = own
+                .any(|it| it == there || (it.ip().is_unspecified() && it.port() == there.port()));
+            is_own.then_some(()).ok_or_else(|| {
+                "it listens elsewhere; ask another node if that is forwarded".to_owned()
             })
         } else {
             let starting = || Failure::Unavailable { message: "this node is starting".into() };
