@@ -129,6 +129,19 @@ test('a step without an approver is given to somebody, and the diagram counts wh
   await page.waitForURL(/operate\/instances\?q=.*node%3Acheck/);
 });
 
+test('a step that is given to somebody keeps the approver who comes before them', async t => {
+  const who = 'users="boss"/><quorate:participant users="= reviewer"';
+  await server.deploy(process('second', 'second', who, 'mode="all" order="sequential"'));
+  const key = await start('second', 'alone');
+  const page = await open(t, `/operate/instances/${key}`);
+  await click(page, '指定审批人…');
+  await choose(page, '审批人', '财务 zhangwei', /张伟 财务部/);
+  await page.getByLabel('原因').fill('没有填写');
+  await click(page.getByRole('dialog'), '指定');
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  assert.deepEqual(await holders(key), ['boss']);
+});
+
 test('members are added through the tree of departments, and removed', async t => {
   const page = await open(t, '/directory?tab=groups');
   await click(page, '编辑财务的成员');

@@ -40,10 +40,10 @@ async function give(instance_key: string, node: string, remedy: Remedy, to: stri
   }
   const tasks = tasksAt(standing, node);
   const hasIt = tasks.some(it => [it.assignee, it.substituted_from, ...it.candidate_users].includes(to));
-  // The rules may have found somebody else, or a group.
-  if (!hasIt && tasks.length === 1)
-    await command('/v1/tasks/{task_key}/reassign', { task_key: tasks[0].key, to, reason, ...asAdmin() });
-  return hasIt || tasks.length === 1
+  // A task that the rules have given to somebody else stays theirs.
+  const isFree = !hasIt && tasks.length === 1 && !tasks[0].assignee;
+  if (isFree) await command('/v1/tasks/{task_key}/reassign', { task_key: tasks[0].key, to, reason, ...asAdmin() });
+  return hasIt || isFree
     ? t(`${nameOf(to)} has it now.`, `已交给${nameOf(to)}。`)
     : t('The request goes on by the rules of the step.', '申请已按本环节的规则继续。');
 }
