@@ -189,34 +189,19 @@ async fn audited(
 }
 
 impl Api {
-    /// The API for a stream, if its credentials have the right.
+    /// The API for a stream, if its credentials have the right. Answers of streams are not censored, so
+    /// `is_allowed` is [`Call::is_plain`] unless the stream itself leaves out what forms hide.
     pub(crate) async fn for_stream(
         self,
         pass: Option<Pass>,
         rule: &'static Rule,
+        is_allowed: fn(&Call) -> bool,
     ) -> Answered<Self> {
         if !self.is_guarded {
             return Ok(self);
         }
         let call = Call::begin(pass, rule, None).await?;
-        if call.is_plain() {
-            Ok(Self { call: Some(call.into()), ..self })
-        } else {
-            Err(call.lacks(None))
-        }
-    }
-
-    /// The same for a stream that itself leaves out what forms hide from its caller.
-    pub(crate) async fn for_limited_stream(
-        self,
-        pass: Option<Pass>,
-        rule: &'static Rule,
-    ) -> Answered<Self> {
-        if !self.is_guarded {
-            return Ok(self);
-        }
-        let call = Call::begin(pass, rule, None).await?;
-        if call.has_right() {
+        if is_allowed(&call) {
             Ok(Self { call: Some(call.into()), ..self })
         } else {
             Err(call.lacks(None))
@@ -362,7 +347,7 @@ impl Call {
     }
 
     /// True if the caller may call this method for anything at all.
-    fn has_right(&self) -> bool {
+    pub(crate) fn has_right(&self) -> bool {
         self.rule.is_for_self
             || self.rule.rights.iter().any(|it| self.pass.caller.rights.has_somewhere(*it))
     }
@@ -397,7 +382,7 @@ impl Call {
                 || (self.is_by_admin && (all.is_empty() || self.refusal.is_some())))
     }
 
-    fn is_plain(&self) -> bool {
+    pub(crate) fn is_plain(&self) -> bool {
         self.refusal.is_none() && self.has_right() && !self.is_audited() && !censor::is_needed(self)
     }
 }

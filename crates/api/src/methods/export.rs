@@ -16,7 +16,7 @@ use tower::service_fn;
 
 use super::{Handler, Methods, grpc};
 use crate::Api;
-use crate::access::{Pass, Rule};
+use crate::access::{Call, Pass, Rule};
 use crate::error::{Answered, ApiError};
 use crate::export::{Asked, Export, blocking, unwritten};
 
@@ -50,7 +50,7 @@ async fn open(
     pass: Option<Pass>,
     request: v1::ExportInstancesRequest,
 ) -> Answered<impl Stream<Item = Answered<v1::ExportPart>>> {
-    let api = api.for_limited_stream(pass, Rule::of(proto::EXPORT_INSTANCES)).await?;
+    let api = api.for_stream(pass, Rule::of(proto::EXPORT_INSTANCES), Call::has_right).await?;
     let search = |filter| super::search::search(CardKind::Instance, Some(filter), None, None);
     let asked = Asked::of(&api, request, search).await?;
     let local = api.local()?;

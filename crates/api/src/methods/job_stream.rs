@@ -18,7 +18,7 @@ use uuid::Uuid;
 use super::search::search;
 use super::{Handler, Methods, grpc, job};
 use crate::Api;
-use crate::access::{Pass, Rule};
+use crate::access::{Call, Pass, Rule};
 use crate::error::{Answered, ApiError};
 use reads::request::Hit;
 
@@ -54,7 +54,7 @@ async fn open(
     pass: Option<Pass>,
     mut messages: Messages,
 ) -> Result<Response<impl Stream<Item = Sent>>, Status> {
-    let api = api.for_stream(pass, Rule::of(proto::STREAM_JOBS)).await?;
+    let api = api.for_stream(pass, Rule::of(proto::STREAM_JOBS), Call::is_plain).await?;
     let Some(v1::StreamJobsRequest {
         open: Some(request @ v1::ActivateJobsRequest { wait_ms: 0, .. }),
         report: None,
