@@ -293,20 +293,11 @@ async fn follow(archive: &Archive, base: &mut Base, log: &[Label]) -> Result<(),
     };
     while let Some(next) = all.next().await {
         let (label, segment, entries) = next.map_err(|it| match it.code {
-            "BACKUP_DAMAGED" => {
-                broken(it.message.split(';').next().unwrap_or_default(), reached_ms)
-            }
+            "BACKUP_DAMAGED" => broken(&it.message, reached_ms),
             _ => it,
         })?;
         let gap = || {
-            broken(
-                &format!(
-                    "{}/{} is not preceded by the segment that it follows",
-                    archive.0,
-                    label.name()
-                ),
-                reached_ms,
-            )
+            broken(&format!("{} lacks a segment before {}", archive.0, label.name()), reached_ms)
         };
         for (slice, entries) in segment.slices.iter().zip(&entries) {
             let points = base.position.get_mut(&slice.tenant);
