@@ -268,7 +268,11 @@ test('a condition in a part without cards is changed, and a choice with placehol
       .replace('exclusiveGateway id="fine"', 'inclusiveGateway id="fine"'),
   );
   const page = await server.open(t, '/designer/tangled/flow', { user: 'dora' });
+  // The bar shows one finding, and those of the engine come first once they have arrived.
+  const more = page.getByRole('region', { name: 'Findings' }).getByRole('button', { name: /^\d+ more$/ });
+  await more.click();
   await sees(page, /^(Cost type)?It still has the placeholder “Option 1”, “Option 2”/);
+  await more.click();
   await page.locator('.board-card.is-part').first().click();
   await page
     .getByRole('region', { name: 'By condition → Correct' })
