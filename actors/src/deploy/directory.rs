@@ -171,16 +171,16 @@ fn answered(
 
 fn too_much(message: String) -> Failure {
     let hint = "remove people who have left, or replace the directory as a whole";
-    refused("directory-too-large", message, hint.to_owned())
+    refused("directory-too-large", message, hint.to_owned(), None)
 }
 
 fn removes_many(TooMany { count, what }: &TooMany) -> Failure {
     let message = format!("it would {what}");
     let hint = format!("complete the data, or allow it with removes_max={count}");
-    refused("directory-removes-many", message, hint)
+    refused("directory-removes-many", message, hint, u64::try_from(*count).ok())
 }
 
-fn refused(rule: &str, message: String, hint: String) -> Failure {
+fn refused(rule: &str, message: String, hint: String, count: Option<u64>) -> Failure {
     let finding = Finding {
         is_notice: false,
         resource: String::new(),
@@ -190,7 +190,7 @@ fn refused(rule: &str, message: String, hint: String) -> Failure {
         column: 0,
         message,
         hint,
-        about: bpmn::Particulars::default(),
+        about: bpmn::Particulars { count, ..Default::default() },
     };
     Failure::DirectoryInvalid { findings: vec![finding] }
 }

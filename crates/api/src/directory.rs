@@ -13,13 +13,14 @@ pub(crate) mod plan;
 mod tests;
 
 use actors::request::Finding;
-use engine::{Absence, Department, Millis, Person};
+use engine::{Absence, Department, EntryProblem, Millis, Person};
 use proto::v1;
 
 use reads::convert;
 
 pub(crate) use self::calendar::calendar;
 pub(crate) use self::file::{Asked, read};
+use crate::input::shortened;
 
 /// Most findings in one reply.
 const FINDINGS_MAX: usize = 1_000;
@@ -124,7 +125,13 @@ pub(crate) fn absence(absence: v1::Absence) -> Absence {
 }
 
 /// A finding about a person or department.
-pub(crate) fn finding(resource: &str, id: Option<&str>, line: u32, message: String) -> Finding {
+pub(crate) fn finding(
+    resource: &str,
+    id: Option<&str>,
+    line: u32,
+    problem: EntryProblem,
+) -> Finding {
+    let EntryProblem { case, names, number, message } = problem;
     Finding {
         is_notice: false,
         resource: resource.to_owned(),
@@ -134,6 +141,11 @@ pub(crate) fn finding(resource: &str, id: Option<&str>, line: u32, message: Stri
         column: u32::from(line > 0),
         message,
         hint: "see docs/use/directory.md for the fields and their limits".to_owned(),
-        about: Default::default(),
+        about: bpmn::Particulars {
+            names: names.iter().map(|it| shortened(it)).collect(),
+            count: number,
+            detail: Some(case.to_owned()),
+            ..Default::default()
+        },
     }
 }

@@ -1,7 +1,9 @@
 //! One item of an order: its request and its result. A dry run and the order itself share them.
 
 use actors::request::{AnswerBody, Ask};
-use engine::{Key, Order, OrderItem, Reply, View};
+use engine::{Key, Order, OrderItem, Reply, Standing, Trouble, View};
+use proto::v1;
+use reads::convert;
 use uuid::Uuid;
 
 use super::error::ApiError;
@@ -36,17 +38,37 @@ pub(crate) fn result(
     Ok(OrderItem { key, refusal, message })
 }
 
+/// What a dry run says about an item.
+pub(crate) fn foreseen(
+    key: Key,
+    answer: Result<AnswerBody, ApiError>,
+) -> Result<v1::OrderResult, ApiError> {
+    let mut seen = v1::OrderResult::default();
+    if let Ok(AnswerBody::Reply(reply)) = &answer {
+        let incident = raised(key, &reply.standing);
+        seen.warnings = reply.warnings.iter().cloned().map(convert::warning).collect();
+        seen.nodes = reply.standing.nodes().into_iter().map(str::to_owned).collect();
+        seen.incident_code = incident.map(|it| it.code.clone());
+        seen.incident_node = incident.map(|it| it.node.clone());
+    }
+    let v1::OrderResult { key, instance_key, state, refusal, message, .. } =
+        convert::order_result(result(key, answer)?, "possible");
+    Ok(v1::OrderResult { key, instance_key, state, refusal, message, ..seen })
+}
+
+/// The incident that an item leads to.
+fn raised(item: Key, standing: &Standing) -> Option<&Trouble> {
+    standing.incidents.last().filter(|it| it.key > item)
+}
+
 /// Where an instance stands after its item.
 fn words(item: Key, Reply { standing, warnings, .. }: &Reply) -> String {
     let stands = match &standing.outcome {
         Some(outcome) => format!("has ended with {}", outcome.code),
         None => format!("stands at {}", standing.nodes().join(", ")),
     };
-    let incident = standing
-        .incidents
-        .last()
-        .filter(|it| it.key > item)
-        .map(|it| format!("has an incident at {}: {}", it.node, it.message));
+    let incident =
+        raised(item, standing).map(|it| format!("has an incident at {}: {}", it.node, it.message));
     [stands]
         .into_iter()
         .chain(warnings.iter().map(|it| it.message.clone()))

@@ -306,5 +306,8 @@ pub fn order_result(item: OrderItem, state: &str) -> v1::OrderResult {
         refusal: item.refusal,
         message: item.message,
         warnings: Vec::new(),
+        nodes: Vec::new(),
+        incident_code: None,
+        incident_node: None,
     }
 }

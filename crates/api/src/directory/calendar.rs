@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use engine::{Calendar, WEEKDAYS, problems_of_calendar, weekday};
+use engine::{Calendar, EntryProblem, WEEKDAYS, problems_of_calendar, weekday};
 use proto::v1;
 
 /// The calendar in the form of the API.
@@ -17,20 +17,24 @@ pub(crate) fn calendar(calendar: Calendar) -> v1::Calendar {
 }
 
 /// The calendar of a file, or everything that is wrong with it.
-pub(super) fn calendar_of(given: v1::Calendar) -> Result<Calendar, Vec<String>> {
+pub(super) fn calendar_of(given: v1::Calendar) -> Result<Calendar, Vec<EntryProblem>> {
     let mut wrong = Vec::new();
     let mut week = [false; 7];
     for name in &given.weekdays {
         match weekday(name) {
             Some(day) => week[day] = true,
-            None => wrong.push(format!("weekdays has {name:?}; write {}", WEEKDAYS.join(", "))),
+            None => {
+                let message = format!("weekdays has {name:?}; write {}", WEEKDAYS.join(", "));
+                wrong.push(EntryProblem::new("value-unknown", &["weekdays", name], message));
+            }
         }
     }
     let mut dates = BTreeMap::new();
     let holidays = given.holidays.into_iter().map(|date| (date, false));
     for (date, works) in holidays.chain(given.workdays.into_iter().map(|date| (date, true))) {
         if dates.insert(date.clone(), works) == Some(!works) {
-            wrong.push(format!("{date} is a holiday and a workday; leave it in one list"));
+            let message = format!("{date} is a holiday and a workday; leave it in one list");
+            wrong.push(EntryProblem::new("date-twice", &[&date], message));
         }
     }
     let calendar = Calendar { time_zone: given.time_zone, week, dates };

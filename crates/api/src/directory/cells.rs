@@ -1,5 +1,7 @@
 //! What the cells of a staff list say, and what a spreadsheet has spoiled in them.
 
+use engine::EntryProblem;
+
 use super::columns::Column;
 use crate::input::shown;
 use crate::input::table::{Cell, Flaw};
@@ -26,30 +28,42 @@ fn is_among(words: &str, text: &str) -> bool {
 ///
 /// # Errors
 /// It is not what somebody typed, and that can't be restored.
-pub(super) fn text_of(column: Column, cell: Cell<'_>) -> Result<Option<&str>, String> {
+pub(super) fn text_of(column: Column, cell: Cell<'_>) -> Result<Option<&str>, EntryProblem> {
     const AS_TEXT: &str = "format the column as text, and fill it again from its source";
     let (name, text) = (column.name(), cell.text);
     let is_id = matches!(column, Column::Id | Column::Leader | Column::LeaderId);
-    let cause = match cell.flaw {
-        Some(Flaw::Date) => return Err(format!("{name} has become a date; {AS_TEXT}")),
+    let wrong = |case, message: String| Err(EntryProblem::new(case, &[name, text], message));
+    let (case, cause) = match cell.flaw {
+        Some(Flaw::Date) => {
+            return wrong("cell-is-date", format!("{name} has become a date; {AS_TEXT}"));
+        }
         Some(Flaw::NoResult) => {
-            return Err(format!(
-                "{name} is a formula without a result; open the file, and save it"
-            ));
+            let message =
+                format!("{name} is a formula without a result; open the file, and save it");
+            return wrong("cell-without-result", message);
         }
-        None if is_rounded(text) => format!("a number that has lost digits; {AS_TEXT}"),
-        None if is_id && is_formatted(text) => format!("written like an amount; {AS_TEXT}"),
-        None if ERRORS.contains(&text) => "the error of a formula; mend that".to_owned(),
+        None if is_rounded(text) => {
+            ("cell-rounded", format!("a number that has lost digits; {AS_TEXT}"))
+        }
+        None if is_id && is_formatted(text) => {
+            ("cell-is-amount", format!("written like an amount; {AS_TEXT}"))
+        }
+        None if ERRORS.contains(&text) => {
+            ("cell-is-error", "the error of a formula; mend that".to_owned())
+        }
         None if text.contains(char::REPLACEMENT_CHARACTER) || text.starts_with("??") => {
-            "a text that has lost characters; save the original as .xlsx or as UTF-8".to_owned()
+            let cause = "a text that has lost characters; save the original as .xlsx or as UTF-8";
+            ("cell-garbled", cause.to_owned())
         }
-        None if is_id && text.contains(char::is_control) => "more than one line".to_owned(),
+        None if is_id && text.contains(char::is_control) => {
+            ("cell-of-lines", "more than one line".to_owned())
+        }
         None => {
             let is_own = matches!(column, Column::Id | Column::Name);
             return Ok((is_own || !is_among(NOTHING, text)).then_some(text));
         }
     };
-    Err(format!("{name} is {}, {cause}", shown(text)))
+    wrong(case, format!("{name} is {}, {cause}", shown(text)))
 }
 
 fn is_digits(text: &str) -> bool {
@@ -77,7 +91,7 @@ fn is_formatted(text: &str) -> bool {
 }
 
 /// True if a cell of `disabled`, `active` or `status` says that the person gets no work.
-pub(super) fn says_disabled(column: Column, text: Option<&str>) -> Result<bool, String> {
+pub(super) fn says_disabled(column: Column, text: Option<&str>) -> Result<bool, EntryProblem> {
     let (disabled, enabled, words) = match column {
         Column::Disabled if text.is_none() => return Ok(false),
         Column::Disabled => (YES, NO, "true or false, or 是 or 否"),
@@ -89,7 +103,12 @@ pub(super) fn says_disabled(column: Column, text: Option<&str>) -> Result<bool, 
         Some(text) if is_among(enabled, text) || is_among(PRESENT, text) => Ok(false),
         _ => {
             let found = text.map_or_else(|| "empty".to_owned(), shown);
-            Err(format!("{} is {found}; write {words}", column.name()))
+            let message = format!("{} is {found}; write {words}", column.name());
+            Err(EntryProblem::new(
+                "status-unknown",
+                &[column.name(), text.unwrap_or_default()],
+                message,
+            ))
         }
     }
 }

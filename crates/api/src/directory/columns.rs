@@ -3,6 +3,8 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
+use engine::EntryProblem;
+
 use super::notice::{self, Notice};
 use crate::input::shown;
 use crate::input::table::Row;
@@ -182,7 +184,7 @@ pub(super) struct Header {
 impl Header {
     /// # Errors
     /// A column is there twice, or a name is nearly that of a missing column.
-    pub(super) fn of(row: Row<'_>) -> Result<Self, String> {
+    pub(super) fn of(row: Row<'_>) -> Result<Self, EntryProblem> {
         let width = row.cells().last().map_or(0, |it| it.column + 1);
         let (others, statuses, passed_over, levels) = Default::default();
         let mut header = Self { places: vec![None; width], others, statuses, passed_over, levels };
@@ -217,7 +219,7 @@ impl Header {
                         header.passed_over.push((cell.column, notice));
                         continue;
                     }
-                    return Err(format!(
+                    let message = format!(
                         "the column {} is there twice, as {} (column {}) and as {} (column {}); \
                          delete or rename the one that is not meant",
                         column.name(),
@@ -225,6 +227,11 @@ impl Header {
                         place + 1,
                         shown(cell.text),
                         cell.column + 1
+                    );
+                    return Err(EntryProblem::new(
+                        "column-twice",
+                        &[column.name(), text, cell.text],
+                        message,
                     ));
                 }
                 found.push((column, cell.column, cell.text));
@@ -237,20 +244,21 @@ impl Header {
     }
 
     /// An employee number that is looked up among other ids could find the wrong manager.
-    fn check_leader_ids(&self, row: Row<'_>) -> Result<(), String> {
+    fn check_leader_ids(&self, row: Row<'_>) -> Result<(), EntryProblem> {
         let numbers = || row.cells().filter(|it| it.text.contains("工号"));
         let leaders = numbers().find(|it| self.places[it.column] == Some(Column::LeaderId));
         let unread = numbers().find(|it| self.passed_over.iter().any(|over| over.0 == it.column));
         let (Some(leaders), Some(unread)) = (leaders, unread) else { return Ok(()) };
-        Err(format!(
+        let message = format!(
             "{} names managers by {}, but the ids are read from another column; \
              delete that column, or name managers by it",
             shown(leaders.text),
             shown(unread.text)
-        ))
+        );
+        Err(EntryProblem::new("leader-ids-differ", &[leaders.text, unread.text], message))
     }
 
-    fn note_the_rest(&mut self, row: Row<'_>) -> Result<(), String> {
+    fn note_the_rest(&mut self, row: Row<'_>) -> Result<(), EntryProblem> {
         for cell in row.cells() {
             let column = self.places[cell.column];
             if column.map_or_else(|| is_like_status(cell.text), Column::is_status) {
@@ -269,10 +277,11 @@ impl Header {
             }
             let mut missing = COLUMNS.iter().filter(|it| !self.places.contains(&Some(it.0)));
             if let Some((_, meant, _)) = missing.find(|it| is_slip(cell.text, it.1)) {
-                return Err(format!(
+                let message = format!(
                     "there is no column {}; write `{meant}`, or another name if it is something else",
                     shown(cell.text)
-                ));
+                );
+                return Err(EntryProblem::new("column-misspelt", &[cell.text, meant], message));
             }
             self.others.push((cell.column, shown(cell.text)));
         }

@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 
 use actors::request::Finding;
-use engine::{DEPARTMENTS_MAX, DirectoryEdit, PEOPLE_MAX};
+use engine::{DEPARTMENTS_MAX, DirectoryEdit, EntryProblem, PEOPLE_MAX};
 use engine::{problems_of_department, problems_of_person};
 use proto::text::{self, NoText};
 use proto::v1::{self, DirectoryFormat as Format};
@@ -58,8 +58,8 @@ pub(super) type Place = (usize, u32);
 pub(crate) fn read(resource: &str, content: &[u8], format: Format) -> Result<Asked, Vec<Finding>> {
     let mut entries = Entries::default();
     entries.origin.resources.push(resource.to_owned());
-    if let Err(Unreadable { line, message }) = entries.packed(content, format) {
-        entries.wrong(None, line, message);
+    if let Err(Unreadable { line, problem }) = entries.packed(content, format) {
+        entries.wrong(None, line, problem);
     }
     let Entries { mut asked, origin, is_table, mut findings, .. } = entries;
     if findings.is_empty() {
@@ -68,8 +68,8 @@ pub(crate) fn read(resource: &str, content: &[u8], format: Format) -> Result<Ask
     }
     if findings.len() > FINDINGS_MAX {
         findings.truncate(FINDINGS_MAX);
-        let message = "there are more problems, which are not listed; mend these first".to_owned();
-        findings.push(finding(resource, None, 1, message));
+        let message = "there are more problems, which are not listed; mend these first";
+        findings.push(finding(resource, None, 1, EntryProblem::new("more", &[], message)));
     }
     Err(findings)
 }
@@ -95,19 +95,21 @@ impl Entries {
         let [(number, name)] = &archive.files()[..] else {
             let message = "the file is a ZIP archive, but not of one file; unpack it, and import \
                 each file by itself";
-            return Err(Unreadable::whole(message));
+            return Err(Unreadable::whole("archive-of-several", message));
         };
         let content = archive.unpack((*number, name), UNPACKED_BYTES_MAX)?;
         if content.len() > UNPACKED_BYTES_MAX {
             let message = format!("{} has more than {UNPACKED_BYTES_MAX} bytes", shown(name));
-            return Err(Unreadable::whole(message + "; split it"));
+            return Err(Unreadable::whole("table-too-large", message + "; split it"));
         }
         self.file(&content, Format::Csv)
     }
 
     fn file(&mut self, content: &[u8], format: Format) -> Result<(), Unreadable> {
-        let other =
-            |kind| Unreadable::whole(format!("the file is {kind}; save it as .xlsx, or as CSV"));
+        let other = |kind| {
+            let message = format!("the file is {kind}; save it as .xlsx, or as CSV");
+            Unreadable::whole("file-is-no-table", message)
+        };
         if let Some(archive) = Archive::open(content)? {
             self.is_table = true;
             return match archive.kind() {
@@ -120,7 +122,9 @@ impl Entries {
         }
         let text::Decoded { text, is_gb18030 } = text::decode(content).map_err(|it| match it {
             NoText::Binary(kind) => other(kind),
-            NoText::Encoding(line) => Unreadable::at(line, format!("{it}, or as .xlsx")),
+            NoText::Encoding(line) => {
+                Unreadable::at(line, "encoding-unknown", format!("{it}, or as .xlsx"))
+            }
         })?;
         if is_gb18030 {
             let word = text.split(|it: char| it.is_ascii()).find(|it| !it.is_empty());
@@ -130,9 +134,10 @@ impl Entries {
             self.notice(notice::about("read-as-gb18030", word, message));
         }
         match text.trim_start().chars().next() {
-            None => Err(Unreadable::whole("the file is empty")),
+            None => Err(Unreadable::whole("file-empty", "the file is empty")),
             Some('{') => json::read(self, &text),
             Some('[') if format == Format::Json => Err(Unreadable::whole(
+                "json-is-list",
                 "the file is a JSON list; put it into an object, as in {\"people\": […]}",
             )),
             Some(_) => {
@@ -147,10 +152,10 @@ impl Entries {
         self.origin.resources.len() - 1
     }
 
-    pub(super) fn wrong(&mut self, id: Option<&str>, line: u32, message: String) {
+    pub(super) fn wrong(&mut self, id: Option<&str>, line: u32, problem: EntryProblem) {
         if !self.is_full() {
             let id = id.map(|it| &it[..it.floor_char_boundary(engine::DIRECTORY_TEXT_BYTES_MAX)]);
-            self.findings.push(finding(&self.origin.resources[self.sheet()], id, line, message));
+            self.findings.push(finding(&self.origin.resources[self.sheet()], id, line, problem));
         }
     }
 
@@ -197,7 +202,8 @@ impl Entries {
         if let Some(first) = self.seen[kind].insert(id.to_owned(), line).filter(|_| !id.is_empty())
         {
             let kind = ["person", "department"][kind];
-            self.wrong(Some(id), line, format!("{kind} {id} is there already, on line {first}"));
+            let message = format!("{kind} {id} is there already, on line {first}");
+            self.wrong(Some(id), line, EntryProblem::new("id-twice", &[id], message).with(first));
         }
     }
 }

@@ -3,7 +3,7 @@
 
 use std::marker::PhantomData;
 
-use engine::{DEPARTMENTS_MAX, PEOPLE_MAX};
+use engine::{DEPARTMENTS_MAX, EntryProblem, PEOPLE_MAX};
 use proto::json::Typed;
 use proto::text::line_ends;
 use serde::de::{Error, SeqAccess, Visitor};
@@ -17,6 +17,8 @@ use crate::input::Unreadable;
 
 /// Most bytes of a person, a department or the calendar.
 const ENTRY_BYTES_MAX: usize = 1536 * 1024;
+/// The case of all that the reader of JSON refuses.
+const INVALID: &str = "json-invalid";
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -48,7 +50,7 @@ struct Operator {
 pub(super) fn read(entries: &mut Entries, text: &str) -> Result<(), Unreadable> {
     let document: Document<'_> = serde_json::from_str(text).map_err(|error| {
         let line = u32::try_from(error.line()).unwrap_or(u32::MAX);
-        Unreadable::at(line, format!("not as expected: {error}"))
+        Unreadable::at(line, INVALID, format!("not as expected: {error}"))
     })?;
     for (line, value) in values(text, &document.departments.0) {
         if let Some(department) = entry(entries, value?, line) {
@@ -91,13 +93,17 @@ fn values(
             ..=ENTRY_BYTES_MAX => serde_json::from_str(part).map_err(|it| it.to_string()),
             bytes => Err(format!("the entry has {bytes} bytes, the limit is {ENTRY_BYTES_MAX}")),
         };
-        (line, value.map_err(|message| Unreadable::at(line, message)))
+        (line, value.map_err(|message| Unreadable::at(line, INVALID, message)))
     })
 }
 
 fn entry<T: Typed>(entries: &mut Entries, value: Value, line: u32) -> Option<T> {
     let id = value.get("id").and_then(Value::as_str).map(str::to_owned);
-    proto::json::typed(value).map_err(|problem| entries.wrong(id.as_deref(), line, problem)).ok()
+    typed(value).map_err(|problem| entries.wrong(id.as_deref(), line, problem)).ok()
+}
+
+fn typed<T: Typed>(value: Value) -> Result<T, EntryProblem> {
+    proto::json::typed(value).map_err(|message| EntryProblem::new(INVALID, &[], message))
 }
 
 fn whole_calendar(entries: &mut Entries, value: Value, line: u32) -> Option<engine::Calendar> {
@@ -106,8 +112,8 @@ fn whole_calendar(entries: &mut Entries, value: Value, line: u32) -> Option<engi
     if let (Value::Object(whole), Value::Object(given)) = (&mut whole, value) {
         whole.extend(given);
     }
-    let read = proto::json::typed(whole).map_err(|problem| vec![problem]).and_then(calendar_of);
-    let tell = |message| entries.wrong(Some("calendar"), line, message);
+    let read = typed(whole).map_err(|problem| vec![problem]).and_then(calendar_of);
+    let tell = |problem| entries.wrong(Some("calendar"), line, problem);
     read.map_err(|wrong| wrong.into_iter().for_each(tell)).ok()
 }
 

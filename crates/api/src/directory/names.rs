@@ -6,12 +6,13 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use actors::request::Finding;
 use engine::{
-    DEPARTMENTS_MAX, DIRECTORY_TEXT_BYTES_MAX, Department, Directory, DirectoryEdit, Person,
+    DEPARTMENTS_MAX, DIRECTORY_TEXT_BYTES_MAX, Department, Directory, DirectoryEdit, EntryProblem,
+    Person,
 };
 
 use super::file::{Origin, Place};
 use super::notice::{self, Notice};
-use super::{FINDINGS_MAX, finding, listed};
+use super::{FINDINGS_MAX, LISTED_MAX, finding, listed};
 use crate::input::shown;
 
 /// What separates the names of a path.
@@ -29,9 +30,9 @@ pub(crate) fn resolve(
     stored: &Directory,
 ) -> Result<Vec<Notice>, Vec<Finding>> {
     let mut findings = Vec::new();
-    let mut wrong = |id: &str, (sheet, line): Place, message: String| {
+    let mut wrong = |id: &str, (sheet, line): Place, problem: EntryProblem| {
         if findings.len() < FINDINGS_MAX {
-            findings.push(finding(&origin.resources[sheet], Some(id), line, message));
+            findings.push(finding(&origin.resources[sheet], Some(id), line, problem));
         }
     };
     let mut tree = Tree { adds_any: origin.adds_departments, ..Tree::of(edit, stored) };
@@ -41,17 +42,18 @@ pub(crate) fn resolve(
     for ((id, department), place) in order {
         match department.parent.as_deref().map(|it| tree.find(it)).transpose() {
             Ok(Some(parent)) if parent == *id => {
-                wrong(id, *place, "parent is the department itself".to_owned());
+                let message = "parent is the department itself";
+                wrong(id, *place, EntryProblem::new("own-parent", &[], message));
             }
             Ok(parent) => department.parent = parent,
-            Err(message) => wrong(id, *place, format!("parent {message}")),
+            Err(problem) => wrong(id, *place, in_field("parent", problem)),
         }
         tree.put(id, department);
     }
     for ((id, person), place) in edit.people.iter_mut().zip(&origin.people) {
         match person.department.as_deref().map(|it| tree.find(it)).transpose() {
             Ok(department) => person.department = department,
-            Err(message) => wrong(id, *place, format!("department {message}")),
+            Err(problem) => wrong(id, *place, in_field("department", problem)),
         }
     }
     let leaders = People::of(edit, stored).leaders(edit, &tree);
@@ -61,7 +63,7 @@ pub(crate) fn resolve(
             "id is {id}, but the directory has {padded}; a spreadsheet drops zeros unless the \
              column is formatted as text. If this is another person, import it as JSON"
         );
-        wrong(id, origin.people[at], message);
+        wrong(id, origin.people[at], EntryProblem::new("zeros-lost", &[id, &padded], message));
     }
     let people = edit.people.iter_mut().map(|(id, it)| (&*id, &mut it.leader));
     let departments = edit.departments.iter_mut().map(|(id, it)| (&*id, &mut it.leader));
@@ -69,24 +71,41 @@ pub(crate) fn resolve(
     for ((id, leader), place) in people.chain(departments).zip(places) {
         match leader.as_ref().and_then(|it| leaders.get(it)) {
             Some(Ok(found)) => *leader = Some(found.clone()),
-            Some(Err(message)) => wrong(id, *place, format!("leader {message}")),
+            Some(Err(problem)) => wrong(id, *place, in_field("leader", problem.clone())),
             None => {}
         }
     }
     if findings.is_empty() { Ok(tree.add_to(edit)) } else { Err(findings) }
 }
 
+/// A problem with a name, with the field before it in which the name stands.
+fn in_field(field: &str, mut problem: EntryProblem) -> EntryProblem {
+    problem.names.insert(0, field.to_owned());
+    EntryProblem { message: format!("{field} {}", problem.message), ..problem }
+}
+
 /// The only one of these ids. None if there is none.
-fn only<T: AsRef<str>>(text: &str, ids: &[T]) -> Result<Option<String>, String> {
+fn only<T: AsRef<str>>(text: &str, ids: &[T]) -> Result<Option<String>, EntryProblem> {
     match ids {
-        [] if text.contains(SEVERAL) => Err(format!("{} names several; keep one", shown(text))),
+        [] if text.contains(SEVERAL) => {
+            let message = format!("{} names several; keep one", shown(text));
+            Err(EntryProblem::new("names-several", &[text], message))
+        }
         [] => Ok(None),
         [one] => Ok(Some(one.as_ref().to_owned())),
-        several => Err(format!(
-            "{} fits {}; write the id, or the department before it, as in Sales/{text}",
-            shown(text),
-            listed(several)
-        )),
+        several => {
+            let message = format!(
+                "{} fits {}; write the id, or the department before it, as in Sales/{text}",
+                shown(text),
+                listed(several)
+            );
+            let first = several.iter().take(LISTED_MAX).map(AsRef::as_ref);
+            Err(EntryProblem::new(
+                "name-ambiguous",
+                &Vec::from_iter([text].into_iter().chain(first)),
+                message,
+            ))
+        }
     }
 }
 
@@ -99,7 +118,7 @@ struct Tree {
     /// Ids by the id of the parent and the name.
     below: HashMap<(String, String), Vec<String>>,
     /// What each text so far has named.
-    found: HashMap<String, Result<String, String>>,
+    found: HashMap<String, Result<String, EntryProblem>>,
     /// Those that a name or path leads to.
     used: BTreeSet<String>,
     /// Those that only a path names.
@@ -138,7 +157,7 @@ impl Tree {
     }
 
     /// The id of the department that a text names.
-    fn find(&mut self, text: &str) -> Result<String, String> {
+    fn find(&mut self, text: &str) -> Result<String, EntryProblem> {
         if !self.found.contains_key(text) {
             let found = self.search(text);
             if let Ok(id) = &found
@@ -151,7 +170,7 @@ impl Tree {
         self.found[text].clone()
     }
 
-    fn search(&mut self, text: &str) -> Result<String, String> {
+    fn search(&mut self, text: &str) -> Result<String, EntryProblem> {
         if let Some(id) = only(text, &self.fitting(text))? {
             return Ok(id);
         }
@@ -161,28 +180,30 @@ impl Tree {
         }
         let (depth, ids) = self.walk(&path);
         if !text.contains('>') && path[depth.saturating_sub(1)..].windows(2).any(is_one_word) {
-            return Err(format!(
+            let message = format!(
                 "{} may be a name or a path; write `>` before each name, as in `> I/O Team`",
                 shown(text)
-            ));
+            );
+            return Err(EntryProblem::new("path-unclear", &[text], message));
         }
         let (rest, ids_of_rest) = self.walk(&path[1..]);
         if depth == 0 && rest > 0 && ids_of_rest.iter().any(|it| !self.added.contains(it)) {
-            let (text, first, second) = (shown(text), shown(path[0]), shown(path[1]));
-            return Err(format!(
+            let names = [text, path[0], path[1]];
+            let [text, first, second] = names.map(shown);
+            let message = format!(
                 "{text} begins with {first}, which is no department, but {second} is one; leave \
                  {first} out, or add it"
-            ));
+            );
+            return Err(EntryProblem::new("path-begins-unknown", &names, message));
         }
         let mut parent = only(&path[..depth].join("/"), &ids)?;
         for name in &path[depth..] {
             let id =
                 parent.as_ref().map_or_else(|| (*name).to_owned(), |it| format!("{it}/{name}"));
             if id.len() > DIRECTORY_TEXT_BYTES_MAX || self.added.len() >= DEPARTMENTS_MAX {
-                return Err(format!(
-                    "{} makes too long an id, or too many departments",
-                    shown(text)
-                ));
+                let message =
+                    format!("{} makes too long an id, or too many departments", shown(text));
+                return Err(EntryProblem::new("path-too-long", &[text], message));
             }
             if !self.all.contains_key(&id) {
                 self.put(&id, &Department { name: Some((*name).to_owned()), parent, leader: None });
@@ -285,7 +306,7 @@ impl<'a> People<'a> {
         &self,
         edit: &DirectoryEdit,
         tree: &Tree,
-    ) -> HashMap<String, Result<String, String>> {
+    ) -> HashMap<String, Result<String, EntryProblem>> {
         let leaders = edit.people.iter().map(|it| &it.1.leader);
         let leaders = leaders.chain(edit.departments.iter().map(|it| &it.1.leader)).flatten();
         let texts =

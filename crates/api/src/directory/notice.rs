@@ -30,6 +30,6 @@ pub(crate) fn before(
 }
 
 /// A text without the quotes that it has in a message.
-fn bare(text: &str) -> String {
+pub(super) fn bare(text: &str) -> String {
     text.strip_prefix('`').and_then(|it| it.strip_suffix('`')).unwrap_or(text).to_owned()
 }

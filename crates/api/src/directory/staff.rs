@@ -1,7 +1,7 @@
 //! Turns the rows of tables into people and departments. What it leaves out gets a notice, and what
 //! it would have to guess is refused.
 
-use engine::{DEPARTMENTS_MAX, PEOPLE_MAX};
+use engine::{DEPARTMENTS_MAX, EntryProblem, PEOPLE_MAX};
 use proto::v1;
 
 use super::cells::{self, says_department};
@@ -57,10 +57,13 @@ pub(super) fn read(entries: &mut Entries, tables: &[Table]) -> Result<(), Unread
         let people = sheet.count_people()?;
         if let Some(first) = (people > 0).then(|| with_people.replace(name(table))).flatten() {
             let second = name(table);
-            return Err(Unreadable::whole(format!(
+            let message = format!(
                 "the sheets {first} and {second} both list people; join them, or hide the one \
                  that is not meant"
-            )));
+            );
+            let names = [notice::bare(&first), notice::bare(&second)];
+            let problem = EntryProblem::new("people-twice", &[&names[0], &names[1]], message);
+            return Err(Unreadable { line: 1, problem });
         }
         entries.asked.edit.people.reserve_exact(people);
         sheet.read(entries);
@@ -70,13 +73,13 @@ pub(super) fn read(entries: &mut Entries, tables: &[Table]) -> Result<(), Unread
 
 /// The refusal of a table whose header, or first row, names no id.
 fn no_id(row: Option<Row<'_>>) -> Unreadable {
-    let Some(row) = row else { return Unreadable::whole("the file is empty") };
+    let Some(row) = row else { return Unreadable::whole("file-empty", "the file is empty") };
     let found = Vec::from_iter(row.cells().take(NAMED_MAX).map(|it| shown(it.text))).join(", ");
     let message = format!(
         "there is no column `id` (or username, employee id, 工号, 账号) among {found}; a table \
          needs a row that names its columns, separated by commas, semicolons or tabs"
     );
-    Unreadable::at(row.line(), message)
+    Unreadable::at(row.line(), "id-column-missing", message)
 }
 
 /// A table whose columns are known.
@@ -93,7 +96,8 @@ struct Values<'a>([Option<&'a str>; COLUMNS.len()]);
 impl<'a> Sheet<'a> {
     fn of(table: &'a Table) -> Result<Self, Unreadable> {
         let row = table.header().expect("only such tables are read");
-        let mut header = Header::of(row).map_err(|it| Unreadable::at(row.line(), it))?;
+        let mut header =
+            Header::of(row).map_err(|problem| Unreadable { line: row.line(), problem })?;
         let is_named_so = table.sheet.as_deref().and_then(says_department) == Some(true);
         let has_parent = header.has(Column::Parent) || header.has(Column::ParentId);
         // A list of departments has their ids and names where a staff list has those of people.
@@ -114,13 +118,16 @@ impl<'a> Sheet<'a> {
         Ok(Self { table, header, has_departments: is_list || is_named_so })
     }
 
-    fn is_department(&self, row: Row<'_>) -> Result<bool, String> {
+    fn is_department(&self, row: Row<'_>) -> Result<bool, EntryProblem> {
         let Some(kind) = row.cells().find(|it| self.column(it.column) == Some(Column::Kind)) else {
             return Ok(self.has_departments);
         };
         says_department(kind.text).ok_or_else(|| {
-            let kind = shown(kind.text);
-            format!("kind is {kind}; write person or department, or give the column another name")
+            let message = format!(
+                "kind is {}; write person or department, or give the column another name",
+                shown(kind.text)
+            );
+            EntryProblem::new("kind-unknown", &[kind.text], message)
         })
     }
 
@@ -135,7 +142,7 @@ impl<'a> Sheet<'a> {
     }
 
     /// True if any column says that the person gets no work. Otherwise all must be understood.
-    fn is_disabled(&self, row: Row<'_>) -> Result<bool, String> {
+    fn is_disabled(&self, row: Row<'_>) -> Result<bool, EntryProblem> {
         let mut doubt = None;
         for (place, name) in &self.header.statuses {
             let cell = row.cells().find(|it| it.column == *place);
@@ -144,16 +151,20 @@ impl<'a> Sheet<'a> {
                     let text = cell.map(|it| cells::text_of(column, it)).transpose()?;
                     cells::says_disabled(column, text.flatten())
                 }
-                (None, Some(cell)) if !cells::is_harmless(cell) => Err(format!(
-                    "the column {name} is filled, and may say that the person has gone; mark those \
-                     who have in a column `disabled`, and delete or rename this one"
+                (None, Some(cell)) if !cells::is_harmless(cell) => Err(EntryProblem::new(
+                    "status-unclear",
+                    &[&notice::bare(name)],
+                    format!(
+                        "the column {name} is filled, and may say that the person has gone; mark \
+                     those who have in a column `disabled`, and delete or rename this one"
+                    ),
                 )),
                 (None, _) => Ok(false),
             };
             match says {
                 Ok(true) => return Ok(true),
                 Ok(false) => {}
-                Err(message) => doubt = doubt.or(Some(message)),
+                Err(problem) => doubt = doubt.or(Some(problem)),
             }
         }
         doubt.map_or(Ok(false), Err)
@@ -188,7 +199,8 @@ impl<'a> Sheet<'a> {
                 *count += 1;
             } else if !self.is_footer(row) {
                 let message = format!("the file has more than {max} {what}, the limit");
-                return Err(Unreadable::at(row.line(), message));
+                let problem = EntryProblem::new("list-too-long", &[what], message).with(*max);
+                return Err(Unreadable { line: row.line(), problem });
             }
         }
         Ok(counts[0].1)
@@ -205,9 +217,9 @@ impl<'a> Sheet<'a> {
         let count = |it: &Entries| [it.asked.edit.people.len(), it.asked.edit.departments.len()];
         let before = count(entries);
         for row in self.table.rows() {
-            if let Err(message) = self.row(entries, row) {
+            if let Err(problem) = self.row(entries, row) {
                 let id = row.cells().find(|it| self.column(it.column) == Some(Column::Id));
-                entries.wrong(id.map(|it| it.text), row.line(), message);
+                entries.wrong(id.map(|it| it.text), row.line(), problem);
             }
             if entries.is_full() {
                 break;
@@ -223,7 +235,7 @@ impl<'a> Sheet<'a> {
         }
     }
 
-    fn row(&self, entries: &mut Entries, row: Row<'_>) -> Result<(), String> {
+    fn row(&self, entries: &mut Entries, row: Row<'_>) -> Result<(), EntryProblem> {
         let line = row.line();
         if self.is_footer(row) {
             let message = format!("line {line} is a sum or a remark, and is left out");
@@ -234,14 +246,18 @@ impl<'a> Sheet<'a> {
             return Ok(());
         }
         if Header::is_another(row) {
-            return Err("another table begins here; import each table by itself".to_owned());
+            let message = "another table begins here; import each table by itself";
+            return Err(EntryProblem::new("second-table", &[], message));
         }
         let mut values = self.values(entries, row)?;
-        let id = values.take(Column::Id).ok_or("id is empty; every row needs one")?;
+        let id = values.take(Column::Id).ok_or_else(|| {
+            EntryProblem::new("text-empty", &["id"], "id is empty; every row needs one")
+        })?;
         let is_alone = row.cells().count() == 1 && self.header.places.len() > 1;
         if id.contains('：') || id.contains(": ") || (is_alone && id.contains([' ', '，', '。']))
         {
-            return Err(format!("{} looks like a remark, not an id; delete the row", shown(&id)));
+            let message = format!("{} looks like a remark, not an id; delete the row", shown(&id));
+            return Err(EntryProblem::new("id-is-remark", &[&id], message));
         }
         values.take(Column::Kind);
         let kind = if self.is_department(row)? {
@@ -278,21 +294,23 @@ impl<'a> Sheet<'a> {
         Ok(())
     }
 
-    fn values<'r>(&self, entries: &mut Entries, row: Row<'r>) -> Result<Values<'r>, String> {
+    fn values<'r>(&self, entries: &mut Entries, row: Row<'r>) -> Result<Values<'r>, EntryProblem> {
         let named = self.header.places.len();
         let filled = row.cells().last().map_or(0, |it| it.column + 1);
         match row.width() {
             Some(width) if width < named => {
-                return Err(format!(
+                let message = format!(
                     "the row has {width} cell(s), but the header names {named}; give every row \
                      all its separators, also for empty cells"
-                ));
+                );
+                return Err(EntryProblem::new("cells-too-few", &[], message).with(named));
             }
             Some(_) if filled > named => {
-                return Err(format!(
+                let message = format!(
                     "the row has {filled} cells, but the header names {named}; put a cell that \
                      contains the separator in double quotes"
-                ));
+                );
+                return Err(EntryProblem::new("cells-too-many", &[], message).with(named));
             }
             _ => {}
         }

@@ -37,9 +37,12 @@ impl<'a> Archive<'a> {
             return Ok(None);
         }
         let opened = ZipArchive::new(Cursor::new(bytes)).map_err(|error| {
-            Unreadable::whole(format!(
-                "the file is a damaged ZIP archive or workbook ({error}); save or copy it again"
-            ))
+            Unreadable::whole(
+                "file-damaged",
+                format!(
+                    "the file is a damaged ZIP archive or workbook ({error}); save or copy it again"
+                ),
+            )
         });
         Ok(Some(Self(opened?)))
     }
@@ -94,7 +97,11 @@ impl<'a> Archive<'a> {
 
 pub(super) fn damaged(name: &str, error: &dyn std::fmt::Display) -> Unreadable {
     let name = shown(name);
-    Unreadable::whole(format!(
-        "{name} in the ZIP archive can't be unpacked ({error}); pack it again, without a password"
-    ))
+    Unreadable::whole(
+        "file-damaged",
+        format!(
+            "{name} in the ZIP archive can't be unpacked ({error}); pack it again, without a \
+             password"
+        ),
+    )
 }

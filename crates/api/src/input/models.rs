@@ -61,7 +61,7 @@ struct Unpacking {
 
 impl Unpacking {
     fn take(&mut self, resource: &str, mut archive: Archive<'_>) -> Answered<()> {
-        let refused = |it: Unreadable| refusal(vec![finding(resource, it.message, "")]);
+        let refused = |it: Unreadable| refusal(vec![finding(resource, it.problem.message, "")]);
         let (before, mut others, mut forms) = (self.files.len(), Vec::new(), Vec::new());
         for (number, name) in archive.files() {
             if !is_model(&mut archive, (number, &name)).map_err(refused)? {

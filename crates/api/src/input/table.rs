@@ -116,7 +116,8 @@ impl Room {
     fn take_row(&mut self, line: u32) -> Result<(), Unreadable> {
         let rows_max = self.rows_max;
         self.rows = self.rows.checked_sub(1).ok_or_else(|| {
-            Unreadable::at(line, format!("the file has more than {rows_max} rows, the limit"))
+            let message = format!("the file has more than {rows_max} rows, the limit");
+            Unreadable::at(line, "table-too-large", message)
         })?;
         Ok(())
     }
@@ -128,7 +129,7 @@ impl Room {
                 "the file has more than {CELLS_MAX} cells or {CELLS_BYTES_MAX} bytes of text; \
                  delete the columns that are not needed"
             );
-            Unreadable::at(line, message)
+            Unreadable::at(line, "table-too-large", message)
         })?;
         Ok(())
     }
@@ -163,8 +164,9 @@ impl Table {
                 continue;
             }
             room.take_cell(line, text)?;
-            let column = u16::try_from(column)
-                .map_err(|_| Unreadable::at(line, "the row has too many columns"))?;
+            let column = u16::try_from(column).map_err(|_| {
+                Unreadable::at(line, "row-too-wide", "the row has too many columns")
+            })?;
             self.text.push_str(text);
             let end = u32::try_from(self.text.len()).expect("the room is smaller than that");
             self.cells.push(Stored { column, flaw, end });

@@ -135,7 +135,7 @@ fn absences(request: v1::SetAbsencesRequest) -> Answered<Ask> {
     let absences: Vec<_> = request.absences.into_iter().map(directory::absence).collect();
     let problems = problems_of_absences(&person, &absences);
     if !problems.is_empty() {
-        let of_person = |message| finding("", Some(&person), 0, message);
+        let of_person = |problem| finding("", Some(&person), 0, problem);
         let findings: Vec<Finding> = problems.into_iter().map(of_person).collect();
         return Err(ApiError::directory_invalid(findings));
     }

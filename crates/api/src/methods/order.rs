@@ -3,10 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use actors::request::{AnswerBody, Ask, Failure};
-use engine::{
-    ADMIN_GROUP, Digest, Key, Mending, Migration, Order, OrderAction, OrderChange, OrderItem,
-};
+use actors::request::{Ask, Failure};
+use engine::{ADMIN_GROUP, Digest, Key, Mending, Migration, Order, OrderAction, OrderChange};
 use futures::{StreamExt, TryStreamExt, stream};
 use proto::v1;
 use raft_store::{CardKind, OPEN_ORDERS_MAX};
@@ -215,16 +213,7 @@ async fn try_out(
     let page: Vec<Key> = keys.iter().skip(query.from).take(query.items_max).copied().collect();
     let results = stream::iter(page).map(|key| async move {
         let answer = api.ask(order_item::ask(order, None, key)).await.map(|(_, body)| body);
-        let warnings = match &answer {
-            Ok(AnswerBody::Reply(it)) => {
-                it.warnings.iter().cloned().map(convert::warning).collect()
-            }
-            _ => Vec::new(),
-        };
-        order_item::result(key, answer).map(|item: OrderItem| v1::OrderResult {
-            warnings,
-            ..convert::order_result(item, "possible")
-        })
+        order_item::foreseen(key, answer)
     });
     let results = results.buffered(engine::PORTION_ITEMS).try_collect().await?;
     let next_cursor = Some(query.from.saturating_add(query.items_max))

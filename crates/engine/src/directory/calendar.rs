@@ -7,6 +7,7 @@ use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Span, Timestamp, ToSpan};
 use serde::{Deserialize, Serialize};
 
+use super::EntryProblem;
 use crate::key::Millis;
 
 /// Most dates of a calendar.
@@ -151,26 +152,33 @@ fn zone(name: &str) -> Result<TimeZone, String> {
     })
 }
 
-/// Texts that say what is wrong with a calendar. Empty if it is correct.
+/// What is wrong with a calendar. Empty if it is correct.
 #[must_use]
-pub fn problems_of_calendar(calendar: &Calendar) -> Vec<String> {
+pub fn problems_of_calendar(calendar: &Calendar) -> Vec<EntryProblem> {
     let mut found = Vec::new();
     if calendar.time_zone.len() > TIME_ZONE_BYTES_MAX {
         let count = calendar.time_zone.len();
-        found.push(format!("time_zone has {count} bytes, the limit is {TIME_ZONE_BYTES_MAX}"));
+        let message = format!("time_zone has {count} bytes, the limit is {TIME_ZONE_BYTES_MAX}");
+        let problem = EntryProblem::new("text-too-long", &["time_zone"], message);
+        found.push(problem.with(TIME_ZONE_BYTES_MAX));
     } else if let Err(message) = zone(&calendar.time_zone) {
-        found.push(message);
+        found.push(EntryProblem::new("time-zone-unknown", &[&calendar.time_zone], message));
     }
     if !calendar.week.contains(&true) {
-        found.push("weekdays names no day, so that no deadline would ever pass".to_owned());
+        let message = "weekdays names no day, so that no deadline would ever pass";
+        found.push(EntryProblem::new("week-empty", &[], message));
     }
     let count = calendar.dates.len();
     if count > CALENDAR_DATES_MAX {
-        found.push(format!("there are {count} dates, the limit is {CALENDAR_DATES_MAX}"));
+        let message = format!("there are {count} dates, the limit is {CALENDAR_DATES_MAX}");
+        found.push(
+            EntryProblem::new("list-too-long", &["holidays"], message).with(CALENDAR_DATES_MAX),
+        );
     }
     for date in calendar.dates.keys() {
         if !date.parse::<Date>().is_ok_and(|parsed| parsed.to_string() == *date) {
-            found.push(format!("{date:?} is no date; write one such as 2026-10-01"));
+            let message = format!("{date:?} is no date; write one such as 2026-10-01");
+            found.push(EntryProblem::new("date-invalid", &[date], message));
         }
     }
     found

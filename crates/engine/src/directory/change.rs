@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bpmn::Handler;
 use serde::{Deserialize, Serialize};
 
-use super::{Absence, ById, Calendar, Department, Directory, Person};
+use super::{Absence, ById, Calendar, Department, Directory, EntryProblem, Person};
 use crate::key::Millis;
 
 /// Most people of a directory.
@@ -276,9 +276,9 @@ fn check_count(what: &str, count: usize, count_max: usize) -> Result<(), String>
     Ok(())
 }
 
-/// Texts that say what is wrong with a person. Empty if the data are correct.
+/// What is wrong with a person. Empty if the data are correct.
 #[must_use]
-pub fn problems_of_person(id: &str, person: &Person) -> Vec<String> {
+pub fn problems_of_person(id: &str, person: &Person) -> Vec<EntryProblem> {
     let mut found = Vec::new();
     check_id(&mut found, id);
     for (what, text) in [
@@ -293,8 +293,9 @@ pub fn problems_of_person(id: &str, person: &Person) -> Vec<String> {
         [("groups", &person.groups), ("roles", &person.roles), ("posts", &person.posts)]
     {
         if list.len() > MEMBERSHIPS_MAX {
-            found
-                .push(format!("{what} has {} entries, the limit is {MEMBERSHIPS_MAX}", list.len()));
+            let message =
+                format!("{what} has {} entries, the limit is {MEMBERSHIPS_MAX}", list.len());
+            found.push(EntryProblem::new("list-too-long", &[what], message).with(MEMBERSHIPS_MAX));
         }
         for text in list {
             check_text(&mut found, what, Some(text));
@@ -307,13 +308,15 @@ pub fn problems_of_person(id: &str, person: &Person) -> Vec<String> {
         .into_iter()
         .for_each(|(channel, address)| check_text(&mut found, channel, address));
     found.extend(person.contact.problems());
-    found.extend(person.muted.iter().flatten().filter_map(|it| crate::problem_of_muted(it)));
+    found.extend(person.muted.iter().flatten().filter_map(|it| {
+        Some(EntryProblem::new("value-unknown", &["muted", it], crate::problem_of_muted(it)?))
+    }));
     found
 }
 
-/// Texts that say what is wrong with a department. Empty if the data are correct.
+/// What is wrong with a department. Empty if the data are correct.
 #[must_use]
-pub fn problems_of_department(id: &str, department: &Department) -> Vec<String> {
+pub fn problems_of_department(id: &str, department: &Department) -> Vec<EntryProblem> {
     let mut found = Vec::new();
     check_id(&mut found, id);
     for (what, text) in
@@ -322,34 +325,38 @@ pub fn problems_of_department(id: &str, department: &Department) -> Vec<String> 
         check_text(&mut found, what, text.as_deref());
     }
     if department.parent.as_deref() == Some(id) {
-        found.push("parent is the department itself".to_owned());
+        found.push(EntryProblem::new("own-parent", &[], "parent is the department itself"));
     }
     found
 }
 
-/// Texts that say what is wrong with the absences of a person. Empty if they are correct.
+/// What is wrong with the absences of a person. Empty if they are correct.
 #[must_use]
-pub fn problems_of_absences(id: &str, absences: &[Absence]) -> Vec<String> {
+pub fn problems_of_absences(id: &str, absences: &[Absence]) -> Vec<EntryProblem> {
     let mut found = Vec::new();
     if absences.len() > ABSENCES_MAX {
-        found.push(format!("there are {} absences, the limit is {ABSENCES_MAX}", absences.len()));
+        let message = format!("there are {} absences, the limit is {ABSENCES_MAX}", absences.len());
+        found.push(EntryProblem::new("list-too-long", &["absences"], message).with(ABSENCES_MAX));
     }
     for absence in absences {
         check_text(&mut found, "substitute", Some(&absence.substitute));
         if absence.substitute == id {
-            found.push("substitute is the person itself".to_owned());
+            found.push(EntryProblem::new("own-substitute", &[], "substitute is the person itself"));
         }
         if absence.from >= absence.until {
-            found.push(format!(
+            let message = format!(
                 "an absence is from {} until {}; it has to end after it began",
                 absence.from.0, absence.until.0
-            ));
+            );
+            found.push(EntryProblem::new("absence-reversed", &[], message));
         }
         let count = absence.definitions.len();
         if count > ABSENCE_DEFINITIONS_MAX {
-            found.push(format!(
+            let message = format!(
                 "an absence names {count} definitions, the limit is {ABSENCE_DEFINITIONS_MAX}"
-            ));
+            );
+            let problem = EntryProblem::new("list-too-long", &["definitions"], message);
+            found.push(problem.with(ABSENCE_DEFINITIONS_MAX));
         }
         for key in &absence.definitions {
             check_text(&mut found, "definitions", Some(key));
@@ -358,18 +365,22 @@ pub fn problems_of_absences(id: &str, absences: &[Absence]) -> Vec<String> {
     found
 }
 
-fn check_id(found: &mut Vec<String>, id: &str) {
+fn check_id(found: &mut Vec<EntryProblem>, id: &str) {
     check_text(found, "id", Some(id));
 }
 
 /// Checks that a text, if given, is neither empty nor too long.
-fn check_text(found: &mut Vec<String>, what: &str, text: Option<&str>) {
+fn check_text(found: &mut Vec<EntryProblem>, what: &str, text: Option<&str>) {
     match text {
-        Some("") => found.push(format!("{what} is empty; leave it out or give a text")),
-        Some(text) if text.len() > DIRECTORY_TEXT_BYTES_MAX => found.push(format!(
-            "{what} has {} bytes, the limit is {DIRECTORY_TEXT_BYTES_MAX}",
-            text.len()
-        )),
+        Some("") => {
+            let message = format!("{what} is empty; leave it out or give a text");
+            found.push(EntryProblem::new("text-empty", &[what], message));
+        }
+        Some(text) if text.len() > DIRECTORY_TEXT_BYTES_MAX => {
+            let (bytes, bytes_max) = (text.len(), DIRECTORY_TEXT_BYTES_MAX);
+            let message = format!("{what} has {bytes} bytes, the limit is {bytes_max}");
+            found.push(EntryProblem::new("text-too-long", &[what], message).with(bytes_max));
+        }
         _ => {}
     }
 }

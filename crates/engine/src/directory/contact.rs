@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Person;
+use super::{EntryProblem, Person};
 
 /// What notices are about.
 const KINDS: [&str; 5] = ["work", "reminder", "return", "result", "copy"];
@@ -34,7 +34,7 @@ impl Contact {
         .map(|(channel, address)| (channel, address.as_deref()))
     }
 
-    pub(super) fn problems(&self) -> Vec<String> {
+    pub(super) fn problems(&self) -> Vec<EntryProblem> {
         let is_plain =
             |text: &str| !text.is_empty() && !text.contains([' ', '@', '<', '>', '"', ',', ';']);
         let wrong = self.addresses().into_iter().filter_map(|(channel, address)| {
@@ -47,15 +47,22 @@ impl Contact {
                     None
                 }
                 ("mail", it) => {
-                    Some(format!("mail is `{it}`; write one address such as ann@example.com"))
+                    let message =
+                        format!("mail is `{it}`; write one address such as ann@example.com");
+                    Some(EntryProblem::new("mail-invalid", &[it], message))
                 }
-                (_, it) => it
-                    .contains([' ', '<', '>', '"'])
-                    .then(|| format!("{channel} is `{it}`; write one user id")),
+                (_, it) => it.contains([' ', '<', '>', '"']).then(|| {
+                    let message = format!("{channel} is `{it}`; write one user id");
+                    EntryProblem::new("account-invalid", &[channel, it], message)
+                }),
             }
         });
         let language = self.language.iter().filter(|it| !["en", "zh"].contains(&it.as_str()));
-        wrong.chain(language.map(|it| format!("language is `{it}`; write en or zh"))).collect()
+        let language = language.map(|it| {
+            let message = format!("language is `{it}`; write en or zh");
+            EntryProblem::new("language-unknown", &[it], message)
+        });
+        wrong.chain(language).collect()
     }
 }
 

@@ -9,6 +9,7 @@ pub(crate) mod contact;
 mod long_list;
 mod losses;
 pub(crate) mod names;
+mod problem;
 
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
@@ -22,6 +23,7 @@ pub use self::change::{
     PEOPLE_MAX, problems_of_absences, problems_of_department, problems_of_person,
 };
 pub use self::losses::TooMany;
+pub use self::problem::EntryProblem;
 use crate::instance::SharedMap;
 use crate::key::Millis;
 

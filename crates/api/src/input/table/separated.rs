@@ -19,7 +19,7 @@ pub(crate) fn read(text: &str, expected: Expected) -> Result<Table, Unreadable> 
     if is_web_page(text) || text.trim_start().starts_with("<?xml") {
         let message = "the file is a web page or XML, whatever its name says; if a spreadsheet \
             opens it, save it there as .xlsx or CSV";
-        return Err(Unreadable::whole(message));
+        return Err(Unreadable::whole("file-is-web-page", message));
     }
     let head = &text[..text.floor_char_boundary(HEAD_BYTES)];
     let mut best: Option<(usize, u8, Table)> = None;
@@ -54,7 +54,7 @@ fn rows(
         .from_reader(bytes.take(ROW_BYTES_MAX));
     let (mut table, mut room) = (Table::default(), Room::of(expected));
     let (mut record, mut start, mut line) = (csv::ByteRecord::new(), 0, 1);
-    let broken = |line, error: csv::Error| Unreadable::at(line, error.to_string());
+    let broken = |line, error: csv::Error| Unreadable::at(line, "file-damaged", error.to_string());
     while reader.read_byte_record(&mut record).map_err(|error| broken(line, error))? {
         let end = usize::try_from(reader.position().byte()).expect("the text is in memory");
         // The reader stops between CR and LF, and passes over empty lines.
@@ -64,7 +64,7 @@ fn rows(
         line += line_ends(&bytes[start..start + empty]);
         if reader.get_ref().limit() == 0 {
             let message = format!("the row has over {ROW_BYTES_MAX} bytes; is a quote not closed?");
-            return Err(Unreadable::at(line, message));
+            return Err(Unreadable::at(line, "quote-open", message));
         }
         if let Some(cell) = badly_quoted(raw, &record).filter(|_| line >= strict_from) {
             let message = format!(
@@ -72,7 +72,7 @@ fn rows(
                  written twice",
                 cell + 1
             );
-            return Err(Unreadable::at(line, message));
+            return Err(Unreadable::at(line, "quote-open", message));
         }
         let cells = record.iter().enumerate().map(|(column, field)| {
             let text = str::from_utf8(field).expect("the text was cut at ASCII signs");
@@ -84,7 +84,7 @@ fn rows(
     }
     if reader.get_ref().limit() == 0 {
         let message = format!("over {ROW_BYTES_MAX} bytes of empty lines follow; delete them");
-        return Err(Unreadable::at(line, message));
+        return Err(Unreadable::at(line, "empty-lines", message));
     }
     Ok(table)
 }

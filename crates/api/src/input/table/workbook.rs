@@ -46,7 +46,7 @@ pub(crate) fn read(
     let names = Vec::from_iter(shown.map(|it| it.name.clone()));
     if names.len() > SHEETS_MAX {
         let message = format!("the workbook has more than {SHEETS_MAX} sheets; delete some");
-        return Err(Unreadable::whole(message));
+        return Err(Unreadable::whole("sheets-too-many", message));
     }
     let (mut room, mut tables) = (Room::of(expected), Vec::new());
     for name in names {
@@ -59,9 +59,10 @@ pub(crate) fn read(
 }
 
 fn broken(error: XlsxError) -> Unreadable {
-    Unreadable::whole(format!(
-        "the Excel workbook can't be read ({error}); save it again, or as CSV"
-    ))
+    Unreadable::whole(
+        "file-damaged",
+        format!("the Excel workbook can't be read ({error}); save it again, or as CSV"),
+    )
 }
 
 /// What the parts of a workbook hold, without keeping any of it.
@@ -107,7 +108,7 @@ impl Survey {
             {
                 let message =
                     "the workbook is too large when it is unpacked; save the sheet as CSV";
-                return Err(Unreadable::whole(message));
+                return Err(Unreadable::whole("workbook-too-large", message));
             }
         }
     }
@@ -194,7 +195,7 @@ fn sheet(
         // A row is held until it ends, and many cells can share one long text.
         if held.len() >= COLUMNS_MAX {
             let message = format!("the row has more than {COLUMNS_MAX} cells");
-            return Err(Unreadable::at(place.0.saturating_add(1), message));
+            return Err(Unreadable::at(place.0.saturating_add(1), "row-too-wide", message));
         }
         let last_row = merged.get(&place).copied().unwrap_or(place.0);
         held.insert(place.1, Held { text, flaw, last_row });
