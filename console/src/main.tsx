@@ -3,6 +3,7 @@
 import { render, type ComponentType } from 'preact';
 import { awaySince, mustSignIn, pause, problemOf, unsure } from './api/client';
 import { followChanges } from './api/live';
+import { rightName } from './api/right-names';
 import { openSession, session } from './api/session';
 import { closeDialog, Overlays } from './kit/dialog';
 import { lazy } from './kit/lazy';
@@ -34,7 +35,7 @@ function Page() {
   const needs = lackedFor(address.value.pathname);
   if (needs)
     return (
-      <Empty title={t(`This page needs the right “${needs}”`, `这个页面需要“${needs}”权限`)}>
+      <Empty title={t(`This page needs the right “${needs}”`, `这个页面需要“${rightName(needs)}”权限`)}>
         {t('Ask an administrator for it.', '请向管理员申请。')}
       </Empty>
     );
@@ -68,7 +69,7 @@ function Doubt() {
   return (
     <Note tone="ga" icon="clock">
       {t(
-        `The server does not answer. This is how it was at ${at}; it is renewed by itself.`,
+        `The server does not answer. This page shows the state at ${at}, and updates once it is back.`,
         `服务器没有应答。显示的是${at}的内容，恢复后自动更新。`,
       )}
     </Note>

@@ -76,7 +76,7 @@ test('a leaver’s work, reports, stand-ins, groups and processes go to a succes
   await click(page, '保存');
   const dialog = page.getByRole('dialog');
   await sees(dialog, '用印（审核）');
-  assert.match(await dialog.innerText(), /未处理的待办 2[^]*销售部、曾敏、张伟[^]*担任代办人 1[^]*印章保管人/);
+  assert.match(await dialog.innerText(), /未处理的待办 2[^]*销售部、曾敏、张伟[^]*担任代理人 1[^]*印章保管人/);
   await click(dialog, '确认交接');
   await sees(dialog, '请选择接手人');
   await choose(page, '接手人', 'zm', '曾敏');

@@ -28,7 +28,7 @@ test('while the server is away the page stays, and a decision counts once it is 
   await button(page, 'Approve').click();
   await sees(page, 'Not known yet whether it counts.');
   await server.start();
-  await sees(page, 'All is done');
+  await sees(page, 'You’re all caught up');
   assert.equal((await completions(server, instance_key)).length, 1);
   await server.post('/v1/instances', {
     definition_key: 'time-off',
@@ -55,7 +55,7 @@ test('a decision counts once though its leader is killed and its answer is lost'
     await route.abort();
   });
   await button(page, 'Approve').click();
-  await sees(page, 'All is done');
+  await sees(page, 'You’re all caught up');
   assert(ids.length > 1 && new Set(ids).size === 1);
   assert.equal((await completions(own, instance_key)).length, 1);
   await Promise.all(nodes.map(it => it.kill()));
@@ -84,7 +84,7 @@ test('a person signs in, sees only her own, and is asked again when her session 
   await signIn(page, 'mia');
   await sees(page, 'Then it ends');
   await button(page, 'Approve').click();
-  await sees(page, 'All is done');
+  await sees(page, 'You’re all caught up');
   assert.equal((await completions(server, instance_key))[0].operator, 'mia');
   await server.post('/v1/instances', {
     definition_key: 'time-off',

@@ -107,7 +107,7 @@ test('an incident shows its cause, is replayed, and is mended with other data', 
   await button(dialog, 'Try again').click();
   await page.locator('.trouble').waitFor({ state: 'detached' });
   assert.equal((await read(key)).variables.cost_centre, '4100', 'a text stays a text');
-  await page.getByRole('button', { name: 'Changes by hand' }).click();
+  await page.getByRole('button', { name: 'Manual changes' }).click();
   await sees(page, 'Incident retried');
 });
 
@@ -190,7 +190,7 @@ test('an act is refused in its dialog if the instance has ended meanwhile', asyn
   await button(page, 'Suspend …').click();
   await sees(page, 'Waits until it is resumed');
   await server.post(`/v1/instances/${key}/terminate`, { ...ADMIN, reason: 'sent twice' });
-  await sees(page.getByRole('dialog'), 'Somebody was quicker.');
+  await sees(page.getByRole('dialog'), 'Somebody else has already handled this.');
   assert(await button(page.getByRole('dialog'), 'Suspend').isDisabled());
 });
 

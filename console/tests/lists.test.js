@@ -61,7 +61,7 @@ test('words find instances, and a view and a file keep them', async t => {
   const page = await open(t, 'instances', '');
   const search = async words => (await page.getByLabel('Search').fill(words), page.keyboard.press('Enter'));
   await search('proces:bill');
-  await sees(page, 'Do you mean “process”?');
+  await sees(page, 'Did you mean “process”?');
   await click(page, 'Remove proces:bill');
   await search('amount > 1000');
   await sees(page, 'Add process:KEY');
@@ -105,7 +105,7 @@ test('incidents of one cause are tried again, and those that fail again are sele
   await page.getByLabel('Select all of this cause').first().check();
   await sees(page, '12 selected');
   await page.keyboard.press('r');
-  await sees(page, 'Would stand at Scan');
+  await sees(page, 'Would wait at Scan');
   await isAccessible(page);
   assert.equal((await found('incidents', 'definition_key=scan')).length, 13);
   await click(page, 'Try again');
@@ -122,7 +122,7 @@ test('incidents of one cause are tried again, and those that fail again are sele
   await isAccessible(page);
   await click(page, 'Select the 2 that failed');
   await click(page, 'Skip…');
-  await sees(page, 'Would be over');
+  await sees(page, 'Would finish');
   await click(page, 'Skip');
   await sees(page, '2 skipped');
   assert.equal((await found('instances', 'definition_key=scan&state=finished')).length, 2);
@@ -137,7 +137,7 @@ test('data mends chosen incidents, though somebody was quicker with one', async 
   await sees(page, 'Would fail at Check the bill');
   await page.getByLabel('Variable', { exact: true }).fill('clerk');
   await page.getByLabel('Value').fill('bob');
-  await sees(page, 'Would stand at Check the bill');
+  await sees(page, 'Would wait at Check the bill');
   const [quick] = await found('incidents', 'business_key=lost-3');
   await server.post(`/v1/incidents/${quick.key}/resolve`, { variables: { clerk: 'eve' } });
   await click(page, 'Change data and try');
@@ -236,7 +236,7 @@ test('an act on all found is not begun if more are found than its dialog says', 
   const page = await open(t, 'instances', 'process:more state:suspended');
   await tick(page, 'Select all found');
   await click(page, 'Resume…');
-  await sees(page, 'Would stand at');
+  await sees(page, 'Would wait at');
   await suspend(keys[0]);
   await click(page, 'Resume');
   await sees(page, 'More are found by now.');

@@ -60,7 +60,7 @@ test('a person sets their own absence and notices, and nothing of others', async
   await click(page, 'Save');
   await sees(page.getByRole('region', { name: 'People' }), 'Eve Seller stands in');
   assert.deepEqual((await person('bob')).absences.map(it => it.substitute).sort(), ['ada', 'eve']);
-  await page.getByLabel('New work: Mail').check();
+  await page.getByLabel('New work: Email').check();
   await until(
     'only new work is sent',
     async () => (await person('bob')).muted.join() === 'copy:mail,reminder:mail,result:mail,return:mail',
@@ -149,10 +149,10 @@ test('roles, tokens, passwords and sessions are kept, and the audit has it all',
   await click(page, 'Cancel');
 
   await click(page, 'Tokens');
-  await click(page, 'Make a token…');
+  await click(page, 'Create a token…');
   await page.getByLabel('Acts as').fill('erp');
   await page.getByLabel('Do jobs').check();
-  await click(page, 'Make it');
+  await click(page, 'Create');
   const headers = { authorization: `Bearer ${await page.getByLabel('Secret').inputValue()}` };
   const whoAmI = async () => (await fetch(`${server.url}/v1/me`, { headers })).json();
   assert.deepEqual((await whoAmI()).rights, ['work']);

@@ -101,5 +101,5 @@ test('instances are found by the name of their initiator, and of who has their w
   await shows(page, 'B-5');
   await search.fill('发起人:赵六');
   await search.press('Enter');
-  await sees(page, '通讯录中没有叫“赵六”的人');
+  await sees(page, '组织中没有叫“赵六”的人');
 });

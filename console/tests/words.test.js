@@ -10,12 +10,20 @@ import { build } from 'esbuild';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const read = path => readFileSync(join(ROOT, path), 'utf8');
 const readAll = folder =>
-  readdirSync(join(ROOT, folder))
-    .map(it => read(`${folder}/${it}`))
+  readdirSync(join(ROOT, folder), { withFileTypes: true })
+    .filter(it => it.isFile())
+    .map(it => read(`${folder}/${it.name}`))
     .join('\n');
 const found = (text, pattern) => [...text.matchAll(pattern)].map(it => it[1]);
 
-const files = ['api/refusals', 'api/troubles', 'instance/kinds', 'access/operations'];
+const files = [
+  'api/refusals',
+  'api/troubles',
+  'instance/kinds',
+  'access/operations',
+  'findings/models',
+  'findings/entries',
+];
 const { outputFiles } = await build({
   stdin: { contents: files.map(it => `export * from './${it}';`).join(''), resolveDir: join(ROOT, 'console/src') },
   bundle: true,
@@ -67,4 +75,37 @@ test('every operation that changes something has words for the audit', () => {
     methods.filter(it => !it[2].includes('NO_SIDE_EFFECTS')).map(it => it[1]),
     words.OPERATIONS,
   );
+});
+
+/** In English, a finding is the server's own message. */
+function assertChinese(names, table) {
+  assert(names.length > 40, 'the names were not found');
+  assert.deepEqual(
+    names.filter(it => !table[it]),
+    [],
+    'these have no words',
+  );
+  assert.deepEqual(
+    Object.keys(table).filter(it => !names.includes(it)),
+    [],
+    'these words are never used',
+  );
+  for (const [name, words] of Object.entries(table))
+    assert.doesNotMatch(words.replace(/`.*?`|\{\w*\}|Camunda|Excel|Java|xlsx/g, ''), /[a-z]/, name);
+}
+
+test('every finding of a deployment has words', () => {
+  const rules = read('crates/bpmn/src/rules.rs') + read('crates/dmn/src/rules.rs');
+  const later = read('node/src/reference/codes.toml').split('\n[findings]\n')[1].split('\n[')[0];
+  assertChinese(
+    [...found(rules, / (?:Error|Notice) "([a-z0-9-]+)"/g), ...found(later, /^([a-z-]+) = /gm)],
+    words.MODELS,
+  );
+});
+
+test('everything that can be wrong with people or their file has words', () => {
+  const folders = ['engine/src/directory', 'api/src/directory', 'api/src/input', 'api/src/input/table'];
+  const source = folders.map(it => readAll(`crates/${it}`)).join('\n');
+  const made = /(?:EntryProblem::new\(|Unreadable::whole\(|Unreadable::at\(.*?,|INVALID: &str =)\s*"([a-z-]+)"/g;
+  assertChinese([...found(source, made), ...found(source, /"(cell-[a-z-]+)"/g)], words.ENTRIES);
 });

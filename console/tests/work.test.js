@@ -28,7 +28,7 @@ test('a newcomer chooses a person, and sees the work by its due time', async t =
   await sees(row(page, 'PO-1183'), '€1,260,000');
   assert.match(
     await page.locator('.rows').innerText(),
-    /^Late\s1\s+Air conditioning[^]*€1,260,000[^]*Up for grabs: managers/,
+    /^Late\s1\s+Air conditioning[^]*€1,260,000[^]*Unclaimed: managers/,
   );
   await row(page, 'PO-1187').click();
   await sees(pane(page), 'The line is waiting for them.');
@@ -90,7 +90,7 @@ test('many are decided at once, each with its result', async t => {
   });
   await button(pane(page), 'Approve 2').click();
   await sees(pane(page), '1 approved, 1 needs you');
-  await sees(pane(page), /Somebody was quicker.*Withdrawn/);
+  await sees(pane(page), /Somebody else has already handled this.*Withdrawn/);
   assert.equal((await instance('many-1')).outcome.code, 'granted');
   await isAccessible(page);
 });
@@ -156,7 +156,7 @@ test('when somebody else takes the item away, the rest of an opinion decides no 
   await pane(page).getByRole('textbox').pressSequentially('in my opinion');
   await server.post(`/v1/instances/${instance_key}/withdraw`, { operator: { user: 'ines' } });
   await row(page, 'taken').waitFor({ state: 'detached' });
-  await sees(pane(page), 'You need not decide this any more.');
+  await sees(pane(page), 'This no longer needs your decision.');
   await page.keyboard.type(' just a bad idea');
   await sees(pane(page), 'Leave · taken');
   assert.equal(await button(page, 'Undo').count(), 0);
@@ -192,7 +192,7 @@ test('a reject that was undone is still a reject when it is sent again', async t
   await button(page, 'Undo').click();
   await page.clock.resume();
   await row(page, 'undone').click();
-  await pane(page).getByLabel('Why do you reject it?').press('Control+Enter');
+  await pane(page).getByLabel('Why are you rejecting it?').press('Control+Enter');
   await page.goto('/v1/cluster/status');
   await until('it is rejected', async () => (await instance('undone')).outcome?.class === 'rejected');
 });

@@ -86,7 +86,7 @@ function subjectOf({ request }: Entry) {
 const COLUMNS: Column<Entry>[] = [
   { label: t('When', '时间'), width: 140, class: 'q', value: it => it.at, draw: at },
   { label: t('Who', '操作人'), width: 140, value: who },
-  { label: t('Act', '操作'), width: 170, value: it => operationWords(it.operation) },
+  { label: t('Action', '操作'), width: 170, value: it => operationWords(it.operation) },
   { label: t('Result', '结果'), width: 170, value: resultWords, draw: result },
   { label: t('Subject', '对象'), class: 'q spare', value: subjectOf },
   { label: t('Address', '地址'), width: 110, class: 'mono q spare', value: it => it.address },
@@ -120,7 +120,7 @@ export function Audit() {
         `查找和CSV只包含已读取的记录，即${at(first)}以来的。`,
       )
     : t(
-        'Every change of rights, people and definitions, every act of an administrator, every sign-in.',
+        'Every change of rights, people and definitions, every action of an administrator, every sign-in.',
         '权限、人员和流程定义的变更，管理员的操作，以及每次登录。',
       );
   return (
@@ -134,7 +134,7 @@ export function Audit() {
     >
       {older && (
         <button class="btn" onClick={older}>
-          {t('Read older ones', '读取更早的')}
+          {t('Load older entries', '加载更早的记录')}
         </button>
       )}
       <button class="btn" onClick={() => saveCsv('audit', [...COLUMNS, ...EXACT], loaded.data ?? [])}>

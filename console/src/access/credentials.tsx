@@ -44,9 +44,9 @@ const TOKENS: Column<Token>[] = [
   OWNER,
   { label: t('Rights', '权限'), value: it => joined(it.rights), draw: it => <Rights of={it.rights} /> },
   ID,
-  { label: t('Made by', '创建人'), width: 110, class: 'q spare', value: it => nameOf(it.made_by) },
+  { label: t('Created by', '创建人'), width: 110, class: 'q spare', value: it => nameOf(it.made_by) },
   {
-    label: t('Ends', '到期'),
+    label: t('Expires', '到期'),
     width: 110,
     value: it => it.expires_at,
     draw: it => <span class={daysUntil(it.expires_at) < SOON_DAYS ? 'ga' : 'q'}>{date(it.expires_at)}</span>,
@@ -56,7 +56,7 @@ const TOKENS: Column<Token>[] = [
 const SESSIONS: Column<Token>[] = [
   { ...OWNER, label: t('Person', '人员') },
   ID,
-  { label: t('Ends', '到期'), class: 'q', value: it => when(it.expires_at) },
+  { label: t('Expires', '到期'), class: 'q', value: it => when(it.expires_at) },
   actions(it => opener(t('Sign out', '退出登录'), it.owner, <Revoke token={it} isSession />), 100),
 ];
 
@@ -73,7 +73,7 @@ export function Tokens() {
       )}
     >
       <button class="btn" onClick={() => openDialog(<MakeToken />)}>
-        {t('Make a token…', '创建令牌…')}
+        {t('Create a token…', '创建令牌…')}
       </button>
     </Listing>
   );
@@ -108,7 +108,7 @@ function MakeToken() {
     openDialog(<Secret {...made} />);
   };
   return (
-    <Asking title={t('Make a token', '创建令牌')} confirm={t('Make it', '创建')} act={act}>
+    <Asking title={t('Create a token', '创建令牌')} confirm={t('Create', '创建')} act={act}>
       <div class="pair">
         <Entry
           label={t('Acts as', '身份')}
@@ -116,7 +116,7 @@ function MakeToken() {
           required
           placeholder={t('a system, such as erp', '系统名称，如erp')}
         />
-        <Labelled label={t('Lasts', '有效期')}>
+        <Labelled label={t('Valid for', '有效期')}>
           <select class="in" name="days">
             {LASTS.map(([days, words]) => (
               <option value={days} selected={days === 90}>
@@ -176,7 +176,7 @@ function Revoke({ token, isSession }: { token: Token; isSession?: boolean }) {
               '该会话在所有节点上立即结束，此人仍可重新登录。',
             )
           : t(
-              'No node takes it any more, so whatever uses it stops working at once. This can’t be undone.',
+              'No node accepts it any more, so whatever uses it stops working at once. This can’t be undone.',
               '所有节点都不再接受它，使用它的系统会立即无法访问，且不能恢复。',
             )}
       </p>

@@ -60,7 +60,7 @@ export function Listing<T>({ of, columns, label, says, empty, onEnd, children }:
             onEnd={wanted ? undefined : onEnd}
           />
         ) : (
-          <Empty title={wanted ? t('Nothing is found', '没有找到') : empty} />
+          <Empty title={wanted ? t('No matches', '没有找到') : empty} />
         )}
       </div>
     </>

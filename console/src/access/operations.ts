@@ -73,7 +73,7 @@ export const OPERATIONS: Record<string, Said> = {
   SaveDraft: ['Save a draft', '保存草稿'],
   SaveProcessDraft: ['Save a process draft', '保存流程草稿'],
   SendCopy: ['Send a copy', '抄送'],
-  SetAbsences: ['Set substitutes', '设置代办人'],
+  SetAbsences: ['Set substitutes', '设置代理人'],
   SetCompany: ['Change the company', '修改公司信息'],
   SetHandlers: ['Set event handlers', '设置事件处理程序'],
   SetHold: ['Set a legal hold', '设置法律保全'],

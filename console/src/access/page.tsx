@@ -34,7 +34,7 @@ export function Access({ id }: { id: string }) {
           <shown.Part />
         </>
       ) : (
-        <Empty title={t('This page needs the right manage-people or audit', '本页需要manage-people或audit权限')} />
+        <Empty title={t('This page needs the right manage-people or audit', '这个页面需要“管理人员”或“审计”权限')} />
       )}
     </div>
   );

@@ -38,7 +38,7 @@ export function Roles() {
       label={t('Roles', '角色')}
       empty={t('No roles yet', '还没有角色')}
       says={t(
-        'Everybody may do their own work. All else needs a right.',
+        'Everybody can handle their own tasks. Anything else needs a right.',
         '每个人都可以处理自己的待办，其他操作都需要权限。',
       )}
     >
@@ -60,7 +60,7 @@ function EditRole({ role }: { role?: Role }) {
       throw refusal(
         role
           ? t(
-              'Somebody has changed this role meanwhile. Load the page again to see it.',
+              'Somebody has changed this role meanwhile. Reload the page to see it.',
               '这个角色已被他人修改，请刷新页面后再看。',
             )
           : t(`There is a role ${name} already.`, `角色${name}已经存在。`),
@@ -68,7 +68,7 @@ function EditRole({ role }: { role?: Role }) {
     }
     await change('put', '/v1/roles/{name}', { name, rights: rightsIn(fields), groups, people });
     await openSession();
-    return t(`The role ${name} holds from now on.`, `角色${name}已生效。`);
+    return t(`The role ${name} is saved.`, `角色${name}已生效。`);
   };
   return (
     <Asking
@@ -82,7 +82,7 @@ function EditRole({ role }: { role?: Role }) {
           label={t('Groups; * is everybody', '用户组（*表示所有人）')}
           name="groups"
           value={role?.groups.join(', ')}
-          placeholder={t('with commas between', '多个用逗号分隔')}
+          placeholder={t('separated by commas', '多个用逗号分隔')}
         />
         <Entry
           label={t('People and systems', '人员或系统')}

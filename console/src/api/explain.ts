@@ -39,7 +39,7 @@ export function outcomeWords(outcome?: Schema['Outcome'] | string | null): [stri
 
 /** A due time in words, and its colour. */
 export function dueWords(at: string): [string, string] {
-  if (since(at) > 0) return [t(`${duration(since(at))} late`, `晚${duration(since(at))}`), 'ci'];
+  if (since(at) > 0) return [t(`${duration(since(at))} late`, `已超时${duration(since(at))}`), 'ci'];
   return [t(`due ${when(at)}`, `${when(at)}到期`), daysUntil(at) <= 1 ? 'ga' : 'f'];
 }
 
@@ -83,7 +83,8 @@ export const wasTooLate = (problem?: Problem) =>
 
 export function explain(problem: Problem): string {
   const { standing } = problem.body;
-  if (wasTooLate(problem) && standing) return t('Somebody was quicker. ', '已有人先处理了。') + whereItIs(standing);
+  if (wasTooLate(problem) && standing)
+    return t('Somebody else has already handled this. ', '已有人先处理了。') + whereItIs(standing);
   if (problem.code === 'OVERLOADED') return t('The server is busy. Try again in a moment.', '服务器繁忙，请稍后再试。');
   if (problem.isOpen)
     return t(

@@ -133,7 +133,7 @@ const PASSING = {
     t('The other person gives an opinion, and then it comes back to you.', '对方给出意见后，再回到你这里。'),
   ],
   add_approver: [t('Add an approver', '加签')],
-  copy: [t('Send a copy', '抄送'), t('They can read it, and need not decide.', '对方可以查看，不需要做决定。')],
+  copy: [t('Send a copy', '抄送'), t('They can read it, but are not asked to decide.', '对方可以查看，不需要做决定。')],
 };
 
 type Position = 'before' | 'parallel' | 'after';

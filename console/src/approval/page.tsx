@@ -322,9 +322,9 @@ function Deciding({
     onBlur: () => pointAtReject(false),
   };
   const label = wants(work.opinion_for, 'approve')
-    ? t('Opinion (needed)', '填写意见（必填）')
+    ? t('Opinion (required)', '填写意见（必填）')
     : wants(work.opinion_for, 'reject') && yes.mayReject
-      ? t('Opinion (needed to reject)', '填写意见（拒绝时必填）')
+      ? t('Opinion (required to reject)', '填写意见（拒绝时必填）')
       : t('Opinion', '填写意见');
   return (
     <footer class="act">
@@ -406,7 +406,7 @@ function Watching({ of }: { of: Case }) {
   return (
     <footer class="act">
       <p class="q">
-        {wasAsked && t('You need not decide this any more. ', '这一项已不需要你处理。')}
+        {wasAsked && t('This no longer needs your decision. ', '这一项已不需要你处理。')}
         {whereItIs(of.standing)}
       </p>
       <div class="btns">

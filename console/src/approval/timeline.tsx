@@ -375,7 +375,7 @@ function Step({ step, because, copies }: { step: Schema['WayStep']; because: str
         <p class="f">
           {t(
             `${nameOf(it.absent)} is away, ${nameOf(it.person)} stands in.`,
-            `${nameOf(it.absent)}外出，由${nameOf(it.person)}代办。`,
+            `${nameOf(it.absent)}不在岗，由${nameOf(it.person)}代理。`,
           )}
         </p>
       ))}

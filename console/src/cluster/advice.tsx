@@ -66,7 +66,7 @@ function bringBack({ node_id: id, peer_addr: address }: Node, hasMajority: boole
         `如果程序还在运行，检查其他节点能否连上\`${address}\`。`,
       ),
       t(
-        'If not, the end of its log says why. Mend that, and start it with its data folder: `quorate server --config FILE`.',
+        'If not, the end of its log says why. Fix that, and start it with its data folder: `quorate server --config FILE`.',
         '如果已经退出，日志末尾写有原因。排除后用原数据目录启动：`quorate server --config FILE`。',
       ),
       hasMajority ? replace : lastResort,

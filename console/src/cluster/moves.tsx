@@ -21,8 +21,8 @@ export const ROLES: Record<Role, [words: string, tone: string, cell: string]> = 
   leader: [t('Leader', '主'), 'strong', 'y'],
   inStep: [t('in step', '同步'), 'q', 'y'],
   waits: [t('has no leader', '没有主节点'), 'ga', 'y'],
-  lags: [t('lags', '落后'), 'ga', 'l'],
-  catchesUp: [t('catches up', '追赶中'), 'ga', 'l'],
+  lags: [t('lagging', '落后'), 'ga', 'l'],
+  catchesUp: [t('catching up', '追赶中'), 'ga', 'l'],
   away: [t('away', '缺席'), 'ci', 'n'],
 };
 

@@ -61,7 +61,7 @@ export function Cluster() {
 function silence({ node_id: id, nodes }: Status, at: number) {
   const others = joined(nodes.filter(it => it.node_id !== id).map(it => it.peer_addr));
   const picture = t(
-    `This is the last picture, of ${clockWithSeconds(at)}. It came from node ${id} at ${location.host}. `,
+    `This is the last known state, from ${clockWithSeconds(at)}. It came from node ${id} at ${location.host}. `,
     `这是${clockWithSeconds(at)}的最后画面，来自${location.host}上的节点${id}。`,
   );
   const hint = t(

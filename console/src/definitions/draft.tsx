@@ -5,12 +5,13 @@ import { ownChanges, send, type Problem, type Schema } from '../api/client';
 import { explain } from '../api/explain';
 import { useLoad } from '../api/live';
 import { all, isLine, isNode, parse, processOf, titleOf } from '../diagram/model';
+import { findingWords, originalOf, withCode } from '../findings/words';
 import { toast, toastProblem } from '../kit/dialog';
 import { Icon } from '../kit/icons';
 import { capOf, useKeys } from '../kit/keys';
-import { Empty, Tabs, Waiting } from '../kit/parts';
+import { Empty, Original, Tabs, Waiting } from '../kit/parts';
 import { go } from '../route';
-import { count, joined, t } from '../words';
+import { count, isChinese, joined, t } from '../words';
 import { Compare } from './compare';
 import { Cards, Picture, useChoice, type Mark } from './picture';
 import { isSame, pathOf, useFile, type Deployed } from './shelf';
@@ -68,12 +69,6 @@ function findingsOf(reply?: DeployReply, problem?: Problem) {
 
 const isError = (it: Finding) => it.severity === 'error';
 
-/** The server's words with a capital, and code in its own font. */
-function sentence(words: string) {
-  const parts = words.replace(/^[a-z]+(?= )/, it => it[0].toUpperCase() + it.slice(1)).split(/`([^`]*)`/);
-  return parts.map((it, at) => (at % 2 ? <code class="mono">{it}</code> : it));
-}
-
 function marksOf(findings: Finding[], files: Dropped[]): Mark[] {
   const parsed = new Map(files.map(it => [it.name, parse(it.xml)]));
   return findings.map((it, at) => {
@@ -87,11 +82,11 @@ function marksOf(findings: Finding[], files: Dropped[]): Mark[] {
     ];
     const words = (
       <>
-        <p class="strong">{sentence(it.message)}</p>
-        <p class="q">{sentence(it.hint)}</p>
+        <p>{withCode(findingWords(it))}</p>
         <p class="q">
           {[isError(it) ? t('Error', '错误') : t('Notice', '提醒'), ...place].filter(Boolean).join(' · ')}
         </p>
+        {isChinese && <Original text={originalOf(it)} />}
       </>
     );
     return { number: at + 1, at: shape?.id, state: isError(it) ? 'incident' : 'notice', words };

@@ -67,7 +67,7 @@ export function Calendar({ kept, next }: { kept: Days | null; next?(): void }) {
     discard();
     toast({
       words: t(
-        'The calendar is saved. It holds for deadlines that begin from now on.',
+        'The calendar is saved. It applies to deadlines that begin from now on.',
         '日历已保存，对此后开始的时限生效。',
       ),
     });
@@ -87,9 +87,9 @@ export function Calendar({ kept, next }: { kept: Days | null; next?(): void }) {
   return (
     <div class="calendar scroll grow">
       <div class="btns">
-        <IconButton icon="left" label={t('Year before', '上一年')} onClick={() => setYear(year - 1)} />
+        <IconButton icon="left" label={t('Previous year', '上一年')} onClick={() => setYear(year - 1)} />
         <h2>{year}</h2>
-        <IconButton icon="right" label={t('Year after', '下一年')} onClick={() => setYear(year + 1)} />
+        <IconButton icon="right" label={t('Next year', '下一年')} onClick={() => setYear(year + 1)} />
         <span class="sep" />
         {WEEK.map(weekday)}
         <span class="sep" />
@@ -159,7 +159,7 @@ function Month({ year, month, days, edit }: { year: number; month: number; days:
     const date = new Date(Date.UTC(year, month, at + 1));
     const text = date.toJSON().slice(0, 10);
     const isWorking = works(days, text);
-    const label = `${dateName(date)}: ${isWorking ? t('working day', '工作日') : t('free', '休息')}`;
+    const label = `${dateName(date)}: ${isWorking ? t('working day', '工作日') : t('day off', '休息')}`;
     return (
       <button
         class={`day ${isWorking ? '' : 'free'} ${isWorking === worksUsually(days, text) ? '' : 'unusual'}`}

@@ -12,7 +12,7 @@ import { changed, ifAny, MEMBERSHIPS, readPerson, write, type Person } from './c
 import { Leaver } from './leaver';
 
 export const CHANNELS = {
-  mail: t('Mail', '邮件'),
+  mail: t('Email', '邮箱'),
   dingtalk: t('DingTalk', '钉钉'),
   wecom: t('WeCom', '企业微信'),
   feishu: t('Feishu', '飞书'),
@@ -60,20 +60,20 @@ export function EditPerson({ person }: { person?: Person }) {
         />
         <Entry label={t('Full name', '姓名')} name="name" value={person?.name} />
         <One label={t('Department', '部门')} name="department" kind="departments" value={person?.department} />
-        <One label={t('Direct leader', '直属上级')} name="leader" value={person?.leader} except={person?.id} />
-        <Entry label={t('Title', '职务')} name="title" value={person?.title} />
+        <One label={t('Direct manager', '直属上级')} name="leader" value={person?.leader} except={person?.id} />
+        <Entry label={t('Job title', '职位')} name="title" value={person?.title} />
         {entriesOf(MEMBERSHIPS).map(([name, label]) => (
           <Entry
             label={label}
             name={name}
             value={person?.[name].join(', ')}
-            placeholder={t('with commas between', '多个用逗号分隔')}
+            placeholder={t('separated by commas', '多个用逗号分隔')}
           />
         ))}
         {entriesOf(CHANNELS).map(([name, label]) => (
           <Entry label={label} name={name} value={person?.[name]} />
         ))}
-        <Labelled label={t('Language of notices', '通知语言')}>
+        <Labelled label={t('Language of notifications', '通知语言')}>
           <select class="in" name="language">
             {[
               ['', t('Default', '默认')],
@@ -152,13 +152,13 @@ export function EditDepartment({ department }: { department?: Schema['Department
         />
         <Entry label={t('Name', '名称')} name="name" value={department?.name} />
         <One
-          label={t('Part of', '上级部门')}
+          label={t('Parent department', '上级部门')}
           name="parent"
           kind="departments"
           value={department?.parent}
           except={department?.id}
         />
-        <One label={t('Leader', '负责人')} name="leader" value={department?.leader} />
+        <One label={t('Head', '负责人')} name="leader" value={department?.leader} />
       </div>
     </Asking>
   );

@@ -36,7 +36,7 @@ export function Import({ previews }: { previews?: boolean }) {
     if (onlyAdds && !previews && !fields.has('shows')) return carryOut();
     openDialog(
       <Asking
-        title={t(`What ${file.name} would change`, `${file.name}将带来的变化`)}
+        title={t(`What ${file.name} would change`, `${file.name}的导入预览`)}
         confirm={t('Import', '导入')}
         destroys={plan.removed > 0}
         act={carryOut}
@@ -56,7 +56,7 @@ export function Import({ previews }: { previews?: boolean }) {
       <p class="q">
         {t(
           'Each entry of the file replaces the one with its id. If anything is wrong, nothing is imported. A table needs a row that names its columns:',
-          '文件中的每一项替换同一标识的原有内容；只要有错误，就不导入任何内容。表格中要有一行列名：',
+          '工号或部门编号相同的，会覆盖原有内容；只要有错误，就不导入任何内容。表格中要有一行列名：',
         )}
       </p>
       <p class="verbatim">

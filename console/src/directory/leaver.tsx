@@ -39,9 +39,9 @@ function sectionsOf({ work, reports, departments, standIns, groups, processes }:
     },
     {
       part: 'standIns',
-      title: t('Stands in for', '担任代办人'),
+      title: t('Stands in for', '担任代理人'),
       names: standIns.map(it => it.name ?? it.id),
-      does: t('The successor stands in.', '改由接手人代办。'),
+      does: t('The successor stands in.', '改由接手人代理。'),
     },
     {
       part: 'groups',
@@ -102,7 +102,7 @@ function Remaining({ id, left }: { id: string; left: Left[] }) {
 export function Leaver({ id }: { id: string }) {
   const loaded = useLoad(() => dutiesOf(id), [id]);
   const [name, duties] = [nameOf(id), loaded.data];
-  const title = t(`${name} leaves`, `${name}离职交接`);
+  const title = t(`Handover for ${name}`, `${name}离职交接`);
   if (!duties)
     return (
       <Telling title={title}>

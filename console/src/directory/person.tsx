@@ -74,10 +74,10 @@ function Facts({ person }: { person: Person }) {
   const facts = [
     [t('User name', '用户名'), person.id],
     [t('State', '状态'), person.disabled && t('Has left', '已离职')],
-    [t('Title', '职务'), person.title],
+    [t('Job title', '职位'), person.title],
     [t('Department', '部门'), person.department && departmentName(person.department)],
     [
-      t('Leader', '上级'),
+      t('Manager', '上级'),
       leader && (
         <a class="az" href={personPath(leader) + location.search}>
           {nameOf(leader)}
@@ -132,7 +132,7 @@ function Absences({ person, mayChange }: { person: Person; mayChange: boolean })
       </div>
       {!person.absences.length && (
         <p class="q">
-          {t('None. During an absence, new work goes to a substitute.', '没有。不在岗期间，新的待办会交给代办人。')}
+          {t('None. During an absence, new work goes to a substitute.', '暂无。不在岗期间，新的待办会交给代理人。')}
         </p>
       )}
       {person.absences.map(it => (
@@ -141,7 +141,7 @@ function Absences({ person, mayChange }: { person: Person; mayChange: boolean })
             {spanOf(it)} {it === absenceNow(person) && <span class="tag ga">{t('now', '当前')}</span>}
             <p class="q">
               {joined([
-                t(`${nameOf(it.substitute)} stands in`, `由${nameOf(it.substitute)}代办`),
+                t(`${nameOf(it.substitute)} stands in`, `由${nameOf(it.substitute)}代理`),
                 ...(it.definition_keys?.length ? [t('only for ', '仅限') + joined(it.definition_keys)] : []),
                 ...(it.keeps_access ? [t('both can decide', '本人仍可处理')] : []),
               ])}
@@ -151,7 +151,7 @@ function Absences({ person, mayChange }: { person: Person; mayChange: boolean })
             <IconButton
               icon="x"
               class="sm"
-              label={t(`Remove the absence ${spanOf(it)}`, `删除${spanOf(it)}的代办`)}
+              label={t(`Remove the absence ${spanOf(it)}`, `删除${spanOf(it)}的代理`)}
               onClick={() => remove(it)}
             />
           )}
@@ -167,7 +167,7 @@ function AddAbsence({ id }: { id: string }) {
   const act = async (fields: FormData) => {
     const [from, until] = ['from', 'last'].map(it => new Date(`${textIn(fields, it)}T00:00`));
     const substitute = textIn(fields, 'substitute');
-    if (!substitute) throw refusal(t('Choose who stands in.', '请选择代办人。'));
+    if (!substitute) throw refusal(t('Choose who stands in.', '请选择代理人。'));
     if (until < from) throw refusal(t('The last day is before the first.', '结束日期早于开始日期。'));
     until.setDate(until.getDate() + 1);
     const absence = {
@@ -178,20 +178,20 @@ function AddAbsence({ id }: { id: string }) {
       keeps_access: fields.has('keeps'),
     };
     await setAbsences(id, all => [...all, absence]);
-    return t(`${nameOf(substitute)} stands in: ${spanOf(absence)}.`, `${spanOf(absence)}由${nameOf(substitute)}代办。`);
+    return t(`${nameOf(substitute)} stands in: ${spanOf(absence)}.`, `${spanOf(absence)}由${nameOf(substitute)}代理。`);
   };
   return (
     <Asking title={t(`${nameOf(id)} is away`, `${nameOf(id)}不在岗`)} confirm={t('Save', '保存')} act={act}>
       <p class="q">
         {t(
           'Work that begins on these days goes to the substitute. Work that is open already stays where it is.',
-          '这段时间新产生的待办交给代办人，已有的待办不变。',
+          '这段时间新产生的待办交给代理人，已有的待办不变。',
         )}
       </p>
       <div class="pair">
         <Entry label={t('First day', '开始日期')} name="from" type="date" value={today} required />
         <Entry label={t('Last day', '结束日期')} name="last" type="date" value={today} required />
-        <One label={t('Who stands in', '代办人')} name="substitute" except={id} />
+        <One label={t('Who stands in', '代理人')} name="substitute" except={id} />
         <Labelled label={t('For', '适用流程')}>
           <select class="in" name="process">
             <option value="">{t('All processes', '全部流程')}</option>
@@ -254,7 +254,7 @@ function Notices({ person }: { person: Person }) {
   );
   return (
     <section>
-      <h3>{t('Notices', '通知')}</h3>
+      <h3>{t('Notifications', '通知')}</h3>
       {!channels.length ? (
         <p class="q">
           {t(

@@ -2,6 +2,7 @@
 
 import type { Schema } from '../api/client';
 import { departmentName, nameOf } from '../api/known';
+import { fieldName } from '../findings/entries';
 import { Note } from '../kit/parts';
 import { joined, number, t } from '../words';
 
@@ -20,30 +21,6 @@ const KINDS: Record<string, string> = {
   department: t('department', '部门'),
   calendar: t('the calendar', '日历'),
 };
-const FIELDS: Record<string, string> = {
-  id: '用户名',
-  name: '名称',
-  disabled: '已离职',
-  groups: '用户组',
-  roles: '角色',
-  posts: '岗位',
-  department: '部门',
-  leader: '上级或负责人',
-  title: '职位',
-  mail: '邮箱',
-  dingtalk: '钉钉',
-  wecom: '企业微信',
-  feishu: '飞书',
-  language: '语言',
-  absences: '代理设置',
-  muted: '关闭的通知',
-  parent: '上级部门',
-  time_zone: '时区',
-  weekdays: '每周工作日',
-  holidays: '节假日',
-  workdays: '调休上班',
-};
-const fieldName = (name: string) => t(name, FIELDS[name] ?? name);
 
 function noticeWords({ code, message, subject, names, count }: Schema['DirectoryNotice']) {
   const [listed, field] = [joined(names) + (count > names.length ? '等' : ''), fieldName(subject ?? '')];

@@ -65,15 +65,15 @@ function stateOf(person: Person) {
   const substitute = absenceNow(person)?.substitute;
   return person.disabled
     ? t('Has left', '已离职')
-    : substitute && t(`${nameOf(substitute)} stands in`, `由${nameOf(substitute)}代办`);
+    : substitute && t(`${nameOf(substitute)} stands in`, `由${nameOf(substitute)}代理`);
 }
 
 const columnsOf = (all: Directory): Column<Person>[] => [
   { label: t('Name', '姓名'), width: 180, value: it => it.name, draw: it => <Who id={it.id} /> },
-  { label: t('Title', '职务'), class: 'q', value: it => it.title },
+  { label: t('Job title', '职位'), class: 'q', value: it => it.title },
   { label: t('Department', '部门'), width: 150, value: it => it.department && departmentName(it.department) },
   {
-    label: t('Leader', '上级'),
+    label: t('Manager', '上级'),
     width: 120,
     class: 'q spare',
     value: it => leaderOf(all, it) && nameOf(leaderOf(all, it)!),
@@ -136,7 +136,7 @@ export function Departments({ all, wanted }: Props) {
       draw: it => <span style={{ marginLeft: `${it.depth * 20}px` }}>{it.name ?? it.id}</span>,
     },
     {
-      label: t('Leader', '负责人'),
+      label: t('Head', '负责人'),
       width: 200,
       value: it => it.leader,
       draw: it => it.leader && <Who id={it.leader} />,

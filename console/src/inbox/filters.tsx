@@ -14,7 +14,7 @@ const SAVED = 'filter:';
 const PLAIN: [string, Filter][] = [
   [t('All', '全部'), {}],
   [t('Mine', '分给我'), { holder: 'me' }],
-  [t('Up for grabs', '待领取'), { holder: 'nobody' }],
+  [t('Unclaimed', '待领取'), { holder: 'nobody' }],
 ];
 
 interface Props {

@@ -204,7 +204,7 @@ export interface Heading {
   isLate: boolean;
 }
 
-const LATE = t('Late', '已逾期');
+const LATE = t('Late', '已超时');
 
 /** Rows under headings: open work by its due time, all else by the day on which it came. */
 export function grouped(list: List, items: Item[], isNewestFirst: boolean): (Item | Heading)[] {
@@ -225,12 +225,12 @@ export function grouped(list: List, items: Item[], isNewestFirst: boolean): (Ite
     if (!task.assignee)
       return [
         t(
-          `Up for grabs: ${joined(task.candidate_groups.map(groupName)) || 'you or others'}`,
+          `Unclaimed: ${joined(task.candidate_groups.map(groupName)) || 'you or others'}`,
           `待领取：${joined(task.candidate_groups.map(groupName)) || '你或其他人'}`,
         ),
         Number.MAX_VALUE,
       ];
-    if (!task.due_at) return [t('Without a due time', '没有期限'), Number.MAX_SAFE_INTEGER];
+    if (!task.due_at) return [t('No due date', '没有期限'), Number.MAX_SAFE_INTEGER];
     const later = (due: string) => (daysUntil(due) > 6 ? t('Later', '以后') : day(due));
     return [since(task.due_at) > 0 ? LATE : dayOf(task.due_at, later), Date.parse(task.due_at)];
   };

@@ -46,18 +46,18 @@ const hasPane = matchMedia('(min-width: 1100px)');
 const WORDS: Record<List, [title: string, empty: string, next: string]> = {
   '': [
     t('To do', '待办'),
-    t('All is done', '都处理完了'),
-    t('New work appears here by itself.', '有新的待办会自动出现在这里。'),
+    t('You’re all caught up', '都处理完了'),
+    t('New tasks will appear here automatically.', '有新的待办会自动出现在这里。'),
   ],
   done: [
     t('Done', '已办'),
-    t('You have decided nothing yet', '还没有已办事项'),
-    t('What you approve, reject or return stands here.', '你同意、拒绝或退回的事项会列在这里。'),
+    t('No decisions yet', '还没有已办事项'),
+    t('Requests that you approve, reject or return are listed here.', '你同意、拒绝或退回的事项会列在这里。'),
   ],
   mine: [
     t('Started by me', '我发起'),
-    t('You have started nothing yet', '你还没有发起过流程'),
-    t('Here you see where your requests stand.', '发起后可以在这里看到进度。'),
+    t('No requests yet', '你还没有发起过流程'),
+    t('You can follow your requests here.', '发起后可以在这里看到进度。'),
   ],
   copies: [
     t('Copies', '抄送我'),
@@ -255,7 +255,7 @@ function summary(list: List, items: Item[], hasMore: boolean) {
 function Nothing({ list, hasFilter, clear }: { list: List; hasFilter: boolean; clear(): void }) {
   if (!hasFilter) return <Empty title={WORDS[list][1]}>{WORDS[list][2]}</Empty>;
   return (
-    <Empty title={t('Nothing fits', '没有符合条件的事项')}>
+    <Empty title={t('No matches', '没有符合条件的事项')}>
       <button class="btn" onClick={clear}>
         {t('Clear the filter', '清除筛选')}
       </button>
@@ -282,7 +282,7 @@ function KeyLine({ list }: { list: List }) {
       ))}
       <span class="grow" />
       <button onClick={openAllKeys}>
-        <kbd>?</kbd> {t('all keys', '全部快捷键')}
+        <kbd>?</kbd> {t('keyboard shortcuts', '全部快捷键')}
       </button>
     </div>
   );

@@ -197,9 +197,9 @@ function Deciding({ of, item, open }: { of: Case; item: Item; open: preact.VNode
     ['t', t('return', '退回'), () => can('return') && (hasDraft ? go(pathOf(item)) : openReturn(of, before))],
   ]);
   const label = rejects
-    ? t('Why do you reject it?', '为什么拒绝？')
+    ? t('Why are you rejecting it?', '为什么拒绝？')
     : wants(work.opinion_for, 'reject')
-      ? t('Opinion (needed to reject)', '填写意见（拒绝时必填）')
+      ? t('Opinion (required to reject)', '填写意见（拒绝时必填）')
       : t('Opinion', '填写意见');
   return (
     <div class="decide">
@@ -250,7 +250,7 @@ function Watching({ of, open, wasAsked }: { of: Case; open: preact.VNode; wasAsk
   return (
     <div class="decide">
       <p class="q" role="status">
-        {wasAsked && t('You need not decide this any more. ', '这一项已不需要你处理。')}
+        {wasAsked && t('This no longer needs your decision. ', '这一项已不需要你处理。')}
         {whereItIs(of.standing)}
       </p>
       <div class="btns">

@@ -34,7 +34,7 @@ const WHOLE = {
   ],
   resume: [
     t('Resume', '恢复'),
-    t('It goes on.', '已恢复。'),
+    t('It is resumed.', '已恢复。'),
     t('Timers that have become due meanwhile fire now.', '挂起期间到期的定时器会立即触发。'),
   ],
   terminate: [

@@ -23,7 +23,7 @@ type Incident = Schema['Incident'];
 const ATTEMPTS_SHOWN_MAX = 5;
 
 /** Says what has come of a retry. */
-function tell({ again }: { again?: Incident }, done = t('It is tried again.', '已重试。')) {
+function tell({ again }: { again?: Incident }, done = t('Retried.', '已重试。')) {
   const words = again && t(`It has stopped again: ${causeOf(again.code)}.`, `再次出现异常：${causeOf(again.code)}。`);
   toast(words ? { words, isBad: true, more: <Original text={again.message} /> } : { words: done });
 }
@@ -51,7 +51,7 @@ function ChangeAndTry({ opened, incident }: { opened: Instance; incident: Incide
     try {
       tell(
         await mend(opened.standing.instance_key, incident, { variables: changes!, skip }),
-        skip ? t('The step is left out.', '已跳过。') : undefined,
+        skip ? t('The step was skipped.', '已跳过。') : undefined,
       );
       closeDialog();
     } catch (error) {

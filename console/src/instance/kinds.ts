@@ -163,7 +163,7 @@ export const KINDS: Record<string, Said> = {
   'task.seen': ['Values seen', '记录所见数据'],
   'task.signed': ['Signed', '签名'],
   'task.straight_back_planned': ['Will come straight back', '将直接回到退回处'],
-  'task.substituted': ['Substitute assigned', '转给代办人'],
+  'task.substituted': ['Substitute assigned', '转给代理人'],
   'task.transferred': ['Task transferred', '转办'],
   'task.unclaimed': ['Task put back', '放回'],
   'task.waits': ['Task waits its turn', '待办排队'],

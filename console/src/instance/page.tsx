@@ -63,7 +63,7 @@ function Records({ seen, at, onAt, mayMove }: { seen: Seen; at?: number; onAt(at
     { id: 'waits', label: t('Waiting at', '当前节点'), badge: standing.current_count },
     {
       id: 'hand',
-      label: t('Changes by hand', '人工修改'),
+      label: t('Manual changes', '人工修改'),
       badge: useMemo(() => facts.filter(isByHand).length, [facts]),
     },
     { id: 'json', label: 'JSON' },

@@ -132,7 +132,7 @@ function byLeader({ standing: { initiator }, people, valuesOf }: Stuck): Remedy 
   const top = chain.at(-1)!;
   return {
     says: t(
-      `${nameOf(top)} has no leader. This person becomes their direct leader, also for future requests.`,
+      `${nameOf(top)} has no manager. This person becomes their direct manager, also for future requests.`,
       `${nameOf(top)}没有上级。此人将成为其直属上级，今后的申请也由此人审批。`,
     ),
     isAllowed: may('manage-people'),

@@ -52,8 +52,8 @@ export function Replay({ facts, at, onAt }: Props) {
   const failures = facts.flatMap((it, index) => (isFailure(it) ? [index + 1] : []));
   useKeys([
     ['ArrowLeft', t('one fact back', '上一个事件'), () => stopAt(at - 1)],
-    ['ArrowRight', t('one fact on', '下一个事件'), () => stopAt(at + 1)],
-    ['shift+ArrowLeft', t('the failure before', '上一次失败'), () => stopAt(failures.findLast(it => it < at) ?? at)],
+    ['ArrowRight', t('one fact forward', '下一个事件'), () => stopAt(at + 1)],
+    ['shift+ArrowLeft', t('the previous failure', '上一次失败'), () => stopAt(failures.findLast(it => it < at) ?? at)],
     ['shift+ArrowRight', t('the next failure', '下一次失败'), () => stopAt(failures.find(it => it > at) ?? last)],
     ['Space', t('play or pause', '播放或暂停'), toggle],
     ['Escape', t('back to now', '回到现在'), () => stopAt(last)],

@@ -3,10 +3,10 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { Problem, problemOf } from '../api/client';
-import { explain } from '../api/explain';
-import { isChinese, t } from '../words';
+import { t } from '../words';
 import { closeDialog, Dialog, toast } from './dialog';
-import { Labelled, Note, Refusal } from './parts';
+import { lazy } from './lazy';
+import { Labelled, Refusal } from './parts';
 
 /** For `useLoad`: no instance has this key, so only the changes of this browser count. */
 export const OWN_CHANGES = { live: 'own' };
@@ -58,26 +58,11 @@ export function Asking({ title, confirm, destroys, act, children }: Props) {
   );
 }
 
-const FINDINGS_MAX = 20;
+const FindingList = lazy(async () => (await import('../findings/words')).FindingList);
 
 /** A refusal, with the lines of the file that it names. */
-export function Findings({ problem }: { problem?: Problem }) {
-  const findings = problem?.body.findings ?? [];
-  if (!findings.length) return <Refusal problem={problem} />;
-  const rest = findings.length - FINDINGS_MAX;
-  return (
-    <Note tone="ci">
-      {isChinese && <p>{explain(problem!)}</p>}
-      {findings.slice(0, FINDINGS_MAX).map(it => (
-        <p>
-          {it.resource && it.line > 0 && <b>{t(`Line ${it.line}: `, `第${it.line}行：`)}</b>}
-          {it.message}
-        </p>
-      ))}
-      {rest > 0 && <p>{t(`And ${rest} more.`, `另有${rest}处。`)}</p>}
-    </Note>
-  );
-}
+export const Findings = ({ problem }: { problem?: Problem }) =>
+  problem?.body.findings?.length ? <FindingList problem={problem} /> : <Refusal problem={problem} />;
 
 /** A dialog that only tells something. */
 export function Telling({ title, children }: { title: string; children: ComponentChildren }) {

@@ -20,7 +20,7 @@ export function lazy<P extends object>(load: () => Promise<ComponentType<P>>) {
     return (
       <Empty title={t('This page could not be loaded', '页面没有加载成功')}>
         <button class="btn" onClick={() => location.reload()}>
-          {t('Load it again', '重新加载')}
+          {t('Reload', '重新加载')}
         </button>
       </Empty>
     );

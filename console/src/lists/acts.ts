@@ -8,8 +8,8 @@ import {
   ownChanges,
   pages,
   pause,
+  Problem,
   problemOf,
-  type Problem,
   type Schema,
   type Variables,
 } from '../api/client';
@@ -112,14 +112,14 @@ export const ACTS: Record<Kind, Act[]> = {
       'terminate',
       t('End', '终止'),
       t('ended', '已终止'),
-      t('All open work is closed, and nobody need decide any more.', '所有待办随即关闭，不再需要任何人处理。'),
+      t('All open tasks are closed, and no more decisions are needed.', '所有待办随即关闭，不再需要任何人处理。'),
     ),
   ],
   incidents: [
     mend,
     {
       ...mend,
-      label: t('Change data and try', '修改数据并重试'),
+      label: t('Change data and try', '修改变量后重试'),
       says: t('Each instance gets these values, and is tried again.', '先给每个实例写入这些值，再重试。'),
       key: undefined,
       takesData: true,
@@ -157,11 +157,15 @@ export interface Result {
   instance_key: string;
   state: 'waiting' | 'done' | 'refused' | 'again' | 'gone' | 'left_out';
   message?: string;
+  /** What would follow, in a dry run. */
+  foreseen?: Schema['OrderResult'];
 }
 
 const GONE = ['INCIDENT_NOT_OPEN', 'DISPATCH_NOT_OPEN', 'INSTANCE_FINISHED'];
 
-function resultOf({ key, instance_key, state, refusal, message }: Schema['OrderResult']): Result {
+function resultOf(result: Schema['OrderResult']): Result {
+  const { key, instance_key, state, refusal } = result;
+  const message = refusal ? explain(new Problem({ code: refusal, detail: result.message })) : undefined;
   const own = refusal
     ? GONE.includes(refusal)
       ? 'gone'
@@ -169,7 +173,7 @@ function resultOf({ key, instance_key, state, refusal, message }: Schema['OrderR
     : state === 'possible'
       ? 'done'
       : (state as Result['state']);
-  return { key, instance_key, state: own, message };
+  return { key, instance_key, state: own, message, foreseen: result };
 }
 
 async function doOne(act: Act, { key, instance_key }: Item, inputs: Inputs, dry_run: boolean): Promise<Result> {

@@ -4,11 +4,12 @@ import { useId, useState } from 'preact/hooks';
 import { get, problemOf, type Problem, type Variables } from '../api/client';
 import { parseExact } from '../api/exact';
 import { useLoad } from '../api/live';
+import { causeOf, warningWords } from '../api/troubles';
 import { refusal } from '../kit/asking';
 import { closeDialog, Dialog } from '../kit/dialog';
 import { Icon } from '../kit/icons';
 import { Labelled, Refusal } from '../kit/parts';
-import { joined, number, t } from '../words';
+import { capital, joined, number, t } from '../words';
 import { dryRun, Run, type Act, type Result } from './acts';
 import { nodeName, type Item } from './kinds';
 import type { Kind } from './query';
@@ -46,7 +47,7 @@ export function Confirm({ kind, act, selection, onRun }: Props) {
       if (selection.filter && (await tryOut()).count > tried.count) {
         setRound(round + 1);
         throw refusal(
-          t('More are found by now. Look at the new number first.', '现在符合条件的更多了，请先确认新的数量。'),
+          t('More items match now. Check the new number first.', '现在符合条件的更多了，请先确认新的数量。'),
         );
       }
       await run.start({ variables, reason: reason.trim() || undefined });
@@ -79,14 +80,14 @@ export function Confirm({ kind, act, selection, onRun }: Props) {
           <Refusal problem={problem} withCode />
         </div>
         <div class="effect">
-          <div class="strong">{t('What this does', '会带来什么')}</div>
+          <div class="strong">{t('What this does', '操作影响')}</div>
           <div class="effects" aria-live="polite">
             {tried ? (
               <Outlook {...tried} selection={selection} />
             ) : dry.problem ? (
               <Refusal problem={dry.problem} withCode />
             ) : (
-              <p class="q">{t('It is being tried out …', '正在试运行…')}</p>
+              <p class="q">{t('Checking what would happen …', '正在试运行…')}</p>
             )}
           </div>
           <div class="btns">
@@ -106,20 +107,19 @@ export function Confirm({ kind, act, selection, onRun }: Props) {
 const OUTCOMES_MAX = 6;
 
 /** The heading under which a result of the dry run is counted, its tone, and more about it. */
-function outcomeOf({ state, message = '' }: Result, item?: Item): [string, string, string?] {
-  if (state === 'gone') return [t('Done before by somebody else', '已由他人处理'), ''];
+function outcomeOf({ state, message, foreseen }: Result, item?: Item): [string, string, string?] {
+  if (state === 'gone') return [t('Already handled by somebody else', '已由他人处理'), ''];
   if (state !== 'done') return [t('Would be refused', '会被拒绝'), 'ci', message];
-  const [, node, why] = /has an incident at (\S+): (.*)/s.exec(message) ?? [];
-  if (node) return [t(`Would fail at ${nodeName(item, node)}`, `会在“${nodeName(item, node)}”失败`), 'ci', why];
-  const [first, ...warnings] = message.split('; ');
-  if (first.startsWith('has ended')) return [t('Would be over', '随即结束'), '', warnings.join('; ')];
-  const nodes = joined(
-    first
-      .replace(/^stands at /, '')
-      .split(', ')
-      .map(it => nodeName(item, it)),
-  );
-  return [t(`Would stand at ${nodes}`, `之后位于“${nodes}”`), '', warnings.join('; ')];
+  const { nodes, warnings, incident_code, incident_node } = foreseen!;
+  const nameOf = (node: string) => nodeName(item, node);
+  if (incident_code) {
+    const node = nameOf(incident_node!);
+    return [t(`Would fail at ${node}`, `会在“${node}”失败`), 'ci', capital(causeOf(incident_code))];
+  }
+  const more = warnings.map(it => warningWords(it, nameOf(it.node ?? ''))).join(t(' ', ''));
+  if (!nodes.length) return [t('Would finish', '随即结束'), '', more];
+  const names = joined(nodes.map(nameOf));
+  return [t(`Would wait at ${names}`, `之后位于“${names}”`), '', more];
 }
 
 function Outlook({ count, results, selection }: { count: number; results: Result[]; selection: Selection }) {
@@ -127,7 +127,7 @@ function Outlook({ count, results, selection }: { count: number; results: Result
   const unfit = number(selection.count - count);
   // An item that was not read has the names of the others, if these are of one process.
   const alike = items.every(it => it.definition_key === items[0].definition_key) ? items[0] : undefined;
-  if (!count) return <p class="q">{t('None of them is left for this.', '其中没有可以这样处理的项。')}</p>;
+  if (!count) return <p class="q">{t('This no longer applies to any of them.', '其中没有可以这样处理的项。')}</p>;
   const outcomes = results.map(it => outcomeOf(it, items.find(item => item.key === it.key) ?? alike));
   const distinct = [...new Map(outcomes.map(it => [it[0], it])).values()].sort((a, b) => b[1].length - a[1].length);
   return (
@@ -143,12 +143,12 @@ function Outlook({ count, results, selection }: { count: number; results: Result
         </div>
       ))}
       {distinct.length > OUTCOMES_MAX && (
-        <p class="q">{t('The others would stand elsewhere.', '其余的位于其他节点。')}</p>
+        <p class="q">{t('The others would wait at other steps.', '其余的位于其他节点。')}</p>
       )}
       {selection.count > count && (
         <p class="q">
           {t(
-            `${unfit} of the selected are in no state for this, and stay as they are.`,
+            `${unfit} of the selected items do not qualify, and stay as they are.`,
             `所选内容中有${unfit}项不适用，保持不变。`,
           )}
         </p>
@@ -156,7 +156,7 @@ function Outlook({ count, results, selection }: { count: number; results: Result
       {count > results.length && (
         <p class="q">
           {t(
-            `Only the first ${results.length} were tried out. The act holds for all ${number(count)}.`,
+            `Only the first ${results.length} were checked. The action applies to all ${number(count)}.`,
             `以上是前${results.length}项的结果，实际将处理全部${number(count)}项。`,
           )}
         </p>

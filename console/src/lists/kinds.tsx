@@ -4,6 +4,7 @@ import { get, type Schema } from '../api/client';
 import { outcomeWords } from '../api/explain';
 import { definitionOf, nameOf } from '../api/known';
 import { may } from '../api/session';
+import { causeOf } from '../api/troubles';
 import { textOf } from '../form/fields';
 import { untitled } from '../inbox/items';
 import type { Column } from '../kit/table';
@@ -44,8 +45,11 @@ const definition = ({ instance_key, definition_key, definition_version }: Item) 
 
 export const nodeName = (item: Item | undefined, node: string) => (item && definition(item)?.nameOf(node)) ?? node;
 export const processName = (item: Item) => definition(item)?.name ?? item.definition_key;
-/** What a worker has said, without the words that stand before every such message. */
-export const gistOf = (message: string) => message.replace(/^all attempts of the job are used up: (?=.)/, '');
+/** The cause of an incident. That of a job is what its worker has said, after the words that every such message has. */
+export const gistOf = ({ code, message }: { code: string; message: string }) =>
+  code === 'JOB_EXHAUSTED'
+    ? message.replace(/^all attempts of the job are used up: (?=.)/, '')
+    : t(message, causeOf(code));
 export const pathOf = (item: { instance_key: string }) => `/operate/instances/${item.instance_key}`;
 
 const KEY: Column<Item> = {
@@ -84,12 +88,12 @@ function stateColumn<T>(wordsOf: (item: T) => States[string], why?: (item: T) =>
   return { label: t('State', '状态'), width: 112, value: it => wordsOf(it)[0], draw };
 }
 
-function messageColumn<T extends { message: string | null }>(): Column<T> {
+function messageColumn<T extends { message: string | null }>(brief = (it: T) => it.message): Column<T> {
   return {
     label: t('Message', '消息'),
     class: 'q spare',
     value: it => it.message,
-    draw: it => <span title={it.message ?? ''}>{gistOf(it.message ?? '')}</span>,
+    draw: it => <span title={it.message ?? ''}>{brief(it)}</span>,
   };
 }
 
@@ -108,7 +112,10 @@ const INSTANCE_STATES: States = {
 
 const instances: List<Instance> = {
   label: t('Instances', '实例'),
-  empty: [t('No instances yet', '还没有实例'), t('Whatever is started stands here.', '发起的流程都会显示在这里。')],
+  empty: [
+    t('No instances yet', '还没有实例'),
+    t('Every request that is started is listed here.', '发起的流程都会显示在这里。'),
+  ],
   states: INSTANCE_STATES,
   read: asked =>
     get('/v1/instances', asked).then(page => ({
@@ -135,18 +142,18 @@ const incidents: List<Incident> = {
   label: t('Incidents', '异常'),
   empty: [
     t('No incidents', '没有异常'),
-    t('Whatever can’t go on without a person stands here at once.', '需要人工处理才能继续的实例会立即显示在这里。'),
+    t('Instances that are stuck and need attention appear here.', '需要人工处理才能继续的实例会立即显示在这里。'),
   ],
   states: {},
   read: asked => get('/v1/incidents', asked).then(page => ({ ...page, items: page.incidents.map(incidentOf) })),
-  columns: [KEY, TITLE, PROCESS, NODE, messageColumn(), SINCE],
+  columns: [KEY, TITLE, PROCESS, NODE, messageColumn<Incident>(gistOf), SINCE],
 };
 
 const JOB_STATES: States = {
   offered: [t('Offered', '待领取')],
   unserved: [t('No worker', '没有执行者'), 'ga'],
-  leased: [t('Being done', '执行中')],
-  paused: [t('Pauses', '等待重试'), 'ga'],
+  leased: [t('In progress', '执行中')],
+  paused: [t('Waiting to retry', '等待重试'), 'ga'],
   failed: [t('Failed', '已失败'), 'ci'],
   suspended: INSTANCE_STATES.suspended,
   internal: [t('By the engine', '引擎执行')],
@@ -156,7 +163,7 @@ const jobs: List<Job> = {
   label: t('Jobs', '作业'),
   empty: [
     t('No open jobs', '没有未完成的作业'),
-    t('Work that waits for a worker program stands here.', '等待程序执行的工作会显示在这里。'),
+    t('Work that is waiting for a worker program is listed here.', '等待程序执行的工作会显示在这里。'),
   ],
   states: JOB_STATES,
   read: asked =>
@@ -197,7 +204,7 @@ const dispatches: List<Dispatch> = {
   label: t('Dispatches', '投递'),
   empty: [
     t('No open dispatches', '没有未完成的投递'),
-    t('Calls to other systems stand here until they are answered.', '对其他系统的调用在得到应答前会显示在这里。'),
+    t('Calls to other systems are listed here until they are answered.', '对其他系统的调用在得到应答前会显示在这里。'),
   ],
   states: DISPATCH_STATES,
   read: asked =>

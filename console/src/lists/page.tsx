@@ -7,14 +7,14 @@ import { explain } from '../api/explain';
 import { may } from '../api/session';
 import { openDialog } from '../kit/dialog';
 import { useKeys, type Key } from '../kit/keys';
-import { Empty, IconButton, Tabs, Waiting } from '../kit/parts';
+import { Empty, IconButton, Original, Tabs, Waiting } from '../kit/parts';
 import { saveCsv, type Column } from '../kit/table';
 import { go, parameter, useTitle } from '../route';
 import { clock, number, t, when } from '../words';
 import { ACTS, type Act, type Run } from './acts';
 import { Confirm } from './confirm';
 import { standsStill, useFound, type Found } from './found';
-import { columnsOf, LISTS, nodeName, offeredKinds, processName, type Incident, type Item } from './kinds';
+import { columnsOf, gistOf, LISTS, nodeName, offeredKinds, processName, type Incident, type Item } from './kinds';
 import { isClear } from './people';
 import { isPerson, sharedWords, wordsOf, type Kind } from './query';
 import { Results } from './results';
@@ -51,7 +51,7 @@ export function Lists({ id }: { id: string }) {
         {standsStill(found) ? (
           <button class="tab" onClick={list.renew}>
             {t(`As of ${clock(found!.readAt)}`, `${clock(found!.readAt)}的内容`)}
-            <span class="az">{t('Renew', '刷新')}</span>
+            <span class="az">{t('Refresh', '刷新')}</span>
           </button>
         ) : (
           found && !awaySince.value && <span class="tab f wide">{t('Live', '实时')}</span>
@@ -61,7 +61,7 @@ export function Lists({ id }: { id: string }) {
       <Views kind={kind} line={line} />
       <div class="cols">
         {fault ? (
-          <Empty title={t('This search is not possible', '无法这样查找')}>
+          <Empty title={t('This search is not valid', '无法这样查找')}>
             <p role="alert">{fault}</p>
           </Empty>
         ) : !found ? (
@@ -113,10 +113,8 @@ function Nothing({ kind, line }: { kind: Kind; line: string }) {
   const stranger = wordsOf(line).find(it => isPerson(it) && !isClear(it.value))?.value;
   if (line)
     return (
-      <Empty title={t('Nothing fits this search', '没有符合条件的内容')}>
-        {stranger && (
-          <p>{t(`Nobody in the directory is called “${stranger}”.`, `通讯录中没有叫“${stranger}”的人。`)}</p>
-        )}
+      <Empty title={t('Nothing matches this search', '没有符合条件的内容')}>
+        {stranger && <p>{t(`Nobody in the directory is called “${stranger}”.`, `组织中没有叫“${stranger}”的人。`)}</p>}
         <a class="btn" href={addressOf(kind, '')}>
           {t('Show all', '显示全部')}
         </a>
@@ -157,7 +155,8 @@ function Selected({ kind, selection, acts, onAct, onClose }: Props) {
         </div>
         {causes.slice(0, NAMED_MAX).map(it => (
           <>
-            <p class="verbatim">{it.message}</p>
+            <p class="verbatim">{gistOf(it)}</p>
+            {gistOf(it) !== it.message && <Original text={it.message} />}
             <dl class="facts">
               <dt>{t('Process', '流程')}</dt>
               <dd>{processName(it)}</dd>

@@ -91,7 +91,7 @@ export function filterOf(kind: Kind, line: string): { filter?: Filter; fault?: s
   const filter: Record<string, unknown> & Pick<Filter, 'conditions'> = {};
   for (const { name, sign, value } of wordsOf(line)) {
     if (!value)
-      return { fault: t(`Write a value behind “${name}${sign}”.`, `请在“${shownName(name)}${sign}”后面写上值。`) };
+      return { fault: t(`Enter a value after “${name}${sign}”.`, `请在“${shownName(name)}${sign}”后面写上值。`) };
     if (!sign && value.includes('!=') && !line.includes('"'))
       return { fault: t('There is no “!=”. Compare with =, <, <=, > or >=.', '不支持“!=”，请使用=、<、<=、>或>=。') };
     if (!sign) filter.text = value;
@@ -102,7 +102,7 @@ export function filterOf(kind: Kind, line: string): { filter?: Filter; fault?: s
       if (!filter[name])
         return {
           fault: t(
-            `“${value}” is no time. Write today, yesterday, 2h, 7d or 2027-03-01.`,
+            `“${value}” is not a time. Try today, yesterday, 2h, 7d or 2027-03-01.`,
             `“${value}”不是时间。可以写今天、昨天、2h、7d或2027-03-01。`,
           ),
         };
@@ -131,7 +131,7 @@ function unknown(kind: Kind, name: string) {
   const known = namesOf(kind);
   const likely = known.find(it => it.slice(0, 3) === name.slice(0, 3));
   const hint = likely
-    ? t(`Do you mean “${likely}”?`, `是不是“${shownName(likely)}”？`)
+    ? t(`Did you mean “${likely}”?`, `是不是“${shownName(likely)}”？`)
     : t(`It has ${joined(known)}.`, `可用的有：${joined(known.map(shownName))}。`);
   return t(`This list has no word “${name}”. `, `这个列表没有“${shownName(name)}”这个条件。`) + hint;
 }

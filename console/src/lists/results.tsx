@@ -57,7 +57,7 @@ function useOutcomes(run: Run): (Result & { item?: Item })[] {
       const isSame = (it: Incident) =>
         !item || (it.code === 'JOB_EXHAUSTED' ? it.activity_key === item.activity_key : it.node === item.node);
       const again = result.state === 'done' && byInstance.get(result.instance_key)?.find(isSame);
-      return again ? { ...result, state: 'again', message: gistOf(again.message), item: again } : { ...result, item };
+      return again ? { ...result, state: 'again', message: gistOf(again), item: again } : { ...result, item };
     });
   }, [results, raised]);
 }

@@ -113,7 +113,7 @@ function Cause({ group: { first, count } }: { group: Group }) {
   return (
     <>
       <span class="cut grow" title={first.message}>
-        <span class="strong">{gistOf(first.message)}</span>
+        <span class="strong">{gistOf(first)}</span>
         <span class="q">{processName(first)}</span>
         <span class="f mono">{first.code}</span>
       </span>

@@ -67,7 +67,7 @@ export function Reports({ id }: { id: string }) {
             {t('Export …', '导出数据…')}
           </button>
         )}
-        <IconButton icon="again" label={t('Renew', '刷新')} onClick={loaded.reload} />
+        <IconButton icon="again" label={t('Refresh', '刷新')} onClick={loaded.reload} />
       </header>
       <div class="bar">
         <span class="f nw">{t('Started within', '发起时间')}</span>
@@ -100,8 +100,8 @@ const sum = (lines: Figures[], field: 'done' | 'open' | 'overdue' | 'returned') 
 function Report({ name, report, overdue }: { name: string } & Awaited<ReturnType<typeof read>>) {
   if (!report.instances && !overdue.items.length) {
     return (
-      <Empty title={t('Nothing was started in this time', '这段时间没有发起过')}>
-        {t('Choose a longer time, or another process.', '请选择更长的时间或其他流程。')}
+      <Empty title={t('Nothing was started in this period', '这段时间没有发起过')}>
+        {t('Choose a longer period, or another process.', '请选择更长的时间或其他流程。')}
       </Empty>
     );
   }
@@ -128,7 +128,7 @@ function Report({ name, report, overdue }: { name: string } & Awaited<ReturnType
         {report.capped && (
           <Note tone="ga">
             {t(
-              `Only the newest ${number(report.instances)} instances were read. Choose a shorter time for exact figures.`,
+              `Only the newest ${number(report.instances)} instances were read. Choose a shorter period for exact figures.`,
               `只统计了最新的${number(report.instances)}个实例，缩短时间可得到准确数字。`,
             )}
           </Note>
@@ -190,7 +190,7 @@ function figures(lines: Figures[]): Shown<Figures>[] {
   ): Shown<Figures> => ({ label, width: 76, class: 'r', value: it => it[field], draw: it => figure(it[field], tone) });
   return [
     {
-      label: t('Mean time', '平均用时'),
+      label: t('Average time', '平均用时'),
       unit: HOURS,
       width: 240,
       value: it => (it.done ? hours(it.mean_ms) : null),

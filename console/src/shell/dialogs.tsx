@@ -58,7 +58,7 @@ function useHits(text: string): Hit[] {
     })),
     {
       icon: 'people',
-      label: t('Set a stand-in while I am away', '设置外出代办'),
+      label: t('Set a stand-in while I am away', '设置代理人'),
       path: `/directory/${encodeURIComponent(session.value.user)}`,
     },
     ...links(),
@@ -109,7 +109,7 @@ export function Find() {
           </li>
         ))}
       </ul>
-      {!hits.length && <p class="q">{t(`Nothing fits “${text}”.`, `没有符合“${text}”的内容。`)}</p>}
+      {!hits.length && <p class="q">{t(`Nothing matches “${text}”.`, `没有符合“${text}”的内容。`)}</p>}
     </Dialog>
   );
 }
@@ -122,9 +122,9 @@ const Close = () => (
 
 export function AllKeys() {
   return (
-    <Dialog title={t('All keys', '全部快捷键')} class="all-keys">
+    <Dialog title={t('Keyboard shortcuts', '全部快捷键')} class="all-keys">
       <div class="asks">
-        <h2>{t('All keys', '全部快捷键')}</h2>
+        <h2>{t('Keyboard shortcuts', '全部快捷键')}</h2>
         <dl>
           {allKeys()
             .filter(it => it[1])
@@ -164,7 +164,7 @@ function Setting({
   return (
     <Labelled label={label}>
       <select class="in" value={localStorage.getItem(name) ?? ''} onChange={it => choose(it.currentTarget.value)}>
-        <option value="">{t('As the system', '跟随系统')}</option>
+        <option value="">{t('System', '跟随系统')}</option>
         {Object.entries(choices).map(([value, words]) => (
           <option value={value}>{words}</option>
         ))}
@@ -194,14 +194,14 @@ export function Myself() {
           />
           <Setting
             name="theme"
-            label={t('Colours', '外观')}
+            label={t('Appearance', '外观')}
             choices={{ light: t('Light', '浅色'), dark: t('Dark', '深色') }}
             apply={applyTheme}
           />
         </div>
         <div class="btns mine">
           <a class="btn" href={`/directory/${encodeURIComponent(user)}`} onClick={closeDialog}>
-            {t('Stand-in and notices', '代办与通知')}
+            {t('Stand-in and notifications', '代理与通知')}
           </a>
           {password_kind && (
             <a class="btn" href="/password" onClick={closeDialog}>

@@ -76,7 +76,7 @@ export function NewPassword() {
       >
         <input class="in" name="password" type="password" required autocomplete="new-password" />
       </Labelled>
-      <Labelled label={t('Repeat it', '再输入一次')}>
+      <Labelled label={t('Repeat the password', '再输入一次')}>
         <input class="in" name="again" type="password" required autocomplete="new-password" />
       </Labelled>
     </>
@@ -105,7 +105,8 @@ export function ChoosePassword({ user, first, then }: { user: string; first?: Cr
   const [isDone, setDone] = useState(false);
   const act = async (fields: FormData) => {
     const [password, old_password] = [newPasswordIn(fields), first?.password ?? String(fields.get('old'))];
-    if (password === old_password) throw refusal(t('Choose another one than before.', '新密码不能与原密码相同。'));
+    if (password === old_password)
+      throw refusal(t('Choose a password that differs from the old one.', '新密码不能与原密码相同。'));
     if (first) await signIn(first);
     const me = await get('/v1/me');
     await put('/v1/users/{person_id}', { person_id: me.user, password, old_password });

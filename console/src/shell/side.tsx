@@ -86,7 +86,7 @@ export function Side() {
   };
   useKeys([
     ['mod+k', t('find and do', '查找与操作'), () => openDialog(<Find />)],
-    ['?', t('all keys', '全部快捷键'), openAllKeys],
+    ['?', t('keyboard shortcuts', '全部快捷键'), openAllKeys],
     ...links()
       .filter(it => it.key)
       .map((it): Key => [`g ${it.key}`, it.label, () => go(it.path)]),

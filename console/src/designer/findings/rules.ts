@@ -1,6 +1,7 @@
 // Says the findings of the engine in words for people who know no BPMN, at their card or field.
 
 import type { Schema } from '../../api/client';
+import { findingWords } from '../../findings/words';
 import { t } from '../../words';
 import { cardOf, type Process, type Rule, type Settings } from '../file/cards';
 import { change, changeAll, changeBranch } from '../file/edit';
@@ -235,21 +236,19 @@ function placeOf(lines: string[], { line, column }: Schema['Finding']) {
   return { tag, attribute, name };
 }
 
-const sentence = (words: string) => words.replace(/^./, it => it.toUpperCase()).replace(/[^.]$/, '$&.');
-
 /** `labels` has the label of each field and column by its name, and by its path. */
 export function inWords(process: Process, file: string, labels: Map<string, string>, findings: Schema['Finding'][]) {
   const lines = findings.length ? process.xml.split('\n') : [];
   return findings.map((it): Finding => {
-    const [isError, original] = [it.severity === 'error', `${sentence(it.message)} ${sentence(it.hint)}`];
-    if (it.resource !== file) return { isError, words: `${it.resource}: ${original}` };
+    const [isError, plain] = [it.severity === 'error', findingWords(it).replaceAll('`', '')];
+    if (it.resource !== file) return { isError, words: `${it.resource}: ${plain}` };
     const element = it.element ?? '';
     const card = branchOf(process, element)?.[1].id ?? cardOf(process, element)?.id;
     const { name, ...place } = placeOf(lines, it);
     const rule = RULES[it.rule];
     const label = (field: string) => labels.get(field) ?? field;
     const said = typeof rule === 'function' ? rule({ ...it, process, id: card ?? process.id, label, ...place }) : rule;
-    const [words = original, repair] = Array.isArray(said) ? said : [said];
+    const [words = plain, repair] = Array.isArray(said) ? said : [said];
     return { card, field: card ? undefined : name, isError, words, repair };
   });
 }

@@ -42,7 +42,7 @@ function Discard({ of: { key, name, version, draft } }: { of: Listed }) {
 }
 
 function State({ of: { draft } }: { of: Listed }) {
-  if (draft?.publication?.state === 'waiting') return <span class="tag ga">{t('Awaiting approval', '等待同意')}</span>;
+  if (draft?.publication?.state === 'waiting') return <span class="tag ga">{t('Awaiting approval', '等待审批')}</span>;
   return draft?.version && !draft.is_published ? <span class="tag az">{t('Draft', '草稿')}</span> : null;
 }
 

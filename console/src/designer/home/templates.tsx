@@ -2,7 +2,7 @@
 
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { groupName } from '../../api/groups';
-import { directory, nameOf } from '../../api/known';
+import { directory, nameOf, type Directory } from '../../api/known';
 import { openDialog, toastProblem } from '../../kit/dialog';
 import { Icon } from '../../kit/icons';
 import { useKeys } from '../../kit/keys';
@@ -37,6 +37,13 @@ const withCast = (process: Process, cast: Cast) =>
       attributes[kind] = id;
     }
   });
+
+/** A staff list calls its groups as people do. Such a group stands for the template's, if that has no members. */
+function namesakes(groups: string[], known?: Directory): Cast {
+  const filled = new Set([...(known?.people.values() ?? [])].flatMap(it => (it.disabled ? [] : it.groups)));
+  const replaced = groups.filter(it => !filled.has(it) && filled.has(groupName(it)));
+  return Object.fromEntries(replaced.map(it => [it, `groups:${groupName(it)}`]));
+}
 
 const isProcess = (name: string) => name.endsWith('.bpmn');
 
@@ -156,9 +163,9 @@ function Shelf({ at, inChinese }: { at: string; inChinese: boolean }) {
 export function Templates() {
   const at = NAMES.find(it => it === parameter('template')) ?? NAMES[0];
   const [inChinese, setChinese] = useState(isChinese);
-  const [cast, setCast] = useState<Cast>({});
+  const [chosen, setCast] = useState<Cast>({});
   const [isBusy, setBusy] = useState(false);
-  const shown = useMemo(() => read(filesOf(at, inChinese, cast)[0].xml), [at, inChinese, cast]);
+
   const groups = useMemo(
     () => [
       ...new Set(
@@ -169,6 +176,9 @@ export function Templates() {
     ],
     [at],
   );
+  const known = directory(true);
+  const cast = useMemo(() => ({ ...namesakes(groups, known), ...chosen }), [groups, known, chosen]);
+  const shown = useMemo(() => read(filesOf(at, inChinese, cast)[0].xml), [at, inChinese, cast]);
   const take = () => {
     if (isBusy) return;
     setBusy(true);

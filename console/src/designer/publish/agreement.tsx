@@ -137,7 +137,7 @@ export function Deciding({ of, isShown }: { of?: Case; isShown: boolean }) {
   const approve = busy(async () => work && isShown && decide(work, { decision: 'approve' }));
   const withdraw = busy(() => change('post', '/v1/drafts/{definition_key}/withdraw', { definition_key: key.value }));
   useKeys(work ? [['mod+Enter', t('approve', '同意'), approve]] : []);
-  const state = of?.standing.outcome ? t('The decision is made', '审批已结束') : t('Awaiting approval', '等待同意');
+  const state = of?.standing.outcome ? t('The decision is made', '审批已结束') : t('Awaiting approval', '等待审批');
   const words = work ? t('Only your approval is missing', '只差你的同意') : state;
   const isLast = !draft.value.rights?.agreement_key && !cells.includes('-');
   return (

@@ -9,9 +9,9 @@ import type { Case } from '../../approval/case';
 import { Findings } from '../../kit/asking';
 import { Icon } from '../../kit/icons';
 import { capOf, useKeys } from '../../kit/keys';
-import { Labelled, Note } from '../../kit/parts';
+import { Labelled, Note, Original } from '../../kit/parts';
 import { isSame } from '../../kit/same';
-import { joined, t, when } from '../../words';
+import { isChinese, joined, t, when } from '../../words';
 import { draft, key, process, renew, resources, saved, takeState } from '../draft';
 import { useCaseResults } from '../trial/cases';
 import { Agreement, Deciding, needsAgreement, useAgreement, waiting } from './agreement';
@@ -197,12 +197,13 @@ function Outcome({ isUnchanged, agreement }: { isUnchanged: boolean; agreement?:
   const who = refusal ? nameOf(refusal.operator!) : t('Somebody', '有人');
   const words: Record<string, string> = {
     rejected: t(`${who} has rejected the last publication. `, `${who}拒绝了上次发布。`) + (refusal?.opinion ?? ''),
-    failed: t('The last publication has failed. ', '上次发布失败。') + publication?.problem,
+    failed: t('The last publication has failed. ', '上次发布失败。'),
   };
   const said = publication && words[publication.state];
   return said ? (
     <Note tone="ga" icon="alert">
       {said}
+      <Original text={publication.problem} isOpen={!isChinese} />
     </Note>
   ) : null;
 }

@@ -33,7 +33,7 @@ function ticksLine(sheet: Sheet, approval: Spot, back: Spot): Line {
     [!isOff(name), (isOn: boolean) => approval.set({ [name]: isOn ? undefined : off })] as const;
   const ticks = [
     [t('Return', '退回'), ...returnTick(sheet, back)],
-    [t('Hand over', '转办'), ...flag('transferable')],
+    [t('Transfer', '转办'), ...flag('transferable')],
     [t('Add approvers', '加签'), ...flag('addDepth', '0')],
     [t('Batch', '批量同意'), ...flag('batchable')],
   ] as const;

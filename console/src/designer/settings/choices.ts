@@ -51,10 +51,10 @@ const CHOICES = {
   ],
   resolveTo: [
     'owner|asker',
-    t('Work that was delegated twice', '多次委托'),
+    t('Work that was delegated twice', '多次委派'),
     t(
       'What was delegated twice comes back to [its first owner|whoever asked last]',
-      '多次委托的任务交还给[最初的处理人|上一个委托人]',
+      '多次委派的待办交还给[最初的处理人|上一个委派人]',
     ),
   ],
   onSelf: [

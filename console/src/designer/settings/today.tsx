@@ -49,7 +49,7 @@ export function Today({ card, of }: { card: Settings; of: 'people' | 'copies' })
   const away = standIns.map(it =>
     t(
       `${nameOf(it.absent)} is away, ${nameOf(it.person)} stands in`,
-      `${nameOf(it.absent)}休假，由${nameOf(it.person)}代理`,
+      `${nameOf(it.absent)}不在岗，由${nameOf(it.person)}代理`,
     ),
   );
   const sentences = [
