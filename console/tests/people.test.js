@@ -99,7 +99,7 @@ test('people, a file and the calendar are kept', async t => {
   await click(page, 'Import…');
   await file('id,disabled\nmax,maybe\n');
   await click(page, 'Import');
-  await sees(page, /Line 2: disabled is `maybe`/);
+  await sees(page, 'Line 2: Disabled is maybe; write true or false');
   await file(`id,name\n${Array.from({ length: 1200 }, (_, n) => `p${n},Person ${n}\n`).join('')}`);
   await click(page, 'Import');
   await sees(page, '1,200 new or changed');

@@ -1,13 +1,16 @@
 // The import of a file. What would change stored entries is shown before it is done.
 
 import { useState } from 'preact/hooks';
-import { Asking, Telling, textIn } from '../kit/asking';
+import { Asking, refusal, Telling, textIn } from '../kit/asking';
 import { openDialog } from '../kit/dialog';
 import { Labelled } from '../kit/parts';
 import { t } from '../words';
 import { importFile } from './changes';
 import { Changes, Result } from './preview';
 import { saveStaffTemplate } from './staff-template';
+
+/** A browser reads a file only as it was when it was chosen. */
+const CHANGED = t('The file has changed since you chose it. Choose it again.', '文件在选择之后有改动，请重新选择。');
 
 /** If it `previews`, it also shows a file that only adds, and offers no removals. */
 export function Import({ previews }: { previews?: boolean }) {
@@ -21,7 +24,7 @@ export function Import({ previews }: { previews?: boolean }) {
       removes_max: textIn(fields, 'removes_max') || '0',
     };
     // The bytes are read once, so that what is imported is what was shown.
-    const content = new Blob([await file.arrayBuffer()]);
+    const content = new Blob([await file.arrayBuffer().catch(() => Promise.reject(refusal(CHANGED)))]);
     const type = /\.json$/i.test(file.name) ? 'application/json' : 'application/octet-stream';
     const plan = await importFile(content, type, { ...query, dry_run: 'true' });
     const carryOut = async () => {
@@ -62,7 +65,7 @@ export function Import({ previews }: { previews?: boolean }) {
       <p class="verbatim">
         {t(
           'ID,Name,Department,Manager,Groups\nann,Ann Lee,Sales/North,bob,clerks;board',
-          '工号,姓名,部门,直属上级,用户组\nann,李安,销售部/华北,bob,文员；董事会',
+          '工号,姓名,部门,直属上级,用户组\n1002,李安,销售部/华北,王芳,财务；人事',
         )}
       </p>
       <div>
@@ -71,7 +74,14 @@ export function Import({ previews }: { previews?: boolean }) {
         </button>
       </div>
       <Labelled label={t('Excel workbook, JSON or CSV', 'Excel工作簿、JSON或CSV')}>
-        <input class="in" type="file" name="file" accept=".xlsx,.csv,.tsv,.txt,.json,.zip" required />
+        <input
+          class="in"
+          type="file"
+          name="file"
+          accept=".xlsx,.csv,.tsv,.txt,.json,.zip"
+          required
+          onClick={it => (it.currentTarget.value = '')}
+        />
       </Labelled>
       <label class="ticked" hidden={previews}>
         <input type="checkbox" name="shows" />

@@ -88,6 +88,9 @@ export function Changes({ of: { changes, written, removed } }: { of: Reply }) {
         return `${fieldName(name)}${t(': ', '：')}${old}${shown(name, after)}`;
       })
       .join(t(', ', '，'));
+  // What is new has its name among its fields.
+  const titleOf = ({ action, kind, id }: Change) =>
+    action === 'add' ? id : kind === 'person' ? nameOf(id) : id && departmentName(id);
   const departmentOf = (person: Change) => {
     const id = valueOf(person, 'department');
     return id && (valueOf(byId.get(`department ${id}`), 'name') ?? departmentName(id));
@@ -118,7 +121,7 @@ export function Changes({ of: { changes, written, removed } }: { of: Reply }) {
       <ul class="told">
         {others.map(it => (
           <li>
-            <b>{`${ACTIONS[it.action]}${t(' ', '')}${KINDS[it.kind]} ${it.id}`}</b>{' '}
+            <b>{`${ACTIONS[it.action]}${t(' ', '')}${KINDS[it.kind]} ${titleOf(it)}`}</b>{' '}
             <span class="q">{fieldsOf(it)}</span>
           </li>
         ))}

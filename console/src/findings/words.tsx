@@ -9,7 +9,7 @@ import { MODELS } from './models';
 
 type Finding = Schema['Finding'];
 
-const FINDINGS_MAX = 20;
+const [FINDINGS_MAX, LINES_MAX] = [20, 3];
 
 const sentence = (words: string) =>
   words.replace(/^[a-z]+(?= )/, it => it[0].toUpperCase() + it.slice(1)).replace(/[^.?]$/, '$&.');
@@ -41,27 +41,36 @@ export function findingWords(finding: Finding) {
 export const withCode = (words: string) =>
   words.split(/`([^`]*)`/).map((it, at) => (at % 2 ? <code class="mono">{it}</code> : it));
 
-/** The line, with its sheet if a workbook has several. */
-function placeOf({ resource, line }: Finding) {
-  const sheet = /\[([^[]*)\]$/.exec(resource)?.[1];
-  return sheet ? t(`${sheet}, line ${line}: `, `“${sheet}”第${line}行：`) : t(`Line ${line}: `, `第${line}行：`);
+/** The lines of some findings, with their sheet if a workbook has several. */
+function placeOf(same: Finding[]) {
+  const [lines, more] = [joined(same.slice(0, LINES_MAX).map(it => String(it.line))), same.length - LINES_MAX];
+  const sheet = /\[([^[]*)\]$/.exec(same[0].resource)?.[1];
+  return t(
+    `${sheet ? `${sheet}, line` : 'Line'}${same.length > 1 ? 's' : ''} ${lines}${more > 0 ? ` and ${more} more` : ''}: `,
+    `${sheet ? `“${sheet}”` : ''}第${lines}行${more > 0 ? `等${same.length}行` : ''}：`,
+  );
 }
 
-/** A refusal, with each of its findings. */
+/** A refusal with its findings. What is wrong in many lines is said once. */
 export function FindingList({ problem }: { problem: Problem }) {
-  const all = problem.body.findings ?? [];
-  const [shown, rest] = [all.slice(0, FINDINGS_MAX), all.length - FINDINGS_MAX];
+  const byWords = new Map<string, Finding[]>();
+  for (const it of problem.body.findings ?? []) {
+    const key = it.resource + findingWords(it);
+    byWords.set(key, [...(byWords.get(key) ?? []), it]);
+  }
+  const all = [...byWords.values()];
+  const [shown, rest] = [all.slice(0, FINDINGS_MAX), all.slice(FINDINGS_MAX).flat().length];
   return (
     <Note tone="ci">
       {isChinese && <p>{explain(problem)}</p>}
-      {shown.map(it => (
+      {shown.map(same => (
         <p>
-          {it.resource && it.line > 0 && <b>{placeOf(it)}</b>}
-          {withCode(findingWords(it))}
+          {same[0].resource && same[0].line > 0 && <b>{placeOf(same)}</b>}
+          {withCode(findingWords(same[0]))}
         </p>
       ))}
       {rest > 0 && <p>{t(`And ${rest} more.`, `另有${rest}处。`)}</p>}
-      {isChinese && <Original text={shown.map(originalOf).join('\n')} />}
+      {isChinese && <Original text={shown.map(same => originalOf(same[0])).join('\n')} />}
     </Note>
   );
 }

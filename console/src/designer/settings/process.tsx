@@ -23,6 +23,18 @@ import { chooserOf, copySection } from './who';
 
 const REVOKE_DAYS_MAX = 36_525;
 
+/** When compensation handlers run. A return always runs them. */
+const OCCASIONS: Option[] = [
+  ['reject', t('on rejection', '拒绝')],
+  ['withdraw', t('on withdrawal', '撤回')],
+  ['terminate', t('when it is ended', '终止')],
+  ['void', t('when it is declared void', '作废')],
+  ['revoke', t('when it is revoked', '撤销')],
+  ['interrupt', t('when an event interrupts it', '被事件中断')],
+  ['rework', t('on rework', '返工')],
+  ['all', t('in all these cases', '以上任一情况')],
+];
+
 /** The attributes of the process say who may start it. */
 export function starterSection(sheet: Sheet): Section {
   const [groups, users] = ['candidateStarterGroups', 'candidateStarterUsers'].map(it => keyIn(sheet.card, it));
@@ -140,6 +152,13 @@ function policyLines(spot: Spot) {
       acknowledge,
     ),
     spot.has('acknowledgeWithin') && always(choice(spot, 'cancelUnacknowledged')),
+    rareList(
+      spot,
+      'compensate',
+      t('Undoing work in other systems', '回滚业务系统的操作'),
+      ['Work in other systems is undone {0}', '在{0}时回滚业务系统的操作'],
+      { options: () => OCCASIONS, none: t('only after a return', '退回') },
+    ),
     wordsLine(spot),
     choice(spot, 'merge'),
   ];
