@@ -27,7 +27,7 @@ use crate::mailbox::MailMsg;
 use crate::messages::{DeployMsg, DistributeMsg, Purpose};
 use crate::ports::{Committed, Shared};
 use crate::request::{AnswerBody, Deployed, DirectoryAsk, Failure, Install, Publishing};
-use crate::{failure, words};
+use crate::{failure, forms, words};
 
 pub(crate) struct Deployer;
 
@@ -56,12 +56,33 @@ pub(crate) async fn deploy(
     if dry_run {
         return Ok(answered);
     }
+    everywhere(context, answered, "the deployment").await
+}
+
+/// Switches a process on partition 0 and waits until every partition knows of it.
+pub(crate) async fn switch(
+    context: &Arc<Context>,
+    definition: String,
+    off: bool,
+    permit: Option<Permit>,
+) -> Outcome {
+    if context.partition != Partition(0) {
+        return invalid("processes are switched on partition 0".to_owned());
+    }
+    let (reply, answer) = oneshot::channel();
+    context.deploy.send(DeployMsg::Switch { definition, off, reply, permit });
+    let answered = answer.await.unwrap_or_else(|_| Err(failure::lost()))?;
+    everywhere(context, answered, "the switch").await
+}
+
+/// Holds an answer back until every partition has the versions that it names.
+async fn everywhere(context: &Context, answered: Answered, what: &str) -> Outcome {
     let AnswerBody::Deployed(deployed) = &answered.body else { return Err(failure::lost()) };
     let version = |deployed: &Deployed| Shared::Definition {
         key: deployed.key.clone(),
         version: deployed.version,
     };
-    distributed(context, deployed.iter().map(version).collect(), "the deployment").await?;
+    distributed(context, deployed.iter().map(version).collect(), what).await?;
     Ok(answered)
 }
 
@@ -141,6 +162,9 @@ impl Actor for Deployer {
             DeployMsg::Deploy { resources, purpose, reply, permit } => {
                 (store_new(context, resources, purpose).await, reply, permit)
             }
+            DeployMsg::Switch { definition, off, reply, permit } => {
+                (store_switch(context, &definition, off).await, reply, permit)
+            }
             DeployMsg::Directory { asked, reply, permit } => {
                 (directory::change(context, asked).await, reply, permit)
             }
@@ -219,6 +243,29 @@ async fn store_new(
         Purpose::Publication(publishing) => Some(publish(context, *publishing, deploy).await?),
     };
     Ok(Answered::new(position, AnswerBody::Deployed(deployed)))
+}
+
+/// Turns the switch of a process, unless it stands as it should. The answer names its newest turn.
+async fn store_switch(context: &Context, definition: &str, off: bool) -> Outcome {
+    let store = context.ports.store.as_ref();
+    if !forms::is_process(definition)
+        || store.latest(definition).map_err(failure::unreadable)?.is_none()
+    {
+        let message = format!("there is no definition {definition}; check its key");
+        return Err(Failure::NotFound { code: "DEFINITION_NOT_FOUND".to_owned(), message });
+    }
+    let mut switch = crate::switch::of(store, definition).map_err(failure::unreadable)?;
+    let created = switch.is_off() != off;
+    let position = if created { propose(context, switch.turn(context.now())).await? } else { None };
+    let turn = Deployed {
+        key: switch.key,
+        version: switch.turns,
+        name: None,
+        resource: String::new(),
+        created,
+        notices: Vec::new(),
+    };
+    Ok(Answered::new(position, AnswerBody::Deployed(vec![turn])))
 }
 
 /// Writes versions and the end of their publication as one record, so that a new leader finds both or neither.

@@ -29,7 +29,7 @@ pub fn id_of(key: &str) -> Option<&str> {
 /// True for the key of a process.
 #[must_use]
 pub fn is_process(key: &str) -> bool {
-    id_of(key).or(decisions::id_of(key)).is_none()
+    id_of(key).or(decisions::id_of(key)).is_none() && !engine::StartSwitch::owns(key)
 }
 
 /// A form among the files of a deployment.

@@ -60,6 +60,13 @@ pub(crate) enum DeployMsg {
         reply: oneshot::Sender<Outcome>,
         permit: Option<Permit>,
     },
+    /// Switch a process off or on.
+    Switch {
+        definition: String,
+        off: bool,
+        reply: oneshot::Sender<Outcome>,
+        permit: Option<Permit>,
+    },
     /// Change the directory.
     Directory { asked: DirectoryAsk, reply: oneshot::Sender<Outcome>, permit: Option<Permit> },
     /// Store a decision of partition 0.

@@ -146,6 +146,9 @@ impl PartitionHandle {
             Ask::PublishDraft(publishing, resources) => {
                 deploy::deploy(context, resources, Purpose::Publication(publishing), permit).await
             }
+            Ask::Switch { definition, off } => {
+                deploy::switch(context, definition, off, permit).await
+            }
             Ask::Install(install) => deploy::install(context, install, permit).await,
             Ask::Mail(ask) => mailbox::ask(context, ask, permit).await,
             Ask::CorrelateTo(asked) => mailbox::correlate_to(context, asked, permit).await,
@@ -311,6 +314,7 @@ fn class(ask: &Ask) -> Class {
         | Ask::Kept(_)
         | Ask::Deploy { .. }
         | Ask::PublishDraft(..)
+        | Ask::Switch { .. }
         | Ask::Directory(_)
         | Ask::Mail(MailAsk::Publish(_)) => Class::Begin,
         Ask::Install(_)

@@ -63,6 +63,13 @@ pub enum Ask {
     Directory(DirectoryAsk),
     /// Deploy the files of a publication that waits, and end it (partition 0 only).
     PublishDraft(Box<Publishing>, Vec<(String, Vec<u8>)>),
+    /// Switch a process off or on (partition 0 only).
+    Switch {
+        /// Definition key.
+        definition: String,
+        /// True to refuse new starts.
+        off: bool,
+    },
 }
 
 /// A publication whose files may be deployed now.

@@ -16,7 +16,7 @@ use crate::admission::Permit;
 use crate::context::{Beginning, Context, Outcome, Task, Work, replied};
 use crate::messages::SupervisorMsg;
 use crate::request::{Failure, Start};
-use crate::{encoding, failure, family, forms, payload};
+use crate::{encoding, failure, family, forms, payload, switch};
 
 /// Everything that must be equal for two starts to be the same: all but the request id.
 #[derive(Serialize)]
@@ -56,6 +56,7 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
         return Ok(answer);
     }
     let version = version(context, &start)?;
+    switch::check_switch(store, &start.definition)?;
     check_start(context, &start, version)?;
     // An old version must not be a way round the starters of the newest one.
     if start.version.is_some()

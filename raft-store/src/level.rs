@@ -5,7 +5,7 @@
 
 use std::sync::OnceLock;
 
-use engine::{Event, Record};
+use engine::{Event, OrderChange, Record};
 
 use crate::error::OpenError;
 
@@ -21,6 +21,8 @@ fn level_of(record: &Record) -> Level {
     match record {
         Record::Batch(step) => step.events.iter().map(Event::level).fold(FIRST_LEVEL, Level::max),
         Record::Directory(change) => change.level(),
+        Record::Deploy(deploy) => deploy.level(),
+        Record::Order(_, OrderChange::Placed(order, ..)) => order.level(),
         _ => FIRST_LEVEL,
     }
 }

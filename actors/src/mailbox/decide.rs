@@ -378,6 +378,14 @@ impl Deciding<'_> {
         self.known.schedules.insert(row.definition.clone(), row);
     }
 
+    /// Why nobody has taken a message. It may be meant for a process that is switched off.
+    fn not_taken(&self, at: &Address) -> Failure {
+        let store = self.context.ports.store.as_ref();
+        let mut starts = self.starts.of_message(&at.name).into_iter();
+        let off = starts.find_map(|(key, ..)| crate::switch::check_switch(store, &key).err());
+        off.unwrap_or_else(|| nobody_waits(at))
+    }
+
     /// Changes what is kept at one address, and returns what the change decides.
     fn turn<T>(
         &mut self,
@@ -393,7 +401,7 @@ impl Deciding<'_> {
             let outcome = match heard {
                 Heard::Taken(instance) => Ok(Correlated { instance, started: false }),
                 Heard::Suspended(instance) => Err(is_suspended(at, instance)),
-                Heard::Nobody => Err(nobody_waits(at)),
+                Heard::Nobody => Err(self.not_taken(at)),
             };
             self.draft.told.push(Told { asker, outcome });
         }

@@ -94,6 +94,21 @@ impl NodeOutside {
         }
     }
 
+    /// Sends a test to an endpoint. `data` is a JSON object with members.
+    pub async fn test(&self, name: &str, data: String) -> Result<(), CallFailed> {
+        let event = CloudEvent {
+            id: uuid::Uuid::now_v7(),
+            kind: CloudEvent::TEST.to_owned(),
+            cluster: self.config.cluster.id.clone(),
+            subject: "test".to_owned(),
+            time: jiff::Timestamp::now(),
+            data,
+            attempt: Attempt { number: 1, cluster_generation: self.config.cluster.generation },
+            traceparent: None,
+        };
+        self.connections.test(name, event, self.members.roster().members.len()).await
+    }
+
     async fn send(
         &self,
         key: Key,

@@ -54,6 +54,9 @@ pub struct CloudEvent {
 }
 
 impl CloudEvent {
+    /// The type of the event with which an administrator tries an endpoint. It is about no instance.
+    pub const TEST: &'static str = "quorate.test";
+
     /// The type of an event in one of its phases.
     #[must_use]
     pub fn kind_of(event: &str, phase: &str) -> String {

@@ -27,16 +27,32 @@ pub struct CallFailed {
     pub retry_after_ms: u64,
     /// True if the receiver seems to be down for all calls.
     pub(crate) is_down: bool,
+    /// How far the call came.
+    pub trouble: CallTrouble,
+}
+
+/// How far a failed call came.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CallTrouble {
+    /// It was not made, to spare the receiver.
+    HeldBack,
+    /// There was no connection, or the server did not let us in.
+    Unreachable,
+    /// No answer came in time.
+    TimedOut,
+    /// The receiver did not take it. It may have said so with a status of HTTP or SMTP.
+    Refused(Option<u16>),
 }
 
 impl CallFailed {
     /// This call failed, and the next one may not.
     pub fn once(message: impl Into<String>) -> Self {
-        Self { message: message.into(), is_final: false, retry_after_ms: 0, is_down: false }
+        let (message, trouble) = (message.into(), CallTrouble::Refused(None));
+        Self { message, is_final: false, retry_after_ms: 0, is_down: false, trouble }
     }
 
     pub(crate) fn down(message: impl Into<String>) -> Self {
-        Self { is_down: true, ..Self::once(message) }
+        Self { is_down: true, trouble: CallTrouble::Unreachable, ..Self::once(message) }
     }
 
     /// Another attempt would fail too.
@@ -47,6 +63,11 @@ impl CallFailed {
     /// The same failure, with the wait that the headers of its answer ask for.
     pub(crate) fn with_wait_of(self, headers: &hyper::HeaderMap) -> Self {
         Self { retry_after_ms: crate::retry_after::asked_ms(headers), ..self }
+    }
+
+    /// The same failure, with the status of its answer.
+    pub(crate) fn with_status(self, status: u16) -> Self {
+        Self { trouble: CallTrouble::Refused(Some(status)), ..self }
     }
 
     /// The connection failed. The innermost error says best why.
@@ -154,7 +175,7 @@ impl Gate {
 
     fn turn_away(&self, message: String) -> CallFailed {
         lock(&self.counts).turned_away += 1;
-        CallFailed::once(message)
+        CallFailed { trouble: CallTrouble::HeldBack, ..CallFailed::once(message) }
     }
 
     pub(crate) async fn pass(
@@ -196,6 +217,7 @@ impl Gate {
             let is_down = timeout_ms >= self.timeout_ms;
             Err(CallFailed {
                 is_down,
+                trouble: CallTrouble::TimedOut,
                 ..CallFailed::once(format!("no answer within {timeout_ms} ms"))
             })
         });

@@ -34,6 +34,11 @@ const BODY: [&str; 2] = [
     "Process: {process}\nTask: {task}\nEnded at: {end}\nStarted by: {initiator}\nFrom: {by}\nNote: {note}\n{link}",
     "流程：{process}\n任务：{task}\n结束于：{end}\n发起人：{initiator}\n操作人：{by}\n说明：{note}\n{link}",
 ];
+/// The notice with which an administrator tries an endpoint.
+const TEST: [&str; 2] = [
+    "Test message from Quorate\nNotices can reach you here. There is nothing to do.",
+    "Quorate 测试消息\n你可以在这里收到通知，无需任何操作。",
+];
 const OUTCOMES: [(&str, [&str; 2]); 8] = [
     ("completed", ["Completed", "已通过"]),
     ("rejected", ["Rejected", "已拒绝"]),
@@ -151,6 +156,11 @@ pub(crate) fn worded(config: Option<&NoticesConfig>, event: &CloudEvent) -> Opti
     let (config, data) = (config?, serde_json::from_str::<Value>(&event.data).ok()?);
     let language =
         Language::deserialize(&data["language"]).ok().or(config.language).unwrap_or(Language::En);
+    let address = data["address"].as_str()?.to_owned();
+    if event.kind == CloudEvent::TEST {
+        let text = TEST[language as usize].to_owned();
+        return Some(Worded { channel: config.channel, address, text });
+    }
     let look_up = |table: &[(&str, [&'static str; 2])], field: &str| {
         Some(table.iter().find(|(word, _)| data[field] == *word)?.1[language as usize])
     };
@@ -166,11 +176,7 @@ pub(crate) fn worded(config: Option<&NoticesConfig>, event: &CloudEvent) -> Opti
     let own = own.filter(|it| it.lines().next().and_then(|line| filled(line, value)).is_some());
     let lines: Vec<_> =
         own.unwrap_or(&built_in).lines().filter_map(|line| filled(line, value)).collect();
-    Some(Worded {
-        channel: config.channel,
-        address: data["address"].as_str()?.to_owned(),
-        text: lines.join("\n"),
-    })
+    Some(Worded { channel: config.channel, address, text: lines.join("\n") })
 }
 
 /// The times of the newest messages to an endpoint.

@@ -1,10 +1,13 @@
 //! The endpoints of a node by name. They can be replaced while calls are under way.
 
+mod trial;
+
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use uuid::Uuid;
 
+pub use self::trial::ShownEndpoint;
 use crate::config::{Checked, EndpointConfig, Kind, OutboundConfig};
 use crate::event::{Attempt, CloudEvent};
 use crate::gate::{CallFailed, EndpointFigures, Gate, Patience, lock};

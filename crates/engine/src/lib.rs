@@ -93,6 +93,7 @@ pub use record::process_draft::{
     DraftChange, DraftVersion, NamedPeople, PROCESS_DRAFTS_MAX, ProcessDraft, ProcessRights,
     Publication, PublicationEnd, PublicationResult,
 };
+pub use record::switch::StartSwitch;
 pub use record::{
     AccessChange, Applied, Batch, DefinitionRow, Deploy, Digest, Finished, FirstReply,
     INSTANCE_BYTES_MAX, RECORD_BYTES_MAX, Record, Replied, Request, stored_bytes,

@@ -4,6 +4,7 @@ pub(crate) mod kept;
 pub(crate) mod process_draft;
 pub(crate) mod draft_book;
 pub(crate) mod agreement;
+pub(crate) mod switch;
 
 use std::collections::BTreeMap;
 

@@ -285,6 +285,7 @@ pub fn order(order: &Order, state: &str, items: usize) -> v1::Order {
         OrderAction::Suspend => "suspend instances",
         OrderAction::Resume => "resume instances",
         OrderAction::Terminate => "terminate instances",
+        OrderAction::Reroute(it) => &format!("reroute to {}", it.to),
         OrderAction::Migrate(it) => &format!("migrate to version {}", it.version),
     };
     v1::Order {

@@ -13,7 +13,7 @@ const GROUPS: [(&str, &[&str]); 7] = [
     ("integrators", &["job", "message", "signal", "activity", "feed", "handler", "call"]),
     (
         "process administrators",
-        &["instance", "incident", "dispatch", "order", "directory", "handover"],
+        &["instance", "incident", "dispatch", "endpoint", "order", "directory", "handover"],
     ),
     ("security administrators", &["token", "role", "user", "audit", "person", "hold", "cert"]),
     ("operators", &["standalone", "server", "config", "cluster", "backup", "storage"]),

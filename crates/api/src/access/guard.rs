@@ -98,7 +98,7 @@ impl Call {
         }
     }
 
-    fn need(&self, definition: Option<&str>) -> Answered<()> {
+    pub(crate) fn need(&self, definition: Option<&str>) -> Answered<()> {
         self.may(definition).then_some(()).ok_or_else(|| self.lacks(definition))
     }
 
@@ -213,6 +213,7 @@ impl Call {
                     .iter()
                     .try_for_each(|it| self.need(Some(&*it.0).filter(|it| !it.is_empty())))
             }
+            Ask::Switch { definition, .. } => self.need(Some(definition)),
             // Its items come from a search, and a cancel has read the order. Both were checked.
             Ask::Order(_, change) => {
                 if let OrderChange::Placed(order, ..) = change {

@@ -1,10 +1,16 @@
 //! `quorate.v1.DefinitionService`: deploying files and reading what was deployed.
 
+use std::collections::BTreeSet;
+
+use access::Right;
 use actors::request::{AnswerBody, Ask, Deployed};
+use engine::folded_name;
 use proto::v1;
 
+use super::directory::{aside, stored};
 use super::instance::lines;
 use super::{Answered, Methods, version};
+use crate::access::rows::{self, Role};
 use crate::error::ApiError;
 use crate::input::models;
 use crate::{Api, check, cursor, reply};
@@ -15,13 +21,18 @@ use reads::queries::{
 };
 use reads::request::{DefinitionName, LinesOf};
 
+/// Most people that an answer names as lacking the right to start.
+const LACKING_NAMED_MAX: usize = 10;
+
 pub(super) fn methods(to: &mut Methods) {
     to.method(deploy)
         .method(list_definitions)
         .method(get_definition)
         .method(get_node_lines)
         .method(list_startable)
-        .method(get_starters);
+        .method(get_starters)
+        .method(async |api, it: v1::SwitchOffRequest| switch(api, it.definition_key, true).await)
+        .method(async |api, it: v1::SwitchOnRequest| switch(api, it.definition_key, false).await);
 }
 
 async fn deploy(api: Api, request: v1::DeployRequest) -> Answered<v1::DeployReply> {
@@ -150,11 +161,46 @@ async fn list_startable(
 }
 
 async fn get_starters(api: Api, request: v1::GetStartersRequest) -> Answered<v1::GetStartersReply> {
-    let which = DefinitionName::Key {
-        key: check::id("definition_key", request.definition_key)?,
-        version: version(request.version)?,
-    };
+    let key = check::id("definition_key", request.definition_key)?;
+    let which = DefinitionName::Key { key: key.clone(), version: version(request.version)? };
     let (position, found) =
         api.read(GetStarters { which, expand: request.expand }, request.freshness).await?;
-    Ok(v1::GetStartersReply { position, ..found })
+    let mut lacking = Vec::new();
+    if request.check_rights && api.is_guarded {
+        let starters = bpmn::Starters { users: found.users.clone(), groups: found.groups.clone() };
+        lacking = Box::pin(without_right(&api.unchecked(), key, starters)).await?;
+    }
+    let lacking_count = u32::try_from(lacking.len()).unwrap_or(u32::MAX);
+    lacking.truncate(LACKING_NAMED_MAX);
+    Ok(v1::GetStartersReply { position, lacking_count, lacking, ..found })
+}
+
+/// The people of the directory whom a definition lets start it, and no role does.
+async fn without_right(api: &Api, key: String, starters: bpmn::Starters) -> Answered<Vec<String>> {
+    let mut roles = rows::all::<Role>(api).await?;
+    roles.retain(|(_, role)| role.rights.has(Right::Start, Some(&key)));
+    let groups: BTreeSet<_> = roles.iter().flat_map(|it| it.1.groups.clone()).collect();
+    if groups.contains("*") {
+        return Ok(Vec::new());
+    }
+    let people: BTreeSet<_> =
+        roles.iter().flat_map(|it| &it.1.people).map(|it| folded_name(it)).collect();
+    let (_, directory) = stored(api).await?;
+    aside(move || {
+        let lacking = directory.people.iter().filter(|(id, person)| {
+            !person.disabled
+                && engine::may_start(&starters, &directory, Some(id.as_str()), &[])
+                && !person.groups.iter().chain(&person.roles).any(|it| groups.contains(it))
+                && !people.contains(&folded_name(id))
+        });
+        Ok(lacking.map(|(id, _)| id.clone()).collect())
+    })
+    .await
+}
+
+async fn switch(api: Api, key: String, off: bool) -> Answered<v1::SwitchReply> {
+    let definition = check::id("definition_key", key)?;
+    let (position, body) = api.ask(Ask::Switch { definition, off }).await?;
+    let AnswerBody::Deployed(turns) = body else { return Err(reply::mismatch()) };
+    Ok(v1::SwitchReply { switched_off: off, changed: turns.iter().any(|it| it.created), position })
 }

@@ -14,6 +14,7 @@ mod decision;
 mod definition;
 mod directory;
 mod dispatch;
+mod endpoint;
 mod export;
 mod feed;
 mod file;
@@ -168,6 +169,7 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
         definition::methods,
         directory::methods,
         dispatch::methods,
+        endpoint::methods,
         export::methods,
         feed::methods,
         file::methods,

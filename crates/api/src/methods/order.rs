@@ -4,13 +4,17 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use actors::request::{Ask, Failure};
-use engine::{ADMIN_GROUP, Digest, Key, Mending, Migration, Order, OrderAction, OrderChange};
+use engine::{
+    ADMIN_GROUP, Digest, Key, Mending, Migration, Order, OrderAction, OrderChange, RerouteTokens,
+    Variables,
+};
 use futures::{StreamExt, TryStreamExt, stream};
 use proto::v1;
 use raft_store::{CardKind, OPEN_ORDERS_MAX};
 use tokio::time::Instant;
 use uuid::Uuid;
 
+use super::approval::siblings;
 use super::search::search;
 use super::{Methods, operator, version};
 use crate::error::{Answered, ApiError, TOO_LARGE};
@@ -55,6 +59,7 @@ pub(super) fn methods(to: &mut Methods) {
         .method(mend_dispatches)
         .method(migrate)
         .method(govern)
+        .method(reroute)
         .method(get)
         .method(list)
         .method(cancel);
@@ -126,6 +131,23 @@ async fn govern(api: Api, it: v1::GovernInstancesRequest) -> Answered<v1::OrderR
         search.filter.state.get_or_insert_with(|| state.to_owned());
     }
     place(api, search, action, placing!(it)).await
+}
+
+async fn reroute(api: Api, it: v1::RerouteInstancesRequest) -> Answered<v1::OrderReply> {
+    let mut search = search(CardKind::Instance, it.filter, None, None)?;
+    check::id("definition_key", search.filter.definition_key.clone().unwrap_or_default())?;
+    let tokens = RerouteTokens {
+        from: vec![check::id("node", search.filter.node.clone().unwrap_or_default())?],
+        to: check::id("to", it.to)?,
+        siblings: siblings(it.siblings)?,
+        variables: Variables::new(),
+    };
+    if it.reason.as_ref().is_none_or(|it| it.trim().is_empty()) {
+        return Err(ApiError::new("REASON_REQUIRED", "say in reason why the instances move"));
+    }
+    // The search refuses a node that no version has.
+    search.ids = vec![tokens.to.clone()];
+    place(api, search, OrderAction::Reroute(tokens), placing!(it)).await
 }
 
 async fn place(

@@ -1,6 +1,7 @@
 //! `quorate.v1.ReportService`: figures about the work of a definition.
 
 use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 
 use engine::Key;
 use proto::v1;
@@ -10,7 +11,7 @@ use super::search::search;
 use super::{Answered, Methods};
 use crate::{Api, check};
 use reads::queries::{CountVersions, GetReport};
-use reads::request::{Figures, Hit, Report};
+use reads::request::{Figures, Hit, Report, VersionCounts};
 
 /// Most instances of a report.
 const INSTANCES_MAX: u32 = 5_000;
@@ -71,18 +72,39 @@ async fn count_instances(
     api: Api,
     request: v1::CountInstancesRequest,
 ) -> Answered<v1::CountInstancesReply> {
-    let filter = v1::Filter {
-        definition_key: Some(check::id("definition_key", request.definition_key)?),
-        state: Some("running".to_owned()),
-        ..Default::default()
-    };
-    let query = CountVersions { search: search(CardKind::Instance, Some(filter), None, None)? };
-    let counts = api.read_all(query, request.freshness).await?.1;
-    let versions = counts.by_version.into_iter().rev();
+    let v1::CountInstancesRequest { definition_key, freshness, by_node } = request;
+    let definition_key = Some(check::id("definition_key", definition_key)?);
+    let all = v1::Filter { definition_key, ..Default::default() };
+    let running = v1::Filter { state: Some("running".to_owned()), ..all.clone() };
+    let running = search(CardKind::Instance, Some(running), None, None)?;
+    let query = CountVersions { search: running, by_node };
+    let mut counts = api.read_all(query, freshness.clone()).await?.1;
+    let mut hanging = VersionCounts::default();
+    if by_node {
+        let incidents = search(CardKind::Incident, Some(all), None, None)?;
+        hanging = api.read_all(CountVersions { search: incidents, by_node }, freshness).await?.1;
+    }
+    let versions = counts.by_version.into_iter().rev().map(|(version, running)| {
+        let (standing, hanging) =
+            (counts.by_node.remove(&version), hanging.by_node.remove(&version));
+        let nodes = node_counts(&standing.unwrap_or_default(), &hanging.unwrap_or_default());
+        v1::VersionCount { version, running, nodes }
+    });
     Ok(v1::CountInstancesReply {
-        versions: versions
-            .map(|(version, running)| v1::VersionCount { version, running })
-            .collect(),
-        capped: counts.capped,
+        versions: versions.collect(),
+        capped: counts.capped || hanging.capped,
     })
+}
+
+/// An incident may be at a node without a token, such as a boundary event. Its instance counts there too.
+fn node_counts(
+    standing: &BTreeMap<String, u32>,
+    hanging: &BTreeMap<String, u32>,
+) -> Vec<v1::NodeCount> {
+    let nodes: BTreeSet<_> = standing.keys().chain(hanging.keys()).collect();
+    let line = |node: &String| {
+        let [running, hanging] = [standing, hanging].map(|it| it.get(node).copied().unwrap_or(0));
+        v1::NodeCount { node: node.clone(), running: running.max(hanging), hanging }
+    };
+    nodes.into_iter().map(line).collect()
 }

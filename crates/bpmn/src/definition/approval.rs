@@ -15,6 +15,8 @@ pub const FOREVER: &str = "forever";
 /// Rules for a whole process.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Policies {
+    /// How the process is offered to people.
+    pub listing: super::Listing,
     /// When the initiator may withdraw an instance.
     pub withdraw: Withdraw,
     /// For how many days after its end an instance may be revoked. `None` forbids it.

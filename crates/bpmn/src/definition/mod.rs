@@ -71,6 +71,17 @@ pub struct Starters {
     pub groups: Vec<String>,
 }
 
+/// How a process is shown among those that a person may start.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Listing {
+    /// The heading under which it stands.
+    pub group: Option<String>,
+    /// The name of its icon.
+    pub icon: Option<&'static str>,
+    /// What it is for.
+    pub description: Option<String>,
+}
+
 /// A lane shows who is responsible. It has no effect on the execution.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Lane {

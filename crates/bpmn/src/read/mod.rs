@@ -6,6 +6,7 @@
 
 mod flow;
 mod known_elements;
+mod listing;
 mod node;
 mod policies;
 mod process;

@@ -27,7 +27,7 @@ pub(crate) struct ReadPolicies<'a> {
 /// Reads the extension elements of a process.
 pub(super) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> ReadPolicies<'a> {
     let mut read = ReadPolicies::default();
-    let mut has_policies = false;
+    let (mut has_policies, mut has_listing) = (false, false);
     for extension in extensions(node) {
         if extension.tag_name().namespace() != Some(QUORATE) {
             continue;
@@ -38,6 +38,12 @@ pub(super) fn read<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> ReadP
                 read_policies(context, (extension, here), &mut read.policies);
             }
             "policies" => repeated(context, here, "policies"),
+            // It is no rule, so it does not make the process one of approvals.
+            "listing" if !std::mem::replace(&mut has_listing, true) => {
+                read.policies.listing = super::listing::read(context, (extension, here));
+                continue;
+            }
+            "listing" => repeated(context, here, "listing"),
             "copy" => {
                 let place = NamingRule::Copy(read.policies.copies.len());
                 let copy = copy(context, (extension, here), &OF_PROCESS, |id, found| {

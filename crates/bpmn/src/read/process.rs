@@ -20,7 +20,14 @@ const UNDERSTOOD: Understood = Understood {
         "jobPriority",
         "taskPriority",
     ],
-    elements: &["potentialStarter", "versionTag", "jobPriorityDefinition", "policies", "copy"],
+    elements: &[
+        "potentialStarter",
+        "versionTag",
+        "jobPriorityDefinition",
+        "policies",
+        "listing",
+        "copy",
+    ],
 };
 
 /// Reads the attributes and extensions of `process`. Its content is read later.

@@ -39,10 +39,10 @@ Standard output is data, standard error is talk. Colours are off if NO_COLOR is 
 
 /// First words of all commands, in the order of the help. The text describes a first word that has
 /// several commands.
-const FIRST: [(&str, &str); 33] = [
+const FIRST: [(&str, &str); 34] = [
     ("deploy", ""),
     ("try", ""),
-    ("definition", "Read what was deployed"),
+    ("definition", "Read what was deployed, and switch it off or on"),
     ("start", "Start an instance, which runs to its first waiting nodes"),
     ("instance", "Read instances, and end, stop, move or open them again"),
     ("task", "Work with the tasks of people"),
@@ -55,6 +55,7 @@ const FIRST: [(&str, &str); 33] = [
     ("incident", "Find and mend incidents"),
     ("order", "Follow orders for many instances"),
     ("dispatch", "Find and mend calls to handlers and services"),
+    ("endpoint", "Look at the endpoints of a node, and try them"),
     ("activity", "Throw errors, set variables, and work with ad-hoc sub-processes"),
     ("message", "Publish and correlate messages"),
     ("signal", "Broadcast signals"),

@@ -100,7 +100,8 @@ const LINES: &str =
 
 const DECISIONS: &str = "id, version, name, resource as file, deployed_at as deployed";
 
-const DEFINITIONS: &str = "key, version, name, resource as file, deployed_at as deployed";
+const DEFINITIONS: &str =
+    "key, version, name, resource as file, deployed_at as deployed, switched_off as off";
 
 const DRAFTS: &str = "definition_key as definition, name, version, base_version as base, \
     deployed_version as deployed, saved_by as by, saved_at as saved, publication.state as publication";
@@ -121,16 +122,19 @@ pub(super) const TABLE: &[Entry] = &[
     entry("definition startable", "ListStartable", |it| {
         table(&it["definitions"], "key, version, name, unrestricted")
     }),
-    entry("definition starters", "GetStarters", |it| list(it, "users, groups, unrestricted")),
-    entry("definition counts", "CountInstances", |it| {
-        table(&it["versions"], "version, running") + more_than_counted(it)
+    entry("definition starters", "GetStarters", |it| {
+        list(it, "users, groups, unrestricted, lacking")
     }),
+    entry("definition counts", "CountInstances", counts),
+    entry("definition off", "SwitchOff", done),
+    entry("definition on", "SwitchOn", done),
     entry("definition report", "GetReport", views::report),
     act("start", "StartInstance").places(&["definition_key"]),
     entry("instance get", "GetInstance", views::instance),
     entry("instance list", "ListInstances", |it| table(&it["instances"], INSTANCES)),
     order("instance migrate", "MigrateInstances").flags(&[("mapping", "map")]).must("definition"),
     order("instance govern", "GovernInstances").must("action"),
+    order("instance reroute-all", "RerouteInstances").must("to"),
     entry("instance current", "GetCurrentNodes", views::waiting),
     entry("instance lines", "InstanceService.GetNodeLines", |it| table(&it["lines"], LINES)),
     entry("instance variables", "GetInstance", views::variables).part("variables"),
@@ -209,6 +213,12 @@ pub(super) const TABLE: &[Entry] = &[
     order("dispatch mend", "MendDispatches"),
     act("dispatch give-up", "GiveUp"),
     entry("dispatch handlers", "GetHandlers", |it| pretty(&it["handlers"])),
+    entry("endpoint list", "ListEndpoints", |it| {
+        table(&it["endpoints"], "name, protocol, host, channel, answered, failed")
+    }),
+    entry("endpoint try", "TryEndpoint", |it| {
+        list(it, "delivery, status, address, took_ms, message")
+    }),
     act("activity error", "ThrowError").places(&["activity_key", "code"]),
     act("activity escalation", "ThrowEscalation").places(&["activity_key", "code"]),
     act("activity set-variables", "SetVariables").places(&["activity_key"]),
@@ -284,6 +294,18 @@ pub(super) const TABLE: &[Entry] = &[
     members("cluster remove", "RemoveNode"),
     members("cluster replace", "ReplaceNode").flags(&[("new_node_id", "with")]).must("with"),
 ];
+
+/// The versions, and below them the nodes of each if those were counted.
+fn counts(reply: &Value) -> String {
+    let mut parts = vec![table(&reply["versions"], "version, running")];
+    for version in reply["versions"].as_array().into_iter().flatten() {
+        if version["nodes"].as_array().is_some_and(|it| !it.is_empty()) {
+            let nodes = table(&version["nodes"], "node, running, hanging");
+            parts.push(format!("version {}\n{nodes}", version["version"]));
+        }
+    }
+    parts.join("\n\n") + more_than_counted(reply)
+}
 
 fn more_than_counted(reply: &Value) -> &'static str {
     if reply["capped"] == true { "\nthere are more than were counted" } else { "" }

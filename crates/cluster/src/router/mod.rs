@@ -121,7 +121,7 @@ fn is_idempotent(ask: &Ask) -> bool {
             | MailAsk::Signal { .. },
         ) => true,
         Ask::Ahead { .. } | Ask::Remove(_) | Ask::Order(..) | Ask::Access(_) => true,
-        Ask::Kept(_) | Ask::PublishDraft(..) => true,
+        Ask::Kept(_) | Ask::PublishDraft(..) | Ask::Switch { .. } => true,
         Ask::ActivateJobs { .. } => false,
     }
 }
@@ -204,7 +204,7 @@ impl Router {
             Ask::Deploy { .. } | Ask::Order(..) | Ask::Access(_) | Ask::Directory(_) => {
                 Partition(0)
             }
-            Ask::Kept(_) | Ask::PublishDraft(..) => Partition(0),
+            Ask::Kept(_) | Ask::PublishDraft(..) | Ask::Switch { .. } => Partition(0),
             Ask::Install(_) => {
                 return Err(Failure::Invalid {
                     message: "only partition 0 installs what it decided".into(),

@@ -203,7 +203,7 @@ impl Http {
         let message = format!("the answer has status {status}: {quoted}")
             .trim_end_matches([':', ' '])
             .to_owned();
-        Err(match status.as_u16() {
+        let failed = match status.as_u16() {
             300..=399 => CallFailed::for_good(format!(
                 "the answer has status {status}, and no redirect is followed"
             )),
@@ -214,7 +214,8 @@ impl Http {
                 CallFailed::once(message).with_wait_of(&headers)
             }
             _ => CallFailed::for_good(message).with_wait_of(&headers),
-        })
+        };
+        Err(failed.with_status(status.as_u16()))
     }
 }
 

@@ -135,7 +135,7 @@ impl Mail {
         if let Err(error) = link.send(message.envelope(), &message.formatted()).await {
             let why = self.not_taken(&error.to_string());
             return Err(match error.status() {
-                Some(code) => refusal(code.into(), why),
+                Some(code) => refusal(code.into(), why).with_status(code.into()),
                 // The server lacks an extension that this address needs.
                 None if error.is_client() => CallFailed::for_good(why),
                 None => CallFailed::down(why),

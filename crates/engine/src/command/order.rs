@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     ActOnInstance, Command, Digest, DispatchAction, InstanceAction, Key, Mending, Migration,
-    Millis, Operator,
+    Millis, Operator, RerouteTokens,
 };
 
 /// Items of an order that are done and recorded together.
@@ -43,6 +43,8 @@ pub enum OrderAction {
     Resume,
     /// Terminates an instance.
     Terminate,
+    /// Moves the tokens of an instance to another node.
+    Reroute(RerouteTokens),
 }
 
 /// One item of an order.
@@ -68,6 +70,12 @@ pub enum OrderChange {
 }
 
 impl Order {
+    /// The level that a partition needs before it may be written.
+    #[must_use]
+    pub fn level(&self) -> u32 {
+        if matches!(self.action, OrderAction::Reroute(_)) { 2 } else { 1 }
+    }
+
     /// The command for one item.
     #[must_use]
     pub fn command(&self, item: Key, dry_run: bool) -> Command {
@@ -78,6 +86,7 @@ impl Order {
             OrderAction::Suspend => InstanceAction::Suspend { timers_run: false },
             OrderAction::Resume => InstanceAction::Resume,
             OrderAction::Terminate => InstanceAction::Terminate,
+            OrderAction::Reroute(tokens) => InstanceAction::Reroute(tokens.clone()),
             OrderAction::RetryDispatch => {
                 InstanceAction::Dispatch(id, DispatchAction::Retry(operator.clone()))
             }

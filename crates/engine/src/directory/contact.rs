@@ -24,7 +24,8 @@ pub struct Contact {
 
 impl Contact {
     /// All channels, each with the address there.
-    pub(super) fn addresses(&self) -> [(&'static str, Option<&str>); 4] {
+    #[must_use]
+    pub fn addresses(&self) -> [(&'static str, Option<&str>); 4] {
         [
             ("mail", &self.mail),
             ("dingtalk", &self.dingtalk),

@@ -20,6 +20,6 @@ pub fn deployed_decision(deployed: Deployed) -> v1::DeployedDecision {
 
 /// A version of a decision. It is found like a definition, with the id of the decision as the key.
 pub fn decision(found: v1::Definition) -> v1::Decision {
-    let v1::Definition { key, version, name, resource, deployed_at_ms } = found;
+    let v1::Definition { key, version, name, resource, deployed_at_ms, .. } = found;
     v1::Decision { id: key, version, name, resource, deployed_at_ms }
 }

@@ -166,7 +166,8 @@ fn one(reader: &StateReader, id_or_name: &str, version: Option<u32>) -> Answered
     let xml = dmn::own_file(&definitions::file(reader, &row)?).to_vec();
     let DefinitionRow { name, resource, deployed_at, .. } = row;
     let deployed_at_ms = convert::millis(deployed_at);
-    let view = v1::Definition { key: id, version, name, resource, deployed_at_ms };
+    let view =
+        v1::Definition { key: id, version, name, resource, deployed_at_ms, switched_off: false };
     Ok(DefinitionView { definition: view, file: Some(xml), form: Vec::new() })
 }
 

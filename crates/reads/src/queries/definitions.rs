@@ -2,7 +2,7 @@
 
 use actors::request::Failure;
 use actors::{decisions, forms};
-use engine::{DefinitionRef, DefinitionRow};
+use engine::{DefinitionRef, DefinitionRow, StartSwitch};
 use proto::v1;
 use raft_store::StateReader;
 use serde::{Deserialize, Serialize};
@@ -119,7 +119,8 @@ impl Reading<'_> {
         let definition = self.name(which)?;
         let row = row(self.reader, &definition)?;
         if !with_file {
-            return Ok(DefinitionView { definition: view(row), file: None, form: Vec::new() });
+            let definition = view(self.reader, row)?;
+            return Ok(DefinitionView { definition, file: None, form: Vec::new() });
         }
         let form = match self.model(&definition) {
             Ok(model) => convert::form::of_process(&model),
@@ -128,7 +129,7 @@ impl Reading<'_> {
             Err(failure) => return Err(failure),
         };
         let file = bpmn::own_file(&file(self.reader, &row)?).to_vec();
-        Ok(DefinitionView { definition: view(row), file: Some(file), form })
+        Ok(DefinitionView { definition: view(self.reader, row)?, file: Some(file), form })
     }
 }
 
@@ -199,7 +200,7 @@ fn versions(
 ) -> Answered<Vec<v1::Definition>> {
     let rows = reader.versions(key, VERSIONS_MAX).map_err(unreadable)?;
     let older = |row: &DefinitionRow| before.is_none_or(|before| row.version < before);
-    Ok(rows.into_iter().filter(older).take(count_max).map(view).collect())
+    rows.into_iter().filter(older).take(count_max).map(|row| view(reader, row)).collect()
 }
 
 /// The newest versions of everything with this name. Searches all entries of the kind.
@@ -211,7 +212,9 @@ pub(super) fn named(reader: &StateReader, kind: Kind, name: &str) -> Answered<Ve
         let Some(last) = page.last() else { return Ok(named) };
         after = Some(last.key.clone());
         let fits = |row: &DefinitionRow| kind.owns(&row.key) && row.name.as_deref() == Some(name);
-        named.extend(page.into_iter().filter(fits).map(view));
+        for row in page.into_iter().filter(fits) {
+            named.push(view(reader, row)?);
+        }
     }
 }
 
@@ -226,18 +229,22 @@ pub(super) fn newest(
         let page = reader.newest(after.as_deref(), count_max).map_err(unreadable)?;
         let Some(last) = page.last() else { break };
         after = Some(last.key.clone());
-        found.extend(page.into_iter().filter(|row| kind.owns(&row.key)).map(view));
+        for row in page.into_iter().filter(|row| kind.owns(&row.key)) {
+            found.push(view(reader, row)?);
+        }
     }
     found.truncate(count_max);
     Ok(found)
 }
 
-fn view(row: DefinitionRow) -> v1::Definition {
-    v1::Definition {
+fn view(reader: &StateReader, row: DefinitionRow) -> Answered<v1::Definition> {
+    let switch = StartSwitch::read(&row.key, |key| reader.latest(key)).map_err(unreadable)?;
+    Ok(v1::Definition {
         key: decisions::id_of(&row.key).unwrap_or(&row.key).to_owned(),
         version: row.version,
         name: row.name,
         resource: row.resource,
         deployed_at_ms: convert::millis(row.deployed_at),
-    }
+        switched_off: switch.is_off(),
+    })
 }

@@ -205,6 +205,7 @@ impl Reading<'_> {
         let model = self.model(&definition)?;
         actors::check_starter(&model, &directory, user, groups)?;
         let store = GroupStore(self.reader.clone());
+        actors::check_switch(&store, key)?;
         let library = Deployed::new(&store, &self.reads.models);
         let (now, limits) = (self.reads.clock.now(), Limits::default());
         let mut tried = tried.clone();

@@ -79,16 +79,20 @@ impl Reading<'_> {
             count_max,
         )?;
         let (last, mut found) = (page.get(count_max - 1).cloned(), Vec::new());
-        for it in page {
+        for it in page.into_iter().filter(|it| !it.switched_off) {
             let model =
                 self.model(&DefinitionRef { key: it.key.as_str().into(), version: it.version })?;
             let starters = &model.definition().starters;
             if model.definition().start_by_key().is_some()
                 && may_start(starters, &directory, Some(&person.user), &person.groups)
             {
+                let listing = &model.definition().policies.listing;
                 found.push(v1::Startable {
                     definition: Some(it),
                     unrestricted: *starters == Starters::default(),
+                    group: listing.group.clone(),
+                    icon: listing.icon.map(str::to_owned),
+                    description: listing.description.clone(),
                 });
             }
         }
@@ -112,6 +116,6 @@ impl Reading<'_> {
         }
         users.sort();
         users.dedup();
-        Ok(v1::GetStartersReply { users, groups, unrestricted, position: None })
+        Ok(v1::GetStartersReply { users, groups, unrestricted, ..Default::default() })
     }
 }

@@ -100,6 +100,9 @@ impl Report {
 pub struct VersionCounts {
     /// The number for each version that has some.
     pub by_version: BTreeMap<u32, u32>,
+    /// The number at each node that has some, by version.
+    #[serde(default)]
+    pub by_node: BTreeMap<u32, BTreeMap<String, u32>>,
     /// True if there are more than were counted.
     pub capped: bool,
 }
@@ -108,6 +111,11 @@ impl VersionCounts {
     /// The numbers of both together.
     pub(crate) fn and(mut self, more: Self) -> Self {
         self.capped |= more.capped;
+        for (version, nodes) in more.by_node {
+            for (node, count) in nodes {
+                *self.by_node.entry(version).or_default().entry(node).or_default() += count;
+            }
+        }
         for (version, count) in more.by_version {
             *self.by_version.entry(version).or_default() += count;
         }
