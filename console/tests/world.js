@@ -164,8 +164,8 @@ export async function standalone() {
   return Object.assign(new Server(port, words, it => it.child.printed.includes('Console  ')), { data }).start();
 }
 
-/** Empty nodes of one cluster. If it `signsIn`, the calls of the test have the root token. */
-export async function cluster(size, { signsIn = false } = {}) {
+/** Empty nodes of one cluster. If it `signsIn`, the calls of the test have the root token. `settings` are lines of TOML. */
+export async function cluster(size, { signsIn = false, settings = [] } = {}) {
   const [home, token, nodes] = [folder(), randomUUID() + randomUUID(), []];
   for (let id = 1; id <= size; id++)
     nodes.push({ id, client: await freePort(), peer: await freePort(), admin: await freePort() });
@@ -178,6 +178,7 @@ export async function cluster(size, { signsIn = false } = {}) {
       `listen = { client = "127.0.0.1:${client}", peer = "127.0.0.1:${peer}", admin = "127.0.0.1:${admin}" }`,
       `cluster = { id = "console", partitions = 4, peers = [${peers}] }`,
       signsIn ? `access = { root_token_file = "${home}/root.token" }` : '',
+      ...settings,
     ];
     writeFileSync(file, lines.join('\n'));
     const isReady = async () => (await fetch(`http://127.0.0.1:${admin}/health/ready`)).ok;

@@ -79,6 +79,8 @@ export interface Definition {
   name: string;
   xml: string;
   form: Schema['FormField'][];
+  /** True if it was switched off when it was read. */
+  isOff: boolean;
   /** The name of a node or line; its id if it has none. */
   nameOf(id: string): string;
   isStart(id: string): boolean;
@@ -97,6 +99,7 @@ export function definitionFrom({ definition, xml, form }: Schema['GetDefinitionR
     name: name ?? key,
     xml,
     form,
+    isOff: definition!.switched_off,
     nameOf: id => elements.get(id)?.getAttribute('name') || unnamed[elements.get(id)?.localName ?? ''] || id,
     isStart: id => elements.get(id)?.localName === 'startEvent',
     hasLead: id => Boolean(elements.get(id)?.querySelector('participant[part=lead]')),

@@ -7,6 +7,10 @@ import { definitionOf } from './known';
 /** The refusals whose code says all that a person needs. `{}` stands for the fields that are missing. */
 export const PLAIN: Record<string, Said> = {
   ACTIVITY_NOT_OPEN: ['This step is no longer open.', '这个环节已经结束。'],
+  ADDRESS_NOT_FOUND: [
+    'The directory has no address of this kind for this person.',
+    '通讯录中没有此人的接收地址，请先补充。',
+  ],
   AD_HOC_BUSY: ['Some activities of this sub-process are still open.', '这个子流程中还有活动没有结束。'],
   ALREADY_CLAIMED: ['Somebody else has claimed this task.', '这项待办已被他人领取。'],
   ALREADY_STARTED: ['This request has already been submitted.', '这份申请已经提交过了。'],
@@ -25,6 +29,7 @@ export const PLAIN: Record<string, Said> = {
   DISPATCH_NOT_OPEN: ['This dispatch is already closed.', '这次投递已经结束。'],
   DRAFT_NOT_FOUND: ['There is no such draft.', '没有这份草稿。'],
   DUPLICATE_APPROVER: ['This person is already an approver of this step.', '此人已经是本环节的审批人。'],
+  ENDPOINT_NOT_FOUND: ['This connection is not configured.', '没有配置这个外部连接。'],
   EXCLUSIVE_BUSY: [
     'Another job of this instance is running. Try again later.',
     '这个实例的另一项作业正在执行，请稍后再试。',
@@ -86,6 +91,7 @@ export const PLAIN: Record<string, Said> = {
   ],
   SIGNATURE_REQUIRED: ['This decision needs your signature.', '这一步需要你签名。'],
   STEP_NOT_OPEN: ['This inserted step is gone, or has already been decided.', '插入的环节不存在，或者已经处理。'],
+  SWITCHED_OFF: ['This process is switched off, and takes no new requests.', '这个流程已停用，不能发起新的申请。'],
   TASK_DELEGATED: [
     'You were only asked for help. Give the task back with your opinion.',
     '这是委派给你的待办，请填写意见后交回。',

@@ -14,6 +14,7 @@ import { Draft, read, type Dropped } from './draft';
 import { useLoadPins } from './load';
 import { Picture } from './picture';
 import { isSame, pathOf, useCounts, useFile, useShelf, type Deployed } from './shelf';
+import { OffTag, SwitchButton } from './switch';
 import { Versions, versionWords } from './versions';
 
 const ROW_HEIGHT = 58;
@@ -34,7 +35,7 @@ function Entry({ of, isOn, onOpen }: { of: Deployed; isOn: boolean; onOpen(): vo
         </span>
       )}
       <small class="cut">{of.key}</small>
-      <small>v{of.version}</small>
+      <small>{of.switched_off ? t('Off', '已停用') : `v${of.version}`}</small>
     </a>
   );
 }
@@ -67,6 +68,7 @@ function Shown({ of }: { of: Deployed }) {
     <>
       <div class="verdict">
         <h2 class="cut">{of.name ?? of.key}</h2>
+        <OffTag of={of} />
         <span class="q grow cut">{versionWords(version)}</span>
         {!of.isDecision && may('deploy', of.key) && (
           <a class="btn bare sm" href={`/designer/${encodeURIComponent(of.key)}/flow`}>
@@ -80,6 +82,7 @@ function Shown({ of }: { of: Deployed }) {
             {t('Report', '报表')}
           </a>
         )}
+        {!of.isDecision && <SwitchButton of={of} class="btn bare sm" />}
         <button
           class="btn sm"
           disabled={!file.data}

@@ -14,6 +14,7 @@ export interface Deployed extends Named {
   name: string | null;
   resource: string;
   deployed_at: string;
+  switched_off?: boolean;
 }
 
 const ENTRIES_MAX = 10_000;

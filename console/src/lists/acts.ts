@@ -1,6 +1,7 @@
 // What can be done to many items: all that a filter finds get one order, and chosen ones get a command each.
 
 import { signal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
 import {
   change,
   command,
@@ -29,6 +30,15 @@ const ORDER_ITEMS_MAX = 100_000;
 export interface Inputs {
   reason?: string;
   variables?: Variables;
+  /** The node that instances move to, and what becomes of the branches that they leave behind. */
+  to?: string;
+  siblings?: 'keep' | 'cancel';
+}
+
+/** The further inputs of an act. There are none until they are complete. */
+export interface Asked {
+  value?: Inputs;
+  onChange(value: Inputs): void;
 }
 
 type Ordering = Filter & Inputs & { dry_run?: boolean; wait_ms?: number; page_size?: number };
@@ -44,6 +54,8 @@ export interface Act {
   key?: string;
   reason?: 'required' | 'optional';
   takesData?: boolean;
+  /** The fields for further inputs that it needs. */
+  asks?(props: Asked): ComponentChildren;
   destroys?: boolean;
   order(ordering: Ordering): Promise<Schema['OrderReply']>;
   /** Without it, a chosen item gets an order of its own. */

@@ -10,7 +10,7 @@ import { closeDialog, Dialog } from '../kit/dialog';
 import { Icon } from '../kit/icons';
 import { Labelled, Refusal } from '../kit/parts';
 import { capital, joined, number, t } from '../words';
-import { dryRun, Run, type Act, type Result } from './acts';
+import { dryRun, Run, type Act, type Inputs, type Result } from './acts';
 import { nodeName, type Item } from './kinds';
 import type { Kind } from './query';
 import { Meter } from './results';
@@ -26,17 +26,20 @@ interface Props {
 export function Confirm({ kind, act, selection, onRun }: Props) {
   const [reason, setReason] = useState('');
   const [variables, setVariables] = useState<Variables>();
+  const [more, setMore] = useState<Inputs>();
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState<Problem>();
   const [round, setRound] = useState(0);
   const tryOut = async () => ({
-    ...(await dryRun(act, selection, { variables, reason: act.reason && '…' })),
+    ...(await dryRun(act, selection, { ...more, variables, reason: act.reason && '…' })),
     variables,
+    more,
   });
-  const dry = useLoad(tryOut, [variables, round], { delayMs: 300 });
+  const dry = useLoad(() => (act.asks && !more ? null : tryOut()), [variables, more, round], { delayMs: 300 });
   const tried = dry.data;
   const isPossible = tried && (tried.count > tried.results.length || tried.results.some(it => it.state === 'done'));
-  const isReady = isPossible && !isBusy && JSON.stringify(tried.variables) === JSON.stringify(variables);
+  const isReady =
+    isPossible && !isBusy && JSON.stringify([tried.variables, tried.more]) === JSON.stringify([variables, more]);
   const submit = async (event: Event) => {
     event.preventDefault();
     if (!isReady) return;
@@ -50,7 +53,7 @@ export function Confirm({ kind, act, selection, onRun }: Props) {
           t('More items match now. Check the new number first.', '现在符合条件的更多了，请先确认新的数量。'),
         );
       }
-      await run.start({ variables, reason: reason.trim() || undefined });
+      await run.start({ ...more, variables, reason: reason.trim() || undefined });
     };
     await start().then(
       () => (closeDialog(), onRun(run)),
@@ -65,6 +68,7 @@ export function Confirm({ kind, act, selection, onRun }: Props) {
         <div class="asks">
           <h2>{t(`${act.label}: ${count} in all`, `${act.label}：共${count}项`)}</h2>
           <p class="q">{act.says}</p>
+          {act.asks?.({ value: more, onChange: setMore })}
           {act.takesData && <Data sample={selection.items[0]} onChange={setVariables} />}
           {act.reason && (
             <Labelled label={t('Reason', '原因')} isRequired={act.reason === 'required'}>
@@ -86,7 +90,7 @@ export function Confirm({ kind, act, selection, onRun }: Props) {
               <Outlook {...tried} selection={selection} />
             ) : dry.problem ? (
               <Refusal problem={dry.problem} withCode />
-            ) : (
+            ) : act.asks && !more ? null : (
               <p class="q">{t('Checking what would happen …', '正在试运行…')}</p>
             )}
           </div>

@@ -17,6 +17,7 @@ import { standsStill, useFound, type Found } from './found';
 import { columnsOf, gistOf, LISTS, nodeName, offeredKinds, processName, type Incident, type Item } from './kinds';
 import { isClear } from './people';
 import { isPerson, sharedWords, wordsOf, type Kind } from './query';
+import { rerouteActs } from './reroute';
 import { Results } from './results';
 import { addressOf, SearchLine, Views } from './search';
 import { useSelection, type Selection } from './selection';
@@ -32,7 +33,9 @@ export function Lists({ id }: { id: string }) {
   const found = list.data;
   const selecting = useSelection(found, `${kind} ${line}`);
   const run = lastRun.value;
-  const acts = may('administer', found?.filter.definition_key) ? ACTS[kind] : [];
+  const acts = may('administer', found?.filter.definition_key)
+    ? [...ACTS[kind], ...(kind === 'instances' ? rerouteActs(found?.filter) : [])]
+    : [];
   const { selection } = selecting;
   const open = (act: Act) =>
     openDialog(<Confirm kind={kind} act={act} selection={selection} onRun={it => (setRun(it), selecting.clear())} />);

@@ -29,11 +29,12 @@ import { Empty, Note, Refusal, Search, Waiting } from '../kit/parts';
 import { go, parameter, useTitle } from '../route';
 import { clock, t } from '../words';
 import { cameFrom } from '../inbox/items';
+import { Catalogue } from './catalogue';
+import { draftName, unsentNameOf } from './drafts';
 import { NoteOfVersion } from './note';
 import { firstStepOf } from './first-step';
 
 const DEFINITIONS_MAX = 5000;
-const OFTEN_MAX = 3;
 const DRAFT_MS = 1000;
 
 export function Start({ id }: { id: string }) {
@@ -50,31 +51,23 @@ export function Start({ id }: { id: string }) {
   const own = useLoad(() => get('/v1/initiated', { user: me().user, page_size: 50 }), []);
   useTitle(t('Start a process', '发起流程'));
   if (!startable.data || !(own.data || own.problem)) return <Waiting of={startable} />;
-  const all = startable.data.items.toSorted((a, b) => (a.name ?? a.key).localeCompare(b.name ?? b.key));
-  if (!all.length)
+  const all = startable.data.items;
+  if (!all.length && !id)
     return (
-      <Empty title={t('You may not start anything yet', '你还不能发起流程')}>
-        {t('Ask an administrator for the right to start requests.', '请联系管理员开通发起权限。')}
+      <Empty title={t('There is nothing that you can start yet', '还没有你可以发起的流程')}>
+        {t(
+          'Ask an administrator to publish a process, or for the right to start one.',
+          '请联系管理员发布流程或开通发起权限。',
+        )}
       </Empty>
     );
   const uses = (it: Schema['Startable']) =>
     own.data?.instances.filter(other => other.definition_key === it.key).length ?? 0;
-  const found = all.filter(it => `${it.name} ${it.key}`.toLowerCase().includes(text.trim().toLowerCase()));
-  const often = found
-    .filter(uses)
-    .sort((a, b) => uses(b) - uses(a))
-    .slice(0, OFTEN_MAX);
-  const others = found.filter(it => !often.includes(it));
-  const link = (it: Schema['Startable']) => (
-    <a href={`/start/${encodeURIComponent(it.key)}`} aria-current={it.key === id ? 'page' : undefined}>
-      <span class="cut">{it.name ?? it.key}</span>
-    </a>
-  );
   return (
     <div class={`start ${id ? 'chosen' : ''}`}>
       <header class="top ruled">
         {id && (
-          <a class="btn bare ic narrow" href="/start" aria-label={t('All processes', '全部流程')}>
+          <a class="btn bare ic" href="/start" aria-label={t('All processes', '全部流程')}>
             <Icon name="left" />
           </a>
         )}
@@ -83,28 +76,8 @@ export function Start({ id }: { id: string }) {
         <Search label={t('Find a process', '查找流程')} value={text} onInput={setText} />
       </header>
       <div class="cols">
-        <nav class="shelf scroll" aria-label={t('Processes', '流程')}>
-          {often.length > 0 && (
-            <>
-              <h2>{t('Frequently used', '常用')}</h2>
-              {often.map(link)}
-            </>
-          )}
-          {others.length > 0 && (
-            <>
-              <h2>{often.length ? t('Others', '其他') : t('All', '全部')}</h2>
-              {others.map(link)}
-            </>
-          )}
-          {!found.length && <h2>{t('No matches', '没有找到')}</h2>}
-        </nav>
-        {id ? (
-          <Chosen key={id} id={id} />
-        ) : (
-          <Empty title={t('Choose a process', '请选择一个流程')}>
-            {t('While you fill in its form, you see who will decide.', '填写表单时，可以看到由谁审批。')}
-          </Empty>
-        )}
+        <Catalogue all={all} text={text} chosen={id} uses={uses} />
+        {id && <Chosen key={id} id={id} />}
       </div>
     </div>
   );
@@ -127,6 +100,12 @@ function Chosen({ id }: { id: string }) {
   const step = useMemo(() => loaded.data && firstStepOf(loaded.data[0].xml, id), [loaded.data]);
   if (!loaded.data || !kept) return <Waiting of={loaded} />;
   const [definition, before] = loaded.data;
+  if (definition.isOff)
+    return (
+      <Empty title={t(`“${definition.name}” is switched off`, `“${definition.name}”已停用`)}>
+        {t('It takes no new requests. Those under way go on.', '不能再发起新的申请，已提交的申请照常流转。')}
+      </Empty>
+    );
   const asked = fieldsAt(definition.form, (path, field) => {
     if (!step || field.of_node) return field.later ? 'hidden' : 'write';
     const right = step.rightOf(path);
@@ -137,7 +116,7 @@ function Chosen({ id }: { id: string }) {
     Object.fromEntries(asked.map(it => [it.name, valueOf(held, it.name) ?? it.default]));
   const again =
     before && (asksAtStart(definition) ? valuesOf(before.variables) : eachValue(before.variables, textOfValue));
-  const given = (again ?? kept[`draft:${id}`] ?? {}) as Variables;
+  const given = (again ?? kept[draftName(id)] ?? {}) as Variables;
   // An older version of the form may have had other fields.
   const first = Object.entries({ ...defaults, ...given }).filter(
     ([name, value]) => value != null && (!asksAtStart(definition) || asked.some(it => it.name === name)),
@@ -195,14 +174,14 @@ function Filling({
   first: Variables;
   businessKey: string | null;
 }) {
-  const [unsentName] = useState(`start ${definition.key} ${definition.version} ${parameter('from')}`);
+  const [unsentName] = useState(unsentNameOf(definition, parameter('from')));
   const [isAgain] = useState(Boolean(parameter('from')));
   const [values, setValues] = useUnsent(unsentName, first);
   const [problem, setProblem] = useState<Problem>();
   const [isTried, setTried] = useState(false);
   const [isBusy, setBusy] = useState(false);
   // Once the server has the draft, a newer one from another browser must win over the copy of this tab.
-  const draft = useDraft(`draft:${definition.key}`, values, () => isAgain || dropUnsent(unsentName));
+  const draft = useDraft(draftName(definition.key), values, () => isAgain || dropUnsent(unsentName));
   const hasForm = asksAtStart(definition);
   const variables = hasForm ? typedOf(asked, values) : eachValue(values, valueOfText);
   const start = {

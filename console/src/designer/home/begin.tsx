@@ -23,6 +23,7 @@ export interface Listed {
   /** The newest deployed version; 0 if there is none. */
   version: number;
   draft?: Schema['ProcessDraft'];
+  switched_off?: boolean;
 }
 
 /** Every process that is deployed or has a draft. */
@@ -31,7 +32,8 @@ export async function listProcesses(): Promise<Listed[]> {
   const listed = new Map<string, Listed>(deployed.map(it => [it.key, { ...it, name: it.name ?? it.key }]));
   for (const draft of drafts.filter(it => it.version || it.deployed_version)) {
     const key = draft.definition_key;
-    listed.set(key, { key, name: draft.name || listed.get(key)?.name || key, version: draft.deployed_version, draft });
+    const known = listed.get(key);
+    listed.set(key, { ...known, key, name: draft.name || known?.name || key, version: draft.deployed_version, draft });
   }
   listed.delete(AGREEMENT_KEY);
   return [...listed.values()];

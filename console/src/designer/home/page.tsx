@@ -5,6 +5,7 @@ import { change, ownChanges } from '../../api/client';
 import { nameOf } from '../../api/known';
 import { useLoad } from '../../api/live';
 import { may } from '../../api/session';
+import { OffTag, switchChoice } from '../../definitions/switch';
 import { Asking } from '../../kit/asking';
 import { openDialog } from '../../kit/dialog';
 import { Icon } from '../../kit/icons';
@@ -54,7 +55,7 @@ function Row({ of }: { of: Listed }) {
         <a class="strong" href={pathOf(key, 'flow')}>
           {name}
         </a>{' '}
-        <State of={of} />
+        <State of={of} /> <OffTag of={of} />
       </td>
       <td class="nw">
         {version ? t(`Version ${version}`, `第${version}版`) : <span class="q">{t('Not published', '未发布')}</span>}
@@ -65,6 +66,7 @@ function Row({ of }: { of: Listed }) {
           class="btn bare ic sm"
           label={t(`More for ${name}`, `${name}的更多操作`)}
           choices={[
+            version > 0 && switchChoice(of),
             draft?.version && draft.may_publish
               ? [t('Discard the draft …', '丢弃草稿…'), () => openDialog(<Discard of={of} />)]
               : null,

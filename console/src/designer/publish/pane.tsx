@@ -22,6 +22,7 @@ import type { Comparison } from './list';
 import { isOutdated } from './meanwhile';
 import { namesOf } from './rights';
 import { openMove, UnderWay, useUnderWay } from './running';
+import { StartObstacles } from './starters';
 
 /** With these, no text is longer than the server takes. */
 const [NOTE_CHARACTERS_MAX, CHANGES_MAX, CHANGE_CHARACTERS_MAX] = [1000, 50, 150];
@@ -182,6 +183,7 @@ function Outcome({ isUnchanged, agreement }: { isUnchanged: boolean; agreement?:
         </h2>
         <p class="q">{t('New requests now follow this version.', '从现在起，新的申请都按这一版流转。')}</p>
         {by && <p class="f">{by.join(' · ')}</p>}
+        <StartObstacles id={key.value} version={version} />
         {may('start', key.value) && (
           <a class="btn" href={`/start/${encodeURIComponent(key.value)}`}>
             <Icon name="play" />

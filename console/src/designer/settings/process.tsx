@@ -5,6 +5,7 @@ import { fieldsOf } from '../form/fields';
 import { Pick, say, Spoken, Typed, upTo, type Option } from '../sentence';
 import { wordsLine } from './approval';
 import { choice } from './choices';
+import { listingSection } from './listing';
 import { fieldChooser, fieldName, keyIn } from './names';
 import {
   always,
@@ -186,6 +187,7 @@ export function processSections(sheet: Sheet): Section[] {
   ];
   return [
     starterSection(sheet),
+    listingSection(sheet),
     { title: t('In lists', '在列表中'), lines: lists },
     { title: t('After the start', '发起之后'), lines: policyLines(spot) },
     copySection(sheet, t('Copies at the end', '结束时抄送'), 'ended'),

@@ -47,6 +47,7 @@ export interface Spot {
 export const APPROVAL = 'quorate:approval';
 export const RETURN = 'quorate:return';
 export const POLICIES = 'quorate:policies';
+export const LISTING = 'quorate:listing';
 
 export const newRule = (name: string, attributes: Attributes = {}, children: Rule[] = []): Rule => ({
   name,
@@ -79,7 +80,7 @@ export function withOutcomes(xml: string, key: string) {
   return changeAll(process, copy => unnamed.includes(copy.id) && (copy.own['quorate:outcome'] = copy.id));
 }
 
-const isOurs = (name: string) => name.startsWith('quorate:');
+const isOurs = (name: string) => name.startsWith('quorate:') && name !== LISTING;
 
 export class Sheet {
   private readonly said = new Map<Attributes, Set<string>>();
@@ -101,7 +102,9 @@ export class Sheet {
     const xml = change(process, this.card.id, copy => {
       mutate(copy);
       const isVoid = (it: Rule) =>
-        [APPROVAL, RETURN, POLICIES].includes(it.name) && !it.children.length && !Object.keys(it.attributes).length;
+        [APPROVAL, RETURN, POLICIES, LISTING].includes(it.name) &&
+        !it.children.length &&
+        !Object.keys(it.attributes).length;
       copy.rules = copy.rules.filter(it => !isVoid(it));
       hasRules = copy.rules.some(it => isOurs(it.name)) || 'quorate:outcome' in copy.own;
     });
