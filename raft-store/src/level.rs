@@ -23,6 +23,7 @@ fn level_of(record: &Record) -> Level {
         Record::Directory(change) => change.level(),
         Record::Deploy(deploy) => deploy.level(),
         Record::Order(_, OrderChange::Placed(order, ..)) => order.level(),
+        Record::Kept(change) => change.level(),
         _ => FIRST_LEVEL,
     }
 }

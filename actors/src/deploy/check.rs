@@ -28,6 +28,8 @@ pub(super) struct Candidate {
     pub(super) starts: Vec<StartRow>,
     /// Notices about the whole file. Only its first definition has them.
     pub(super) notices: Vec<Finding>,
+    /// True for a process that release 0.1.0 would refuse or misread.
+    pub(super) is_newer: bool,
 }
 
 /// Imports and compiles every file. The findings of all files are returned together.
@@ -139,6 +141,7 @@ impl File<'_> {
         for definition in definitions {
             let (key, name) = (definition.key.clone(), definition.name.clone());
             let version_tag = definition.version_tag.clone();
+            let is_newer = definition.has_newer_form() || definition.has_business_timer();
             let model = Model::new(definition, &options.limits);
             let starts = model.and_then(Model::with_sound_conditions).and_then(|model| {
                 // Whether a time is valid does not depend on its zone.
@@ -160,10 +163,8 @@ impl File<'_> {
                     let doubts = doubts.into_iter();
                     let doubts = doubts.map(|doubt| self.misread(doubt));
                     let notices = std::mem::take(&mut notices).into_iter().chain(doubts).collect();
-                    checked.add(
-                        self.resource,
-                        self.candidate(key, name, version_tag, starts, notices),
-                    );
+                    let candidate = self.candidate(key, name, version_tag, starts, notices);
+                    checked.add(self.resource, Candidate { is_newer, ..candidate });
                 }
                 Err(problems) => {
                     let problems = problems.into_iter().map(|problem| self.misread(problem));
@@ -242,7 +243,7 @@ impl File<'_> {
         notices: Vec<Finding>,
     ) -> Candidate {
         let (resource, digest) = (self.index, self.digest);
-        Candidate { key, name, resource, digest, version_tag, starts, notices }
+        Candidate { key, name, resource, digest, version_tag, starts, notices, is_newer: false }
     }
 
     fn found(&self, problem: &Problem) -> Finding {

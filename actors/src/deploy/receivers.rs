@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use bpmn::{Definition, ENDPOINT_JOB, ElementIndex, Handler, Receiver, Text};
+use bpmn::{Definition, ENDPOINT_JOB, ElementIndex, Handler, OptionSource, Receiver, Text};
 use engine::ModelProblem;
 
 /// Rule: the configuration has no such endpoint.
@@ -63,14 +63,28 @@ pub(super) fn of_definition(
             of_endpoint(known, job_type.strip_prefix(ENDPOINT_JOB)?, false)?,
         ))
     });
+    let fields = definition.form.iter().flat_map(|it| it.columns.iter().chain([it]));
+    let lookups = fields.filter_map(|field| {
+        let Some(OptionSource::Endpoint(name)) = &field.source else { return None };
+        let wrong = match of_endpoint(known, name, true)? {
+            (CANNOT_ANSWER, ..) => {
+                let message = format!("The endpoint {name} is a broker, which can't list options.");
+                (CANNOT_ANSWER, message, "Name an HTTP endpoint.".to_owned())
+            }
+            unknown => unknown,
+        };
+        Some((&definition.key, field.position, wrong))
+    });
     let problems =
-        handlers.chain(tasks).map(|(id, position, (rule, message, hint))| ModelProblem {
-            rule,
-            element: Some(id.clone()),
-            position,
-            message,
-            hint,
-            about: Box::default(),
+        handlers.chain(tasks).chain(lookups).map(|(id, position, (rule, message, hint))| {
+            ModelProblem {
+                rule,
+                element: Some(id.clone()),
+                position,
+                message,
+                hint,
+                about: Box::default(),
+            }
         });
     problems.collect()
 }

@@ -7,6 +7,7 @@
 mod asked;
 mod cell;
 mod layout;
+mod ranges;
 mod file;
 
 pub(crate) use asked::Asked;

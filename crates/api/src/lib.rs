@@ -8,6 +8,7 @@
 pub mod access;
 pub mod backend;
 mod check;
+mod claims;
 pub mod orders;
 mod cursor;
 mod input;
@@ -177,6 +178,9 @@ impl Api {
         if let Some(call) = &self.call {
             Box::pin(call.check_ask(&mut ask)).await?;
             Box::pin(call.check_references(&ask)).await?;
+        }
+        if claims::may_have(&mut ask) {
+            Box::pin(claims::confirm(self, &mut ask)).await?;
         }
         let changes_people = self.call.is_some() && matches!(ask, Ask::Directory(_));
         let mut answered = overload::asking::ask(&*self.backend, ask).await;

@@ -5,7 +5,7 @@
 use crate::cron::Cron;
 use crate::definition::{Text, Timer};
 use crate::dialect::{At, Context, Found, bpmn_name, elements, shown, text_of};
-use crate::extension::{self, NOTHING};
+use crate::extension::{self, NOTHING, Understood};
 use crate::rules;
 use crate::text::text;
 use crate::time_zone::{split_zone, zone_named};
@@ -24,10 +24,12 @@ const ZONE_HINT: &str =
     "Write a name of the IANA time zone database, such as Europe/Berlin or Asia/Shanghai.";
 const ONE_HINT: &str = "Give it one timeDate, timeDuration or timeCycle.";
 
+const OF_TIMER: Understood = Understood { attributes: &["businessTime"], elements: &[] };
+
 /// Reads a `timerEventDefinition`. It must have exactly one valid time. Otherwise this is reported
 /// and gives `None`.
 pub(crate) fn read<'a>(context: &mut Context<'a>, (node, owner): At<'a>) -> Option<Timer> {
-    extension::notices(context, (node, owner.at(context.position(node))), &[&NOTHING]);
+    extension::notices(context, (node, owner.at(context.position(node))), &[&OF_TIMER]);
     let errors_before = context.errors;
     let mut times = Vec::new();
     for child in elements(node) {
@@ -52,7 +54,19 @@ pub(crate) fn read<'a>(context: &mut Context<'a>, (node, owner): At<'a>) -> Opti
         context.report(rules::TIMER_INVALID, spot, message, ONE_HINT);
         return None;
     };
-    read_time(context, (time, owner.at(context.position(time))))
+    let timer = read_time(context, (time, owner.at(context.position(time))))?;
+    let Some(found) = context.dialect(node, "businessTime") else { return Some(timer) };
+    let spot = owner.at(found.position);
+    match (context.boolean(spot, "businessTime", Some(found.value), false), timer) {
+        (false, timer) => Some(timer),
+        (true, Timer::Duration(text)) => Some(Timer::BusinessTime(text)),
+        (true, _) => {
+            let (message, hint) =
+                ("Only a timeDuration counts working days.", "Remove businessTime.");
+            context.report(rules::TIMER_INVALID, spot, message, hint);
+            None
+        }
+    }
 }
 
 fn read_time<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> Option<Timer> {

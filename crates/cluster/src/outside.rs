@@ -96,17 +96,37 @@ impl NodeOutside {
 
     /// Sends a test to an endpoint. `data` is a JSON object with members.
     pub async fn test(&self, name: &str, data: String) -> Result<(), CallFailed> {
-        let event = CloudEvent {
+        let event = self.event_of_now(CloudEvent::TEST.to_owned(), "test", data);
+        self.connections.test(name, event, self.members.roster().members.len()).await
+    }
+
+    /// Asks an endpoint a question that changes nothing, once, while a person waits. `data` is a JSON
+    /// object with members.
+    ///
+    /// # Errors
+    /// If there is no answer.
+    pub async fn question(
+        &self,
+        endpoint: &str,
+        (kind, subject): (&str, &str),
+        data: String,
+    ) -> Result<String, CallFailed> {
+        let event = self.event_of_now(CloudEvent::kind_of(kind, ""), subject, data);
+        self.connections.send(endpoint, event, Patience { timeout_ms: None, is_urgent: true }).await
+    }
+
+    /// An event that is sent once, and kept nowhere.
+    fn event_of_now(&self, kind: String, subject: &str, data: String) -> CloudEvent {
+        CloudEvent {
             id: uuid::Uuid::now_v7(),
-            kind: CloudEvent::TEST.to_owned(),
+            kind,
             cluster: self.config.cluster.id.clone(),
-            subject: "test".to_owned(),
+            subject: subject.to_owned(),
             time: jiff::Timestamp::now(),
             data,
             attempt: Attempt { number: 1, cluster_generation: self.config.cluster.generation },
             traceparent: None,
-        };
-        self.connections.test(name, event, self.members.roster().members.len()).await
+        }
     }
 
     async fn send(

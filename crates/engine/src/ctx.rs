@@ -442,6 +442,16 @@ impl<'a> Ctx<'a> {
         if holder == Holder::Region(Instance::ROOT_REGION) {
             calculate::follow(self, &mut variables);
         }
+        self.write_as_it_is(by, holder, variables);
+    }
+
+    /// The same for variables that have their calculated fields already.
+    pub(crate) fn write_as_it_is(
+        &mut self,
+        by: Option<LocalId>,
+        holder: Holder,
+        variables: Variables,
+    ) {
         self.put(by, holder, variables.clone());
         for (run, copies) in run_copies::after_write(self, by, holder, &variables) {
             self.put(by, Holder::Branch(run), copies);

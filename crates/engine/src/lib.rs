@@ -55,6 +55,7 @@ pub use ctx::Warning;
 pub use data::divergence::divergences;
 pub use data::fields::FieldProblem;
 pub use data::fields::calculate::add_calculated;
+pub use data::fields::claims::{CLAIMS_MAX, Claimed, claims, may_claim};
 pub use data::form::{Form, absent_with, fields_of, form_of, unsettled_tables, visible};
 pub use data::node_form::{ShownField, fields_of_nodes, node_fields_with};
 pub use directory::contact::{Contact, problem_of_muted};

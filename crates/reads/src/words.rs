@@ -70,6 +70,10 @@ impl<'a> Words<'a> {
             (FieldType::Files, Value::Object(file)) if file.contains_key("name") => {
                 plain(&file["name"])
             }
+            (FieldType::Lookup | FieldType::Request, Value::Object(_)) => {
+                plain(Some(&value["label"]).filter(|it| !it.is_null()).unwrap_or(&value["value"]))
+            }
+            (FieldType::Range, Value::Object(_)) => self.range(field, value),
             _ => {
                 let text = plain(value);
                 match (field.options.iter().find(|it| it.value == text), value) {
@@ -80,6 +84,24 @@ impl<'a> Words<'a> {
                 }
             }
         }
+    }
+
+    fn range(self, field: &FormField, range: &Value) -> String {
+        let at = |name: &str| {
+            let half = match range[format!("{name}_half")].as_str() {
+                Some("am") => self.language.pick(" morning", " 上午"),
+                Some(_) => self.language.pick(" afternoon", " 下午"),
+                None => "",
+            };
+            plain(&range[name]).replace('T', " ") + half
+        };
+        let (start, end, count) = (at("start"), at("end"), plain(&range["duration"]));
+        let [english, chinese] =
+            if field.unit() == "hours" { ["h", "小时"] } else { ["d", "天"] };
+        self.language.pick(
+            format!("{start} to {end} ({count} {english})"),
+            format!("{start} 至 {end}（{count} {chinese}）"),
+        )
     }
 
     fn row(self, table: &FormField, row: &Value) -> String {

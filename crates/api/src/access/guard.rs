@@ -123,6 +123,15 @@ impl Call {
         Ok(sight)
     }
 
+    /// True if the caller may read an instance that the call is not about.
+    pub(crate) async fn may_read(&self, instance: Key) -> Answered<bool> {
+        let caller = &self.pass.caller;
+        let person = Some(Operator { user: caller.user.clone(), groups: caller.groups.clone() });
+        let sight =
+            self.unchecked(GetSight { instance, person }, Freshness::default()).await?.found;
+        Ok(sight.is_some_and(|it| self.sees(&it)))
+    }
+
     /// Refuses an instance for which the caller may not call this method. Returns its sight if something is hidden.
     pub(super) async fn instance(&self, key: Key) -> Answered<Option<Arc<Sight>>> {
         if self.sees_all(None) && (self.rule.is_for_self || self.may(None)) {

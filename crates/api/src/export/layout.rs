@@ -77,6 +77,8 @@ pub(super) struct Sheet {
 
 impl Layout {
     pub(super) fn new(asked: &Asked, forms: BTreeMap<u32, Vec<FormField>>) -> Answered<Self> {
+        let in_parts = |(version, form)| (version, super::ranges::in_parts(form, asked.language));
+        let forms: BTreeMap<u32, Vec<FormField>> = forms.into_iter().map(in_parts).collect();
         let fields = merged(forms.values().rev().flatten());
         let of_table = |table: &FormField| {
             let versions = forms.values().rev().flatten().filter(|it| is_same(it, table));
@@ -280,9 +282,14 @@ fn is_table(field: &FormField) -> bool {
     field.r#type() == FieldType::Table
 }
 
-/// True if the fields of two versions share a column. Amounts in different currencies must not be summed.
+/// True if the fields of two versions share a column. Amounts in different currencies must not be summed,
+/// and neither must days and hours.
 fn is_same(one: &FormField, other: &FormField) -> bool {
-    one.name == other.name && one.currency == other.currency && is_table(one) == is_table(other)
+    let in_hours = |it: &FormField| it.unit() == "hours";
+    one.name == other.name
+        && in_hours(one) == in_hours(other)
+        && one.currency == other.currency
+        && is_table(one) == is_table(other)
 }
 
 /// Each field once, as it is where it comes first.

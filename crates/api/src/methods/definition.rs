@@ -120,11 +120,12 @@ async fn get_definition(
     };
     let query = GetDefinition { which, with_file: true };
     let (position, found) = api.read(query, request.freshness).await?;
-    let DefinitionView { definition, file, form } = found;
+    let DefinitionView { definition, file, form, print } = found;
     Ok(v1::GetDefinitionReply {
         definition: Some(definition),
         xml: file.unwrap_or_default(),
         form,
+        print,
         position,
     })
 }

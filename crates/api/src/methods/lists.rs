@@ -70,7 +70,10 @@ async fn count_inbox(api: Api, request: v1::CountInboxRequest) -> Answered<v1::C
     })
 }
 
-async fn list_done(api: Api, request: v1::ListDoneRequest) -> Answered<v1::ListDoneReply> {
+pub(super) async fn list_done(
+    api: Api,
+    request: v1::ListDoneRequest,
+) -> Answered<v1::ListDoneReply> {
     let query =
         ListDone { of: of_person(request.user, request.page, narrow(&api, request.filter)?)? };
     let (positions, found) = api.read_all(query, request.freshness).await?;
@@ -78,7 +81,10 @@ async fn list_done(api: Api, request: v1::ListDoneRequest) -> Answered<v1::ListD
     Ok(v1::ListDoneReply { truncated: next_cursor.is_some(), next_cursor, items, positions })
 }
 
-async fn list_copies(api: Api, request: v1::ListCopiesRequest) -> Answered<v1::ListCopiesReply> {
+pub(super) async fn list_copies(
+    api: Api,
+    request: v1::ListCopiesRequest,
+) -> Answered<v1::ListCopiesReply> {
     let of = of_person(request.user, request.page, narrow(&api, request.filter)?)?;
     let query = ListCopies { of, only_unread: request.unread };
     let (positions, found) = api.read_all(query, request.freshness).await?;

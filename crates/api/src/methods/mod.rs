@@ -25,6 +25,7 @@ mod job;
 mod job_stream;
 mod lists;
 mod message;
+mod options;
 mod order;
 mod preference;
 mod preview;
@@ -182,6 +183,7 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
         job_stream::methods,
         order::methods,
         preference::methods,
+        options::methods,
         preview::methods,
         process_draft::methods,
         publication::methods,

@@ -59,7 +59,7 @@ pub(super) fn methods(to: &mut Methods) {
         .method(group_incidents);
 }
 
-async fn list_initiated(
+pub(super) async fn list_initiated(
     api: Api,
     request: v1::ListInitiatedRequest,
 ) -> Answered<v1::ListInitiatedReply> {

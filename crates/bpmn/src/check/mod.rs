@@ -74,6 +74,7 @@ pub(crate) fn compile<'a>(
         form: process.form.fields,
         node_forms: process.form.of_nodes,
         is_form_closed: process.form.is_closed,
+        print: process.form.print,
         policies,
         handlers: process.handlers,
     };

@@ -147,6 +147,23 @@ pub struct EndEvent {
     pub rejected: bool,
 }
 
+impl super::Definition {
+    /// True if one of its timers counts only working days.
+    #[must_use]
+    pub fn has_business_timer(&self) -> bool {
+        use super::ElementKind::{BoundaryEvent, CatchEvent, StartEvent};
+        let triggers = self.elements.iter().flat_map(|it| match &it.kind {
+            CatchEvent(catch) | BoundaryEvent { catch, .. } => &catch.triggers[..],
+            StartEvent(start) => &start.triggers[..],
+            _ => &[],
+        });
+        let of_events =
+            triggers.filter_map(|it| if let Trigger::Timer(it) = it { Some(it) } else { None });
+        let of_handlers = self.handlers.iter().filter_map(|it| it.timer.as_ref());
+        of_events.chain(of_handlers).any(|it| matches!(it, Timer::BusinessTime(_)))
+    }
+}
+
 /// When a timer fires.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Timer {
@@ -154,6 +171,8 @@ pub enum Timer {
     Date(Text),
     /// A duration after it was armed.
     Duration(Text),
+    /// The same, but only working days count.
+    BusinessTime(Text),
     /// Repeatedly: `R3/PT10M`, or a [`crate::Cron`] expression such as `0 0 9 * * MON-FRI`. Only
     /// non-interrupting events and start events repeat; others fire once.
     Cycle(Text),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use xml::SourcePosition;
 
-use super::Expression;
+use super::{Definition, Expression};
 
 /// A field of a form, or a column of a table. Its value is the variable of the same name.
 #[derive(Debug, Clone, PartialEq, Default)]
@@ -30,6 +30,14 @@ pub struct FormField {
     pub later: bool,
     /// Code of the currency, for money.
     pub currency: Option<String>,
+    /// What narrows its type, or how it is shown.
+    pub format: Option<FieldFormat>,
+    /// How its duration is counted, for a range.
+    pub counting: Counting,
+    /// Where its options come from, for a lookup or a request.
+    pub source: Option<OptionSource>,
+    /// True if the printed sheet leaves it out.
+    pub is_unprinted: bool,
     /// The expression that calculates it.
     pub calculate: Option<Expression>,
     /// The expression that must be true for it to appear. A field that does not appear is null.
@@ -46,6 +54,26 @@ pub struct FormField {
     pub is_foreign: bool,
     /// Place in the file.
     pub position: SourcePosition,
+}
+
+impl FormField {
+    /// True if release 0.1.0 can't read it.
+    fn is_newer(&self) -> bool {
+        use FieldType::{DateTime, Lookup, Note, Range, Request, Time};
+        let is_new_type = matches!(self.kind, Time | DateTime | Note | Range | Lookup | Request);
+        (is_new_type && !self.is_foreign)
+            || self.format.is_some()
+            || self.is_unprinted
+            || self.columns.iter().any(Self::is_newer)
+    }
+}
+
+impl Definition {
+    /// True if its form has something that release 0.1.0 can't read.
+    #[must_use]
+    pub fn has_newer_form(&self) -> bool {
+        self.print.is_some() || self.form.iter().any(FormField::is_newer)
+    }
 }
 
 /// What values a field takes. Every field may be null.
@@ -74,14 +102,92 @@ pub enum FieldType {
     Files,
     /// A list of rows.
     Table,
-    /// A text such as 09:30. This and the following types are only in the forms of nodes.
+    /// A text such as 09:30.
     Time,
     /// A text such as 2027-12-31T09:30+08:00.
     DateTime,
     /// No value: its label is a text to read.
     Note,
-    /// Any value.
+    /// Any value. It is only in the forms of nodes.
     Any,
+    /// An object with `start` and `end`, to which the engine adds the `duration`.
+    Range,
+    /// An object with the `value` and the `label` of an option that an endpoint offers.
+    Lookup,
+    /// An object with the key of another instance as its `value`, and a `label`.
+    Request,
+}
+
+/// What narrows the type of a field, or how it is shown.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum FieldFormat {
+    /// A text that is a phone number.
+    Phone,
+    /// A text that is a postal address.
+    Address,
+    /// A text that is the number of a bank account.
+    Account,
+    /// Files that are pictures.
+    Pictures,
+    /// Money that is also shown in Chinese capitals.
+    Capitals,
+}
+
+/// How the duration of a range is counted.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Counting {
+    /// How exactly it begins and ends.
+    pub unit: RangeUnit,
+    /// True if days off count too.
+    pub every_day: bool,
+    /// The parts of a day that count, in minutes since midnight and in order. Without any, all of it does.
+    pub hours: Vec<(u16, u16)>,
+}
+
+/// How exactly a range begins and ends.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub enum RangeUnit {
+    /// On dates. It is counted in days.
+    #[default]
+    Days,
+    /// In the morning or the afternoon of dates. It is counted in days.
+    HalfDays,
+    /// At local times. It is counted in hours.
+    Hours,
+}
+
+/// Where options come from that the file does not list.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum OptionSource {
+    /// The endpoint of this name.
+    Endpoint(String),
+    /// The instances that the person may read.
+    Requests {
+        /// Only those of this definition.
+        process: Option<String>,
+        /// True if only approved ones.
+        approved: bool,
+    },
+}
+
+impl OptionSource {
+    /// True if it offers an instance of this definition.
+    #[must_use]
+    pub fn offers(&self, definition: &str, is_approved: bool) -> bool {
+        matches!(self, Self::Requests { process, approved }
+            if process.as_ref().is_none_or(|it| it == definition) && (is_approved || !approved))
+    }
+}
+
+/// How an instance is printed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PrintTemplate {
+    /// What stands in place of the name of the process.
+    pub heading: Option<String>,
+    /// Words at the end.
+    pub footer: Option<String>,
+    /// What it says of the decisions: `timeline`, `signatures` or `none`.
+    pub record: &'static str,
 }
 
 /// Something that may be chosen.

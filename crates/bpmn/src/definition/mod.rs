@@ -56,6 +56,8 @@ pub struct Definition {
     pub node_forms: Vec<NodeForm>,
     /// True if a person's start and new submit bring no variable that the form lacks.
     pub is_form_closed: bool,
+    /// How its instances are printed, if the file says so.
+    pub print: Option<PrintTemplate>,
     /// Rules for the whole process.
     pub policies: Policies,
     /// Handlers of the process, its elements and its flows, in document order.

@@ -18,6 +18,7 @@ pub(crate) struct FormDraft {
     pub(crate) fields: Vec<FormField>,
     /// True for `form:fields` with `closed="true"`.
     pub(crate) is_closed: bool,
+    pub(crate) print: Option<crate::definition::PrintTemplate>,
     pub(crate) of_nodes: Vec<NodeForm>,
     known: camunda::Known,
     /// So many of the first fields are from `form:fields`. No other form changes them.
@@ -154,6 +155,9 @@ fn is_plain_value(field: &FormField, text: &str) -> bool {
         | FieldType::People
         | FieldType::Department
         | FieldType::Files
+        | FieldType::Range
+        | FieldType::Lookup
+        | FieldType::Request
         | FieldType::Table => false,
     }
 }

@@ -7,6 +7,7 @@ pub(crate) mod link;
 mod camunda;
 pub(crate) mod components;
 mod constraints;
+mod settings;
 
 use std::collections::BTreeSet;
 
@@ -34,22 +35,32 @@ const NAME_BYTES_MAX: usize = 64;
 /// Expressions read these names from the instance itself.
 const RESERVED: [&str; 3] = ["decision", "decisions", "initiator"];
 
-const TYPES: [(&str, FieldType); 12] = [
+const TYPES: [(&str, FieldType); 22] = [
     ("text", FieldType::Text),
     ("longtext", FieldType::LongText),
     ("number", FieldType::Number),
     ("percent", FieldType::Number),
     ("money", FieldType::Money),
     ("date", FieldType::Date),
+    ("time", FieldType::Time),
+    ("datetime", FieldType::DateTime),
+    ("range", FieldType::Range),
     ("yesno", FieldType::YesNo),
     ("choice", FieldType::Choice),
     ("people", FieldType::People),
     ("department", FieldType::Department),
     ("files", FieldType::Files),
+    ("pictures", FieldType::Files),
     ("table", FieldType::Table),
+    ("lookup", FieldType::Lookup),
+    ("request", FieldType::Request),
+    ("phone", FieldType::Text),
+    ("address", FieldType::Text),
+    ("account", FieldType::Text),
+    ("note", FieldType::Note),
 ];
 
-const ATTRIBUTES: [&str; 16] = [
+const ATTRIBUTES: [&str; 24] = [
     "name",
     "label",
     "type",
@@ -66,14 +77,24 @@ const ATTRIBUTES: [&str; 16] = [
     "check",
     "message",
     "show",
+    "unit",
+    "everyDay",
+    "hours",
+    "capitals",
+    "endpoint",
+    "process",
+    "approved",
+    "print",
 ];
 
 /// Reads the form of a process. It is empty if there is none.
 pub(crate) fn read<'a>(context: &mut Context<'a>, (process, spot): At<'a>) -> FormDraft {
-    let mut form = None;
+    let (mut form, mut print) = (None, None);
     for node in all_extensions(process).filter(|it| it.tag_name().namespace() == Some(FORM)) {
         let here = spot.at(context.position(node));
-        if node.tag_name().name() != "fields" {
+        if node.tag_name().name() == "print" && print.is_none() {
+            print = Some(settings::print_template(context, (node, here)));
+        } else if node.tag_name().name() != "fields" {
             misplaced(context, (node, spot));
         } else if form.is_some() {
             let (message, hint) = ("The element fields is here twice.", "Put all fields into one.");
@@ -86,7 +107,9 @@ pub(crate) fn read<'a>(context: &mut Context<'a>, (process, spot): At<'a>) -> Fo
             form = Some(FormDraft::of(fields, flag(context, (node, here), "closed")));
         }
     }
-    form.unwrap_or_default()
+    let mut form = form.unwrap_or_default();
+    form.print = print;
+    form
 }
 
 /// Refuses a form at an element. Only the process has one.
@@ -98,8 +121,8 @@ pub(crate) fn refuse_at<'a>(context: &mut Context<'a>, (element, spot): At<'a>) 
 
 fn misplaced<'a>(context: &mut Context<'a>, (node, spot): At<'a>) {
     let message = format!("The element {} does not belong here.", shown(node.tag_name().name()));
-    let hint = "The process has one form:fields with field elements. A table has field elements, \
-                and a choice has option elements.";
+    let hint = "The process has one form:fields with field elements, and one form:print. A table \
+                has field elements, and a choice has option elements.";
     let here = spot.at(context.position(node));
     context.report(rules::FORM_ELEMENT_UNKNOWN, here, message, hint);
 }
@@ -184,6 +207,7 @@ fn field<'a>(context: &mut Context<'a>, at: At<'a>, in_table: bool) -> FormField
         FieldType::Choice => field.options = options(context, at),
         _ => elements(node).for_each(|child| misplaced(context, (child, spot))),
     }
+    settings::read(context, at, &mut field);
     field.default = attribute(node, "default").map(|text| default_json(&field, text));
     check_fit(context, at, &field, in_table);
     field
@@ -194,7 +218,9 @@ fn flag<'a>(context: &mut Context<'a>, (node, spot): At<'a>, name: &str) -> bool
 }
 
 fn kind<'a>(context: &mut Context<'a>, (node, spot): At<'a>, in_table: bool) -> Option<FieldType> {
-    let types = TYPES.iter().filter(|(_, kind)| !in_table || *kind != FieldType::Table);
+    let types = TYPES
+        .iter()
+        .filter(|(_, it)| !in_table || !matches!(it, FieldType::Table | FieldType::Note));
     let word = attribute(node, "type").unwrap_or_default();
     let kind = types.clone().find(|(known, _)| *known == word).map(|(_, kind)| *kind);
     if kind.is_none() {
@@ -237,6 +263,9 @@ fn default_json(field: &FormField, text: &str) -> String {
         | FieldType::DateTime
         | FieldType::Note
         | FieldType::Any
+        | FieldType::Range
+        | FieldType::Lookup
+        | FieldType::Request
         | FieldType::Choice
         | FieldType::People
         | FieldType::Department => Json::from(text),
@@ -318,7 +347,7 @@ fn check_attributes<'a>(context: &mut Context<'a>, (node, spot): At<'a>, known: 
 
 /// Reports the attributes that contradict the type, the place, or each other.
 fn check_fit<'a>(context: &mut Context<'a>, (node, spot): At<'a>, it: &FormField, in_table: bool) {
-    use FieldType::{Choice, Department, Files, Money, People, Table};
+    use FieldType::{Choice, Department, Files, Lookup, Money, People, Request, Table};
     let is_code = |code: &str| code.len() == 3 && code.bytes().all(|it| it.is_ascii_uppercase());
     let is_expression = attribute(node, "default").is_some_and(|it| it.starts_with('='));
     let has_children = node.first_element_child().is_some();
@@ -330,8 +359,8 @@ fn check_fit<'a>(context: &mut Context<'a>, (node, spot): At<'a>, it: &FormField
         ("currency", !it.currency.as_deref().is_none_or(is_code), "it is no code such as CNY"),
         (
             "multiple",
-            it.multiple && !matches!(it.kind, Choice | People | Department),
-            "only a choice, people and departments can be several",
+            it.multiple && !matches!(it.kind, Choice | People | Department | Lookup | Request),
+            "only a choice, people, departments, lookups and requests can be several",
         ),
         ("calculate", matches!(it.kind, Files | Table), "files and tables are not calculated"),
         ("message", attribute(node, "check").is_none(), "the field has no check"),
@@ -346,7 +375,12 @@ fn check_fit<'a>(context: &mut Context<'a>, (node, spot): At<'a>, it: &FormField
             "the start does not ask for the field; a node requires it with quorate:field",
         ),
     ];
-    for (name, _, why) in misfits.into_iter().filter(|(_, is_wrong, _)| *is_wrong) {
+    refuse(context, (node, spot), &misfits);
+}
+
+/// Reports those of these attributes that are there and wrong, each with its reason.
+fn refuse<'a>(context: &mut Context<'a>, (node, spot): At<'a>, misfits: &[(&str, bool, &str)]) {
+    for (name, _, why) in misfits.iter().filter(|(_, is_wrong, _)| *is_wrong) {
         if let Some(found) = context.plain(node, name) {
             let message = format!("{name} does not belong here: {why}.");
             let hint = format!("Remove or change {name}.");

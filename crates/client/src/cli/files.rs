@@ -11,7 +11,7 @@ use crate::cli::flags::{Flags, OutputFormat};
 use crate::cli::print::{show, with_progress, write_out};
 use crate::cli::report::Failure;
 
-/// Store a file of at most 10 MiB, and print the reference that names it
+/// Store a file of at most 15 MiB, and print the reference that names it
 #[derive(Args)]
 pub(super) struct Put {
     /// The file

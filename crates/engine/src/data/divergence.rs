@@ -18,7 +18,7 @@ use crate::approval::verdict;
 use crate::command::{Command, CompleteTask, SetVariables, Variables};
 use crate::ctx::Ctx;
 use crate::data::computed::ByNow;
-use crate::data::fields::calculate::add_calculated;
+use crate::data::fields::calculate::add_results;
 use crate::event::{Divergence, Event, VariableEvent};
 use crate::flow::{join, reach, route};
 use crate::instance::{DECISION, Decision, Instance, Place, Visit};
@@ -50,7 +50,7 @@ pub fn divergences(
     let is_news = |(name, value): &(&Arc<str>, &expr::Value)| own.get(*name) != Some(*value);
     let news = variables.iter().filter(is_news);
     let mut news = news.map(|(name, value)| (name.clone(), value.clone())).collect();
-    add_calculated(model, &limits, &own, &mut news);
+    add_results(&ctx, &own, &mut news);
     found(&mut ctx, &news, None)
 }
 

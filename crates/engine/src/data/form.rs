@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sha2::{Digest, Sha256};
 
-use super::fields::calculate::{absent, add_calculated};
+use super::fields::calculate::{absent, add_calculated, add_results};
 use super::fields::columns;
 use super::fields::types::is_empty;
 use super::node_form::{self, Demand, Sheet, handed_in, value_at};
@@ -315,7 +315,7 @@ fn missing(
     let (mut set, mut gone) = (Cow::Borrowed(variables), Vec::new());
     if !ctx.model.form().order.is_empty() {
         let held = ctx.state().variables_seen(branch);
-        add_calculated(ctx.model, ctx.limits, &held, set.to_mut());
+        add_results(ctx, &held, set.to_mut());
         gone = absent(ctx.model, ctx.limits, &[&set, &held]);
     }
     let whole = |name: &str| set.get(name).or_else(|| ctx.state().variable(branch, name));

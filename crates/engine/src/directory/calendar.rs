@@ -132,7 +132,8 @@ impl Calendar {
         zone(&self.time_zone)
     }
 
-    fn is_working(&self, date: Date) -> bool {
+    /// True for a working day.
+    pub(crate) fn is_working(&self, date: Date) -> bool {
         let weekday = date.weekday().to_monday_zero_offset().unsigned_abs();
         let usual = self.week[usize::from(weekday)];
         if self.dates.is_empty() {

@@ -23,7 +23,9 @@ use crate::time::timer;
 
 /// True for an event that only happens at a time, and only once.
 pub(crate) fn happens_once(triggers: &[Trigger]) -> bool {
-    let once = |it: &Trigger| matches!(it, Trigger::Timer(Timer::Date(_) | Timer::Duration(_)));
+    let once = |it: &Trigger| {
+        matches!(it, Trigger::Timer(Timer::Date(_) | Timer::Duration(_) | Timer::BusinessTime(_)))
+    };
     triggers.iter().all(once)
 }
 

@@ -151,6 +151,7 @@ impl Checker<'_> {
                 read.iter().map(|it| at(self.fields, *it)).any(|it| {
                     it.columns.iter().any(|column| column.name == name)
                         || (it.kind == FieldType::Files && types::OF_FILE.contains(&name))
+                        || (it.source.is_some() && types::OF_OPTION.contains(&name))
                 })
             };
             let is_known = |name: &str| {

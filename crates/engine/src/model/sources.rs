@@ -9,7 +9,7 @@ use bpmn::{
     Approval, Binding, CallActivity, Catch, Continuation, CopyRule, DeadlineAction, Definition,
     Element, ElementIndex, ElementKind, EndEvent, Expression, Extras, JobTask, Mapping,
     MappingSource, MessageTrigger, Repeat, ServiceTask, StartEvent, SubProcessKind, Text, Throw,
-    Timer, Trigger, UserTask, Who,
+    Trigger, UserTask, Who,
 };
 
 /// Every expression with the id of the element or flow it belongs to, in document order.
@@ -438,9 +438,7 @@ impl<'a> Found<'a> {
         for trigger in triggers {
             match trigger {
                 Trigger::Message(message) => self.message(message),
-                Trigger::Timer(Timer::Date(text) | Timer::Duration(text) | Timer::Cycle(text)) => {
-                    self.text(text);
-                }
+                Trigger::Timer(timer) => self.text(source_of(timer)),
                 Trigger::Signal { name, .. } => self.text(name),
                 Trigger::Condition { condition, .. } => self.expressions.push(condition),
                 Trigger::Error(_)

@@ -8,7 +8,9 @@ use uuid::Uuid;
 /// Bytes of a piece of an upload. It is so small that commands share an entry of the log with it.
 pub const PIECE_BYTES: usize = 128 * 1024;
 /// Most bytes of an upload. [`Upload::missing`] has a bit for each piece.
-pub const UPLOAD_BYTES_MAX: usize = 80 * PIECE_BYTES;
+pub const UPLOAD_BYTES_MAX: usize = 120 * PIECE_BYTES;
+/// Most bytes of an upload in release 0.1.0.
+const FIRST_UPLOAD_BYTES_MAX: u64 = 10 * 1024 * 1024;
 
 /// A file that one person has stored. Two people who store the same content have an upload each.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,4 +70,13 @@ pub enum KeptChange {
     },
     /// Changes the draft, the rights or the publication of the process with this key.
     Draft(String, Box<crate::DraftChange>),
+}
+
+impl KeptChange {
+    /// The level that it needs. Release 0.1.0 could not back up a larger upload than its own.
+    #[must_use]
+    pub fn level(&self) -> u32 {
+        let is_large = matches!(self, Self::Begin(_, it, _) if it.bytes > FIRST_UPLOAD_BYTES_MAX);
+        if is_large { 2 } else { 1 }
+    }
 }

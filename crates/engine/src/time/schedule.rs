@@ -49,6 +49,7 @@ impl Present<'_> {
         }
         let is_date = text.starts_with(|c: char| c.is_ascii_digit()) && text.contains('T');
         match timer {
+            Timer::BusinessTime(_) => self.once_in_business_time(text),
             _ if text.starts_with('R') => self.cycle(text),
             _ if is_date || is_duration(text) => self.once(text),
             Timer::Date(_) => self.once(text),

@@ -34,7 +34,10 @@ pub(crate) fn read(
 
 /// The text with the time.
 pub(crate) fn source_of(timer: &Timer) -> &Text {
-    let (Timer::Date(source) | Timer::Duration(source) | Timer::Cycle(source)) = timer;
+    let (Timer::Date(source)
+    | Timer::Duration(source)
+    | Timer::BusinessTime(source)
+    | Timer::Cycle(source)) = timer;
     source
 }
 

@@ -1,7 +1,7 @@
 //! Converts the fields of a form, and what is wrong with their values.
 
 use actors::request::Deployed;
-use bpmn::{FieldType, FormField};
+use bpmn::{FieldFormat, FieldType, FormField, RangeUnit};
 use engine::{FieldProblem, Model, ShownField};
 use proto::v1;
 
@@ -59,7 +59,34 @@ fn kind(of: FieldType) -> v1::FieldType {
         FieldType::Time => v1::FieldType::Time,
         FieldType::DateTime => v1::FieldType::DateTime,
         FieldType::Note => v1::FieldType::Note,
+        FieldType::Range => v1::FieldType::Range,
+        FieldType::Lookup => v1::FieldType::Lookup,
+        FieldType::Request => v1::FieldType::Request,
         FieldType::Any => v1::FieldType::Unspecified,
+    }
+}
+
+/// How the instances of a process are printed, if its file says so.
+pub(crate) fn print(model: &Model) -> Option<v1::PrintTemplate> {
+    let bpmn::PrintTemplate { heading, footer, record } = model.definition().print.clone()?;
+    Some(v1::PrintTemplate { heading, footer, record: record.to_owned() })
+}
+
+fn format(of: FieldFormat) -> &'static str {
+    match of {
+        FieldFormat::Phone => "phone",
+        FieldFormat::Address => "address",
+        FieldFormat::Account => "account",
+        FieldFormat::Pictures => "pictures",
+        FieldFormat::Capitals => "capitals",
+    }
+}
+
+fn unit(of: RangeUnit) -> &'static str {
+    match of {
+        RangeUnit::Days => "days",
+        RangeUnit::HalfDays => "halfdays",
+        RangeUnit::Hours => "hours",
     }
 }
 
@@ -80,6 +107,10 @@ fn field(of: &FormField) -> v1::FormField {
         required: of.required,
         later: of.later,
         currency: of.currency.clone(),
+        format: of.format.map(|it| format(it).to_owned()),
+        unit: (of.kind == FieldType::Range).then(|| unit(of.counting.unit).to_owned()),
+        every_day: of.counting.every_day,
+        unprinted: of.is_unprinted,
         calculate: of.calculate.as_ref().map(|it| it.source.clone()),
         check: of.check.as_ref().map(|it| it.source.clone()),
         show: of.show.as_ref().map(|it| it.source.clone()),

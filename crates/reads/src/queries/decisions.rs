@@ -168,7 +168,7 @@ fn one(reader: &StateReader, id_or_name: &str, version: Option<u32>) -> Answered
     let deployed_at_ms = convert::millis(deployed_at);
     let view =
         v1::Definition { key: id, version, name, resource, deployed_at_ms, switched_off: false };
-    Ok(DefinitionView { definition: view, file: Some(xml), form: Vec::new() })
+    Ok(DefinitionView { definition: view, file: Some(xml), form: Vec::new(), print: None })
 }
 
 fn resolve(reader: &StateReader, id: &str, version: Option<u32>) -> Answered<u32> {

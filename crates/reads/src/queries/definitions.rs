@@ -28,6 +28,9 @@ pub struct DefinitionView {
     pub file: Option<Vec<u8>>,
     /// The fields of its form, if the file was requested.
     pub form: Vec<v1::FormField>,
+    /// How it is printed, if the file was asked for and says so.
+    #[serde(default)]
+    pub print: Option<v1::PrintTemplate>,
 }
 
 /// A version of a definition, or `DEFINITION_NOT_FOUND`.
@@ -120,16 +123,16 @@ impl Reading<'_> {
         let row = row(self.reader, &definition)?;
         if !with_file {
             let definition = view(self.reader, row)?;
-            return Ok(DefinitionView { definition, file: None, form: Vec::new() });
+            return Ok(DefinitionView { definition, file: None, form: Vec::new(), print: None });
         }
-        let form = match self.model(&definition) {
-            Ok(model) => convert::form::of_process(&model),
+        let (form, print) = match self.model(&definition) {
+            Ok(model) => (convert::form::of_process(&model), convert::form::print(&model)),
             // The file of a version that no longer compiles can still be read.
-            Err(Failure::Quarantined { .. }) => Vec::new(),
+            Err(Failure::Quarantined { .. }) => (Vec::new(), None),
             Err(failure) => return Err(failure),
         };
         let file = bpmn::own_file(&file(self.reader, &row)?).to_vec();
-        Ok(DefinitionView { definition: view(self.reader, row)?, file: Some(file), form })
+        Ok(DefinitionView { definition: view(self.reader, row)?, file: Some(file), form, print })
     }
 }
 

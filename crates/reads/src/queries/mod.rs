@@ -15,6 +15,7 @@ mod dispatches;
 mod export;
 mod feed;
 mod form;
+mod options;
 mod inbox;
 mod orders;
 mod merge;
@@ -40,6 +41,7 @@ pub use form::*;
 pub use inbox::*;
 pub use instance::*;
 pub use kept::*;
+pub use options::*;
 pub use orders::*;
 pub use people::*;
 pub use preview::*;
@@ -85,6 +87,7 @@ pub(crate) const ALL: &[&[Served]] = &[
     inbox::SERVED,
     instance::SERVED,
     kept::SERVED,
+    options::SERVED,
     orders::SERVED,
     people::SERVED,
     preview::SERVED,

@@ -129,7 +129,10 @@ fn first_fields(model: &Model, instance: &Instance, mut seen: JsonVariables) -> 
     let title = instance.description().and_then(|it| it.title.as_deref());
     let (mut found, mut has_amount) = (JsonVariables::new(), false);
     for field in &model.definition().form {
-        let Some(value) = seen.remove(&field.name).and_then(|it| short(it, title)) else {
+        let is_small =
+            matches!(field.kind, FieldType::Range | FieldType::Lookup | FieldType::Request);
+        let shortened = |it| if is_small { short_object(it) } else { short(it, title) };
+        let Some(value) = seen.remove(&field.name).and_then(shortened) else {
             continue;
         };
         let is_amount = field.kind == FieldType::Money && !std::mem::replace(&mut has_amount, true);
@@ -153,6 +156,21 @@ fn short(value: Value, title: Option<&str>) -> Option<Value> {
             let first = Vec::from_iter(simple.filter_map(|it| short(it, None)));
             (!first.is_empty()).then(|| first.into())
         }
+    }
+}
+
+/// The same for a range or for chosen options.
+fn short_object(value: Value) -> Option<Value> {
+    match value {
+        Value::Object(members) => {
+            let members =
+                members.into_iter().filter_map(|(name, it)| Some((name, short(it, None)?)));
+            Some(Value::Object(members.collect()))
+        }
+        Value::Array(all) if !all.is_empty() => {
+            Some(all.into_iter().take(LIST_ENTRIES_MAX).filter_map(short_object).collect())
+        }
+        _ => None,
     }
 }
 

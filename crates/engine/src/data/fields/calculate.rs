@@ -12,6 +12,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, Expression, FormField};
 use expr::{Fuel, Value};
 
+use super::range::{self, measure};
 use super::types::{self, ROWS_MAX};
 use crate::command::Variables;
 use crate::ctx::Ctx;
@@ -172,14 +173,20 @@ pub fn add_calculated(model: &Model, limits: &Limits, held: &Variables, set: &mu
 /// Does the same for variables that are about to be written into the process.
 pub(crate) fn follow(ctx: &Ctx<'_>, set: &mut Variables) {
     let model = ctx.model;
-    if !model.form().order.is_empty() && set.keys().any(|name| model.field(name).is_some()) {
-        add_calculated(
-            model,
-            ctx.limits,
-            &ctx.state().region(Instance::ROOT_REGION).variables,
-            set,
-        );
+    if has_results(model) && set.keys().any(|name| model.field(name).is_some()) {
+        add_results(ctx, &ctx.state().region(Instance::ROOT_REGION).variables, set);
     }
+}
+
+/// True if the engine adds something to what is entered.
+fn has_results(model: &Model) -> bool {
+    !model.form().order.is_empty() || range::fields(model).next().is_some()
+}
+
+/// Measures the ranges in `set`, and then adds the calculated values.
+pub(crate) fn add_results(ctx: &Ctx<'_>, held: &Variables, set: &mut Variables) {
+    measure(ctx.model, ctx.library, held, set);
+    add_calculated(ctx.model, ctx.limits, held, set);
 }
 
 /// What a person has entered at a task, with the results of the form. These variables may stay in a
@@ -190,22 +197,21 @@ pub(crate) fn with_results<'a>(
     element: ElementIndex,
     entered: &'a Variables,
 ) -> Cow<'a, Variables> {
-    if ctx.model.form().order.is_empty()
-        || !matches!(ctx.element(element).kind, ElementKind::UserTask(_))
-    {
+    if !has_results(ctx.model) || !matches!(ctx.element(element).kind, ElementKind::UserTask(_)) {
         return Cow::Borrowed(entered);
     }
     let mut all = entered.clone();
-    add_calculated(ctx.model, ctx.limits, &ctx.state().variables_seen(branch), &mut all);
+    add_results(ctx, &ctx.state().variables_seen(branch), &mut all);
     all.retain(|name, _| entered.contains_key(name) || ctx.results_stay_local(element));
     Cow::Owned(all)
 }
 
 /// Calculates all fields anew: at the start, and when the form is another one.
 pub(crate) fn renew(ctx: &mut Ctx<'_>) {
-    let (held, mut set) = (&ctx.state().region(Instance::ROOT_REGION).variables, Variables::new());
+    let held = &ctx.state().region(Instance::ROOT_REGION).variables;
+    let mut set = range::anew(ctx.model, ctx.library, held);
     add_calculated(ctx.model, ctx.limits, held, &mut set);
     if !set.is_empty() {
-        ctx.write(None, Holder::Region(Instance::ROOT_REGION), set);
+        ctx.write_as_it_is(None, Holder::Region(Instance::ROOT_REGION), set);
     }
 }

@@ -11,6 +11,7 @@ use expr::Value;
 use super::FieldProblem;
 use super::calculate::{Calculated, Evaluator, absent, calculate, values_of, with};
 use super::columns::path;
+use super::range::{self, DURATION};
 use super::types::{self, is_empty, items, member};
 use crate::command::Variables;
 use crate::data::clock::Clock;
@@ -96,6 +97,7 @@ impl Examiner<'_> {
         }
         let old = values_of(model, &[held]);
         let mut new = values_of(model, &[&findings.found.sound, held]);
+        range::measure(model, self.library, held, &mut new);
         let was_absent = absent(model, self.limits, &[held]);
         let Calculated { failed, absent } = calculate(model, self.limits, &mut new);
         // What does not appear is dropped, whatever it is.
@@ -117,6 +119,7 @@ impl Examiner<'_> {
         // A result from mistyped values would differ for that reason alone.
         if findings.told.is_empty() {
             findings.results(sent, &new, &absent);
+            findings.durations(sent, &new);
         }
         new.insert(INITIATOR.into(), self.initiator.map_or(Value::Null, Value::from));
         let clock = Clock { now: self.now, library: self.library };
@@ -218,11 +221,12 @@ impl Findings<'_> {
                 continue;
             };
             if !types::fits(field, value) {
-                self.tell((at, None), "type", enter(field));
+                self.tell((at, None), types::rule_of(field), enter(field));
                 continue;
             }
             for (row, column) in types::wrong_cells(field, value) {
-                self.tell((at, Some((row, column))), "type", enter(&field.columns[column]));
+                let of = &field.columns[column];
+                self.tell((at, Some((row, column))), types::rule_of(of), enter(of));
             }
         }
     }
@@ -247,6 +251,32 @@ impl Findings<'_> {
             };
             for cell in wrong {
                 self.tell((at, cell), "calculated", "It is calculated; leave it out".to_owned());
+            }
+        }
+    }
+
+    /// Compares the durations that were sent in ranges with the true ones.
+    fn durations(&mut self, sent: &Variables, new: &Variables) {
+        let differs = |of: &FormField, sent: &Value, new: &Value| {
+            let (said, found) = (member(sent, DURATION), member(new, DURATION));
+            of.kind == FieldType::Range
+                && *said != Value::Null
+                && *new != Value::Null
+                && said != found
+        };
+        for (at, field) in self.fields.iter().enumerate() {
+            let Some(value) = sent.get(field.name.as_str()) else { continue };
+            let new = &new[field.name.as_str()];
+            let mut wrong = Vec::from_iter(differs(field, value, new).then_some(None));
+            for (column, of) in field.columns.iter().enumerate() {
+                let rows = items(value).iter().zip(items(new)).enumerate();
+                let rows = rows
+                    .filter(|(_, it)| differs(of, member(it.0, &of.name), member(it.1, &of.name)));
+                wrong.extend(rows.map(|(row, _)| Some((row, column))));
+            }
+            for cell in wrong {
+                let message = "Its duration is calculated; leave that out".to_owned();
+                self.tell((at, cell), "calculated", message);
             }
         }
     }
@@ -291,6 +321,14 @@ impl Findings<'_> {
         }
         if let Some(message) = unknown(field, value, &change.directory).filter(|_| is_new) {
             return self.tell(cell, "option", message.to_owned());
+        }
+        let lasts = matches!(member(value, DURATION), Value::Number(it) if !it.is_zero());
+        if is_new && field.kind == FieldType::Range && !is_empty(value) && !lasts {
+            return self.tell(
+                cell,
+                "no_duration",
+                "Choose a range with working time in it".to_owned(),
+            );
         }
         let Some(check) = &field.check else { return };
         let is_column =

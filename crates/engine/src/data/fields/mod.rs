@@ -4,6 +4,8 @@
 //! form, every function here returns at once. Who may see and set a field is in [`super::form`].
 
 pub(crate) mod types;
+pub(crate) mod range;
+pub(crate) mod claims;
 pub(crate) mod calculate;
 pub(crate) mod examine;
 pub(crate) mod columns;
@@ -30,7 +32,8 @@ use crate::rights::writes::check_writes;
 pub struct FieldProblem {
     /// Name of the field. In a table it is written as `items.0.price`.
     pub field: String,
-    /// `required`, `type`, `option`, `check`, `calculated`, `reserved` or `read_only`.
+    /// `required`, `type`, `option`, `check`, `calculated`, `reserved` or `read_only`; or `range`,
+    /// `no_duration`, `phone`, `account`, `picture` or `request` for fields of these types.
     pub rule: String,
     /// What to do. It never quotes a value.
     pub message: String,

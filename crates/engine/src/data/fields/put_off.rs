@@ -45,7 +45,9 @@ pub(crate) fn failed_put_off(ctx: &Ctx<'_>, variables: &Variables) -> Vec<FieldP
     if slots.is_empty() {
         return Vec::new();
     }
-    let mut values = values_of(model, &[variables, &state.region(Instance::ROOT_REGION).variables]);
+    let held = &state.region(Instance::ROOT_REGION).variables;
+    let mut values = values_of(model, &[variables, held]);
+    super::range::measure(model, ctx.library, held, &mut values);
     let absent = calculate(model, ctx.limits, &mut values).absent;
     values.insert(INITIATOR.into(), state.initiator().map_or(Value::Null, Value::from));
     let checks = Evaluator::new(model, ctx.limits, Some(Clock::of(ctx)));

@@ -289,6 +289,7 @@ fn awaited(model: &Model, element: &Element) -> Vec<String> {
     };
     let words = triggers.iter().map(|trigger| match trigger {
         Trigger::Message(it) => message(it),
+        Trigger::Timer(it @ bpmn::Timer::BusinessTime(_)) => format!("business time {}", time(it)),
         Trigger::Timer(it) => format!("time {}", time(it)),
         Trigger::Signal { name, .. } => format!("signal {}", written(name)),
         Trigger::Condition { condition, .. } => format!("condition {}", condition.source),

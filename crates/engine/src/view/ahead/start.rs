@@ -9,6 +9,7 @@ use crate::command::{Command, DefinitionRef, StartInstance, TaskRef, Variables};
 use crate::data::clock::Clock;
 use crate::data::fields::calculate::{absent, add_calculated};
 use crate::data::fields::examine::{Examined, Examiner, Occasion};
+use crate::data::fields::range::measure;
 use crate::data::form::fields_of;
 use crate::data::node_form::{self, Demand, Sheet};
 use crate::flow::reason::{Reason, ReasonKind};
@@ -71,6 +72,7 @@ impl<'a> Walk<'a> {
         node_form::leave_out(&mut sound, &of_node);
         problems.extend(of_node);
         let mut variables = start::completed(model, initiator, &sound);
+        measure(model, library, &Variables::new(), &mut variables);
         add_calculated(model, limits, &Variables::new(), &mut variables);
         let key = Key::instance_of(Partition(0), 1);
         let mut walk = Walk::new(model, library, Instance::unborn(key), now, limits);
