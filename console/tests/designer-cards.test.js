@@ -117,22 +117,17 @@ test('a stage, a message and a wait are drawn, tried and compared, and the progr
   assert.equal((await server.get(`/v1/instances/${other}`)).variables.code, 'o-7');
 });
 
-test('a wait of weekdays skips each weekend, and reads back as it was written', async () => {
-  for (const days of [1, 4, 5, 6, 10, 23]) {
-    const time = file.writeTime({ kind: 'weekdays', days });
-    assert.deepEqual(file.readTime(time), { kind: 'weekdays', days });
-    for (let from = 1; from <= 7; from++) {
-      const length = +new RegExp(
-        `${new Date(2031, 2, from).toLocaleDateString('en', { weekday: 'long' })}: "P(\\d+)D"`,
-      ).exec(time)[1];
-      const passed = Array.from({ length }, (_, at) => new Date(2031, 2, from + at + 1).getDay() % 6 > 0);
-      assert.deepEqual([passed.filter(Boolean).length, passed.at(-1)], [days, true]);
-    }
-  }
-  const own = { 'event:time': file.writeTime({ kind: 'weekdays', days: 5 }) };
-  await server.deploy(withCards(order('weekdays'), { kind: 'wait', id: 'wait', own }));
-  const { waits_for } = await waitAt(await start('weekdays', { code: 'a', due: '2031-01-01' }), 'wait');
-  assert([5, 6, 7].includes(Math.round((Date.parse(waits_for.due_at) - Date.now()) / 86_400_000)));
+test('a wait in working days skips the days off of the calendar, and reads back as it was written', async () => {
+  const own = { 'event:time': 'P5D', 'quorate:businessTime': 'true' };
+  const xml = withCards(order('workdays'), { kind: 'wait', id: 'wait', own });
+  assert.match(xml, /timerEventDefinition[^>]* quorate:businessTime="true"/);
+  assert.deepEqual(file.read(xml).cards.get('wait').own, own);
+  await server.deploy(xml);
+  // With one working day in a week, five of them take more than four weeks.
+  await server.post('/v1/directory', { calendar: { time_zone: 'UTC', weekdays: ['wed'] } });
+  const { waits_for } = await waitAt(await start('workdays', { code: 'a', due: '2031-01-01' }), 'wait');
+  assert(Date.parse(waits_for.due_at) - Date.now() > 27 * 86_400_000);
+  await assert.rejects(server.deploy(xml.replaceAll('timeDuration', 'timeDate')), /Only a timeDuration/);
 });
 
 test('steps move into a stage and out of it, and a message that two steps name is renamed for one', () => {

@@ -46,9 +46,7 @@ export async function savedFile(server, page, key) {
 /** What the designer reads and edits files with. */
 export async function fileFunctions() {
   const outfile = join(folder(), 'file.mjs');
-  const contents = ['cards', 'edit', 'bytes', '../uses', '../settings/time']
-    .map(it => `export * from './${it}';`)
-    .join('');
+  const contents = ['cards', 'edit', 'bytes', '../uses'].map(it => `export * from './${it}';`).join('');
   const stdin = { contents, resolveDir: join(ROOT, 'console/src/designer/file') };
   await build({ stdin, bundle: true, format: 'esm', outfile });
   return import(outfile);

@@ -114,7 +114,7 @@ test('the leave template asks the next manager or an administrator, and the chec
   assert.equal(await page.getByText('今天都找得到人').count(), 0);
   await look(page, 'without-manager');
   await page.getByRole('button', { name: /^发布第/ }).click();
-  const variables = { kind: 'annual', first_day: '2027-03-01', days: 3 };
+  const variables = { kind: 'annual', period: { start: '2027-03-01', end: '2027-03-03' } };
   const key = await until('it is published', () => start('leave-request', 'sam', variables));
   assert.deepEqual(await holders(key), ['zoe']);
   assert.deepEqual(await holders(await start('leave-request', 'noa', variables)), ['admin']);

@@ -60,13 +60,23 @@ for (const [path, xml] of MODELS)
   });
 
 /** Values with which a template asks everybody whom it can ask. */
-const LARGE = { cause: 'new', hours: 9, abroad: true, new_supplier: true, department: 'sales', successor: 'ann' };
-const EXAMPLES = { money: 900_000, number: 5, date: '2020-03-02', files: [{ name: 'a.pdf', reference: 'a' }] };
+const LARGE = { cause: 'new', abroad: true, new_supplier: true, department: 'sales', successor: 'ann' };
+const RANGES = {
+  halfdays: { start: '2020-03-02', end: '2020-03-06' },
+  hours: { start: '2020-03-02T09:00', end: '2020-03-02T18:00' },
+};
+const EXAMPLES = {
+  account: '6222 0000',
+  money: 900_000,
+  number: 5,
+  date: '2020-03-02',
+  files: [{ name: 'a.pdf', reference: 'a' }],
+};
 const valuesFor = fields =>
   Object.fromEntries(
-    fields.map(({ attributes: { name, type }, children }) => [
+    fields.map(({ attributes: { name, type, unit }, children }) => [
       name,
-      LARGE[name] ?? EXAMPLES[type] ?? (type === 'choice' ? children[0].attributes.value : 'text'),
+      LARGE[name] ?? RANGES[unit] ?? EXAMPLES[type] ?? (type === 'choice' ? children[0].attributes.value : 'text'),
     ]),
   );
 

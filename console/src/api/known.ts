@@ -81,6 +81,7 @@ export interface Definition {
   form: Schema['FormField'][];
   /** True if it was switched off when it was read. */
   isOff: boolean;
+  print?: Schema['PrintTemplate'] | null;
   /** The name of a node or line; its id if it has none. */
   nameOf(id: string): string;
   isStart(id: string): boolean;
@@ -88,7 +89,7 @@ export interface Definition {
   hasLead(id: string): boolean;
 }
 
-export function definitionFrom({ definition, xml, form }: Schema['GetDefinitionReply']): Definition {
+export function definitionFrom({ definition, xml, form, print }: Schema['GetDefinitionReply']): Definition {
   const file = new DOMParser().parseFromString(xml, 'text/xml');
   const elements = new Map([...file.querySelectorAll('[id]')].map(it => [it.id, it]));
   const unnamed: Record<string, string> = { startEvent: t('Start', '发起'), endEvent: t('End', '结束') };
@@ -100,6 +101,7 @@ export function definitionFrom({ definition, xml, form }: Schema['GetDefinitionR
     xml,
     form,
     isOff: definition!.switched_off,
+    print,
     nameOf: id => elements.get(id)?.getAttribute('name') || unnamed[elements.get(id)?.localName ?? ''] || id,
     isStart: id => elements.get(id)?.localName === 'startEvent',
     hasLead: id => Boolean(elements.get(id)?.querySelector('participant[part=lead]')),

@@ -15,6 +15,23 @@ import { departments, people } from './settings/names';
 /** What a condition can ask about: a field, or something like one. With the type `any`, its values are not known. */
 export type Subject = Pick<Field, 'name' | 'label' | 'type' | 'attributes' | 'options'>;
 
+/** What can be asked about a field. A range and an option of an endpoint are asked about by their members. */
+export function askedOf(field: Subject): Subject[] {
+  const { label, type, attributes } = field;
+  const member = (name: string, type: string, label: string) => [
+    { name: `${spelt(field.name)}.${name}`, label, type, attributes: {}, options: [] },
+  ];
+  if (type === 'lookup' && attributes.multiple !== 'true')
+    return member('value', 'text', t(`${label} (code)`, `${label}的编码`));
+  if (type !== 'range') return type === 'note' ? [] : [field];
+  const length =
+    attributes.unit === 'hours' ? t(`${label} (hours)`, `${label}的小时数`) : t(`${label} (days)`, `${label}的天数`);
+  return [
+    ...member('duration', 'number', length),
+    ...member('start', attributes.unit === 'hours' ? 'datetime' : 'date', t(`${label} (start)`, `${label}的开始时间`)),
+  ];
+}
+
 const [IS, IS_NOT]: Option[] = [
   ['=', t('is', '是')],
   ['!=', t('is not', '不是')],
@@ -53,11 +70,11 @@ const OPS = {
 } satisfies Record<string, Option[]>;
 
 function sortOf({ type, attributes }: Subject): keyof typeof OPS {
+  if (['files', 'pictures', 'table', 'request', 'lookup'].includes(type)) return 'rows';
   if (attributes.multiple === 'true') return 'several';
   if (['number', 'percent', 'money'].includes(type)) return 'number';
   if (['choice', 'people', 'department', 'yesno'].includes(type)) return 'one';
-  if (type === 'files' || type === 'table') return 'rows';
-  return type === 'date' ? 'date' : type.endsWith('text') ? 'text' : 'any';
+  return type === 'date' ? 'date' : /text$|phone|address|account/.test(type) ? 'text' : 'any';
 }
 
 /** A name with a dot is an entry of something, and is spelt already. */

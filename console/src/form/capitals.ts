@@ -5,19 +5,17 @@ import type { Variables } from '../api/client';
 import { isChinese } from '../words';
 import { valueOf, type Field } from './fields';
 
-/** By the name of each field of money. A reader of English gets them only for yuan. */
-export function capitalsOf(fields: Field[], values: Variables): Record<string, string> {
-  const currencies = new Intl.DisplayNames('zh-CN', { type: 'currency' });
-  const entries = fields.flatMap(({ name, type, currency }) => {
-    const value = valueOf(values, name);
-    if (
-      type !== 'money' ||
-      !(typeof value === 'number' || value instanceof Number) ||
-      !(isChinese || currency === 'CNY')
-    )
-      return [];
-    const amount = chinese.toMoney(String(value), { outSymbol: false });
-    return [[name, `大写：${currency ? currencies.of(currency) : ''}${amount}`]];
-  });
-  return Object.fromEntries(entries);
+/** Nothing for what is no amount. */
+export function inCapitals({ type, currency }: Field, value: unknown) {
+  if (type !== 'money' || !(typeof value === 'number' || value instanceof Number)) return '';
+  const name = currency ? new Intl.DisplayNames('zh-CN', { type: 'currency' }).of(currency) : '';
+  return `大写：${name}${chinese.toMoney(String(value), { outSymbol: false })}`;
 }
+
+/** Those of a printed sheet, by the name of each field. A reader of English gets them only for yuan. */
+export const capitalsOf = (fields: Field[], values: Variables): Record<string, string> =>
+  Object.fromEntries(
+    fields
+      .filter(it => isChinese || it.currency === 'CNY')
+      .map(it => [it.name, inCapitals(it, valueOf(values, it.name))]),
+  );

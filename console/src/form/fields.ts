@@ -2,7 +2,7 @@
 
 import type { Schema, Variables } from '../api/client';
 import { departmentName, nameOf } from '../api/known';
-import { clock, date, joined, money, number, t } from '../words';
+import { clock, count, date, joined, money, number, t } from '../words';
 
 export type Right = 'read' | 'write' | 'required' | 'hidden';
 export interface Field extends Omit<Schema['FormField'], 'columns'> {
@@ -13,6 +13,10 @@ export interface Field extends Omit<Schema['FormField'], 'columns'> {
   places?: { held: Variables[]; mayAdd: boolean; mayRemove: boolean };
 }
 export type Attachment = Schema['Attachment'];
+
+/** Dates, or local times for a range in hours. The engine adds the duration. */
+export type Period = { start?: string; end?: string; start_half?: string; end_half?: string; duration?: number };
+export type Chosen = { value: string; label?: string };
 
 export const isEmpty = (value: unknown) => value == null || value === '' || (Array.isArray(value) && !value.length);
 
@@ -71,7 +75,7 @@ export function fieldsAt(form: Field[], rightOf: (path: string, field: Field) =>
       ? []
       : [{ ...field, isLocked: !mayWrite(right) || field.read_only, required: field.required || right === 'required' }];
   return form.flatMap(field => {
-    const right = field.type === 'note' ? 'read' : rightOf(field.name, field);
+    const right = field.type === 'note' && field.of_node ? 'read' : rightOf(field.name, field);
     const rightTo = (column: Field) => rightOf(`${field.name}.${column.name}`, column);
     const columns = field.columns.flatMap(it => seen(it, rightTo(it)));
     const kept = field.columns.filter(it => !it.calculate && !mayWrite(rightTo(it)));
@@ -120,6 +124,20 @@ export function rowsOf({ places }: Field, value: unknown): (Variables | null)[] 
   return Array.from({ length }, (_, at) => (typed[at] === null ? null : { ...places.held[at], ...typed[at] }));
 }
 
+export const HALVES: Record<string, string> = { am: t('morning', '上午'), pm: t('afternoon', '下午') };
+
+export const lengthOf = ({ unit }: Field, length: number) =>
+  t(count(length, unit === 'hours' ? 'hour' : 'day'), `${number(length)}${unit === 'hours' ? '小时' : '天'}`);
+
+/** The end has no date if that is the date of the start. */
+function periodOf(field: Field, { start = '', end = '', start_half = '', end_half = '', duration }: Period) {
+  const dayOf = (at: string) => textOf({ ...field, type: 'date' }, at.slice(0, 10));
+  const from = `${dayOf(start)} ${HALVES[start_half] ?? start.slice(11)}`.trim();
+  const to = `${dayOf(end) === dayOf(start) ? '' : dayOf(end)} ${HALVES[end_half] ?? end.slice(11)}`.trim();
+  const length = duration == null ? '' : t(` (${lengthOf(field, duration)})`, `（${lengthOf(field, duration)}）`);
+  return (start === end && start_half === end_half ? from : `${from} ${t('to', '至')} ${to}`) + length;
+}
+
 export function textOf(field: Field, value: unknown): string {
   if (isEmpty(value)) return '';
   if (field.type === 'table' && Array.isArray(value))
@@ -129,12 +147,27 @@ export function textOf(field: Field, value: unknown): string {
   if (option) return option.label;
   if (typeof value === 'number') return field.type === 'money' ? money(value, field.currency) : number(value);
   if (typeof value === 'boolean') return value ? t('Yes', '是') : t('No', '否');
+  if (field.type === 'range' && typeof (value as Period).start === 'string') return periodOf(field, value as Period);
+  if (typeof (value as Chosen).value === 'string' && ['lookup', 'request'].includes(field.type!))
+    return (value as Chosen).label ?? (value as Chosen).value;
   if (typeof value !== 'string') return field.type === 'files' ? (value as Attachment).name : JSON.stringify(value);
   if (field.type === 'date' && !isNaN(Date.parse(`${value}T00:00`))) return date(`${value}T00:00`);
   if (field.type === 'date_time' && !isNaN(Date.parse(value))) return `${date(value)} ${clock(Date.parse(value))}`;
   if (field.type === 'people') return nameOf(value);
   if (field.type === 'department') return departmentName(value);
   return value;
+}
+
+/** The field of a name, or what stands for a member of a range, such as `period.duration`. */
+export function fieldNamed(form: Field[] = [], path: string): Field | undefined {
+  const [name, member] = path.split('.');
+  const range = form.find(it => it.name === name && it.type === 'range');
+  if (!range || !member) return form.find(it => it.name === path);
+  const inHours = range.unit === 'hours';
+  const length = inHours ? t('hours', '小时') : t('days', '天数');
+  const words = { start: t('start', '开始'), end: t('end', '结束'), duration: length }[member] ?? member;
+  const type = member === 'duration' ? 'number' : inHours ? 'date_time' : 'date';
+  return { ...range, name: path, type, label: range.label + t(` (${words})`, `（${words}）`) };
 }
 
 /** The amount that a row of a list shows: its first field of money. */
@@ -144,14 +177,19 @@ export function amountOf(form: Field[] | undefined, values: Variables) {
   if (typeof value === 'number') return { value, text: money(value, field?.currency, true) };
 }
 
+/** The calendar may have changed since a duration was worked out. */
+const enteredOf = (field: Field | undefined, value: unknown) =>
+  field?.type === 'range' && value ? { ...value, duration: undefined } : value;
+
 /** The values without those that the engine calculates or keeps, also in the rows of a table. */
 export function typedOf(fields: Field[], values: Variables): Variables {
   const kept = Object.entries(values).flatMap(([name, value]): [string, unknown][] => {
     const field = fields.find(it => it.name === name);
     if (field?.calculate || (field?.of_node && field.isLocked)) return [];
-    if (field?.type !== 'table' || !Array.isArray(value)) return [[name, value]];
+    if (field?.type !== 'table' || !Array.isArray(value)) return [[name, enteredOf(field, value)]];
     const sent = field.columns.filter(it => !it.calculate && !(it.isLocked && field.places));
-    const cellsOf = (row: Variables) => sent.filter(it => it.name in row).map(it => [it.name, row[it.name]]);
+    const cellsOf = (row: Variables) =>
+      sent.filter(it => it.name in row).map(it => [it.name, enteredOf(it, row[it.name])]);
     // A row of a form of Camunda may have more members than columns.
     const rows = rowsOf(field, value).map(row => row && (field.of_node ? row : Object.fromEntries(cellsOf(row))));
     // New rows at the end in which nothing was typed are not meant.
@@ -164,6 +202,12 @@ export function typedOf(fields: Field[], values: Variables): Variables {
 const CHINESE: Record<string, string> = {
   type: '格式不正确，请检查数字、小数位或日期。',
   option: '请从可选项中选择。',
+  range: '请选择开始和结束时间；结束须晚于开始，且相隔不超过两年。',
+  no_duration: '所选时间内没有工作时间，请重新选择。',
+  phone: '请填写正确的电话号码。',
+  account: '请填写正确的银行账号。',
+  picture: '请上传图片文件。',
+  request: '不能关联这份申请，请重新选择。',
   read_only: '这一项不能修改。',
   calculated: '这一项是自动计算的。',
   reserved: '这个名称由系统保留，不能使用。',
@@ -178,9 +222,11 @@ export function problemsOf(refusal?: {
   const words = (it: Schema['FieldProblem']) =>
     it.rule === 'required'
       ? required
-      : it.rule === 'check'
-        ? it.message
-        : t(it.message, CHINESE[it.rule] ?? it.message);
+      : it.rule === 'range'
+        ? t('Choose a start and a later end, at most two years apart.', CHINESE.range)
+        : it.rule === 'check'
+          ? it.message
+          : t(it.message, CHINESE[it.rule] ?? it.message);
   return Object.fromEntries([
     ...(refusal?.missing ?? []).map(it => [it, required]),
     ...(refusal?.problems ?? []).map(it => [it.field, words(it)]),

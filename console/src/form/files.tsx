@@ -8,9 +8,9 @@ import { openDialog } from '../kit/dialog';
 import { Icon } from '../kit/icons';
 import { t } from '../words';
 import type { Attachment } from './fields';
-import { canView, Thumbnail, Viewer } from './viewer';
+import { canView, isPicture, Thumbnail, Viewer } from './viewer';
 
-const FILE_BYTES_MAX = 10 * 1024 * 1024;
+const FILE_BYTES_MAX = 15 * 1024 * 1024;
 const UPLOAD_MS_MAX = 600_000;
 
 /** How many files are on their way. Nothing is submitted meanwhile. */
@@ -45,9 +45,11 @@ interface Props {
   /** Without it, the files are only shown. */
   onChange?(files: Attachment[]): void;
   label?: string;
+  /** True if no other files can be added. */
+  takesPictures?: boolean;
 }
 
-export function Files({ files, instance, onChange, label }: Props) {
+export function Files({ files, instance, onChange, label, takesPictures }: Props) {
   const [wrong, setWrong] = useState('');
   const now = useRef({ files, onChange });
   now.current = { files, onChange };
@@ -55,7 +57,9 @@ export function Files({ files, instance, onChange, label }: Props) {
     setWrong('');
     for (const file of chosen) {
       try {
-        if (file.size > FILE_BYTES_MAX) throw t('A file may have at most 10 MiB.', '单个文件不能超过10 MiB。');
+        if (file.size > FILE_BYTES_MAX) throw t('A file may have at most 15 MiB.', '单个文件不能超过15 MiB。');
+        if (takesPictures && !isPicture(file.name))
+          throw t('Choose a picture, such as a JPG or PNG.', '请选择JPG、PNG等格式的图片。');
         const { reference, digest } = await store(file);
         const others = now.current.files.filter(it => it.digest !== digest);
         now.current.onChange!([...others, { name: file.name, reference, digest }]);
@@ -97,10 +101,15 @@ export function Files({ files, instance, onChange, label }: Props) {
       ))}
       {onChange && (
         <label class="az">
-          {uploads.value ? t('Sending …', '正在上传…') : t('Add or drop files', '添加或拖入文件')}
+          {uploads.value
+            ? t('Sending …', '正在上传…')
+            : takesPictures
+              ? t('Take or add pictures', '拍照或添加图片')
+              : t('Add or drop files', '添加或拖入文件')}
           <input
             type="file"
             multiple
+            accept={takesPictures ? 'image/jpeg,image/png,image/gif,image/webp,image/avif,image/bmp' : undefined}
             aria-label={label}
             onChange={it => (add([...it.currentTarget.files!]), (it.currentTarget.value = ''))}
           />

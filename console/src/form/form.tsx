@@ -7,8 +7,21 @@ import { Icon } from '../kit/icons';
 import { IconButton } from '../kit/parts';
 import { Picker } from '../kit/picker';
 import { t } from '../words';
-import { isEmpty, optionOf, rowsOf, textOf, valueOf, withValue, type Attachment, type Field } from './fields';
+import { inCapitals } from './capitals';
+import {
+  isEmpty,
+  optionOf,
+  rowsOf,
+  textOf,
+  valueOf,
+  withValue,
+  type Attachment,
+  type Field,
+  type Period,
+} from './fields';
 import { Files } from './files';
+import { FormOwner, Links, Lookup, type Owner } from './lookup';
+import { RangeControl } from './range';
 
 export interface FormProps {
   fields: Field[];
@@ -25,26 +38,37 @@ export interface FormProps {
   /** What is said beside a field, by its name. */
   marks?: Record<string, string>;
   instance?: string;
+  /** The definition, in the form of a start. */
+  starts?: Owner;
 }
 
 /** A browser gives no value for half a date. This one is refused, so that it does not count as empty. */
 const HALF_A_DATE = '?';
 
 const isNumeric = (field: Field) => field.type === 'number' || field.type === 'money';
-const isWide = (field: Field) => !field.type || ['long_text', 'table', 'files'].includes(field.type);
+const isWide = (field: Field) =>
+  !field.type || ['long_text', 'table', 'files', 'range', 'request'].includes(field.type) || field.format === 'address';
+/** What helps a phone to show the right keys. */
+const TEXTS: Record<string, object> = {
+  phone: { type: 'tel', autocomplete: 'tel' },
+  address: { autocomplete: 'street-address' },
+  account: { autocomplete: 'off', autocapitalize: 'characters', spellcheck: false },
+};
 const listOf = <T,>(value: unknown) => (isEmpty(value) ? [] : [value].flat()) as T[];
 
 export function Form(props: FormProps) {
   const fields = props.fields.filter(it => !props.absent?.includes(it.name));
   return (
-    <div class={`form ${props.onChange ? 'edits' : ''}`}>
-      {fields.map((field, at) => (
-        <Fragment key={fields.findIndex(it => it.name === field.name) === at ? field.name : at}>
-          {field.section && field.section !== fields[at - 1]?.section && <h2 class="all">{field.section}</h2>}
-          {field.type === 'note' ? <Words text={field.label} /> : <Row {...props} field={field} />}
-        </Fragment>
-      ))}
-    </div>
+    <FormOwner.Provider value={props.instance ? { instance_key: props.instance } : props.starts}>
+      <div class={`form ${props.onChange ? 'edits' : ''}`}>
+        {fields.map((field, at) => (
+          <Fragment key={fields.findIndex(it => it.name === field.name) === at ? field.name : at}>
+            {field.section && field.section !== fields[at - 1]?.section && <h2 class="all">{field.section}</h2>}
+            {field.type === 'note' ? <Words text={field.label} /> : <Row {...props} field={field} />}
+          </Fragment>
+        ))}
+      </div>
+    </FormOwner.Provider>
   );
 }
 
@@ -108,12 +132,22 @@ function Row({
           instance={instance}
         />
       ) : set ? (
-        <Control id={id} field={field} value={value} set={set} problem={problem} instance={instance} />
+        <Control
+          id={id}
+          path={field.name}
+          field={field}
+          value={value}
+          measured={valueOf(calculated, field.name)}
+          set={set}
+          problem={problem}
+          instance={instance}
+        />
       ) : (
         <div class={isFigure ? 'figure' : 'value'}>
           <Shown field={field} value={value} instance={instance} />
         </div>
       )}
+      {!marks?.[field.name] && <Capitals field={field} value={value} />}
       {marks?.[field.name] && <p class="hint ga">{marks[field.name]}</p>}
       {(problem || (set && field.help)) && (
         <p id={`${id}-hint`} class={`hint ${problem ? 'ci' : 'f'}`}>
@@ -124,8 +158,20 @@ function Row({
   );
 }
 
+function Capitals({ field, value }: { field: Field; value: unknown }) {
+  const words = field.format === 'capitals' && inCapitals(field, value);
+  return words ? <p class="hint q">{words}</p> : null;
+}
+
 function Shown({ field, value, instance }: { field: Field; value: unknown; instance?: string }) {
   if (field.type === 'files' && !isEmpty(value)) return <Files files={listOf<Attachment>(value)} instance={instance} />;
+  if (field.type === 'request' && !isEmpty(value)) return <Links value={listOf(value)} />;
+  if (field.format === 'phone' && typeof value === 'string' && value)
+    return (
+      <a class="az" href={`tel:${value.replace(/[^\d+]/g, '')}`}>
+        {value}
+      </a>
+    );
   return <>{textOf(field, value) || <span class="f">–</span>}</>;
 }
 
@@ -134,7 +180,11 @@ interface ControlProps {
   /** For a control without a label of its own. */
   label?: string;
   field: Field;
+  /** The name of the field, or that of the column as in `items.price`. */
+  path: string;
   value: unknown;
+  /** The value as the engine has last seen it. */
+  measured: unknown;
   set(value: unknown): void;
   problem?: string;
   instance?: string;
@@ -154,7 +204,8 @@ function Control(props: ControlProps) {
     value: String(value ?? ''),
     onInput: (it: Event) => set((it.currentTarget as HTMLInputElement).value || null),
   };
-  const setList = (all: string[]) => set(field.multiple ? all : (all[0] ?? null));
+  const named = { id, field, label: label ?? field.label, isWrong: Boolean(problem) };
+  const setList = (all: unknown[]) => set(field.multiple ? all : (all[0] ?? null));
   if (isNumeric(field)) return <NumberControl {...props} shared={shared} />;
   switch (field.type) {
     case 'long_text':
@@ -177,10 +228,15 @@ function Control(props: ControlProps) {
           type="datetime-local"
           max="9999-12-31T23:59"
           value={localTime(text.value)}
-          onInput={it => set(withOffset(it.currentTarget.value))}
+          onInput={it => set(withOffset(it.currentTarget.value, field.of_node ? '' : ':00'))}
           onBlur={it => it.currentTarget.validity.badInput && set(HALF_A_DATE)}
         />
       );
+    case 'range':
+      return <RangeControl {...named} value={value as Period} measured={props.measured as Period} set={set} />;
+    case 'lookup':
+    case 'request':
+      return <Lookup {...named} path={props.path} value={listOf(value)} onChange={setList} />;
     case 'yes_no':
       return (
         <select {...text} onInput={it => set(JSON.parse(it.currentTarget.value || 'null'))}>
@@ -202,7 +258,15 @@ function Control(props: ControlProps) {
         />
       );
     case 'files':
-      return <Files label={label ?? field.label} files={listOf(value)} instance={props.instance} onChange={set} />;
+      return (
+        <Files
+          label={label ?? field.label}
+          files={listOf(value)}
+          instance={props.instance}
+          takesPictures={field.format === 'pictures'}
+          onChange={set}
+        />
+      );
     case 'choice': {
       const chosen = listOf(value).map(optionOf);
       if (!field.multiple)
@@ -227,7 +291,7 @@ function Control(props: ControlProps) {
       );
     }
     default:
-      return <input {...text} />;
+      return <input {...text} {...TEXTS[field.format ?? '']} />;
   }
 }
 
@@ -237,10 +301,10 @@ function localTime(moment: string) {
   return isNaN(+at) ? '' : new Date(+at - at.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
 }
 
-function withOffset(local: string) {
+function withOffset(local: string, seconds: string) {
   const minutes = -new Date(local).getTimezoneOffset();
   const [hours, rest] = [Math.abs(minutes) / 60, Math.abs(minutes) % 60].map(it => `${it | 0}`.padStart(2, '0'));
-  return local ? `${local}${minutes < 0 ? '-' : '+'}${hours}:${rest}` : null;
+  return local ? `${local}${seconds}${minutes < 0 ? '-' : '+'}${hours}:${rest}` : null;
 }
 
 /** What is no number is sent as it was typed, so that the engine refuses it and nothing else counts in its place. */
@@ -298,7 +362,10 @@ function Table({ field, rows, calculated, set, problems, absent, instance }: Tab
     const isTyped = set && !column.calculate && !column.isLocked && !column.read_only;
     if (absent?.includes(name)) return <td />;
     return (
-      <td class={isNumeric(column) ? 'r' : ''} data-label={column.label}>
+      <td
+        class={isNumeric(column) ? 'r' : ['range', 'request'].includes(column.type!) ? 'all' : ''}
+        data-label={column.label}
+      >
         {column.type === 'table' ? (
           <Table
             field={{ ...column, name }}
@@ -310,8 +377,10 @@ function Table({ field, rows, calculated, set, problems, absent, instance }: Tab
         ) : isTyped ? (
           <Control
             label={`${column.label} ${at + 1}`}
+            path={`${field.name}.${column.name}`}
             field={column}
             value={value}
+            measured={valueOf(calculated[at], column.name)}
             set={change}
             problem={problem}
             instance={instance}
@@ -319,6 +388,7 @@ function Table({ field, rows, calculated, set, problems, absent, instance }: Tab
         ) : (
           <Shown field={column} value={value} instance={instance} />
         )}
+        <Capitals field={column} value={value} />
         {problem && <p class="hint ci">{problem}</p>}
       </td>
     );

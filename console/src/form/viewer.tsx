@@ -19,7 +19,8 @@ const THUMBNAIL_WIDTH = 56;
 const PAGES_MAX = 500;
 const ZOOMS = [1, 1.5, 2, 3];
 
-export const canView = (name: string) => /\.(jpe?g|png|gif|webp|avif|bmp|pdf)$/i.test(name);
+export const canView = (name: string) => isPicture(name) || /\.pdf$/i.test(name);
+export const isPicture = (name: string) => /\.(jpe?g|png|gif|webp|avif|bmp)$/i.test(name);
 const isPdf = (it: Viewable) => /\.pdf$/i.test(it.name);
 
 /** True while the element is on the screen. */

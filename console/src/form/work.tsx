@@ -19,9 +19,10 @@ interface Props extends FormProps {
 /** Its `fields` come from `fieldsAt`. */
 export function WorkForm({ held, title, isRequest, isInOrder, ...props }: Props) {
   if (isInOrder) return <Form {...props} fields={props.fields.map(it => ({ ...it, of_node: true }))} />;
-  const isTyped = (field: Field) => !field.isLocked && field.type && (!field.calculate || isRequest);
+  const isTyped = (field: Field) =>
+    !field.isLocked && field.type && (!(field.calculate || field.type === 'note') || isRequest);
   const hasValue = (it: Field) =>
-    !isEmpty(valueOf(held, it.name)) || (it.calculate && !isEmpty(props.calculated?.[it.name]));
+    it.type === 'note' || !isEmpty(valueOf(held, it.name)) || (it.calculate && !isEmpty(props.calculated?.[it.name]));
   const read = props.fields.filter(
     it =>
       !isTyped(it) && (props.marks?.[it.name] || (hasValue(it) && !(it.type === 'text' && held[it.name] === title))),

@@ -78,7 +78,8 @@ function gistOf(item: Item, values: Variables) {
   const amount = filled.find(it => it.type === 'money') ?? filled.find(it => it.name === 'amount');
   const fields = filled.filter(it => it !== amount && values[it.name] !== item.title).slice(0, FIELDS_MAX);
   // A text or a choice says itself what it is.
-  const label = (type: string | null, words: string) => (/text|choice/.test(type ?? '') ? '' : `${words} `);
+  const label = (type: string | null, words: string) =>
+    /text|choice|range|lookup/.test(type ?? '') ? '' : `${words} `;
   return fields.map(it => label(it.type, it.label) + textOf(it, values[it.name])).join(' · ');
 }
 

@@ -5,7 +5,7 @@ import { outcomeWords } from '../api/explain';
 import { definitionOf, nameOf } from '../api/known';
 import { may } from '../api/session';
 import { causeOf } from '../api/troubles';
-import { textOf } from '../form/fields';
+import { fieldNamed, textOf } from '../form/fields';
 import { untitled } from '../inbox/items';
 import type { Column } from '../kit/table';
 import { briefly, joined, number, t } from '../words';
@@ -247,11 +247,11 @@ export function columnsOf(kind: Kind, filter: Filter, items: Item[]) {
   const sample = items.slice(0, 100);
   const column = (name: string): Column<Item> => {
     const value = (it: Item) => {
-      const [found, field] = [fields(it)[name], definition(it)?.form.find(own => own.name === name)];
+      const [found, field] = [fields(it)[name], fieldNamed(definition(it)?.form, name)];
       return typeof found === 'number' ? found : field ? textOf(field, found) : found?.toString();
     };
     const draw = (it: Item, found = value(it)) => (typeof found === 'number' ? number(found) : found);
-    const label = definition(items[0])?.form?.find(it => it.name === name)?.label || name;
+    const label = fieldNamed(definition(items[0])?.form, name)?.label || name;
     return { label, width: 110, class: sample.some(it => typeof value(it) === 'number') ? 'r' : 'spare', value, draw };
   };
   const names = [...new Set(sample.flatMap(it => Object.keys(fields(it))))].slice(0, FIELD_COLUMNS_MAX);

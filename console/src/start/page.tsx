@@ -249,6 +249,7 @@ function Filling({
             fields={fields}
             values={values}
             calculated={preview.data?.variables}
+            starts={{ definition_key: definition.key, version: definition.version }}
             onChange={set}
             absent={absent}
             problems={problems}

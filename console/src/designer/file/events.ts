@@ -5,6 +5,8 @@ import { idOf, randomId, referenceOf } from './graph';
 import { add, adopt, all, child, children, drop, get, rootOf, set, setText, textOf, type Element } from './xml';
 
 export const TIME = 'event:time';
+/** It is `true` if only working days count. */
+export const BUSINESS = 'quorate:businessTime';
 export const MESSAGE = 'event:message';
 /** The correlation key that the message itself has. It is only read, because a key at the step comes first. */
 export const MESSAGE_KEY = 'event:key';
@@ -18,7 +20,7 @@ export function eventKindOf(element: Element): 'wait' | 'receive' | 'send' | und
   if (element.key === 'receiveTask') return get(element, 'instantiate') === 'true' ? undefined : 'receive';
   if (!element.key.startsWith('intermediate')) return undefined;
   const [definition, ...more] = definitionsOf(element);
-  if (!definition || more.length || definition.attributes.some(it => !/^(id|messageRef)$/.test(it.key)))
+  if (!definition || more.length || definition.attributes.some(it => !['id', 'messageRef', BUSINESS].includes(it.key)))
     return undefined;
   const [isCatch, [time, ...rest]] = [element.key === 'intermediateCatchEvent', definition.children];
   if (definition.key === 'messageEventDefinition' && !time) return isCatch ? 'receive' : 'send';
@@ -34,7 +36,10 @@ const messageOf = (holder: Element) =>
 export function eventOf(element: Element): Record<string, string> {
   const kind = eventKindOf(element);
   if (!kind) return {};
-  if (kind === 'wait') return { [TIME]: textOf(holderOf(element).children[0]).trim() };
+  if (kind === 'wait') {
+    const business = get(holderOf(element), BUSINESS);
+    return { [TIME]: textOf(holderOf(element).children[0]).trim(), ...(business && { [BUSINESS]: business }) };
+  }
   const message = messageOf(holderOf(element));
   const key =
     get(message, 'quorate:correlationKey') ||
@@ -48,6 +53,7 @@ export function writeEvent(element: Element, wanted: Record<string, string>) {
   const old = eventOf(element);
   const differs = (key: string) => key in old && key in wanted && wanted[key] !== old[key];
   if (differs(TIME)) writeTime(holderOf(element), wanted[TIME]);
+  if (TIME in old && wanted[BUSINESS] !== old[BUSINESS]) set(holderOf(element), BUSINESS, wanted[BUSINESS]);
   if (differs(MESSAGE)) writeMessage(holderOf(element), wanted[MESSAGE]);
 }
 

@@ -1,6 +1,6 @@
 // The settings of a node or process as plain data, and how changed settings get back into the file.
 
-import { eventOf, MESSAGE, MESSAGE_KEY, TIME, writeEvent } from './events';
+import { BUSINESS, eventOf, MESSAGE, MESSAGE_KEY, TIME, writeEvent } from './events';
 import { add, all, child, drop, get, isDeclaration, set, setText, textOf, type Element } from './xml';
 
 /** The keys have the usual prefix, whatever the file uses: `calledElement`, `quorate:jobType`, `camunda:assignee`. */
@@ -26,7 +26,7 @@ export interface Settings {
   rules: Rule[];
 }
 
-const NOT_OWN = ['id', 'name', 'default', 'messageRef', TIME, MESSAGE, MESSAGE_KEY];
+const NOT_OWN = ['id', 'name', 'default', 'messageRef', TIME, BUSINESS, MESSAGE, MESSAGE_KEY];
 const PERFORMERS = ['performer', 'humanPerformer', 'potentialOwner'];
 /** The schema of BPMN wants these children first, in this order. */
 const ORDER = [

@@ -206,7 +206,10 @@ const RULES: Record<string, string | ((found: Found) => Said)> = {
   ),
   'form-name-invalid': t('Its name cannot be the name of a field.', '这个名称不能用作字段名。'),
   'form-name-duplicate': t('Another field has the same name.', '有另一个字段与它同名。'),
-  'form-option-invalid': t('One of its options is empty, or is there twice.', '有一个选项是空的，或者重复了。'),
+  'form-option-invalid': ({ detail }) =>
+    detail === 'endpoint'
+      ? t('It does not say from which endpoint its options come.', '还没有填写选项来自哪个接口。')
+      : t('One of its options is empty, or is there twice.', '有一个选项是空的，或者重复了。'),
   'form-count-invalid': ({ count, detail }) => {
     const things = { options: t('options', '选项'), columns: t('columns', '列') }[detail ?? ''] ?? t('fields', '字段');
     return count === 0

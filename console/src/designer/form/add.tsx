@@ -10,7 +10,8 @@ import { fieldsOf, type Field } from './fields';
 import { guess, headsIn, KINDS, type Guess } from './guess';
 
 /** The kinds that a field or a column can have. */
-export const kindsFor = (isColumn: boolean) => Object.entries(KINDS).filter(([type]) => !isColumn || type !== 'table');
+export const kindsFor = (isColumn: boolean) =>
+  Object.entries(KINDS).filter(([type]) => !isColumn || !['table', 'note'].includes(type));
 
 export function Add({ table, onAdded }: { table?: Field; onAdded?(): void }) {
   const [text, setText] = useState('');
@@ -19,9 +20,14 @@ export function Add({ table, onAdded }: { table?: Field; onAdded?(): void }) {
   const add = (guesses: Guess[]) => {
     if (!edit(it => addFields(it, guesses, table))) return;
     (setText(''), setCorrected({}), onAdded?.());
-    // A choice and a table begin with examples, which the person wants to replace.
+    // A choice and a table begin with examples, which the person wants to replace. Some others need settings.
     const [{ type, listed }] = guesses;
-    if (guesses.length === 1 && !table && !listed.length && ['choice', 'table'].includes(type))
+    if (
+      guesses.length === 1 &&
+      !table &&
+      !listed.length &&
+      ['choice', 'table', 'range', 'request', 'lookup'].includes(type)
+    )
       setParameters({ field: fieldsOf(process.value).findLast(it => !it.isForeign)!.path });
   };
   const paste = (event: ClipboardEvent) => {

@@ -7,7 +7,7 @@ import { titleOf } from '../board';
 import { edit, process } from '../draft';
 import { Entry, List, Pick, say, Typed, Word, type Option } from '../sentence';
 import { setAttributes, setWithResult } from './changes';
-import { fieldsOf, isNumeric, type Field } from './fields';
+import { fieldsOf, isNumeric, isPlain, type Field } from './fields';
 import {
   boundsOf,
   calculationOf,
@@ -78,7 +78,7 @@ const Adding = ({ words }: { words: string }) => (
 /** Offers the calculations for which the form has the fields. */
 export function AddCalculation(props: Props) {
   const { field, peers } = props;
-  if (field.attributes.calculate || ['files', 'table'].includes(field.type)) return null;
+  if (field.attributes.calculate || !isPlain(field)) return null;
   const choices = (Object.keys(WORDS) as Calculation['kind'][]).flatMap((kind): Choice[] => {
     const names = inputsOf(kind, peers).map(it => it.name);
     const first = kind === 'sum' ? names.slice(-1) : kind === 'days' ? names.slice(0, 2).reverse() : names.slice(0, 2);
@@ -172,6 +172,7 @@ const setCheck = (field: Field, check: string) =>
 export function AddCheck(props: Props) {
   const { field, peers } = props;
   const bounds = boundsOf(field, peers);
+  if (field.type === 'note') return null;
   if (!canBeBound(field) && !field.attributes.check)
     return <Formula {...props} none={t('check by a formula', '用公式校验')} onChange={it => setCheck(field, it)} />;
   if (!bounds || bounds.length > 1) return null;

@@ -23,6 +23,8 @@ import { guess, nameFor, USUAL_CURRENCY, type Guess } from './guess';
 
 const FIELDS_MAX = 300;
 const COLUMNS_MAX = 50;
+/** Each of these attributes belongs to one kind. */
+const OF_KINDS = ['currency', 'capitals', 'unit', 'everyDay', 'hours', 'endpoint', 'process', 'approved'];
 
 /** The start, for a process whose start lies in a part. */
 const START = { id: '', name: '', kind: 'start', rules: [] } as unknown as Card;
@@ -46,14 +48,14 @@ export interface Cell {
 export function shownRight({ step, field, table, isFirst }: Cell): Right {
   if (table && rightOf(step, table) === 'hidden') return 'hidden';
   const right = isFirst && isOn(field, 'required') ? 'required' : rightOf(step, field);
-  return right === 'write' && field.attributes.calculate ? 'read' : right;
+  return right === 'write' && (field.attributes.calculate || field.type === 'note') ? 'read' : right;
 }
 
 /** The rights that a cell can have, in the order in which a click turns them. */
 export function rightsFor({ step, field, table }: Cell): Right[] {
   const isStart = step.kind === 'start';
   if ((table && rightOf(step, table) === 'hidden') || (isStart && field.isForeign)) return [];
-  if (field.attributes.calculate) return ['read', 'hidden'];
+  if (field.attributes.calculate || field.type === 'note') return ['read', 'hidden'];
   return [...(isStart ? [] : ['read' as const]), 'write', 'required', 'hidden'];
 }
 
@@ -128,7 +130,12 @@ const optionFor = (value: string, label: string): Rule => ({
 export const asColumn = (it: Guess) => (it.type === 'table' ? { ...it, type: 'text' } : it);
 
 function newRule({ label, type, isRequired, listed }: Guess, taken: Set<string>) {
-  const rule = ruleFor({ name: nameFor(label, taken), label, type, ...(isRequired && { required: 'true' }) });
+  const rule = ruleFor({
+    name: nameFor(label, taken),
+    label,
+    type,
+    ...(isRequired && type !== 'note' && { required: 'true' }),
+  });
   taken.add(rule.attributes.name);
   furnish(rule, listed, taken);
   return rule;
@@ -150,6 +157,30 @@ export function addFields(process: Process, guesses: Guess[], table?: Field) {
     else if (copy.id === firstFormOf(process)?.id && !table)
       for (const { attributes } of rules) setRight(copy, { path: attributes.name } as Field, 'write');
   });
+}
+
+/** The check by which a field of approvers is known. It holds for one person and for several. */
+export const notOneself = (name: string) => `= not(list contains(flatten([${name}]), initiator))`;
+
+/** Adds a field in which the initiator must choose other people, and which no approver can change. */
+export function addApprovers(process: Process, label: string) {
+  const name = nameFor(label, takenNames(process));
+  const message = t('You can’t approve your own request.', '不能选择自己。');
+  const rule = ruleFor({
+    name,
+    label,
+    type: 'people',
+    multiple: 'true',
+    required: 'true',
+    check: notOneself(name),
+    message,
+  });
+  const xml = changeAll(process, copy => {
+    if (copy.id === process.id) holderOf(copy).children.push(rule);
+    else if (process.cards.get(copy.id)?.kind === 'ask')
+      setRight(copy, { path: name } as Field, copy.id === firstFormOf(process)?.id ? 'write' : 'read');
+  });
+  return { name, xml };
 }
 
 /** Sets attributes that read the result of a step. A rule reads only fields, so the result becomes one. */
@@ -200,7 +231,8 @@ export function setKind(process: Process, field: Field, type: string) {
     dropRights(copy, it => it.startsWith(`${field.path}.`));
     if (copy.id !== process.id) return;
     const rule = ruleOf(copy, field);
-    ['currency', ...(keepsValues(field, type) ? [] : lost)].forEach(it => delete rule.attributes[it]);
+    if (type === 'note') delete rule.attributes.required;
+    [...OF_KINDS, ...(keepsValues(field, type) ? [] : lost)].forEach(it => delete rule.attributes[it]);
     [rule.attributes.type, rule.children] = [type, []];
     furnish(rule, [], takenNames(process));
   });

@@ -9,7 +9,7 @@ export interface Field {
   /** The name, and for a column `table.column`. A right names a field by it. */
   path: string;
   label: string;
-  /** As in the file: text, longtext, number, percent, money, date, yesno, choice, people, department, files, table. */
+  /** As in the file, such as text, longtext, money or yesno. */
   type: string;
   /** All attributes as the file has them, such as `required`, `later`, `multiple`, `calculate` and `show`. */
   attributes: Attributes;
@@ -36,6 +36,9 @@ export const split = (list = '') =>
     .filter(Boolean);
 export const isOn = (field: Field, flag: 'required' | 'later' | 'multiple') => field.attributes[flag] === 'true';
 export const isNumeric = (field: Field) => ['number', 'percent', 'money'].includes(field.type);
+/** False if no formula and no default can give its value. */
+export const isPlain = (field: Field) =>
+  !['files', 'pictures', 'table', 'range', 'lookup', 'request', 'note'].includes(field.type);
 /** Each field, followed by its columns. */
 export const withColumns = (fields: Field[]) => fields.flatMap(it => [it, ...it.columns]);
 

@@ -14,16 +14,24 @@ import { titleOf } from '../board';
 import { checked, key, resources } from '../draft';
 import type { Card } from '../file/cards';
 import { shownRight } from './changes';
+import { specialExample } from './examples';
 import { isNumeric, isOn, split, withColumns, type Field } from './fields';
 
 /** A form with more fields is drawn in pieces, as far as the person scrolls. */
 const [AT_ONCE_FIELDS_MAX, PIECE_FIELDS] = [16, 4];
 const TRIAL_AFTER_MS = 250;
-const TYPES: Record<string, string> = { longtext: 'long_text', yesno: 'yes_no', percent: 'number' };
+const TYPES: Record<string, string> = {
+  longtext: 'long_text',
+  yesno: 'yes_no',
+  percent: 'number',
+  datetime: 'date_time',
+};
+/** The kinds that are a format of a type. */
+const FORMATS: Record<string, string> = { phone: 'text', address: 'text', account: 'text', pictures: 'files' };
 
 /** A field as the engine would give it. The engine's own list comes later, and not at all while the file has an error. */
 function real(field: Field): RealField {
-  const { section, help, currency, calculate, show } = field.attributes;
+  const { section, help, currency, calculate, show, unit, everyDay, capitals } = field.attributes;
   const flags = { multiple: isOn(field, 'multiple'), required: isOn(field, 'required'), later: isOn(field, 'later') };
   const { name, label, options, type } = field;
   const columns = field.columns.map(real);
@@ -31,7 +39,10 @@ function real(field: Field): RealField {
     name,
     label,
     options,
-    type: TYPES[type] ?? type,
+    type: TYPES[type] ?? FORMATS[type] ?? type,
+    format: type in FORMATS ? type : capitals === 'true' ? 'capitals' : null,
+    unit,
+    every_day: everyDay === 'true',
     columns,
     section,
     help,
@@ -67,7 +78,9 @@ function exampleOf(field: Field): unknown {
     department: person(user)?.department ?? null,
     files: [{ name: t('example.pdf', '示例.pdf'), reference: 'example' }],
   };
-  const one = field.type in examples ? examples[field.type] : t('Example', '示例内容');
+  const special = specialExample(real(field));
+  const usual = field.type in examples ? examples[field.type] : t('Example', '示例内容');
+  const one = special === undefined ? usual : special;
   return defaultOf(field) ?? (isOn(field, 'multiple') && one ? [one] : one);
 }
 
@@ -134,7 +147,11 @@ function Seen({ fields, step, isFirst }: Props) {
     const field = byPath.get(path)!;
     const right = shownRight({ step, field, table: byPath.get(field.table ?? ''), isFirst });
     // The start page has nothing to read but results.
-    return isFirst && right === 'read' ? (field.attributes.calculate ? 'write' : 'hidden') : right;
+    return isFirst && right === 'read'
+      ? field.attributes.calculate || field.type === 'note'
+        ? 'write'
+        : 'hidden'
+      : right;
   };
   const isToFill = (it: Field) => isOn(it, 'later') && ['write', 'required'].includes(rightOf(it.path));
   const held = isFirst ? examplesOf(fields, defaultOf) : examplesOf(fields.filter(it => !isToFill(it)));
@@ -152,7 +169,9 @@ function Seen({ fields, step, isFirst }: Props) {
     initiator: session.value.user,
     variables: typedOf(all, values),
   };
-  const hasRules = [...byPath.values()].some(({ attributes: it }) => it.calculate || it.show || it.check);
+  const hasRules = [...byPath.values()].some(
+    ({ type, attributes: it }) => it.calculate || it.show || it.check || type === 'range',
+  );
   const inputs = [
     request.variables,
     hasRules && fields.map(it => [it.attributes, it.columns.map(it => it.attributes)]),

@@ -7,14 +7,15 @@ import { Icon } from '../../kit/icons';
 import { IconButton } from '../../kit/parts';
 import { setParameters } from '../../route';
 import { joined, t } from '../../words';
-import { Condition } from '../condition';
+import { askedOf, Condition } from '../condition';
 import { edit, mayEdit, process } from '../draft';
 import { Entry, Pick, say, Several, Typed, Word, type Option } from '../sentence';
 import { departments, people } from '../settings/names';
 import { AddCalculation, AddCheck, Calculated, Checked } from './calculations';
 import { moveField, removeField, setAttributes, setOptions } from './changes';
-import { fieldsOf, isNumeric, isOn, split, type Field } from './fields';
+import { fieldsOf, isNumeric, isOn, isPlain, split, type Field } from './fields';
 import { digitsOf, isNumber } from './formulas';
+import { oneOf, partsOfKind } from './kinds';
 import { isFree } from './readers';
 
 const CURRENCIES = ['CNY', 'EUR', 'USD', 'GBP', 'HKD', 'JPY'];
@@ -60,7 +61,11 @@ export function Rules({ field, table, isOpen, showsColumns }: Props) {
           {(show || (isOpen && isAddingShow)) && (
             <div class="appears">
               <span>{t('Appears if', '出现条件：')}</span>
-              <Condition value={show} fields={peers} onChange={it => (set(field, { show: it }), setAddingShow(true))} />
+              <Condition
+                value={show}
+                fields={peers.flatMap(askedOf)}
+                onChange={it => (set(field, { show: it }), setAddingShow(true))}
+              />
             </div>
           )}
           {calculate && <Calculated {...shared} />}
@@ -97,7 +102,7 @@ function Settings({ field }: { field: Field }) {
   const [none, text] = [t('none', '无'), (name: string) => (it: string) => set(field, { [name]: it })];
   const sections = new Set(fieldsOf(process.value).flatMap(it => it.attributes.section || []));
   const parts: ComponentChildren[] = [
-    ['choice', 'people', 'department'].includes(field.type) && (
+    ['choice', 'people', 'department', 'lookup', 'request'].includes(field.type) && (
       <Pick
         label={t('How many', '可选数量')}
         value={String(isOn(field, 'multiple'))}
@@ -121,7 +126,13 @@ function Settings({ field }: { field: Field }) {
           onChange={text('currency')}
         />,
       ),
+    ...partsOfKind(field),
     !field.table && !calculate && defaultOf(field),
+    field.type !== 'note' &&
+      oneOf(field, 'print', t('Printing', '打印'), [
+        ['true', t('Is printed', '打印时显示')],
+        ['false', t('Is not printed', '打印时不显示')],
+      ]),
     say(
       'Help: {0}',
       '填写提示：{0}',
@@ -170,9 +181,14 @@ function defaultOf(field: Field) {
   const check = (it: string) =>
     Boolean(it) && isNumeric(field) && !isNumber(digitsOf(it)) && t('Enter a number.', '请输入数字。');
   // The default of a table is JSON. Nobody is asked to write that.
-  if (!value && ['files', 'table'].includes(field.type)) return;
+  if (!value && (!isPlain(field) || field.type === 'datetime')) return;
   const control = !options ? (
-    <Typed {...shared} value={value} type={field.type === 'date' ? 'date' : 'text'} check={check} />
+    <Typed
+      {...shared}
+      value={value}
+      type={field.type === 'date' || field.type === 'time' ? field.type : 'text'}
+      check={check}
+    />
   ) : isOn(field, 'multiple') ? (
     <Several
       {...shared}

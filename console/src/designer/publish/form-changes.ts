@@ -16,11 +16,27 @@ const TOPICS: Record<string, string> = {
   section: t('Section', '分组'),
   default: t('Default', '默认值'),
   currency: t('Currency', '币种'),
+  capitals: t('Chinese capitals', '大写金额'),
+  unit: t('Unit', '最小单位'),
+  everyDay: t('Every day counts', '按自然日计算'),
+  hours: t('Hours that count', '计时时段'),
+  endpoint: t('Endpoint', '接口'),
+  process: t('Process', '可关联的流程'),
+  approved: t('Only approved ones', '仅限已通过'),
+  print: t('Is printed', '打印时显示'),
   check: t('Validation', '校验'),
   message: t('Error message', '校验不通过时'),
   calculate: t('Calculated', '计算'),
   show: t('Appears if', '显示条件'),
 };
+const VALUES: Record<string, string> = {
+  true: t('yes', '是'),
+  false: t('no', '否'),
+  days: t('days', '天'),
+  halfdays: t('half days', '半天'),
+  hours: t('hours', '小时'),
+};
+const SWITCHES = ['capitals', 'unit', 'everyDay', 'approved', 'print'];
 /** These are said in another way than as a value. */
 const SAID = ['name', 'type', 'required', 'later', 'multiple', 'options', 'columns'];
 
@@ -82,7 +98,9 @@ function saidOf(process: Process, field: Field) {
     ],
   ]);
   for (const [name, value] of Object.entries(field.attributes)) {
-    const words = ['check', 'show'].includes(name) ? conditionWords(value, process) : value;
+    const words = ['check', 'show'].includes(name)
+      ? conditionWords(value, process)
+      : (SWITCHES.includes(name) && VALUES[value]) || value;
     if (!SAID.includes(name)) said.set(TOPICS[name] ?? name, words);
   }
   return said;

@@ -1,12 +1,12 @@
 // The sentences of the steps that wait for a time or a message, or send one.
 
 import { count, date, t } from '../../words';
-import { MESSAGE, MESSAGE_KEY, TIME } from '../file/events';
+import { BUSINESS, MESSAGE, MESSAGE_KEY, TIME } from '../file/events';
 import { fieldsOf } from '../form/fields';
 import { Amount, Pick, say, Several, Spoken, Typed, upTo, type Option } from '../sentence';
 import { spelt } from './feel';
 import { fieldChooser, fieldName, keyIn } from './names';
-import { duration, newRule, type Line, type Section, type Sheet } from './sheet';
+import { duration, isTrue, newRule, type Line, type Section, type Sheet } from './sheet';
 import { readTime, writeTime, type Time } from './time';
 
 const DAYS_MAX = 999;
@@ -14,7 +14,6 @@ const MORNING = '09:00';
 
 const KINDS: Option[] = [
   ['duration', t('a length of time', '一段时间')],
-  ['weekdays', t('a number of weekdays', '若干天，跳过周末')],
   ['field', t('a date from the form', '表单中的日期')],
   ['moment', t('a fixed date', '指定日期')],
   ['formula', t('the result of a formula', '公式算出的时间')],
@@ -25,7 +24,6 @@ type Set = (time: Time) => void;
 const dateFields = ({ process }: Sheet) => fieldsOf(process).filter(it => it.type === 'date');
 
 function firstTime(kind: string, sheet: Sheet): Time {
-  if (kind === 'weekdays') return { kind, days: 1 };
   if (kind === 'field') return { kind, name: dateFields(sheet)[0].name, days: 0, clock: MORNING };
   const tomorrow = new Date(Date.now() + 86_400_000).toLocaleDateString('sv');
   if (kind === 'moment') return { kind, text: `${tomorrow}T${MORNING}:00` };
@@ -73,13 +71,16 @@ function fieldSentence(sheet: Sheet, time: Time & { kind: 'field' }, set: Set) {
 function timeSentence(sheet: Sheet, time: Time, set: Set) {
   const label = t('How long', '等待多久');
   if (time.kind === 'field') return fieldSentence(sheet, time, set);
-  if (time.kind === 'weekdays') {
-    const [value, words] = [String(time.days), t(count(time.days, 'weekday'), `${time.days} 天`)];
-    const days = Typed({ label, value, words, check: upTo(DAYS_MAX), onChange: it => set({ ...time, days: +it }) });
-    return say('Waits {0}', '等待 {0}，跳过周末', days);
-  }
   const onChange = (text: string) => set({ ...time, text });
-  if (time.kind === 'duration') return say('Waits {0}', '等待 {0}', duration({ label, value: time.text, onChange }));
+  if (time.kind === 'duration') {
+    const length = duration({
+      label,
+      value: time.text,
+      isBusiness: isTrue(sheet.own.get(BUSINESS)),
+      onChange: (text, isBusiness) => sheet.own.set({ [TIME]: text, [BUSINESS]: isBusiness ? 'true' : undefined }),
+    });
+    return say('Waits {0}', '等待 {0}', length);
+  }
   if (time.kind === 'formula') {
     const hint = t(
       'FEEL that gives a duration or a date, such as = duration("P1D") * days',
@@ -122,7 +123,7 @@ export function waitSection(sheet: Sheet): Section {
     value: kind,
     nameOf: value => KINDS.find(it => it[0] === value)![1],
     options: KINDS.filter(([it]) => it !== 'field' || dateFields(sheet).length),
-    onChange: it => sheet.own.set({ [TIME]: writeTime(firstTime(it, sheet)) }),
+    onChange: it => sheet.own.set({ [TIME]: writeTime(firstTime(it, sheet)), [BUSINESS]: undefined }),
   });
   const lines = [
     {
@@ -130,13 +131,8 @@ export function waitSection(sheet: Sheet): Section {
       says: <Spoken words="">{say('Wait for: {0}', '等待方式：{0}', pick)}</Spoken>,
     },
     { topic: title, says: waitSentence(sheet) },
-    kind === 'weekdays' &&
-      remark(
-        t(
-          'Monday to Friday count. Holidays in the company calendar are not skipped.',
-          '只计周一至周五，不考虑工作日历中的节假日和调休。',
-        ),
-      ),
+    isTrue(sheet.own.get(BUSINESS)) &&
+      remark(t('Weekends and holidays of the company calendar don’t count.', '按工作日历计算，休息日和节假日不计。')),
     (kind === 'field' || kind === 'moment') &&
       remark(
         t(

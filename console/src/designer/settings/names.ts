@@ -3,7 +3,7 @@
 import { groupName } from '../../api/groups';
 import { directory, type Directory } from '../../api/known';
 import { t } from '../../words';
-import type { Subject } from '../condition';
+import { askedOf, type Subject } from '../condition';
 import { forksAround, type Card, type Process, type Settings } from '../file/cards';
 import { KIND_NAMES } from '../file/names';
 import { fieldsOf, withColumns } from '../form/fields';
@@ -43,7 +43,11 @@ export const belongings = (belonging: Belonging): Option[] =>
     .sort((a, b) => a[1].localeCompare(b[1]));
 
 export const fieldName = (process: Process, path: string) =>
-  withColumns(fieldsOf(process)).find(it => it.path === path)?.label ?? path;
+  withColumns(fieldsOf(process)).find(it => it.path === path)?.label ??
+  fieldsOf(process)
+    .flatMap(askedOf)
+    .find(it => it.name === path)?.label ??
+  path;
 export const fieldOptions = (process: Process) => fieldsOf(process).map((it): Option => [it.name, it.label]);
 export const fieldChooser = (process: Process) => ({
   options: () => fieldOptions(process),
@@ -102,7 +106,7 @@ export function subjectsOf(process: Process) {
       : [];
   });
   const all: Subject[] = [
-    ...fields,
+    ...fields.flatMap(askedOf),
     ...results,
     { name: 'initiator', label: t('The initiator', '发起人'), type: 'people', attributes: {}, options: [] },
     decision('decision', t('The last decision', '上一步的审批结果')),

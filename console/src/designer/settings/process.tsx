@@ -1,12 +1,14 @@
 // The sentences of the process itself: who may start it, its title, its policies, and its copies.
 
 import { count, t } from '../../words';
+import { askedOf } from '../condition';
 import { fieldsOf } from '../form/fields';
 import { Pick, say, Spoken, Typed, upTo, type Option } from '../sentence';
 import { wordsLine } from './approval';
 import { choice } from './choices';
 import { listingSection } from './listing';
 import { fieldChooser, fieldName, keyIn } from './names';
+import { printSection } from './print';
 import {
   always,
   duration,
@@ -181,7 +183,13 @@ export function processSections(sheet: Sheet): Section[] {
         'searchable',
         t('Fields in lists', '列表中的字段'),
         ['Lists show and search {0}', '列表中显示并可搜索{0}'],
-        fieldChooser(process),
+        {
+          ...fieldChooser(process),
+          options: () =>
+            fieldsOf(process)
+              .flatMap(askedOf)
+              .map((it): Option => [it.name, it.label]),
+        },
       ),
     ),
   ];
@@ -191,5 +199,6 @@ export function processSections(sheet: Sheet): Section[] {
     { title: t('In lists', '在列表中'), lines: lists },
     { title: t('After the start', '发起之后'), lines: policyLines(spot) },
     copySection(sheet, t('Copies at the end', '结束时抄送'), 'ended'),
+    printSection(sheet),
   ];
 }

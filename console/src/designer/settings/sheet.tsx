@@ -48,6 +48,7 @@ export const APPROVAL = 'quorate:approval';
 export const RETURN = 'quorate:return';
 export const POLICIES = 'quorate:policies';
 export const LISTING = 'quorate:listing';
+export const PRINT = 'form:print';
 
 export const newRule = (name: string, attributes: Attributes = {}, children: Rule[] = []): Rule => ({
   name,
@@ -102,7 +103,7 @@ export class Sheet {
     const xml = change(process, this.card.id, copy => {
       mutate(copy);
       const isVoid = (it: Rule) =>
-        [APPROVAL, RETURN, POLICIES, LISTING].includes(it.name) &&
+        [APPROVAL, RETURN, POLICIES, LISTING, PRINT].includes(it.name) &&
         !it.children.length &&
         !Object.keys(it.attributes).length;
       copy.rules = copy.rules.filter(it => !isVoid(it));

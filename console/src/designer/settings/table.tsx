@@ -38,9 +38,15 @@ const POLICIES: Option[] = [
   ['COLLECT', t('all matching rows', '所有符合的行')],
 ];
 
-const inputOf = ({ name, label, type }: Subject): Input => ({ feel: spelt(name), label, isDate: type === 'date' });
+const inputOf = ({ name, label, type }: Subject): Input => ({
+  feel: name.includes('.') ? name : spelt(name),
+  label,
+  isDate: type === 'date',
+});
 const inputsOf = (sheet: Sheet) =>
-  subjectsOf(sheet.process).filter(it => !['files', 'table'].includes(it.type) && !it.name.startsWith('decision'));
+  subjectsOf(sheet.process).filter(
+    it => !['files', 'pictures', 'table', 'request', 'lookup'].includes(it.type) && !it.name.startsWith('decision'),
+  );
 
 export function Table({ sheet }: { sheet: Sheet }) {
   const { spot, name } = decisionOf(sheet);

@@ -4,8 +4,9 @@
 import { groupName } from '../../api/groups';
 import { departmentName, directory, nameOf } from '../../api/known';
 import { joined, t } from '../../words';
-import type { Attributes, Process, Rule, Settings } from '../file/cards';
-import { fieldsOf } from '../form/fields';
+import { read, type Attributes, type Process, type Rule, type Settings } from '../file/cards';
+import { addApprovers, notOneself, removeField } from '../form/changes';
+import { fieldsOf, readersOf } from '../form/fields';
 import { Pick, say, Several, Typed, upTo, type Option } from '../sentence';
 import { spelt } from './feel';
 import { asksBefore, belongings, departments, fieldName, keyIn, keysOf, people, ruleIn, stepName } from './names';
@@ -186,22 +187,54 @@ function followKind(copy: Settings, from: string, to: string) {
   else if (from === 'initiator') attributes.onSelf ??= 'superior';
 }
 
-function whoSentence(sheet: Sheet, spot: Spot, isCopy: boolean) {
-  const kind = kindOf(spot);
+const CHOSEN = t('Chosen by the initiator', '发起人自选');
+
+/** The field in which the initiator chooses these people, if there is one. */
+const chooserField = (process: Process, users = '') =>
+  fieldsOf(process).find(it => it.name === variableIn(users) && it.attributes.check === notOneself(it.name));
+
+/** Gives a participant another kind. The field for the initiator's choice comes and goes with it. */
+function setKind(sheet: Sheet, at: number, from: string, wanted: Wanted | 'chosen') {
+  sheet.edit(process => {
+    const old = chooserField(process, participantsOf(sheet.card, process)[at].users);
+    const { name } = sheet.card;
+    const label = name ? t(`Approvers for ${name}`, `${name.replace(/审批$/, '')}审批人`) : t('Approvers', '审批人');
+    const added = wanted === 'chosen' ? addApprovers(process, label) : undefined;
+    const next = added ? { users: `= ${added.name}` } : (wanted as Wanted);
+    const base = added ? read(added.xml, process.id) : process;
+    const xml = sheet.written(base, copy => {
+      assign(adopted(copy, base)[at].attributes, { ...NOBODY, ...next });
+      followKind(copy, from, Object.keys(next)[0]);
+      if (!added) return;
+      // All who are chosen decide, and the step never passes for want of a person.
+      const { attributes } = ensured(copy, APPROVAL);
+      assign(attributes, { mode: attributes.mode ?? 'all', onSelf: 'superior', onEmpty: 'admins' });
+    });
+    const now = old && read(xml, process.id);
+    return now && !readersOf(now, old).length ? removeField(now, old) : xml;
+  });
+}
+
+/** `at` is the place of a participant. A copy has none. */
+function whoSentence(sheet: Sheet, spot: Spot, at?: number) {
+  const [kind, isCopy] = [kindOf(spot), at === undefined];
+  const chooser = !isCopy && kind === 'users' && chooserField(sheet.process, spot.get(kind));
   const isField = kind === 'users' && Boolean(variableIn(spot.get(kind)));
   const field = fieldsAs(sheet.process, 'people')[0];
   const options = Object.entries(KINDS).map(([it, [words]]): Option => [it, words]);
   if (field || isField) options.splice(-1, 0, ['field', t('Named in the form', '表单中的人员')]);
+  if (!isCopy) options.splice(-1, 0, ['chosen', CHOSEN]);
   const pick = Pick({
     label: isCopy ? t('Who gets the copy', '抄送给谁') : t('Who', '谁'),
-    value: isField ? 'field' : kind,
+    value: chooser ? 'chosen' : isField ? 'field' : kind,
     options: options.filter(it => !isCopy || it[0] !== 'resolver'),
-    onChange: it =>
-      spot.set(
-        { ...NOBODY, ...(it === 'field' ? { users: field[0] } : { [it]: KINDS[it][1] }) },
-        copy => isCopy || followKind(copy, kind, it),
-      ),
+    onChange: it => {
+      if (it === 'chosen') return chooser || setKind(sheet, at!, kind, it);
+      const wanted = it === 'field' ? { users: field[0] } : { [it]: KINDS[it][1] };
+      return isCopy ? spot.set({ ...NOBODY, ...wanted }) : setKind(sheet, at, kind, wanted);
+    },
   });
+  if (chooser) return say('{0}, in the field “{1}”', '{0}，在表单的“{1}”中选择', pick, chooser.label);
   const names = namesOf(sheet, spot, kind);
   return names ? say('{0}: {1}', '{0}：{1}', pick, names) : [pick];
 }
@@ -213,6 +246,7 @@ export function briefly(who: Attributes, process: Process) {
   if (!value) return '';
   if (kind === 'initiator') return t('The initiator', '发起人');
   if (kind === 'resolver') return KINDS.resolver[0];
+  if (kind === 'users' && chooserField(process, value)) return CHOSEN;
   if (kind === 'leader')
     return value === '1' ? t('Direct manager', '直属上级') : t(`Manager ${value} levels up`, `第 ${value} 级上级`);
   if (kind === 'leadersUpTo' && value === 'top' && !who.title) return t('Chain of managers', '逐级上级');
@@ -303,7 +337,7 @@ function participantLine(sheet: Sheet, who: Attributes, at: number, all: Attribu
   const othersDecide = all.some(it => it !== who && it.part !== 'assist');
   return {
     topic: t('Who', '处理人'),
-    says: [whoSentence(sheet, spot, false), more.map(it => it && [t(', ', '，'), it])],
+    says: [whoSentence(sheet, spot, at), more.map(it => it && [t(', ', '，'), it])],
     acts: [
       !spot.has('asOne') &&
         !['leader', 'initiator'].includes(kindOf(spot)) && [
@@ -370,7 +404,7 @@ export function copySection(sheet: Sheet, title: string, when: 'decided' | 'pass
       options: MOMENTS,
       onChange: it => spot.set({ when: it }),
     });
-    const [who, condition] = [whoSentence(sheet, spot, true), spot.get('condition')];
+    const [who, condition] = [whoSentence(sheet, spot), spot.get('condition')];
     const number = copies.length > 1 ? ` ${at + 1}` : '';
     const editor = sheet.condition(condition, it => spot.set({ condition: it || undefined }), when === 'decided');
     return [

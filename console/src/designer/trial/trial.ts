@@ -8,6 +8,7 @@ import { session } from '../../api/session';
 import { fieldsAt, isEmpty, typedOf, type Field } from '../../form/fields';
 import { t } from '../../words';
 import { checked, key, resources } from '../draft';
+import { specialExample } from '../form/examples';
 
 export type Move = Schema['Move'];
 export type Reply = Schema['RunTrialReply'];
@@ -51,6 +52,8 @@ const examplesFor = (fields: Field[]): Variables =>
 
 function exampleOf(field: Field): unknown {
   const one = (value: unknown) => (field.multiple ? [value] : value);
+  const special = specialExample(field);
+  if (special !== undefined) return one(special);
   switch (field.type) {
     case 'number':
       return 1;
