@@ -294,7 +294,7 @@ test('the designer sets them, and lets the initiator choose approvers', async t 
   await savedFile(server, page, 'leave-request');
   await page.goto('/designer/leave-request/flow');
   await page.getByText('直属上级审批').first().click();
-  await pick(/^谁/, '发起人自选');
+  await pick(/^谁[:：]/, '发起人自选');
   await sees(page, '在表单的“直属上级审批人”中选择');
   await look(page, 'designer-chosen');
   const xml = await savedFile(server, page, 'leave-request');
@@ -306,7 +306,7 @@ test('the designer sets them, and lets the initiator choose approvers', async t 
   const { standing } = await ask(['bob', 'mia']);
   const { tasks } = await server.get(`/v1/tasks?instance_key=${standing.instance_key}`);
   assert.deepEqual(tasks.map(it => it.assignee).sort(), ['bob', 'mia']);
-  await pick(/^谁/, '上级');
+  await pick(/^谁[:：]/, '上级');
   await sees(page, '直属上级');
   assert.doesNotMatch(await savedFile(server, page, 'leave-request'), /直属上级审批人/);
 });

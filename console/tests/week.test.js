@@ -136,8 +136,9 @@ async function publish(admin, name, helper) {
 
 async function fillLeave(page) {
   await page.getByLabel('类型').selectOption('年假');
-  await page.getByLabel('开始日期').fill('2027-03-01');
-  await page.getByLabel('天数').fill('2');
+  await page.getByLabel('请假时间 开始', { exact: true }).fill('2026-12-31');
+  await page.getByLabel('请假时间 结束', { exact: true }).fill('2027-01-05');
+  await shows(page, '共2天');
   await page.getByLabel('事由').fill('回家探亲');
 }
 
@@ -233,7 +234,7 @@ test('from an empty server to the export of the month', async t => {
   const [leaves, claims] = [await exported(admin, '请假申请'), await exported(admin, '费用报销')];
   assert.deepEqual([leaves.length, claims.length], [1, 1]);
   const own = { 状态: '已通过', 发起人: nameOf(6), 发起人部门: '华南区' };
-  has(leaves[0], { ...own, 类型: '年假', 事由: '回家探亲', 审批人: nameOf(3) });
+  has(leaves[0], { ...own, 类型: '年假', '请假时间（天数）': '2', 事由: '回家探亲', 审批人: nameOf(3) });
   has(claims[0], { ...own, 事由: '拜访客户的车费', 报销金额: '860.5', 发票: '车票', 审批人: '曾敏、方芬' });
 
   // The week is over. What the guide has stored is read as a program would.

@@ -231,7 +231,7 @@ function whoSentence(sheet: Sheet, spot: Spot, at?: number) {
     onChange: it => {
       if (it === 'chosen') return chooser || setKind(sheet, at!, kind, it);
       const wanted = it === 'field' ? { users: field[0] } : { [it]: KINDS[it][1] };
-      return isCopy ? spot.set({ ...NOBODY, ...wanted }) : setKind(sheet, at, kind, wanted);
+      return isCopy ? spot.set({ ...NOBODY, ...wanted }) : setKind(sheet, at!, kind, wanted);
     },
   });
   if (chooser) return say('{0}, in the field “{1}”', '{0}，在表单的“{1}”中选择', pick, chooser.label);

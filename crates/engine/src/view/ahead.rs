@@ -25,6 +25,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Command, Operator, TaskRef, Variables};
+use crate::data::fields::range::measure;
 use crate::data::fields::{FieldProblem, columns};
 use crate::data::form::{absent_with, fields_of, visible_with};
 use crate::event::{Automatic, TaskData};
@@ -243,9 +244,11 @@ impl<'a> Walk<'a> {
         let variables = self.sound(&task, &tried.variables, &is_secret);
         if let TaskRef::Task(item) = task {
             self.reach(item);
+            let mut measured = variables.clone();
+            measure(model, self.library, &self.state.variables(), &mut measured);
             self.way.variables =
-                visible_with(model, &self.state, item, &variables).unwrap_or_default();
-            self.way.absent = absent_with(model, &self.state, item, &variables).unwrap_or_default();
+                visible_with(model, &self.state, item, &measured).unwrap_or_default();
+            self.way.absent = absent_with(model, &self.state, item, &measured).unwrap_or_default();
         }
         let command = next::completion(task, operator, tried.decision.clone(), variables);
         let before = self.state.clone();
