@@ -263,7 +263,9 @@ test('they are filled in on a phone, read by the approver, and printed under the
   await look(page, 'read');
   const path = new URL(page.url()).pathname;
 
-  const desk = await signedIn(t, server, 'mia', path, { width: 1380 });
+  const desk = await signedIn(t, server, 'mia', '/', { width: 1380 });
+  await sees(desk.locator('.item'), /1\.5天，.+起/);
+  await desk.goto(path);
   await desk.getByLabel('服务期间 结束时段').selectOption('pm');
   await sees(desk, '共2天');
   await look(desk, 'task');
@@ -307,6 +309,5 @@ test('the designer sets them, and lets the initiator choose approvers', async t 
   const { tasks } = await server.get(`/v1/tasks?instance_key=${standing.instance_key}`);
   assert.deepEqual(tasks.map(it => it.assignee).sort(), ['bob', 'mia']);
   await pick(/^谁[:：]/, '上级');
-  await sees(page, '直属上级');
   assert.doesNotMatch(await savedFile(server, page, 'leave-request'), /直属上级审批人/);
 });

@@ -3,9 +3,9 @@
 import type { Variables } from '../api/client';
 import { dueWords } from '../api/explain';
 import { definitionOf, nameOf } from '../api/known';
-import { amountOf, fieldsOf, isEmpty, textOf } from '../form/fields';
+import { amountOf, fieldsOf, isEmpty, lengthOf, textOf, type Field, type Period } from '../form/fields';
 import { Face, Quorum } from '../kit/parts';
-import { briefly, clock, count, daysUntil, joined, since, t } from '../words';
+import { briefly, clock, count, day, daysUntil, joined, since, t } from '../words';
 import { claim, pathOf, processOf, stateWords, titleOf, type Item } from './items';
 import { useSummary, type Summary } from './summaries';
 
@@ -80,7 +80,14 @@ function gistOf(item: Item, values: Variables) {
   // A text or a choice says itself what it is.
   const label = (type: string | null, words: string) =>
     /text|choice|range|lookup/.test(type ?? '') ? '' : `${words} `;
-  return fields.map(it => label(it.type, it.label) + textOf(it, values[it.name])).join(' · ');
+  const words = (field: Field, value: unknown) => {
+    const { start, duration } = (field.type === 'range' ? value : {}) as Period;
+    if (!start || duration == null) return textOf(field, value);
+    // A row is cut at its end, so the duration comes first.
+    const from = day(`${start.slice(0, 10)}T00:00`);
+    return t(`${lengthOf(field, duration)} from ${from}`, `${lengthOf(field, duration)}，${from}起`);
+  };
+  return fields.map(it => label(it.type, it.label) + words(it, values[it.name])).join(' · ');
 }
 
 /** Whether somebody has sent a reminder, and the comments. */
