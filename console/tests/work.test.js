@@ -28,7 +28,7 @@ test('a newcomer chooses a person, and sees the work by its due time', async t =
   await sees(row(page, 'PO-1183'), '€1,260,000');
   assert.match(
     await page.locator('.rows').innerText(),
-    /^Late\s1\s+Air conditioning[^]*€1,260,000[^]*Unclaimed: managers/,
+    /^Late\s1\s+Air conditioning[^]*€1,260,000[^]*Unclaimed: Managers/,
   );
   await row(page, 'PO-1187').click();
   await sees(pane(page), 'The line is waiting for them.');

@@ -41,7 +41,7 @@ export function Listing<T>({ of, columns, label, says, empty, onEnd, children }:
   return (
     <>
       <div class="bar">
-        <span class="q grow cut" title={says}>
+        <span class="q grow cut wide" title={says}>
           {says}
         </span>
         <Search value={typed} onInput={setTyped} label={t('Search', '查找')} />

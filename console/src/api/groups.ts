@@ -11,6 +11,7 @@ const GROUPS: Record<string, string> = {
   finance: t('Finance', '财务'),
   heads: t('Heads of departments', '部门负责人'),
   law: t('Legal', '法务'),
+  managers: t('Managers', '经理'),
   personnel: t('HR', '人事'),
   quality: t('Quality', '质量'),
   'seal-keepers': t('Keeper of the seal', '印章保管人'),

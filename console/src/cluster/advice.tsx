@@ -1,4 +1,4 @@
-// What to do next. The steps are those of docs/operate/repair.md.
+// What to do next. The steps are those of docs/operate/repair.md and back-up.md.
 
 import { Telling } from '../kit/asking';
 import { t } from '../words';
@@ -39,11 +39,21 @@ export const UPGRADE: Advice = {
 export const BACKUP: Advice = {
   title: t('How to back up', '如何备份'),
   steps: [
-    t('Stop one node. If the others are a majority, they go on.', '停止一个节点。只要其余节点过半，服务不受影响。'),
-    t('Copy its whole data folder, and start it again.', '复制它的整个数据目录，再启动它。'),
     t(
-      'Use the copy only if all nodes are lost: put it back on its node, move the other folders aside and keep them, and start every node once with `--accept-loss`. Everything after the copy is lost.',
-      '只有全部节点都丢失时才使用备份：把它放回原节点，其他节点的目录移开并保留，每个节点加`--accept-loss`启动一次。备份之后的内容都会丢失。',
+      'For backups on a schedule, set `backup.place` on every node to the same bucket or shared folder.',
+      '定时备份：在每个节点的配置中，把`backup.place`设为同一个存储桶或共享目录。',
+    ),
+    t(
+      'For a single one, run `quorate backup create FOLDER`. No node has to stop.',
+      '手动备份：运行`quorate backup create FOLDER`，不需要停止节点。',
+    ),
+    t(
+      'Check it with `quorate backup verify FOLDER`, and keep it at another site.',
+      '用`quorate backup verify FOLDER`校验，并异地保存。',
+    ),
+    t(
+      '`quorate backup restore` makes a new cluster from it, as docs/operate/back-up.md describes.',
+      '`quorate backup restore`可以用备份建立新集群，步骤见docs/operate/back-up.md。',
     ),
   ],
 };

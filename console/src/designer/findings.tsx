@@ -4,6 +4,7 @@ import { computed } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { Icon } from '../kit/icons';
+import { Original } from '../kit/parts';
 import { setParameters } from '../route';
 import { count, t } from '../words';
 import { branchTitle } from './board';
@@ -56,7 +57,7 @@ function leadTo({ card, field }: Finding) {
 
 /** One finding with its repair. Its place leads to the card or field, unless the line stands there already. */
 export function FindingLine({ finding, isInPlace }: { finding: Finding; isInPlace?: boolean }) {
-  const { isError, words, repair } = finding;
+  const { isError, words, original, repair } = finding;
   const place = !isInPlace && placeOf(finding);
   return (
     <div class="finding">
@@ -71,6 +72,7 @@ export function FindingLine({ finding, isInPlace }: { finding: Finding; isInPlac
         )}
         {words}
       </p>
+      <Original text={original} />
       {repair && mayEdit.value && (
         <button class="btn sm" onClick={() => ('make' in repair ? edit(repair.make) : setOther(repair.removes, null))}>
           {repair.words}

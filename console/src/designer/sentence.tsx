@@ -4,6 +4,7 @@
 import { isValidElement, type ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { Icon } from '../kit/icons';
+import { soundsLike } from '../kit/pinyin';
 import { joined, t } from '../words';
 
 export type Option = [value: string, words: string, hint?: string];
@@ -134,7 +135,8 @@ export function List({ label, options, chosen, isMultiple, other, placeholder, o
   const [first] = useState(chosen);
   const offered = withChosen(all, [...first, ...chosen]);
   const wanted = typed.trim().toLowerCase();
-  const fitting = wanted ? offered.filter(it => it.join(' ').toLowerCase().includes(wanted)) : offered;
+  const fits = (it: Option) => it.join(' ').toLowerCase().includes(wanted) || soundsLike(it[1], wanted, true);
+  const fitting = wanted ? offered.filter(fits) : offered;
   const found = fitting.slice(0, OPTIONS_SHOWN_MAX);
   const made = wanted && !found.some(it => it[0] === typed.trim()) && other?.(typed.trim());
   if (made) found.push([made, t(`Use “${typed.trim()}”`, `使用“${typed.trim()}”`)]);

@@ -142,7 +142,7 @@ export function Departments({ all, wanted }: Props) {
       draw: it => it.leader && <Who id={it.leader} />,
     },
     { label: t('People', '人数'), width: 60, class: 'r', value: it => it.count },
-    { label: '', class: 'r', value: () => '', draw: it => may('manage-people') && edit(it) },
+    { label: '', class: 'r acts', value: () => '', draw: it => may('manage-people') && edit(it) },
   ];
   return (
     <Table
@@ -189,7 +189,7 @@ export function Groups({ all, wanted }: Props) {
       class: 'q',
       value: it => joined(it.members.slice(0, NAMED_MAX).map(member => member.name ?? member.id)),
     },
-    { label: '', width: 90, class: 'r', value: () => '', draw: it => may('manage-people') && edit(it) },
+    { label: '', width: 90, class: 'r acts', value: () => '', draw: it => may('manage-people') && edit(it) },
   ];
   const rows = groups.filter(it => `${it.name} ${groupName(it.name)}`.toLowerCase().includes(wanted));
   return (

@@ -247,7 +247,7 @@ function OneList({ list }: { list: List }) {
 function summary(list: List, items: Item[], hasMore: boolean) {
   const all = number(items.length) + (hasMore ? '+' : '');
   const late = items.filter(it => it.task?.due_at && since(it.task.due_at) > 0).length;
-  if (!list) return t(`${all} open${late ? `, ${late} late` : ''}`, `${all}项${late ? `，${late}项已逾期` : ''}`);
+  if (!list) return t(`${all} open${late ? `, ${late} late` : ''}`, `${all}项${late ? `，${late}项已超时` : ''}`);
   const running = items.filter(it => !it.outcome).length;
   return list === 'mine' && !hasMore ? t(`${running} running`, `${running}项进行中`) : all;
 }

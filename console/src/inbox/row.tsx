@@ -107,7 +107,7 @@ function Marks({ item: { task }, summary }: { item: Item; summary?: Summary }) {
 
 function State({ item: { task, hangs }, state }: { item: Item; state?: string }) {
   const tag = ([words, tone]: string[]) => <span class={`tag ${tone ?? ''}`}>{words}</span>;
-  if (hangs) return tag([t('Hangs', '异常'), 'ci']);
+  if (hangs) return tag([t('Stuck', '异常'), 'ci']);
   if (!task) return tag(stateWords(state));
   if (task.suspended) return tag(stateWords('suspended'));
   if (task.origin === 'return' || state === 'returned') return tag(stateWords('returned'));

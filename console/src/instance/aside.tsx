@@ -97,7 +97,7 @@ export function Now({ seen }: { seen: Seen }) {
         </Section>
       )}
       <Section title={t('Variables', '变量')} act={mayChange && change}>
-        <VariableList variables={seen.variables} />
+        <VariableList variables={seen.variables} definition={definitionOf(standing)} />
         {Object.entries(lateWords(standing.changed_after_approval)).map(([name, words]) => (
           <p class="ga">{labelsOf([name], definitionOf(standing)) + t(': ', '：') + words}</p>
         ))}
@@ -160,7 +160,7 @@ export function Then({
         <Original text={[fact.kind, fact.code, fact.message].filter(Boolean).join(' · ')} />
       </section>
       <Section title={t('Variables then', '当时的变量')}>
-        <VariableList variables={variables} />
+        <VariableList variables={variables} definition={definition} />
       </Section>
     </>
   );

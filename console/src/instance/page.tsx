@@ -147,7 +147,9 @@ function Shown({ seen }: { seen: Seen }) {
               />
             )}
             {dragging && (
-              <p class="f">{t('Drag an open node onto another to move it.', '把当前节点拖到另一个节点上即可移动。')}</p>
+              <p class="f wide">
+                {t('Drag an open node onto another to move it.', '把当前节点拖到另一个节点上即可移动。')}
+              </p>
             )}
           </div>
           {facts.length > 0 && <Replay facts={facts} at={at ?? facts.length} onAt={onAt} />}

@@ -4,6 +4,7 @@ import { useMemo } from 'preact/hooks';
 import { actingFor, decided, outcomeWords } from '../api/explain';
 import { nameOf, type Definition } from '../api/known';
 import { saidOf } from '../approval/timeline';
+import { isLine, partsOf } from '../diagram/model';
 import { textOf } from '../form/fields';
 import { labelsOf } from '../kit/owed';
 import { Empty } from '../kit/parts';
@@ -13,6 +14,13 @@ import { isFailure, type Fact } from './facts';
 import { codeWords, kindWords } from './kinds';
 
 const ROW_HEIGHT = 34;
+const GATEWAYS: Record<string, string> = {
+  exclusiveGateway: t('Exclusive gateway', '排他网关'),
+  parallelGateway: t('Parallel gateway', '并行网关'),
+  inclusiveGateway: t('Inclusive gateway', '包容网关'),
+  eventBasedGateway: t('Event-based gateway', '事件网关'),
+  complexGateway: t('Complex gateway', '复杂网关'),
+};
 
 export const FILTERS: Record<string, [string, (fact: Fact) => boolean]> = {
   '': [t('All facts', '全部事件'), () => true],
@@ -30,9 +38,20 @@ function valueWords([name, value]: [string, unknown], definition?: Definition) {
   return field.label + t(': ', '：') + (textOf(field, value) || '–');
 }
 
+const partsByDefinition = new WeakMap<Definition, Map<string, Element>>();
+
+/** A gateway without a name is called by its kind, and such a line after its ends. */
+function partName(id: string, definition?: Definition, ends = ['sourceRef', 'targetRef']): string {
+  if (!definition || definition.nameOf(id) !== id) return definition?.nameOf(id) ?? id;
+  if (!partsByDefinition.has(definition)) partsByDefinition.set(definition, partsOf(definition.xml, definition.key));
+  const part = partsByDefinition.get(definition)!.get(id);
+  if (!part || !isLine(part)) return GATEWAYS[part?.localName ?? ''] ?? id;
+  return ends.map(it => partName(part.getAttribute(it) ?? '', definition)).join(' → ');
+}
+
 export const placeOf = (fact: Fact, definition?: Definition) => {
   const id = fact.node ?? fact.line;
-  return fact.node_name ?? (id && (definition?.nameOf(id) ?? id));
+  return fact.node_name ?? (id && partName(id, definition));
 };
 
 /** The kinds whose message is the engine's English. Those of ends name the class of the outcome, unless they have a reason. */
@@ -45,7 +64,7 @@ function messageOf(fact: Fact) {
 
 /** All else that a fact says, in one line. */
 export function detailsOf(fact: Fact, definition?: Definition) {
-  const name = (id: string) => definition?.nameOf(id) ?? id;
+  const name = (id: string) => partName(id, definition, ['targetRef']);
   const targets = [
     ...(fact.to ? [name(fact.to)] : []),
     ...[...(fact.lines ?? []), ...(fact.nodes ?? [])].map(name),
@@ -100,7 +119,7 @@ export function Trace({ facts, fits, definition, at, onAt, empty }: Props) {
       <b class={isFailure(it) ? 'ci' : ''} title={it.kind}>
         {kindWords(it.kind)}
       </b>
-      <span>{placeOf(it, definition)}</span>
+      <span title={it.node ?? it.line ?? undefined}>{placeOf(it, definition)}</span>
       <span class="q">{it.operator && actingFor(nameOf(it.operator), it.substituted_from)}</span>
       <span class="q">{detailsOf(it, definition)}</span>
     </button>

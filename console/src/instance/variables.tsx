@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks';
 import { command, get, type Variables } from '../api/client';
 import { parseExact } from '../api/exact';
-import { definitionOf } from '../api/known';
+import { definitionOf, type Definition } from '../api/known';
 import { useLoad } from '../api/live';
 import { Asking, refusal } from '../kit/asking';
 import { toast } from '../kit/dialog';
@@ -20,7 +20,7 @@ export function useFresh(opened: Instance): Instance {
   return data ? { standing: data.standing!, variables: data.variables } : opened;
 }
 
-export function VariableList({ variables }: { variables: Variables }) {
+export function VariableList({ variables, definition }: { variables: Variables; definition?: Definition }) {
   const copy = (value: unknown) =>
     navigator.clipboard
       .writeText(typeof value === 'string' ? value : JSON.stringify(value))
@@ -31,7 +31,7 @@ export function VariableList({ variables }: { variables: Variables }) {
       {Object.entries(variables).map(([name, value]) => (
         <li key={name}>
           <span class="q cut" title={name}>
-            {name}
+            {definition?.form.find(it => it.name === name)?.label || name}
           </span>
           <span class="mono cut" title={JSON.stringify(value, null, 2)}>
             {JSON.stringify(value)}

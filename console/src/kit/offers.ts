@@ -28,7 +28,7 @@ function rankOf(it: { id: string; name?: string | null }, wanted: string, isPers
   return names.some(name => name.includes(wanted)) || soundsLike(it.name, wanted, isPerson) ? 1 : -1;
 }
 
-function personOffer(all: Directory, it: Schema['Person']): Offer {
+export function personOffer(all: Directory, it: Schema['Person']): Offer {
   const department = it.department && (all.departments.get(it.department)?.name ?? it.department);
   return { id: it.id, name: titleOf(it), about: [department, it.title, it.name && it.id].filter(Boolean).join(' · ') };
 }

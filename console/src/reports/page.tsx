@@ -48,7 +48,7 @@ export function Reports({ id }: { id: string }) {
   return (
     <div class="reports">
       <header class="top">
-        <h1>{t('Reports', '报表')}</h1>
+        <h1 class="nw">{t('Reports', '报表')}</h1>
         {key && (
           <select
             class="in"
@@ -92,7 +92,7 @@ export function Reports({ id }: { id: string }) {
   );
 }
 
-const took = (ms: number) => (ms < 1000 ? `${ms} ms` : duration(ms));
+const took = (ms: number) => (ms < 1000 ? t(`${ms} ms`, `${ms}毫秒`) : duration(ms));
 const stepName = (it: Figures) => it.name ?? it.id;
 const sum = (lines: Figures[], field: 'done' | 'open' | 'overdue' | 'returned') =>
   lines.reduce((all, it) => all + it[field], 0);

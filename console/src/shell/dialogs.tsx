@@ -14,7 +14,7 @@ import { go } from '../route';
 import { t } from '../words';
 import { hasText, LISTS, loadItems, pathOf, titleOf } from '../inbox/items';
 import { ChoosePerson } from './door';
-import { links } from './side';
+import { links, otherLinks } from './side';
 import { applyTheme } from './theme';
 
 interface Hit {
@@ -173,6 +173,18 @@ function Setting({
   );
 }
 
+/** On a phone, the bar has room only for the pages of one's own work. */
+const OtherPages = () => (
+  <nav class="other-pages narrow" aria-label={t('Other pages', '其他页面')}>
+    {otherLinks().map(it => (
+      <a href={it.path} onClick={closeDialog}>
+        <Icon name={it.icon} />
+        {it.label}
+      </a>
+    ))}
+  </nav>
+);
+
 export function Myself() {
   const { user, rights, password_kind } = session.value;
   const signOut = () =>
@@ -185,6 +197,7 @@ export function Myself() {
       <div class="asks">
         <h2>{nameOf(user)}</h2>
         {!rights && <ChoosePerson />}
+        <OtherPages />
         <div class="other">
           <Setting
             name="language"

@@ -64,6 +64,8 @@ const isOffered = (link: Link) =>
   (link.path === '/designer' && hasDrafts.value) || (link.needs?.some(it => may(it)) ?? true);
 export const links = () => SECTIONS.flatMap(it => it[1]).filter(isOffered);
 
+export const otherLinks = () => links().filter(it => !SECTIONS[0][1].includes(it));
+
 /** The right that a page of the side bar needs, if the person lacks it. */
 export const lackedFor = (path: string) =>
   SECTIONS.flatMap(it => it[1]).find(it => it.path === path && !isOffered(it))?.needs![0];

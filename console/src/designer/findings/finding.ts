@@ -19,6 +19,8 @@ export interface Finding {
   /** True if it is only told before a publication, because nearly every company has it. */
   isRemark?: boolean;
   words: string;
+  /** The server's message, if it has particulars that the words lack. */
+  original?: string;
   repair?: Repair;
 }
 

@@ -1,8 +1,8 @@
 // Says the findings of the engine in words for people who know no BPMN, at their card or field.
 
 import type { Schema } from '../../api/client';
-import { findingWords } from '../../findings/words';
-import { t } from '../../words';
+import { findingWords, originalOf } from '../../findings/words';
+import { isChinese, t } from '../../words';
 import { cardOf, type Process, type Rule, type Settings } from '../file/cards';
 import { change, changeAll, changeBranch } from '../file/edit';
 import { branchOf, NO_CONDITION, noSuchField, quoted, stepName, type Finding, type Repair } from './finding';
@@ -244,7 +244,8 @@ export function inWords(process: Process, file: string, labels: Map<string, stri
   const lines = findings.length ? process.xml.split('\n') : [];
   return findings.map((it): Finding => {
     const [isError, plain] = [it.severity === 'error', findingWords(it).replaceAll('`', '')];
-    if (it.resource !== file) return { isError, words: `${it.resource}: ${plain}` };
+    const original = isChinese ? originalOf(it) : undefined;
+    if (it.resource !== file) return { isError, words: `${it.resource}: ${plain}`, original };
     const element = it.element ?? '';
     const card = branchOf(process, element)?.[1].id ?? cardOf(process, element)?.id;
     const { name, ...place } = placeOf(lines, it);
@@ -252,6 +253,6 @@ export function inWords(process: Process, file: string, labels: Map<string, stri
     const label = (field: string) => labels.get(field) ?? field;
     const said = typeof rule === 'function' ? rule({ ...it, process, id: card ?? process.id, label, ...place }) : rule;
     const [words = plain, repair] = Array.isArray(said) ? said : [said];
-    return { card, field: card ? undefined : name, isError, words, repair };
+    return { card, field: card ? undefined : name, isError, words, repair, original: said ? undefined : original };
   });
 }

@@ -4,6 +4,7 @@ import { groupName } from '../../api/groups';
 import { departmentName, directory, nameOf } from '../../api/known';
 import { Icon, type IconName } from '../../kit/icons';
 import { isSame } from '../../kit/same';
+import { soundsLike } from '../../kit/pinyin';
 import { count, joined, t } from '../../words';
 import { branchTitle, iconOf, titleOf } from '../board';
 import { newCard } from '../describe';
@@ -92,7 +93,8 @@ function* whoFits(typed: string): Generator<Who> {
     if (leader) yield { icon: 'user', name: head, more: nameOf(leader), rule: { leadersOf: id } };
   }
   for (const { id, name, title, department } of people) {
-    if (!fits(typed, name, id, title)) continue;
+    // A single letter is the key of a kind of step.
+    if (!fits(typed, name, id, title) && !(typed.length > 1 && soundsLike(name, typed, true))) continue;
     const more = [title, department && departmentName(department)].filter(Boolean).join(' · ');
     yield { icon: 'user', name: name ?? id, more, rule: { users: id } };
   }

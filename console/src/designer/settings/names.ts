@@ -2,6 +2,7 @@
 
 import { groupName } from '../../api/groups';
 import { directory, type Directory } from '../../api/known';
+import { personOffer } from '../../kit/offers';
 import { t } from '../../words';
 import { askedOf, type Subject } from '../condition';
 import { forksAround, type Card, type Process, type Settings } from '../file/cards';
@@ -10,10 +11,11 @@ import { fieldsOf, withColumns } from '../form/fields';
 import type { Option } from '../sentence';
 import { spelt } from './feel';
 
-export const people = (): Option[] =>
-  [...(directory(true)?.people.values() ?? [])]
-    .filter(it => !it.disabled)
-    .map(it => [it.id, it.name ?? it.id, it.title ?? '']);
+export function people(): Option[] {
+  const all = directory(true);
+  const offers = [...(all?.people.values() ?? [])].filter(it => !it.disabled).map(it => personOffer(all!, it));
+  return offers.map(it => [it.id, it.name, it.about]);
+}
 export const departments = (): Option[] =>
   [...(directory(true)?.departments.values() ?? [])].map(it => [it.id, it.name ?? it.id]);
 
