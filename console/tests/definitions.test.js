@@ -61,6 +61,9 @@ test('a dropped file shows its findings on the shapes, and is deployed once it i
 
 test('a process and a decision are deployed together, and the decision shows its table', async it => {
   const page = await server.open(it, '/definitions/nothing', { user: 'root', theme: 'dark', language: 'zh-CN' });
+  await choose(page, { 'pair.bpmn': expense('pair').replace('targetRef="', 'targetRef="no-') });
+  await sees(page, '连线的终点不在这个流程中。');
+  await button(page, '放弃').click();
   await choose(page, { 'pair.bpmn': expense('pair'), 'discount.dmn': demo('discount.dmn') });
   await button(page, '部署').click();
   await page.getByRole('link', { name: /Discount of an order/ }).click();

@@ -91,9 +91,7 @@ test('a person replaces their first password, starts what names them, and change
   assert.deepEqual(started, [true, 403]);
 
   await page.getByRole('button', { name: '设置' }).click();
-  assert.deepEqual(await page.getByRole('navigation', { name: '其他页面' }).getByRole('link').allInnerTexts(), [
-    '组织',
-  ]);
+  assert.equal(await page.getByRole('navigation', { name: '其他页面' }).getByRole('link').innerText(), '组织');
   await page.getByRole('link', { name: '修改密码' }).click();
   await page.getByLabel('当前密码').fill(first);
   await choosePassword(page, LATER);

@@ -14,7 +14,7 @@ const PASSWORD = '自己选的一个足够长的登录密码';
 const FIRST_DAY = `${new Date().toLocaleDateString('sv', { timeZone: DESK.timezoneId }).slice(0, 8)}01`;
 const DEPARTMENTS = ['销售部/华北区', '销售部/华南区', '研发部', '财务部'];
 /** By their numbers. The first is the administrator and everybody's head, and the next four lead the others. */
-const NAMES = { 1: '周岚', 3: '陆远', 4: '方芬', 5: '曾敏', 6: '林一诺', 300: '=1+1<b>&' };
+const NAMES = { 1: '周岚', 3: '陆远', 4: '方芬', 5: '曾敏', 6: '林一诺', 8: '韩雪', 300: '=1+1<b>&' };
 const GROUPS = { 4: '财务', 8: '人事；考勤' };
 const idOf = number => String(number).padStart(4, '0');
 const nameOf = number => NAMES[number] ?? `员工${number}`;
@@ -120,10 +120,14 @@ async function invite(admin) {
   return new Map(rows.map(it => [it[3], { password: it[4], link: it[5] }]));
 }
 
-async function publish(admin, name, helper) {
+/** The staff list has the people for the template's roles. This one is chosen once more, by pinyin. */
+async function publish(admin, name, role, [pinyin, person]) {
   await shows(admin, '所有人都可以发起');
   await follow(admin, name);
-  await shows(admin, helper);
+  await shows(admin, person);
+  await admin.getByRole('button', { name: new RegExp(`^${role}.+${person}`) }).click();
+  await admin.getByRole('combobox', { name: role }).fill(pinyin);
+  await admin.getByRole('option', { name: `${person} 财务部` }).click();
   await admin.getByRole('button', { name: '使用这个模板' }).click();
   await shows(admin, '检查没有发现问题');
   await admin.getByLabel('草稿的各部分').getByText('发布').click();
@@ -206,8 +210,8 @@ test('from an empty server to the export of the month', async t => {
   await setUp(admin);
   await importPeople(admin);
   const invited = await invite(admin);
-  await publish(admin, '请假申请', nameOf(8));
-  await publish(admin, '费用报销', nameOf(4));
+  await publish(admin, '请假申请', '人事', ['hanxue', nameOf(8)]);
+  await publish(admin, '费用报销', '财务', ['fangf', nameOf(4)]);
 
   const arrive = async (number, hasLink = true) => {
     const { link, password } = invited.get(idOf(number));

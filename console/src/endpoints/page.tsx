@@ -108,7 +108,7 @@ function Test({ of: { name, channel } }: { of: Endpoint }) {
           {channel
             ? t(
                 'One test message goes to this person’s address in the directory.',
-                '按通讯录中的地址，给此人发送一条测试消息。',
+                '按组织中登记的地址，给此人发送一条测试消息。',
               )
             : t('One test event is sent. It is about no request.', '发送一条测试事件，不涉及任何申请。')}
         </p>
