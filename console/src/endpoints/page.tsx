@@ -40,7 +40,7 @@ export function Endpoints() {
   const title = t('Connections', '外部连接');
   useTitle(title);
   return (
-    <div class="access">
+    <div class="access endpoints">
       <header class="top ruled">
         <h1>{title}</h1>
       </header>
