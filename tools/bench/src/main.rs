@@ -21,6 +21,7 @@ mod jobs;
 mod lists;
 mod multi;
 mod overload;
+mod own;
 mod ready;
 mod rejoin;
 mod removal;
@@ -64,7 +65,7 @@ pub(crate) struct Options {
     /// Approvals per second of the open loop; half of what the closed loop reached if not set, 0 for none
     #[arg(long)]
     rate: Option<u32>,
-    /// Instances of the `waiting` and `lists` measurements.
+    /// Instances of the `waiting`, `lists` and `own` measurements.
     #[arg(long, default_value_t = 1_000_000)]
     waiting: usize,
     /// Instances of the `idle`, `inbox`, `jobs` and `disk` measurements.
@@ -118,6 +119,8 @@ enum What {
     Jobs,
     /// Pages of all lists among a million things of each kind, and the memory of a million timers.
     Lists,
+    /// Pages of what a person has decided and started, among a million finished requests.
+    Own,
     /// The gap after a leader is killed or hands over, and elections under load.
     Failover,
     /// Ten times the load that three nodes can do, for `--seconds`.
@@ -190,6 +193,7 @@ fn measure(what: What, options: &Options) -> Result<(), String> {
             What::Dispatch => dispatch::measure(options).await,
             What::Jobs => jobs::measure(options).await,
             What::Lists => lists::measure(options).await,
+            What::Own => own::measure(options).await,
             What::Multi => multi::measure(options).await,
             What::Backup => backup::measure(options).await,
             What::Waiting => waiting::measure(options).await,
