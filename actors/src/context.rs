@@ -113,6 +113,24 @@ pub(crate) struct Beginning {
     pub(crate) made: Option<RequestMade>,
 }
 
+impl Beginning {
+    /// The command that starts the instance with this key.
+    pub(crate) fn command(&self, key: Key) -> engine::StartInstance {
+        engine::StartInstance {
+            key,
+            definition: self.definition.clone(),
+            business_key: self.business_key.clone(),
+            initiator: self.initiator.clone(),
+            variables: self.variables.clone(),
+            at: self.at.clone(),
+            parent: self.parent,
+            caller_path: self.caller_path.clone(),
+            root_caller: self.root_caller,
+            generation: self.generation,
+        }
+    }
+}
+
 /// Shared by all actors of a partition as long as this node leads it.
 pub(crate) struct Context {
     pub(crate) partition: Partition,

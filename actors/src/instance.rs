@@ -17,15 +17,13 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use engine::{
     Applied, Batch, Command, Effect, Finished, Instance, Key, LocalId, Millis, Model, Record,
-    Reply, Request, StartInstance, Step, Terms, Tried, View,
+    Reply, Request, Step, Terms, Tried, View,
 };
 use futures::FutureExt;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 
 use crate::cause::SpanCause;
-use crate::context::{
-    Answered, Beginning, Context, Outcome, Parked, Task, Work, repeated, replied,
-};
+use crate::context::{Answered, Context, Outcome, Parked, Task, Work, repeated, replied};
 use crate::library::Deployed;
 use crate::messages::SupervisorMsg;
 use crate::ports::{Committed, ProposeError, record_of};
@@ -308,7 +306,7 @@ impl State {
                     .map(|it| Decided::Done(Ran::Answered(it)));
             }
             Task::Remove(finished) => return Ok(Decided::Remove(finished)),
-            Task::Start { start, .. } => &Command::Start(start_of(start, self.key)),
+            Task::Start { start, .. } => &Command::Start(start.command(self.key)),
             Task::Command { command, .. } => command.as_ref(),
             Task::Lease { job, wish, .. } => &Command::ActivateJob {
                 job: *job,
@@ -555,21 +553,6 @@ fn wants_standing(task: &Task) -> bool {
         Task::Start { .. } => true,
         Task::Lease { .. } | Task::Ahead(_) | Task::Remove(_) => false,
         Task::Command { command, .. } => command.has_caller(),
-    }
-}
-
-fn start_of(start: &Beginning, key: Key) -> StartInstance {
-    StartInstance {
-        key,
-        definition: start.definition.clone(),
-        business_key: start.business_key.clone(),
-        initiator: start.initiator.clone(),
-        variables: start.variables.clone(),
-        at: start.at.clone(),
-        parent: start.parent,
-        caller_path: start.caller_path.clone(),
-        root_caller: start.root_caller,
-        generation: start.generation,
     }
 }
 

@@ -156,6 +156,7 @@ impl PartitionHandle {
             Ask::Order(id, change) => change_order(context, id, change).await,
             Ask::Access(change) => note(context, Record::Access(change)).await,
             Ask::Kept(change) => keep(context, change).await,
+            Ask::Number(series) => start::number::draw(context, series).await,
             Ask::ActivateJobs(wish) => {
                 let outcome = job_offers::poll(context, wish).await;
                 if matches!(outcome, Err(Failure::Overloaded { .. })) {
@@ -318,6 +319,7 @@ fn class(ask: &Ask) -> Class {
         | Ask::Directory(_)
         | Ask::Mail(MailAsk::Publish(_)) => Class::Begin,
         Ask::Install(_)
+        | Ask::Number(_)
         | Ask::Mail(MailAsk::Subscribe { .. } | MailAsk::Unsubscribe { .. })
         | Ask::Command {
             command:

@@ -70,6 +70,8 @@ pub enum Ask {
         /// True to refuse new starts.
         off: bool,
     },
+    /// Draw the next request number of a series (partition 0 only).
+    Number(engine::NumberSeries),
 }
 
 /// A publication whose files may be deployed now.
@@ -337,6 +339,8 @@ pub enum AnswerBody {
     Answered(Option<Vec<u8>>),
     /// To a change of the directory, once every partition has it.
     Directory(DirectoryChanged),
+    /// The request number that was drawn.
+    Number(String),
 }
 
 /// The result of a change of the directory.

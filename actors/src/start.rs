@@ -4,6 +4,8 @@
 //! The reads here only save work. The log makes sure that a start happens once: if two batches have
 //! the same business key, it refuses the second one and names the instance of the first.
 
+pub(crate) mod number;
+
 use engine::{
     ACK_ALL, CallerPath, DefinitionRef, Digest, Key, Parent, Reply, Standing, Variables, View,
     instance_of_token,
@@ -136,8 +138,17 @@ fn proposal(context: &Context, start: &Start, generation: u32) -> Result<Uuid, F
         .and_then(instance_of_token)
         .map(|key| context.ports.store.instance(key));
     let warned = warned.transpose().map_err(failure::unreadable)?.flatten();
-    let warned =
-        warned.filter(|it| *it.definition().key == start.definition && it.business_key().is_none());
+    let mut warned = warned.filter(|it| *it.definition().key == start.definition);
+    // A business key belongs to the caller who gave it. A number belongs to the start that drew it.
+    if let Some(instance) = &warned
+        && let Some(key) = instance.business_key()
+    {
+        let model =
+            context.ports.models.get(context.ports.store.as_ref(), instance.definition())?;
+        if !engine::is_number(&model, key) {
+            warned = None;
+        }
+    }
     let own =
         || encoding::digest_of(&(&start.definition, start.request_id.unwrap_or_else(Uuid::new_v4)));
     Ok(warned.and_then(|it| it.proposal()).unwrap_or_else(own))
@@ -206,9 +217,10 @@ pub(crate) async fn start_child(
     begin(context, beginning, None).await
 }
 
-async fn begin(context: &Context, beginning: Beginning, permit: Option<Permit>) -> Outcome {
+async fn begin(context: &Context, mut beginning: Beginning, permit: Option<Permit>) -> Outcome {
     let (reply, answer) = oneshot::channel();
     let proposed = context.ports.store.proposed(beginning.proposal).map_err(failure::unreadable)?;
+    Box::pin(number::give(context, &mut beginning, proposed)).await?;
     let task = Task::Start { start: Box::new(beginning), is_proposed: proposed.is_some() };
     let work = Work::new(task, reply, permit);
     match proposed {

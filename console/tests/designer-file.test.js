@@ -267,12 +267,12 @@ test('a large form changes only where it differs', () => {
   });
   const forks = drawn(...Array.from({ length: 10 }, (_, at) => fork(at)));
   const process = read(change(forks, 'new', it => it.rules.push(rule('form:fields', {}, ...fields))));
-  const relabel = it => change(it, 'new', it => (it.rules[0].children[77].attributes.label = 'Other'));
+  const relabel = it => change(it, 'new', it => (it.rules.at(-1).children[77].attributes.label = 'Other'));
   assert.equal(difference(process.xml, relabel(process)).length, 2);
   assert.deepEqual(
     difference(
       process.xml,
-      change(process, 'new', it => it.rules[0].children.reverse()),
+      change(process, 'new', it => it.rules.at(-1).children.reverse()),
     ),
     [],
   );

@@ -103,3 +103,26 @@ test('instances are found by the name of their initiator, and of who has their w
   await search.press('Enter');
   await sees(page, '组织中没有叫“赵六”的人');
 });
+
+test('a line of the done list follows its request and says that its decision was undone', async () => {
+  const step = (id, user) => `<userTask id="${id}" quorate:assignee="${user}"/>`;
+  const flows = [
+    ['start', 'one'],
+    ['one', 'two'],
+    ['two', 'end'],
+  ].map(([from, to]) => `<sequenceFlow id="to-${to}" sourceRef="${from}" targetRef="${to}"/>`);
+  await server.deploy(`<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="test"
+      xmlns:quorate="https://quorate.dev/bpmn"><process id="twice" isExecutable="true">
+    <startEvent id="start"/>${step('one', 'ann')}${step('two', 'bob')}<endEvent id="end"/>${flows.join('')}
+    </process></definitions>`);
+  const { instance_key: key } = await server.post('/v1/instances', { definition_key: 'twice' });
+  const lines = async state =>
+    (await server.get(`/v1/done?user=ann&state=${state}`)).items.map(it => it.undone?.operation ?? 'stands');
+  await act(key, 'nodes/one/complete', { decision: 'approve' }, 'ann');
+  assert.deepEqual(await lines('running'), ['stands']);
+  await act(key, 'retract', { node: 'one' }, 'ann');
+  await act(key, 'nodes/one/complete', { decision: 'approve' }, 'ann');
+  await act(key, 'nodes/two/complete', { decision: 'approve' }, 'bob');
+  assert.deepEqual(await lines('running'), []);
+  assert.deepEqual(await lines('completed'), ['stands', 'retract']);
+});

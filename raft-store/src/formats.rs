@@ -27,6 +27,7 @@ pub fn formats(to: &mut impl Formats) {
     to.add::<crate::FeedFacts>("feed");
     to.add::<(crate::Thing, crate::Drawer, crate::Scale)>("card");
     to.add::<(crate::ItemRow, crate::DoneRow)>("work-item");
+    to.add::<crate::tables::done_since::Since>("done-since");
     to.add::<(engine::Dispatch, engine::DispatchLane)>("dispatch");
     to.add::<(crate::MailboxRow, Address, Mail, Waiting, SignalRow, ScheduleRow)>("mailbox");
     to.add::<(crate::OrderRow, engine::OrderItem)>("order");

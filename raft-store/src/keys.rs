@@ -152,6 +152,12 @@ pub(crate) mod table {
     pub(crate) const DONE: u8 = 0x3c;
     /// The instances in which a person did more than decide.
     pub(crate) const REMARKS: u8 = 0x29;
+    /// Instance key, work item, time: what has become of a row of the table of decisions.
+    pub(crate) const DONE_SINCE: u8 = 0x2a;
+    /// Beginning of request numbers: the count of the last one.
+    pub(crate) const NUMBER_COUNTER: u8 = 0x2b;
+    /// A request number that was given: no value.
+    pub(crate) const NUMBER_GIVEN: u8 = 0x2c;
     /// Definition key, version, time, instance key: revision and root of a finished instance.
     pub(crate) const FINISHED: u8 = 0x3e;
     /// No further key: the revision of the mailbox and the last number given out.

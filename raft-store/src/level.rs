@@ -24,6 +24,7 @@ fn level_of(record: &Record) -> Level {
         Record::Deploy(deploy) => deploy.level(),
         Record::Order(_, OrderChange::Placed(order, ..)) => order.level(),
         Record::Kept(change) => change.level(),
+        Record::Number(_) => engine::NumberSeries::LEVEL,
         _ => FIRST_LEVEL,
     }
 }

@@ -31,9 +31,10 @@ fn purpose(of: u8) -> &'static str {
         table::HISTORY | table::CHECKPOINT | table::INSTANCE | table::FEED => "history",
         table::CARD..=table::CARD_BY_TERM
         | table::TASK_BY_ASSIGNEE..=table::FINISHED
+        | table::DONE_SINCE
         | table::REMARKS => "lists",
         table::REQUEST | table::REQUEST_BY_END => "replies",
-        table::BUSINESS_KEY => "business_keys",
+        table::BUSINESS_KEY | table::NUMBER_COUNTER | table::NUMBER_GIVEN => "business_keys",
         table::MAILBOX..=table::SCHEDULE => "messages",
         table::DISPATCH..=table::PROPOSAL => "dispatches",
         table::DEFINITION..=table::UNDISTRIBUTED => "definitions",

@@ -164,6 +164,7 @@ impl Data {
             Record::Order(..) | Record::Access(_) | Record::Kept(_) => {
                 unreachable!("the node writes these")
             }
+            Record::Number(_) => unreachable!("numbers are tested with the real store"),
             Record::Batch(batch) => self.apply_batch(batch),
             Record::Remove(_) => unreachable!("removals are tested with the real store"),
             Record::Deploy(deploy) => {

@@ -248,7 +248,8 @@ export function Several({
 
 interface Typing {
   type?: 'text' | 'date' | 'time';
-  hint?: string;
+  /** A function gets the text as it is typed. */
+  hint?: string | ((text: string) => string);
   /** Says what is wrong with a text, if anything is. */
   check?: (text: string) => string | false | undefined;
 }
@@ -288,7 +289,7 @@ export function Entry({
           {fault}
         </p>
       ) : (
-        hint && <p>{hint}</p>
+        hint && <p>{typeof hint === 'string' ? hint : hint(text.trim())}</p>
       )}
     </div>
   );

@@ -161,7 +161,7 @@ export const pathOf = (item: Item) =>
 export function hasText(item: Item, text: string) {
   const all = [
     titleOf(item),
-    item.business_key,
+    item.business_key ?? item.instance_key,
     processOf(item),
     item.task?.name,
     item.initiator && nameOf(item.initiator),

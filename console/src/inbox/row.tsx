@@ -28,9 +28,10 @@ export function Row({ item, isAt, isPicked, needsDay, onClick, onPick }: Props) 
   const absent = item.substituted_from && nameOf(item.substituted_from);
   const parts = [
     absent && t(`For ${absent}`, `代${absent}`),
+    // A phone cuts the line, and a number without its end is of no use.
+    item.business_key,
     item.title && processOf(item),
     steps,
-    item.business_key,
   ].filter(it => it);
   return (
     <div class={`item ${isAt ? 'at' : ''} ${isPicked ? 'picked' : ''}`} onClick={onClick}>

@@ -86,6 +86,9 @@ function timeOf(word: string) {
   return new Date(/^\d{4}-\d\d-\d\d$/.test(word) ? `${word}T00:00` : /^\d{4}-\d\d-\d\dT/.test(word) ? word : NaN);
 }
 
+/** Lists show the key of an instance that has no number. The last 21 bits of such a key are zeros. */
+const isInstanceKey = (text: string) => /^[1-9]\d{6,18}$/.test(text) && BigInt(text) % 2n ** 21n === 0n;
+
 /** The filter of a line, or what is wrong with it. A word that is not understood never widens a search. */
 export function filterOf(kind: Kind, line: string): { filter?: Filter; fault?: string } {
   const filter: Record<string, unknown> & Pick<Filter, 'conditions'> = {};
@@ -114,6 +117,7 @@ export function filterOf(kind: Kind, line: string): { filter?: Filter; fault?: s
         };
       Object.assign(filter, { [NAMES[name][0]]: id });
     } else if (name === 'key' && value.endsWith('*')) filter.business_key_prefix = value.slice(0, -1);
+    else if (name === 'key' && isInstanceKey(value)) filter.instance_key = value;
     else Object.assign(filter, { [NAMES[name][0]]: name === 'version' ? Number(value) || value : value });
   }
   if ((filter.conditions || filter.version) && !filter.definition_key) {

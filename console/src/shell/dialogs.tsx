@@ -12,7 +12,7 @@ import { allKeys, capOf } from '../kit/keys';
 import { Labelled } from '../kit/parts';
 import { go } from '../route';
 import { t } from '../words';
-import { hasText, LISTS, loadItems, pathOf, titleOf } from '../inbox/items';
+import { hasText, LISTS, loadItems, pathOf, titleOf, type List } from '../inbox/items';
 import { ChoosePerson } from './door';
 import { links, otherLinks } from './side';
 import { applyTheme } from './theme';
@@ -26,23 +26,36 @@ interface Hit {
 
 const HITS_MAX = 8;
 
+const mayBeNumber = (text: string) => /^\S{3,}\d$/.test(text);
+
+const itemsWith = async (list: List, text: string) => (await loadItems(list, HITS_MAX, false, { text })).items;
+
+/** A text is only looked for in the newer instances, so a number is also looked up in the index. */
+async function instancesWith(text: string) {
+  const filters = mayBeNumber(text) ? [{ business_key: text }, { text }] : [{ text }];
+  const found = filters.map(it => get('/v1/instances', { ...it, descending: true, page_size: HITS_MAX }));
+  return (await Promise.all(found)).flatMap(it => it.instances);
+}
+
 function useHits(text: string): Hit[] {
   const own = useLoad(() => Promise.all(LISTS.map(it => loadItems(it, 200))), []).data ?? [];
   const startable = useLoad(() => get('/v1/startable', me()), []).data?.definitions ?? [];
-  const others = useLoad(
-    () => (text && may('see') ? get('/v1/instances', { text, descending: true, page_size: HITS_MAX }) : null),
+  const others = useLoad(() => (text && may('see') ? instancesWith(text) : null), [text], { delayMs: 150 });
+  // A number is also looked for among the older lines of the person's lists.
+  const older = useLoad(
+    () => (mayBeNumber(text) ? Promise.all(LISTS.map(it => it && itemsWith(it, text))) : null),
     [text],
-    { delayMs: 150 },
+    { delayMs: 400 },
   );
   const icons: IconName[] = ['inbox', 'done', 'send', 'copy'];
   const seen = new Set<string>();
   const isNew = (key: string) => !seen.has(key) && seen.add(key);
   const items = own.flatMap(({ items }, list) =>
-    items
+    [...items, ...(older.data?.[list] || [])]
       .filter(it => text && hasText(it, text) && isNew(it.instance_key))
       .map(it => ({ icon: icons[list], label: titleOf(it), more: it.business_key, path: pathOf(it) })),
   );
-  const found = (others.data?.instances ?? [])
+  const found = (others.data ?? [])
     .filter(it => isNew(it.key))
     .map((it): Hit => ({
       icon: 'flow',

@@ -33,6 +33,7 @@ import { Catalogue } from './catalogue';
 import { draftName, unsentNameOf } from './drafts';
 import { NoteOfVersion } from './note';
 import { firstStepOf } from './first-step';
+import { isNumberOf } from './number';
 
 const DEFINITIONS_MAX = 5000;
 const DRAFT_MS = 1000;
@@ -121,8 +122,9 @@ function Chosen({ id }: { id: string }) {
   const first = Object.entries({ ...defaults, ...given }).filter(
     ([name, value]) => value != null && (!asksAtStart(definition) || asked.some(it => it.name === name)),
   );
-  // What was withdrawn starts again under its own number.
-  const businessKey = before?.standing!.outcome?.class === 'withdrawn' ? before.standing.business_key : null;
+  // What was withdrawn starts again under its business key, but a rule gives every request a new number.
+  const freed = before?.standing!.outcome?.class === 'withdrawn' ? before.standing.business_key : null;
+  const businessKey = freed && !isNumberOf(definition, freed) ? freed : null;
   return (
     <Filling
       definition={definition}

@@ -83,6 +83,7 @@ pub use model::reach::{Reach, Reaching};
 pub use model::{Model, ModelProblem};
 pub use operation::dispatch::{ACK_ALL, instance_of_token, verdict};
 pub use operation::migrate::Migration;
+pub use operation::number::{is_number, series_for};
 pub use people::starters::may_start;
 pub use people::today::{People, StepPeople, Unknown, people_today};
 pub use record::agreement::{
@@ -97,7 +98,7 @@ pub use record::process_draft::{
 pub use record::switch::StartSwitch;
 pub use record::{
     AccessChange, Applied, Batch, DefinitionRow, Deploy, Digest, Finished, FirstReply,
-    INSTANCE_BYTES_MAX, RECORD_BYTES_MAX, Record, Replied, Request, stored_bytes,
+    INSTANCE_BYTES_MAX, NumberSeries, RECORD_BYTES_MAX, Record, Replied, Request, stored_bytes,
 };
 pub use rejection::Rejection;
 pub use rights::{Denied, Shown, Sight, Work, check_own_start, problems_of_own_start};

@@ -69,6 +69,28 @@ pub enum Record {
     Access(AccessChange),
     /// Partition 0 only: a change of uploads, preferences or the drafts of processes.
     Kept(crate::KeptChange),
+    /// Partition 0 only: draws the next number of a series. The revision in the answer is its count.
+    Number(NumberSeries),
+}
+
+/// The request numbers with one beginning. They share a counter, whichever process they are for.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NumberSeries {
+    /// What stands before the counter, with the date filled in.
+    pub beginning: String,
+    /// The counter is filled with zeros up to so many digits.
+    pub digits: u8,
+}
+
+impl NumberSeries {
+    /// The level of the record that draws a number.
+    pub const LEVEL: u32 = 2;
+
+    /// The number with this count. A count with more digits makes it longer.
+    #[must_use]
+    pub fn number(&self, count: u64) -> String {
+        format!("{}{count:0digits$}", self.beginning, digits = usize::from(self.digits))
+    }
 }
 
 /// A finished instance that has nothing left to deliver.

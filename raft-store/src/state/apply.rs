@@ -21,8 +21,8 @@ use crate::tables::index::{self, Touched};
 use crate::tables::instance::{self, Folded};
 use crate::tables::request::{self, Remembered};
 use crate::tables::{
-    access, business_key, definition, directory, dispatch, done, family, history, meta, order,
-    remarks, usage,
+    access, business_key, definition, directory, dispatch, done, done_since, family, history, meta,
+    number, order, remarks, usage,
 };
 
 /// The partition that decides the versions of definitions and the changes of the directory.
@@ -136,6 +136,7 @@ fn record(
         Record::Access(change) => access::apply(db, partition, change),
         Record::Kept(change) => crate::tables::kept::apply(db, partition, change),
         Record::Order(id, change) => order::apply(db, partition, *id, change),
+        Record::Number(series) => number::draw(db, partition, series),
         Record::Remove(finished) => remove::apply(db, memory, finished),
         Record::Replied(replied) => {
             let first = request::complete(db, partition, index, replied)?;
@@ -276,6 +277,7 @@ fn write_step(
         if let Some(row) = remarks::key(instance.key(), event) {
             db.put(row, Vec::new());
         }
+        done_since::follow(db, instance, event)?;
         dispatch::put(db, instance, event);
         instance.apply(event);
     }

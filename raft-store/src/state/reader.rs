@@ -9,7 +9,7 @@ use std::sync::atomic::Ordering;
 use engine::mailbox::{Address, ScheduleRow, Shelf, SignalRow};
 use engine::{
     DefinitionRow, Digest, Directory, DirectoryChange, Dispatch, DispatchLane, Finished,
-    FirstReply, Instance, Key, Millis, OrderItem, Partition, Variables,
+    FirstReply, Instance, Key, Millis, OrderItem, Partition, Undoer, Variables,
 };
 use tokio::sync::futures::Notified;
 use uuid::Uuid;
@@ -29,8 +29,9 @@ use crate::tables::newest::ListPlace;
 use crate::tables::work_item::{self, ItemRow, ListedItem, TasksOf};
 use crate::tables::{
     PAGE_ROWS_MAX, Page, access, business_key, copy, counts, definition, directory, dispatch, done,
-    due, family, feed, finished, history, instance, job_offer, mail, mailbox, meta, order, parcel,
-    remarks, request, schedule, signal, signal_subscription, unacknowledged, waiting,
+    done_since, due, family, feed, finished, history, instance, job_offer, mail, mailbox, meta,
+    order, parcel, remarks, request, schedule, signal, signal_subscription, unacknowledged,
+    waiting,
 };
 use crate::types::{LogId, StoredMembership};
 use crate::{Card, CardKind, Catalogue, Level, Mark, OrderRow, Usage, codec};
@@ -350,6 +351,12 @@ impl StateReader {
         limit: usize,
     ) -> Result<Vec<(ListPlace, DoneRow)>> {
         self.read(|db, partition| done::list(db, partition, person, after, limit))
+    }
+
+    /// The card of the instance of such a row, and how the decision was undone. None if only the history
+    /// says it.
+    pub fn done_since(&self, place: ListPlace) -> Result<Option<(Card, Option<Undoer>)>> {
+        self.read(|db, _| done_since::find(db, place))
     }
 
     /// The instances in which a person did more than decide.

@@ -10,7 +10,9 @@ use super::apply::Memory;
 use crate::error::Result;
 use crate::rows::{Rows, Then};
 use crate::tables::counts::Counts;
-use crate::tables::{dispatch, done, feed, finished, history, index, instance, remarks, usage};
+use crate::tables::{
+    dispatch, done, done_since, feed, finished, history, index, instance, remarks, usage,
+};
 
 /// One record stops removing steps once they have this many bytes.
 const STEPS_BYTES_MAX: usize = 16 * 1024;
@@ -26,6 +28,7 @@ pub(super) fn apply(db: &mut Rows<'_>, memory: &mut Memory, listed: &Finished) -
     if let Some(found) = memory.take(db, key)? {
         index::all_rows(&found.instance).into_keys().for_each(|row| db.delete(row));
         instance::delete_checkpoint(db, key);
+        done_since::delete(db, key)?;
         memory.counts = memory.counts.changed(&Counts::of(&found.instance), &Counts::default());
         usage::moved(db, key.partition(), usage::counted_for(&found.instance), None)?;
         memory.feed.retain(|step| step.instance != key);

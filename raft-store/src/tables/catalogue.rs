@@ -13,6 +13,7 @@ use crate::codec;
 use crate::damage::Damage;
 use crate::error::Result;
 use crate::keys::{self, PREFIX_BYTES, RowKey, table};
+use crate::rows::Rows;
 
 /// The place of a card in a list: on its scale, then its time, then its key. Without a scale the first is 0.
 pub type CardPlace = [u64; 3];
@@ -137,6 +138,12 @@ fn place_in(end: &[u8]) -> CardPlace {
 
 fn decode([_, at, key]: CardPlace, value: &[u8]) -> Result<Card> {
     Ok(Card { at: Millis(at), key: Key(key), thing: codec::decode(value)? })
+}
+
+/// The card of an instance that began at this time.
+pub(crate) fn of_instance(db: &Rows<'_>, at: Millis, key: Key) -> Result<Option<Card>> {
+    let row = of_kind(key.partition(), CardKind::Instance).number(at.0).key(key);
+    db.get(row)?.map(|value| decode([0, at.0, key.0], &value)).transpose()
 }
 
 /// The cards of one kind in one partition, at one moment. So none is missed because it changes its drawer.

@@ -79,9 +79,12 @@ pub(crate) fn row(before: &Instance, event: &Event) -> Option<(RowKey, Vec<u8>)>
 
 /// The key of the row for an event of an instance.
 pub(crate) fn key(instance: Key, event: &Event) -> Option<RowKey> {
-    let fact = fact(event)?;
-    let place = ListPlace { at: fact.at, key: instance.with_local(fact.item), number: 0 };
-    Some(newest::row(table::DONE, fact.person, place))
+    Some(newest::row(table::DONE, fact(event)?.person, place(instance, event)?))
+}
+
+/// The place of that row in the list of its person.
+pub(crate) fn place(instance: Key, event: &Event) -> Option<ListPlace> {
+    fact(event).map(|it| ListPlace { at: it.at, key: instance.with_local(it.item), number: 0 })
 }
 
 /// What a person did, newest first.

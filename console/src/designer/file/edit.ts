@@ -1,6 +1,7 @@
 // The edits of a process. Each gives the new text of the file, or throws an error whose message is for people.
 // No edit touches a character that it need not touch.
 
+import { usualRule } from '../../start/number';
 import { t } from '../../words';
 import {
   forksAround,
@@ -391,6 +392,9 @@ export function emptyFile(key: string, name: string) {
              ${declarations.join('\n             ')}
              targetNamespace="https://quorate.dev/designer">
   <process id="" name="" isExecutable="true">
+    <extensionElements>
+      <quorate:policies number="${usualRule()}"/>
+    </extensionElements>
     <startEvent id="_start" name="${t('Start', '发起')}"/>
     <sequenceFlow id="_started" sourceRef="_start" targetRef="_end"/>
     <endEvent id="_end" name="${t('Approved', '已通过')}" quorate:outcome="approved"/>

@@ -8,6 +8,7 @@ import { wordsLine } from './approval';
 import { choice } from './choices';
 import { listingSection } from './listing';
 import { fieldChooser, fieldName, keyIn } from './names';
+import { numberLine } from './number';
 import { printSection } from './print';
 import {
   always,
@@ -172,6 +173,7 @@ export function processSections(sheet: Sheet): Section[] {
   const spot = sheet.rule(POLICIES);
   if (isTrue(process.own.isExecutable ?? '')) sheet.own.get('isExecutable');
   const lists = [
+    numberLine(spot),
     always(
       rare(spot, 'title', t('Title', '标题'), ['The title of a request is {0}', '申请的标题是{0}'], label =>
         titleWord(sheet, spot, label),

@@ -37,6 +37,8 @@ pub struct Policies {
     pub merge: Option<Merge>,
     /// The title of an instance in lists and notices.
     pub title: Option<Text>,
+    /// The rule that numbers the instances which start without a business key.
+    pub number: Option<super::NumberRule>,
     /// Variables that lists show and can search.
     pub searchable: Vec<String>,
     /// Further words with which every task of the process may be decided. `*` means any word.

@@ -8,12 +8,14 @@ mod event;
 mod form;
 mod handler;
 mod kind;
+mod number;
 
 pub use approval::*;
 pub use event::*;
 pub use form::*;
 pub use handler::*;
 pub use kind::*;
+pub use number::*;
 
 use serde::{Deserialize, Serialize};
 use xml::SourcePosition;

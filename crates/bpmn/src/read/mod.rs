@@ -9,6 +9,7 @@ mod known_elements;
 mod listing;
 mod node;
 mod policies;
+mod number;
 mod process;
 
 pub(crate) use flow::FlowDraft;

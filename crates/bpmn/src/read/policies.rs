@@ -71,6 +71,7 @@ fn read_policies<'a>(context: &mut Context<'a>, (node, spot): At<'a>, policies: 
             "cancelUnacknowledged",
             "merge",
             "title",
+            "number",
             "searchable",
             "words",
             "compensate",
@@ -92,6 +93,7 @@ fn read_policies<'a>(context: &mut Context<'a>, (node, spot): At<'a>, policies: 
     }
     policies.admins = names(context, node, "admins");
     policies.title = context.plain(node, "title").map(text);
+    policies.number = super::number::read(context, (node, spot));
     policies.searchable = searchable(context, (node, spot));
     policies.words = names(context, node, "words");
     policies.compensate = compensate(context, (node, spot));

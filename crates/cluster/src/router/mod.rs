@@ -122,6 +122,8 @@ fn is_idempotent(ask: &Ask) -> bool {
         ) => true,
         Ask::Ahead { .. } | Ask::Remove(_) | Ask::Order(..) | Ask::Access(_) => true,
         Ask::Kept(_) | Ask::PublishDraft(..) | Ask::Switch { .. } => true,
+        // A repeat only leaves a gap.
+        Ask::Number(_) => true,
         Ask::ActivateJobs { .. } => false,
     }
 }
@@ -204,7 +206,9 @@ impl Router {
             Ask::Deploy { .. } | Ask::Order(..) | Ask::Access(_) | Ask::Directory(_) => {
                 Partition(0)
             }
-            Ask::Kept(_) | Ask::PublishDraft(..) | Ask::Switch { .. } => Partition(0),
+            Ask::Kept(_) | Ask::PublishDraft(..) | Ask::Switch { .. } | Ask::Number(_) => {
+                Partition(0)
+            }
             Ask::Install(_) => {
                 return Err(Failure::Invalid {
                     message: "only partition 0 installs what it decided".into(),

@@ -12,6 +12,7 @@ pub(crate) mod incident;
 pub(crate) mod job;
 pub(crate) mod migrate;
 pub(crate) mod start;
+pub(crate) mod number;
 pub(crate) mod repeat;
 pub(crate) mod report;
 pub(crate) mod throw;

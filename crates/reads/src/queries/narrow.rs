@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use engine::{Instance, Key, Model, Operator};
+use engine::{DefinitionRef, Instance, Key, Model, Operator};
 use proto::v1::{FieldType, FormField};
+use raft_store::{Card, Thing};
 use serde_json::Value;
 
 use super::summary::state_of;
@@ -17,6 +18,30 @@ pub(super) fn folded(text: &str) -> String {
     text.chars().flat_map(char::to_uppercase).collect()
 }
 
+impl Narrow {
+    /// The conditions that the card of an instance answers, and the others.
+    pub(super) fn split(self) -> (Self, Self) {
+        let needs_instance = self.state.as_deref() == Some("returned");
+        let (state, rest) = if needs_instance { (None, self.state) } else { (self.state, None) };
+        let of_card = Self { definition: self.definition, state, ..Self::default() };
+        (of_card, Self { definition: None, state: rest, ..self })
+    }
+
+    pub(super) fn has_definition(&self, definition: &DefinitionRef) -> bool {
+        self.definition.as_deref().is_none_or(|key| *key == *definition.key)
+    }
+
+    /// True if the card of an instance fits the first conditions of [`Narrow::split`].
+    pub(super) fn has_card(&self, card: &Card) -> bool {
+        let Thing::Instance(about, card) = &card.thing else { return false };
+        let has_state = self.state.as_deref().is_none_or(|state| match &card.end {
+            Some(end) => state == "finished" || state == end.outcome.class.as_str(),
+            None => state == "running" || (card.suspended && state == "suspended"),
+        });
+        has_state && self.has_definition(&about.definition)
+    }
+}
+
 impl Reading<'_> {
     /// True if the instance of a key fits. The times are left to the list, because each has its own.
     pub(super) fn passes(&self, key: Key, narrow: &Narrow, person: &Operator) -> Answered<bool> {
@@ -24,9 +49,7 @@ impl Reading<'_> {
             return Ok(true);
         }
         let instance = self.reader.instance(key).map_err(unreadable)?;
-        let is_of = |it: &Arc<Instance>| {
-            narrow.definition.as_deref().is_none_or(|key| *key == *it.definition().key)
-        };
+        let is_of = |it: &Arc<Instance>| narrow.has_definition(it.definition());
         let Some(instance) = instance.filter(is_of) else { return Ok(false) };
         let model = self.model(instance.definition())?;
         let has_state = narrow.state.as_deref().is_none_or(|state| match state {

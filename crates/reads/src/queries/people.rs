@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use engine::{Instance, Key, Millis, Operator};
+use engine::{Instance, Key, Millis, Operator, Outcome, Undoer};
 use proto::v1;
 use raft_store::{Card, CardKind, DoneRow, ListPlace, PAGE_ROWS_MAX, TasksOf, Thing};
 use serde::{Deserialize, Serialize};
@@ -13,7 +13,9 @@ use super::query::{Partitions, Query, Subject, answers, queries};
 use super::search::described;
 use super::{Answered, Reading, merge, merge_ranked, unreadable};
 use crate::convert;
-use crate::request::{COUNT_MAX, CountsView, Page, Paged, PersonQuery, Rank, Ranked, Shown};
+use crate::request::{
+    COUNT_MAX, CountsView, Narrow, Page, Paged, PersonQuery, Rank, Ranked, Shown,
+};
 
 /// Most rows of a partition that one page with a filter looks at. Then it is returned unfinished.
 const ROWS_MAX: usize = 2_000;
@@ -155,14 +157,18 @@ fn place(rank: Rank) -> ListPlace {
     ListPlace { at: Millis(u64::MAX - rank.value as u64), key: rank.key, number: rank.number }
 }
 
-fn outcome(instance: &Instance) -> (i32, Option<String>) {
-    let outcome = instance.outcome();
-    let class = outcome.map(|outcome| convert::outcome_class(outcome.class));
-    (class.unwrap_or_default().into(), outcome.map(|outcome| outcome.code.clone()))
+/// What a line of a person's decisions needs beside its row.
+struct Sequel {
+    /// The card of its instance.
+    card: Card,
+    undone: Option<Undoer>,
+    /// The person for whom a substitute decided.
+    absent: Option<String>,
 }
 
-fn title_and_fields(instance: &Instance, shown: &Shown) -> (Option<String>, String) {
-    described(instance.description().map(Arc::as_ref), |name| shown.has_whole(name))
+fn outcome(outcome: Option<&Outcome>) -> (i32, Option<String>) {
+    let class = outcome.map(|outcome| convert::outcome_class(outcome.class));
+    (class.unwrap_or_default().into(), outcome.map(|outcome| outcome.code.clone()))
 }
 
 impl Reading<'_> {
@@ -210,40 +216,67 @@ impl Reading<'_> {
     /// Work items that a person decided or returned.
     fn done(&self, query: &PersonQuery) -> Answered<Ranked<v1::DoneItem>> {
         let rows = |after, limit| self.reader.done(&query.user, after, limit);
+        let (of_card, rest) = query.narrow.clone().map(Narrow::split).unzip();
+        let of_card = of_card.unwrap_or_default();
         // A person often decides several times in one instance, and then it is read once.
-        let mut last: Option<(Arc<Instance>, Decided)> = None;
+        let mut last = None;
         let item = |(place, row): (ListPlace, DoneRow)| {
-            if last.as_ref().is_none_or(|last| last.0.key() != place.key.instance()) {
-                let instance = self.reader.instance(place.key).map_err(unreadable)?;
-                last = instance.map(|it| self.decided(&it).map(|all| (it, all))).transpose()?;
+            if !of_card.has_definition(&row.definition) {
+                return Ok(None);
             }
-            last.as_ref().map(|of| self.done_view(of, &query.user, place, row)).transpose()
+            let sequel = match self.reader.done_since(place).map_err(unreadable)? {
+                Some((card, undone)) => Some(Sequel { card, undone, absent: None }),
+                None => self.sequel_from_history(&mut last, &query.user, place)?,
+            };
+            match sequel.filter(|it| of_card.has_card(&it.card)) {
+                Some(sequel) => self.done_view(sequel, place, row),
+                None => Ok(None),
+            }
         };
-        self.part(query, rows, |(place, _)| *place, item)
+        self.part(&PersonQuery { narrow: rest, ..query.clone() }, rows, |(place, _)| *place, item)
+    }
+
+    /// For the decisions of substitutes, and those made at level 1.
+    fn sequel_from_history(
+        &self,
+        last: &mut Option<(Arc<Instance>, Decided)>,
+        user: &str,
+        place: ListPlace,
+    ) -> Answered<Option<Sequel>> {
+        if last.as_ref().is_none_or(|last| last.0.key() != place.key.instance()) {
+            let instance = self.reader.instance(place.key).map_err(unreadable)?;
+            *last = instance.map(|it| self.decided(&it).map(|all| (it, all))).transpose()?;
+        }
+        let Some((instance, decided)) = last else { return Ok(None) };
+        Ok(Card::all_of(instance, CardKind::Instance).pop().map(|card| Sequel {
+            card,
+            undone: decided.undone(place.key.local(), place.at).cloned(),
+            absent: decided.absent(place.key.local(), user),
+        }))
     }
 
     fn done_view(
         &self,
-        (instance, decided): &(Arc<Instance>, Decided),
-        user: &str,
+        sequel: Sequel,
         place: ListPlace,
         row: DoneRow,
-    ) -> Answered<v1::DoneItem> {
+    ) -> Answered<Option<v1::DoneItem>> {
+        let Thing::Instance(about, card) = sequel.card.thing else { return Ok(None) };
         let model = self.model(&row.definition)?;
         let element = model.definition().element(row.element);
-        let (outcome_class, outcome_code) = outcome(instance);
+        let (outcome_class, outcome_code) = outcome(card.end.as_ref().map(|it| &it.outcome));
         let shown = Shown::by(engine::fields_of(&model, row.element));
-        let (title, fields_json) = title_and_fields(instance, &shown);
-        let undone = decided.undone(place.key.local(), place.at);
-        Ok(v1::DoneItem {
+        let (title, fields_json) =
+            described(about.description.as_deref(), |name| shown.has_whole(name));
+        Ok(Some(v1::DoneItem {
             title,
             fields_json,
             key: convert::key(place.key),
             instance_key: convert::key(place.key.instance()),
             definition_key: row.definition.key.as_ref().to_owned(),
             definition_version: row.definition.version,
-            business_key: instance.business_key().map(str::to_owned),
-            initiator: instance.initiator().map(str::to_owned),
+            business_key: about.business_key,
+            initiator: about.initiator,
             node: element.id.clone(),
             name: row.name.or_else(|| element.name.clone()),
             visit: row.visit,
@@ -252,9 +285,9 @@ impl Reading<'_> {
             at_ms: convert::millis(place.at),
             outcome_class,
             outcome_code,
-            substituted_from: decided.absent(place.key.local(), user),
-            undone: undone.filter(|_| !row.returned).cloned().map(convert::undone),
-        })
+            substituted_from: sequel.absent,
+            undone: sequel.undone.filter(|_| !row.returned).map(convert::undone),
+        }))
     }
 
     fn remarks(&self, query: &PersonQuery) -> Answered<Ranked<()>> {
@@ -275,10 +308,11 @@ impl Reading<'_> {
         let model = self.model(instance.definition())?;
         let sent = &copy.sent;
         let element = sent.element.map(|element| model.definition().element(element));
-        let (outcome_class, outcome_code) = outcome(&instance);
+        let (outcome_class, outcome_code) = outcome(instance.outcome());
         // A copy has no form, so it shows what no form hides.
+        let shown = self.open_to_all(&instance, Shown::by)?;
         let (title, fields_json) =
-            title_and_fields(&instance, &self.open_to_all(&instance, Shown::by)?);
+            described(instance.description().map(Arc::as_ref), |name| shown.has_whole(name));
         Ok(Some(v1::CopyItem {
             title,
             fields_json,

@@ -8,8 +8,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use engine::{
-    Batch, DraftChange, Event, InstanceEvent, KeptChange, Key, Millis, Partition, ProcessDraft,
-    Record, Request, UploadRoom,
+    Batch, DraftChange, Event, InstanceEvent, KeptChange, Key, Millis, NumberSeries, Partition,
+    ProcessDraft, Record, Request, TaskEvent, UploadRoom,
 };
 use openraft::EntryPayload;
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
@@ -82,7 +82,7 @@ fn carrying(record: &Record) -> Carried {
 
 /// The checksum of each history, the first row of each table, and the rows of a log.
 pub(super) async fn written(records: Vec<Record>) -> Vec<String> {
-    let (mut lines, mut firsts) = (Vec::new(), Firsts::new());
+    let (mut lines, mut firsts, mut all) = (Vec::new(), Firsts::new(), Vec::new());
     for file in ["events.txt", "dispatches.txt", "mending.txt"] {
         let text = std::fs::read_to_string(path("crates/engine/tests/frozen").join(file)).unwrap();
         let facts = Vec::from_iter(text.lines().map(|it| it.split_once(' ').unwrap()));
@@ -90,11 +90,14 @@ pub(super) async fn written(records: Vec<Record>) -> Vec<String> {
             facts.split(|it| it.0 == "=").filter(|it| !it.is_empty()).enumerate()
         {
             let events = history.iter().map(|it| decode(&unhex(&format!("01{}", it.1))).unwrap());
-            let checksum = of_history(events.collect(), &mut firsts).await;
+            let events: Vec<Event> = events.collect();
+            let checksum = of_history(Replica::new(), events.clone(), &mut firsts).await;
+            all.push(events);
             lines.push(format!("history {file} {number} {checksum:016x}"));
         }
     }
     lines.extend(of_records(records, &mut firsts).await);
+    lines.push(of_level_2(all, &mut firsts).await);
     let source = std::fs::read_to_string(path("raft-store/src/keys.rs")).unwrap();
     let tables = source.lines().filter(|it| it.starts_with("    pub(crate) const "));
     let number = |it: &&str| unhex(it.split_once("0x").unwrap().1.trim_end_matches(';'))[0];
@@ -105,9 +108,26 @@ pub(super) async fn written(records: Vec<Record>) -> Vec<String> {
     lines
 }
 
+/// Draws a number and applies a history with a decision, at the level at which these have rows of their own.
+async fn of_level_2(histories: Vec<Vec<Event>>, firsts: &mut Firsts) -> String {
+    let mut replica = Replica::new();
+    replica.apply(EntryPayload::Normal(Payload::raising(2)), firsts).await;
+    let series = NumberSeries { beginning: "BX-".into(), digits: 4 };
+    replica.apply(carrying(&Record::Number(series)), firsts).await;
+    let is_vote = |event: &Event| match event {
+        Event::Task(TaskEvent::Decided(it)) => it.is_vote && it.by.is_some(),
+        Event::Task(TaskEvent::ItemChanged(it)) => {
+            it.by.is_some() && matches!(it.change, engine::ItemChange::Decided { .. })
+        }
+        _ => false,
+    };
+    let history = histories.into_iter().find(|it| it.iter().any(is_vote)).unwrap();
+    format!("level 2 {:016x}", of_history(replica, history, firsts).await)
+}
+
 /// Makes a step of each fact, and removes the instance if it ends.
-async fn of_history(events: Vec<Event>, firsts: &mut Firsts) -> u64 {
-    let (mut replica, instance) = (Replica::new(), Key::instance_of(PARTITION, 1));
+async fn of_history(mut replica: Replica, events: Vec<Event>, firsts: &mut Firsts) -> u64 {
+    let instance = Key::instance_of(PARTITION, 1);
     for (revision, mut event) in (0..).zip(events) {
         if let Event::Instance(InstanceEvent::Started(it)) = &mut event {
             it.business_key.get_or_insert_with(|| "key".into());

@@ -311,6 +311,8 @@ fn process_rows() -> Vec<(Expected, String)> {
         (&[("approval-word-unknown", "p")], policies("<q:policies merge='first'/>")),
         (&[("approval-word-unknown", "p")], policies("<q:policies compensate='void, cancel'/>")),
         (&[("number-invalid", "p")], policies("<q:policies revokeDays='0'/>")),
+        (&[], policies("<q:policies number='BX-{yyyy}{MM}-{seq:4}'/>")),
+        (&[("number-rule-invalid", "p")], policies("<q:policies number='BX-{yyyy}'/>")),
         (&[("element-repeated", "p")], policies("<q:policies/><q:policies/>")),
         (&[("approval-attribute-not-allowed", "p")], policies("<q:policies admin='a'/>")),
         (&[], ends("", "")),

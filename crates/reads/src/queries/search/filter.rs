@@ -149,7 +149,9 @@ impl Searching<'_> {
         let (has, description) =
             (|text: &str| folded(text).contains(&wanted), about.description.iter());
         let title = description.clone().flat_map(|it| &it.title);
-        if title.chain(&about.business_key).any(|it| has(it)) {
+        // Pages show the key of an instance that has no business key.
+        let is_key = about.business_key.is_none() && wanted.parse() == Ok(card.key.instance());
+        if is_key || title.chain(&about.business_key).any(|it| has(it)) {
             return Ok(true);
         }
         let fields = description.flat_map(|it| &it.fields);
@@ -173,7 +175,9 @@ impl Searching<'_> {
         let (Some(own), Some(user)) = (&self.search.own, &self.search.filter.initiator) else {
             return Ok(true);
         };
-        self.reading.passes(card.key, own, &Operator { user: user.clone(), groups: Vec::new() })
+        let (of_card, rest) = own.clone().split();
+        let person = Operator { user: user.clone(), groups: Vec::new() };
+        Ok(of_card.has_card(card) && self.reading.passes(card.key, &rest, &person)?)
     }
 
     pub(super) fn accepts(&self, card: &Card) -> Answered<bool> {
