@@ -141,7 +141,9 @@ impl File<'_> {
         for definition in definitions {
             let (key, name) = (definition.key.clone(), definition.name.clone());
             let version_tag = definition.version_tag.clone();
-            let is_newer = definition.has_newer_form() || definition.has_business_timer();
+            let is_newer = definition.has_newer_form()
+                || definition.has_business_timer()
+                || definition.policies.number.is_some();
             let model = Model::new(definition, &options.limits);
             let starts = model.and_then(Model::with_sound_conditions).and_then(|model| {
                 // Whether a time is valid does not depend on its zone.

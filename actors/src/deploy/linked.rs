@@ -35,8 +35,8 @@ pub(super) fn checked(
     let has_forms = candidates.iter().any(|it| it.is_newer || forms::id_of(&it.key).is_some());
     if has_forms && store.level().map_err(failure::unreadable)? < FORMS_FROM_LEVEL {
         let message = format!(
-            "forms in files of their own, newer kinds of fields, print templates and timers in business time \
-             need level {FORMS_FROM_LEVEL}; finish the upgrade of all nodes, and take upgrade.level_max away"
+            "forms in files of their own, newer kinds of fields, print templates, request numbers and \
+             timers in business time need level {FORMS_FROM_LEVEL}; finish the upgrade of all nodes, and take upgrade.level_max away"
         );
         return Err(failure::not_written(failure::LEVEL_TOO_LOW, message));
     }
