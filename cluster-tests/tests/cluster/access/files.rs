@@ -183,11 +183,11 @@ fn the_largest_file_travels_in_a_snapshot_and_outlives_its_leader() {
     let options = Options { call_timeout: Duration::from_secs(60), ..Options::default() };
     let at = |node| Caller(RUNTIME.block_on(cluster.client_with(&[node], options.clone())));
     cluster.kill(3);
-    let large = content(10 * MIB, 0);
+    let large = content(15 * MIB, 0);
     let file = at(2).put(&large).unwrap();
     let digest: String = Sha256::digest(&large).iter().map(|it| format!("{it:02x}")).collect();
     assert_eq!(file["reference"], format!("file:{digest}"));
-    assert_eq!(at(2).put(&content(10 * MIB + 1, 0)).unwrap_err().code, "TOO_LARGE");
+    assert_eq!(at(2).put(&content(15 * MIB + 1, 0)).unwrap_err().code, "TOO_LARGE");
     at(1).good("SetPreference", json!({"user": "ann", "name": "theme", "value": "dark"}));
     cluster.spawn(3);
     cluster.wait_node_ready(3);
