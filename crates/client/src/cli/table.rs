@@ -119,7 +119,7 @@ pub(super) const TABLE: &[Entry] = &[
     entry("definition get", "GetDefinition", |it| list(&it["definition"], DEFINITIONS)),
     entry("definition lines", "DefinitionService.GetNodeLines", |it| table(&it["lines"], LINES)),
     entry("definition options", "ListFieldOptions", |it| table(&it["options"], "value, label"))
-        .places(&["definition_key", "field"]),
+        .places(&["definition_key"]),
     entry("definition preview", "PreviewStart", views::preview).places(&["definition_key"]),
     entry("definition startable", "ListStartable", |it| {
         table(&it["definitions"], "key, version, name, unrestricted")
