@@ -214,11 +214,11 @@ test('the diagram counts the instances at each node, and those of one node move 
   await page.getByRole('link', { name: '1个异常' }).waitFor();
   await page.getByRole('link', { name: '3个运行中' }).click();
   await page.getByRole('checkbox').first().check();
-  await click(page, '跳转到其他环节…');
-  await page.getByLabel('跳转到 必填').selectOption('终审');
+  await click(page, '移动到其他环节…');
+  await page.getByLabel('移动到 必填').selectOption('终审');
   await page.getByLabel('原因').fill('初审已取消');
-  await click(page, '跳转到其他环节');
-  await sees(page, '已跳转4项');
+  await click(page, '移动到其他环节');
+  await sees(page, '已移动4项');
   assert.deepEqual(await nodes(), [{ node: 'c', running: 4, hanging: 0 }]);
 });
 

@@ -62,7 +62,7 @@ export const OPERATIONS: Record<string, Said> = {
   ReplaceNode: ['Replace a node', '替换集群节点'],
   ReportJobs: ['Report on jobs', '报告作业结果'],
   Reroute: ['Move an instance', '移动实例'],
-  RerouteInstances: ['Move many instances to another step', '批量跳转实例'],
+  RerouteInstances: ['Move many instances to another step', '批量移动实例'],
   ResolveIncident: ['Resolve an incident', '处理异常'],
   ResolveTask: ['Give a task back', '交回待办'],
   ResumeInstance: ['Resume an instance', '恢复实例'],

@@ -9,7 +9,7 @@ export const PLAIN: Record<string, Said> = {
   ACTIVITY_NOT_OPEN: ['This step is no longer open.', '这个环节已经结束。'],
   ADDRESS_NOT_FOUND: [
     'The directory has no address of this kind for this person.',
-    '通讯录中没有此人的接收地址，请先补充。',
+    '组织中没有此人的接收地址，请先补充。',
   ],
   AD_HOC_BUSY: ['Some activities of this sub-process are still open.', '这个子流程中还有活动没有结束。'],
   ALREADY_CLAIMED: ['Somebody else has claimed this task.', '这项待办已被他人领取。'],

@@ -18,7 +18,7 @@ function Target({ filter, value, onChange }: Asked & { filter: Filter }) {
   const branches = parts.some(it => /^(parallel|inclusive)Gateway$/.test(it.localName));
   return (
     <>
-      <Labelled label={t('Move to', '跳转到')} isRequired>
+      <Labelled label={t('Move to', '移动到')} isRequired>
         <select
           class="in"
           required
@@ -42,7 +42,7 @@ function Target({ filter, value, onChange }: Asked & { filter: Filter }) {
               onChange({ ...value, siblings: (it.currentTarget.value || undefined) as Inputs['siblings'] })
             }
           >
-            <option value="">{t('Do not move it', '不跳转')}</option>
+            <option value="">{t('Do not move it', '不移动')}</option>
             <option value="keep">{t('They go on', '其他分支继续')}</option>
             <option value="cancel">{t('They are cancelled', '取消其他分支')}</option>
           </select>
@@ -58,13 +58,13 @@ export function rerouteActs(filter?: Filter): Act[] {
   const { definition_key, node } = filter;
   return [
     {
-      label: t('Move to another step', '跳转到其他环节'),
+      label: t('Move to another step', '移动到其他环节'),
       says: t(
         'The work at this step is closed, and the chosen step opens. Steps in between are left out.',
         '关闭当前环节的待办，从所选环节继续，中间的环节不再经过。',
       ),
-      past: t('moved', '已跳转'),
-      result: t('moved', '已跳转'),
+      past: t('moved', '已移动'),
+      result: t('moved', '已移动'),
       reason: 'required',
       asks: props => <Target filter={filter} {...props} />,
       order: it => command('/v1/orders/reroute', { ...it, to: it.to!, definition_key, node, ...asAdmin() }),
