@@ -239,7 +239,7 @@ test('an act on all found is not begun if more are found than its dialog says', 
   await sees(page, 'Would wait at');
   await suspend(keys[0]);
   await click(page, 'Resume');
-  await sees(page, 'More are found by now.');
+  await sees(page, 'More items match now.');
   await sees(page, 'Resume: 3 in all');
   assert.equal((await found('instances', 'definition_key=more&state=suspended')).length, 3);
 });
