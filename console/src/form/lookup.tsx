@@ -64,12 +64,13 @@ export function Lookup({ id, label, field, path, value, isWrong, onChange }: Pro
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.isComposing) return;
     if (event.key === 'Backspace' && !typed) return onChange(value.slice(0, -1));
-    if (event.key === 'ArrowDown') typed === null ? setTyped('') : setAt(Math.min(at + 1, found.length - 1));
+    if (event.key === 'ArrowDown' && typed === null) setTyped('');
     else if (typed === null) return;
+    else if (event.key === 'ArrowDown') setAt(Math.min(at + 1, found.length - 1));
     else if (event.key === 'ArrowUp') setAt(Math.max(at - 1, 0));
-    else if (event.key === 'Enter') found[at] && choose(found[at]);
+    else if (event.key === 'Enter' && found[at]) choose(found[at]);
     else if (event.key === 'Escape') setTyped(null);
-    else return;
+    else if (event.key !== 'Enter') return;
     event.preventDefault();
   };
   const hint = field.type === 'request' ? t('Number or title', '单号或标题') : t('Choose or search', '选择或搜索');
