@@ -134,7 +134,7 @@ fn asks_more(ctx: &Ctx<'_>, visit: &Visit) -> bool {
 }
 
 /// True for a variable that holds a decision or the end of a call, or is computed from one.
-fn is_result(ctx: &Ctx<'_>, name: &str) -> bool {
+pub(super) fn is_result(ctx: &Ctx<'_>, name: &str) -> bool {
     [DECISION, DECISIONS].contains(&name)
         || OUTCOME_VARIABLES.contains(&name)
         || ctx.model.is_computed_from_result(name)

@@ -101,10 +101,17 @@ fn check_word(ctx: &Ctx<'_>, id: LocalId, node: ElementIndex, word: &str) -> Res
     let is_step = steps::step_of(ctx.state(), id).is_some();
     let reaches_lines = !is_step && (is_refusal(word) || vote::one_is_enough(rules, task));
     let is_lost = is_step && word != REJECT && is_refusal(word);
-    if !is_lost && words::is_taken(ctx.model, node, word, reaches_lines) {
+    let is_for_line = is_step
+        && !words::is_yes(word)
+        && !is_refusal(word)
+        && readers::words_behind(ctx.model, node).contains(word);
+    let reason = if is_for_line {
+        format!("no line reads `{word}` from a temporary step; write `approve` or `reject`")
+    } else if is_lost || !words::is_taken(ctx.model, node, word, reaches_lines) {
+        words::why_not(ctx.model, node, word, reaches_lines)
+    } else {
         return Ok(());
-    }
-    let reason = words::why_not(ctx.model, node, word, reaches_lines);
+    };
     Err(Rejection::OperationNotPossible { operation: "complete_task", reason })
 }
 
@@ -242,6 +249,8 @@ pub(crate) fn conclude(
     let left: Vec<LocalId> =
         task.items.iter().filter(|(_, item)| item.is_pending()).map(|(id, _)| *id).collect();
     let opinion = last_reject(task);
+    let is_plain = decision.as_deref().is_none_or(words::is_yes);
+    let decision = is_plain.then(|| word_with_a_line(ctx, id, element)).flatten().or(decision);
     let step = steps::step_of(ctx.state(), id);
     for item in left {
         change_item(ctx, item, ItemChange::Closed(ClosedHow::Superseded), None);
@@ -262,6 +271,13 @@ pub(crate) fn conclude(
     }
     copies_decided(ctx, branch, element, word);
     leave(ctx, branch, element, word, by, opinion.as_deref());
+}
+
+/// A word of a vote that a line behind the node names, such as `rework`. No approval beside it takes its place.
+fn word_with_a_line(ctx: &Ctx<'_>, id: LocalId, node: ElementIndex) -> Option<String> {
+    let (task, rules) = task_and_rules(ctx, id)?;
+    let has_line = |word: &&str| readers::words_behind(ctx.model, node).contains(word);
+    vote::own_words(rules, task).find(has_line).map(str::to_owned)
 }
 
 /// The opinion of the person who rejected last.

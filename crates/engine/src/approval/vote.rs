@@ -109,17 +109,9 @@ pub(crate) fn verdict(rules: &Approval, task: &Task) -> Option<Verdict> {
         return Verdict::of(word.unwrap_or(REJECT));
     }
     let counts = counting_part(rules, task);
-    let deciding = task.units.iter().filter(|unit| unit.part == counts);
-    let open = deciding.filter(|unit| stand(rules, task, unit) != Stand::Rejected);
-    let items = open.flat_map(|unit| &unit.items).filter_map(|id| task.items.get(id));
     let has_spoken = |item: &WorkItem| !item.is_pending() && !wants_return(rules, item);
     // A word that is no plain yes is meant for a line, so no approval beside it takes its place.
-    let own_word = items.into_iter().find_map(|item| match &item.state {
-        ItemState::Decided { decision: Some(word), .. } if !is_yes(word) && !is_refusal(word) => {
-            Verdict::of(word)
-        }
-        _ => None,
-    });
+    let own_word = own_words(rules, task).next().and_then(Verdict::of);
     let is_plain = found.decision.as_deref().is_none_or(is_yes);
     let found = own_word.filter(|_| is_plain && one_is_enough(rules, task)).unwrap_or(found);
     // A lead waits for those whom a voter has added, too.
@@ -129,6 +121,20 @@ pub(crate) fn verdict(rules: &Approval, task: &Task) -> Option<Verdict> {
     });
     let mut items = asked.flat_map(|unit| &unit.items).filter_map(|id| task.items.get(id));
     items.all(|item| item.added.is_none() || has_spoken(item)).then_some(found)
+}
+
+/// The words of those who count that are neither a plain yes nor a no.
+pub(crate) fn own_words<'t>(rules: &'t Approval, task: &'t Task) -> impl Iterator<Item = &'t str> {
+    let counts = counting_part(rules, task);
+    let deciding = task.units.iter().filter(move |unit| unit.part == counts);
+    let open = deciding.filter(|unit| stand(rules, task, unit) != Stand::Rejected);
+    let items = open.flat_map(|unit| &unit.items).filter_map(|id| task.items.get(id));
+    items.filter_map(|item| match &item.state {
+        ItemState::Decided { decision: Some(word), .. } if !is_yes(word) && !is_refusal(word) => {
+            Some(word.as_str())
+        }
+        _ => None,
+    })
 }
 
 pub(crate) fn wants_return(rules: &Approval, item: &WorkItem) -> bool {

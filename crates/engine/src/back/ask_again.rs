@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, ElementKind};
+use bpmn::{ElementIndex, ElementKind, Trigger};
 
 use super::target::Spot;
 use super::{
@@ -118,6 +118,19 @@ fn stays(ctx: &Ctx<'_>, from: Spot) -> Option<ElementIndex> {
     sent.or(received(ctx, from))
 }
 
+/// True for a job that was answered with a business error. That says that nothing has happened.
+fn was_declined(ctx: &Ctx<'_>, spot: Spot) -> bool {
+    let element = spot.visit(ctx.state()).element;
+    let next = ctx.state().branch(spot.branch).path.get(spot.index + 1);
+    let source = ctx.element(element);
+    matches!(source.kind, ElementKind::ServiceTask(_))
+        && source.extras().repeat.is_none()
+        && next.is_some_and(|next| {
+            matches!(&ctx.element(next.element).kind, ElementKind::BoundaryEvent { host, catch, .. }
+                if *host == element && catch.triggers.iter().all(|it| matches!(it, Trigger::Error(_))))
+        })
+}
+
 /// The elements from a visit on whose work has begun.
 fn begun(ctx: &Ctx<'_>, from: Spot) -> Vec<ElementIndex> {
     let state = ctx.state();
@@ -129,7 +142,7 @@ fn begun(ctx: &Ctx<'_>, from: Spot) -> Vec<ElementIndex> {
         let waits = branch.at == Place::Moving
             || matches!(branch.at, Place::Activity(id) if is_stopped(id));
         let is_last = spot.index + 1 == branch.path.len();
-        !(waits && is_last && spot.visit(state).called.is_empty())
+        !(waits && is_last && spot.visit(state).called.is_empty()) && !was_declined(ctx, *spot)
     };
     let visits = leave::visits_from(state, from.branch, from.index).into_iter().filter(has_begun);
     visits.map(|spot| spot.visit(state).element).collect()

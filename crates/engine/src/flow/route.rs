@@ -50,6 +50,7 @@ pub(crate) fn depart(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
     match choose(ctx, branch, element, &Variables::new()) {
         Ok(None) => fork(ctx, branch, element, &source.outgoing),
         Ok(Some(Choice { inputs, flows })) => {
+            let flows = refusals::lines_to_take(ctx, branch, element, flows);
             ctx.emit(RouteDecided { branch, element, inputs, flows: flows.clone() });
             if refusals::end_if_lost_by(ctx, branch, &flows) {
                 return;

@@ -8,7 +8,7 @@ use bpmn::{ElementIndex, ElementKind, Who};
 use crate::approval::is_approval;
 use crate::back::{rules_of, visits_left};
 use crate::ctx::Ctx;
-use crate::event::{Automatic, Done, VotePart};
+use crate::event::{Automatic, Done, ItemUnit, VotePart};
 use crate::instance::{Carried, Instance, ItemState, Visit};
 use crate::key::LocalId;
 
@@ -61,10 +61,15 @@ impl<'s> Passed<'s> {
             return Some(Voice { approves, revision: done.revision, repeats });
         };
         let deciding = vote.units.iter().filter(|unit| unit.part != VotePart::Assist);
-        let mut items = deciding.flat_map(|unit| &unit.items).filter_map(|id| vote.items.get(id));
-        items.find_map(|item| match &item.state {
-            ItemState::Decided { by, decision, revision, carried, .. } if by == user => {
-                let approves = passes && is_approval(decision.as_deref());
+        let states = |unit: &ItemUnit| {
+            Vec::from_iter(unit.items.iter().filter_map(|id| Some(&vote.items.get(id)?.state)))
+        };
+        let refuses = |it: &&ItemState| matches!(it, ItemState::Decided { decision, .. } if !is_approval(decision.as_deref()));
+        let mut all = deciding.flat_map(|unit| states(unit).into_iter().map(move |it| (unit, it)));
+        all.find_map(|(unit, state)| match state {
+            ItemState::Decided { by, revision, carried, .. } if by == user => {
+                // The reject of somebody whom they have added is their vote.
+                let approves = passes && !states(unit).iter().any(refuses);
                 let repeats = repeated(carried.as_ref().and_then(Carried::automatic))?;
                 Some(Voice { approves, revision: *revision, repeats })
             }

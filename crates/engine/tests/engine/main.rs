@@ -30,6 +30,7 @@ mod graph;
 mod calls_out;
 mod reach;
 mod lines;
+mod lines_and_words;
 mod models;
 mod notices;
 mod probes;
