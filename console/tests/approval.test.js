@@ -129,7 +129,7 @@ test('who comes too late hears who was quicker', async t => {
     await route.continue();
   });
   await button(page, 'Approve').click();
-  await sees(page, /Somebody was quicker\. Zoe Iqbal approved .* Now: General manager \(Dora Lang\)/);
+  await sees(page, /Somebody else has already handled this\. Zoe Iqbal approved .* Now: General manager \(Dora Lang\)/);
 });
 
 test('a signed approval prints as one page', async t => {

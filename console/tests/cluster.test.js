@@ -64,7 +64,7 @@ test('the page says what works, moves leaders, and keeps its last picture', asyn
   await second.kill();
   await sees(page, /^Nothing can be written$/);
   await first.kill();
-  await sees(page, 'This is the last picture');
+  await sees(page, 'This is the last known state');
   assert.equal(await page.locator('tbody tr').count(), 4);
   await Promise.all([first, second, third].map(it => it.start()));
   await sees(page, 'Any one node may fail or restart');
