@@ -19,8 +19,8 @@ export async function signIn(page, name, password) {
   await click(page, '登录');
 }
 
-/** Names of products, formats, keys and time zones, and the button for the other language. */
-const NAMES = /Quorate|Excel|xlsx|CSV|JSON|BPMN|Ctrl|Esc|English|UTC|[A-Z]\w+(\/[\w+-]+)+/g;
+/** Names of products, formats, keys and time zones, request numbers, and the button for the other language. */
+const NAMES = /Quorate|Excel|xlsx|CSV|JSON|BPMN|Ctrl|Esc|English|UTC|[A-Z]{2}-\d{6}-\d+|[A-Z]\w+(\/[\w+-]+)+/g;
 
 /** Fails if the page shows an English word, has one in a hint or for a screen reader, or is wider than its window. */
 export async function isChinese(page) {

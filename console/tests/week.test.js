@@ -238,6 +238,7 @@ test('from an empty server to the export of the month', async t => {
   const [leaves, claims] = [await exported(admin, '请假申请'), await exported(admin, '费用报销')];
   assert.deepEqual([leaves.length, claims.length], [1, 1]);
   const own = { 状态: '已通过', 发起人: nameOf(6), 发起人部门: '华南区' };
+  assert.match(`${leaves[0].单号} ${claims[0].单号}`, /^QJ-\d{6}-0001 BX-\d{6}-0001$/);
   has(leaves[0], { ...own, 类型: '年假', '请假时间（天数）': '2', 事由: '回家探亲', 审批人: nameOf(3) });
   has(claims[0], { ...own, 事由: '拜访客户的车费', 报销金额: '860.5', 发票: '车票', 审批人: '曾敏、方芬' });
 

@@ -149,7 +149,7 @@ const APPROVALS: Record<string, string> = {
   'approval-attribute-not-allowed': '审批规则中的这个属性不存在，或者与其他属性矛盾。',
   'approval-word-unknown': '审批规则中这个属性的值没有填写，或者无法识别。',
   'number-rule-invalid':
-    '单号规则有误：请以 {seq:4} 这样的流水号结尾，前面只用文字、数字、- _ . / # 和 {yyyy}、{yy}、{MM}、{dd}。',
+    '单号规则有误：请以`{seq:4}`这样的流水号结尾，前面只用文字、数字、`- _ . / #`和`{yyyy}`、`{yy}`、`{MM}`、`{dd}`。',
   'approval-node-unknown': '审批规则指定的节点{}不在这个流程中。',
   'approval-node-not-manual': '审批规则指定的节点{}不是用户任务。',
   'approval-node-not-upstream': '审批规则指定的节点{}不在本任务之前。',
