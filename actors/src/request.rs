@@ -270,6 +270,9 @@ pub struct Start {
     pub ack_token: Option<String>,
     /// Who asks, if that is not the initiator.
     pub made: Option<RequestMade>,
+    /// True if it may get the reply to an earlier start, but must start nothing.
+    #[serde(default)]
+    pub is_repeat: bool,
 }
 
 /// An answer, with the log position at which it is true.

@@ -57,6 +57,9 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
     {
         return Ok(answer);
     }
+    if start.is_repeat {
+        return Err(Failure::Invalid { message: "this start repeats no earlier one".to_owned() });
+    }
     let version = version(context, &start)?;
     switch::check_switch(store, &start.definition)?;
     check_start(context, &start, version)?;

@@ -218,7 +218,11 @@ test('an option counts only if its endpoint confirms it, and an old one blocks n
   );
   const path = `/v1/field-options?instance_key=${started.instance_key}&field=project`;
   assert.equal((await as('bob', path)).code, 'INSTANCE_NOT_FOUND');
+  const request = { definition_key: 'pay', variables: { project }, request_id: crypto.randomUUID() };
+  const first = await as('ann', '/v1/instances', request);
   erp.isDown = true;
+  assert.equal((await as('ann', '/v1/instances', request)).instance_key, first.instance_key ?? assert.fail(first.code));
+  assert.equal((await start('pay', { project })).code, 'SERVICE_FAILED');
   assert.equal((await decide(started, { project: { value: 'P-1' } })).code, 'SERVICE_FAILED');
   assert.equal((await decide(started, { project })).standing.outcome.class, 'completed');
   erp.isDown = false;

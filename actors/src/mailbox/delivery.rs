@@ -271,6 +271,7 @@ impl Delivery {
             view: View::None,
             ack_token: Some(engine::ACK_ALL.to_owned()),
             made: None,
+            is_repeat: false,
         };
         match Box::pin(start::start(&self.context, start, None)).await {
             Ok(answered) => match answered.body {

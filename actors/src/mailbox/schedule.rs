@@ -183,6 +183,7 @@ async fn start_by(context: &Arc<Context>, firing: &Firing) -> bool {
         view: View::None,
         ack_token: Some(engine::ACK_ALL.to_owned()),
         made: None,
+        is_repeat: false,
     };
     match Box::pin(start::start(context, start, None)).await {
         Ok(_) => true,

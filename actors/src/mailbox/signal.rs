@@ -158,6 +158,7 @@ impl Pass {
             view: View::None,
             ack_token: Some(engine::ACK_ALL.to_owned()),
             made: None,
+            is_repeat: false,
         };
         let started = Box::pin(start::start(&self.context, start, None)).await;
         if let Err(failure) = &started

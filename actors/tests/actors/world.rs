@@ -704,6 +704,7 @@ pub(crate) fn start_of(definition: &str, business_key: Option<&str>) -> Start {
         view: engine::View::Full,
         ack_token: None,
         made: None,
+        is_repeat: false,
     }
 }
 

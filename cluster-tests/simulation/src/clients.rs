@@ -120,6 +120,7 @@ impl Client {
             view: View::Brief,
             ack_token: None,
             made: None,
+            is_repeat: false,
         });
         let answer = self.insist(partition, &ask).await;
         let Ok(AnswerBody::Reply(reply)) = answer else { panic!("{name} got {answer:?}") };

@@ -172,6 +172,7 @@ async fn start(
         view: View::Brief,
         ack_token: None,
         made: None,
+        is_repeat: false,
     };
     let AnswerBody::Reply(started) = api.ask(Ask::Start(start)).await?.1 else {
         return Err(reply::mismatch());

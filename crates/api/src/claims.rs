@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use actors::request::{Ask, Start};
+use actors::request::{Ask, Failure, Start};
 use bpmn::OptionSource;
 use engine::{
     ActOnInstance, ActOnItem, CLAIMS_MAX, Claimed, Command, CompleteTask, CorrectInstance,
@@ -70,12 +70,22 @@ pub(crate) async fn confirm(api: &Api, ask: &mut Ask) -> Answered<()> {
     };
     let Some((variables, user)) = entered(ask) else { return Ok(()) };
     let confirmed = confirm_in(api, form, user, variables).await;
-    match (confirmed, repeat) {
-        // A request that is sent again gets its first reply, whatever has changed since.
-        (Err(error), Some(repeat)) => {
-            api.unchecked().find(repeat).await?.then_some(()).ok_or(error)
-        }
-        (confirmed, _) => confirmed,
+    let Err(error) = confirmed else { return Ok(()) };
+    // A request that is sent again gets its first reply, whatever has changed since.
+    let is_repeat = match (ask, repeat) {
+        (Ask::Start(start), _) => repeats_a_start(api, start).await?,
+        (_, Some(repeat)) => api.unchecked().find(repeat).await?,
+        _ => false,
+    };
+    is_repeat.then_some(()).ok_or(error)
+}
+
+/// True if a start was made before. From here on it can start nothing.
+async fn repeats_a_start(api: &Api, start: &mut Start) -> Answered<bool> {
+    start.is_repeat = true;
+    match api.backend.ask(Ask::Start(start.clone())).await {
+        Err(Failure::Invalid { .. }) => Ok(false),
+        answered => Ok(answered.map(|_| true)?),
     }
 }
 

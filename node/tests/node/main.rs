@@ -29,6 +29,7 @@ fn start(business_key: &str) -> Ask {
         view: engine::View::Full,
         ack_token: None,
         made: None,
+        is_repeat: false,
     })
 }
 

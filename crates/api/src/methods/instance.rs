@@ -31,6 +31,7 @@ pub(super) fn start_instance(request: v1::StartInstanceRequest) -> Answered<Ask>
         ack_token: None,
         made: None,
         groups: Some(check::groups("groups", request.groups)?),
+        is_repeat: false,
     }))
 }
 

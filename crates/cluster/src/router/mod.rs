@@ -515,6 +515,7 @@ mod tests {
                 view: engine::View::Full,
                 ack_token: None,
                 made: None,
+                is_repeat: false,
             })
         };
         assert!(!is_idempotent(&start(None, None)));
