@@ -34,6 +34,7 @@ export function processOf(file: Document, id?: string): Element | undefined {
 
 /** The nodes and lines of a process by id, also those in its sub-processes. */
 export function partsOf(xml: string, process?: string) {
-  const found = processOf(parse(xml), process);
+  // Firefox logs an error for an empty text.
+  const found = xml ? processOf(parse(xml), process) : undefined;
   return new Map((found ? all(found, '*') : []).filter(it => isNode(it) || isLine(it)).map(it => [it.id, it]));
 }
