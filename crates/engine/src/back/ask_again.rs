@@ -142,7 +142,8 @@ fn begun(ctx: &Ctx<'_>, from: Spot) -> Vec<ElementIndex> {
         let waits = branch.at == Place::Moving
             || matches!(branch.at, Place::Activity(id) if is_stopped(id));
         let is_last = spot.index + 1 == branch.path.len();
-        !(waits && is_last && spot.visit(state).called.is_empty()) && !was_declined(ctx, *spot)
+        let is_to_come = waits && is_last && spot.visit(state).called.is_empty();
+        !is_to_come && !was_declined(ctx, *spot)
     };
     let visits = leave::visits_from(state, from.branch, from.index).into_iter().filter(has_begun);
     visits.map(|spot| spot.visit(state).element).collect()
