@@ -1,8 +1,8 @@
 //! Measures first pages of a person's own lists among very many finished requests.
 //!
 //! The times are those of a client on loopback with one request in flight, so the server takes less. A
-//! program that may see everything reads only rows. For a person, the server also checks what each line
-//! may show.
+//! program that may see everything reads only rows. For a person, the server also reads each line's instance,
+//! to check what it may show.
 
 use std::error::Error;
 use std::time::Instant;

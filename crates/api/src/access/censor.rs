@@ -16,6 +16,7 @@ use proto::v1;
 use super::Call;
 use super::call::broken;
 use crate::error::{Answered, ApiError};
+use reads::queries::ListSights;
 use reads::request::{HIDDEN, Sight, keep_shown};
 
 /// Fields with variables by name. Every other field with JSON is left out as a whole.
@@ -64,12 +65,35 @@ async fn whole(call: &Call, message: &mut DynamicMessage) -> Answered<bool> {
     let sights = || call.sights.lock().unwrap_or_else(PoisonError::into_inner).clone();
     let (of_call, mut keys) = (sights(), BTreeSet::new());
     collect(message, &mut keys);
+    let mut all = of_lines(call, &keys).await?;
+    keys.retain(|key| !all.contains_key(&key.instance()));
     let found = try_join_all(keys.iter().map(|key| call.sight(*key))).await?;
     // A call that sees all keeps no sights of its own.
-    let mut all = sights();
+    all.extend(sights());
     all.extend(keys.into_iter().map(Key::instance).zip(found));
     let around = of_call.values().flatten().next().filter(|_| of_call.len() == 1);
     Ok(censor(call, &all, around.map(|it| &**it), message))
+}
+
+/// The sights for the lines of a person's own list, with one read for each partition. Those that are
+/// missing are read one by one.
+async fn of_lines(call: &Call, keys: &BTreeSet<Key>) -> Answered<Sights> {
+    let is_own_list = matches!(call.rule.method.name(), "ListDone" | "ListInitiated");
+    let Some(person) = call.own_person().filter(|_| is_own_list) else { return Ok(Sights::new()) };
+    let mut of_partitions: BTreeMap<_, Vec<Key>> = BTreeMap::new();
+    for key in keys {
+        of_partitions.entry(key.partition()).or_default().push(key.instance());
+    }
+    let (api, mut reads) = (call.api(), Vec::new());
+    for (partition, instances) in of_partitions {
+        reads.push(api.find(ListSights { partition, instances, person: person.clone() }));
+    }
+    let found = match try_join_all(reads).await {
+        // A leader of release 0.1.0 does not know the query.
+        Err(error) if error.refusal().code == "LEVEL_TOO_LOW" => Vec::new(),
+        found => found?,
+    };
+    Ok(found.into_iter().flatten().map(|(key, sight)| (key, Some(Arc::new(sight)))).collect())
 }
 
 fn inner(message: &DynamicMessage) -> impl Iterator<Item = &DynamicMessage> {

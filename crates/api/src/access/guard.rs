@@ -30,7 +30,7 @@ pub(super) fn unseen() -> ApiError {
 }
 
 impl Call {
-    fn api(&self) -> &Api {
+    pub(super) fn api(&self) -> &Api {
         &self.pass.keeper().api
     }
 
@@ -102,15 +102,19 @@ impl Call {
         self.may(definition).then_some(()).ok_or_else(|| self.lacks(definition))
     }
 
+    /// The caller, if what they see depends on their own part in an instance.
+    pub(super) fn own_person(&self) -> Option<Operator> {
+        let (caller, is_own) = (&self.pass.caller, self.acts_for.is_none() && !self.sees_all(None));
+        is_own.then(|| Operator { user: caller.user.clone(), groups: caller.groups.clone() })
+    }
+
     pub(super) async fn sight(&self, key: Key) -> Answered<Option<Arc<Sight>>> {
         let (key, sights) =
             (key.instance(), || self.sights.lock().unwrap_or_else(PoisonError::into_inner));
         if let Some(known) = sights().get(&key) {
             return Ok(known.clone());
         }
-        let (caller, is_own) = (&self.pass.caller, self.acts_for.is_none() && !self.sees_all(None));
-        let person =
-            is_own.then(|| Operator { user: caller.user.clone(), groups: caller.groups.clone() });
+        let person = self.own_person();
         let sight: Option<Arc<Sight>> =
             match self.unchecked(GetSight { instance: key, person }, Freshness::default()).await {
                 Err(error) if error.refusal().code == "INSTANCE_NOT_FOUND" => None,

@@ -67,6 +67,20 @@ impl Sight {
         sight
     }
 
+    /// What a person may read, if the state alone tells: they have started it or decided in it, and no
+    /// form hides anything. It allows no writes.
+    #[must_use]
+    pub fn of_reader(instance: &Instance, open_to_all: Shown, user: &str) -> Option<Self> {
+        let takes_part = instance.initiator() == Some(user)
+            || instance.decisions().iter().any(|it| it.operator == user);
+        (takes_part && open_to_all == Shown::ALL).then(|| Self {
+            definition: instance.definition().key.to_string(),
+            takes_part,
+            shown: open_to_all,
+            ..Self::default()
+        })
+    }
+
     /// What it is for one person. `open_to_all` has what every form shows, and what every form lets
     /// its holder write, in all versions of the instance and of its callers.
     #[must_use]

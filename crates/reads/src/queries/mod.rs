@@ -53,8 +53,8 @@ pub use route::*;
 pub use search::DRAWERS_MAX;
 pub use search::groups::*;
 pub use search::versions::*;
-pub use sight::GetSight;
 pub use sight::changes::{Audience, Changed};
+pub use sight::{GetSight, ListSights};
 pub use starters::*;
 pub use summary::ListSummaries;
 

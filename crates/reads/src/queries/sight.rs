@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bpmn::Fields;
-use engine::{Event, Instance, InstanceEvent, Key, Operator, Shown, Sight, Work};
+use engine::{Event, Instance, InstanceEvent, Key, Operator, Partition, Shown, Sight, Work};
 use serde::{Deserialize, Serialize};
 
 use super::query::{Partitions, Query, Subject, queries};
@@ -14,7 +14,7 @@ use super::{Answered, Facts, Reading, unreadable};
 use crate::request::{JsonVariables, keep_shown};
 use crate::trace::trace;
 
-queries!(GetSight);
+queries!(GetSight, ListSights);
 
 /// What a person has to do with an instance. None if there is no such instance.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -37,6 +37,40 @@ impl Query for GetSight {
 
     fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
         on.sight(self.instance, self.person.as_ref())
+    }
+}
+
+/// What a person may read of those of these instances that exist. They are of one partition.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ListSights {
+    pub partition: Partition,
+    pub instances: Vec<Key>,
+    pub person: Operator,
+}
+
+impl Query for ListSights {
+    type Answer = Vec<(Key, Sight)>;
+
+    fn subject(&self) -> Subject<'_> {
+        Subject::Tenant
+    }
+
+    fn partitions(&self) -> Partitions<Self> {
+        Partitions::One(self.partition)
+    }
+
+    fn is_long(&self) -> bool {
+        true
+    }
+
+    fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
+        let mut found = Vec::new();
+        for key in &self.instances {
+            if let Some(instance) = on.reader.instance(*key).map_err(unreadable)? {
+                found.push((*key, on.sight_of_reader(&instance, &self.person)?));
+            }
+        }
+        Ok(found)
     }
 }
 
@@ -113,6 +147,17 @@ impl Reading<'_> {
         let open_to_all =
             [self.open_to_all(instance, Shown::by)?, self.open_to_all(instance, Shown::writable)?];
         Ok(Sight::of_person(&model, instance, &work, open_to_all, person))
+    }
+
+    /// The same for a person who only reads. That needs no history for most of their own requests.
+    pub(super) fn sight_of_reader(
+        &self,
+        instance: &Arc<Instance>,
+        person: &Operator,
+    ) -> Answered<Sight> {
+        let plain =
+            Sight::of_reader(instance, self.open_to_all(instance, Shown::by)?, &person.user);
+        plain.map_or_else(|| self.sight_of(instance, person), Ok)
     }
 
     /// The variables that a person sees, and what the forms show them. Without a person, these are all.

@@ -62,7 +62,7 @@ impl Reading<'_> {
         let Some(instance) = self.reader.instance(key).map_err(unreadable)? else {
             return Ok(None);
         };
-        let sight = self.sight_of(&instance, person)?;
+        let sight = self.sight_of_reader(&instance, person)?;
         if !sight.takes_part {
             return Ok(None);
         }
