@@ -220,7 +220,10 @@ test('an option counts only if its endpoint confirms it, and an old one blocks n
   assert.equal((await as('bob', path)).code, 'INSTANCE_NOT_FOUND');
   const request = { definition_key: 'pay', variables: { project }, request_id: crypto.randomUUID() };
   const first = await as('ann', '/v1/instances', request);
+  const bare = { ...request, variables: { project: { value: '2' } }, request_id: crypto.randomUUID() };
+  assert((await as('ann', '/v1/instances', bare)).instance_key);
   erp.isDown = true;
+  assert.equal((await as('ann', '/v1/instances', bare)).code, 'SERVICE_FAILED');
   assert.equal((await as('ann', '/v1/instances', request)).instance_key, first.instance_key ?? assert.fail(first.code));
   assert.equal((await start('pay', { project })).code, 'SERVICE_FAILED');
   assert.equal((await decide(started, { project: { value: 'P-1' } })).code, 'SERVICE_FAILED');

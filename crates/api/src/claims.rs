@@ -8,7 +8,8 @@ use actors::request::{Ask, Failure, Start};
 use bpmn::OptionSource;
 use engine::{
     ActOnInstance, ActOnItem, CLAIMS_MAX, Claimed, Command, CompleteTask, CorrectInstance,
-    InstanceAction, Key, ReturnTask, SetVariables, Variables, WorkAction,
+    InstanceAction, Key, ReopenInstance, RerouteTokens, ReturnTask, SetVariables, Variables,
+    WorkAction,
 };
 use futures::future::try_join_all;
 use proto::v1;
@@ -43,7 +44,10 @@ fn entered(ask: &mut Ask) -> Option<(&mut Variables, Option<&str>)> {
         })
         | Command::Govern(ActOnInstance {
             operator,
-            action: InstanceAction::Correct(CorrectInstance { variables, .. }),
+            action:
+                InstanceAction::Correct(CorrectInstance { variables, .. })
+                | InstanceAction::Reopen(ReopenInstance { variables, .. })
+                | InstanceAction::Reroute(RerouteTokens { variables, .. }),
             ..
         }) => Some((variables, Some(operator.user.as_str()))),
         Command::SetVariables(SetVariables { variables, .. }) => Some((variables, None)),
@@ -56,8 +60,9 @@ pub(crate) fn may_have(ask: &mut Ask) -> bool {
     entered(ask).is_some_and(|(variables, _)| engine::may_claim(variables))
 }
 
-/// Refuses a request with a claim that is not true, and gives the others their labels.
-pub(crate) async fn confirm(api: &Api, ask: &mut Ask) -> Answered<()> {
+/// Refuses a request with a claim that is not true, and gives the others their labels. One that may be a repeat
+/// goes on and can write nothing; the answer is then its refusal for the case that it is none.
+pub(crate) async fn confirm(api: &Api, ask: &mut Ask) -> Answered<Option<ApiError>> {
     let (form, repeat) = match &*ask {
         Ask::Start(it) => {
             (DefinitionName::Key { key: it.definition.clone(), version: it.version }, None)
@@ -66,27 +71,28 @@ pub(crate) async fn confirm(api: &Api, ask: &mut Ask) -> Answered<()> {
             let repeat = request_id.map(|id| IsAnswered { instance: *instance, request_id: id });
             (DefinitionName::OfInstance(instance.instance()), repeat)
         }
-        _ => return Ok(()),
+        _ => return Ok(None),
     };
-    let Some((variables, user)) = entered(ask) else { return Ok(()) };
+    let Some((variables, user)) = entered(ask) else { return Ok(None) };
     let confirmed = confirm_in(api, form, user, variables).await;
-    let Err(error) = confirmed else { return Ok(()) };
+    let Err(error) = confirmed else { return Ok(None) };
     // A request that is sent again gets its first reply, whatever has changed since.
-    let is_repeat = match (ask, repeat) {
-        (Ask::Start(start), _) => repeats_a_start(api, start).await?,
+    let may_be_repeat = match (ask, repeat) {
+        (Ask::Start(start), _) => {
+            start.is_repeat = true;
+            true
+        }
         (_, Some(repeat)) => api.unchecked().find(repeat).await?,
         _ => false,
     };
-    is_repeat.then_some(()).ok_or(error)
+    if may_be_repeat { Ok(Some(error)) } else { Err(error) }
 }
 
-/// True if a start was made before. From here on it can start nothing.
-async fn repeats_a_start(api: &Api, start: &mut Start) -> Answered<bool> {
-    start.is_repeat = true;
-    match api.backend.ask(Ask::Start(start.clone())).await {
-        Err(Failure::Invalid { .. }) => Ok(false),
-        answered => Ok(answered.map(|_| true)?),
-    }
+/// True if a request that went on without a confirmation has got no first reply. It may differ from the first
+/// request only in its labels, so its caller must not hear that the id is taken.
+pub(crate) fn was_no_repeat(failure: &Failure) -> bool {
+    matches!(failure, Failure::Invalid { .. })
+        || ApiError::from(failure.clone()).refusal().code == "IDEMPOTENCY_CONFLICT"
 }
 
 async fn confirm_in(

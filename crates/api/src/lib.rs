@@ -179,11 +179,17 @@ impl Api {
             Box::pin(call.check_ask(&mut ask)).await?;
             Box::pin(call.check_references(&ask)).await?;
         }
+        let mut unconfirmed = None;
         if claims::may_have(&mut ask) {
-            Box::pin(claims::confirm(self, &mut ask)).await?;
+            unconfirmed = Box::pin(claims::confirm(self, &mut ask)).await?;
         }
         let changes_people = self.call.is_some() && matches!(ask, Ask::Directory(_));
         let mut answered = overload::asking::ask(&*self.backend, ask).await;
+        if let Some(error) = unconfirmed
+            && answered.as_ref().is_err_and(claims::was_no_repeat)
+        {
+            return Err(error);
+        }
         if changes_people {
             access::settle().await;
         }

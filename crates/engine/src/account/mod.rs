@@ -12,6 +12,7 @@ mod way;
 pub(crate) mod words;
 pub(crate) mod refusals;
 mod trail;
+pub(crate) mod own_lines;
 pub(crate) mod rests;
 mod times;
 pub(crate) mod choices;

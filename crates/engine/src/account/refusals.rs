@@ -13,7 +13,7 @@ use std::sync::Arc;
 use bpmn::{ElementIndex, ElementKind, FlowIndex, OnReject, Trigger};
 use expr::Value;
 
-use super::trail::{Trail, has_fallen_through, is_result};
+use super::trail::{Trail, has_fallen_through};
 use super::{Entry, Point, called, can_approve, can_reach, concerns_handler, tokens, way};
 use crate::back::{self, Spot, rules_of};
 use crate::command::Variables;
@@ -428,40 +428,6 @@ pub(crate) fn end_if_lost_by(ctx: &mut Ctx<'_>, branch: LocalId, flows: &[FlowIn
     let places = flows.iter().map(|flow| Point::In(ctx.model.definition().flow(*flow).target));
     ctx.state().account().may_have_refusal()
         && end_if_lost(ctx, branch, &places.collect::<Vec<_>>())
-}
-
-/// The lines that a branch takes, of those that are true. If some of them carry a standing refusal to its end or
-/// back to its node, it leaves out the others that never ask for a result: they are the way of an approval. Only
-/// if an approval has a line of its own are they meant for both.
-pub(crate) fn lines_to_take(
-    ctx: &Ctx<'_>,
-    branch: LocalId,
-    element: ElementIndex,
-    flows: Vec<FlowIndex>,
-) -> Vec<FlowIndex> {
-    if flows.len() < 2 || !ctx.state().account().may_have_refusal() {
-        return flows;
-    }
-    let (definition, source) = (ctx.model.definition(), ctx.element(element));
-    let condition = |flow: &FlowIndex| definition.flow(*flow).condition.as_ref();
-    let asks = |flow: &FlowIndex| {
-        let names = condition(flow).map(|it| ctx.model.program(it).names());
-        names.is_some_and(|names| names.iter().any(|name| is_result(ctx, name)))
-    };
-    let is_default = |flow: &FlowIndex| source.default_flow == Some(*flow);
-    let (own, blind): (Vec<_>, Vec<_>) = flows.iter().partition(|it| asks(it) || is_default(it));
-    let leaves_default = blind.iter().all(|it| condition(it).is_none());
-    let is_carried = |it: &Refusal| {
-        let node = it.entry.element;
-        let is_for_approval = |flow: &FlowIndex| {
-            (asks(flow) || (is_default(flow) && leaves_default))
-                && can_approve(definition, Point::In(definition.flow(*flow).target), Some(node))
-        };
-        way::way_of_refusal(definition, &own, node).is_some()
-            && !source.outgoing.iter().any(is_for_approval)
-    };
-    let is_refused = own.iter().any(asks) && standing(ctx, Some(branch)).iter().any(is_carried);
-    if is_refused { own } else { flows }
 }
 
 /// An event is about to end the work in a region visit, or one activity. A task there that can only

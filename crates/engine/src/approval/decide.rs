@@ -7,7 +7,7 @@ use super::copies::copies_decided;
 use super::outdated_votes::{ask_again, note_what_is_seen};
 use super::vote;
 use super::{absent_holder, steps};
-use crate::account::{refusals, words};
+use crate::account::{own_lines, refusals, words};
 use crate::back;
 use crate::command::{Operator, Variables};
 use crate::ctx::{Ctx, Move};
@@ -273,11 +273,13 @@ pub(crate) fn conclude(
     leave(ctx, branch, element, word, by, opinion.as_deref());
 }
 
-/// A word of a vote that a line behind the node names, such as `rework`. No approval beside it takes its place.
+/// A word of a vote that a line behind the node names, such as `rework`. No approval beside it takes its place,
+/// and a word that holds the request back wins over one that leads on.
 fn word_with_a_line(ctx: &Ctx<'_>, id: LocalId, node: ElementIndex) -> Option<String> {
     let (task, rules) = task_and_rules(ctx, id)?;
     let has_line = |word: &&str| readers::words_behind(ctx.model, node).contains(word);
-    vote::own_words(rules, task).find(has_line).map(str::to_owned)
+    let named = vote::own_words(rules, task).filter(has_line);
+    named.min_by_key(|word| !own_lines::holds_back(ctx, node, word)).map(str::to_owned)
 }
 
 /// The opinion of the person who rejected last.

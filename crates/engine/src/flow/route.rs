@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bpmn::{Element, ElementIndex, ElementKind, FlowIndex};
 
-use crate::account::refusals;
+use crate::account::{own_lines, refusals};
 use crate::back;
 use crate::command::Variables;
 use crate::ctx::{Ctx, Move};
@@ -50,7 +50,7 @@ pub(crate) fn depart(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) 
     match choose(ctx, branch, element, &Variables::new()) {
         Ok(None) => fork(ctx, branch, element, &source.outgoing),
         Ok(Some(Choice { inputs, flows })) => {
-            let flows = refusals::lines_to_take(ctx, branch, element, flows);
+            let flows = own_lines::to_take(ctx, branch, element, flows);
             ctx.emit(RouteDecided { branch, element, inputs, flows: flows.clone() });
             if refusals::end_if_lost_by(ctx, branch, &flows) {
                 return;

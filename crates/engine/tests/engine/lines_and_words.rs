@@ -25,13 +25,31 @@ fn a_reject_does_not_take_the_way_of_an_approval_beside_its_own() {
 }
 
 #[test]
-fn a_reject_that_leads_back_does_not_pay_meanwhile() {
+fn a_decision_that_leads_back_does_not_pay_meanwhile() {
+    for word in ["reject", "rework"] {
+        let process = format!(
+            "start s -> d\nuser d assignee=ines -> a
+            user a assignee=ann -> d [= decision = \"{word}\"], pay\njob pay -> e\nend e"
+        );
+        let acts = format!("start; complete d user=ines; complete a user=ann decision={word}");
+        let printed = after(&process, &acts);
+        says(&printed, "= d");
+        assert!(!printed.contains("pay"), "{printed}");
+    }
+}
+
+#[test]
+fn a_word_that_holds_a_request_back_wins_over_one_that_leads_on() {
     let process = "start s -> d\nuser d assignee=ines -> a
-        user a assignee=ann -> d [= decision = \"reject\"], pay\njob pay -> e\nend e";
-    let printed =
-        after(process, "start; complete d user=ines; complete a user=ann decision=reject");
-    says(&printed, "= d");
-    assert!(!printed.contains("pay"), "{printed}");
+        user a who=u1,u2 +mode=all +words=urgent,rework -> x\njob pay -> e\nend e
+        xor x -> e [= decision = \"urgent\"], d [= decision = \"rework\"], pay default";
+    for [first, second] in [["urgent", "rework"], ["rework", "urgent"]] {
+        let acts = format!(
+            "start; complete d user=ines; complete a user=u1 decision={first}; \
+             complete a user=u2 decision={second}"
+        );
+        says(&after(process, &acts), "= d");
+    }
 }
 
 #[test]
