@@ -147,7 +147,11 @@ test('rows, page, paper and export show the number, searches find it, and a new 
   await page.getByRole('combobox', { name: '查找与操作' }).fill(number);
   await page.getByRole('option', { name: number }).click();
   await sees(page.locator('header'), number);
+  await page.goto('/start/claim');
+  await page.getByLabel('事由').fill('另一件事');
+  await sees(page, '已保存草稿');
   await page.goto(`/start/claim?from=${key}`);
+  await page.getByLabel('事由').fill('再访成都');
   await page.getByRole('button', { name: /^提交/ }).click();
   await sees(page.locator('header'), /BX-\d{6}-000\d/);
   const [{ business_key: next }] = (await server.get('/v1/initiated?user=zw')).instances;
@@ -155,6 +159,16 @@ test('rows, page, paper and export show the number, searches find it, and a new 
   await page.emulateMedia({ media: 'print' });
   await sees(page, next);
   await page.emulateMedia({ media: 'screen' });
+  // The copy has neither replaced nor deleted the draft.
+  await page.goto('/start');
+  await sees(page, '另一件事');
+
+  // An operator finds it too. It has no title, so it is named after its process.
+  const other = await server.open(t, '/mine', { user: 'admin', language: 'zh' });
+  await other.getByRole('heading', { name: '我发起' }).waitFor();
+  await other.keyboard.press('Control+k');
+  await other.getByRole('combobox', { name: '查找与操作' }).fill(number);
+  await other.getByRole('option', { name: `张伟的费用报销 ${number}` }).waitFor();
 
   // What has no number is shown and found by its key.
   await server.deploy(model('bare', ''));

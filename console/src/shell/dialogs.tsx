@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks';
 import { outer } from '../api/base';
 import { get, send } from '../api/client';
-import { nameOf } from '../api/known';
+import { definitionOf, nameOf } from '../api/known';
 import { useLoad } from '../api/live';
 import { may, me, session } from '../api/session';
 import { closeDialog, Dialog, toastProblem } from '../kit/dialog';
@@ -12,7 +12,7 @@ import { allKeys, capOf } from '../kit/keys';
 import { Labelled } from '../kit/parts';
 import { go } from '../route';
 import { t } from '../words';
-import { hasText, LISTS, loadItems, pathOf, titleOf, type List } from '../inbox/items';
+import { hasText, LISTS, loadItems, pathOf, titleOf, untitled, type List } from '../inbox/items';
 import { ChoosePerson } from './door';
 import { links, otherLinks } from './side';
 import { applyTheme } from './theme';
@@ -59,8 +59,9 @@ function useHits(text: string): Hit[] {
     .filter(it => isNew(it.key))
     .map((it): Hit => ({
       icon: 'flow',
-      label: it.title ?? it.key,
-      more: it.business_key,
+      label:
+        it.title || untitled(definitionOf({ ...it, instance_key: it.key })?.name ?? it.definition_key, it.initiator),
+      more: it.business_key ?? it.key,
       path: `/operate/instances/${it.key}`,
     }));
   const acts: Hit[] = [

@@ -26,6 +26,7 @@ import { toast, toastProblem } from '../kit/dialog';
 import { Icon } from '../kit/icons';
 import { MOD, useKeys } from '../kit/keys';
 import { Empty, Note, Refusal, Search, Waiting } from '../kit/parts';
+import { isSame } from '../kit/same';
 import { go, parameter, useTitle } from '../route';
 import { clock, t } from '../words';
 import { cameFrom } from '../inbox/items';
@@ -137,7 +138,12 @@ function Chosen({ id }: { id: string }) {
 }
 
 /** Keeps what is typed on the server. The result says when it last did so. */
-function useDraft(name: string, values: Variables, onSaved: () => void) {
+function useDraft(name: string, values: Variables, isAgain: boolean, onSaved: () => void) {
+  // There is one draft for each process. The copy of a request leaves alone one that is about something else.
+  const [isTaken] = useState(() => {
+    const held = preferences()?.[name];
+    return isAgain && Boolean(held) && !isSame(held, values);
+  });
   const latest = useRef(values);
   latest.current = values;
   const [savedAt, setSavedAt] = useState<number>();
@@ -153,13 +159,13 @@ function useDraft(name: string, values: Variables, onSaved: () => void) {
         () => setSavedAt(undefined),
       ));
   useEffect(() => {
-    if (values === first) return;
+    if (values === first || isTaken) return;
     save.current = () => ((save.current = undefined), put(values));
     const timer = setTimeout(() => save.current?.(), DRAFT_MS);
     return () => clearTimeout(timer);
   }, [values]);
   useEffect(() => () => save.current?.(), []);
-  return { savedAt, drop: () => ((save.current = undefined), put(null)) };
+  return { savedAt, drop: () => ((save.current = undefined), isTaken || put(null)) };
 }
 
 function Filling({
@@ -183,7 +189,7 @@ function Filling({
   const [isTried, setTried] = useState(false);
   const [isBusy, setBusy] = useState(false);
   // Once the server has the draft, a newer one from another browser must win over the copy of this tab.
-  const draft = useDraft(draftName(definition.key), values, () => isAgain || dropUnsent(unsentName));
+  const draft = useDraft(draftName(definition.key), values, isAgain, () => isAgain || dropUnsent(unsentName));
   const hasForm = asksAtStart(definition);
   const variables = hasForm ? typedOf(asked, values) : eachValue(values, valueOfText);
   const start = {
