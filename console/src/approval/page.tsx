@@ -106,8 +106,9 @@ function Head({ of, definition }: Props) {
   return (
     <header class="top">
       <Back />
-      <span class="q cut">
-        {definition.name} {standing.business_key && <span class="f">· {standing.business_key}</span>}
+      <span class="q numbered">
+        <span class="cut">{definition.name}</span>{' '}
+        {standing.business_key && <span class="f cut">· {standing.business_key}</span>}
       </span>
       <span class={`tag ${tone}`}>{state}</span>
       <span class="grow" />

@@ -350,6 +350,7 @@ function Step({ step, because, copies }: { step: Schema['WayStep']; because: str
     step.needed && step.needed < who.length
       ? t(`. ${count(step.needed, 'vote is', 'votes are')} enough.`, `，${step.needed}票通过`)
       : '';
+  const copied = copies && t(`Copy to ${joined(copies)}`, `抄送${joined(copies)}`);
   return (
     <div>
       <div class="row">
@@ -379,7 +380,7 @@ function Step({ step, because, copies }: { step: Schema['WayStep']; because: str
           )}
         </p>
       ))}
-      {copies && <p class="f">{t(`Copy to ${joined(copies)}`, `抄送${joined(copies)}`)}</p>}
+      {copied && copied !== name && <p class="f">{copied}</p>}
       {because && <p class="az">{t(`Because: ${because}`, `因为${because}`)}</p>}
       {step.doubt && <p class="f">{t('Not certain yet', '还不确定')}</p>}
     </div>

@@ -64,7 +64,7 @@ export function Files({ files, instance, onChange, label, takesPictures }: Props
         const others = now.current.files.filter(it => it.digest !== digest);
         now.current.onChange!([...others, { name: file.name, reference, digest }]);
       } catch (error) {
-        setWrong(`${file.name}: ${typeof error === 'string' ? error : explain(problemOf(error))}`);
+        setWrong(file.name + t(': ', '：') + (typeof error === 'string' ? error : explain(problemOf(error))));
       }
     }
   };

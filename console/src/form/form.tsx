@@ -434,6 +434,7 @@ function Table({ field, rows, calculated, set, problems, absent, instance }: Tab
 /** Leads to the first field that is wrong, once it is drawn. */
 export const showFirstProblem = () =>
   setTimeout(() => {
-    document.querySelector('.form .hint.ci')?.scrollIntoView({ block: 'center' });
+    // A file that was turned away has a hint too, but stops nothing.
+    document.querySelector('.form .hint.ci:not(.files *)')?.scrollIntoView({ block: 'center' });
     document.querySelector<HTMLElement>('.form [aria-invalid=true]')?.focus();
   });

@@ -60,7 +60,7 @@ function Row({ of }: { of: Listed }) {
       <td class="nw">
         {version ? t(`Version ${version}`, `第${version}版`) : <span class="q">{t('Not published', '未发布')}</span>}
       </td>
-      <td class="q wide">{draft?.version ? `${nameOf(draft.saved_by)}, ${when(draft.saved_at)}` : ''}</td>
+      <td class="q wide">{draft?.version ? nameOf(draft.saved_by) + t(', ', '，') + when(draft.saved_at) : ''}</td>
       <td class="r">
         <Menu
           class="btn bare ic sm"

@@ -50,6 +50,9 @@ export const askedFields = computed(() =>
 const examplesFor = (fields: Field[]): Variables =>
   Object.fromEntries(fields.filter(it => !it.calculate).map(it => [it.name, it.default ?? exampleOf(it)]));
 
+const somebodyElse = () =>
+  [...(directory()?.people.values() ?? [])].find(it => !it.disabled && it.id !== initiator.value)?.id;
+
 function exampleOf(field: Field): unknown {
   const one = (value: unknown) => (field.multiple ? [value] : value);
   const special = specialExample(field);
@@ -66,7 +69,8 @@ function exampleOf(field: Field): unknown {
     case 'choice':
       return one(field.options[0].value);
     case 'people':
-      return one(initiator.value);
+      // A field of approvers does not take the initiator.
+      return one((field.check?.includes('initiator') && somebodyElse()) || initiator.value);
     case 'department':
       return one(directory()?.departments.keys().next().value ?? t('Example', '示例'));
     case 'files':
