@@ -14,7 +14,8 @@ import axe from 'axe-core';
 import { chromium } from 'playwright-core';
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-export const PROGRAM = process.env.QUORATE_BIN ?? resolve(ROOT, process.env.CARGO_TARGET_DIR ?? 'target', 'debug/quorate');
+export const PROGRAM =
+  process.env.QUORATE_BIN ?? resolve(ROOT, process.env.CARGO_TARGET_DIR ?? 'target', 'debug/quorate');
 const PATIENCE_MS = 30_000;
 
 const [children, folders] = [new Set(), []];
