@@ -276,7 +276,8 @@ test('they are filled in on a phone, read by the approver, and printed under the
   await desk.getByLabel('服务期间 结束时段').selectOption('pm');
   await sees(desk, '共2天');
   await look(desk, 'task');
-  await decide({ instance_key: path.split('/').at(-1) });
+  const decided = await decide({ instance_key: path.split('/').at(-1) });
+  assert.equal(decided.standing?.outcome?.class, 'completed', decided.detail);
 
   await page.emulateMedia({ media: 'print' });
   await page.setViewportSize({ width: 760, height: 700 });
