@@ -233,6 +233,11 @@ pub(crate) fn changed_against_callers(ctx: &Ctx<'_>, branch: LocalId) -> Vec<Str
     }
     let since = state.account().waived_at(DebtKind::Value, OF_CALLERS).unwrap_or(0);
     let mut changed = rests::changed(state, branch, since, 0);
+    if since > 0 {
+        // A value that is the caller's again needs no waiver.
+        let since_start = rests::changed(state, branch, 0, 0);
+        changed.retain(|it| since_start.iter().any(|other| other.name == it.name));
+    }
     if changed.is_empty() {
         return Vec::new();
     }

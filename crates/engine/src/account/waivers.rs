@@ -310,7 +310,18 @@ fn tasks_passed_over(ctx: &mut Ctx<'_>, before: &Instance, ahead: &Ahead, debts:
 }
 
 fn steps_passed_over(ctx: &mut Ctx<'_>, ahead: &Ahead, debts: &mut Vec<Waived>) {
-    for (id, step) in ctx.state().inserted().clone() {
+    let state = ctx.state();
+    // A step that has approved other values would come again with its node.
+    let is_outdated = |visit: &&Visit| {
+        let Some(vote) = visit.decided.iter().map(|it| it.revision).min() else { return false };
+        let changed = rests::changed(state, Instance::ROOT_BRANCH, vote, vote);
+        changed.iter().any(|it| rests::guards(ctx, visit.element, &it.name))
+    };
+    let visits = state.visits_that_stand().into_iter().map(|(_, visit)| visit);
+    let taken = visits.filter(|it| !it.steps.is_empty()).filter(is_outdated);
+    let mut steps = state.inserted().clone();
+    steps.extend(taken.flat_map(|it| it.steps.iter().cloned()));
+    for (id, step) in steps {
         if ahead.passes_over(step.element) {
             let (people, node) = (step.users.join(", "), &ctx.element(step.element).id);
             let message = format!("this is waived: the temporary step of {people} at {node}");

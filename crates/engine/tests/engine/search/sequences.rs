@@ -96,3 +96,30 @@ fn a_replay_names_a_line_that_is_refused_or_that_is_no_act() {
     let early = "complete b user=bob decision=approve";
     assert_eq!(after_start(early), Err(NotSearchable::ActIsUnknown(early.into())));
 }
+
+#[test]
+fn a_called_process_may_go_back_from_a_waived_value_to_that_of_its_caller() {
+    leads_to(
+        &["c", "pay"],
+        "payment in the called process, guarded",
+        "start by=ines $amount=100
+         complete a user=ann decision=approve
+         deliver the start of called
+         [2] correct b $amount=900 user=root groups=admin reason=search
+         [2] complete b user=bob decision=approve $amount=100",
+    );
+}
+
+#[test]
+fn a_correction_names_a_step_that_has_approved_another_value() {
+    leads_to(
+        &["pay"],
+        "loop, guarded",
+        "start by=ines $amount=100
+         insert before=a who=cy user=root groups=admin reason=search
+         complete draft user=ines
+         complete a user=cy decision=approve
+         complete a user=ann decision=reject
+         correct pay $amount=900 user=root groups=admin reason=search",
+    );
+}
