@@ -202,13 +202,15 @@ fn an_order_suspends_resumes_and_ends_and_the_counts_follow() {
     assert!(govern("terminate --definition governed").contains("REASON_REQUIRED"));
     assert_eq!(govern("suspend --definition governed --dry-run").matches("possible").count(), 3);
     assert!(govern("suspend --definition governed --text PENS").contains("2 of 2 done"));
-    assert_eq!(counts(), json!([{"version": 2, "running": 1}, {"version": 1, "running": 2}]));
+    let of =
+        |version: u32, running: u32| json!({"version": version, "running": running, "nodes": []});
+    assert_eq!(counts(), json!([of(2, 1), of(1, 2)]));
     assert!(govern("resume --definition governed --version 1").contains("1 of 1 done"));
     assert_eq!(list("instances", "definition_key=governed&state=suspended").len(), 1);
     assert!(
         govern("terminate --definition governed --text pens --reason r").contains("2 of 2 done")
     );
-    assert_eq!(counts(), json!([{"version": 1, "running": 1}]));
+    assert_eq!(counts(), json!([of(1, 1)]));
     assert_eq!(refused(&get("/v1/definitions/unheard-of/counts")), "DEFINITION_NOT_FOUND");
 }
 
