@@ -38,6 +38,8 @@ const PAGES: usize = 300;
 const STRIDE: usize = 7_919;
 /// Requests in flight while the server is filled.
 const REQUESTS_MAX: usize = 256;
+/// People who sign in at once.
+const SIGN_INS_MAX: usize = 20;
 
 type Done<T> = Result<T, Box<dyn Error>>;
 
@@ -66,14 +68,19 @@ async fn run(options: &Options) -> Done<()> {
     {
         let (mut p50_ms, mut p99_ms) = (Vec::new(), Vec::new());
         for _ in 0..options.runs {
+            let users = Vec::from_iter((turn..turn + PAGES).map(|it| person(it * STRIDE, people)));
+            turn += PAGES;
+            let client_of = async |user: &String| match is_person {
+                true => sign_in(&servers, &root, user).await,
+                false => Ok(root.clone()),
+            };
+            // A new token takes a while to hold everywhere, so many are made at once.
+            let clients = stream::iter(&users).map(client_of).buffered(SIGN_INS_MAX);
+            let clients: Vec<Client> = clients.try_collect().await?;
             let mut times = Vec::with_capacity(PAGES);
-            for _ in 0..PAGES {
-                turn += 1;
-                let user = person(turn * STRIDE, people);
-                let client =
-                    if is_person { sign_in(&servers, &root, &user).await? } else { root.clone() };
+            for (client, user) in clients.iter().zip(users) {
                 let since = Instant::now();
-                page(&client, list, user).await?;
+                page(client, list, user).await?;
                 times.push(since.elapsed());
             }
             p50_ms.push(figure::quantile_ms(&mut times, 0.5));
