@@ -8,7 +8,7 @@ use crate::rust;
 use crate::tree::File;
 
 /// The folders at the top of the repository, beside those that begin with a dot.
-const TOP_LEVEL: [&str; 10] = [
+const TOP_LEVEL: [&str; 11] = [
     "node",
     "raft-store",
     "actors",
@@ -19,6 +19,7 @@ const TOP_LEVEL: [&str; 10] = [
     "docs",
     "tools",
     "packaging",
+    "sdk",
 ];
 
 /// Folders of the crates of the program.
