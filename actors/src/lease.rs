@@ -2,10 +2,14 @@
 
 use std::sync::Arc;
 
+use bpmn::{Element, Moment};
 use engine::{ActivityState, Instance, LocalId, Model, Variables};
 use expr::Value;
 
 use crate::request::LeasedJob;
+
+/// The header that tells a listener of a Java engine for which event it runs.
+const LISTENER_HEADER: &str = "quorate:listener";
 
 /// The leased job. None if the job is not open or not leased.
 pub(crate) fn leased_job(
@@ -19,6 +23,8 @@ pub(crate) fn leased_job(
     let lease = job.lease.as_ref()?;
     let element = model.definition().element(activity.element);
     let definition = instance.definition();
+    let mut headers = model.headers_of(activity.element, job.handler).to_vec();
+    headers.extend(listener_header(element, job.handler, &job.job_type));
     Some(LeasedJob {
         key: instance.key().with_local(id),
         job_type: job.job_type.to_string(),
@@ -31,7 +37,7 @@ pub(crate) fn leased_job(
             .into_iter()
             .chain(job.own.clone())
             .collect(),
-        headers: model.headers_of(activity.element, job.handler).to_vec(),
+        headers,
         node: element.id.clone(),
         definition: definition.key.to_string(),
         version: definition.version,
@@ -71,4 +77,22 @@ pub(crate) fn leased_dispatch(
         business_key: instance.business_key().map(str::to_owned),
         idempotency_key: dispatch.key,
     })
+}
+
+/// One class may listen to several events of a node, so the job type does not say which has come.
+fn listener_header(
+    element: &Element,
+    handler: Option<u32>,
+    job_type: &str,
+) -> Option<(String, String)> {
+    let listener = element.extras().handlers.get(handler? as usize)?;
+    let event = match listener.moment {
+        Moment::Start => "start",
+        Moment::Create => "create",
+        Moment::Assignment => "assignment",
+        Moment::Complete => "complete",
+        Moment::End => "end",
+    };
+    let is_java = ["class:", "delegate:", "expression:"].iter().any(|it| job_type.starts_with(*it));
+    is_java.then(|| (LISTENER_HEADER.to_owned(), event.to_owned()))
 }
