@@ -19,6 +19,7 @@ SDK = Path(__file__).resolve().parent.parent
 # Each language has a module `emit_LANGUAGE` with `emit(api: model.Api) -> dict[str, str]`: the text of each file,
 # by its path below sdk/.
 LANGUAGES: list[str] = [
+    "java",
 ]
 
 

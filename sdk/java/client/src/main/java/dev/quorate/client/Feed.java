@@ -1,0 +1,188 @@
+package dev.quorate.client;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Follows the feeds of all partitions from their stored positions. After a failure of the cluster or the listener it
+ * tries the same page again, so it never passes over a fact. Its threads keep the program alive until it is closed.
+ */
+public final class Feed implements AutoCloseable {
+    private static final Duration POLL_WAIT = Duration.ofSeconds(10);
+
+    private final Quorate quorate;
+    private final String definition;
+    private final PositionStore positions;
+    private final boolean skipsGaps;
+    private final FeedListener listener;
+    private final ExecutorService threads = Executors.newCachedThreadPool(Threads.named("quorate-feed"));
+    /** Held while the listener or the store runs, so that closing interrupts neither. */
+    private final ReentrantLock delivering = new ReentrantLock(true);
+    /** By partition; -1 stands for the search for partitions. */
+    private final Map<Integer, RuntimeException> failures = new ConcurrentHashMap<>();
+    /** What was already removed when a partition was read from its beginning is no gap. */
+    private final Map<Integer, Long> removedBefore = new ConcurrentHashMap<>();
+    private volatile boolean isClosed;
+
+    private Feed(Builder settings, FeedListener listener) {
+        this.listener = Objects.requireNonNull(listener);
+        quorate = settings.quorate;
+        definition = settings.definition;
+        positions = settings.positions;
+        skipsGaps = settings.skipsGaps;
+    }
+
+    /** Why a partition is not being read at the moment. The reader keeps trying. */
+    public Optional<RuntimeException> failure() {
+        return failures.values().stream().findFirst();
+    }
+
+    /** True until it is closed. */
+    public boolean isRunning() {
+        return !isClosed;
+    }
+
+    /** Stops. It waits until the listener has had the present page and its position is saved. */
+    @Override
+    public void close() {
+        isClosed = true;
+        if (delivering.isHeldByCurrentThread()) {
+            threads.shutdown();
+            return;
+        }
+        delivering.lock();
+        try {
+            threads.shutdownNow();
+        } finally {
+            delivering.unlock();
+        }
+    }
+
+    private List<Integer> partitions() {
+        return quorate.getStatus().send().partitions().stream().map(it -> Math.toIntExact(it.partition())).toList();
+    }
+
+    private void followAll() {
+        repeat(-1, () -> {
+            partitions().forEach(it -> threads.execute(() -> repeat(it, () -> {
+                read(it, POLL_WAIT);
+                return true;
+            })));
+            return false;
+        });
+    }
+
+    /** Runs a step until it returns false, with pauses after failures. */
+    private void repeat(int partition, BooleanSupplier step) {
+        int count = 0;
+        for (boolean goesOn = true; goesOn && !isClosed;) {
+            try {
+                goesOn = step.getAsBoolean();
+                failures.remove(partition);
+                count = 0;
+            } catch (RuntimeException | Error thrown) {
+                if (isClosed) {
+                    return;
+                }
+                RuntimeException error = thrown instanceof RuntimeException it ? it : new IllegalStateException(thrown);
+                failures.put(partition, error);
+                if (count++ == 0) {
+                    Threads.LOG.log(System.Logger.Level.WARNING, "can't follow the feed, and keeps trying", error);
+                }
+                Threads.pause(Threads.pauseMs(count, error));
+                Thread.interrupted();
+            }
+        }
+    }
+
+    private Api.FeedPage read(int partition, Duration wait) {
+        long after = positions.load(partition);
+        Api.FeedPage page =
+                quorate.readFeed().partition(partition).after(after).definitionKey(definition).waitUpTo(wait).send();
+        if (after == 0) {
+            removedBefore.put(partition, page.removedUntil());
+        } else if (!skipsGaps && page.removedUntil() > Math.max(after, removedBefore.getOrDefault(partition, 0L))) {
+            throw new FeedGapException(partition, after, page.removedUntil());
+        }
+        delivering.lock();
+        try {
+            if (!isClosed && page.nextAfter() > after) {
+                positions.advance(partition, after, page.nextAfter(), () -> page.entries().forEach(this::deliver));
+            }
+        } finally {
+            delivering.unlock();
+        }
+        return page;
+    }
+
+    private void deliver(Api.FeedEntry entry) {
+        try {
+            listener.accept(entry);
+        } catch (RuntimeException error) {
+            throw error;
+        } catch (Exception error) {
+            throw new IllegalStateException(
+                    "the listener failed at fact " + entry.sequence() + " of instance " + entry.instanceKey(), error);
+        }
+    }
+
+    /** The settings of a reader. */
+    public static final class Builder {
+        private final Quorate quorate;
+        private String definition;
+        private PositionStore positions = PositionStore.inMemory();
+        private boolean skipsGaps;
+
+        Builder(Quorate quorate) {
+            this.quorate = quorate;
+        }
+
+        /** Reads only the instances of this definition. */
+        public Builder definition(String key) {
+            definition = key;
+            return this;
+        }
+
+        /** Where the positions are kept; in memory by default. */
+        public Builder positions(PositionStore store) {
+            positions = Objects.requireNonNull(store);
+            return this;
+        }
+
+        /** Reads on where retention has removed unread facts, instead of failing with {@link FeedGapException}. */
+        public Builder skipGaps() {
+            skipsGaps = true;
+            return this;
+        }
+
+        /** Starts to follow the feed in the background. */
+        public Feed start(FeedListener listener) {
+            Feed feed = new Feed(this, listener);
+            feed.threads.execute(feed::followAll);
+            return feed;
+        }
+
+        /** Reads to the present end in this thread, and returns the number of facts. It throws at any failure. */
+        public long drain(FeedListener listener) {
+            try (Feed feed = new Feed(this, listener)) {
+                long count = 0;
+                for (int partition : feed.partitions()) {
+                    Api.FeedPage page;
+                    do {
+                        page = feed.read(partition, Duration.ZERO);
+                        count += page.entries().size();
+                    } while (page.truncated());
+                }
+                return count;
+            }
+        }
+    }
+}
