@@ -121,11 +121,12 @@ public final class Api {
     /**
      * The clock has moved.
      *
+     * @param nextDue When the next timer fires, or the next lease, pause or message ends. May be null.
      * @param now What the clock shows.
      * @param open What has not happened, in words for people; at most 20.
      * @param settled True if all that is due has happened. False if a handler is down or slow.
      */
-    public record AdvanceClockReply(Instant now, List<String> open, boolean settled) {}
+    public record AdvanceClockReply(Instant nextDue, Instant now, List<String> open, boolean settled) {}
 
     /**
      * A reference to a file that is stored elsewhere.
@@ -573,9 +574,10 @@ public final class Api {
     /**
      * The time of the processes.
      *
+     * @param nextDue When the next timer fires, or the next lease, pause or message ends. May be null.
      * @param now What the clock shows. It goes on by itself, as fast as a real one.
      */
-    public record Clock(Instant now) {}
+    public record Clock(Instant nextDue, Instant now) {}
 
     /**
      * Something that a move closes.
