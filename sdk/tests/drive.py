@@ -212,7 +212,8 @@ def drive(program, players, folder):
     repeater.players = {player.name: player for player in players}
     background(repeater.serve_forever)
     url = f"http://{address(repeater.socket)}"
-    cluster = Cluster(program, folder, {f"{it.name}-{round_}": f"{url}/{it.name}" for it in players for round_ in ROUNDS})
+    endpoints = {f"{it.name}-{round_}": f"{url}/{it.name}" for it in players for round_ in ROUNDS}
+    cluster = Cluster(program, folder, endpoints)
     relays, dead, plays = Relays(cluster), reserve_port(), []
     connect = {"do": "connect", "addresses": [f"http://{address(dead)}", *relays.addresses]}
     try:
