@@ -20,6 +20,7 @@ SDK = Path(__file__).resolve().parent.parent
 # by its path below sdk/.
 LANGUAGES: list[str] = [
     "java",
+    "python",
 ]
 
 

@@ -1,0 +1,127 @@
+"""Reads the facts of all partitions, and goes on where a store says that it stopped."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import AsyncGenerator, Awaitable, Generator, Sequence
+from contextlib import aclosing
+from typing import TYPE_CHECKING, TypedDict, TypeVar, Unpack
+
+from . import api
+from ._errors import FeedGap, OutcomeUnknown
+from ._stores import AsyncPositions, MemoryPositions, Positions
+from ._transport import iterate, resolved
+
+if TYPE_CHECKING:
+    from ._client import AsyncClient
+
+T = TypeVar("T")
+
+# A reader without news waits on one partition after the other, and takes this long for all of them.
+ROUND_MS = 1000
+log = logging.getLogger("quorate")
+
+
+class FeedOptions(TypedDict, total=False):
+    definition_key: str
+    """Only the facts of this definition."""
+    partitions: Sequence[int]
+    """Only these partitions, for readers that share the work."""
+    accept_gaps: bool
+    """Goes on instead of raising `FeedGap` if retention has removed facts that were not read."""
+
+
+class AsyncFeed:
+    """`Feed` for `async for`."""
+
+    def __init__(
+        self, client: AsyncClient, positions: Positions | AsyncPositions | None, **options: Unpack[FeedOptions]
+    ) -> None:
+        if unknown := options.keys() - FeedOptions.__annotations__.keys():
+            raise TypeError(f"a feed has no option {min(unknown)}, only {', '.join(FeedOptions.__annotations__)}")
+        self._client, self._options = client, options
+        self._positions = MemoryPositions() if positions is None else positions
+        self._partitions = options.get("partitions", ())
+        # What was removed before a reader began at 0 is no gap to it.
+        self._removed_before: dict[int, int] = {}
+        self._is_stopped = False
+
+    def stop(self) -> None:
+        """Ends the loop after its present page."""
+        self._is_stopped = True
+
+    def __aiter__(self) -> AsyncGenerator[api.FeedEntry, None]:
+        return self._entries(follows=True)
+
+    def drain(self) -> AsyncGenerator[api.FeedEntry, None]:
+        """The facts up to the present end."""
+        return self._entries(follows=False)
+
+    async def _entries(self, follows: bool) -> AsyncGenerator[api.FeedEntry, None]:
+        async with aclosing(self._pages(follows)) as pages:
+            async for page in pages:
+                for entry in page.entries:
+                    yield entry
+
+    async def _pages(self, follows: bool) -> AsyncGenerator[api.FeedPage, None]:
+        has_more = True
+        while not self._is_stopped and (has_more or follows):
+            waits, has_more = not has_more, False
+            if not self._partitions and (status := await self._outlast(self._client.get_status(), follows)):
+                self._partitions = [it.partition for it in status.partitions]
+            for partition in self._partitions:
+                after: int = await resolved(self._positions.load(partition))
+                wait_ms = ROUND_MS // len(self._partitions) if waits else 0
+                if not (page := await self._outlast(self._page(partition, after, wait_ms), follows)):
+                    continue
+                yield page
+                if page.next_after > after:
+                    await resolved(self._positions.save(partition, page.next_after))
+                has_more |= page.truncated
+                if self._is_stopped:
+                    return
+
+    async def _outlast(self, call: Awaitable[T], follows: bool) -> T | None:
+        try:
+            return await call
+        except OutcomeUnknown as error:
+            if not follows:
+                raise
+            log.warning("the feed got no answer: %s", error)
+            await self._client._nodes.transport.sleep(ROUND_MS / 1000)
+            return None
+
+    async def _page(self, partition: int, after: int, wait_ms: int) -> api.FeedPage:
+        definition_key = self._options.get("definition_key")
+        page = await self._client.read_feed(
+            partition=partition, after=after, definition_key=definition_key, wait_ms=wait_ms
+        )
+        if after == 0:
+            self._removed_before[partition] = page.removed_until
+        has_gap = page.removed_until > max(after, self._removed_before.get(partition, 0))
+        if has_gap and not self._options.get("accept_gaps"):
+            message = f"partition {partition} was read up to {after}, but facts up to {page.removed_until} are removed"
+            raise FeedGap("FEED_GAP", f"{message}; read everything again, or give accept_gaps=True")
+        return page
+
+
+class Feed:
+    """`for entry in feed` follows the feed until `stop`, and outlasts missing nodes.
+
+    A position is saved when the loop has handled the last fact of a page. After a crash or a `break`, the facts of that
+    page come again; `instance_key` and `sequence` identify them.
+    """
+
+    def __init__(self, inner: AsyncFeed) -> None:
+        self._inner = inner
+
+    def stop(self) -> None:
+        """Ends the loop after its present page. Any thread may call it."""
+        self._inner.stop()
+
+    def __iter__(self) -> Generator[api.FeedEntry, None, None]:
+        return iterate(self._inner.__aiter__())
+
+    def drain(self) -> Generator[api.FeedEntry, None, None]:
+        """The facts up to the present end."""
+        return iterate(self._inner.drain())
