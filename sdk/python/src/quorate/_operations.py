@@ -2015,8 +2015,8 @@ class Operations(Caller):
         UTC.
         :param request_id: UUID chosen by the caller; a repeat under the same id does not move the clock further.
         :param to: A time that is not in the past, instead of `by`.
-        :param wait_ms: How long to wait for handlers in all, in real milliseconds, at most 60,000; 0 stands for
-        10,000.
+        :param wait_ms: How long to wait for a handler that is slow, in real milliseconds, at most 60,000; 0 stands
+        for 10,000.
         """
         return self._call(_ADVANCE_CLOCK, api.AdvanceClockReply, locals())
 
@@ -3194,7 +3194,7 @@ class Operations(Caller):
         """Counts the open work and unread copies of a person, for badges.
 
         :param user: The person.
-        :param groups: The groups (roles) the person acts in.
+        :param groups: The groups (roles) the person acts in. Without any, those of the directory count.
         :param consistency: Linearizable or stale.
         :param at_least: Log positions that the read must include.
         """
@@ -3311,7 +3311,7 @@ class Operations(Caller):
         reminders and comments. Requests in which the person takes no part are left out.
 
         :param user: The person.
-        :param groups: The groups (roles) the person acts in.
+        :param groups: The groups (roles) the person acts in. Without any, those of the directory count.
         :param instance_keys: Keys of the instances, at most 100.
         :param consistency: Linearizable or stale.
         :param at_least: Log positions that the read must include.
@@ -3952,7 +3952,7 @@ class Operations(Caller):
         :param instance_key: Key of the instance, for a task.
         :param field: Name of the field, or of the column as in items.project.
         :param user: The person who chooses.
-        :param groups: The groups (roles) the person acts in.
+        :param groups: The groups (roles) the person acts in. Without any, those of the directory count.
         :param text: What the person has typed to find an option.
         """
         return self._call(_LIST_FIELD_OPTIONS, api.ListFieldOptionsReply, locals())
@@ -4362,7 +4362,7 @@ class Operations(Caller):
         the groups. They come roughly in order of creation, unless the request sorts them.
 
         :param user: The person.
-        :param groups: The groups (roles) the person acts in.
+        :param groups: The groups (roles) the person acts in. Without any, those of the directory count.
         :param filter: Assigned, unassigned or all.
         :param definition_key: Only tasks of this definition.
         :param node: Only tasks of this node.
@@ -5817,8 +5817,8 @@ class AsyncOperations(AsyncCaller):
         UTC.
         :param request_id: UUID chosen by the caller; a repeat under the same id does not move the clock further.
         :param to: A time that is not in the past, instead of `by`.
-        :param wait_ms: How long to wait for handlers in all, in real milliseconds, at most 60,000; 0 stands for
-        10,000.
+        :param wait_ms: How long to wait for a handler that is slow, in real milliseconds, at most 60,000; 0 stands
+        for 10,000.
         """
         return await self._call(_ADVANCE_CLOCK, api.AdvanceClockReply, locals())
 
@@ -6996,7 +6996,7 @@ class AsyncOperations(AsyncCaller):
         """Counts the open work and unread copies of a person, for badges.
 
         :param user: The person.
-        :param groups: The groups (roles) the person acts in.
+        :param groups: The groups (roles) the person acts in. Without any, those of the directory count.
         :param consistency: Linearizable or stale.
         :param at_least: Log positions that the read must include.
         """
@@ -7113,7 +7113,7 @@ class AsyncOperations(AsyncCaller):
         reminders and comments. Requests in which the person takes no part are left out.
 
         :param user: The person.
-        :param groups: The groups (roles) the person acts in.
+        :param groups: The groups (roles) the person acts in. Without any, those of the directory count.
         :param instance_keys: Keys of the instances, at most 100.
         :param consistency: Linearizable or stale.
         :param at_least: Log positions that the read must include.
@@ -7754,7 +7754,7 @@ class AsyncOperations(AsyncCaller):
         :param instance_key: Key of the instance, for a task.
         :param field: Name of the field, or of the column as in items.project.
         :param user: The person who chooses.
-        :param groups: The groups (roles) the person acts in.
+        :param groups: The groups (roles) the person acts in. Without any, those of the directory count.
         :param text: What the person has typed to find an option.
         """
         return await self._call(_LIST_FIELD_OPTIONS, api.ListFieldOptionsReply, locals())
@@ -8164,7 +8164,7 @@ class AsyncOperations(AsyncCaller):
         the groups. They come roughly in order of creation, unless the request sorts them.
 
         :param user: The person.
-        :param groups: The groups (roles) the person acts in.
+        :param groups: The groups (roles) the person acts in. Without any, those of the directory count.
         :param filter: Assigned, unassigned or all.
         :param definition_key: Only tasks of this definition.
         :param node: Only tasks of this node.

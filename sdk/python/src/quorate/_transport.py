@@ -19,7 +19,8 @@ import httpcore
 T = TypeVar("T")
 Reply = tuple[int, AsyncIterator[bytes]]  # the status and the body
 
-IDLE_SECONDS_MAX = 30
+# Long polls must never wait for a connection. Few idle ones are kept, because each request looks at all of them.
+POOL: dict[str, Any] = {"max_connections": None, "max_keepalive_connections": 20, "keepalive_expiry": 30}
 FAILURES = (httpcore.NetworkError, httpcore.TimeoutException, httpcore.RemoteProtocolError, OSError)
 NOT_SENT = (httpcore.ConnectError, httpcore.ConnectTimeout)
 
@@ -67,7 +68,7 @@ class Blocking:
         """A forked process must not use the connections of its parent."""
         if own := self._by_process.get(os.getpid()):
             return own
-        pool = httpcore.ConnectionPool(self._tls, max_connections=None, keepalive_expiry=IDLE_SECONDS_MAX)
+        pool = httpcore.ConnectionPool(self._tls, **POOL)
         return self._by_process.setdefault(os.getpid(), (pool, threading.Lock()))
 
     @asynccontextmanager
@@ -112,7 +113,7 @@ class Asyncio:
         if loop not in self._by_loop:
             for closed in [it for it in list(self._by_loop) if it.is_closed()]:
                 self._by_loop.pop(closed, None)
-            pool = httpcore.AsyncConnectionPool(self._tls, max_connections=None, keepalive_expiry=IDLE_SECONDS_MAX)
+            pool = httpcore.AsyncConnectionPool(self._tls, **POOL)
             self._by_loop[loop] = (pool, asyncio.Lock())
         return self._by_loop[loop]
 

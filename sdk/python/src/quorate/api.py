@@ -65,9 +65,13 @@ class AdvanceClockReply:
     now: datetime
     """What the clock shows."""
     open: list[str] = field(default_factory=list)
-    """What has not happened, in words for people; at most 20."""
+    """What has not happened, and the calls that have failed and wait for another attempt; at most 20 sentences for
+    people.
+    """
     settled: bool = False
-    """True if all that is due has happened. False if a handler is down or slow."""
+    """True if all that is due has happened. False if a handler has not answered in time, or if the clock has
+    stopped early because there was too much to do.
+    """
 
 
 @dataclass(kw_only=True)
@@ -358,7 +362,7 @@ class CommandReply:
     instance_key: str
     """Key of the instance. It is here in every view."""
     opened_keys: list[str] = field(default_factory=list)
-    """Keys of the tasks, jobs and timers that the command opened."""
+    """Keys of the tasks, jobs and timers that the command opened, or of the step that it inserted."""
     plan: Plan | None = None
     """What the command did, or would do with dry_run, if it moved tokens other than along the flow."""
     position: Position | None = None
@@ -2465,7 +2469,9 @@ class Operator:
     """A person. Left out, it is whoever has signed in; only the right act-for may name somebody else."""
 
     groups: list[str] = field(default_factory=list)
-    """A group (role) in which the person acts; there may be several."""
+    """A group (role) in which the person acts; there may be several. Without any, those of the directory count,
+    except `admin`.
+    """
     user: str = ""
     """User name of the person; not needed after signing in."""
 
