@@ -24,7 +24,7 @@ public final class Feed implements AutoCloseable {
     private final boolean skipsGaps;
     private final FeedListener listener;
     private final ExecutorService threads = Executors.newCachedThreadPool(Threads.named("quorate-feed"));
-    /** Held while the listener or the store runs, so that closing interrupts neither. */
+    /** Held while a page is delivered and its position saved, so that closing interrupts neither. */
     private final ReentrantLock delivering = new ReentrantLock(true);
     /** By partition; -1 stands for the search for partitions. */
     private final Map<Integer, RuntimeException> failures = new ConcurrentHashMap<>();

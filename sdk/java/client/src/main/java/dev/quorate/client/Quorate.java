@@ -126,6 +126,12 @@ public final class Quorate extends Operations {
         }).flatMap(page -> page.entries().stream());
     }
 
+    /** The audit log after the entry with this number; 0 is the beginning. It reads the pages as needed. */
+    public Stream<Api.AuditEntry> audit(long after) {
+        return Stream.iterate(readAudit().after(after).send().entries(), page -> !page.isEmpty(),
+                page -> readAudit().after(page.get(page.size() - 1).number()).send().entries()).flatMap(List::stream);
+    }
+
     /**
      * Says what to take over after a refusal such as {@code NODE_MISMATCH}. It only reads. The refused command is
      * never sent again, because somebody else may have done that work, and the next task is another decision.

@@ -21,9 +21,11 @@ final class Program implements AutoCloseable {
             "$@" </dev/null >output 2>&1 &
             program=$!
             trap '' HUP INT TERM
-            read -r _
-            kill -9 "$program"
+            exec 3<&0
+            { read -r _ <&3; [ -e ended ] || kill -9 "$program"; } &
             wait "$program"
+            : >ended
+            wait
             cd / && rm -rf "$folder"
             """;
     private static final Duration START_MAX = Duration.ofMinutes(2);
@@ -68,8 +70,7 @@ final class Program implements AutoCloseable {
     String await(Pattern pattern) {
         long end = System.nanoTime() + START_MAX.toNanos();
         while (true) {
-            // The first line of output shows that the shell has started the program.
-            boolean hasEnded = !output().isEmpty() && keeper.children().findAny().isEmpty();
+            boolean hasEnded = Files.exists(folder.resolve("ended"));
             Matcher found = pattern.matcher(output());
             if (found.find()) {
                 return found.group(1);

@@ -20,7 +20,7 @@ public final class QuorateExtension implements BeforeAllCallback, AfterAllCallba
     private final Supplier<DevServer.Builder> settings;
 
     /** The server, and the context of the class that has started it. */
-    private record Started(DevServer server, String owner) {}
+    private record Started(DevServer server, String owner, QuorateExtension by) {}
 
     /** An extension for a server without endpoints. */
     public QuorateExtension() {
@@ -34,15 +34,17 @@ public final class QuorateExtension implements BeforeAllCallback, AfterAllCallba
 
     @Override
     public void beforeAll(ExtensionContext context) {
-        if (started(context) != null && !context.getRequiredTestClass().isAnnotationPresent(QuorateTest.class)) {
-            return;
-        }
         Optional<QuorateTest> wish = AnnotationSupport.findAnnotation(context.getTestClass(), QuorateTest.class);
-        if (started(context) != null && started(context).owner().equals(context.getUniqueId())) {
+        Started started = started(context);
+        boolean isOwn = started != null && started.owner().equals(context.getUniqueId());
+        if (isOwn && started.by() != this) {
             throw new IllegalStateException("use either @QuorateTest or a field with a QuorateExtension, not both");
         }
+        if (isOwn || started != null && wish.isEmpty()) {
+            return;
+        }
         DevServer server = settings.get().config(wish.map(QuorateTest::config).orElse("")).start();
-        context.getStore(SPACE).put(Started.class, new Started(server, context.getUniqueId()));
+        context.getStore(SPACE).put(Started.class, new Started(server, context.getUniqueId(), this));
         wish.map(QuorateTest::deploy).filter(it -> it.length > 0).ifPresent(server::deployResources);
     }
 
@@ -62,10 +64,13 @@ public final class QuorateExtension implements BeforeAllCallback, AfterAllCallba
 
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
+        // With the lifecycle PER_CLASS, the constructor runs before the callbacks.
+        if (context.getTestMethod().isEmpty()) {
+            beforeAll(context);
+        }
         Started started = started(context);
         if (started == null) {
-            throw new IllegalStateException("the server starts before all tests of a class: put @QuorateTest on the "
-                    + "class or the extension in a static field, and with PER_CLASS take it in a method");
+            throw new IllegalStateException("put the QuorateExtension into a static field, or on the class");
         }
         return parameter.getParameter().getType() == DevServer.class ? started.server() : started.server().client();
     }
