@@ -13,7 +13,7 @@ mod status;
 pub mod text;
 
 pub use nearest_name::{distance, near};
-pub use openapi::{comment, openapi};
+pub use openapi::{comment, described_path, openapi};
 pub use prost_reflect as reflect;
 pub use request::{
     ApiRequest, EXPORT_INSTANCES, NamedPerson, STREAM_JOBS, SUBSCRIBE, TAKE_BACKUP, WATCH_CHANGES,

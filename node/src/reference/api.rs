@@ -67,7 +67,7 @@ fn method(method: &MethodDescriptor, named: &mut Named) -> String {
     let about = plain(&comment(&method.parent_file(), method.path()));
     let mut text = format!("\n### {}\n\n{about}\n\n", heading(method));
     for route in http::routes().iter().filter(|route| route.method == *method) {
-        text += &format!("- REST: `{} {}`\n", route.verb, route.path.replace("{task.", "{"));
+        text += &format!("- REST: `{} {}`\n", route.verb, proto::described_path(route));
     }
     text += &format!("- gRPC: `{}`\n", http::path_of(method));
     if let Some(first) = http::same_as(method) {

@@ -145,7 +145,8 @@ async fn parts(request: Request, bytes_max: usize) -> Result<Vec<v1::Resource>, 
 pub(super) fn describe(description: &mut serde_json::Value) {
     let text = json!({ "schema": { "type": "string" } });
     let files = json!({ "type": "array", "items": { "type": "string", "format": "binary" } });
-    let form = json!({ "schema": { "type": "object", "properties": { "files": files } } });
+    // With `properties`, openapi-generator imports a class for the form that it does not write.
+    let form = json!({ "schema": { "type": "object", "patternProperties": { "^files$": files } } });
     let resource = json!({ "name": "resource", "in": "query", "schema": { "type": "string" },
         "description": "Name of the file, if the body is the file itself" });
     let deploy = &mut description["paths"]["/v1/definitions"]["post"];
@@ -159,9 +160,12 @@ pub(super) fn describe(description: &mut serde_json::Value) {
 
     let import = &mut description["paths"]["/v1/directory"]["post"];
     let parameter = |name: &str, of: &str, about: &str| json!({ "name": name, "in": "query", "schema": { "type": of }, "description": about });
+    let mut removes_max =
+        parameter("removes_max", "integer", "How many `replace` may remove, if more than a tenth");
+    removes_max["schema"]["format"] = "int32".into();
     import["parameters"] = json!([
         parameter("replace", "boolean", "Removes whoever and whatever is not in the file"),
-        parameter("removes_max", "integer", "How many `replace` may remove, if more than a tenth"),
+        removes_max,
         resource,
         parameter("dry_run", "boolean", "Lists what the import would change, and changes nothing"),
     ]);
@@ -170,7 +174,7 @@ pub(super) fn describe(description: &mut serde_json::Value) {
         json!({ "type": "array", "items": one })
     };
     let ids = json!({ "type": "array", "items": { "type": "string" } });
-    let document = json!({ "type": "object", "properties": {
+    let document = json!({ "title": "ImportDirectoryBody", "type": "object", "properties": {
         "operator": { "$ref": "#/components/schemas/Operator" },
         "replace": { "type": "boolean" },
         "people": list("Person"),

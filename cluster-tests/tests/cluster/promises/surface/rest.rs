@@ -75,9 +75,20 @@ impl<'a> Reader<'a> {
             };
             return;
         }
-        let kind = Vec::from_iter(["type", "format"].iter().filter_map(|it| schema[it].as_str()));
-        if !kind.is_empty() {
-            self.lines.insert(format!("{place}: {}", kind.join(" ")));
+        if let Some(kind) = schema["type"].as_str() {
+            // A format tells more of an integer, but makes a text another thing.
+            let format = schema["format"].as_str();
+            self.lines.extend(format.map(|format| format!("{place}: {kind} {format}")));
+            if format.is_none() || kind == "integer" {
+                self.lines.insert(format!("{place}: {kind}"));
+            }
+        }
+        let is_anything = members(schema).all(|(name, _)| name == "description");
+        if is_anything && writer == Writer::Caller {
+            self.lines.insert(format!("{place} may be null"));
+        }
+        if let Some(tag) = schema["discriminator"]["propertyName"].as_str() {
+            self.tag(place, tag, &schema["discriminator"]["mapping"]);
         }
         let words = items(&schema["enum"]).chain(schema.get("const"));
         self.lines.extend(words.map(|it| format!("{place} = {}", word(it))));
@@ -87,8 +98,10 @@ impl<'a> Reader<'a> {
                 Writer::Server => format!("{place}.{name} is always there"),
             });
         }
-        for (name, member) in members(&schema["properties"]) {
-            let inner = format!("{place}.{name}");
+        for (name, member) in
+            members(&schema["properties"]).chain(members(&schema["patternProperties"]))
+        {
+            let inner = format!("{place}.{}", name.trim_matches(['^', '$']));
             self.schema(&inner, member, writer);
             self.lines.insert(inner);
         }
@@ -101,6 +114,13 @@ impl<'a> Reader<'a> {
         if schema["type"] == "object" {
             self.lines.insert(place.to_owned());
         }
+    }
+
+    /// The member that says which variant an object is.
+    fn tag(&mut self, place: &str, tag: &str, variants: &Value) {
+        let inner = format!("{place}.{tag}");
+        self.lines.extend(members(variants).map(|(word, _)| format!("{inner} = {word}")));
+        self.lines.extend([format!("{inner} is always there"), format!("{place}: object"), inner]);
     }
 }
 

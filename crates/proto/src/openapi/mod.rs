@@ -1,5 +1,7 @@
 //! Makes the OpenAPI 3.1 description from the `.proto` files and their comments.
 
+mod extensions;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use prost_reflect::{FieldDescriptor, FileDescriptor, Kind, MessageDescriptor, MethodDescriptor};
@@ -10,6 +12,8 @@ use crate::json::{self, JsonForm, RequestField};
 
 /// Fields that say how fresh a read must be. They are always in the query string.
 const FRESHNESS: [&str; 2] = ["consistency", "at_least"];
+/// Generators pass more parameters than this by name, where their language has no way of its own.
+const POSITIONAL_PARAMETERS_MAX: usize = 3;
 
 /// The whole description. `version` is the version of the program.
 #[must_use]
@@ -18,8 +22,7 @@ pub fn openapi(version: &str) -> Value {
     let mut paths: BTreeMap<String, Map<String, Value>> = BTreeMap::new();
     for route in http::routes() {
         let operation = operation(route, &mut schemas);
-        // Generated clients need parameter names without dots.
-        let path = route.path.replace("{task.", "{");
+        let path = described_path(route);
         paths.entry(path).or_default().insert(route.verb.to_lowercase(), operation);
     }
     schemas.describe_problem();
@@ -41,6 +44,14 @@ pub fn openapi(version: &str) -> Value {
     })
 }
 
+/// The path of a route as the description writes it.
+#[must_use]
+pub fn described_path(route: &Route) -> String {
+    route.fields().into_iter().fold(route.path.clone(), |path, field| {
+        path.replace(&format!("{{{field}}}"), &format!("{{{}}}", name_in_path(route, field)))
+    })
+}
+
 fn operation(route: &Route, schemas: &mut Schemas) -> Value {
     let (method, input) = (&route.method, route.method.input());
     let service = method.parent_service();
@@ -52,13 +63,14 @@ fn operation(route: &Route, schemas: &mut Schemas) -> Value {
         !route.has_body || http::only_reads(method) && FRESHNESS.contains(&field.name())
     };
     let in_query = left.iter().filter(|field| is_query(field));
-    let parameters: Vec<Value> = in_path
-        .iter()
-        .map(|path| json::field_at(&input, path).expect("a path names fields of its request"))
-        .map(|found| parameter(&found.field, "path"))
-        .chain(in_query.map(|field| parameter(field, "query")))
-        .collect();
+    let in_query = in_query.map(|field| parameter(field, json::name(field), "query"));
+    let of_path = in_path.iter().map(|path| {
+        let found = json::field_at(&input, path).expect("a path names fields of its request");
+        parameter(&found.field, &name_in_path(route, path), "path")
+    });
+    let parameters: Vec<Value> = of_path.chain(in_query).collect();
     let number = if route.number == 0 { String::new() } else { (route.number + 1).to_string() };
+    let is_grouped = parameters.len() > POSITIONAL_PARAMETERS_MAX;
     let mut described = json!({
         "operationId": format!("{}_{}{number}", service.name(), method.name()),
         "tags": [service.name().trim_end_matches("Service").to_lowercase()],
@@ -73,14 +85,25 @@ fn operation(route: &Route, schemas: &mut Schemas) -> Value {
                 the request with the same request id."),
         },
     });
+    extensions::add(route, &mut described);
+    if is_grouped {
+        described["x-group-parameters"] = true.into();
+    }
     if route.has_body {
         let body: Vec<FieldDescriptor> = left.into_iter().filter(|it| !is_query(it)).collect();
         let mut schema = object(&body, "", schemas);
+        schema["title"] = format!("{}Body", type_name(&extensions::name(route))).into();
         schema["required"] = needed(&body).into();
         described["requestBody"] =
             json!({ "required": true, "content": { "application/json": { "schema": schema } } });
     }
     described
+}
+
+/// `WaitsFor` for `waits_for`.
+fn type_name(name: &str) -> String {
+    let words = name.split('_').filter_map(|word| word.split_at_checked(1));
+    words.flat_map(|(first, rest)| [first.to_uppercase(), rest.to_owned()]).collect()
 }
 
 fn codes(method: &MethodDescriptor) -> String {
@@ -110,13 +133,22 @@ fn left(input: &MessageDescriptor, in_path: &[&str]) -> Vec<FieldDescriptor> {
     json::fields(input).into_iter().filter(|it| !is_said(it)).map(|it| it.field).collect()
 }
 
-fn parameter(field: &FieldDescriptor, place: &str) -> Value {
+/// Generated clients need names without dots. `task.node` is `node`, or `task_node` if the request has
+/// a `node` of its own.
+fn name_in_path(route: &Route, field: &str) -> String {
+    match field.split_once('.') {
+        Some((_, inner)) if route.method.input().get_field_by_name(inner).is_none() => inner.into(),
+        _ => field.replace('.', "_"),
+    }
+}
+
+fn parameter(field: &FieldDescriptor, name: &str, place: &str) -> Value {
     let mut schema = plain(field);
     if field.is_list() {
         schema = json!({ "type": "array", "items": schema });
     }
     json!({
-        "name": json::name(field),
+        "name": name,
         "in": place,
         "required": place == "path",
         "description": comment(&field.parent_file(), field.path()),
@@ -129,8 +161,10 @@ fn plain(field: &FieldDescriptor) -> Value {
     match (field.kind(), json::form(field)) {
         (Kind::Int64, JsonForm::Time) => json!({ "type": "string", "format": "date-time" }),
         (Kind::Bool, _) => json!({ "type": "boolean" }),
-        (Kind::Uint32 | Kind::Uint64, _) => json!({ "type": "integer", "minimum": 0 }),
-        (Kind::Int32 | Kind::Sint64, _) => json!({ "type": "integer" }),
+        (Kind::Uint32, _) => json!({ "type": "integer", "format": "int32", "minimum": 0 }),
+        (Kind::Uint64, _) => json!({ "type": "integer", "format": "int64", "minimum": 0 }),
+        (Kind::Int32, _) => json!({ "type": "integer", "format": "int32" }),
+        (Kind::Sint64, _) => json!({ "type": "integer", "format": "int64" }),
         (Kind::Enum(of), _) => json!({ "type": "string", "enum": json::words(&of) }),
         (Kind::Message(_), _) => json!({ "type": "string", "pattern": "^[0-9]+:[0-9]+$" }),
         _ => json!({ "type": "string" }),
@@ -210,6 +244,18 @@ impl Schemas {
         json!({ "$ref": format!("#/components/schemas/{}", of.name()) })
     }
 
+    /// Adds a message to the schema of a choice. The message gets the member `kind`, so it can't be
+    /// used outside the choice.
+    fn add_variant(&mut self, choice: &mut Value, kind: &str, of: &MessageDescriptor) {
+        let reference = self.refer(of);
+        let variant = &mut self.of[of.name()];
+        variant["properties"]["kind"] =
+            json!({ "type": "string", "enum": [kind], "description": "Which variant this is." });
+        variant["required"].as_array_mut().expect("it was made as a list").push("kind".into());
+        choice["discriminator"]["mapping"][kind] = reference["$ref"].clone();
+        choice["oneOf"].as_array_mut().expect("it was made as a list").push(reference);
+    }
+
     /// Describes a refusal over HTTP: the fields of the gRPC detail and those of every problem
     /// document.
     fn describe_problem(&mut self) {
@@ -222,7 +268,7 @@ impl Schemas {
         problem["properties"]["type"] = text("A URI of the kind of problem; ends with the code.");
         problem["properties"]["title"] = text("The code in words.");
         problem["properties"]["status"] =
-            json!({ "type": "integer", "description": "HTTP status." });
+            json!({ "type": "integer", "format": "int32", "description": "HTTP status." });
         problem["properties"]["detail"] = text("What is wrong and what to do.");
         problem["properties"]["instance"] = text("Path of the request.");
         problem["required"] = json!(["type", "title", "status", "detail", "instance", "code"]);
@@ -233,13 +279,15 @@ impl Schemas {
         let one = match (field.kind(), json::form(field)) {
             (Kind::Message(of), _) => self.refer(&of),
             (_, JsonForm::Inline) if field.name() == "variables_json" => {
-                json!({ "type": "object" })
+                json!({ "type": "object", "additionalProperties": true })
             }
             (_, JsonForm::Inline) => json!({}),
             _ => plain(field),
         };
         match one {
             one if field.is_list() => json!({ "type": "array", "items": one }),
+            // Any JSON includes null, and generators fail on a choice between the two.
+            one if one == json!({}) => one,
             one if field.supports_presence() || has_no_word(field) => {
                 json!({ "anyOf": [one, { "type": "null" }] })
             }
@@ -262,11 +310,15 @@ fn object(fields: &[FieldDescriptor], about: &str, schemas: &mut Schemas) -> Val
         if let Some(choice) = json::choice(field)
             && let Kind::Message(inner) = field.kind()
         {
-            let mut one = schemas.refer(&inner);
-            one = json!({ "allOf": [one, { "type": "object", "required": ["kind"],
-                "properties": { "kind": { "const": field.name() } } }] });
-            let all = properties.entry(choice.name()).or_insert_with(|| json!({ "oneOf": [] }));
-            all["oneOf"].as_array_mut().expect("it was made as a list").push(one);
+            let all = properties.entry(choice.name()).or_insert_with(|| {
+                json!({
+                    "title": type_name(choice.name()),
+                    "description": comment(&choice.parent_file(), choice.path()),
+                    "oneOf": [],
+                    "discriminator": { "propertyName": "kind" },
+                })
+            });
+            schemas.add_variant(all, field.name(), &inner);
             continue;
         }
         if json::is_flat(field)
