@@ -27,6 +27,7 @@ mod context;
 mod messages;
 mod encoding;
 mod payload;
+mod groups;
 mod failure;
 mod switch;
 mod retry;

@@ -14,12 +14,12 @@ use crate::admission::{Admission, Class, Permit};
 use crate::context::{Answered, Context, Outcome, Task, Work};
 use crate::effect::job_offers;
 use crate::figures::{Counters, Figures};
-use crate::messages::{Purpose, SupervisorMsg};
+use crate::messages::{DueMsg, Purpose, SupervisorMsg};
 use crate::options::Options;
 use crate::ports::Ports;
 use crate::request::{Answer, AnswerBody, Ask, Failure, Install, MailAsk};
 use crate::supervisor::{Opening, Supervisor};
-use crate::{deploy, failure, family, mailbox, payload, start};
+use crate::{deploy, failure, family, groups, mailbox, payload, start};
 
 /// A partition's actors could not be started.
 #[derive(Debug, thiserror::Error)]
@@ -112,7 +112,7 @@ impl PartitionHandle {
                 let answered = start::start(context, start, permit).await?;
                 family::told(context, answered, request_id).await
             }
-            Ask::Command { instance, command, request_id, view, ack_token, made } => {
+            Ask::Command { instance, mut command, request_id, view, ack_token, made } => {
                 if let Some(what) = not_for_callers(&command) {
                     return Err(Failure::Invalid {
                         message: format!("{what} is not a caller's command"),
@@ -123,6 +123,7 @@ impl PartitionHandle {
                 let request_id = request_id.filter(|_| !command.is_dry_run());
                 let request =
                     request_id.map(|id| (id, payload::digest_of(instance.instance(), &command)));
+                groups::add(context, &mut command)?;
                 let has_caller = command.has_caller();
                 let task =
                     Task::Command { command: Box::new(command), request, view, ack_token, made };
@@ -166,6 +167,19 @@ impl PartitionHandle {
                 outcome
             }
         }
+    }
+
+    /// Has the actors look at once for what is due, because a test has moved the clock. Returns the
+    /// position of the log, or None while the mailbox has work that is in no row yet.
+    ///
+    /// # Errors
+    /// If this node does not lead the partition.
+    pub async fn wake(&self) -> Result<Option<u64>, Failure> {
+        let context = self.context().await?;
+        context.due.send(DueMsg::WakeAt(context.now()));
+        let (reply, is_idle) = oneshot::channel();
+        context.mail.send(mailbox::MailMsg::Look(reply));
+        if is_idle.await == Ok(true) { self.barrier().await.map(Some) } else { Ok(None) }
     }
 
     /// Sends work to an instance, if the key belongs to this partition.

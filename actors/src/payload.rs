@@ -74,7 +74,7 @@ fn of_command(command: &Command) -> Command {
 }
 
 /// The operator and the variables of a command.
-fn parts(command: &mut Command) -> (Option<&mut Operator>, Option<&mut Variables>) {
+pub(crate) fn parts(command: &mut Command) -> (Option<&mut Operator>, Option<&mut Variables>) {
     match command {
         Command::ClaimTask { operator, .. } | Command::UnclaimTask { operator, .. } => {
             (Some(operator), None)

@@ -55,6 +55,8 @@ pub(crate) enum MailMsg {
     Started { firing: schedule::Firing, done: bool },
     /// Look at deadlines and timers, and check whether the rows have changed.
     Tick,
+    /// The same, and say whether nothing is left to decide or to write.
+    Look(oneshot::Sender<bool>),
 }
 
 /// A caller that waits for an answer, with the permit of its request.
@@ -214,6 +216,10 @@ impl Actor for MailActor {
                 state.queue.extend(input.map(|input| (input, None)));
             }
             MailMsg::Tick => state.tick(),
+            MailMsg::Look(reply) => {
+                state.tick();
+                let _gone = reply.send(!state.proposing && state.queue.is_empty());
+            }
         }
         state.flush();
         Ok(())

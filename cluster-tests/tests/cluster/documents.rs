@@ -31,6 +31,8 @@ const SECURING: [&str; 3] =
 const EVENTS: &str = "docs/integrate/events.md";
 /// This page needs a worker.
 const WORKERS: &str = "docs/integrate/workers.md";
+/// These pages need the clock of `quorate dev`.
+const TIME: [&str; 2] = ["docs/model/time.md", "docs/zh/model/time.md"];
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
@@ -161,12 +163,23 @@ fn integrators_read_how_long_a_request_id_counts() {
 /// A new page needs no test of its own, unless it needs more than one fresh node.
 #[test]
 fn examples_of_all_other_pages_are_true() {
-    let special = [&OPERATING[..], &SECURING, &[EVENTS, WORKERS]].concat();
+    let special = [&OPERATING[..], &SECURING, &[EVENTS, WORKERS], &TIME].concat();
     let mut pages = pages_with_examples("docs");
     pages.retain(|page| !special.contains(&page.as_str()));
     assert!(pages.len() >= 10, "only {pages:?} have examples");
     for page in pages {
         examples_run_after("", Settings::quick(1), &[&page], 1);
+    }
+}
+
+#[test]
+fn the_examples_of_the_clock_run_on_a_development_node() {
+    let before = r#"exec 3< <(exec quorate dev --empty --port 0 --data "$TMPDIR/dev")
+        trap "kill -9 $!" EXIT
+        QUORATE_ENDPOINT=$(sed -En '/^REST/ { s|^REST +(http://[^/]+).*|\1|p; q; }' <&3)
+        "#;
+    for page in TIME {
+        examples_run_after(before, Settings::quick(1), &[page], 1);
     }
 }
 

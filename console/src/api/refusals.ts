@@ -68,6 +68,7 @@ export const PLAIN: Record<string, Said> = {
   NODE_ID_USED: ['Another node has or had this number.', '这个节点编号已被使用过。'],
   NODE_MISMATCH: ['The request is no longer at this step.', '申请已不在这个环节。'],
   NODE_NOT_FOUND: ['The process has no such step.', '流程中没有这个节点。'],
+  NO_TEST_CLOCK: ['Only a development node has a clock to move.', '只有开发节点的时钟可以拨动。'],
   NOT_AD_HOC: ['This is not an open ad-hoc sub-process.', '这不是进行中的自由子流程。'],
   NOT_AUTHORIZED_TO_START: ['You are not among those who may start this process.', '你不在这个流程的发起人范围内。'],
   NOT_DELEGATED: ['Nobody has asked you for help with this task.', '这项待办不是委派给你的。'],

@@ -14,8 +14,8 @@ use tokio::sync::watch;
 use crate::backend::{Backend, Later};
 use crate::{Api, check};
 use reads::queries::{
-    CountInbox, Found, GetDepartment, GetInstance, GetPerson, ListCopies, ListDirectory, ListDone,
-    ListInbox, Read, ReadAnswer, ReadFeed, SortInbox,
+    CountInbox, Found, GetDepartment, GetGroups, GetInstance, GetPerson, ListCopies, ListDirectory,
+    ListDone, ListInbox, Read, ReadAnswer, ReadFeed, SortInbox,
 };
 use reads::request::{CountsView, DirectoryView, InstanceView, Paged, Rank, Ranked};
 
@@ -290,6 +290,8 @@ fn read(Read { query, .. }: Read) -> Result<Found, Failure> {
             substituted: Default::default(),
             account: Default::default(),
         })
+    } else if query.get::<GetGroups>().is_some() {
+        Found::of::<GetGroups>(Some(Vec::new()))
     } else if query.get::<SortInbox>().is_some() {
         Found::of::<SortInbox>(ranked(listed(task)))
     } else if query.get::<ListInbox>().is_some() {

@@ -25,6 +25,7 @@ pub mod overload;
 pub mod agreement;
 mod reply;
 mod rest;
+mod test_clock;
 
 pub use methods::{HandoverPart, object_name};
 

@@ -10,6 +10,7 @@ use tokio::sync::Semaphore;
 use super::Api;
 use super::access::too_often;
 use super::error::{Answered, ApiError};
+use super::test_clock::TestClock;
 use cluster::outside::NodeOutside;
 use cluster::router::{Router, Source};
 
@@ -25,12 +26,14 @@ pub struct Local {
     pub tenants: OnceLock<Arc<[Source]>>,
     /// A node sends one piece of an upload at a time. So a command waits behind few of them.
     pub(super) piece_turn: Semaphore,
+    pub(super) test_clock: Option<TestClock>,
 }
 
 impl Local {
     pub fn new(router: Arc<Router>, outside: Arc<NodeOutside>) -> Arc<Self> {
         let (streams, uploads, backups, exports, tenants) = Default::default();
         Arc::new(Self {
+            test_clock: router.config.has_test_clock.then(|| TestClock::resume(&router)),
             router,
             outside,
             streams,

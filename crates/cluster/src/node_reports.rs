@@ -18,6 +18,7 @@ use raft_store::{Damage, Harm, LeaderId, Level, NodeId, Part, Release};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
+use crate::config::Config;
 use crate::disk::{Disk, Space};
 use crate::members::Roster;
 use crate::peer::{Kind, Link, Links};
@@ -121,10 +122,12 @@ impl Accounts {
         links: Arc<Links>,
         memory: Arc<Memory>,
         disk: Arc<Disk>,
-        level_allowed: Level,
+        config: &Config,
     ) -> Self {
         // A read error is ignored here. Those who need the state get the same error and report it.
         let newest = groups.iter().filter_map(|group| group.reader.time().ok()).max();
+        // Records of the future are no sign that this machine's clock has jumped, if tests move the time.
+        let newest = newest.filter(|_| !config.has_test_clock);
         let nodes = links.members.roster().voters().len();
         let clock = Arc::new(ClusterClock::new(nodes, newest.unwrap_or_default()));
         Self {
@@ -133,7 +136,7 @@ impl Accounts {
             placement: Arc::default(),
             is_ready: OnceLock::new(),
             damages: OnceLock::new(),
-            level_allowed,
+            level_allowed: config.upgrade.allowed(),
             disk,
             groups,
             links,

@@ -59,6 +59,7 @@ pub use data::fields::claims::{CLAIMS_MAX, Claimed, claims, may_claim};
 pub use data::form::{Form, absent_with, fields_of, form_of, unsettled_tables, visible};
 pub use data::node_form::{ShownField, fields_of_nodes, node_fields_with};
 pub use directory::contact::{Contact, problem_of_muted};
+pub use directory::groups::{acting_groups, is_admin_group};
 pub use directory::names::{folded_name, is_same_name};
 pub use directory::{
     ABSENCES_MAX, Absence, ById, CALENDAR_DATES_MAX, Calendar, DEPARTMENTS_MAX,

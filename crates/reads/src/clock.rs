@@ -7,6 +7,8 @@
 //!    the node believes the new time only once the clock has kept it for `JUMP_LASTS_MS`.
 //! 2. Nodes tell each other this time once a second. The time in the middle counts if a majority is
 //!    close to it. Otherwise the time so far goes on.
+//!
+//! Only on a development node may a test move this time forward.
 
 use std::sync::{Mutex, MutexGuard};
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -40,6 +42,15 @@ pub struct ClusterClock {
     rule: Mutex<Rule>,
     /// True once there is a time for decisions.
     is_set: watch::Sender<bool>,
+    moved: Mutex<Moved>,
+}
+
+/// What a test has done to the time.
+#[derive(Default)]
+struct Moved {
+    skipped_ms: u64,
+    /// The time at which it stands still.
+    held: Option<Millis>,
 }
 
 impl ClusterClock {
@@ -49,7 +60,7 @@ impl ClusterClock {
         let newest = i64::try_from(newest.0).unwrap_or(i64::MAX);
         let rule = Rule::new(nodes, Moment::now(), newest);
         let is_set = watch::Sender::new(rule.taken.is_some());
-        Self { rule: Mutex::new(rule), is_set }
+        Self { rule: Mutex::new(rule), is_set, moved: Mutex::default() }
     }
 
     /// Waits until there is a time for decisions. Like leading, this needs a majority of nodes.
@@ -94,6 +105,41 @@ impl ClusterClock {
         }
     }
 
+    /// Moves the time forward. It goes on from there.
+    pub fn skip(&self, ms: u64) {
+        self.moved().skipped_ms += ms;
+    }
+
+    /// How far the time was moved in all.
+    pub fn skipped_ms(&self) -> u64 {
+        self.moved().skipped_ms
+    }
+
+    /// Moves the time to `at` if that is later, and keeps it there until [`ClusterClock::release`].
+    pub fn hold_at(&self, at: Millis) {
+        let mut moved = self.moved();
+        moved.held = Some(at.max(self.time(&moved)));
+    }
+
+    /// Lets the time go on from where it is held, or from where it would be by now if that is later.
+    pub fn release(&self) {
+        let mut moved = self.moved();
+        if let Some(held) = moved.held.take() {
+            moved.skipped_ms += held.0.saturating_sub(self.time(&moved).0);
+        }
+    }
+
+    fn time(&self, moved: &Moved) -> Millis {
+        moved.held.unwrap_or_else(|| {
+            let now = self.rule().now(passed_ms());
+            Millis(u64::try_from(now).unwrap_or_default() + moved.skipped_ms)
+        })
+    }
+
+    fn moved(&self) -> MutexGuard<'_, Moved> {
+        self.moved.lock().expect("no code panics while it moves the time")
+    }
+
     fn rule(&self) -> MutexGuard<'_, Rule> {
         self.rule.lock().expect("no code panics while it holds the rule")
     }
@@ -101,8 +147,7 @@ impl ClusterClock {
 
 impl Clock for ClusterClock {
     fn now(&self) -> Millis {
-        let now = self.rule().now(passed_ms());
-        Millis(u64::try_from(now).unwrap_or_default())
+        self.time(&self.moved())
     }
 }
 

@@ -75,6 +75,7 @@ pub async fn start(
     company: Option<CompanyLanguage>,
     fatal: FatalHook,
 ) -> Result<Dev, Coded> {
+    let config = Config { has_test_clock: true, ..config };
     let addresses = config.check(false)?;
     let listeners = Listeners::bind(&addresses).await?;
     let handle = Server::start(config, listeners, fatal).await?;

@@ -1,5 +1,8 @@
 //! Three nodes in one process, with real stores and real sockets.
 
+mod acting;
+mod clock;
+mod dev;
 mod lists;
 mod program;
 mod support;

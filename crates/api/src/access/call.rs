@@ -5,15 +5,15 @@ use std::sync::{Arc, LazyLock, Mutex, OnceLock};
 
 use access::Right;
 use actors::SpanCause;
-use engine::{ADMIN_GROUP, ADMIN_OF, Key, is_same_name};
+use engine::{ADMIN_GROUP, ADMIN_OF, Key, is_admin_group, is_same_name};
 use futures::FutureExt;
 use futures::future::{BoxFuture, ready};
 
 use proto::reflect::{DynamicMessage, MethodDescriptor};
 use proto::{NamedPerson, http};
 
-use super::keeper::{LEASE, is_admin_group};
-use super::{Pass, audit, censor, lacks, too_often, unauthenticated};
+use super::keeper::LEASE;
+use super::{Groupless, Pass, audit, censor, groups, lacks, too_often, unauthenticated};
 use crate::error::{Answered, ApiError};
 use crate::{Api, check};
 use reads::request::Sight;
@@ -80,6 +80,7 @@ type Work = Box<dyn FnOnce(Api) -> BoxFuture<'static, Answered<Vec<u8>>> + Send>
 pub(crate) trait Asked: Send {
     /// The person in whose name it is made, if it has a field for one.
     fn person(&mut self) -> Option<NamedPerson<'_>>;
+    fn groupless(&self) -> Option<Groupless>;
     fn is_dry_run(&self) -> bool;
     /// True if it may wait for something to happen.
     fn waits(&self) -> bool;
@@ -97,6 +98,9 @@ pub(crate) async fn guarded(
 ) -> Answered<Vec<u8>> {
     let call =
         if api.is_guarded { Some(Call::begin(pass, rule, request.person()).await?) } else { None };
+    if !rule.changes {
+        Box::pin(groups::add(&api, call.as_ref(), &mut *request)).await?;
+    }
     match call.map(|call| Call { is_dry_run: request.is_dry_run(), ..call }) {
         Some(call) if !call.is_plain() || request.waits() => {
             let asked = request.encode();

@@ -12,7 +12,7 @@ use access::secret::{self, Fingerprint};
 use access::{OidcFailed, Provider, Rate, Right, Rights};
 use actors::ports::Clock;
 use actors::request::Failure;
-use engine::{ADMIN_GROUP, ADMIN_OF, folded_name, is_same_name};
+use engine::{folded_name, is_admin_group, is_same_name};
 use proto::v1;
 
 use super::rows::{self, Origin, Password, Role, SignOutHint, Token};
@@ -40,11 +40,6 @@ pub(super) const MARK: &str = "quorate.";
 /// Waits until no node, and no open stream, trusts what it knew before.
 pub(crate) async fn settle() {
     tokio::time::sleep(LEASE.mul_f32(2.25)).await;
-}
-
-/// Only the right `administer` gives these groups, never a provider or a directory.
-pub(super) fn is_admin_group(group: &str) -> bool {
-    group == ADMIN_GROUP || group.starts_with(ADMIN_OF)
 }
 
 /// What a caller has shown.

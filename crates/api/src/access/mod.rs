@@ -10,6 +10,7 @@ mod newcomers;
 mod strangers;
 mod sites;
 mod call;
+mod groups;
 mod guard;
 mod censor;
 mod kept;
@@ -21,6 +22,7 @@ pub mod ldap;
 
 pub(super) use call::{Asked, Call, Rule, guarded};
 pub use door::{Door, Visitor};
+pub(super) use groups::Groupless;
 pub use keeper::Keeper;
 pub(super) use keeper::{Pass, PasswordKind, Proof, settle};
 pub(super) use kept::Listener;

@@ -9,6 +9,7 @@ mod approval;
 mod backup;
 mod bulk;
 mod changes;
+mod clock;
 mod cluster;
 mod decision;
 mod definition;
@@ -165,6 +166,7 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
         backup::methods,
         bulk::methods,
         changes::methods,
+        clock::methods,
         cluster::methods,
         decision::methods,
         definition::methods,

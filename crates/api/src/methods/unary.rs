@@ -17,7 +17,7 @@ use tower::service_fn;
 
 use super::{BUFFER_BYTES, Handler, check_size, grpc_with};
 use crate::Api;
-use crate::access::{self, Asked, Pass, Rule};
+use crate::access::{self, Asked, Groupless, Pass, Rule};
 use crate::error::Answered;
 
 /// Decodes the request of one method.
@@ -75,6 +75,14 @@ where
 {
     fn person(&mut self) -> Option<NamedPerson<'_>> {
         self.request.person()
+    }
+
+    fn groupless(&self) -> Option<Groupless> {
+        // To ask for its person would give the request an empty one.
+        let mut copy = self.request.clone();
+        let (user, groups) = copy.person()?;
+        let user = groups?.is_empty().then(|| std::mem::take(user))?;
+        Some((user, copy.freshness().cloned()))
     }
 
     fn is_dry_run(&self) -> bool {

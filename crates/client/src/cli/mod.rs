@@ -39,9 +39,10 @@ Standard output is data, standard error is talk. Colours are off if NO_COLOR is 
 
 /// First words of all commands, in the order of the help. The text describes a first word that has
 /// several commands.
-const FIRST: [(&str, &str); 34] = [
+const FIRST: [(&str, &str); 35] = [
     ("deploy", ""),
     ("try", ""),
+    ("clock", "Skip time on a node of `quorate dev`"),
     ("definition", "Read what was deployed, and switch it off or on"),
     ("start", "Start an instance, which runs to its first waiting nodes"),
     ("instance", "Read instances, and end, stop, move or open them again"),
@@ -183,6 +184,9 @@ async fn carry_out(Command { flags, deed, matches }: &Command) -> Result<(), Fai
             // A script that stops the old node next would take a voter away.
             if awaits_members && cluster::is_changing(&reply) {
                 return Err(Failure::NotReady("the change has not ended yet; stop no node".into()));
+            }
+            if reply["settled"] == false {
+                return Err(Failure::NotReady("not all that is due has happened".into()));
             }
             match reply["order"]["refused"]
                 .as_u64()

@@ -114,6 +114,8 @@ const DEPARTMENT: &str = "department.id, department.name, department.parent, dep
 
 /// All commands, in the order of the help.
 pub(super) const TABLE: &[Entry] = &[
+    entry("clock get", "GetClock", |it| list(it, "now, next_due")),
+    entry("clock advance", "AdvanceClock", |it| list(it, "now, next_due, open")).places(&["by"]),
     entry("definition list", "ListDefinitions", |it| table(&it["definitions"], DEFINITIONS))
         .places(&["definition_key"]),
     entry("definition get", "GetDefinition", |it| list(&it["definition"], DEFINITIONS)),

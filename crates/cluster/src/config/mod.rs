@@ -84,6 +84,9 @@ pub struct Config {
     /// start only, so no source of settings contains it.
     #[serde(skip)]
     pub accepts_loss: bool,
+    /// Tests may move the clock. Only `quorate dev` says so, and no source of settings contains it.
+    #[serde(skip)]
+    pub has_test_clock: bool,
 }
 
 /// `[node]`

@@ -136,13 +136,8 @@ impl Router {
         disk: Arc<Disk>,
         memory: Arc<Memory>,
     ) -> Self {
-        let accounts = Arc::new(Accounts::new(
-            groups.clone(),
-            links.clone(),
-            memory,
-            disk.clone(),
-            config.upgrade.allowed(),
-        ));
+        let accounts =
+            Arc::new(Accounts::new(groups.clone(), links.clone(), memory, disk.clone(), &config));
         Self {
             config,
             reads: Arc::new(Reads::new(accounts.clock.clone())),

@@ -6,6 +6,7 @@ mod calendar;
 mod change;
 mod circle;
 pub(crate) mod contact;
+pub(crate) mod groups;
 mod long_list;
 mod losses;
 pub(crate) mod names;

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::command::DefinitionRef;
 use crate::ctx::Warning;
 use crate::event::{
-    CallEvent, Cause, Conclusion, Event, Outcome, OutcomeClass, Suspension, TaskData,
+    CallEvent, Cause, Conclusion, Event, Outcome, OutcomeClass, Suspension, TaskData, TaskEvent,
 };
 use crate::instance::{Instance, Transition, Undoer, WorkItem};
 use crate::key::{Key, LocalId, Millis};
@@ -298,7 +298,7 @@ pub struct Reply {
     pub created: bool,
     /// Keys of the activities that the command closed.
     pub closed: Vec<Key>,
-    /// Keys of the activities that the command opened.
+    /// Keys of the activities that the command opened, or of the temporary step that it inserted.
     pub opened: Vec<Key>,
     /// The state of the instance now. For a plan, the state that would follow.
     pub standing: Standing,
@@ -347,6 +347,12 @@ impl Reply {
             if !has_items {
                 note(id);
             }
+        }
+        // Other commands insert a step only in the place of one that they have removed or taken.
+        if let Some(Event::Task(TaskEvent::StepInserted(it))) =
+            step.events.iter().find(|event| matches!(event, Event::Task(_)))
+        {
+            opened.push(it.step);
         }
         // After a migration, the model does not fit the state before.
         let is_migrated = before.has_started() && before.definition() != step.after.definition();

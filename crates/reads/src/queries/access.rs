@@ -100,10 +100,7 @@ impl Query for GetGroups {
     }
 
     fn find(&self, on: &Reading<'_>) -> Answered<Self::Answer> {
-        let directory = on.reader.directory().map_err(unreadable)?;
-        let person = directory.people.get(&self.user);
-        let groups = person.into_iter().flat_map(|it| it.groups.iter().chain(&it.roles));
-        Ok(directory.is_active(&self.user).then(|| groups.cloned().collect()))
+        Ok(on.reader.directory().map_err(unreadable)?.groups_of(&self.user))
     }
 }
 

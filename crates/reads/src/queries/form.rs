@@ -8,7 +8,7 @@ use proto::v1;
 use serde::{Deserialize, Serialize};
 
 use super::query::{Query, Subject, queries};
-use super::{Answered, Reading, no_task, task_view, unreadable};
+use super::{Answered, Reading, no_task, task_view};
 use crate::convert;
 use crate::request::Shown;
 use crate::store::GroupStore;
@@ -116,7 +116,7 @@ impl Reading<'_> {
         let (opinion_for, signature_for) =
             engine::demands(&model, &instance, of).ok_or_else(missing)?;
         let absent = engine::absent_with(&model, &instance, task.local(), &Variables::new());
-        let actions = user.map(|it| self.actions(&model, &instance, task, it.clone()));
+        let actions = user.map(|it| self.actions(&model, &instance, task, it));
         let (owed, changed_after_approval) = account(&model, &instance, &Shown::by(fields));
         Ok(v1::GetTaskReply {
             task: Some(view),
@@ -135,24 +135,18 @@ impl Reading<'_> {
         })
     }
 
-    /// What a person may do with a work item. Whoever comes without groups has those of the directory.
+    /// What a person may do with a work item.
     fn actions(
         &self,
         model: &Model,
         instance: &Instance,
         item: Key,
-        mut person: Operator,
+        person: &Operator,
     ) -> Answered<Vec<String>> {
-        if person.groups.is_empty()
-            && let Some(known) =
-                self.reader.directory().map_err(unreadable)?.people.get(&person.user)
-        {
-            person.groups.extend(known.groups.iter().chain(&known.roles).cloned());
-        }
         let store = GroupStore(self.reader.clone());
         let library = Deployed::new(&store, &self.reads.models);
         let (now, limits) = (self.reads.clock.now(), Limits::default());
-        let all = engine::actions(model, &library, instance, item.local(), &person, now, &limits);
+        let all = engine::actions(model, &library, instance, item.local(), person, now, &limits);
         library.outcome()?;
         Ok(all.into_iter().map(str::to_owned).collect())
     }
