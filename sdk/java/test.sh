@@ -6,7 +6,8 @@
 set -euo pipefail
 shopt -s nullglob
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-export QUORATE_ROOT=${here%/sdk/java} MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}"
+export QUORATE_ROOT=${here%/sdk/java}
+export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}"
 
 if ! command -v mvn >/dev/null || ! command -v javac >/dev/null; then
     echo "skipped: the Java libraries need mvn and javac"

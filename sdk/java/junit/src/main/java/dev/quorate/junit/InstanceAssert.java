@@ -66,7 +66,7 @@ public final class InstanceAssert {
                 it -> it.variables().containsKey(name) && Objects.equals(wanted, comparable(it.variables().get(name))));
     }
 
-    /** It has entered each of these nodes, and waits at none of them any more. */
+    /** It has been through each of these nodes, and waits at none of them. A cancelled visit does not count. */
     public InstanceAssert hasPassed(String... nodes) {
         Set<String> wanted = named(nodes);
         return await("to have passed " + wanted, it -> passed(it).containsAll(wanted));
@@ -112,10 +112,17 @@ public final class InstanceAssert {
     }
 
     private Set<String> passed(Api.GetInstanceReply instance) {
-        Set<String> nodes = quorate.trace(key).filter(it -> it.sequence() <= instance.standing().version())
-                .filter(it -> it.kind().equals("node.entered")).map(Api.TraceEntry::node)
-                .collect(Collectors.toCollection(LinkedHashSet::new));
-        instance.standing().currentNodes().forEach(it -> nodes.remove(it.node()));
+        record Visit(String node, Number number) {}
+        Set<Visit> visits = new LinkedHashSet<>();
+        quorate.trace(key).filter(it -> it.sequence() <= instance.standing().version()).forEach(it -> {
+            if (it.kind().equals("node.entered")) {
+                visits.add(new Visit(it.node(), it.visit()));
+            } else if (it.kind().equals("activity.cancelled")) {
+                visits.remove(new Visit(it.node(), it.visit()));
+            }
+        });
+        Set<String> nodes = visits.stream().map(Visit::node).collect(Collectors.toCollection(LinkedHashSet::new));
+        Adoption.nodesOf(instance.standing()).forEach(nodes::remove);
         return nodes;
     }
 

@@ -27,7 +27,8 @@ class KitTest {
         server.advance(Duration.ofHours(47));
         review.isWaitingAt("first");
         server.advanceTo(begun.plus(Duration.ofHours(73)));
-        review.isFinished().hasOutcome("expired").hasVariable("reminded", true).hasNotPassed("second").hasNoIncidents();
+        review.isFinished().hasOutcome("expired").hasVariable("reminded", true).hasNoIncidents()
+                .hasPassed("late", "remind", "grace").hasNotPassed("first", "second");
         assertThrows(IllegalArgumentException.class, () -> server.advanceTo(begun));
     }
 
