@@ -21,6 +21,7 @@ SDK = Path(__file__).resolve().parent.parent
 LANGUAGES: list[str] = [
     "java",
     "python",
+    "typescript",
 ]
 
 
