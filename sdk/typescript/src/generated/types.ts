@@ -44,9 +44,15 @@ export interface AdvanceClockReply {
   nextDue: Date | null;
   /** What the clock shows. */
   now: Date;
-  /** What has not happened, in words for people; at most 20. */
+  /**
+   * What has not happened, and the calls that have failed and wait for another attempt; at most 20 sentences for
+   * people.
+   */
   open: string[];
-  /** True if all that is due has happened. False if a handler is down or slow. */
+  /**
+   * True if all that is due has happened. False if a handler has not answered in time, or if the clock has stopped
+   * early because there was too much to do.
+   */
   settled: boolean;
 }
 
@@ -305,7 +311,7 @@ export interface CommandReply {
   familyTruncated: boolean;
   /** Key of the instance. It is here in every view. */
   instanceKey: string;
-  /** Keys of the tasks, jobs and timers that the command opened. */
+  /** Keys of the tasks, jobs and timers that the command opened, or of the step that it inserted. */
   openedKeys: string[];
   /** What the command did, or would do with dry_run, if it moved tokens other than along the flow. */
   plan: Plan | null;
@@ -2188,7 +2194,10 @@ export interface NodeStatus {
 
 /** A person. Left out, it is whoever has signed in; only the right act-for may name somebody else. */
 export interface Operator {
-  /** A group (role) in which the person acts; there may be several. */
+  /**
+   * A group (role) in which the person acts; there may be several. Without any, those of the directory count,
+   * except `admin`.
+   */
   groups?: readonly string[];
   /** User name of the person; not needed after signing in. */
   user?: string;
@@ -4587,7 +4596,7 @@ export interface AdvanceClockRequest {
   requestId?: string | null;
   /** A time that is not in the past, instead of `by`. */
   to?: Date | string | null;
-  /** How long to wait for handlers in all, in real milliseconds, at most 60,000; 0 stands for 10,000. */
+  /** How long to wait for a handler that is slow, in real milliseconds, at most 60,000; 0 stands for 10,000. */
   waitMs?: number | bigint;
 }
 
@@ -5442,7 +5451,7 @@ export interface UpdateJobRequest {
 export interface CountInboxRequest {
   /** The person. */
   user?: string;
-  /** The groups (roles) the person acts in. */
+  /** The groups (roles) the person acts in. Without any, those of the directory count. */
   groups?: readonly string[];
   /** Linearizable or stale. */
   consistency?: 'linearizable' | 'stale';
@@ -5537,7 +5546,7 @@ export interface ListInitiatedRequest {
 export interface ListSummariesRequest {
   /** The person. */
   user?: string;
-  /** The groups (roles) the person acts in. */
+  /** The groups (roles) the person acts in. Without any, those of the directory count. */
   groups?: readonly string[];
   /** Keys of the instances, at most 100. */
   instanceKeys?: readonly string[];
@@ -6041,7 +6050,7 @@ export interface ListFieldOptionsRequest {
   field?: string;
   /** The person who chooses. */
   user?: string;
-  /** The groups (roles) the person acts in. */
+  /** The groups (roles) the person acts in. Without any, those of the directory count. */
   groups?: readonly string[];
   /** What the person has typed to find an option. */
   text?: string;
@@ -6326,7 +6335,7 @@ export interface GetTaskRequest {
 export interface ListInboxRequest {
   /** The person. */
   user?: string;
-  /** The groups (roles) the person acts in. */
+  /** The groups (roles) the person acts in. Without any, those of the directory count. */
   groups?: readonly string[];
   /** Assigned, unassigned or all. */
   filter?: 'all' | 'assigned' | 'unassigned';
