@@ -85,7 +85,7 @@ def _name(field: Field) -> str:
 
 def _about(field: Field) -> str:
     doc = re.sub(r",? in milliseconds", "", field.doc) if _is_duration(field) else field.doc
-    if _is_duration(field) and re.search(r"\d{4}|\d,\d{3}", doc):
+    if _is_duration(field) and "millisecond" not in doc and re.search(r"\d{4}|\d,\d{3}", doc):
         doc += " These numbers are milliseconds."
     words = (field.type.item or field.type).words
     return f"{doc} One of: {', '.join(words)}.".strip() if len(words) > 1 else doc

@@ -123,8 +123,10 @@ public final class Api {
      *
      * @param nextDue When the next timer fires, or the next lease, pause or message ends. May be null.
      * @param now What the clock shows.
-     * @param open What has not happened, in words for people; at most 20.
-     * @param settled True if all that is due has happened. False if a handler is down or slow.
+     * @param open What has not happened, and the calls that have failed and wait for another attempt; at
+     *     most 20 sentences for people.
+     * @param settled True if all that is due has happened. False if a handler has not answered in time, or
+     *     if the clock has stopped early because there was too much to do.
      */
     public record AdvanceClockReply(Instant nextDue, Instant now, List<String> open, boolean settled) {}
 
@@ -599,7 +601,8 @@ public final class Api {
      * @param familyTruncated True if the command reaches more processes than <code>family</code> has, or
      *     reaches some later. A warning says what to do.
      * @param instanceKey Key of the instance. It is here in every view.
-     * @param openedKeys Keys of the tasks, jobs and timers that the command opened.
+     * @param openedKeys Keys of the tasks, jobs and timers that the command opened, or of the step that it
+     *     inserted.
      * @param plan What the command did, or would do with dry_run, if it moved tokens other than along the
      *     flow. May be null.
      * @param position Log position at which the answer is true. May be null.
@@ -2991,7 +2994,8 @@ public final class Api {
     /**
      * A person. Left out, it is whoever has signed in; only the right act-for may name somebody else.
      *
-     * @param groups A group (role) in which the person acts; there may be several.
+     * @param groups A group (role) in which the person acts; there may be several. Without any, those of
+     *     the directory count, except <code>admin</code>.
      * @param user User name of the person; not needed after signing in.
      */
     public record Operator(List<String> groups, String user) {
@@ -3007,7 +3011,10 @@ public final class Api {
 
             private Builder() {}
 
-            /** A group (role) in which the person acts; there may be several. */
+            /**
+             * A group (role) in which the person acts; there may be several. Without any, those of the directory
+             * count, except <code>admin</code>.
+             */
             public Builder groups(List<String> value) {
                 this.groups = value;
                 return this;

@@ -2965,8 +2965,8 @@ public final class Requests {
         }
 
         /**
-         * How long to wait for handlers in all, in real milliseconds, at most 60,000; 0 stands for 10,000.
-         * These numbers are milliseconds.
+         * How long to wait for a handler that is slow, in real milliseconds, at most 60,000; 0 stands for
+         * 10,000.
          */
         public AdvanceClock waitUpTo(Duration value) {
             return set(Place.BODY, "wait_ms", value);
@@ -5422,12 +5422,12 @@ public final class Requests {
             return set(Place.QUERY, "user", value);
         }
 
-        /** The groups (roles) the person acts in. */
+        /** The groups (roles) the person acts in. Without any, those of the directory count. */
         public CountInbox groups(List<String> value) {
             return set(Place.QUERY, "groups", value);
         }
 
-        /** The groups (roles) the person acts in. */
+        /** The groups (roles) the person acts in. Without any, those of the directory count. */
         public CountInbox groups(String... values) {
             return groups(List.of(values));
         }
@@ -5697,12 +5697,12 @@ public final class Requests {
             return set(Place.QUERY, "user", value);
         }
 
-        /** The groups (roles) the person acts in. */
+        /** The groups (roles) the person acts in. Without any, those of the directory count. */
         public ListSummaries groups(List<String> value) {
             return set(Place.QUERY, "groups", value);
         }
 
-        /** The groups (roles) the person acts in. */
+        /** The groups (roles) the person acts in. Without any, those of the directory count. */
         public ListSummaries groups(String... values) {
             return groups(List.of(values));
         }
@@ -7099,12 +7099,12 @@ public final class Requests {
             return set(Place.QUERY, "user", value);
         }
 
-        /** The groups (roles) the person acts in. */
+        /** The groups (roles) the person acts in. Without any, those of the directory count. */
         public ListFieldOptions groups(List<String> value) {
             return set(Place.QUERY, "groups", value);
         }
 
-        /** The groups (roles) the person acts in. */
+        /** The groups (roles) the person acts in. Without any, those of the directory count. */
         public ListFieldOptions groups(String... values) {
             return groups(List.of(values));
         }
@@ -7910,12 +7910,12 @@ public final class Requests {
             return set(Place.QUERY, "user", value);
         }
 
-        /** The groups (roles) the person acts in. */
+        /** The groups (roles) the person acts in. Without any, those of the directory count. */
         public ListInbox groups(List<String> value) {
             return set(Place.QUERY, "groups", value);
         }
 
-        /** The groups (roles) the person acts in. */
+        /** The groups (roles) the person acts in. Without any, those of the directory count. */
         public ListInbox groups(String... values) {
             return groups(List.of(values));
         }
