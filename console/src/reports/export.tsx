@@ -81,7 +81,7 @@ function useExport() {
     if (asked.first_day && asked.last_day && asked.last_day < asked.first_day)
       return setFault(t('The last day is before the first day.', '结束日期不能早于开始日期。'));
     setFault('');
-    setProgress({ written: 0, found: 0 });
+    setProgress({ kind: 'progress', written: 0, found: 0 });
     try {
       const { head, file } = await exportFile(asked, closing.signal, setProgress);
       if (head.instances) {

@@ -19,6 +19,7 @@ pub(super) fn request(method: &MethodDescriptor, (instance, task): &(Value, Valu
             "text" if names.contains(&"conditions") || names.contains(&"cursor") => return None,
             "to" if method.name() == "ReturnTask" => json!("previous"),
             "to" if method.name() == "TransferLeader" => json!(1),
+            "to" if method.name() == "AdvanceClock" => return None,
             "digest" => json!("0".repeat(64)),
             "instance_key" => instance.clone(),
             "task_key" | "activity_key" | "job_key" | "incident_key" | "dispatch_key"

@@ -306,6 +306,8 @@ fn review(book: &mut Book<'_>) {
     book.govern("bob", "retract", json!({ "node": "review" }));
     book.approve(&["bob"]);
     book.work("carl", "return", json!({ "to": "previous", "reason": "why" }));
+    book.approve(&["ann"]);
+    book.work_at("review", "carl", "return", json!({ "to": "previous", "reason": "why" }));
     book.approve(&["ann", "bob", "carl"]);
     let key = text(&book.waiting("runs").next().expect("a loop")["key"]).to_owned();
     let body = by(json!({ "item": "d3", "reason": "forgotten" }), "root");

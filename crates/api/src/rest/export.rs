@@ -57,9 +57,11 @@ async fn file(
 }
 
 fn event(part: Result<Part, Status>, path: &str) -> String {
+    // As the description has it, with its kind.
+    let variant = |it| json::value(&v1::ExportPart { part: Some(it) })["part"].to_string();
     let (name, data) = match part {
-        Ok(Part::Progress(it)) => ("progress", json::value(&it).to_string()),
-        Ok(Part::Head(it)) => ("head", json::value(&it).to_string()),
+        Ok(it @ Part::Progress(_)) => ("progress", variant(it)),
+        Ok(it @ Part::Head(_)) => ("head", variant(it)),
         Ok(Part::Content(bytes)) => ("content", BASE64_STANDARD.encode(bytes)),
         Err(status) => ("problem", problem::document(&status, path.to_owned()).to_string()),
     };

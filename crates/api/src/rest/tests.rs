@@ -70,6 +70,20 @@ async fn every_schema_that_is_referred_to_is_described() {
 }
 
 #[tokio::test]
+async fn every_operation_has_a_name_of_its_own_and_every_integer_a_format() {
+    let (_, description) = call(api(true), "GET", "/v1/openapi.json", None).await;
+    let paths = description["paths"].as_object().expect("there are paths");
+    let operations = paths.values().filter_map(|item| item.as_object()).flat_map(|it| it.values());
+    let names: BTreeSet<&str> = operations.filter_map(|it| it["x-name"].as_str()).collect();
+    assert_eq!(names.len(), proto::http::routes().len());
+    let text = description.to_string();
+    assert_eq!(
+        text.matches(r#""type":"integer""#).count(),
+        text.matches(r#""format":"int"#).count()
+    );
+}
+
+#[tokio::test]
 async fn a_start_is_answered_with_where_it_stands() {
     let body = r#"{"definition_key": "leave", "variables": {"days": 3}}"#;
     let (status, reply) = call(api(true), "POST", "/v1/instances", Some(body)).await;
