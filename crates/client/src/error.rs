@@ -6,6 +6,9 @@ use std::time::Duration;
 use proto::v1::ErrorDetail;
 use tonic::{Code, Status};
 
+/// An error of the application's own code, such as its store.
+pub type ApplicationError = Box<dyn std::error::Error + Send + Sync>;
+
 /// Why a call gave no answer: the server's report, and what it means for the caller. Programs
 /// should use the code or [`Error::kind`], never the message.
 ///

@@ -2,8 +2,9 @@
 //!
 //! [`Client::call`] takes any request of the API; the requests are messages in [`api`]. Every call
 //! that changes something has a request id. Repeats of the call use the same id, so a lost answer
-//! or a killed node can't make it take effect twice. [`Worker`] does jobs, [`Feed`] follows
-//! changes, and [`Client::reconcile`] helps a business system to agree with the engine again. This
+//! or a killed node can't make it take effect twice. [`Client::list`] reads all pages of a
+//! list, [`Worker`] does jobs, [`FeedReader`] follows changes, [`HandlerKit`] answers the engine's
+//! calls, and [`Client::reconcile`] helps a business system to agree with the engine again. This
 //! crate must never contain a rule of processes: only the server decides what is allowed.
 
 pub mod cli;
@@ -15,8 +16,12 @@ mod endpoints;
 mod error;
 mod export;
 mod feed;
+mod feed_reader;
+mod handler;
 mod job_stream;
 mod options;
+mod pages;
+mod positions;
 mod credentials;
 mod reconcile;
 mod variables;
@@ -26,11 +31,18 @@ pub use backup::BackupStream;
 pub use changes::ChangeStream;
 pub use client::Client;
 pub use credentials::Credentials;
-pub use error::{Error, ErrorKind};
+pub use error::{ApplicationError, Error, ErrorKind};
 pub use export::ExportStream;
 pub use feed::Feed;
+pub use feed_reader::{FeedError, FeedReader};
+pub use handler::{
+    AnswerStore, EventPhase, HandlerAnswer, HandlerEvent, HandlerKit, MemoryAnswers,
+    MemoryTransaction, Signatures,
+};
 pub use job_stream::JobStream;
 pub use options::Options;
+pub use pages::ListRequest;
+pub use positions::{FilePositions, PositionStore};
 /// A request. Every message of [`api`] whose name ends in `Request` is one.
 pub use proto::ApiRequest;
 /// The messages of the API. The `.proto` files document them.

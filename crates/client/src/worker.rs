@@ -50,6 +50,7 @@ pub struct Worker {
     wait: Duration,
     parallel: usize,
     fetch: Vec<String>,
+    extends: bool,
 }
 
 impl Client {
@@ -64,6 +65,7 @@ impl Client {
             wait: Duration::from_secs(10),
             parallel: 16,
             fetch: Vec::new(),
+            extends: false,
         }
     }
 }
@@ -79,6 +81,13 @@ impl Worker {
     #[must_use]
     pub fn lease(self, lease: Duration) -> Self {
         Self { lease, ..self }
+    }
+
+    /// Extends the lease for as long as the handler runs. Then a job is offered to others only if
+    /// this worker is lost.
+    #[must_use]
+    pub fn extending(self) -> Self {
+        Self { extends: true, ..self }
     }
 
     /// How long one request waits for work, at most 60 s; 10 s by default.
@@ -166,8 +175,13 @@ impl Worker {
                 let permit =
                     room.clone().acquire_owned().await.expect("the semaphore is never closed");
                 let (client, handler) = (self.client.clone(), Arc::clone(handler));
+                let lease = self.extends.then_some(self.lease);
                 running.spawn(async move {
-                    work(&client, job, handler.as_ref()).await;
+                    let extending = Box::pin(extend(&client, job.key, job.attempt, lease));
+                    tokio::select! {
+                        () = Box::pin(work(&client, job, handler.as_ref())) => {}
+                        () = extending => {}
+                    }
                     drop(permit);
                 });
             }
@@ -177,6 +191,22 @@ impl Worker {
 
 fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
+}
+
+/// Renews a lease, if there is one to renew, until the server refuses that. It never returns.
+async fn extend(client: &Client, job_key: i64, attempt: u32, lease: Option<Duration>) {
+    if let Some(lease) = lease.filter(|it| !it.is_zero()) {
+        let (attempt, lease_ms) = (Some(attempt), Some(millis(lease)));
+        let update = v1::UpdateJobRequest { job_key, attempt, lease_ms, ..Default::default() };
+        loop {
+            tokio::time::sleep(lease / 3).await;
+            if client.call(update.clone()).await.is_err_and(|it| it.kind != ErrorKind::Unavailable)
+            {
+                break;
+            }
+        }
+    }
+    std::future::pending().await
 }
 
 /// Does one job. If the result can't be reported, it is dropped: the lease ends and the job is

@@ -1,5 +1,5 @@
 //! A complete handler: it keeps a budget of whole amounts. `docs/integrate/events.md` explains it. It needs the
-//! crates axum, tokio, serde_json, ring and base64.
+//! crates axum, tokio, serde_json and quorate-client.
 //!
 //! `example-handler PORT FILE`; with `HANDLER_SECRET` set, it checks signatures.
 
@@ -7,13 +7,11 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Write};
 use std::sync::{Arc, Mutex};
-use std::time::UNIX_EPOCH;
 
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::{Json, Router, routing};
-use base64::prelude::{BASE64_STANDARD, Engine as _};
-use ring::hmac;
+use quorate_client::Signatures;
 use serde_json::{Value, json};
 
 struct Books {
@@ -76,23 +74,15 @@ fn handle(books: &mut Books, event: &Value) -> io::Result<Value> {
     })
 }
 
-fn check_signature(secret: &str, headers: &HeaderMap, body: &str) -> Option<()> {
-    let header = |name| headers.get(name)?.to_str().ok();
-    let sent: u64 = header("webhook-timestamp")?.parse().ok()?;
-    let found = BASE64_STANDARD.decode(header("webhook-signature")?.strip_prefix("v1,")?).ok()?;
-    let signed = format!("{}.{sent}.{body}", header("webhook-id")?);
-    hmac::verify(&hmac::Key::new(hmac::HMAC_SHA256, secret.as_bytes()), signed.as_bytes(), &found)
-        .ok()?;
-    (UNIX_EPOCH.elapsed().ok()?.as_secs().abs_diff(sent) < 300).then_some(())
-}
-
 async fn post(
     State(books): State<Arc<Mutex<Books>>>,
     headers: HeaderMap,
     body: String,
 ) -> Result<Json<Value>, StatusCode> {
-    if let Ok(secret) = std::env::var("HANDLER_SECRET") {
-        check_signature(&secret, &headers, &body).ok_or(StatusCode::UNAUTHORIZED)?;
+    if let Ok(secret) = std::env::var("HANDLER_SECRET")
+        && !Signatures::new(&secret).accept(&headers, body.as_bytes())
+    {
+        return Err(StatusCode::UNAUTHORIZED);
     }
     let event: Value = body.parse().map_err(|_| StatusCode::BAD_REQUEST)?;
     let answer = handle(&mut books.lock().expect("nobody panics with it"), &event["data"]);

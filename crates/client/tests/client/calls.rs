@@ -166,3 +166,29 @@ async fn a_worker_reports_every_job_with_its_attempt() {
     assert!(at_once_max.load(Ordering::SeqCst) <= 3);
     assert_eq!(*script.jobs_asked_max.lock().unwrap(), 3);
 }
+
+#[tokio::test]
+async fn an_extending_worker_renews_the_lease_of_a_running_job() {
+    let (address, script) = serve(vec![], vec![job(1)]).await;
+    let until_sent = |method: &'static str| {
+        let script = Arc::clone(&script);
+        async move {
+            while !script.commands.lock().unwrap().iter().any(|it| it.starts_with(method)) {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        }
+    };
+    let renewed = futures::FutureExt::shared(until_sent("UpdateJob"));
+    let handler = move |job: quorate_client::Job| {
+        let renewed = renewed.clone();
+        async move {
+            renewed.await;
+            Ok(job.variables)
+        }
+    };
+    let worker = client(vec![address]).await.worker("pack").lease(Duration::from_millis(30));
+    let working = worker.extending().run_until(until_sent("CompleteJob"), handler);
+    tokio::time::timeout(Duration::from_secs(60), working).await.unwrap().unwrap();
+    let first = script.commands.lock().unwrap()[0].clone();
+    assert!(first.contains("\"attempt\":11") && first.contains("\"lease_ms\":30"), "{first}");
+}
