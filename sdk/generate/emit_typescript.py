@@ -162,7 +162,8 @@ def _methods(api: Api, of: Operation) -> list[str]:
     if of.items and of.items.type.item:
         item = of.items.type.item
         listing = f"Listing<{reply}, {f'api.{item.name}' if item.name else PLAIN[item.kind]}>"
-        return _method(of.doc, name, [request], listing, f"list({arguments}, (page: {reply}) => page.{_name(of.items)})")
+        call = f"list({arguments}, (page: {reply}) => page.{_name(of.items)})"
+        return _method(of.doc, name, [request], listing, call)
     if of.uploads and not of.fields:
         call = f"upload(ROUTES.{name}, content, {{}}, options)"
         return _method(of.doc, name, ["content: Content"], f"Promise<{reply}>", call)
