@@ -78,7 +78,7 @@ test('a worker holds no more jobs than it may, extends their leases, and reports
     jobs.push(it);
     await once(gate, 'open');
   };
-  const worker = client.work('held', hold, { concurrency: 1, leaseMs: 6_000 });
+  const worker = client.work('held', hold, { concurrency: 1, leaseMs: 18_000 });
   await until(() => jobs.length > 0);
   const leases = async () => (await client.listJobs({ jobType: 'held' })).jobs.filter(it => it.state === 'leased');
   await until(async () => (await sleep(200), (await leases())[0]?.until > jobs[0].deadline));

@@ -20,7 +20,11 @@ const PATIENCE_MS = 60_000;
 const POLL_MS = 10;
 
 /** A system that the engine calls: an address, or a listener that the kit serves on a free port. */
-export type TestEndpoint = ({ url: string } | { handler: RequestListener }) & { secret?: string };
+export type TestEndpoint = ({ url: string } | { handler: RequestListener }) & {
+  secret?: string;
+  /** Time for one call; 20 s by default. */
+  timeoutMs?: number;
+};
 
 export interface DevOptions {
   /** Paths of the files to deploy. */
@@ -72,6 +76,7 @@ export class DevServer {
       for (const [name, it] of Object.entries(endpoints)) {
         const url = 'url' in it ? it.url : await serve(it.handler, servers);
         sections.push(`[endpoints.${JSON.stringify(name)}]\nurl = ${JSON.stringify(url)}`);
+        sections.push(`timeout_ms = ${it.timeoutMs ?? PATIENCE_MS / 3}`);
         const variable = `ENDPOINT_SECRET_${sections.length}`;
         if (it.secret) sections.push(`secret = { env = "${variable}" }`);
         if (it.secret) secrets[variable] = it.secret;
