@@ -25,7 +25,7 @@ const END_MS: i64 = 32_503_680_000_000;
 const OPEN_MAX: usize = 20;
 
 pub(super) fn methods(to: &mut Methods) {
-    to.method(get_clock).method(advance_clock);
+    to.method(async |api: Api, _: v1::GetClockRequest| get_clock(&api)).method(advance_clock);
 }
 
 fn clock_of(api: &Api) -> Answered<&TestClock> {
@@ -36,8 +36,8 @@ fn clock_of(api: &Api) -> Answered<&TestClock> {
     })
 }
 
-async fn get_clock(api: Api, _: v1::GetClockRequest) -> Answered<v1::Clock> {
-    let clock = clock_of(&api)?;
+fn get_clock(api: &Api) -> Answered<v1::Clock> {
+    let clock = clock_of(api)?;
     let next_due_ms = clock.backlog()?.next_due.map(millis);
     Ok(v1::Clock { now_ms: millis(clock.now()), next_due_ms })
 }
