@@ -10,7 +10,7 @@ def check_budget(event: Event) -> Answer | None:
     return Answer.warn("This is more than usual.") if event.variables["amount"] > 1000 else None
 
 
-handler = Handler(check_budget, secret=os.environ.get("ERP_SECRET"))
+handler = Handler(check_budget, secret=os.environ["HANDLER_SECRET"])
 with Client() as client, handler.serve(int(os.environ.get("PORT", 8080))):
     client.deploy("expense.bpmn")
     ann, mia = client.acting_for("ann"), client.acting_for("mia")

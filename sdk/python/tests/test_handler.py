@@ -50,8 +50,9 @@ def test_only_a_fresh_signature_of_a_known_secret_passes():
     assert {handler.handle(headers, body).status for headers in wrong} == {401}
     assert not calls
     assert [handler.handle(signed(body, key), body).status for key in (b"key", b"old one")] == [200, 200]
-    with pytest.raises(ValueError, match="empty"):
-        Handler(print, secret="")
+    for missing in ("", None, []):
+        with pytest.raises(ValueError, match="empty"):
+            Handler(print, secret=missing)
 
 
 @pytest.mark.parametrize(
@@ -60,12 +61,12 @@ def test_only_a_fresh_signature_of_a_known_secret_passes():
     ids=range(5),
 )
 def test_what_is_no_event_never_reaches_the_function(body, status):
-    assert Handler(lambda _: 1 / 0, secret=None).handle({}, body).status == status
+    assert Handler(lambda _: 1 / 0, secret=False).handle({}, body).status == status
 
 
 @pytest.mark.parametrize("function", [lambda _: False, lambda _: 1 / 0, lambda _: Answer.block("")])
 def test_a_function_that_goes_wrong_allows_nothing(function):
-    assert Handler(function, secret=None).handle({}, json.dumps({"data": event("try")}).encode()).status == 500
+    assert Handler(function, secret=False).handle({}, json.dumps({"data": event("try")}).encode()).status == 500
 
 
 @pytest.mark.parametrize("in_memory", [True, False])
@@ -77,7 +78,7 @@ def test_repeats_at_once_run_the_function_once(connect, in_memory):
         time.sleep(0.05)
         return Answer.result({"number": len(calls)})
 
-    handler = Handler(function, secret=None, store=MemoryStore() if in_memory else SqlStore(connect))
+    handler = Handler(function, secret=False, store=MemoryStore() if in_memory else SqlStore(connect))
     with ThreadPoolExecutor(8) as pool:
         assert list(pool.map(handler.answer, [event("call")] * 8)) == [Answer.result({"number": 1})] * 8
 
@@ -91,7 +92,7 @@ def test_a_booking_stays_only_with_an_answer_that_allows(connect):
         return answer
 
     def ask(data):
-        return Handler(function, secret=None, store=SqlStore(connect)).answer(data)
+        return Handler(function, secret=False, store=SqlStore(connect)).answer(data)
 
     answers = [OSError(), Answer.block("no"), Answer.warn("hm"), BusinessError("NO_STOCK"), None]
     with pytest.raises(OSError):
@@ -103,6 +104,25 @@ def test_a_booking_stays_only_with_an_answer_that_allows(connect):
     assert ask(event("try")) == Answer.warn("hm")
     SqlStore(connect).forget(timedelta(days=-1))
     assert ask(event("try")) == Answer.allow()
+
+
+@pytest.mark.parametrize(("phase", "answer"), [("call", Answer.block("no")), ("try", Answer.error("NO"))])
+def test_an_answer_for_another_phase_books_nothing(connect, phase, answer):
+    def function(it):
+        it.transaction.execute("insert into books values (?, ?, 1)", [it.key, it.phase])
+        return answer
+
+    with pytest.raises(TypeError, match="event.phase"):
+        Handler(function, secret=False, store=SqlStore(connect)).answer(event(phase))
+    assert booked(connect) == {}
+
+
+def test_a_business_error_keeps_its_variables():
+    def function(_):
+        raise BusinessError("NO_STOCK", "none", {"left": 0})
+
+    members = Handler(function, secret=False).answer(event("call")).members
+    assert members == {"error": {"code": "NO_STOCK", "message": "none"}, "variables": {"left": 0}}
 
 
 def test_a_store_refuses_a_connection_without_transactions(tmp_path):

@@ -1,5 +1,6 @@
 """The test kit, and what a new user runs first: the example, and the code of the manual."""
 
+import asyncio
 import os
 import re
 import shutil
@@ -41,6 +42,25 @@ def test_the_clock_moves_and_jobs_are_done_between_timers(quorate_server, quorat
     quorate_server.assert_that(second, within=0).has_passed("s2", "s4").has_task_for("mia")
 
 
+def test_an_async_function_does_jobs_also_in_an_async_test(server, client):
+    async def pay(_):
+        await asyncio.sleep(0.001)
+        return {"paid": True}
+
+    async def main():
+        instance = await other.start_instance(key)
+        server.settle()
+        server.assert_that(instance, within=0).has_variable("paid", True)
+        with pytest.raises(TypeError, match="async for"):
+            bool(other.list_inbox(user="mia"))
+        await other.aclose()
+
+    key, other = unique(), server.async_client()
+    client.deploy(chain(key, f"job:{key}"))
+    server.work(key, pay)
+    asyncio.run(main())
+
+
 def test_each_assertion_can_fail_and_then_says_where_the_instance_stands(server, client):
     key = unique()
     client.deploy(chain(key, "task:mia"))
@@ -77,7 +97,7 @@ def test_a_killed_test_leaves_nothing_behind(tmp_path):
     wait_for(lambda: not list(tmp_path.iterdir()))
 
 
-def test_the_example_is_short_and_can_run_twice(tmp_path):
+def test_the_example_is_short_and_can_run_twice(tmp_path, monkeypatch):
     lines = (EXAMPLE / "expense.py").read_text().splitlines()
     assert len([it for it in lines if it and not re.match("(from|import) ", it)]) <= 30
     assert max(map(len, lines)) <= 100
@@ -87,7 +107,8 @@ def test_the_example_is_short_and_can_run_twice(tmp_path):
         reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         reserved.bind(("127.0.0.1", 0))
         port = reserved.getsockname()[1]
-        with DevServer(endpoints={"erp": f"http://127.0.0.1:{port}"}) as server:
+        monkeypatch.setenv("HANDLER_SECRET", "a secret of both")
+        with DevServer(config=(EXAMPLE / "endpoints.toml").read_text().replace("8080", str(port))) as server:
             environment = {**os.environ, "QUORATE_ENDPOINT": server.address, "PORT": str(port)}
             command = [sys.executable, "expense.py"]
             first, second = (subprocess.check_output(command, cwd=tmp_path, env=environment, text=True) for _ in "12")

@@ -6,7 +6,7 @@ import threading
 
 import pytest
 from conftest import chain, unique, wait_for
-from quorate import JobFailure
+from quorate import Answer, Client, JobFailure, loads
 
 
 @pytest.fixture
@@ -53,6 +53,7 @@ def fail(error):
     [
         (lambda _: 1 / 0, "ZeroDivisionError", 3),
         (lambda _: "done", "returns a mapping", 3),
+        (lambda _: Answer.error("DECLINED"), "not an Answer", 3),
         (lambda _: {"a": object()}, "no form in JSON", 3),
         (lambda _: {"": 1}, "INVALID_ARGUMENT", 3),
         (lambda _: fail(JobFailure("hopeless", attempts_left=0)), "hopeless", 1),
@@ -64,6 +65,20 @@ def test_a_failure_uses_up_attempts_and_says_why(server, client, key, function, 
         server.assert_that(instance, within=60).has_incident("JOB_EXHAUSTED")
     failures = [it.message for it in client.trace(instance) if it.kind == "job.failed"]
     assert [said in it for it in failures] == [True] * attempts
+
+
+def test_a_result_outlasts_an_outage_that_is_longer_than_a_call(scripted):
+    scripted.answers = [(200, {"jobs": [{"key": "7", "attempt": 1}]}), None]
+
+    def reports():
+        return [loads(it["body"])["request_id"] for it in scripted.seen if it["path"].endswith("/complete")]
+
+    worker = Client(scripted.url, call_timeout=0.5).worker("pay", lambda _: None, concurrency=1, lease=600).start()
+    # One call has time for at most seven attempts.
+    wait_for(lambda: len(reports()) > 7)
+    scripted.answers = [(200, {})]
+    worker.stop()
+    assert len(set(reports())) == 1
 
 
 def test_a_function_may_stop_its_own_worker(server, client, key):

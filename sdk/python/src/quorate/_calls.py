@@ -45,6 +45,9 @@ class AsyncPages(Generic[T, Page]):
                 for item in getattr(page, self._items):
                     yield item
 
+    def __bool__(self) -> bool:
+        raise TypeError("only the server knows whether the list is empty; use `async for`")
+
 
 class Pages(Generic[T, Page]):
     """A list for `for`. It is read page by page, and anew by each loop."""

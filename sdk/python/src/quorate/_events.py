@@ -104,9 +104,9 @@ class Answer:
         return Answer({name: it for name, it in members.items() if it is not None})
 
     @staticmethod
-    def error(code: str, message: str = "") -> "Answer":
+    def error(code: str, message: str = "", variables: Mapping[str, Any] | None = None) -> "Answer":
         """A business error of a service task. Nothing is booked."""
-        return Answer({"error": {"code": code, "message": message}})
+        return Answer({"error": {"code": code, "message": message}, **Answer.result(variables).members})
 
     @staticmethod
     def participants(users: Sequence[str]) -> "Answer":

@@ -16,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from http import HTTPStatus
 from socketserver import ThreadingMixIn
-from typing import Any, NamedTuple, Self
+from typing import Any, Literal, NamedTuple, Self
 from wsgiref.simple_server import WSGIRequestHandler, WSGIServer
 
 from ._events import Answer, Event
@@ -50,7 +50,7 @@ class Handler:
     The function may be `async`; then its store's connections must work across threads. A repeat gets the first answer,
     also if both come at once. After a cancel, every try with its key is refused.
 
-    :param secret: The endpoint's secret, or several while you change it. `None` checks no signature.
+    :param secret: The endpoint's secret, or several while you change it. `False` checks no signature.
     :param store: In memory by default. With a `SqlStore`, the booking and the answer are one transaction.
     :param tolerance: Seconds by which the time of a signature may differ from this machine's.
     """
@@ -59,14 +59,15 @@ class Handler:
         self,
         function: Function,
         *,
-        secret: str | Sequence[str] | None,
+        secret: str | Sequence[str] | Literal[False] | None,
         store: Store | None = None,
         tolerance: float = 300,
     ) -> None:
         self._secrets = [secret] if isinstance(secret, str) else list(secret or ())
         self._keys = [_key(it) for it in self._secrets]
-        if secret is not None and not (self._keys and all(self._keys)):
-            raise ValueError("the secret is empty; give secret=None to check no signatures")
+        # `None` is what a missing variable of the environment gives, so it must not turn the check off.
+        if secret is not False and not (self._keys and all(self._keys)):
+            raise ValueError("the secret is empty; give that of the endpoint, or secret=False to take unsigned calls")
         self._function, self._tolerance = function, tolerance
         self._store = MemoryStore() if store is None else store
         # These threads wait for the event loop, so they must not be those that the loop waits for.
@@ -176,11 +177,16 @@ class Handler:
         except BusinessError as error:
             if event.phase != "call":
                 raise
-            return Answer.error(error.code, error.message)
+            return Answer.error(error.code, error.message, error.variables)
         # A function that returns False, or a text, has not said "allow".
         if answer is not None and not isinstance(answer, Answer):
             raise TypeError(f"a handler's function returns an Answer or None, not {type(answer).__name__}")
-        return answer or Answer.allow()
+        answer = answer or Answer.allow()
+        # The engine would not take it, but it would be stored with its booking and be given to every repeat.
+        members = _MEMBERS.get(event.phase)
+        if members and (wrong := answer.members.keys() - members):
+            raise TypeError(f"the answer to a {event.phase} can't have {min(wrong)}; look at event.phase")
+        return answer
 
 
 class _Asgi:
@@ -276,4 +282,5 @@ def _headers(response: Response) -> list[tuple[str, str]]:
 
 
 _TOO_LARGE = _refuse(413, f"an event has at most {BODY_BYTES_MAX} bytes")
+_MEMBERS = {"try": {"alertMessage", "weakBlock"}, "call": {"outcome", "variables", "error", "participants"}}
 _CANCELLED = {"try": Answer.block("This try was cancelled."), "call": Answer.error("CANCELLED", "It was cancelled.")}

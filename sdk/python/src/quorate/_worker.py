@@ -13,13 +13,16 @@ import os
 import signal
 import socket
 import threading
+import time
+import uuid
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Self, TypedDict, Unpack
 
 from . import api
-from ._errors import QuorateError, Refused, Repair
+from ._errors import OutcomeUnknown, QuorateError, Refused, Repair
+from ._events import Answer
 from ._json import dumps, loads
 from ._transport import resolved
 
@@ -149,7 +152,7 @@ class AsyncWorker:
 
         extending = asyncio.create_task(self._extend(job))
         try:
-            await work(self._client, job, call)
+            await work(self._client, job, call, self._lease)
         except Exception as error:
             log.warning("the result of job %s is dropped: %s", job.key, error)
         finally:
@@ -167,44 +170,58 @@ class AsyncWorker:
                 log.warning("the lease of job %s was not extended: %s", job.key, error)
 
 
-async def work(client: AsyncClient, job: api.Job, function: AsyncJobFunction) -> None:
+async def work(client: AsyncClient, job: api.Job, function: AsyncJobFunction, lease: float = 0) -> None:
     """Does one job and reports it. A result that the server does not take fails the attempt, so that people see why."""
+
+    async def report(send: Callable[..., Awaitable[object]], **members: Any) -> None:
+        """Repeats for as long as a lease lasts. After that, the job is offered again anyway."""
+        request_id, deadline = str(uuid.uuid4()), time.monotonic() + lease
+        while True:
+            try:
+                await send(job.key, attempt=job.attempt, request_id=request_id, view="none", **members)
+                return
+            except OutcomeUnknown as error:
+                if error.repair is not Repair.REPEAT or time.monotonic() >= deadline:
+                    raise
+            await asyncio.sleep(PAUSE_SECONDS)
+
     try:
         try:
-            result = await resolved(function(job))
-            if not (result is None or isinstance(result, Mapping) or dataclasses.is_dataclass(result)):
-                raise TypeError(f"a job's function returns a mapping or None, not {type(result).__name__}")
-            thrown, variables = None, loads(dumps(result))
+            thrown, variables = None, _variables(await resolved(function(job)))
         except BusinessError as error:
-            thrown, variables = error, loads(dumps(error.variables))
+            thrown, variables = error, _variables(error.variables)
     except Exception as error:
         log.warning("job %s of %s failed", job.key, job.job_type, exc_info=not isinstance(error, JobFailure))
-        return await _fail(client, job, error)
+        return await report(client.fail_job, **_failure(error))
     try:
         if thrown:
             message = thrown.message[:MESSAGE_CHARACTERS_MAX] or None
-            await client.throw_error(
-                job.key, code=thrown.code, message=message, attempt=job.attempt, variables=variables, view="none"
-            )
+            await report(client.throw_error, code=thrown.code, message=message, variables=variables)
         else:
-            await client.complete_job(job.key, attempt=job.attempt, variables=variables, view="none")
+            await report(client.complete_job, variables=variables)
     except Refused as error:
         if error.repair is not Repair.ASK:
             raise
-        await _fail(client, job, error)
+        await report(client.fail_job, **_failure(error))
 
 
-async def _fail(client: AsyncClient, job: api.Job, error: Exception) -> None:
+def _variables(result: object) -> Any:
+    # A handler's `Answer.error` is a dataclass too, and would complete the job.
+    if isinstance(result, Answer):
+        raise TypeError("a job's function returns a mapping, not an Answer; to decline, raise BusinessError")
+    if not (result is None or isinstance(result, Mapping) or dataclasses.is_dataclass(result)):
+        raise TypeError(f"a job's function returns a mapping or None, not {type(result).__name__}")
+    return loads(dumps(result))
+
+
+def _failure(error: Exception) -> dict[str, Any]:
     asked = error if isinstance(error, JobFailure) else JobFailure("")
     message = str(error) if isinstance(error, JobFailure | QuorateError) else f"{type(error).__name__}: {error}"
-    await client.fail_job(
-        job.key,
-        attempt=job.attempt,
-        message=message[:MESSAGE_CHARACTERS_MAX].encode(errors="replace").decode() or "failed",
-        attempts_left=asked.attempts_left,
-        backoff_ms=round(asked.backoff * 1000),
-        view="none",
-    )
+    return {
+        "message": message[:MESSAGE_CHARACTERS_MAX].encode(errors="replace").decode() or "failed",
+        "attempts_left": asked.attempts_left,
+        "backoff_ms": round(asked.backoff * 1000),
+    }
 
 
 class Worker:

@@ -1,6 +1,8 @@
 """The test kit: a `quorate dev` of its own, its clock, and assertions about instances. It needs no test framework."""
 
+import asyncio
 import calendar
+import inspect
 import os
 import queue
 import re
@@ -10,7 +12,8 @@ import sys
 import tempfile
 import threading
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Coroutine, Mapping
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, suppress
 from datetime import datetime, timedelta
 from pathlib import Path
@@ -21,8 +24,8 @@ from ._client import AsyncClient, Client
 from ._handler import Handler
 from ._json import dumps, duration, loads
 from ._reconcile import nodes_of
-from ._transport import run
-from ._worker import JobFunction, work
+from ._transport import resolved, run
+from ._worker import AsyncJobFunction, JobFunction, work
 
 __all__ = ["DevServer", "InstanceAssert", "assert_that"]
 
@@ -92,9 +95,21 @@ class DevServer:
         """Returns when all that is due has happened: timers, deadlines, calls to handlers, and the jobs of `work`."""
         return self._settle().now
 
-    def work(self, job_type: str, function: JobFunction) -> None:
-        """Lets a function do the jobs of a type, in the test's thread, whenever the server settles."""
-        self._workers[job_type] = function
+    def work(self, job_type: str, function: AsyncJobFunction) -> None:
+        """Lets a function do the jobs of a type whenever the server settles.
+
+        It runs in the test's thread. One that is `async` gets an event loop of its own, because the test's is blocked.
+        """
+
+        def blocking(job: api.Job) -> Mapping[str, Any] | None:
+            result = function(job)
+            if not inspect.isawaitable(result):
+                return result
+            waiting: Coroutine[Any, Any, Mapping[str, Any] | None] = resolved(result)
+            with ThreadPoolExecutor(1) as thread:
+                return thread.submit(lambda: asyncio.run(waiting)).result()
+
+        self._workers[job_type] = blocking
 
     def assert_that(self, instance: str | api.CommandReply, within: float = 10) -> "InstanceAssert":
         """Assertions about an instance, which do the jobs of `work` while they wait."""
