@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 
 import { parseJson, stringifyJson } from './json.js';
 import { Listing } from './listing.js';
+import { checkOptions } from './options.js';
 import type { CallOptions, Exchange, Transport } from './transport.js';
 import { fromWire, isObject, toWire } from './wire.js';
 
@@ -78,6 +79,7 @@ export abstract class Caller {
   /** @internal */
   protected exchange(route: Route, request: object, options: CallOptions = {}): Omit<Exchange<unknown>, 'read'> {
     if (!isObject(request)) throw new TypeError(`the request for ${route.path} must be an object with its fields`);
+    checkOptions('a call', options, ['signal', 'timeoutMs']);
     const fields = toWire(request, route.request) as Record<string, unknown>;
     const { method, person, isReadOnly, isSlow } = route;
     if (person && this.actor && fields[person] == null) {

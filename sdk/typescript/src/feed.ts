@@ -5,6 +5,7 @@ import { readIfThere, replaceFile } from './files.js';
 import type { Operations } from './generated/operations.js';
 import type { FeedEntry, FeedPage } from './generated/types.js';
 import { parseJson, stringifyJson } from './json.js';
+import { checkOptions } from './options.js';
 import { BACKOFF_MS_MAX, pause } from './transport.js';
 
 const WAIT_MS = 10_000;
@@ -97,6 +98,7 @@ export class Feed implements AsyncIterable<FeedEntry> {
 
   /** @internal */
   constructor(client: Operations, options: FeedOptions) {
+    checkOptions('a feed', options, ['positions', 'definitionKey', 'follow', 'signal', 'onGap']);
     this.#client = client;
     this.#options = options;
     this.#positions = options.positions ?? new MemoryPositions();

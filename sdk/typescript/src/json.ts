@@ -91,6 +91,11 @@ export function stringifyJson(value: unknown): string {
   return write(value, '$', []);
 }
 
+/** False for an `Error`, a `Response`, a `Promise` and the like, which would pass for an empty object. */
+export function hasOnlyMembers(value: object): boolean {
+  return Object.prototype.toString.call(value) === '[object Object]';
+}
+
 function write(value: unknown, place: string, around: object[]): string {
   const refuse = (why: string): never => {
     throw new TypeError(`${place} ${why}`);
@@ -109,7 +114,7 @@ function write(value: unknown, place: string, around: object[]): string {
   const inside = [...around, value];
   if ('toJSON' in value && typeof value.toJSON === 'function') return write(value.toJSON(), place, inside);
   if (Array.isArray(value)) return `[${Array.from(value, (it, at) => write(it, `${place}[${at}]`, inside)).join()}]`;
-  if (Symbol.iterator in value || value instanceof Promise) {
+  if (Symbol.iterator in value || !hasOnlyMembers(value)) {
     return refuse(`is a ${value.constructor.name}; send an array or a plain object`);
   }
   const members = Object.entries(value).filter(([, it]) => it !== undefined);

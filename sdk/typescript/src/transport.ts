@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type QuorateError, UnknownOutcome, refusalOf } from './errors.js';
 import type { Problem } from './generated/types.js';
 import { parseJson } from './json.js';
+import { checkOptions } from './options.js';
 import { type Fetch, type TlsOptions, fetchWith } from './tls.js';
 import { fromWire, isObject } from './wire.js';
 
@@ -15,6 +16,16 @@ const TIMER_MS_MAX = 2 ** 31 - 1;
 /** With these codes the node says that it has done nothing, and that another attempt may succeed. */
 const NOT_NOW = ['NOT_LEADER', 'NODE_NOT_READY', 'OVERLOADED', 'DISK_FULL'];
 const NOT_CONNECTED = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT)$|CERT|^UNABLE_TO_|^ERR_SSL_WRONG/;
+const OPTIONS = [
+  'token',
+  'login',
+  'tls',
+  'headers',
+  'timeoutMs',
+  'attemptTimeoutMs',
+  'waitsWhenOverloaded',
+  'fetch',
+] as const;
 
 /** How a client reaches the nodes, and who it is. */
 export interface ClientOptions {
@@ -79,6 +90,9 @@ export class Transport {
   #session: Promise<string> | undefined;
 
   constructor(addresses: string | readonly string[], options: ClientOptions) {
+    checkOptions('a client', options, OPTIONS);
+    if (options.login) checkOptions('login', options.login, ['user', 'password', 'tenant']);
+    if (options.tls) checkOptions('tls', options.tls, ['ca', 'cert', 'key']);
     this.#addresses = (typeof addresses === 'string' ? addresses.split(',') : addresses).map(baseOf);
     if (this.#addresses.length === 0) throw new TypeError('give the address of at least one node');
     if (options.token && options.login) throw new TypeError('give either token or login');
@@ -115,7 +129,7 @@ export class Transport {
         }
         const pauseMs = (problem.retryAfterMs ?? 0) + (backoffMs * (1 + Math.random())) / 2;
         if (miss.isFinal || performance.now() + pauseMs >= deadline) {
-          failure = failureOf(miss, isOpen, requestId);
+          failure = failureOf(miss, isOpen, exchange);
           break;
         }
         await sleep(pauseMs, undefined, { signal }).catch(() => signal?.throwIfAborted());
@@ -207,11 +221,13 @@ export class Transport {
 const isBusy = (problem: Problem) => NOT_NOW.includes(problem.code);
 
 /** The error for the last attempt of a call. `isOpen` says whether any of its attempts may have been carried out. */
-function failureOf(last: Miss, isOpen: boolean, requestId: string | undefined): QuorateError {
+function failureOf(last: Miss, isOpen: boolean, { requestId, isReadOnly }: Exchange<unknown>): QuorateError {
   const { problem, isFinal, isFromNode, cause } = last;
   if (last.isOpen && isFinal) return new UnknownOutcome(problem.code, problem.detail, requestId);
   // Only an answer from behind the check of request ids says what became of an earlier attempt.
-  const isAnswer = isFinal && isFromNode && problem.status !== 401 && !isBusy(problem);
+  // Without an id, a repeat may meet its own effect.
+  const mayBeOwn = !requestId && !isReadOnly && [404, 409].includes(problem.status);
+  const isAnswer = isFinal && isFromNode && problem.status !== 401 && !isBusy(problem) && !mayBeOwn;
   if (isAnswer || (!isOpen && (isFinal || isFromNode))) return refusalOf(problem, requestId);
   return new UnknownOutcome('UNAVAILABLE', `gave up; the last attempt: ${problem.detail}`, requestId, { cause });
 }

@@ -6,6 +6,7 @@ import { BusinessError, QuorateError, isRefusal } from './errors.js';
 import type { Operations } from './generated/operations.js';
 import type { Job } from './generated/types.js';
 import type { Variables, VariablesInput } from './json.js';
+import { checkOptions } from './options.js';
 import { checkPositive, pause } from './transport.js';
 
 const PAUSE_MS = 1_000;
@@ -63,6 +64,7 @@ export class Worker {
 
   /** @internal */
   constructor(client: Operations, jobType: string, handler: JobHandler, options: WorkerOptions) {
+    checkOptions('a worker', options, ['name', 'concurrency', 'leaseMs', 'waitMs', 'fetch', 'signal', 'onError']);
     for (const name of ['concurrency', 'leaseMs', 'waitMs'] as const) checkPositive(name, options[name]);
     this.#client = client;
     this.#handler = handler;

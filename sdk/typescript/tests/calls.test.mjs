@@ -34,7 +34,7 @@ test('numbers keep their value, and what JSON would change is refused', () => {
   assert.equal(stringifyJson(read), text);
   assert.deepEqual(parseJson('[1200.50000000000000000, 1.5e3, -0.0]'), [1200.5, 1500, -0]);
   assert.throws(() => read.a[2] * 2, TypeError);
-  for (const amount of [NaN, 2 ** 53, new Map(), new Date(NaN), () => 1]) {
+  for (const amount of [NaN, 2 ** 53, new Map(), new Error('no'), new Response(), new Date(NaN), () => 1]) {
     assert.throws(() => stringifyJson({ amount }), /\$\.amount/);
   }
 });
@@ -165,4 +165,26 @@ test('changes go on at their cursor after a lost connection', async t => {
   const server = await scripted(t, event('c1'), event('c2'));
   for await (const { cursor } of new Client(server.address, patient).watchChanges()) if (cursor === 'c2') break;
   assert.equal(server.asked[1].url, '/v1/changes?cursor=c1');
+});
+
+test('an option that does not exist is refused before anything is sent', async t => {
+  const server = await scripted(t, reply({}));
+  const client = new Client(server.address, patient);
+  await assert.rejects(client.startInstance(start, { requestId: 'mine' }), /no option requestId/);
+  await assert.rejects(client.deployFiles(new File([''], 'a.bpmn'), { dry_run: true }), /no option dry_run/);
+  assert.throws(() => new Client(server.address, { tenant: 'acme' }), /no option tenant/);
+  assert.throws(() => new Client(server.address, { login: { user: 'a', tennant: 'acme' } }), /no option tennant/);
+  assert.throws(() => client.feed({ position: new MemoryPositions() }), /no option position/);
+  assert.throws(() => client.work('pay', () => {}, { concurency: 1, signal: AbortSignal.abort() }), /concurency/);
+  assert.throws(() => quorate.createHandler({ secret: 's', confirmed() {} }), /no option confirmed/);
+  assert.equal(server.asked.length, 0);
+});
+
+test('a change without an id whose repeat may have met its own effect has an unknown outcome', async t => {
+  const publish = async (...answers) => {
+    const client = new Client((await scripted(t, ...answers)).address, patient);
+    return client.publishProcessDraft({ definitionKey: 'expense' });
+  };
+  await assert.rejects(publish(hangUp, refuse(409, 'VERSION_CONFLICT')), UnknownOutcome);
+  await assert.rejects(publish(refuse(409, 'VERSION_CONFLICT')), Refusal);
 });

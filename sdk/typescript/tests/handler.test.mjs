@@ -107,3 +107,10 @@ test('it passes the check of handlers, in both modes', async t => {
     assert.equal(stdout.match(/^ok /gm).length, 8, stdout);
   }
 });
+
+test('an error or a response that is returned allows nothing', async () => {
+  for (const answer of [new Error('no budget'), new Response('no', { status: 403 })]) {
+    const kit = createHandler({ secret, try: () => answer, call: () => answer, onError() {} });
+    assert.deepEqual([await said(kit.fetch(call('try'))), await said(kit.fetch(call('call')))], [500, 500]);
+  }
+});

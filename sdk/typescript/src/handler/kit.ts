@@ -3,6 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
 import { type Json, type Variables, parseJson, stringifyJson } from '../json.js';
+import { checkOptions } from '../options.js';
 import { checkPositive } from '../transport.js';
 import { isObject } from '../wire.js';
 import { PHASES } from './event.js';
@@ -37,6 +38,7 @@ export interface HandlerKit {
 
 /** Creates a handler that checks signatures, and answers a repeated key from its store. */
 export function createHandler<V = Variables, T = undefined>(options: HandlerOptions<V, T>): HandlerKit {
+  checkOptions('a handler', options, [...PHASES, 'secret', 'store', 'toleranceMs', 'other', 'onError']);
   const { secret, toleranceMs = 300_000, onError = error => console.error('quorate: handler:', error) } = options;
   checkPositive('toleranceMs', toleranceMs);
   const secrets = [secret].flat();

@@ -1,7 +1,7 @@
 // Lets the application act once for each event key and phase. It must never allow a try that nobody has looked at.
 
 import { BusinessError } from '../errors.js';
-import { type Json, type Variables, stringifyJson } from '../json.js';
+import { type Json, type Variables, hasOnlyMembers, stringifyJson } from '../json.js';
 import { camel, isObject } from '../wire.js';
 import type { CallAnswer, HandlerEvent, Phase, TryAnswer } from './event.js';
 import type { AnswerStore } from './store.js';
@@ -93,7 +93,7 @@ export class Once<V, T> {
 
 /** The engine lets a block without a message pass, so only the plain forms are taken. */
 function verdict(answer: unknown): string {
-  const given = isObject(answer) ? Object.entries(answer) : undefined;
+  const given = isObject(answer) && hasOnlyMembers(answer) ? Object.entries(answer) : undefined;
   if (given?.length === 0) return '{}';
   const [name, alertMessage] = (given?.length === 1 && given[0]) || [];
   if (typeof alertMessage === 'string' && alertMessage) {

@@ -129,7 +129,8 @@ function isEqual(found: Json, wanted: Json): boolean {
 
 function describe({ standing, variables }: State, trace: TraceEntry[]): string {
   const { definitionKey, businessKey, outcome, suspension } = standing;
-  const how = outcome ? `has finished as ${outcome.code}` : suspension ? 'is suspended' : 'is running';
+  const state = suspension ? 'is suspended' : 'is running';
+  const how = outcome ? `has finished as ${outcome.code} (${outcome.class})` : state;
   const fact = (it: TraceEntry) => [it.kind, it.node, it.operator, it.decision, it.code].filter(Boolean).join(' ');
   return [
     `${definitionKey}${businessKey ? ` ${businessKey}` : ''} ${how}`,

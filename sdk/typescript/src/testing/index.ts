@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '../client.js';
 import type { AdvanceClockReply, AdvanceClockRequest } from '../generated/types.js';
 import type { Variables } from '../json.js';
+import { checkOptions } from '../options.js';
 import type { JobHandler, Worker, WorkerOptions } from '../worker.js';
 import { InstanceAssertions, type InstanceName } from './assertions.js';
 import { later } from './duration.js';
@@ -66,6 +67,7 @@ export class DevServer {
 
   /** For any test runner. Call `stop` afterwards. */
   static async start(options: DevOptions = {}): Promise<DevServer> {
+    checkOptions('a test server', options, ['deploy', 'endpoints', 'config', 'program']);
     const { program = process.env.QUORATE_BIN || 'quorate', deploy = [], endpoints = {}, config = '' } = options;
     const servers: Server[] = [];
     let running: Running | undefined;
