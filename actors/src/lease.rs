@@ -24,7 +24,8 @@ pub(crate) fn leased_job(
     let element = model.definition().element(activity.element);
     let definition = instance.definition();
     let mut headers = model.headers_of(activity.element, job.handler).to_vec();
-    headers.extend(listener_header(element, job.handler, &job.job_type));
+    let moment = moment_of(element, job.handler);
+    headers.extend(moment.and_then(|it| listener_header(it, &job.job_type)));
     Some(LeasedJob {
         key: instance.key().with_local(id),
         job_type: job.job_type.to_string(),
@@ -43,6 +44,7 @@ pub(crate) fn leased_job(
         version: definition.version,
         business_key: instance.business_key().map(str::to_owned),
         idempotency_key: instance.job_key(tenant, &element.id, id)?,
+        listens_to: moment.map(str::to_owned),
     })
 }
 
@@ -76,23 +78,23 @@ pub(crate) fn leased_dispatch(
         version: definition.version,
         business_key: instance.business_key().map(str::to_owned),
         idempotency_key: dispatch.key,
+        listens_to: Some(dispatch.event.clone()),
     })
 }
 
-/// One class may listen to several events of a node, so the job type does not say which has come.
-fn listener_header(
-    element: &Element,
-    handler: Option<u32>,
-    job_type: &str,
-) -> Option<(String, String)> {
-    let listener = element.extras().handlers.get(handler? as usize)?;
-    let event = match listener.moment {
+/// The event for which a job runs, if it is that of a listener.
+fn moment_of(element: &Element, handler: Option<u32>) -> Option<&'static str> {
+    Some(match element.extras().handlers.get(handler? as usize)?.moment {
         Moment::Start => "start",
         Moment::Create => "create",
         Moment::Assignment => "assignment",
         Moment::Complete => "complete",
         Moment::End => "end",
-    };
+    })
+}
+
+/// One class may listen to several events of a node, so the job type does not say which has come.
+fn listener_header(event: &str, job_type: &str) -> Option<(String, String)> {
     let is_java = ["class:", "delegate:", "expression:"].iter().any(|it| job_type.starts_with(*it));
     is_java.then(|| (LISTENER_HEADER.to_owned(), event.to_owned()))
 }

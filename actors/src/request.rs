@@ -401,6 +401,9 @@ pub struct LeasedJob {
     pub business_key: Option<String>,
     /// Same for every attempt of this visit. The worker passes it to the system that it calls.
     pub idempotency_key: Uuid,
+    /// The moment of a listener, or the event of a handler. None for the node's own work.
+    #[serde(default)]
+    pub listens_to: Option<String>,
 }
 
 /// A deployed definition.

@@ -238,6 +238,7 @@ pub fn job(job: LeasedJob) -> v1::Job {
         definition_version: job.version,
         business_key: job.business_key,
         idempotency_key: job.idempotency_key.to_string(),
+        listens_to: job.listens_to,
     }
 }
 
