@@ -266,7 +266,7 @@ fn the_worker_to_copy_works_in_typescript() {
 #[test]
 fn the_worker_to_copy_works_in_java() {
     take_turn(Load::Heavy);
-    worker_works_in("java", "Worker.java");
+    worker_works_in("java8", "Worker.java");
 }
 
 #[test]

@@ -122,13 +122,13 @@ impl Api {
         let standard = methods::standard_services(&self).merge(inbound::router(self.clone()));
         let services = Arc::new(methods::Services::of(self));
         let public = services.clone();
-        let gateway = gateway::router(Arc::new(move |path, request, caller| {
+        let operations: gateway::Operations = Arc::new(move |path, request, caller| {
             rest::call_encoded(&public, path, &request, caller.clone()).boxed()
-        }));
+        });
         let others = standard
-            .merge(gateway)
+            .merge(gateway::router(operations.clone()))
             .merge(rest::router(&services))
-            .fallback(rest::fallback)
+            .fallback(move |request: Request<Body>| rest::fallback(operations, request))
             .with_state(());
         service_fn(move |request: Request<B>| {
             let mut request = request.map(Body::new);

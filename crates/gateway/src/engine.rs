@@ -3,15 +3,17 @@
 //! These clients send no request id, and some give up for good after a few `UNAVAILABLE`. So the gateway
 //! repeats a call itself, under one id, while a leader is elected.
 
+use std::error::Error;
+use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Bytes;
-use axum::extract::Request;
-use axum::http::Extensions;
+use axum::http::{Extensions, HeaderMap};
 use futures::future::BoxFuture;
 use prost::Message;
 use proto::{ApiRequest, v1};
+use serde_json::{Map, Value};
 use tokio::time::Instant;
 use tonic::{Code, Status};
 use uuid::Uuid;
@@ -24,6 +26,9 @@ const PATIENCE: Duration = Duration::from_secs(5);
 pub(crate) const PAUSE: Duration = Duration::from_millis(100);
 /// For commands whose standing nobody reads.
 pub(crate) const NO_VIEW: i32 = v1::View::None as i32;
+
+/// The last bits of a key tell apart what is inside one instance.
+pub(crate) const INNER_BITS: u32 = 21;
 
 /// Calls the operation at a path with an encoded request, for the caller that the extensions name.
 pub type Operations = Arc<
@@ -43,21 +48,31 @@ pub(crate) struct Engine {
     caller: Arc<Extensions>,
     /// True for the client that sends a request again after `DEADLINE_EXCEEDED`.
     pub(crate) repeats_when_late: bool,
-    /// The header `quorate-user`: the initiator of a start.
+    /// The header `quorate-user`: the initiator of a start, or the person who acts.
     pub(crate) user: Option<String>,
+    /// The header `quorate-ack-token`: a weak block that the person has read.
+    pub(crate) ack_token: Option<String>,
+    /// The attempt of the job that the call reports about, if it is known.
+    pub(crate) attempt: Option<u32>,
 }
 
 impl Engine {
-    pub(crate) fn of(operations: Operations, request: &Request) -> Self {
-        let header = |name| request.headers().get(name)?.to_str().ok();
+    pub(crate) fn of(operations: Operations, headers: &HeaderMap, caller: &Extensions) -> Self {
+        let header = |name| Some(String::from_utf8_lossy(headers.get(name)?.as_bytes()));
         let repeats_when_late = header("user-agent")
             .is_some_and(|it| it.contains("grpc-node") || it.contains("nodejs"));
         Self {
             operations,
-            caller: request.extensions().clone().into(),
+            caller: caller.clone().into(),
             repeats_when_late,
-            user: header("quorate-user").map(str::to_owned),
+            user: header("quorate-user").map(Into::into),
+            ack_token: header("quorate-ack-token").map(Into::into),
+            attempt: None,
         }
+    }
+
+    pub(crate) fn is_signed_in(&self) -> bool {
+        self.caller.get::<SignedIn>().is_some()
     }
 
     pub(crate) fn tenant(&self) -> &str {
@@ -88,9 +103,20 @@ impl Engine {
         Message::decode(reply).map_err(|error| Status::internal(error.to_string()))
     }
 
-    pub(crate) async fn call<R: ApiRequest>(&self, mut request: R) -> Answered<R::Reply> {
-        let changes =
-            request.request_id().map(|id| *id = Some(Uuid::now_v7().to_string())).is_some();
+    /// Sends the report of a worker. The same report about the same attempt gets the same request id, so it
+    /// acts once.
+    pub(crate) async fn report<R: ApiRequest>(&self, request: R) -> Answered<R::Reply> {
+        let Some(attempt) = self.attempt else { return self.call(request).await };
+        let seed = [R::PATH.as_bytes(), &attempt.to_be_bytes(), &request.encode_to_vec()].concat();
+        self.call_as(Uuid::new_v5(&Uuid::NAMESPACE_OID, &seed), request).await
+    }
+
+    pub(crate) async fn call<R: ApiRequest>(&self, request: R) -> Answered<R::Reply> {
+        self.call_as(Uuid::now_v7(), request).await
+    }
+
+    async fn call_as<R: ApiRequest>(&self, id: Uuid, mut request: R) -> Answered<R::Reply> {
+        let changes = request.request_id().map(|it| *it = Some(id.to_string())).is_some();
         let (until, mut is_unknown) = (Instant::now() + PATIENCE, false);
         loop {
             let status = match self.once(&request).await {
@@ -127,7 +153,32 @@ pub(crate) fn retry_after(status: &Status) -> Duration {
 }
 
 pub(crate) fn code_of(status: &Status) -> String {
-    proto::detail_of(status).unwrap_or_default().code
+    detail_of(status).unwrap_or_default().code
+}
+
+/// The details of a refusal, also of a translated one.
+pub(crate) fn detail_of(status: &Status) -> Option<v1::ErrorDetail> {
+    let kept = status.source().and_then(|it| it.downcast_ref::<Refusal>());
+    kept.map(|it| it.0.clone()).or_else(|| proto::detail_of(status))
+}
+
+/// What a translated status keeps for REST. It is not sent over gRPC.
+#[derive(Debug)]
+struct Refusal(v1::ErrorDetail);
+
+impl fmt::Display for Refusal {
+    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
+        to.write_str(&self.0.code)
+    }
+}
+
+impl Error for Refusal {}
+
+/// A refusal of the gateway itself, with one of the codes of the API.
+pub(crate) fn refusal(class: Code, code: &str, message: impl Into<String>) -> Status {
+    let detail =
+        v1::ErrorDetail { code: code.to_owned(), message: message.into(), ..Default::default() };
+    translated(proto::status_of(class, &detail))
 }
 
 pub(crate) fn translated(status: Status) -> Status {
@@ -144,7 +195,17 @@ pub(crate) fn translated(status: Status) -> Status {
     }
     // Clients take 8 KiB of headers, and a byte may take three there.
     message.truncate(message.floor_char_boundary(2_000));
-    Status::new(code, message)
+    let mut translated = Status::new(code, message);
+    translated.set_source(Arc::new(Refusal(detail)));
+    translated
+}
+
+/// The variables in a reply.
+pub(crate) fn object(json: &str) -> Answered<Map<String, Value>> {
+    if json.is_empty() {
+        return Ok(Map::new());
+    }
+    serde_json::from_str(json).map_err(|error| Status::internal(error.to_string()))
 }
 
 /// A number that must not be negative.
@@ -160,7 +221,7 @@ pub(crate) fn variables(json: String) -> String {
 /// A key that a client sends. What can't be a key is not found.
 pub(crate) fn key(key: i64) -> Answered<i64> {
     /// The first key that any partition gives out.
-    const KEY_MIN: i64 = 1 << 21;
+    const KEY_MIN: i64 = 1 << INNER_BITS;
     if key >= KEY_MIN {
         Ok(key)
     } else {

@@ -4,18 +4,21 @@ use std::time::Duration;
 
 use proto::v1;
 use proto::v1::set_variables_request::Of;
-use serde_json::{Map, Value};
+use serde_json::Value;
 use tonic::{Code, Status};
 
 use crate::definition::{key_of, named_by};
 use crate::engine::{
-    Answered, Engine, NO_VIEW, PAUSE, code_of, is_passing, key, number_of, retry_after, translated,
-    variables,
+    Answered, Engine, NO_VIEW, PAUSE, code_of, is_passing, key, number_of, object, retry_after,
+    translated, variables,
 };
 use crate::wire;
 
 /// How long a start waits for its result, unless the client says.
 const WAIT_MS: u64 = 15_000;
+/// So often a message is sent again, each time after a pause, if nothing waits for it.
+const SUBSCRIPTION_LOOKS_MAX: u32 = 10;
+pub(crate) const NOBODY_WAITS: &str = "NO_MATCHING_SUBSCRIPTION";
 
 pub(crate) async fn start(engine: Engine, asked: wire::Start) -> Answered<wire::Started> {
     engine.check_tenant(&asked.tenant)?;
@@ -35,6 +38,7 @@ pub(crate) async fn start(engine: Engine, asked: wire::Start) -> Answered<wire::
         initiator: engine.user.clone(),
         variables_json: variables(asked.variables),
         view: v1::View::Brief.into(),
+        ack_token: engine.ack_token.clone(),
         ..Default::default()
     };
     let it = engine.call(request).await?.standing.unwrap_or_default();
@@ -44,6 +48,7 @@ pub(crate) async fn start(engine: Engine, asked: wire::Start) -> Answered<wire::
         version: it.definition_version.cast_signed(),
         instance: it.instance_key,
         tenant: engine.tenant().into(),
+        business_key: it.business_key,
     })
 }
 
@@ -52,7 +57,7 @@ pub(crate) async fn start_and_wait(
     asked: wire::StartAndWait,
 ) -> Answered<wire::Ended> {
     let wait_ms = u64::try_from(asked.wait_ms).ok().filter(|it| *it > 0).unwrap_or(WAIT_MS);
-    let wire::Started { definition, id, version, instance, tenant } =
+    let wire::Started { definition, id, version, instance, tenant, business_key } =
         start(engine.clone(), asked.start.unwrap_or_default()).await?;
     let Ok(ended) =
         tokio::time::timeout(Duration::from_millis(wait_ms), result(&engine, instance)).await
@@ -63,8 +68,7 @@ pub(crate) async fn start_and_wait(
             format!("instance {instance} runs, and has not ended within {wait_ms} ms"),
         ));
     };
-    let mut variables: Map<String, Value> =
-        serde_json::from_str(&ended?).map_err(|error| Status::internal(error.to_string()))?;
+    let mut variables = object(&ended?)?;
     variables.retain(|name, _| asked.fetch.is_empty() || asked.fetch.contains(name));
     Ok(wire::Ended {
         definition,
@@ -73,6 +77,7 @@ pub(crate) async fn start_and_wait(
         instance,
         variables: Value::Object(variables).to_string(),
         tenant,
+        business_key,
     })
 }
 
@@ -107,7 +112,7 @@ async fn result(engine: &Engine, instance_key: i64) -> Answered<String> {
 }
 
 pub(crate) async fn cancel(engine: Engine, asked: wire::Named) -> Answered<wire::Nothing> {
-    let act = engine.administrator().into();
+    let act = v1::Act { ack_token: engine.ack_token.clone(), ..engine.administrator().into() };
     let reason = "cancelled through the gateway".to_owned().into();
     engine
         .call(v1::TerminateInstanceRequest {
@@ -172,6 +177,21 @@ pub(crate) async fn publish(engine: Engine, asked: wire::Message) -> Answered<wi
         key: number_of(engine.call(request).await?.position),
         tenant: engine.tenant().into(),
     })
+}
+
+/// Delivers a message to one receiver. Clients of Camunda send it right after the call that makes an
+/// instance wait, and that subscription takes a moment to become active.
+pub(crate) async fn correlate(
+    engine: &Engine,
+    request: v1::CorrelateMessageRequest,
+) -> Answered<v1::CorrelateMessageReply> {
+    for _ in 0..SUBSCRIPTION_LOOKS_MAX {
+        match engine.call(request.clone()).await {
+            Err(status) if code_of(&status) == NOBODY_WAITS => tokio::time::sleep(PAUSE).await,
+            answered => return answered,
+        }
+    }
+    engine.call(request).await
 }
 
 pub(crate) async fn broadcast(engine: Engine, asked: wire::Signal) -> Answered<wire::Accepted> {

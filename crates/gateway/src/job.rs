@@ -13,7 +13,7 @@ use crate::engine::{
     Answered, Engine, NO_VIEW, PAUSE, code_of, is_passing, key, natural, retry_after, translated,
     variables,
 };
-use crate::{Replies, wire};
+use crate::{Replies, listener, wire};
 
 /// How long a poll waits, unless the client says. The Python client gives up after twice this time.
 const WAIT_MS: u64 = 10_000;
@@ -27,14 +27,13 @@ const STREAM_JOBS: usize = 32;
 /// The shortest and the longest pause before a full stream looks at its jobs.
 const LOOKS: [Duration; 2] = [Duration::from_millis(5), Duration::from_millis(500)];
 
-/// The listener event `UNSPECIFIED`. A client reads a missing one as `ASSIGNING`.
-const NO_LISTENER_EVENT: i32 = 6;
-
 /// Leased jobs on their way. Those that are dropped before the connection takes them are given back.
-struct Unsent {
+pub(crate) struct Unsent {
     engine: Engine,
     request: v1::ActivateJobsRequest,
-    jobs: VecDeque<v1::Job>,
+    /// True if only the gateway wants the variable with the event of a handler.
+    hides_event: bool,
+    pub(crate) jobs: VecDeque<v1::Job>,
 }
 
 impl Drop for Unsent {
@@ -53,14 +52,14 @@ impl Drop for Unsent {
 }
 
 impl Unsent {
-    async fn first(engine: Engine, asked: wire::Poll) -> Answered<Self> {
+    pub(crate) async fn first(engine: Engine, asked: wire::Poll) -> Answered<Self> {
         asked.tenants.iter().try_for_each(|it| engine.check_tenant(it))?;
         if asked.lease_ms < 1 || asked.jobs_max < 1 {
             return Err(Status::invalid_argument(
                 "timeout and maxJobsToActivate must be at least 1",
             ));
         }
-        let request = v1::ActivateJobsRequest {
+        let mut request = v1::ActivateJobsRequest {
             job_type: asked.job_type,
             worker: if asked.worker.is_empty() { "zeebe-client".to_owned() } else { asked.worker },
             lease_ms: asked.lease_ms.cast_unsigned(),
@@ -72,20 +71,32 @@ impl Unsent {
             // Some clients write an empty name for "all".
             fetch: asked.fetch.into_iter().filter(|it| !it.is_empty()).collect(),
         };
-        let mut unsent = Self { engine, request, jobs: VecDeque::new() };
+        let hides_event =
+            !request.fetch.is_empty() && request.fetch.iter().all(|it| it != listener::EVENT);
+        request.fetch.extend(hides_event.then(|| listener::EVENT.to_owned()));
+        let mut unsent = Self { engine, request, hides_event, jobs: VecDeque::new() };
         unsent.lease().await?;
         Ok(unsent)
     }
 
-    fn next_reply(&mut self) -> Option<wire::Jobs> {
+    pub(crate) fn next_reply(&mut self) -> Option<wire::Jobs> {
         let (mut jobs, mut bytes) = (Vec::new(), 0);
         while bytes < REPLY_BYTES
             && let Some(next) = self.jobs.pop_front()
         {
             bytes += prost::Message::encoded_len(&next);
-            jobs.push(job(&self.engine, next));
+            jobs.push(self.sent(next));
         }
         (!jobs.is_empty()).then_some(wire::Jobs { jobs })
+    }
+
+    fn sent(&self, mut it: v1::Job) -> wire::Job {
+        let (kind, listener_event) = listener::kind_of(it.listens_to.as_deref());
+        let user_task = listener::user_task(&it);
+        if self.hides_event {
+            listener::hide_event(&mut it.variables_json);
+        }
+        wire::Job { user_task, kind, listener_event, ..job(&self.engine, it) }
     }
 
     /// A missing leader is no error: there are no jobs then. False if the node does not serve.
@@ -136,7 +147,7 @@ pub(crate) async fn subscribe(
             }
         }
         sent.extend(unsent.jobs.front().map(|it| (it.key, it.attempt)));
-        Ok(unsent.jobs.pop_front().map(|it| (job(&unsent.engine, it), (unsent, sent))))
+        Ok(unsent.jobs.pop_front().map(|it| (unsent.sent(it), (unsent, sent))))
     };
     Ok(stream::try_unfold((unsent, Vec::new()), next).boxed())
 }
@@ -188,7 +199,7 @@ fn job(engine: &Engine, it: v1::Job) -> wire::Job {
         deadline_ms: it.deadline_ms,
         variables: it.variables_json,
         tenant: engine.tenant().into(),
-        listener_event: NO_LISTENER_EVENT,
+        ..Default::default()
     }
 }
 
@@ -214,8 +225,9 @@ pub(crate) async fn complete(engine: Engine, asked: wire::Completion) -> Answere
         variables_json = json!({"denied": true, "deniedReason": verdict.reason}).to_string();
     }
     engine
-        .call(v1::CompleteJobRequest {
+        .report(v1::CompleteJobRequest {
             job_key,
+            attempt: engine.attempt,
             variables_json,
             view: NO_VIEW,
             ..Default::default()
@@ -226,16 +238,22 @@ pub(crate) async fn complete(engine: Engine, asked: wire::Completion) -> Answere
 
 /// Zeebe takes no result for a job that has used up its attempts, though the operation of the API does.
 async fn check_not_failed(engine: &Engine, job_key: i64) -> Answered<()> {
+    if listed(engine, job_key).await?.is_some_and(|it| it.state == "failed") {
+        return Err(Status::failed_precondition(format!(
+            "the job {job_key} has failed; update its retries and resolve its incident first"
+        )));
+    }
+    Ok(())
+}
+
+/// An open job, unless it is that of a handler.
+pub(crate) async fn listed(engine: &Engine, job_key: i64) -> Answered<Option<v1::JobItem>> {
     let filter = Some(v1::Filter { key: Some(job_key), ..Default::default() });
     match engine.call(v1::ListJobsRequest { filter, ..Default::default() }).await {
-        Ok(reply) if reply.jobs.iter().any(|it| it.state == "failed") => {
-            Err(Status::failed_precondition(format!(
-                "the job {job_key} has failed; update its retries and resolve its incident first"
-            )))
-        }
+        Ok(mut reply) => Ok(reply.jobs.pop()),
         Err(status) if is_passing(&status) => Err(status),
-        // The completion says best what else is wrong.
-        _ => Ok(()),
+        // The command that follows says best what else is wrong.
+        Err(_) => Ok(None),
     }
 }
 
@@ -244,6 +262,7 @@ pub(crate) async fn fail(engine: Engine, asked: wire::Failure) -> Answered<wire:
     const MESSAGE_BYTES_MAX: usize = 10_000;
     let request = v1::FailJobRequest {
         job_key: key(asked.job)?,
+        attempt: engine.attempt,
         attempts_left: Some(asked.attempts_left.max(0).cast_unsigned()),
         backoff_ms: natural("retryBackOff", asked.backoff_ms)?,
         message: asked.message[..asked.message.floor_char_boundary(MESSAGE_BYTES_MAX)].to_owned(),
@@ -251,20 +270,21 @@ pub(crate) async fn fail(engine: Engine, asked: wire::Failure) -> Answered<wire:
         view: NO_VIEW,
         ..Default::default()
     };
-    engine.call(request).await?;
+    engine.report(request).await?;
     Ok(wire::Nothing {})
 }
 
 pub(crate) async fn throw(engine: Engine, asked: wire::BusinessError) -> Answered<wire::Nothing> {
     let request = v1::ThrowErrorRequest {
         activity_key: key(asked.job)?,
+        attempt: engine.attempt,
         code: asked.code,
         message: Some(asked.message),
         variables_json: variables(asked.variables),
         view: NO_VIEW,
         ..Default::default()
     };
-    engine.call(request).await?;
+    engine.report(request).await?;
     Ok(wire::Nothing {})
 }
 
@@ -282,8 +302,7 @@ pub(crate) async fn set_retries(engine: Engine, asked: wire::Retries) -> Answere
 
 pub(crate) async fn set_lease(engine: Engine, asked: wire::Lease) -> Answered<wire::Nothing> {
     let lease_ms = Some(natural("timeout", asked.lease_ms)?);
-    engine
-        .call(v1::UpdateJobRequest { job_key: key(asked.job)?, lease_ms, ..Default::default() })
-        .await?;
+    let (job_key, attempt) = (key(asked.job)?, engine.attempt);
+    engine.call(v1::UpdateJobRequest { job_key, attempt, lease_ms, ..Default::default() }).await?;
     Ok(wire::Nothing {})
 }

@@ -1,4 +1,5 @@
-//! The gateway protocol of Zeebe, so that its clients and workers connect unchanged.
+//! The gateway protocol of Zeebe and the REST APIs of Camunda 8 and 7, so that their clients and workers
+//! connect unchanged.
 //!
 //! Each call becomes public operations of the API. This crate keeps nothing and decides nothing.
 
@@ -6,7 +7,9 @@ mod engine;
 mod definition;
 mod instance;
 mod job;
+mod listener;
 mod topology;
+pub mod rest;
 
 #[allow(unreachable_pub, reason = "generated")]
 mod wire {
@@ -39,8 +42,10 @@ type Replies<T> = BoxStream<'static, Answered<T>>;
 
 /// The routes of the service.
 pub fn router(operations: Operations) -> axum::Router {
-    let answer =
-        move |request: Request| answer(Call { engine: Engine::of(operations, &request), request });
+    let answer = move |request: Request| {
+        let engine = Engine::of(operations, request.headers(), request.extensions());
+        answer(Call { engine, request })
+    };
     axum::Router::new().route(&format!("/{SERVICE}/{{method}}"), axum::routing::post(answer))
 }
 

@@ -7,9 +7,9 @@ use crate::wire;
 
 /// The version of the protocol. Clients choose their calls by it.
 const PROTOCOL: &str = "8.6.0";
-const LEADER: i32 = 0;
+pub(crate) const LEADER: i32 = 0;
 const FOLLOWER: i32 = 1;
-const HEALTHY: i32 = 0;
+pub(crate) const HEALTHY: i32 = 0;
 const DEAD: i32 = 2;
 
 pub(crate) async fn topology(engine: Engine, _: wire::Nothing) -> Answered<wire::Cluster> {

@@ -72,6 +72,11 @@ fn refusal(error: ApiError, request: &Parts) -> Response {
     }
 }
 
+/// The `user:password` of basic credentials. Empty if they can't be read.
+fn decoded(pair: &str) -> String {
+    BASE64_STANDARD.decode(pair).ok().and_then(|it| String::from_utf8(it).ok()).unwrap_or_default()
+}
+
 /// Takes the path of a console off the front of an address, and returns it. If the address has none, a proxy may
 /// have taken it off, and the first one counts.
 fn take_path<'a>(paths: &'a [String], uri: &mut Uri) -> &'a str {
@@ -182,7 +187,8 @@ impl Door {
                 .iter()
                 .find(|it| std::ptr::eq(&*it.0, pass.keeper()))
                 .expect("a pass comes from a keeper");
-            if request.uri.path().contains(gateway::SERVICE) {
+            let path = request.uri.path();
+            if path.contains(gateway::SERVICE) || gateway::rest::serves(path) {
                 request.extensions.insert(gateway::SignedIn(keeper.tenant().into()));
             }
             let caller = (keeper.tenant(), &pass.caller.user);
@@ -229,6 +235,15 @@ impl Door {
             }
             (Some((scheme, pair)), ..) if scheme.eq_ignore_ascii_case("basic") && signs_in() => {
                 Some(Box::pin(self.of_password(visitor, pair)).await?)
+            }
+            // Some clients of Camunda can only send a name and a password. Their password is a token.
+            (Some((scheme, pair)), ..)
+                if scheme.eq_ignore_ascii_case("basic")
+                    && gateway::rest::serves(request.uri.path()) =>
+            {
+                let pair = decoded(pair);
+                let token = pair.split_once(':').and_then(|it| self.of_token(it.1));
+                Some(token.ok_or_else(|| unauthenticated("the password is no token"))?)
             }
             (Some(_), ..) => {
                 return Err(unauthenticated("the header Authorization has no bearer token"));
@@ -287,11 +302,7 @@ impl Door {
         // It is counted first, so that no burst of guesses passes before the first has failed.
         let address = visitor.address.ip().to_string();
         self.sign_ins.take(&address).map_err(browser::too_many_sign_ins)?;
-        let pair = BASE64_STANDARD
-            .decode(pair)
-            .ok()
-            .and_then(|it| String::from_utf8(it).ok())
-            .unwrap_or_default();
+        let pair = decoded(pair);
         let (name, password) = pair
             .split_once(':')
             .filter(|it| check::id("user", it.0.to_owned()).is_ok())

@@ -225,20 +225,25 @@ fn reply_of(
     }
 }
 
-/// Answers requests to unknown paths, in the protocol of the caller.
-pub(crate) async fn fallback(request: Request) -> Response {
+/// Answers requests to the paths of other engines, and to unknown ones in the protocol of the caller.
+pub(crate) async fn fallback(operations: gateway::Operations, mut request: Request) -> Response {
     let path = request.uri().path().to_owned();
+    if gateway::rest::serves(&path) {
+        let bytes_max = match gateway::rest::takes_files(&path) {
+            true => check::MODEL_BYTES_MAX,
+            false => check::COMMAND_BYTES_MAX,
+        };
+        DefaultBodyLimit::max(bytes_max).apply(&mut request);
+        let (head, body) = request.into_parts();
+        let body = bytes(Request::from_parts(head.clone(), body), bytes_max).await;
+        return gateway::rest::answer(operations, head, body).await;
+    }
     let content_type = request.headers().get(CONTENT_TYPE).map(|value| value.as_bytes());
     if content_type.is_some_and(|value| value.starts_with(b"application/grpc")) {
         let error = ApiError::new(ROUTE_NOT_FOUND, format!("there is no method {path}"));
         return Status::from(error).into_http::<Body>();
     }
-    let hint = match path.starts_with("/v2/") {
-        true => {
-            "clients of Camunda must use gRPC on this port, in Java with preferRestOverGrpc(false)"
-        }
-        false => "see /v1/openapi.json",
-    };
+    let hint = gateway::rest::instead_of_flowable(&path).unwrap_or("see /v1/openapi.json");
     let message = format!("there is no path {path}; {hint}");
     problem(&ApiError::new(ROUTE_NOT_FOUND, message).into(), path)
 }

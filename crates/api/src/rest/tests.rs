@@ -435,10 +435,10 @@ async fn s0_32_a_feed_gives_the_facts_of_an_instance_in_order() {
 }
 
 #[tokio::test]
-async fn a_rest_client_of_camunda_is_sent_to_grpc() {
-    let (status, body) = call(api(true), "GET", "/v2/topology", None).await;
+async fn a_route_of_camunda_that_is_lacking_names_our_own() {
+    let (status, body) = call(api(true), "GET", "/v2/users/ann", None).await;
     assert_eq!(status, 404);
-    assert!(body.to_string().contains("preferRestOverGrpc(false)"), "{body}");
+    assert!(body.to_string().contains("/v1/directory"), "{body}");
 }
 
 #[tokio::test]
