@@ -1851,6 +1851,10 @@ class Job:
     """Job type."""
     key: str
     """Key of the job."""
+    listens_to: str | None = None
+    """Not set for the node's own work. For a listener that the token waits for: start, create, assignment, complete
+    or end. For a handler: the name of its event, such as task.before_submit.
+    """
     node: str
     """Node id."""
     variables: dict[str, Any] = field(default_factory=dict)

@@ -1657,6 +1657,11 @@ export interface Job {
   jobType: string;
   /** Key of the job. */
   key: string;
+  /**
+   * Not set for the node's own work. For a listener that the token waits for: start, create, assignment, complete
+   * or end. For a handler: the name of its event, such as task.before_submit.
+   */
+  listensTo: string | null;
   /** Node id. */
   node: string;
   /** Variables as the job sees them, a JSON object. */

@@ -2209,6 +2209,9 @@ public final class Api {
      * @param instanceKey Key of the instance.
      * @param jobType Job type.
      * @param key Key of the job.
+     * @param listensTo Not set for the node's own work. For a listener that the token waits for: start,
+     *     create, assignment, complete or end. For a handler: the name of its event, such as
+     *     task.before_submit. May be null.
      * @param node Node id.
      * @param variables Variables as the job sees them, a JSON object.
      * @param worker Worker that has it.
@@ -2225,6 +2228,7 @@ public final class Api {
             String instanceKey,
             String jobType,
             String key,
+            String listensTo,
             String node,
             Variables variables,
             String worker) {}
