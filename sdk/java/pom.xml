@@ -16,12 +16,15 @@
   <modules>
     <module>client</module>
     <module>junit</module>
+    <module>spring-boot-starter</module>
+    <module>spring-boot-test</module>
   </modules>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
+    <spring-boot.version>3.5.16</spring-boot.version>
     <junit.version>5.14.5</junit.version>
     <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
   </properties>

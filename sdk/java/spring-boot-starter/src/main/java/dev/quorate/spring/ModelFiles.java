@@ -1,0 +1,122 @@
+package dev.quorate.spring;
+
+import dev.quorate.client.Api;
+import dev.quorate.client.Quorate;
+import dev.quorate.client.QuorateException;
+import dev.quorate.client.RefusedException;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.core.io.Resource;
+import org.springframework.core.io.support.ResourcePatternResolver;
+
+/** The application's own BPMN, DMN and form files. They are deployed together, so that all or none count. */
+public final class ModelFiles {
+    private static final Log LOG = LogFactory.getLog(ModelFiles.class);
+    private static final Pattern NAME = Pattern.compile("(?i).*\\.(bpmn|bpmn20\\.xml|dmn|dmn11\\.xml|form)");
+
+    private final Map<String, byte[]> contents = new TreeMap<>();
+
+    private ModelFiles() {}
+
+    /**
+     * Reads the files that match the patterns.
+     *
+     * @throws SetupException if one can't be read, or a pattern other than the default matches none
+     */
+    public static ModelFiles find(ResourcePatternResolver resolver, List<String> patterns) {
+        var files = new ModelFiles();
+        for (String pattern : patterns) {
+            try {
+                boolean found = false;
+                for (Resource resource : resolver.getResources(pattern)) {
+                    found |= files.add(resource);
+                }
+                if (!found && !pattern.equals(QuorateProperties.MODELS)) {
+                    throw new SetupException(
+                            "No model matches " + pattern + ".",
+                            "Mend quorate.models. Names end in .bpmn, .bpmn20.xml, .dmn, .dmn11.xml or .form.");
+                }
+            } catch (IOException error) {
+                throw new SetupException("Can't read " + pattern + ": " + error, "Mend quorate.models.", error);
+            }
+        }
+        return files;
+    }
+
+    private boolean add(Resource resource) throws IOException {
+        String name = resource.getFilename();
+        if (name == null || !NAME.matcher(name).matches() || !resource.isReadable()) {
+            return false;
+        }
+        byte[] content = resource.getContentAsByteArray();
+        if (!Arrays.equals(content, contents.computeIfAbsent(name, absent -> content))) {
+            contents.put(resource.getURL().getPath(), content);
+        }
+        return true;
+    }
+
+    /** The endpoints that the files name. */
+    public Set<String> endpoints() {
+        Set<String> names = new LinkedHashSet<>();
+        contents.values().forEach(it -> names.addAll(Outline.endpoints(it)));
+        return names;
+    }
+
+    /** Deploys the files, and returns the job types of the Java code that they name. */
+    Set<String> deploy(Quorate quorate) {
+        Set<String> jobTypes = new LinkedHashSet<>();
+        if (contents.isEmpty()) {
+            LOG.info("No models to deploy. Put them into processes/ on the class path, or set quorate.models");
+            return jobTypes;
+        }
+        for (var definition : send(quorate).definitions()) {
+            LOG.info(definition.resource() + ": " + definition.key() + " has version " + definition.version());
+            for (var notice : definition.notices()) {
+                if (notice.rule().equals("bean-call-becomes-job")) {
+                    jobTypes.addAll(notice.names());
+                } else if (definition.created()) {
+                    LOG.info(describe(notice));
+                }
+            }
+        }
+        contents.forEach((name, content) -> {
+            if (!name.toLowerCase(Locale.ROOT).endsWith(".form")) {
+                jobTypes.addAll(Outline.of(content).jobTypes());
+            }
+        });
+        return jobTypes;
+    }
+
+    private Api.DeployReply send(Quorate quorate) {
+        try {
+            return quorate.deploy(contents);
+        } catch (RefusedException refusal) {
+            String findings = refusal.problem().findings().stream()
+                    .filter(it -> it.severity().equals("error"))
+                    .map(it -> "\n" + describe(it))
+                    .collect(Collectors.joining());
+            String hint = findings.isEmpty() ? "Check the sign-in and its right deploy." : "Mend the files.";
+            throw new SetupException("Quorate refused the models: " + refusal.getMessage() + findings, hint, refusal);
+        } catch (QuorateException error) {
+            throw new SetupException(
+                    "The deployment of the models got no answer: " + error.getMessage(),
+                    "Start Quorate, such as with `quorate dev`, or mend quorate.addresses.",
+                    error);
+        }
+    }
+
+    private static String describe(Api.Finding it) {
+        return "%s:%d:%d: %s: %s\n  hint: %s"
+                .formatted(it.resource(), it.line(), it.column(), it.rule(), it.message(), it.hint());
+    }
+}
