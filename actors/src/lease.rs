@@ -8,9 +8,6 @@ use expr::Value;
 
 use crate::request::LeasedJob;
 
-/// The header that tells a listener of a Java engine for which event it runs.
-const LISTENER_HEADER: &str = "quorate:listener";
-
 /// The leased job. None if the job is not open or not leased.
 pub(crate) fn leased_job(
     tenant: Option<&str>,
@@ -23,9 +20,6 @@ pub(crate) fn leased_job(
     let lease = job.lease.as_ref()?;
     let element = model.definition().element(activity.element);
     let definition = instance.definition();
-    let mut headers = model.headers_of(activity.element, job.handler).to_vec();
-    let moment = moment_of(element, job.handler);
-    headers.extend(moment.and_then(|it| listener_header(it, &job.job_type)));
     Some(LeasedJob {
         key: instance.key().with_local(id),
         job_type: job.job_type.to_string(),
@@ -38,13 +32,13 @@ pub(crate) fn leased_job(
             .into_iter()
             .chain(job.own.clone())
             .collect(),
-        headers,
+        headers: model.headers_of(activity.element, job.handler).to_vec(),
         node: element.id.clone(),
         definition: definition.key.to_string(),
         version: definition.version,
         business_key: instance.business_key().map(str::to_owned),
         idempotency_key: instance.job_key(tenant, &element.id, id)?,
-        listens_to: moment.map(str::to_owned),
+        listens_to: moment_of(element, job.handler).map(str::to_owned),
     })
 }
 
@@ -91,10 +85,4 @@ fn moment_of(element: &Element, handler: Option<u32>) -> Option<&'static str> {
         Moment::Complete => "complete",
         Moment::End => "end",
     })
-}
-
-/// One class may listen to several events of a node, so the job type does not say which has come.
-fn listener_header(event: &str, job_type: &str) -> Option<(String, String)> {
-    let is_java = ["class:", "delegate:", "expression:"].iter().any(|it| job_type.starts_with(*it));
-    is_java.then(|| (LISTENER_HEADER.to_owned(), event.to_owned()))
 }
