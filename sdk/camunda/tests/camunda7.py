@@ -23,6 +23,7 @@ assert work(lambda task: task.failure("not yet", "closed", 5, 0)).get_variable("
 assert work(lambda task: task.complete({"paid": 19.99}, {"slip": "S-2"})).get_business_key() == "py"
 booking = work(lambda task: task.complete())
 assert booking.get_variables() == {"lines": lines, "shop": "py", "paid": 19.99, "receipt": "S-2"}, booking
+assert booking.get_extension_properties() == {"ledger": "sales"}, booking
 assert engine.get_process_instance_variable(charge, "receipt", with_meta=True)["type"] == "String"
 (result,) = engine.correlate_message("shipped", business_key="py", process_variables={"by": "truck"})
 assert result["execution"]["ended"], result

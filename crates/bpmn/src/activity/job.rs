@@ -4,7 +4,9 @@ use roxmltree::Node;
 
 use super::way::java_job;
 use crate::definition::{JobTask, Text};
-use crate::dialect::{At, Context, Found, Spot, ZEEBE, attribute, elements, shown, zeebe};
+use crate::dialect::{
+    At, CAMUNDA, Context, Found, Spot, ZEEBE, attribute, elements, extensions, shown, zeebe,
+};
 use crate::extension;
 use crate::extras::continuation;
 use crate::rules;
@@ -32,6 +34,9 @@ pub(super) fn read<'a>(
         }
         task.exclusive |= exclusive(context, (*node, spot));
         task.headers.extend(headers(*node));
+    }
+    if carriers.iter().any(|node| node.has_attribute((CAMUNDA, "topic"))) {
+        task.headers.extend(carriers.iter().flat_map(|node| properties(*node)));
     }
     Some(task)
 }
@@ -63,6 +68,15 @@ fn headers(node: Node<'_, '_>) -> Vec<(String, String)> {
         Some((attribute(header, "key")?.to_owned(), header.attribute("value")?.to_owned()))
     };
     headers.filter_map(header).collect()
+}
+
+/// The extension properties that the workers of Camunda 7 get with an external task.
+fn properties(node: Node<'_, '_>) -> Vec<(String, String)> {
+    let lists = extensions(node).filter(|it| it.has_tag_name((CAMUNDA, "properties")));
+    let property = |it: Node<'_, '_>| {
+        Some((attribute(it, "name")?.to_owned(), it.attribute("value")?.to_owned()))
+    };
+    lists.flat_map(elements).filter_map(property).collect()
 }
 
 fn exclusive<'a>(context: &mut Context<'a>, (node, spot): At<'a>) -> bool {
