@@ -75,7 +75,9 @@ pub(super) async fn fetch(Call { engine, mut members, is_java, .. }: Call) -> An
         }
     }
     // Until here, a failure or a worker that goes away gives the jobs back.
-    leased.iter_mut().for_each(|it| it.1.jobs.clear());
+    for (_, unsent) in &mut leased {
+        unsent.jobs.clear();
+    }
     Ok(json(&tasks.into()))
 }
 
