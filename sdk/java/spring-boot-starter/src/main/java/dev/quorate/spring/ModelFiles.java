@@ -105,8 +105,9 @@ public final class ModelFiles {
                     .filter(it -> it.severity().equals("error"))
                     .map(it -> "\n" + describe(it))
                     .collect(Collectors.joining());
-            String hint = findings.isEmpty() ? "Check the sign-in and its right deploy." : "Mend the files.";
-            throw new SetupException("Quorate refused the models: " + refusal.getMessage() + findings, hint, refusal);
+            String problem = findings.isEmpty() ? " " + refusal.getMessage() : findings;
+            String hint = findings.isEmpty() ? "Check the sign-in and its right deploy." : "Follow the hints.";
+            throw new SetupException("Quorate refused the models:" + problem, hint, refusal);
         } catch (QuorateException error) {
             throw new SetupException(
                     "The deployment of the models got no answer: " + error.getMessage(),
