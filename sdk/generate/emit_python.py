@@ -3,6 +3,7 @@
 import keyword
 import textwrap
 from collections.abc import Iterator
+from dataclasses import replace
 
 from model import MARK, Api, Field, Operation, Record, Type
 
@@ -37,6 +38,7 @@ from typing import Any, Literal
 
 from . import api
 from ._calls import AsyncCaller, AsyncPages, Caller, Pages
+from ._nodes import File
 from ._route import Route
 '''
 
@@ -131,6 +133,7 @@ def _route(of: Operation) -> Iterator[str]:
         "is_command": of.is_command,
         "is_read_only": of.is_read_only,
         "is_slow": of.is_slow,
+        "sends_events": bool(of.downloads and of.events),
     }
     if any(flags.values()):
         yield "    " + " ".join(f"{flag}=True," for flag, holds in flags.items() if holds)
@@ -150,6 +153,9 @@ def _methods(of: Operation, prefix: str) -> Iterator[str]:
             return
     if of.downloads:
         yield from _method(of, f"{define} {of.name}", "bytes", f"{wait}self._download({route}, locals())")
+        saving = replace(of, doc=f"`{of.name}` into a file, piece by piece. The file is replaced only by a whole one.")
+        call = f"{wait}self._save({route}, locals())"
+        yield from _method(saving, f"{define} {of.name}_to", "None", call, ("file: File",))
     elif of.events:
         returns = f"AsyncGenerator[api.{of.events}, None]" if prefix else f"Generator[api.{of.events}, None, None]"
         yield from _method(of, f"def {of.name}", returns, f"self._events({route}, api.{of.events}, locals())")

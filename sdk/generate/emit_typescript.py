@@ -139,6 +139,7 @@ def _route(api: Api, of: Operation) -> str:
         "isCommand": of.is_command,
         "isReadOnly": of.is_read_only,
         "isSlow": of.is_slow,
+        "sendsEvents": bool(of.downloads and of.events),
     }
     members = ", ".join(f"{name}: {json.dumps(it)}" for name, it in route.items() if it not in (None, False))
     return f"  {camel(of.name)}: {{ {members} }},".replace('"', "'")

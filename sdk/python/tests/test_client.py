@@ -28,13 +28,17 @@ def test_a_deployment_names_the_file_and_line_of_a_mistake(client, tmp_path):
         client.deploy(file)
 
 
-def test_files_and_exports_come_back_whole(client):
+def test_files_and_exports_come_back_whole(client, tmp_path):
     key, content = unique(), bytes(range(256)) * 1000
     assert client.get_file(client.put_file(content).digest) == content
     client.deploy(chain(key, "task:ann"))
     client.start_instance(key, business_key="差旅-1")
     assert "差旅-1" in client.export_instances(key, format="csv").decode()
     assert client.export_instances(key).startswith(b"PK")
+    client.get_file_to(tmp_path / "saved", client.put_file(content).digest)
+    assert (tmp_path / "saved").read_bytes() == content
+    client.export_instances_to(tmp_path / "saved", key, format="csv")
+    assert "差旅-1" in (tmp_path / "saved").read_text()
 
 
 def test_the_directory_takes_records_and_files(client, tmp_path):

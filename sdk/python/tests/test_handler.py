@@ -14,7 +14,8 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 import uvicorn
-from quorate import Answer, BusinessError, Handler, MemoryStore, SqlStore
+from quorate import Answer, BusinessError, Handler, Invalid, MemoryStore, SqlStore, api
+from quorate.testing import DevServer
 
 
 def event(phase, key="k", **more):
@@ -165,3 +166,29 @@ def test_it_passes_the_check_of_the_program(connect, interface):
         check(f"http://127.0.0.1:{listener.getsockname()[1]}", "--binary")
         served.should_exit = True
     assert booked(connect)["call"] >= 10
+
+
+def test_the_options_of_a_field_come_from_the_handler():
+    async def projects(lookup):
+        known = {"p1": "Depot", "p2": "仓库"} if (lookup.field, lookup.user) == ("project", "ann") else {}
+        return {value: label for value, label in known.items() if lookup.text in label}
+
+    model = """<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="t"
+        xmlns:form="https://quorate.dev/form"><process id="p" isExecutable="true"><extensionElements><form:fields>
+        <form:field name="project" label="Project" type="lookup" endpoint="erp"/></form:fields></extensionElements>
+        <startEvent id="begin"/></process></definitions>"""
+    with DevServer(endpoints={"erp": Handler(options=projects, secret="a secret of both")}) as server:
+        server.client.deploy(api.Resource(name="p.bpmn", content=model))
+        ann = server.client.acting_for("ann")
+        listed = ann.list_field_options(definition_key="p", field="project", text="仓").options
+        assert [(it.value, it.label) for it in listed] == [("p2", "仓库")]
+        assert ann.start_instance("p", variables={"project": {"value": "p1"}}).created
+        with pytest.raises(Invalid):
+            ann.start_instance("p", variables={"project": {"value": "p3"}})
+
+
+def test_a_handler_answers_only_what_it_has_a_function_for():
+    asked = {"type": "quorate.options.list", "data": {"definition_key": "p", "field": "project"}}
+    assert Handler(print, secret=False).handle({}, json.dumps(asked).encode()).status == 501
+    tried = json.dumps({"data": event("try")}).encode()
+    assert Handler(options=lambda _: {}, secret=False).handle({}, tried).status == 500

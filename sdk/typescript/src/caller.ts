@@ -2,14 +2,15 @@
 
 import { randomUUID } from 'node:crypto';
 
+import { dataOf } from './events.js';
 import { parseJson, stringifyJson } from './json.js';
 import { Listing } from './listing.js';
 import { checkOptions } from './options.js';
-import type { CallOptions, Exchange, Transport } from './transport.js';
+import { type CallOptions, type Exchange, LateProblem, type Transport } from './transport.js';
 import { fromWire, isObject, toWire } from './wire.js';
 
-/** The server makes the whole file before it answers. */
-const DOWNLOAD_MS = 600_000;
+/** The server makes the whole file before it sends any of it. */
+const EXPORT_MS = 600_000;
 
 /** The content of a file. A text is sent as UTF-8. */
 export type Content = string | Uint8Array | Blob;
@@ -30,6 +31,8 @@ export interface Route {
   isCommand?: true;
   isReadOnly?: true;
   isSlow?: true;
+  /** A file that has to be made. As events its answer begins at once, so a node that hangs is soon left. */
+  sendsEvents?: true;
 }
 
 /** The person for whom a client acts. */
@@ -71,9 +74,10 @@ export abstract class Caller {
   }
 
   protected async download(route: Route, request: object, options?: CallOptions): Promise<File> {
-    const exchange = { ...this.exchange(route, request, options), read: readFile };
-    const hasToBeMade = !route.isSlow && options?.timeoutMs === undefined;
-    return this.transport.send({ ...exchange, isSlow: true, waitMs: hasToBeMade ? DOWNLOAD_MS : 0 });
+    const exchange = { ...this.exchange(route, request, options), isSlow: true };
+    if (!route.sendsEvents) return this.transport.send({ ...exchange, read: readFile });
+    const [headers, bodyMs] = [{ accept: 'text/event-stream' }, options?.timeoutMs ?? EXPORT_MS];
+    return this.transport.send({ ...exchange, headers, bodyMs, read: readExport });
   }
 
   /** @internal */
@@ -140,6 +144,23 @@ function readJson<Reply>(route: Route) {
     if (!/^\s*\{/.test(text)) throw new Error('the answer is no JSON object; is this the address of a node?');
     return fromWire(parseJson(text), route.reply) as Reply;
   };
+}
+
+async function readExport(response: Response): Promise<File> {
+  const pieces: Blob[] = [];
+  let head: { name: string; media_type: string; size: number } | undefined;
+  for await (const data of dataOf(response, undefined, EXPORT_MS)) {
+    if (/^\s*\{/.test(data)) {
+      const said = JSON.parse(data);
+      if (said.code) throw new LateProblem(data);
+      if (said.kind === 'head') head = said;
+    } else {
+      pieces.push(new Blob([Buffer.from(data, 'base64')]));
+    }
+  }
+  const file = new File(pieces, head?.name ?? '', { type: head?.media_type });
+  if (file.size !== head?.size) throw new Error('the export has ended early');
+  return file;
 }
 
 async function readFile(response: Response): Promise<File> {

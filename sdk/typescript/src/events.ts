@@ -4,14 +4,18 @@
 const SILENCE_MS_MAX = 45_000;
 
 /** Ends without an error when the stream ends, breaks or falls silent, or when the signal comes. */
-export async function* dataOf(response: Response, signal?: AbortSignal): AsyncGenerator<string, void> {
+export async function* dataOf(
+  response: Response,
+  signal?: AbortSignal,
+  silenceMs = SILENCE_MS_MAX,
+): AsyncGenerator<string, void> {
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
   if (!reader) return;
   const cancel = () => void reader.cancel().catch(() => undefined);
   signal?.addEventListener('abort', cancel);
   try {
     for (let rest = ''; !signal?.aborted;) {
-      const timer = setTimeout(cancel, SILENCE_MS_MAX);
+      const timer = setTimeout(cancel, silenceMs);
       const read = await reader.read().catch(() => undefined);
       clearTimeout(timer);
       if (!read || read.done) return;

@@ -66,8 +66,13 @@ export interface Exchange<T> extends CallOptions {
   isSlow?: boolean;
   /** How long the server may wait before it answers. */
   waitMs?: number;
+  /** Time for the body, from the moment that the answer has begun. By default it is part of the attempt. */
+  bodyMs?: number;
   read(response: Response): Promise<T>;
 }
+
+/** What `read` throws for a refusal within an answer that has begun well. Its message is the JSON. */
+export class LateProblem extends Error {}
 
 /** An attempt that has brought no reply. */
 interface Miss {
@@ -85,7 +90,7 @@ export class Transport {
   readonly #addresses: string[];
   readonly #options: ClientOptions;
   readonly #fetch: Fetch;
-  /** The node that has answered last. */
+  /** The node with which a call begins. */
   #preferred = 0;
   #session: Promise<string> | undefined;
 
@@ -118,6 +123,8 @@ export class Transport {
         const leftMs = Math.max(1, Math.min(attemptMs, deadline - performance.now(), TIMER_MS_MAX));
         const miss = await this.#attempt(this.#addresses[at] ?? '', exchange, headers, leftMs);
         if ('reply' in miss || (miss.isFinal && miss.isFromNode)) this.#preferred = at;
+        // This call may have no time left for the next node, so later ones must not begin with one that hangs.
+        else if (this.#preferred === at && !signal?.aborted) this.#preferred = (at + 1) % this.#addresses.length;
         if ('reply' in miss) return miss.reply;
         const { problem } = miss;
         isOpen ||= miss.isOpen;
@@ -158,16 +165,21 @@ export class Transport {
     const { method, body, signal } = exchange;
     const limit = new AbortController();
     const abort = () => limit.abort(new Error(signal?.aborted ? 'aborted' : 'no answer in time'));
-    const timer = setTimeout(abort, ms);
+    let timer = setTimeout(abort, ms);
     signal?.addEventListener('abort', abort);
     try {
       const init = { method, headers, body, redirect: 'manual', signal: limit.signal } as const;
       const response = await this.#fetch(base + exchange.target, init);
+      if (response.ok && exchange.bodyMs) {
+        clearTimeout(timer);
+        timer = setTimeout(abort, Math.min(exchange.bodyMs, TIMER_MS_MAX));
+      }
       if (response.ok) return { reply: await exchange.read(response) };
       const miss = missOf(base, response, await response.text());
       const givesWay = miss.problem.code === 'OVERLOADED' && this.#options.waitsWhenOverloaded === false;
       return givesWay ? { ...miss, isFinal: true } : miss;
     } catch (cause) {
+      if (cause instanceof LateProblem) return missOfNode(parseJson(cause.message));
       const root = (cause instanceof Error && cause.cause) || cause;
       const code = isObject(root) ? String(root.code ?? '') : '';
       const hint = /CERT|^UNABLE_TO_/.test(code)
@@ -232,12 +244,16 @@ function failureOf(last: Miss, isOpen: boolean, { requestId, isReadOnly }: Excha
   return new UnknownOutcome('UNAVAILABLE', `gave up; the last attempt: ${problem.detail}`, requestId, { cause });
 }
 
+function missOfNode(said: unknown): Miss {
+  const problem = fromWire(said, 'Problem') as Problem;
+  const isOpen = ['UNAVAILABLE', 'INTERNAL'].includes(problem.code);
+  return { problem, isOpen, isFinal: problem.status !== 503 && !isBusy(problem), isFromNode: true };
+}
+
 function missOf(base: string, { status, headers }: Response, text: string): Miss {
   const said = /json/.test(headers.get('content-type') ?? '') ? tryParse(text) : undefined;
   if (isObject(said) && typeof said.code === 'string' && String(said.type).startsWith('urn:quorate:')) {
-    const problem = fromWire(said, 'Problem') as Problem;
-    const isOpen = ['UNAVAILABLE', 'INTERNAL'].includes(problem.code);
-    return { problem, isOpen, isFinal: status !== 503 && !isBusy(problem), isFromNode: true };
+    return missOfNode(said);
   }
   const isOpen = status >= 500 || status === 408;
   const isFinal = !isOpen && status !== 429;

@@ -188,3 +188,26 @@ test('a change without an id whose repeat may have met its own effect has an unk
   await assert.rejects(publish(hangUp, refuse(409, 'VERSION_CONFLICT')), UnknownOutcome);
   await assert.rejects(publish(refuse(409, 'VERSION_CONFLICT')), Refusal);
 });
+
+test('a call that has used up its time at a node that hangs lets the next call begin elsewhere', async t => {
+  const [frozen, living] = [await scripted(t, hang), await scripted(t, reply({ instance_key: '7' }))];
+  const client = new Client([frozen.address, living.address], patient);
+  await assert.rejects(client.startInstance(start, { timeoutMs: 300 }), UnknownOutcome);
+  assert.equal((await client.startInstance(start, { timeoutMs: 30_000 })).instanceKey, '7');
+});
+
+test('an export leaves a node that hangs, and is whole or refused', async t => {
+  const [head, piece] = ['event: head\ndata: {"kind":"head","name":"a.csv","size":6}\n\n', 'data: YWJj\n\n'];
+  const late = (status, code) =>
+    reply(`${head}${piece}event: problem\ndata: ${JSON.stringify({ status, code, detail: 'no' })}\n\n`);
+  const whole = reply(head + piece + piece);
+  const frozen = await scripted(t, hang, hangUp);
+  const hurried = new Client([frozen.address, (await scripted(t, whole)).address], { timeoutMs: 6_000 });
+  assert.equal(await (await hurried.exportInstances(start)).text(), 'abcabc');
+
+  const server = await scripted(t, reply(head + piece), late(503, 'UNAVAILABLE'), whole, late(403, 'NOT_AUTHORIZED'));
+  const client = new Client(server.address, patient);
+  const file = await client.exportInstances(start);
+  assert.deepEqual([file.name, await file.text()], ['a.csv', 'abcabc']);
+  await assert.rejects(client.exportInstances(start), { name: 'Refusal', code: 'NOT_AUTHORIZED' });
+});

@@ -17,7 +17,7 @@ from ._errors import (
     StrongBlock,
     WeakBlock,
 )
-from ._events import Answer, Event
+from ._events import Answer, Event, Lookup
 from ._feed import AsyncFeed, Feed
 from ._handler import Handler, HandlerServer, Response
 from ._json import dumps, loads
@@ -55,6 +55,7 @@ __all__ = [
     "Invalid",
     "Job",
     "JobFailure",
+    "Lookup",
     "MemoryPositions",
     "MemoryStore",
     "NodeMismatch",

@@ -1,13 +1,16 @@
 """The four shapes of an operation, on which the generated methods stand: a reply, pages, a file and events."""
 
-import re
+import io
+import logging
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Generator, Iterator, Mapping
 from contextlib import AsyncExitStack, aclosing, suppress
-from typing import Any, Generic, TypeVar
+from typing import Any, BinaryIO, Generic, TypeVar
 
 from . import api
+from ._download import events_of, read_export, read_file, replacing
+from ._errors import OutcomeUnknown, Repair
 from ._json import decode, loads
-from ._nodes import PAUSE_SECONDS_MAX, Nodes, whole
+from ._nodes import PAUSE_SECONDS_MAX, Nodes
 from ._route import Route, Upload, request
 from ._transport import FAILURES, iterate, run
 
@@ -15,10 +18,11 @@ T = TypeVar("T")
 Page = TypeVar("Page")
 Arguments = Mapping[str, Any]
 
-# The server reads all instances of an export before it sends the first byte.
-DOWNLOAD_SILENCE_SECONDS_MAX = 600
+# The server says nothing while it packs an export.
+EXPORT_SILENCE_SECONDS_MAX = 600
 # The server sends something every 15 s.
 EVENTS_SILENCE_SECONDS_MAX = 45
+log = logging.getLogger("quorate")
 
 
 class AsyncPages(Generic[T, Page]):
@@ -85,25 +89,42 @@ class AsyncCaller:
         return AsyncPages(fetch, arguments["cursor"], items)
 
     async def _download(self, route: Route, arguments: Arguments) -> bytes:
+        content = io.BytesIO()
+        await self._copy(route, arguments, content)
+        return content.getvalue()
+
+    async def _save(self, route: Route, arguments: Arguments) -> None:
+        with replacing(arguments["file"]) as draft:
+            await self._copy(route, {name: it for name, it in arguments.items() if name != "file"}, draft)
+
+    async def _copy(self, route: Route, arguments: Arguments, into: BinaryIO) -> None:
         sent = request(route, arguments, self._person, None)
-        return await self._nodes.exchange(sent, lambda body, _: whole(body, None), DOWNLOAD_SILENCE_SECONDS_MAX)
+        if route.sends_events:
+            await self._nodes.exchange(sent, lambda body, _: read_export(body, into), EXPORT_SILENCE_SECONDS_MAX)
+        else:
+            await self._nodes.exchange(sent, lambda body, _: read_file(body, into))
 
     async def _events(self, route: Route, event: type[T], arguments: Arguments) -> AsyncGenerator[T, None]:
-        """Whatever ends the stream, a node continues behind the last event."""
+        """Whatever ends the stream, a node continues behind the last event, also after an outage."""
 
         async def keep(body: AsyncIterator[bytes], stack: AsyncExitStack) -> tuple[AsyncIterator[bytes], Any]:
             return body, stack.pop_all()
 
+        has_begun = False
         while True:
-            sent, rest = request(route, arguments, self._person, None), b""
-            body, stack = await self._nodes.exchange(sent, keep, EVENTS_SILENCE_SECONDS_MAX)
-            with suppress(*FAILURES):
-                async with stack:
-                    async for piece in body:
-                        *blocks, rest = re.split(rb"\r?\n\r?\n", rest + piece)
-                        for block in blocks:
-                            data = re.findall(rb"^data: ?(.*)", block, re.MULTILINE)
-                            if data and "cursor" in (members := loads(b"\n".join(data))):
+            sent = request(route, arguments, self._person, None)
+            try:
+                body, stack = await self._nodes.exchange(sent, keep, EVENTS_SILENCE_SECONDS_MAX)
+            except OutcomeUnknown as error:
+                if not has_begun or error.repair is not Repair.REPEAT:
+                    raise
+                log.warning("the stream of changes got no answer: %s", error)
+            else:
+                has_begun = True
+                with suppress(*FAILURES):
+                    async with stack, aclosing(events_of(body)) as events:
+                        async for _, data in events:
+                            if "cursor" in (members := loads(data)):
                                 arguments = {**arguments, "cursor": members["cursor"]}
                                 yield decode(event, members)
             await self._nodes.transport.sleep(PAUSE_SECONDS_MAX)
@@ -120,6 +141,9 @@ class Caller:
 
     def _download(self, route: Route, arguments: Arguments) -> bytes:
         return run(self._inner._download(route, arguments))
+
+    def _save(self, route: Route, arguments: Arguments) -> None:
+        return run(self._inner._save(route, arguments))
 
     def _events(self, route: Route, event: type[T], arguments: Arguments) -> Generator[T, None, None]:
         return iterate(self._inner._events(route, event, arguments))

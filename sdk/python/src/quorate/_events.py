@@ -78,6 +78,19 @@ class Event:
 
 
 @dataclass(frozen=True)
+class Lookup:
+    """The engine asks for the options of a field of the type `lookup`."""
+
+    definition_key: str
+    field: str
+    user: str | None
+    text: str
+    """What the person searches for."""
+    values: Sequence[str] | None
+    """If set, the person has chosen these. Answer with those that they may choose."""
+
+
+@dataclass(frozen=True)
 class Answer:
     """A function that returns `None` allows."""
 

@@ -28,7 +28,7 @@ class FeedOptions(TypedDict, total=False):
     partitions: Sequence[int]
     """Only these partitions, for readers that share the work."""
     accept_gaps: bool
-    """Goes on instead of raising `FeedGap` if retention has removed facts that were not read."""
+    """Logs a warning and goes on instead of raising `FeedGap` if retention has removed facts that were not read."""
 
 
 class AsyncFeed:
@@ -42,8 +42,8 @@ class AsyncFeed:
         self._client, self._options = client, options
         self._positions = MemoryPositions() if positions is None else positions
         self._partitions = options.get("partitions", ())
-        # What was removed before a reader began at 0 is no gap to it.
-        self._removed_before: dict[int, int] = {}
+        # The removals that are no news. What was removed before a reader began at 0 is no gap to it.
+        self._known: dict[int, int] = {}
         self._is_stopped = False
 
     def stop(self) -> None:
@@ -96,12 +96,12 @@ class AsyncFeed:
         page = await self._client.read_feed(
             partition=partition, after=after, definition_key=definition_key, wait_ms=wait_ms
         )
-        if after == 0:
-            self._removed_before[partition] = page.removed_until
-        has_gap = page.removed_until > max(after, self._removed_before.get(partition, 0))
-        if has_gap and not self._options.get("accept_gaps"):
+        if page.removed_until > max(after, self._known.setdefault(partition, after or page.removed_until)):
             message = f"partition {partition} was read up to {after}, but facts up to {page.removed_until} are removed"
-            raise FeedGap("FEED_GAP", f"{message}; read everything again, or give accept_gaps=True")
+            if not self._options.get("accept_gaps"):
+                raise FeedGap("FEED_GAP", f"{message}; read everything again, or give accept_gaps=True")
+            log.warning("the feed goes on after a gap: %s", message)
+            self._known[partition] = page.removed_until
         return page
 
 

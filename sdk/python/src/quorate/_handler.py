@@ -19,13 +19,14 @@ from socketserver import ThreadingMixIn
 from typing import Any, Literal, NamedTuple, Self
 from wsgiref.simple_server import WSGIRequestHandler, WSGIServer
 
-from ._events import Answer, Event
+from ._events import Answer, Event, Lookup
 from ._json import dumps, loads
 from ._stores import MemoryStore, Store
 from ._transport import resolved
 from ._worker import BusinessError
 
 Function = Callable[[Event], Answer | None | Awaitable[Answer | None]]
+OptionsFunction = Callable[[Lookup], Mapping[str, str] | Awaitable[Mapping[str, str]]]
 
 BODY_BYTES_MAX = 16 * 1024 * 1024
 KEY_CHARACTERS_MAX = 200
@@ -51,15 +52,17 @@ class Handler:
     also if both come at once. After a cancel, every try with its key is refused.
 
     :param secret: The endpoint's secret, or several while you change it. `False` checks no signature.
+    :param options: Gives the labels of a `lookup` field by value. Nothing of it is stored.
     :param store: In memory by default. With a `SqlStore`, the booking and the answer are one transaction.
     :param tolerance: Seconds by which the time of a signature may differ from this machine's.
     """
 
     def __init__(
         self,
-        function: Function,
+        function: Function | None = None,
         *,
         secret: str | Sequence[str] | Literal[False] | None,
+        options: OptionsFunction | None = None,
         store: Store | None = None,
         tolerance: float = 300,
     ) -> None:
@@ -68,7 +71,9 @@ class Handler:
         # `None` is what a missing variable of the environment gives, so it must not turn the check off.
         if secret is not False and not (self._keys and all(self._keys)):
             raise ValueError("the secret is empty; give that of the endpoint, or secret=False to take unsigned calls")
-        self._function, self._tolerance = function, tolerance
+        if function is None and options is None:
+            raise TypeError("a handler needs a function for events, or options")
+        self._function, self._options, self._tolerance = function, options, tolerance
         self._store = MemoryStore() if store is None else store
         # These threads wait for the event loop, so they must not be those that the loop waits for.
         self._threads = ThreadPoolExecutor(THREADS_MAX, "quorate-handler")
@@ -112,16 +117,32 @@ class Handler:
         if self._keys and not self._is_signed(named, body):
             return _refuse(401, "the signature is missing, wrong or too old")
         try:
-            data = loads(body) if "ce-specversion" in named else loads(body)["data"]
+            whole = {"type": named.get("ce-type"), "data": loads(body)} if "ce-specversion" in named else loads(body)
+            data = whole["data"]
             if data == {"test": True}:
                 return Response(200, b"{}")
-            _check(data)
+            lookup = _lookup(data) if whole.get("type") == "quorate.options.list" else None
+            if not lookup:
+                _check(data)
         except (ValueError, TypeError, KeyError, RecursionError):
             return _refuse(400, "the body is no event of Quorate")
+        if lookup:
+            return self._list(lookup, loop)
         try:
             return Response(200, dumps(self._answer(data, loop).members).encode())
         except Exception:
             log.exception("the handler failed at %s %s", data["phase"], data["event_key"])
+            return _refuse(500, "the handler failed; see its log")
+
+    def _list(self, lookup: Lookup, loop: asyncio.AbstractEventLoop | None) -> Response:
+        if self._options is None:
+            return _refuse(501, "the handler lists no options; give it `options`")
+        try:
+            labels = _awaited(self._options(lookup), loop)
+            options = [{"value": value, "label": label} for value, label in labels.items()]
+            return Response(200, dumps({"options": options}).encode())
+        except Exception:
+            log.exception("the handler failed to list the options of %s", lookup.field)
             return _refuse(500, "the handler failed; see its log")
 
     def _is_signed(self, headers: Mapping[str, str], body: bytes) -> bool:
@@ -169,11 +190,10 @@ class Handler:
         return answer
 
     def _call(self, event: Event, loop: asyncio.AbstractEventLoop | None) -> Answer:
+        if self._function is None:
+            raise TypeError("the handler only lists options; give it a function for events")
         try:
-            answer = self._function(event)
-            if inspect.isawaitable(answer):
-                waiting: Any = resolved(answer)
-                answer = asyncio.run_coroutine_threadsafe(waiting, loop).result() if loop else asyncio.run(waiting)
+            answer = _awaited(self._function(event), loop)
         except BusinessError as error:
             if event.phase != "call":
                 raise
@@ -264,6 +284,17 @@ def _key(secret: str) -> bytes:
         with suppress(binascii.Error, ValueError):
             return base64.b64decode(secret.removeprefix("whsec_"), validate=True)
     return secret.encode()
+
+
+def _awaited(result: object, loop: asyncio.AbstractEventLoop | None) -> Any:
+    if not inspect.isawaitable(result):
+        return result
+    waiting: Any = resolved(result)
+    return asyncio.run_coroutine_threadsafe(waiting, loop).result() if loop else asyncio.run(waiting)
+
+
+def _lookup(data: Mapping[str, Any]) -> Lookup:
+    return Lookup(data["definition_key"], data["field"], data.get("user"), data.get("text") or "", data.get("values"))
 
 
 def _check(data: Mapping[str, Any]) -> None:

@@ -31,6 +31,10 @@ SIGN_IN = Route("POST", "/v1/sessions", has_json_body=True, is_slow=True)
 _CODES = {401: "UNAUTHENTICATED", 403: "NOT_AUTHORIZED", 404: "ROUTE_NOT_FOUND", 413: "TOO_LARGE", 429: "OVERLOADED"}
 
 
+class LateProblem(Exception):
+    """A refusal within an answer that has begun well. Its argument is the JSON."""
+
+
 @dataclass
 class Credentials:
     """Clients that are derived from one another share these, and so their session."""
@@ -73,12 +77,12 @@ def tls(
     return context
 
 
-async def whole(body: AsyncIterator[bytes], bytes_max: int | None = REPLY_BYTES_MAX) -> bytes:
+async def whole(body: AsyncIterator[bytes]) -> bytes:
     content = bytearray()
     async for piece in body:
         content += piece
-        if bytes_max and len(content) > bytes_max:
-            raise ValueError(f"it has more than {bytes_max} bytes")
+        if len(content) > REPLY_BYTES_MAX:
+            raise ValueError(f"it has more than {REPLY_BYTES_MAX} bytes")
     return bytes(content)
 
 
@@ -108,22 +112,27 @@ class Nodes:
     ) -> T:
         """Sends the same bytes to node after node, until one answers or refuses, or the time is over.
 
-        `read` may take the open reply from the stack. `silence` replaces the time of an attempt.
+        `read` may take the open reply from the stack. `silence` is how long it may pause once it has begun.
         """
         deadline, pause = time.monotonic() + self.call_timeout + sent.wait, PAUSE_SECONDS_MIN
         at, may_have_acted, may_sign_in = self.preferred[0], False, sent.route.path != SIGN_IN.path
         while True:
             address, session = self.addresses[at], self.credentials.session
-            options = self._options(sent, await self._authorization(sent), deadline, silence)
+            options = self._options(sent, await self._authorization(sent, deadline), deadline)
             try:
                 async with AsyncExitStack() as stack:
                     opened = self.transport.send(sent.route.method, address + sent.target, **options)
                     status, body = await stack.enter_async_context(opened)
                     if status == 200:
+                        if silence:
+                            # httpcore reads this again when the body begins.
+                            options["extensions"]["timeout"]["read"] = silence
                         result = await read(body, stack)
                         self.preferred[0] = at
                         return result
                     problem = _problem(status, await whole(body), address)
+            except LateProblem as late:
+                problem = _problem(500, late.args[0], address)
             except FAILURES as error:
                 may_have_acted |= not isinstance(error, NOT_SENT)
                 problem = _made(503, "UNAVAILABLE", f"{address}: {_reason(error)}")
@@ -144,28 +153,30 @@ class Nodes:
             at, pause = (at + 1) % len(self.addresses), min(pause * 2, PAUSE_SECONDS_MAX)
             self.preferred[0] = at
             if time.monotonic() + wait >= deadline:
-                message = f"gave up after {self.call_timeout:g} s; last answer: {problem.detail}"
+                message = f"gave up after {round(self.call_timeout, 1):g} s; last answer: {problem.detail}"
                 raise OutcomeUnknown("UNAVAILABLE" if may_have_acted else problem.code, message, sent.request_id)
             await self.transport.sleep(wait)
 
-    def _options(self, sent: Request, authorization: str | None, deadline: float, silence: float | None) -> Any:
+    def _options(self, sent: Request, authorization: str | None, deadline: float) -> Any:
         # If a node hangs, there must be time left for another one.
         attempt = max(self.attempt_timeout, self.call_timeout / 2) if sent.route.is_slow else self.attempt_timeout
         left = max(min(attempt + sent.wait, deadline - time.monotonic()), PAUSE_SECONDS_MIN)
         headers = {"User-Agent": "quorate-python"}
         if authorization:
             headers["Authorization"] = authorization
+        if sent.route.sends_events:
+            headers["Accept"] = "text/event-stream"
         if sent.body:
             headers["Content-Type"] = sent.body[0]
-        timeout = {"connect": min(self.connect_timeout, left), "write": left, "read": silence or left}
+        timeout = {"connect": min(self.connect_timeout, left), "write": left, "read": left}
         return {"headers": headers, "content": sent.body[1] if sent.body else None, "extensions": {"timeout": timeout}}
 
-    async def _authorization(self, sent: Request) -> str | None:
+    async def _authorization(self, sent: Request, deadline: float) -> str | None:
         credentials = self.credentials
         if credentials.basic and sent.route.path == SIGN_IN.path:
             return f"Basic {credentials.basic}"
         if credentials.basic:
-            return f"Bearer {credentials.session or await self._sign_in(sent)}"
+            return f"Bearer {credentials.session or await self._sign_in(sent, deadline)}"
         if credentials.token is None:
             return None
         token: str = await resolved(credentials.token() if callable(credentials.token) else credentials.token)
@@ -173,12 +184,16 @@ class Nodes:
             raise ValueError("the token must be one word of ASCII")
         return f"Bearer {token.strip()}"
 
-    async def _sign_in(self, needed_by: Request) -> str:
+    async def _sign_in(self, needed_by: Request, deadline: float) -> str:
+        """Calls take turns, so each has only what is left of its own time."""
         async with self.transport.alone():
             if session := self.credentials.session:
                 return session
+            hurried = dataclasses.replace(self, call_timeout=min(self.call_timeout, deadline - time.monotonic()))
+            if hurried.call_timeout <= 0:
+                raise OutcomeUnknown("UNAVAILABLE", "no node has answered a sign-in in time", needed_by.request_id)
             try:
-                opened = await self.call(request(SIGN_IN, {}, None, None), api.NewToken)
+                opened = await hurried.call(request(SIGN_IN, {}, None, None), api.NewToken)
             except OutcomeUnknown as error:
                 raise OutcomeUnknown(error.code, error.message, needed_by.request_id) from None
             self.credentials.session = opened.secret

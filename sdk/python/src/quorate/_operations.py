@@ -9,6 +9,7 @@ from typing import Any, Literal
 
 from . import api
 from ._calls import AsyncCaller, AsyncPages, Caller, Pages
+from ._nodes import File
 from ._route import Route
 
 _CREATE_FIRST_ADMINISTRATOR = Route(
@@ -400,7 +401,7 @@ _TRY_ENDPOINT = Route(
 )
 _EXPORT_INSTANCES = Route(
     "GET", "/v1/definitions/{definition_key}/export",
-    is_read_only=True,
+    is_read_only=True, sends_events=True,
 )
 _READ_FEED = Route(
     "GET", "/v1/feed",
@@ -2689,6 +2690,36 @@ class Operations(Caller):
         """
         return self._download(_EXPORT_INSTANCES, locals())
 
+    def export_instances_to(
+        self,
+        file: File,
+        definition_key: str,
+        *,
+        first_day: str | None = None,
+        last_day: str | None = None,
+        by_end: bool | None = None,
+        state: str | None = None,
+        time_zone: str | None = None,
+        language: str | None = None,
+        format: Literal["xlsx", "csv"] | None = None,
+        table: str | None = None,
+    ) -> None:
+        """`export_instances` into a file, piece by piece. The file is replaced only by a whole one.
+
+        :param definition_key: Definition key. Instances of all its versions are exported.
+        :param first_day: The first day of the period, such as 2027-03-01. A month such as 2027-03 means its first
+        day.
+        :param last_day: The last day of the period. A month means its last day.
+        :param by_end: Takes the instances that finished in the period, instead of those that started in it.
+        :param state: Only instances in this state, as in a list of instances.
+        :param time_zone: Time zone of the period and of all times, such as Asia/Shanghai; that of the calendar if
+        not set.
+        :param language: Language of the headings and states: en or zh; en if not set.
+        :param format: The kind of file.
+        :param table: For CSV: the name of a table of the form. The file then has a line for each row of that table.
+        """
+        return self._save(_EXPORT_INSTANCES, locals())
+
     def read_feed(
         self,
         *,
@@ -2739,6 +2770,22 @@ class Operations(Caller):
         :param name: The name under which a browser saves it.
         """
         return self._download(_GET_FILE, locals())
+
+    def get_file_to(
+        self,
+        file: File,
+        digest: str,
+        *,
+        instance_key: str | None = None,
+        name: str | None = None,
+    ) -> None:
+        """`get_file` into a file, piece by piece. The file is replaced only by a whole one.
+
+        :param digest: Its digest.
+        :param instance_key: An instance in which the caller sees the file. The person who stored it needs none.
+        :param name: The name under which a browser saves it.
+        """
+        return self._save(_GET_FILE, locals())
 
     def put_file(
         self,
@@ -6491,6 +6538,36 @@ class AsyncOperations(AsyncCaller):
         """
         return await self._download(_EXPORT_INSTANCES, locals())
 
+    async def export_instances_to(
+        self,
+        file: File,
+        definition_key: str,
+        *,
+        first_day: str | None = None,
+        last_day: str | None = None,
+        by_end: bool | None = None,
+        state: str | None = None,
+        time_zone: str | None = None,
+        language: str | None = None,
+        format: Literal["xlsx", "csv"] | None = None,
+        table: str | None = None,
+    ) -> None:
+        """`export_instances` into a file, piece by piece. The file is replaced only by a whole one.
+
+        :param definition_key: Definition key. Instances of all its versions are exported.
+        :param first_day: The first day of the period, such as 2027-03-01. A month such as 2027-03 means its first
+        day.
+        :param last_day: The last day of the period. A month means its last day.
+        :param by_end: Takes the instances that finished in the period, instead of those that started in it.
+        :param state: Only instances in this state, as in a list of instances.
+        :param time_zone: Time zone of the period and of all times, such as Asia/Shanghai; that of the calendar if
+        not set.
+        :param language: Language of the headings and states: en or zh; en if not set.
+        :param format: The kind of file.
+        :param table: For CSV: the name of a table of the form. The file then has a line for each row of that table.
+        """
+        return await self._save(_EXPORT_INSTANCES, locals())
+
     async def read_feed(
         self,
         *,
@@ -6541,6 +6618,22 @@ class AsyncOperations(AsyncCaller):
         :param name: The name under which a browser saves it.
         """
         return await self._download(_GET_FILE, locals())
+
+    async def get_file_to(
+        self,
+        file: File,
+        digest: str,
+        *,
+        instance_key: str | None = None,
+        name: str | None = None,
+    ) -> None:
+        """`get_file` into a file, piece by piece. The file is replaced only by a whole one.
+
+        :param digest: Its digest.
+        :param instance_key: An instance in which the caller sees the file. The person who stored it needs none.
+        :param name: The name under which a browser saves it.
+        """
+        return await self._save(_GET_FILE, locals())
 
     async def put_file(
         self,

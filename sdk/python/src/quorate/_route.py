@@ -23,6 +23,7 @@ class Route:
     is_command: bool = False
     is_read_only: bool = False
     is_slow: bool = False
+    sends_events: bool = False  # a file that has to be made; as events, its answer begins at once
 
 
 @dataclass(frozen=True)

@@ -105,7 +105,7 @@ export const ROUTES = {
   skipDispatch: { method: 'POST', path: '/v1/dispatches/{dispatch_key}/skip', request: 'SkipDispatchRequest', reply: 'GetDispatchReply', query: [], person: 'operator', isCommand: true },
   listEndpoints: { method: 'GET', path: '/v1/endpoints', request: 'ListEndpointsRequest', reply: 'ListEndpointsReply', isReadOnly: true },
   tryEndpoint: { method: 'POST', path: '/v1/endpoints/{name}/try', request: 'TryEndpointRequest', reply: 'TryEndpointReply', query: [], isSlow: true },
-  exportInstances: { method: 'GET', path: '/v1/definitions/{definition_key}/export', request: 'ExportInstancesRequest', isReadOnly: true },
+  exportInstances: { method: 'GET', path: '/v1/definitions/{definition_key}/export', request: 'ExportInstancesRequest', isReadOnly: true, sendsEvents: true },
   readFeed: { method: 'GET', path: '/v1/feed', request: 'ReadFeedRequest', reply: 'FeedPage', isReadOnly: true },
   watchChanges: { method: 'GET', path: '/v1/changes', request: 'WatchChangesRequest', isReadOnly: true },
   getFile: { method: 'GET', path: '/v1/files/{digest}', request: 'GetFileRequest', isReadOnly: true, isSlow: true },
