@@ -109,7 +109,7 @@ class Feed:
     """`for entry in feed` follows the feed until `stop`, and outlasts missing nodes.
 
     A position is saved when the loop has handled the last fact of a page. After a crash or a `break`, the facts of that
-    page come again; `instance_key` and `sequence` identify them.
+    page come again; `instance_key` and `sequence` identify them, except after a restore.
     """
 
     def __init__(self, inner: AsyncFeed) -> None:
