@@ -38,7 +38,18 @@ pub(crate) struct Unsent {
 
 impl Drop for Unsent {
     fn drop(&mut self) {
-        for job in self.jobs.drain(..) {
+        self.keep(|_| false);
+    }
+}
+
+impl Unsent {
+    /// Gives back the jobs that are not wanted.
+    pub(crate) fn keep(&mut self, mut is_wanted: impl FnMut(&v1::Job) -> bool) {
+        for job in std::mem::take(&mut self.jobs) {
+            if is_wanted(&job) {
+                self.jobs.push_back(job);
+                continue;
+            }
             let engine = self.engine.clone();
             let request = v1::UpdateJobRequest {
                 job_key: job.key,
@@ -49,9 +60,7 @@ impl Drop for Unsent {
             tokio::spawn(async move { engine.call(request).await });
         }
     }
-}
 
-impl Unsent {
     pub(crate) async fn first(engine: Engine, asked: wire::Poll) -> Answered<Self> {
         asked.tenants.iter().try_for_each(|it| engine.check_tenant(it))?;
         if asked.lease_ms < 1 || asked.jobs_max < 1 {

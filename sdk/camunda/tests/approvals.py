@@ -49,19 +49,58 @@ class Approvals(unittest.TestCase):
         for variables in (
             {"approved": False}, {"approved": "false"}, {"is_approved": 0}, {"managerApproval": "Rejected"},
             {"rejected": True}, {"review": {"accepted": False}}, {"outcome": "DENIED"}, {"通过": False},
-            {"approved": None}, {"approved": "later"}, {"approved": -1},
+            {"approved": None}, {"approved": "later"}, {"approved": -1}, {"审批结果": "不同意"}, {"radio_1": "驳回"},
+            {"approved": {"value": False, "type": "Boolean"}}, {"approved": []}, {"approved": ["no"]},
+            {"reviews": [{"approved": False}]}, {"answer": "reject"}, {"rejected": "true"}, {"result": "not ok"},
         ):
             self.node.refused(409, "seems to say no", task + "/completion", {"variables": variables})
-        contradiction = {"action": "approve", "variables": {"approved": False}}
-        self.node.refused(409, "seems to say no", task + "/completion", contradiction)
+        for action, variables in (
+            ("approve", {"approved": False}), ("approve", {"decision": "reject"}), ("approve", {"审批结果": "不同意"}),
+            ("submit", {"status": "rejected"}),
+        ):
+            self.node.refused(409, "seems to say no", task + "/completion", {"action": action, "variables": variables})
         self.assertEqual(self.decisions(), [])
         self.node.post(task + "/completion", {"action": "approve", "variables": {"termsAccepted": False}})
         self.assertEqual(self.decisions(), [("ann", "approve")])
+
+    def test_ordinary_data_is_no_doubt(self):
+        variables = {"name": "Denyse", "country": "NO", "urgent": False, "note": "the first offer was rejected"}
+        variables |= {"审批结果": "同意", "rejectCount": 1, "approvedAmount": 0}
+        self.node.post(self.begin("plain") + "/completion", {"variables": variables})
+        self.assertEqual(self.node.nodes(self.instance), ["plain-pay"])
+
+    def test_a_no_beside_the_variables_is_not_dropped(self):
+        task = self.begin("plain")
+        for path, body in (
+            (task + "/completion", {"approved": False}),
+            (task + "/completion?approved=false", {}),
+            ("/v2/jobs/9999999/completion", {"approved": False}),
+            ("/engine-rest/external-task/9999999-1/complete", {"workerId": "w", "approved": False}),
+        ):
+            self.node.refused(400, "belongs into `variables`", path, body)
+
+    def test_a_person_finds_what_they_have_completed(self):
+        person, tasks = self.id(), []
+        for _ in range(3):
+            tasks.append(self.begin("open"))
+            self.node.with_header("quorate-user", person).post(tasks[-1] + "/completion")
+        for order in ("ASC", "DESC"):
+            sort = [{"field": "completionDate", "order": order}]
+            query = {"filter": {"state": {"$eq": "COMPLETED"}, "assignee": person}, "sort": sort}
+            first = self.node.post("/v2/user-tasks/search", {**query, "page": {"limit": 2}})
+            rest = self.node.post("/v2/user-tasks/search", {**query, "page": {"after": first["page"]["endCursor"]}})
+            found = [f"/v2/user-tasks/{it['userTaskKey']}" for it in first["items"] + rest["items"]]
+            self.assertCountEqual(found, tasks)
+        done = self.node.task(self.instance, state="COMPLETED", assignee=person)
+        self.assertEqual(done, tasks[-1])
 
     def test_a_no_that_the_model_reads_takes_its_way(self):
         for approved, node in ((False, "drawn-rework"), (True, "drawn-pay")):
             self.node.post(self.begin("drawn") + "/completion", {"variables": {"approved": approved}})
             self.assertEqual(self.node.nodes(self.instance), [node])
+        repeated = {"approved": False, "status": "rejected", "comment": "不同意"}
+        self.node.post(self.begin("drawn") + "/completion", {"variables": repeated})
+        self.assertEqual(self.node.nodes(self.instance), ["drawn-rework"])
         self.node.post(self.begin("bound") + "/completion", {"variables": {"approved": False}})
         self.assert_rejected()
         self.node.post(self.begin("plain") + "/completion", {"variables": {"decision": "reject"}})

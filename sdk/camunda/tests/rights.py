@@ -35,7 +35,12 @@ class Rights(unittest.TestCase):
             nobody.refused(401, "UNAUTHENTICATED", path, body)
             worker.refused(403, "NOT_AUTHORIZED", path, body)
         self.assertEqual(worker.post(FETCH, POLL), [])
-        self.caller("erp", "start").refused(403, "NOT_AUTHORIZED", FETCH, POLL)
+        filtered = {**POLL, "topics": [{**POLL["topics"][0], "businessKey": "a"}]}
+        self.assertEqual(worker.post(FETCH, filtered), [])
+        for poll in (POLL, filtered):
+            self.caller("erp", "start").refused(403, "NOT_AUTHORIZED", FETCH, poll)
+        done = {"filter": {"state": "COMPLETED", "assignee": "ann"}}
+        self.caller("eve", "start").refused(403, "NOT_AUTHORIZED", "/v2/user-tasks/search", done)
 
     def test_the_password_of_basic_credentials_is_a_token(self):
         def basic(password):

@@ -69,8 +69,9 @@ class Routes(unittest.TestCase):
             ("corrections.assignee", "jobs/9999999/completion", {"result": {"corrections": {"assignee": "eve"}}}),
         ):
             self.node.refused(400, name, f"/v2/{path}", body)
-        poll = {"workerId": "w", "maxTasks": 1, "topics": [{"topicName": "a", "lockDuration": 1, "businessKey": "b"}]}
-        self.node.refused(400, "businessKey", f"{EXTERNAL}/fetchAndLock", poll)
+        topic = {"topicName": "a", "lockDuration": 1, "processVariables": {"a": 1}}
+        poll = {"workerId": "w", "maxTasks": 1, "topics": [topic]}
+        self.node.refused(400, "processVariables", f"{EXTERNAL}/fetchAndLock", poll)
         for typed in ({"type": "Bytes", "value": "AA=="}, {"type": "Integer", "value": "1.5"}, 5):
             start = "/engine-rest/process-definition/key/plain/start"
             self.node.refused(400, "the variable odd", start, {"variables": {"odd": typed}})
@@ -144,6 +145,32 @@ class Routes(unittest.TestCase):
             time.sleep(0.2)  # The poll usually waits by then. The test also holds if it does not.
             instance = self.node.start("work", topic=self.topic)
             self.assertEqual([it["processInstanceId"] for it in waiting.result()], [instance])
+
+    def test_a_topic_is_filtered_and_a_task_has_its_priority(self):
+        def start(process, key):
+            body = {"businessKey": key, "variables": {"topic": {"value": self.topic}}}
+            return self.node.post(f"/engine-rest/process-definition/key/{process}/start", body)
+
+        def fetch(wait=0, **filters):
+            topics = [{"topicName": self.topic, "lockDuration": 600000, **filters}]
+            poll = {"workerId": "w", "maxTasks": 1, "asyncResponseTimeout": wait, "topics": topics}
+            found = self.node.post(f"{EXTERNAL}/fetchAndLock", poll)
+            return [(it["businessKey"], it["priority"], it["retries"]) for it in found]
+
+        start("urgent", "u")
+        definition = [start("work", key) for key in "abc"][0]["definitionId"]
+        self.assertEqual(fetch(50, businessKey="u", processDefinitionKey="work"), [])
+        self.assertEqual(fetch(120000, businessKey="b"), [("b", 0, None)])
+        self.assertEqual(fetch(120000, businessKey="c", processDefinitionId=definition), [("c", 0, None)])
+        self.assertEqual(fetch(120000, processDefinitionKeyIn=["work", "other"]), [("a", 0, None)])
+        self.assertEqual(fetch(120000, withoutTenantId=True), [("u", 7, None)])
+
+    def test_a_filter_says_if_it_can_not_reach_its_task(self):
+        for process in ["work", *["urgent"] * 100]:
+            self.node.start(process, topic=self.topic)
+        topics = [{"topicName": self.topic, "lockDuration": 600000, "processDefinitionKey": "work"}]
+        poll = {"workerId": "w", "maxTasks": 1, "topics": topics}
+        self.node.refused(400, "a topic of their own", f"{EXTERNAL}/fetchAndLock", poll)
 
     def test_the_clock_leads_to_that_of_the_node(self):
         instance = self.node.start("later")

@@ -63,6 +63,11 @@ impl Members {
         self.optional(name)?.ok_or_else(|| self.wrong(name, "is missing"))
     }
 
+    /// A member that stays to be taken.
+    pub(super) fn peek(&self, name: &str) -> Option<&Value> {
+        self.left.get(name)
+    }
+
     /// An object as it was sent, with all the digits of its numbers.
     pub(super) fn object(&mut self, name: &str) -> Answered<Map<String, Value>> {
         match self.left.remove(name) {
@@ -104,6 +109,18 @@ impl Members {
     /// Refuses what is left. Clients send many members that are null, empty or false.
     pub(super) fn end(self) -> Answered<()> {
         self.refuse(&Vec::from_iter(self.left.keys().map(String::as_str)), "leave it out")
+    }
+
+    /// Refuses what is left of a completion. Here `false` or an empty text may be a variable that
+    /// was put beside `variables`, and to drop it could turn a no into a yes.
+    pub(super) fn end_completion(self) -> Answered<()> {
+        let is_plain = |it: &Value| it.is_boolean() || it.is_string();
+        match self.left.iter().find(|it| is_plain(it.1)) {
+            Some((name, _)) => {
+                Err(self.wrong(name, "is not supported; a variable belongs into `variables`"))
+            }
+            None => self.end(),
+        }
     }
 
     /// All that is left, for a caller that checks it.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::response::Response;
 use futures::FutureExt;
-use futures::future::select_all;
+use futures::future::{select_all, try_join_all};
 use proto::v1;
 use proto::v1::set_variables_request::Of;
 use serde_json::{Map, Value, json};
@@ -13,6 +13,7 @@ use tokio::time::Instant;
 use tonic::{Code, Status};
 use uuid::Uuid;
 
+use super::choice::Choice;
 use super::typed::{self, Shape};
 use super::{date, definition_id, take_tenants, tenant};
 use crate::engine::{Answered, Engine, NO_VIEW, key, refusal};
@@ -25,22 +26,16 @@ use crate::wire;
 const TOPICS_MAX: usize = 256;
 /// Longest wait of a poll, as in Camunda 7.
 const WAIT_MS_MAX: u64 = 1_800_000;
+/// Most jobs that one poll looks up at a time.
+const READS_MAX: usize = 16;
 /// Most offered jobs among which `lock` looks for its own.
 const LOCK_JOBS_MAX: i32 = 100;
-/// A job is leased before anything else of it is known, so these can't choose among jobs.
-const FILTERS: [&str; 8] = [
-    "businessKey",
-    "processDefinitionId",
-    "processDefinitionIdIn",
-    "processDefinitionKey",
-    "processDefinitionKeyIn",
-    "processDefinitionVersionTag",
-    "processVariables",
-    "localVariables",
-];
+/// The list of jobs has nothing of these.
+const FILTERS: [&str; 3] = ["processDefinitionVersionTag", "processVariables", "localVariables"];
 
 struct Topic {
     poll: wire::Poll,
+    choice: Option<Choice>,
     /// The variables to send; all if there is no list.
     wanted: Option<Vec<String>>,
     shape: Shape,
@@ -70,8 +65,9 @@ pub(super) async fn fetch(Call { engine, mut members, is_java, .. }: Call) -> An
     let mut leased = lease(&engine, &topics, tasks_max, Duration::from_millis(wait_ms)).await?;
     let mut tasks = Vec::new();
     for (at, unsent) in &leased {
-        for job in &unsent.jobs {
-            tasks.push(task(&engine, &topics[*at], job).await?);
+        for jobs in Vec::from_iter(&unsent.jobs).chunks(READS_MAX) {
+            let reads = Vec::from_iter(jobs.iter().map(|it| task(&engine, &topics[*at], it)));
+            tasks.extend(try_join_all(reads).await?);
         }
     }
     // Until here, a failure or a worker that goes away gives the jobs back.
@@ -94,8 +90,9 @@ fn topic(engine: &Engine, mut members: Members, worker: &str, is_java: bool) -> 
         ..Default::default()
     };
     let shape = Shape::of(is_java, members.or_default("deserializeValues")?);
+    let choice = Choice::take(&mut members)?;
     members.end()?;
-    Ok(Topic { poll, wanted, shape })
+    Ok(Topic { poll, choice, wanted, shape })
 }
 
 /// Takes what there is, or else waits for the first topic that has something. Each result has the place of its topic.
@@ -105,13 +102,18 @@ async fn lease(
     tasks_max: u16,
     wait: Duration,
 ) -> Answered<Vec<(usize, Unsent)>> {
-    let poll = |at: usize, jobs_max: i32, wait_ms: i64| {
-        Unsent::first(engine.clone(), wire::Poll { jobs_max, wait_ms, ..topics[at].poll.clone() })
+    let poll = |at: usize, jobs_max: i32, wait_ms: i64| async move {
+        let asked = wire::Poll { jobs_max, wait_ms, ..topics[at].poll.clone() };
+        match &topics[at].choice {
+            Some(choice) => choice.lease(engine, asked).await,
+            None => Unsent::first(engine.clone(), asked).await.map(Some),
+        }
     };
     let (until, mut room, mut leased) = (Instant::now() + wait, i32::from(tasks_max), Vec::new());
     for at in 0..topics.len() {
-        if room > 0 {
-            let unsent = poll(at, room, -1).await?;
+        if room > 0
+            && let Some(unsent) = poll(at, room, -1).await?
+        {
             room -= i32::try_from(unsent.jobs.len()).unwrap_or(room);
             leased.push((at, unsent));
         }
@@ -125,8 +127,7 @@ async fn lease(
         // A poll that ends empty leaves the others waiting. Those that are dropped give their jobs back.
         while !polls.is_empty() {
             let ((at, unsent), _, others) = select_all(polls).await;
-            let unsent = unsent?;
-            if !unsent.jobs.is_empty() {
+            if let Some(unsent) = unsent?.filter(|it| !it.jobs.is_empty()) {
                 return Ok(vec![(at, unsent)]);
             }
             polls = others;
@@ -136,7 +137,8 @@ async fn lease(
 }
 
 async fn task(engine: &Engine, topic: &Topic, it: &v1::Job) -> Answered<Value> {
-    let listed = if it.attempt > 1 { job::listed(engine, it.key).await? } else { None };
+    let listed = job::listed(engine, it.key).await?;
+    let priority = listed.as_ref().map_or(0, |it| it.priority);
     // Workers know a first attempt by the lack of retries, and then set their own number.
     let has_failed = listed.as_ref().map_or(it.attempt > 1, |it| it.message.is_some());
     let mut variables = typed::all(&it.variables_json, topic.shape)?;
@@ -151,7 +153,7 @@ async fn task(engine: &Engine, topic: &Topic, it: &v1::Job) -> Answered<Value> {
         "processDefinitionKey": it.definition_key, "businessKey": it.business_key, "tenantId": tenant(engine),
         "lockExpirationTime": date(it.deadline_ms), "retries": has_failed.then_some(it.attempts_left),
         "errorMessage": listed.and_then(|it| it.message), "errorDetails": null,
-        "priority": 0, "suspended": false, "variables": variables, "extensionProperties": headers,
+        "priority": priority, "suspended": false, "variables": variables, "extensionProperties": headers,
     }))
 }
 
@@ -215,7 +217,7 @@ pub(super) async fn complete(
     let worker: String = members.required("workerId")?;
     let (variables, local) =
         (typed::take(&mut members, "variables")?, typed::take(&mut members, "localVariables")?);
-    members.end()?;
+    members.end_completion()?;
     let it = locked(engine, &id, Some(&worker)).await?;
     it.set(local, true).await?;
     job::complete(it.engine, wire::Completion { job: it.job, variables, verdict: None }).await?;

@@ -1,5 +1,6 @@
 //! The routes of Camunda 7, and its form of a refusal.
 
+mod choice;
 mod external_task;
 mod instance;
 mod typed;

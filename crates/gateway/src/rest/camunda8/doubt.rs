@@ -15,8 +15,31 @@ const STEMS_OF_YES: [&str; 7] = ["approv", "accept", "agree", "granted", "同意
 const NAMES_OF_YES: [&str; 5] = ["ok", "pass", "passed", "confirmed", "allowed"];
 /// A variable with such a name can mean nothing but the decision. All that is no plain yes is doubtful there.
 const NAMES_OF_APPROVAL: [&str; 3] = ["approved", "isapproved", "approve"];
+/// A no in a variable with such a name is the decision too, so it contradicts an approving action.
+const NAMES_OF_DECISION: [&str; 9] = [
+    "rejected",
+    "isrejected",
+    "decision",
+    "verdict",
+    "outcome",
+    "approvalresult",
+    "approvalstatus",
+    "审批结果",
+    "审核结果",
+];
+/// A number whose name contains one of these is no flag.
+const STEMS_OF_NUMBERS: [&str; 5] = ["amount", "count", "times", "金额", "次数"];
+/// These actions only say that a form was sent.
+const ACTIONS_OF_FORMS: [&str; 4] = ["submit", "done", "提交", "完成"];
 /// A word that contains one of these says no.
-const STEMS_OF_NO: [&str; 16] = [
+const STEMS_OF_NO: [&str; 23] = [
+    "abgelehnt",
+    "駁回",
+    "否決",
+    "退回",
+    "打回",
+    "反对",
+    "未通过",
     "reject",
     "declin",
     "deny",
@@ -36,8 +59,29 @@ const STEMS_OF_NO: [&str; 16] = [
 ];
 /// So do these words.
 const WORDS_OF_NO: [&str; 6] = ["no", "n", "false", "0", "nok", "否"];
+/// These are no approval either, though a model may name them as decisions that go on.
+const WORDS_OF_HALT: [&str; 14] = [
+    "fail",
+    "failed",
+    "return",
+    "returned",
+    "sendback",
+    "rework",
+    "cancel",
+    "cancelled",
+    "canceled",
+    "veto",
+    "notok",
+    "nein",
+    "不行",
+    "取消",
+];
 /// A variable whose name ends with one of these may hold the word of a decision.
-const NAMES_OF_WORDS: [&str; 6] = ["decision", "outcome", "result", "verdict", "action", "status"];
+const NAMES_OF_WORDS: [&str; 10] = [
+    "decision", "outcome", "result", "verdict", "action", "status", "结果", "结论", "状态", "意见",
+];
+/// A longer text in Chinese is a sentence, and no longer the word of a decision.
+const WORD_CHARS_MAX: usize = 6;
 /// What a model may expect in place of a word for no.
 const WORDS_OF_YES: [&str; 5] = ["approve", "approved", "APPROVED", "yes", "true"];
 /// Most doubtful variables of one completion. Each costs some dry runs.
@@ -49,36 +93,42 @@ pub(super) async fn check(
     request: &v1::CompleteTaskRequest,
     sent: &Value,
 ) -> Answered<()> {
-    let mut doubts = Vec::new();
-    collect(sent, "", &mut doubts);
-    // Beside a word of the caller, only a variable that can mean nothing else is a contradiction.
-    if request.decision.is_some() {
-        doubts.retain(|it| {
-            let name = plain(&it.0);
-            name == "rejected" || NAMES_OF_APPROVAL.contains(&name.as_str())
-        });
+    let action = request.decision.as_deref();
+    if action.is_some_and(says_no) {
+        return Ok(());
     }
-    if doubts.is_empty() || request.decision.as_deref().is_some_and(says_no) {
+    let mut doubts = doubts_in(sent, true);
+    let are_decisions = !doubts.is_empty();
+    // Beside a word of the caller, only a variable that can mean nothing else is a contradiction.
+    if !are_decisions && action.is_none_or(|it| ACTIONS_OF_FORMS.contains(&plain(it).as_str())) {
+        doubts = doubts_in(sent, false);
+    }
+    if doubts.is_empty() {
         return Ok(());
     }
     let as_sent = tried(engine, request, sent).await?;
     if as_sent.decisions.last().and_then(|it| it.decision.as_deref()).is_some_and(says_no) {
         return Ok(());
     }
+    let mut unread = None;
     for (number, (pointer, opposites)) in doubts.into_iter().enumerate() {
         if number == DOUBTS_MAX
             || !is_read(engine, request, (sent, &as_sent), &pointer, opposites).await?
         {
-            let name = &pointer[1..];
-            let message = format!(
-                "{name} seems to say no, but this completion would count as an approval, and lead where a yes \
-                 does; send the action `reject` or `approve`, or bind the variable with \
-                 <quorate:verdict variable=\"{name}\"/> in the task"
-            );
-            return Err(refusal(Code::FailedPrecondition, "OPERATION_NOT_POSSIBLE", message));
+            unread.get_or_insert(pointer);
+        } else if are_decisions {
+            // The no has its effect, and the other variables only repeat it.
+            return Ok(());
         }
     }
-    Ok(())
+    let Some(pointer) = unread else { return Ok(()) };
+    let name = &pointer[1..];
+    let message = format!(
+        "{name} seems to say no, but this completion would count as an approval, and lead where a yes \
+         does; send the action `reject`, or `approve` without a variable that contradicts it, or bind \
+         the variable with <quorate:verdict variable=\"{name}\"/> in the task"
+    );
+    Err(refusal(Code::FailedPrecondition, "OPERATION_NOT_POSSIBLE", message))
 }
 
 /// True if the instance would go another way with a yes in that place.
@@ -123,44 +173,122 @@ async fn tried(
     Ok(engine.call(request).await?.standing.unwrap_or_default())
 }
 
-/// Adds the JSON pointer of each member that seems to say no, with the values that would say yes.
-fn collect(object: &Value, around: &str, doubts: &mut Vec<(String, Vec<Value>)>) {
-    for (name, value) in object.as_object().into_iter().flatten() {
-        let pointer = format!("{around}/{}", name.replace('~', "~0").replace('/', "~1"));
+/// The JSON pointer of a value that seems to say no, and the values that would say yes.
+type Doubt = (String, Vec<Value>);
+
+/// What the name of a variable or member says about its value.
+#[derive(Clone, Copy)]
+enum Meaning {
+    /// All that is no plain yes is doubtful.
+    Approval,
+    /// A flag that says yes.
+    Yes,
+    /// A flag that says no.
+    No,
+    /// It may hold the word of a decision.
+    Word,
+    Unknown,
+}
+
+impl Meaning {
+    fn of(name: &str, value: &Value) -> Self {
         let name = plain(name);
-        let is_of_no = STEMS_OF_NO.iter().any(|it| name.contains(it));
-        let is_of_yes = !is_of_no
-            && (STEMS_OF_YES.iter().any(|it| name.contains(it))
-                || NAMES_OF_YES.contains(&name.as_str()));
-        let has_word = is_of_yes || NAMES_OF_WORDS.iter().any(|it| name.ends_with(it));
-        let opposites = match value {
-            Value::Bool(true) if is_of_no => vec![false.into()],
-            Value::Bool(false) if has_word => vec![true.into()],
-            Value::Number(it)
-                if is_of_yes && it.as_u64() == Some(0) && !name.contains("amount") =>
-            {
+        let has = |stems: &[&str]| stems.iter().any(|it| name.contains(it));
+        if NAMES_OF_APPROVAL.contains(&name.as_str()) {
+            Self::Approval
+        } else if value.is_number() && has(&STEMS_OF_NUMBERS) {
+            Self::Unknown
+        } else if has(&STEMS_OF_NO) {
+            Self::No
+        } else if has(&STEMS_OF_YES) || NAMES_OF_YES.contains(&name.as_str()) {
+            Self::Yes
+        } else if NAMES_OF_WORDS.iter().any(|it| name.ends_with(it)) {
+            Self::Word
+        } else {
+            Self::Unknown
+        }
+    }
+
+    /// The values that would say yes, if this one seems to say no.
+    fn opposites(self, value: &Value) -> Option<Vec<Value>> {
+        let words = || WORDS_OF_YES.map(Value::from).into_iter();
+        let has_word = matches!(self, Self::Approval | Self::Yes | Self::Word);
+        Some(match (self, value) {
+            (Self::No, Value::Bool(true)) => vec![false.into()],
+            (Self::No, Value::Number(_) | Value::String(_)) if says_yes(value) => {
+                vec![false.into(), 0.into(), "false".into(), "no".into()]
+            }
+            (_, Value::Bool(false)) if has_word => vec![true.into()],
+            (Self::Approval | Self::Yes, Value::Number(it)) if it.as_u64() == Some(0) => {
                 vec![1.into()]
             }
-            Value::String(word) if has_word && says_no(word) => {
-                WORDS_OF_YES.map(Value::from).into()
-            }
-            Value::Null | Value::Number(_) | Value::String(_)
-                if NAMES_OF_APPROVAL.contains(&name.as_str()) && !says_yes(value) =>
+            (_, Value::String(word))
+                if is_refusal(word)
+                    || (has_word
+                        && (says_no(word) || WORDS_OF_HALT.contains(&plain(word).as_str()))) =>
             {
-                WORDS_OF_YES.map(Value::from).into_iter().chain([true.into(), 1.into()]).collect()
+                words().collect()
             }
-            _ => {
-                collect(value, &pointer, doubts);
-                continue;
+            (Self::Approval, Value::Array(items)) if items.is_empty() => vec![words().collect()],
+            (Self::Approval, Value::Null | Value::Number(_) | Value::String(_))
+                if !says_yes(value) =>
+            {
+                words().chain([true.into(), 1.into()]).collect()
             }
-        };
-        doubts.push((pointer, opposites));
+            _ => return None,
+        })
+    }
+}
+
+/// The doubts in the variables that can only be the decision, or in the others.
+fn doubts_in(sent: &Value, of_decisions: bool) -> Vec<Doubt> {
+    let mut doubts = Vec::new();
+    for (name, value) in sent.as_object().into_iter().flatten() {
+        let word = plain(name);
+        let is_decision = NAMES_OF_APPROVAL.iter().chain(&NAMES_OF_DECISION).any(|it| *it == word);
+        if is_decision == of_decisions {
+            collect(value, Meaning::of(name, value), &mut vec![name.clone()], &mut doubts);
+        }
+    }
+    doubts
+}
+
+/// Adds the doubts in the value at `path`, until there are too many.
+fn collect(value: &Value, meaning: Meaning, path: &mut Vec<String>, doubts: &mut Vec<Doubt>) {
+    if doubts.len() > DOUBTS_MAX {
+        return;
+    }
+    if let Some(opposites) = meaning.opposites(value) {
+        let parts = path.iter().map(|it| it.replace('~', "~0").replace('/', "~1"));
+        doubts.push((format!("/{}", Vec::from_iter(parts).join("/")), opposites));
+        return;
+    }
+    // Camunda 7 wraps every variable in an object with `value`.
+    let members = value.as_object().into_iter().flatten().map(|(name, it)| {
+        (name.clone(), if name == "value" { meaning } else { Meaning::of(name, it) }, it)
+    });
+    let items = value.as_array().into_iter().flatten().enumerate();
+    for (part, meaning, it) in members.chain(items.map(|(at, it)| (at.to_string(), meaning, it))) {
+        path.push(part);
+        collect(it, meaning, path, doubts);
+        path.pop();
     }
 }
 
 fn says_yes(value: &Value) -> bool {
     let word = value.to_string().trim_matches('"').to_lowercase();
-    WORDS_OF_YES.contains(&word.as_str()) || ["1", "y", "同意", "通过"].contains(&word.as_str())
+    WORDS_OF_YES.contains(&word.as_str())
+        || ["1", "y", "ok", "是", "同意", "通过"].contains(&word.as_str())
+}
+
+/// True for a text that is nothing but a refusal, whatever its variable is called.
+fn is_refusal(text: &str) -> bool {
+    let word = plain(text);
+    let is_short = word.chars().count() <= WORD_CHARS_MAX;
+    STEMS_OF_NO.iter().any(|stem| match stem.is_ascii() {
+        true => matches!(word.strip_prefix(stem), Some("" | "e" | "d" | "ed")),
+        false => is_short && word.contains(stem),
+    })
 }
 
 fn says_no(word: &str) -> bool {

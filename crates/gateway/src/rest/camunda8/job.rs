@@ -54,7 +54,7 @@ fn activated(it: wire::Job) -> Answered<Value> {
 pub(super) async fn complete(call: Call, job: i64) -> Answered<Response> {
     let Call { engine, mut members, .. } = call;
     let (variables, mut result) = (members.variables()?, members.nested("result")?);
-    members.end()?;
+    members.end_completion()?;
     result.pass(&["type"]);
     let verdict = Some(wire::Verdict {
         denied: result.or_default("denied")?,

@@ -180,22 +180,26 @@ impl Query {
             let Some(key) = text.parse().ok().and_then(|it| key(it).ok()) else { return Ok(None) };
             filter.instance_key = Some(super::variable::instance_of(key));
         }
+        (filter.since_ms, filter.before_ms) = self.span();
+        Ok(Some(filter))
+    }
+
+    /// The time since which and the time before which the rows lie.
+    pub(super) fn span(&self) -> (Option<i64>, Option<i64>) {
         let bound = |operators: [&str; 2]| {
             let is_it =
                 |it: &&Condition| it.field == self.kind.time && operators.contains(&&*it.operator);
             self.conditions.iter().find(is_it).and_then(|it| millis(it.values[0].as_str()?))
         };
-        (filter.since_ms, filter.before_ms) =
+        let (mut since, mut before) =
             (bound(["$gt", "$gte"]), bound(["$lt", "$lte"]).map(|it| it + 1));
         // A later page need not read the earlier ones again.
         if let Some(descends) = self.direction()
             && let Some(at) = self.after.as_ref().and_then(|it| millis(it[0].as_str()?))
         {
-            if descends { filter.before_ms = Some(at + 1) } else { filter.since_ms = Some(at) }
+            if descends { before = Some(at + 1) } else { since = Some(at) }
         }
-        filter.since_ms = filter.since_ms.map(|it| it.max(0));
-        filter.before_ms = filter.before_ms.map(|it| it.max(1));
-        Ok(Some(filter))
+        (since.map(|it| it.max(0)), before.map(|it| it.max(1)))
     }
 
     /// If the API lists the rows in the order that is asked for: whether that descends.

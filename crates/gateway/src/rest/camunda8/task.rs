@@ -6,7 +6,7 @@
 use axum::response::Response;
 use proto::v1;
 use serde_json::{Value, json};
-use tonic::Code;
+use tonic::{Code, Status};
 
 use super::doubt;
 use super::query::{Kind, Query, date, row};
@@ -23,10 +23,26 @@ const TASKS: Kind = Kind {
     variables: "processInstanceVariables",
     closed: &["COMPLETED", "CANCELED"],
 };
+/// The tasks that one person has completed.
+const DONE: Kind = Kind {
+    key: "userTaskKey",
+    time: "completionDate",
+    fields: "state assignee name elementId processDefinitionId processDefinitionKey \
+             processInstanceKey tenantId",
+    filters: "",
+    variables: "",
+    closed: &[],
+};
 /// The variable that is the opinion, where a node asks for one.
 const OPINION: &str = "opinion";
 
 pub(super) async fn search(Call { engine, members, .. }: Call) -> Answered<Response> {
+    let state = members.peek("filter").map_or(&Value::Null, |it| &it["state"]);
+    if [state, &state["$eq"]].into_iter().any(|it| it == "COMPLETED")
+        || state["$in"] == json!(["COMPLETED"])
+    {
+        return search_done(&engine, Query::of(&DONE, members)?).await;
+    }
     let mut query = Query::of(&TASKS, members)?;
     let (holder, node) = (query.equal("assignee"), query.equal("elementId"));
     let filter = match query.filter(&engine).await {
@@ -66,6 +82,36 @@ pub(super) async fn search(Call { engine, members, .. }: Call) -> Answered<Respo
         page = query.next_page(tasks.len(), cursor, sees_all)?;
     }
     Ok(query.reply())
+}
+
+async fn search_done(engine: &Engine, mut query: Query) -> Answered<Response> {
+    let user = query.equal("assignee").ok_or_else(|| {
+        Status::invalid_argument("COMPLETED tasks are found for one person; filter by assignee")
+    })?;
+    let (since_ms, before_ms) = query.span();
+    let definition_key = query.equal("processDefinitionId");
+    let filter = v1::OwnFilter { definition_key, since_ms, before_ms, ..Default::default() };
+    let mut page = Some(Query::first_page());
+    while page.is_some() {
+        let filter = Some(filter.clone());
+        let request = v1::ListDoneRequest { user: user.clone(), page, filter, freshness: None };
+        let found = or_empty(engine.call(request).await)?;
+        query.offer(found.items.iter().map(|it| done_row(engine, &user, it)));
+        // That list has the newest first.
+        page = query.next_page(found.items.len(), found.next_cursor, query.sorting().descending)?;
+    }
+    Ok(query.reply())
+}
+
+fn done_row(engine: &Engine, user: &str, it: &v1::DoneItem) -> Value {
+    row(json!({
+        "userTaskKey": it.key.to_string(), "name": it.name, "elementId": it.node, "state": "COMPLETED",
+        "assignee": user, "candidateGroups": [], "candidateUsers": [],
+        "processInstanceKey": it.instance_key.to_string(), "processDefinitionId": it.definition_key,
+        "processDefinitionVersion": it.definition_version,
+        "processDefinitionKey": key_of(&it.definition_key, it.definition_version).to_string(),
+        "completionDate": date(it.at_ms), "customHeaders": {}, "tenantId": engine.tenant(), "tags": [],
+    }))
 }
 
 async fn offer(engine: &Engine, query: &mut Query, task: &v1::Task) -> Answered<()> {
@@ -171,7 +217,7 @@ pub(super) async fn complete(
     // This is what clients send if their caller says nothing.
     let decision =
         members.optional::<String>("action")?.filter(|it| !matches!(it.as_str(), "" | "complete"));
-    members.end()?;
+    members.end_completion()?;
     let found = read(&engine, task).await?;
     let opinion =
         sent.get(OPINION).and_then(Value::as_str).filter(|_| !found.opinion_for.is_empty());
