@@ -10,6 +10,7 @@ from decimal import Decimal
 from nodes import dev
 
 EXTERNAL = "/engine-rest/external-task"
+START = "/engine-rest/process-definition/key/{}/start"
 
 
 class Routes(unittest.TestCase):
@@ -73,8 +74,7 @@ class Routes(unittest.TestCase):
         poll = {"workerId": "w", "maxTasks": 1, "topics": [topic]}
         self.node.refused(400, "processVariables", f"{EXTERNAL}/fetchAndLock", poll)
         for typed in ({"type": "Bytes", "value": "AA=="}, {"type": "Integer", "value": "1.5"}, 5):
-            start = "/engine-rest/process-definition/key/plain/start"
-            self.node.refused(400, "the variable odd", start, {"variables": {"odd": typed}})
+            self.node.refused(400, "the variable odd", START.format("plain"), {"variables": {"odd": typed}})
 
     def test_a_lacking_route_says_what_to_use(self):
         for path, instead in (
@@ -101,7 +101,7 @@ class Routes(unittest.TestCase):
         amount = "12345678901234567.89"
         typed = f'"topic": {{"value": "{self.topic}"}}, "a": {{"type": "Double", "value": {amount}}}'
         body = f'{{"variables": {{{typed}}}}}'
-        self.node.post("/engine-rest/process-definition/key/work/start", body.encode())
+        self.node.post(START.format("work"), body.encode())
         (task,) = self.fetch()
         self.node.post(f"{EXTERNAL}/{task['id']}/unlock")
         job = self.activate()
@@ -149,7 +149,7 @@ class Routes(unittest.TestCase):
     def test_a_topic_is_filtered_and_a_task_has_its_priority(self):
         def start(process, key):
             body = {"businessKey": key, "variables": {"topic": {"value": self.topic}}}
-            return self.node.post(f"/engine-rest/process-definition/key/{process}/start", body)
+            return self.node.post(START.format(process), body)
 
         def fetch(wait=0, **filters):
             topics = [{"topicName": self.topic, "lockDuration": 600000, **filters}]
