@@ -9,7 +9,8 @@ scratch=$(mktemp -d) started=()
 trap 'kill "${started[@]}" 2>/dev/null || true; wait; rm -rf "$scratch"' EXIT
 tar -C "$here/spring-example" --exclude=target -cf - . | tar -C "$scratch" -xf -
 cd "$scratch"
-quick=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC)
+quick=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms256m)
+quick+=(-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote)
 
 fail() { cat ./*.log && echo "spring-test.sh: $1" && exit 1; }
 # until_true WHAT COMMAND…: waits for the command, as long as all that was started runs.

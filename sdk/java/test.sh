@@ -7,7 +7,10 @@ set -euo pipefail
 shopt -s nullglob
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 export QUORATE_ROOT=${here%/sdk/java}
-export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}"
+# These JVMs are short-lived, and spend much of their time on loading classes.
+quick='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms256m'
+quick+=' -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote'
+export MAVEN_OPTS="$quick ${MAVEN_OPTS:-}"
 
 if ! command -v mvn >/dev/null || ! command -v javac >/dev/null; then
     echo "skipped: the Java libraries need mvn and javac"
@@ -29,7 +32,7 @@ export MVN="mvn --batch-mode --no-transfer-progress -Dmaven.repo.local=$scratch/
 
 # maven FOLDER ARGUMENT…: shows the log only after a failure.
 maven() {
-    (cd "$1" && $MVN -Dmaven.compiler.failOnWarning '-DargLine=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' "${@:2}") \
+    (cd "$1" && $MVN -Dmaven.compiler.failOnWarning "-DargLine=$quick" "${@:2}") \
         >"$scratch/log" 2>&1 || { cat "$scratch/log" && return 1; }
     sed -En 's/.*Tests run: ([0-9]+), Failures: 0, Errors: 0, Skipped: 0$/test result: ok. \1 passed; 0 failed;/p
              s/.*Tests run: ([0-9]+), Failures: 0, Errors: 0, Skipped: ([1-9][0-9]*)$/skipped: \2 of \1 Java tests/p' \

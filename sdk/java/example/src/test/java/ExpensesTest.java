@@ -4,8 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.quorate.junit.DevServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,12 +15,13 @@ import org.junit.jupiter.api.Test;
 class ExpensesTest {
     @Test
     void aSecondRunStartsAndApprovesNothing() throws Exception {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        // Nobody else is given the port while this socket is open. It does not listen, so a server can bind it too.
+        Socket reserved = new Socket();
+        reserved.setReuseAddress(true);
+        reserved.bind(null);
+        int port = reserved.getLocalPort();
         String url = "http://127.0.0.1:" + port;
-        try (DevServer server = DevServer.builder().endpoint("budget", url, "a secret").start()) {
+        try (reserved; DevServer server = DevServer.builder().endpoint("budget", url, "a secret").start()) {
             String first = run(server, port);
             assertTrue(first.contains("mia accepts: This is more than usual."), first);
             assertTrue(first.contains("it is now at [pay]"), first);

@@ -10,8 +10,7 @@ import dev.quorate.client.OutcomeUnknownException;
 import dev.quorate.client.Quorate;
 import dev.quorate.client.RefusedException;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,15 +45,14 @@ class SignInTest {
         run(folder, "cert", "authority");
         run(folder, "cert", "node", "1", "--cluster", "test", "--host", "127.0.0.1");
         Path certs = folder.resolve("certs");
-        String config;
-        String address;
-        try (ServerSocket client = free(); ServerSocket peer = free(); ServerSocket admin = free()) {
-            config = CONFIG.formatted(client.getLocalPort(), peer.getLocalPort(), admin.getLocalPort(), certs);
-            address = "https://127.0.0.1:" + client.getLocalPort();
-        }
+        Socket client = reserve();
+        Socket peer = reserve();
+        Socket admin = reserve();
+        String config = CONFIG.formatted(client.getLocalPort(), peer.getLocalPort(), admin.getLocalPort(), certs);
+        String address = "https://127.0.0.1:" + client.getLocalPort();
         Map<String, String> files = Map.of("node.toml", config, "root.token", ROOT, "acme.token", TENANT_ROOT);
         Program node = new Program(files, "server", "--config", "node.toml");
-        try (node) {
+        try (client; peer; admin; node) {
             Supplier<Quorate.Builder> trusting = () -> Quorate.builder().addresses(address)
                     .authority(certs.resolve("authority.pem")).callTimeout(Waiting.PATIENCE);
             Quorate root = trusting.get().token(TENANT_ROOT).build();
@@ -77,8 +75,12 @@ class SignInTest {
         }
     }
 
-    private static ServerSocket free() throws IOException {
-        return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    /** Nobody else is given the port while this socket is open. It does not listen, so a server can bind it too. */
+    private static Socket reserve() throws IOException {
+        Socket socket = new Socket();
+        socket.setReuseAddress(true);
+        socket.bind(null);
+        return socket;
     }
 
     private static void run(Path folder, String... arguments) throws Exception {

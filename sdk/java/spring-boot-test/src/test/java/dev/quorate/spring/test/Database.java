@@ -5,12 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import java.io.File;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.Socket;
 import java.sql.DriverManager;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Assumptions;
 
 /** A real database server of the test's own. It ends with the test's process, also if that is killed. */
@@ -24,6 +24,7 @@ final class Database implements AutoCloseable {
             kill -%s $! || cat log >&2
             wait
             """;
+    private static final List<Socket> RESERVED = new CopyOnWriteArrayList<>();
 
     private final Process process;
     private final String url;
@@ -68,10 +69,13 @@ final class Database implements AutoCloseable {
         }
     }
 
+    /** A port that nobody else is given until the tests end. Its socket does not listen, so a server can bind it. */
     static int freePort() throws IOException {
-        try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
+        var socket = new Socket();
+        RESERVED.add(socket);
+        socket.setReuseAddress(true);
+        socket.bind(null);
+        return socket.getLocalPort();
     }
 
     String url() {
