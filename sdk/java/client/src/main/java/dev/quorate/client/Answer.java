@@ -50,6 +50,20 @@ public record Answer(Variables members) {
         return members.get("alertMessage") != null && !Boolean.TRUE.equals(members.get("weakBlock"));
     }
 
+    /** Throws if the engine would not take it for this event, before it is stored and given to every repeat. */
+    void checkFits(Event event) {
+        List<String> known = switch (event.phase()) {
+            case TRY -> List.of("alertMessage", "weakBlock");
+            case CALL -> "resolver.call".equals(event.name())
+                    ? List.of("participants", "error") : List.of("outcome", "variables", "error");
+            default -> null;
+        };
+        if (known != null && !known.containsAll(members.keySet())) {
+            throw new IllegalStateException("the answer to " + event + " can have " + known + ", not "
+                    + members.keySet() + "; look at the event's name and phase");
+        }
+    }
+
     static Answer of(Object members) {
         return new Answer(Variables.of(members));
     }

@@ -73,7 +73,8 @@ public final class Feed implements AutoCloseable {
     private void followAll() {
         repeat(-1, () -> {
             partitions().forEach(it -> threads.execute(() -> repeat(it, () -> {
-                read(it, POLL_WAIT);
+                // Only an answer ends a failure, so a health check should not have to wait for one.
+                read(it, failures.containsKey(it) ? Duration.ZERO : POLL_WAIT);
                 return true;
             })));
             return false;

@@ -23,6 +23,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import java.util.stream.BaseStream;
 
 /** Copies an application's value into the plain values that {@link Json#parse} gives. */
 final class Flattener {
@@ -112,10 +115,22 @@ final class Flattener {
     }
 
     private static Object members(Object value, int depth) {
+        // These have getters too. As the result of a job they would report work as done that has failed or not begun.
+        String name = value.getClass().getName();
+        if (value instanceof Throwable) {
+            throw new IllegalArgumentException(name + " is no data; throw it");
+        }
+        if (value instanceof Answer) {
+            throw new IllegalArgumentException("an Answer is for events; a worker returns variables, or throws a"
+                    + " BusinessError. For the job of a pre-event, return the answer's members()");
+        }
+        if (value instanceof Future || value instanceof CompletionStage || value instanceof BaseStream) {
+            throw new IllegalArgumentException(name + " is no data yet; wait for its result");
+        }
         Shape shape = Shape.of(value.getClass());
         if (shape.members().isEmpty() && !value.getClass().isRecord()) {
-            throw new IllegalArgumentException(value.getClass().getName()
-                    + " has no form in JSON; use a record, a map, or a class with getters");
+            throw new IllegalArgumentException(
+                    name + " has no form in JSON; use a record, a map, or a class with getters");
         }
         Map<String, Object> members = new LinkedHashMap<>();
         for (Shape.Member member : shape.members()) {
@@ -123,8 +138,7 @@ final class Flattener {
             try {
                 it = member.getter() != null ? member.getter().invoke(value) : member.field().get(value);
             } catch (ReflectiveOperationException error) {
-                String name = value.getClass().getName() + "." + member.name();
-                throw new IllegalArgumentException(name + " can't be read", error);
+                throw new IllegalArgumentException(name + "." + member.name() + " can't be read", error);
             }
             if (shape.isApi() && it instanceof Duration duration) {
                 members.put(member.name(), duration.toMillis());

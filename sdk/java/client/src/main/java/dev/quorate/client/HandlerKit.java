@@ -106,6 +106,7 @@ public final class HandlerKit {
         String phase = event.data().text("phase");
         if (!answers.containsKey(phase)) {
             Answer answer = ask(event.tried(answers.containsKey("try") || answers.containsKey("call")));
+            answer.checkFits(event);
             if (event.phase() == Event.Phase.TRY && answer.isBlock()
                     || event.phase() == Event.Phase.CALL && answer.members().containsKey("error")) {
                 throw new Unkept(answer);

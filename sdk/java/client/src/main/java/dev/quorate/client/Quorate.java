@@ -89,6 +89,11 @@ public final class Quorate extends Operations {
 
     /** Does the same for files in memory, by name. Each keeps the encoding that it declares. */
     public Api.DeployReply deploy(Map<String, byte[]> files) {
+        return deployment(files).send();
+    }
+
+    /** The same request, not yet sent, such as for a dry run. */
+    public Requests.Deploy deployment(Map<String, byte[]> files) {
         String boundary = UUID.randomUUID().toString();
         ByteArrayOutputStream form = new ByteArrayOutputStream();
         files.forEach((name, content) -> {
@@ -99,7 +104,7 @@ public final class Quorate extends Operations {
             form.writeBytes("\r\n".getBytes(StandardCharsets.UTF_8));
         });
         form.writeBytes(("--" + boundary + "--\r\n").getBytes(StandardCharsets.UTF_8));
-        return deploy().content(form.toByteArray(), "multipart/form-data; boundary=" + boundary).send();
+        return deploy().content(form.toByteArray(), "multipart/form-data; boundary=" + boundary);
     }
 
     /** Does the same for texts. */

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** The requests of the API. The methods of a client create them. */
 public final class Requests {
@@ -3750,16 +3751,11 @@ public final class Requests {
 
     /** Lists departments and people: all departments by id, then all people by id. */
     public static final class ListDirectory
-            extends Paged<ListDirectory, Api.ListDirectoryReply, Api.Department> {
+            extends Pages<ListDirectory, Api.ListDirectoryReply> {
         private static final Route ROUTE = Route.of("GET", "/v1/directory", Route.Trait.READ_ONLY);
 
         ListDirectory(Caller caller) {
-            super(
-                    caller,
-                    ROUTE,
-                    Api.ListDirectoryReply.class,
-                    Api.ListDirectoryReply::departments,
-                    Api.ListDirectoryReply::nextCursor);
+            super(caller, ROUTE, Api.ListDirectoryReply.class, Api.ListDirectoryReply::nextCursor);
         }
 
         /** Most entries in one reply, 1 to 1000; 0 stands for 100. A page may hold fewer though there are more. */
@@ -3785,6 +3781,16 @@ public final class Requests {
         /** Log positions that the read must include. */
         public ListDirectory atLeast(String... values) {
             return atLeast(List.of(values));
+        }
+
+        /** The departments of all pages. */
+        public Stream<Api.Department> departments() {
+            return pages().flatMap(page -> page.departments().stream());
+        }
+
+        /** The people of all pages. */
+        public Stream<Api.Person> people() {
+            return pages().flatMap(page -> page.people().stream());
         }
     }
 

@@ -178,7 +178,7 @@ final class Transport {
             }
             // The door refuses before it looks at a request id. Without an id, a repeat may meet its own effect.
             boolean tellsNothing = status == 401 || problem.type() == null
-                    || message.requestId() == null && (status == 404 || status == 409);
+                    || message.requestId() == null && (status == 403 || status == 404 || status == 409);
             if (mayHaveActed && tellsNothing && !message.route().is(Route.Trait.READ_ONLY)) {
                 throw unknown("an attempt had no answer, and its repeat was refused: " + lastAnswer);
             }

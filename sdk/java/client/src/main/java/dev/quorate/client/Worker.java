@@ -23,6 +23,7 @@ public final class Worker implements AutoCloseable {
     private final Quorate quorate;
     private final String jobType;
     private final Duration lease;
+    private final Duration pollWait;
     private final Requests.ActivateJobs poll;
     private final JobHandler handler;
     private final Semaphore room;
@@ -37,8 +38,8 @@ public final class Worker implements AutoCloseable {
         quorate = settings.quorate;
         jobType = settings.jobType;
         lease = settings.lease;
-        poll = quorate.activateJobs(jobType, settings.name).lease(lease).waitUpTo(settings.pollWait)
-                .fetch(settings.fetch);
+        pollWait = settings.pollWait;
+        poll = quorate.activateJobs(jobType, settings.name).lease(lease).fetch(settings.fetch);
         room = new Semaphore(settings.concurrency);
         ThreadFactory factory = Threads.named("quorate-worker-" + jobType);
         threads = Executors.newCachedThreadPool(factory);
@@ -128,6 +129,8 @@ public final class Worker implements AutoCloseable {
     private void pollOnce(int places) {
         int free = places;
         try {
+            // Only an answer ends a failure, so a health check should not have to wait for one.
+            poll.waitUpTo(failure == null ? pollWait : Duration.ZERO);
             for (Api.Job job : poll.jobsMax(places).send().jobs()) {
                 CountDownLatch done = new CountDownLatch(1);
                 active.incrementAndGet();

@@ -12,13 +12,16 @@ import dev.quorate.client.FeedGapException;
 import dev.quorate.client.OutcomeUnknownException;
 import dev.quorate.client.PositionStore;
 import dev.quorate.client.Quorate;
+import dev.quorate.client.Worker;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -57,6 +60,35 @@ class BrokenReplyTest {
     void aPageThatIsNotOursLeavesTheOutcomeUnknown() {
         answer("/", 0, query -> "<html>Please sign in</html>");
         assertNotNull(assertThrows(OutcomeUnknownException.class, quorate.startInstance("a")::send).requestId());
+    }
+
+    @Test
+    void aChangeWithoutAnIdMayHaveTakenTheRightForItsRepeat() {
+        Iterator<Integer> statuses = List.of(503, 403).iterator();
+        server.createContext("/", call -> {
+            int status = statuses.next();
+            byte[] body = "{\"type\": \"urn:quorate:refusal\", \"code\": \"NOT_AUTHORIZED\", \"status\": %d}"
+                    .formatted(status).getBytes(StandardCharsets.UTF_8);
+            call.getRequestBody().readAllBytes();
+            call.sendResponseHeaders(status, body.length);
+            call.getResponseBody().write(body);
+            call.close();
+        });
+        assertThrows(OutcomeUnknownException.class, quorate.setPassword("mia", "a new password")::send);
+    }
+
+    @Test
+    void afterAFailureNoRequestWaitsForWork() {
+        List<String> asked = new CopyOnWriteArrayList<>();
+        answer("/v1/cluster/status", 0, query -> "{\"partitions\": [{\"partition\": 0}]}");
+        server.createContext("/", call -> {
+            asked.add(call.getRequestURI() + new String(call.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+            call.sendResponseHeaders(403, -1);
+        });
+        try (Worker worker = quorate.worker("pay").start(job -> null); Feed feed = quorate.feed().start(fact -> { })) {
+            Waiting.until(() -> worker.failure().isPresent() && feed.failure().isPresent());
+            Waiting.until(() -> Stream.of("wait_ms=0", "\"wait_ms\":0").allMatch(asked.toString()::contains));
+        }
     }
 
     @Test

@@ -132,8 +132,8 @@ class ClientTest {
         byte[] people = "id,name\nzoe,Zoe\n".getBytes(StandardCharsets.UTF_8);
         quorate.importDirectory().content(people, "text/csv").send();
         quorate.importDirectory().people(Api.Person.builder().id("yan").name("Yan").build()).send();
-        assertEquals(List.of("Yan", "Zoe"), quorate.listDirectory().pageSize(1).pages()
-                .flatMap(it -> it.people().stream()).map(Api.Person::name).toList());
+        assertEquals(List.of("Yan", "Zoe"),
+                quorate.listDirectory().pageSize(1).people().map(Api.Person::name).toList());
 
         Path archive = folder.resolve("all.zip");
         try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(archive));

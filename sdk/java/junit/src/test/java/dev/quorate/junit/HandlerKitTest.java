@@ -54,6 +54,18 @@ class HandlerKitTest {
     }
 
     @Test
+    void anAnswerForAnotherPhaseIsNotKept() {
+        HandlerKit kit = HandlerKit.builder(this::act).unsigned().build();
+        Map.of(Answer.block("no"), "call", Answer.participants(List.of("ann")), "call", Answer.error("NO", "no"), "try")
+                .forEach((wrong, phase) -> {
+                    next = wrong;
+                    assertThrows(IllegalStateException.class, () -> kit.answer(event(phase, phase)));
+                });
+        next = Answer.result(Map.of("paid", true));
+        assertEquals(next, kit.answer(event("call", "call")));
+    }
+
+    @Test
     void twoAtOnceActOnce() throws InterruptedException {
         AtomicReference<Thread> second = new AtomicReference<>();
         HandlerKit kit = HandlerKit.builder(event -> {

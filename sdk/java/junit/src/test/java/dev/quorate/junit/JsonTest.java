@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.quorate.client.Answer;
 import dev.quorate.client.Api;
+import dev.quorate.client.BusinessError;
 import dev.quorate.client.Json;
 import dev.quorate.client.Variables;
 import java.math.BigDecimal;
@@ -14,6 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class JsonTest {
@@ -71,5 +75,17 @@ class JsonTest {
         assertEquals("later", standing.outcome().outcomeClass());
         assertEquals(new Api.UnknownWaitsFor("later"), standing.currentNodes().get(0).waitsFor());
         assertEquals(List.of(), standing.incidents());
+    }
+
+    @Test
+    void anErrorAnAnswerOrAPromiseIsNoResult() {
+        Map<Object, String> hints = Map.of(new BusinessError("NO"), "throw it", Answer.block("no"), "for events",
+                new CompletableFuture<>(), "wait for", Stream.of(1), "wait for");
+        hints.forEach((result, hint) -> {
+            for (Object it : List.of(result, Optional.of(result), Map.of("named", result))) {
+                String said = assertThrows(IllegalArgumentException.class, () -> Variables.of(it)).getMessage();
+                assertTrue(said.contains(hint), said);
+            }
+        });
     }
 }
