@@ -1,5 +1,6 @@
 package dev.quorate.spring;
 
+import dev.quorate.client.Answer;
 import dev.quorate.client.Json;
 import dev.quorate.client.Variables;
 import java.lang.annotation.Annotation;
@@ -25,6 +26,7 @@ import org.springframework.core.MethodParameter;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -69,6 +71,10 @@ final class Annotated<A extends Annotation> {
         if (Future.class.isAssignableFrom(result) || CompletionStage.class.isAssignableFrom(result)
                 || ReactiveAdapterRegistry.getSharedInstance().getAdapter(result) != null) {
             throw new SetupException(this + " returns before its work is done.", "Wait for the result in the method.");
+        }
+        if (AnnotatedElementUtils.hasAnnotation(method, Async.class)
+                || AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class)) {
+            throw new SetupException(this + " returns before its work is done.", "Remove @Async.");
         }
         for (int at = 0; at < method.getParameterCount(); at++) {
             var parameter = new MethodParameter(method, at);
@@ -124,6 +130,11 @@ final class Annotated<A extends Annotation> {
     /** Refuses a method whose result has no members, and no variable to take it. */
     void checkResult(String variable) {
         Class<?> type = method.getReturnType();
+        if (type == Answer.class || Throwable.class.isAssignableFrom(type)) {
+            throw new SetupException(
+                    this + " returns its " + type.getSimpleName() + ", which would count as success.",
+                    "Return variables, or throw a BusinessError. A pre-event needs @EventHandler.");
+        }
         boolean isList = type.isArray() || Collection.class.isAssignableFrom(type);
         if ((isList || BeanUtils.isSimpleValueType(type)) && variable.isEmpty()) {
             throw new SetupException(

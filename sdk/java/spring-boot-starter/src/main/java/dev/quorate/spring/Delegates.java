@@ -140,7 +140,7 @@ final class Delegates implements JobHandler {
 
     /** Runs the code. The outcome has its variables, and its business error if it threw one. */
     private Map<String, Object> run(Api.Job job, Site site) throws Exception {
-        var execution = new Execution(job, site, settings.variableTypes());
+        var execution = new Execution(job, site, settings);
         addFields(execution);
         Map<String, Object> outcome = new HashMap<>();
         Map<String, Object> variables = new HashMap<>();

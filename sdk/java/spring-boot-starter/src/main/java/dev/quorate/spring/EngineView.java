@@ -59,6 +59,11 @@ final class EngineView implements InvocationHandler {
 
     /** Calls the method of this name. */
     Object call(String method, Object... arguments) throws Exception {
+        switch (method) {
+            case "setVariableLocal", "removeVariableLocal" -> execution.checkLocal(arguments[0]);
+            case "setVariablesLocal" -> ((Map<?, ?>) arguments[0]).keySet().forEach(execution::checkLocal);
+            default -> { }
+        }
         Object result = variables(method.replaceFirst("Local$", ""), arguments);
         if (result == UNKNOWN && isTask) {
             result = task(method, arguments);

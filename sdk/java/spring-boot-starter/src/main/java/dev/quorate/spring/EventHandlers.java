@@ -50,8 +50,8 @@ final class EventHandlers {
         if (StringUtils.hasText(settings.secret())) {
             Stream.of(settings.secret(), settings.formerSecret()).filter(StringUtils::hasText).forEach(secret -> {
                 // Spring Boot leaves a placeholder that it can't resolve as it is, and that text is no secret.
-                if (secret.matches("\\$\\{.*}")) {
-                    throw new SetupException("The handlers' secret is the placeholder " + secret + ".", "Set it.");
+                if (secret.matches("(?s).*\\$\\{[\\w.-]+}.*")) {
+                    throw new SetupException("The handlers' secret has a placeholder without a value.", "Set it.");
                 }
                 builder.secret(secret);
             });

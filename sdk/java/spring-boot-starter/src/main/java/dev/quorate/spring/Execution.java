@@ -17,6 +17,7 @@ public final class Execution {
     private final Api.Job job;
     private final Site site;
     private final Map<String, Class<?>> types;
+    private final Set<String> locals;
     /** The objects that the code holds, since it may change a list or a bean in place. */
     private final Map<String, Object> held = new HashMap<>();
 
@@ -25,10 +26,11 @@ public final class Execution {
     private final Map<String, Supplier<Object>> fields = new HashMap<>();
     private Unfit refusal;
 
-    Execution(Api.Job job, Site site, Map<String, Class<?>> types) {
+    Execution(Api.Job job, Site site, QuorateProperties.Delegates settings) {
         this.job = job;
         this.site = site;
-        this.types = types;
+        this.types = settings.variableTypes();
+        this.locals = settings.locals();
     }
 
     /** The job, with the keys of its instance, node and definition. */
@@ -108,6 +110,14 @@ public final class Execution {
     private void checkNamesPeople() {
         if (!site.isBeforeTask()) {
             throw refuse("Only a create listener, or one for the first assignment, can name people.");
+        }
+    }
+
+    /** Refuses to change a local variable, unless the application says that the process may share it. */
+    void checkLocal(Object name) {
+        if (!locals.contains(name)) {
+            throw refuse("There are no local variables here: " + name + " would change for the whole process, and"
+                    + " for parallel runs. If that does no harm, list it in quorate.delegates.locals.");
         }
     }
 

@@ -39,6 +39,9 @@ public final class JdbcStore implements Store {
         if (settings.scope().length() > SCOPE_CHARS_MAX) {
             throw new SetupException("quorate.store.scope is too long.", "Use " + SCOPE_CHARS_MAX + " characters.");
         }
+        if (settings.keep() != null && (settings.keep().isNegative() || settings.keep().isZero())) {
+            throw new SetupException("quorate.store.keep would keep no answer.", "Leave it out to keep them for ever.");
+        }
         this.jdbc = new JdbcTemplate(source);
         this.transactions = new TransactionTemplate(manager);
         this.transactions.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);

@@ -5,6 +5,7 @@ import dev.quorate.client.Quorate;
 import dev.quorate.client.QuorateException;
 import dev.quorate.client.RefusedException;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -12,6 +13,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.commons.logging.Log;
@@ -23,6 +26,10 @@ import org.springframework.core.io.support.ResourcePatternResolver;
 public final class ModelFiles {
     private static final Log LOG = LogFactory.getLog(ModelFiles.class);
     private static final Pattern NAME = Pattern.compile("(?i).*\\.(bpmn|bpmn20\\.xml|dmn|dmn11\\.xml|form)");
+    private static final String BEAN_CALL = "bean-call-becomes-job";
+    private static final String BYTE_ORDER_MARK = Character.toString(0xfeff);
+    /** Most earlier versions that a file is compared with. */
+    private static final int VERSIONS_MAX = 20;
 
     private final Map<String, byte[]> contents = new TreeMap<>();
 
@@ -79,15 +86,15 @@ public final class ModelFiles {
             LOG.info("No models to deploy. Put them into processes/ on the class path, or set quorate.models");
             return jobTypes;
         }
-        for (var definition : send(quorate).definitions()) {
-            LOG.info(definition.resource() + ": " + definition.key() + " has version " + definition.version());
-            for (var notice : definition.notices()) {
-                if (notice.rule().equals("bean-call-becomes-job")) {
-                    jobTypes.addAll(notice.names());
-                } else if (definition.created()) {
-                    LOG.info(describe(notice));
-                }
-            }
+        Api.DeployReply plan = ask(() -> quorate.deployment(contents).dryRun(true).send());
+        plan.definitions().stream()
+                .flatMap(it -> it.notices().stream())
+                .filter(it -> it.rule().equals(BEAN_CALL))
+                .forEach(it -> jobTypes.addAll(it.names()));
+        Map<String, byte[]> current = new TreeMap<>(contents);
+        current.keySet().removeAll(ask(() -> replaced(quorate, plan)));
+        if (!current.isEmpty()) {
+            ask(() -> quorate.deploy(current)).definitions().forEach(ModelFiles::log);
         }
         contents.forEach((name, content) -> {
             if (!name.toLowerCase(Locale.ROOT).endsWith(".form")) {
@@ -97,9 +104,56 @@ public final class ModelFiles {
         return jobTypes;
     }
 
-    private Api.DeployReply send(Quorate quorate) {
+    private static void log(Api.DeployedDefinition definition) {
+        LOG.info(definition.resource() + ": " + definition.key() + " has version " + definition.version());
+        definition.notices().stream()
+                .filter(it -> definition.created() && !it.rule().equals(BEAN_CALL))
+                .forEach(it -> LOG.info(describe(it)));
+    }
+
+    /** The files that a newer version has replaced. An old copy that restarts must not bring their rules back. */
+    private Set<String> replaced(Quorate quorate, Api.DeployReply plan) {
+        Set<String> files = new LinkedHashSet<>();
+        for (var it : plan.definitions()) {
+            IntFunction<String> xml = version -> quorate.getDefinition(it.key()).version(version).send().xml();
+            if (it.created() && !files.contains(it.resource()) && isReplaced(it.resource(), it.version() - 1, xml)) {
+                files.add(it.resource());
+            }
+        }
+        for (var it : plan.decisions()) {
+            IntFunction<String> xml = version -> quorate.getDecision(it.id()).version(version).send().xml();
+            if (it.created() && !files.contains(it.resource()) && isReplaced(it.resource(), it.version() - 1, xml)) {
+                files.add(it.resource());
+            }
+        }
+        return files;
+    }
+
+    private boolean isReplaced(String file, int newest, IntFunction<String> xml) {
+        if (!contents.containsKey(file)) {
+            return false;
+        }
+        String own = new String(contents.get(file), StandardCharsets.UTF_8).replace(BYTE_ORDER_MARK, "");
+        for (int version = newest; version > Math.max(0, newest - VERSIONS_MAX); version--) {
+            try {
+                if (own.equals(xml.apply(version).replace(BYTE_ORDER_MARK, ""))) {
+                    if (version < newest) {
+                        LOG.warn(file + " is not deployed: it is version " + version + ", and " + newest + " has"
+                                + " replaced it. To go back to it, change a comment in it, or use `quorate deploy`");
+                    }
+                    return version < newest;
+                }
+            } catch (RefusedException refusal) {
+                LOG.warn("Can't tell whether " + file + " is an old version: " + refusal.getMessage());
+                return false;
+            }
+        }
+        return false;
+    }
+
+    private static <T> T ask(Supplier<T> call) {
         try {
-            return quorate.deploy(contents);
+            return call.get();
         } catch (RefusedException refusal) {
             String findings = refusal.problem().findings().stream()
                     .filter(it -> it.severity().equals("error"))

@@ -12,11 +12,20 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.UnboundConfigurationPropertiesException;
+import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.Ordered;
+import org.springframework.core.env.Environment;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.StringUtils;
 
@@ -35,8 +44,10 @@ public class QuorateAutoConfiguration {
     Quorate quorate(QuorateProperties properties) {
         var builder = Quorate.builder().addresses(properties.addresses()).callTimeout(properties.callTimeout());
         boolean hasUser = StringUtils.hasText(properties.user());
-        if (hasUser && (StringUtils.hasText(properties.token()) || properties.password() == null)) {
-            throw new SetupException("quorate.user needs quorate.password, and no quorate.token.", "Choose one way.");
+        if (hasUser != StringUtils.hasLength(properties.password())
+                || hasUser && StringUtils.hasText(properties.token())) {
+            throw new SetupException(
+                    "quorate.user and quorate.password go together, and without quorate.token.", "Choose one way.");
         }
         if (hasUser) {
             builder.password(properties.user(), properties.password());
@@ -51,7 +62,27 @@ public class QuorateAutoConfiguration {
 
     @Bean
     QuorateRuntime quorateRuntime(ConfigurableApplicationContext context, Quorate quorate, QuorateProperties settings) {
+        refuseUnknownProperties(context.getEnvironment());
         return new QuorateRuntime(context, quorate, settings);
+    }
+
+    /** Spring's own ignoreUnknownFields=false would also refuse a known path or time that is left empty. */
+    private static void refuseUnknownProperties(Environment environment) {
+        var strict = new NoUnboundElementsBindHandler(BindHandler.DEFAULT, new UnboundElementsSourceFilter());
+        try {
+            Binder.get(environment).bind("quorate", Bindable.of(QuorateProperties.class), strict);
+        } catch (BindException error) {
+            if (!(error.getCause() instanceof UnboundConfigurationPropertiesException unbound)) {
+                throw error;
+            }
+            var names = unbound.getUnboundProperties().stream()
+                    .filter(it -> !environment.resolvePlaceholders(it.getValue().toString()).isEmpty())
+                    .map(ConfigurationProperty::getName)
+                    .toList();
+            if (!names.isEmpty()) {
+                throw new SetupException("Quorate has no properties " + names + ".", "See QuorateProperties.");
+            }
+        }
     }
 
     @Configuration(proxyBeanMethods = false)

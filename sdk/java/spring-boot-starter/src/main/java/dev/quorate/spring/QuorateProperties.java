@@ -2,14 +2,16 @@ package dev.quorate.spring;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.convert.DurationUnit;
 
 /**
- * The settings below {@code quorate}.
+ * The settings below {@code quorate}. An unknown one stops the start. A time without a unit is in seconds.
  *
  * @param addresses Addresses of the nodes, each with its base path if there is a proxy.
  * @param token Token to sign in with.
@@ -32,7 +34,7 @@ public record QuorateProperties(
         String password,
         String tenant,
         Path authority,
-        @DefaultValue("10s") Duration callTimeout,
+        @DefaultValue("10s") @DurationUnit(ChronoUnit.SECONDS) Duration callTimeout,
         @DefaultValue(QuorateProperties.MODELS) List<String> models,
         @DefaultValue Workers workers,
         @DefaultValue Handlers handlers,
@@ -58,8 +60,8 @@ public record QuorateProperties(
     public record Workers(
             @DefaultValue("true") boolean enabled,
             @DefaultValue("8") int concurrency,
-            @DefaultValue("30s") Duration lease,
-            @DefaultValue("25s") Duration grace) {}
+            @DefaultValue("30s") @DurationUnit(ChronoUnit.SECONDS) Duration lease,
+            @DefaultValue("25s") @DurationUnit(ChronoUnit.SECONDS) Duration grace) {}
 
     /**
      * The settings below {@code quorate.handlers}.
@@ -85,11 +87,14 @@ public record QuorateProperties(
      * The settings below {@code quorate.store}.
      *
      * @param createTables Whether to create missing tables. Their DDL is in the jar, in dev/quorate/spring.
-     * @param keep How long to keep answers; for ever if not set. A call that is repeated later acts again.
+     * @param keep Days to keep answers; for ever if not set. A call that is repeated later acts again.
      * @param scope Keeps the records of several clusters or applications apart in one database. Change it when a
      *     cluster begins anew, because keys and positions then come again.
      */
-    public record Store(@DefaultValue("true") boolean createTables, Duration keep, @DefaultValue("") String scope) {}
+    public record Store(
+            @DefaultValue("true") boolean createTables,
+            @DurationUnit(ChronoUnit.DAYS) Duration keep,
+            @DefaultValue("") String scope) {}
 
     /**
      * The settings below {@code quorate.delegates}.
@@ -97,6 +102,7 @@ public record QuorateProperties(
      * @param enabled Whether to serve the jobs that classes, delegates, listeners and bean calls become.
      * @param beans Beans whose public methods any deployed model may call, not only those on the class path.
      * @param ignore Job types that another program serves.
+     * @param locals Local variables that may be kept as variables of the process. Code that sets others fails.
      * @param variableTypes The class that delegates expect for a variable, by its name.
      * @param searchEvery How often to look for jobs of models that are not on the class path.
      */
@@ -104,6 +110,7 @@ public record QuorateProperties(
             @DefaultValue("true") boolean enabled,
             @DefaultValue Set<String> beans,
             @DefaultValue Set<String> ignore,
+            @DefaultValue Set<String> locals,
             @DefaultValue Map<String, Class<?>> variableTypes,
-            @DefaultValue("2s") Duration searchEvery) {}
+            @DefaultValue("2s") @DurationUnit(ChronoUnit.SECONDS) Duration searchEvery) {}
 }

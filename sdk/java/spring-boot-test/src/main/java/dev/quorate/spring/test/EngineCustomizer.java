@@ -53,7 +53,7 @@ record EngineCustomizer(List<String> endpoints, List<String> others, String conf
 
         Map<String, Object> settings = new HashMap<>();
         settings.put("quorate.addresses", server.address());
-        List.of("token", "user", "tenant", "authority").forEach(it -> settings.put("quorate." + it, ""));
+        List.of("token", "user", "password", "tenant", "authority").forEach(it -> settings.put("quorate." + it, ""));
         settings.put("quorate.call-timeout", "60s");
         settings.put("quorate.handlers.secret", secret);
         settings.put("quorate.handlers.former-secret", "");

@@ -69,6 +69,13 @@ class DelegatesTest extends WithShop {
     }
 
     @Test
+    void onlyAListedLocalVariableReachesTheProcess() {
+        engine.assertThat(start("activiti", "v-1", Map.of("count", 1, "local", "note"))).hasVariable("note", true);
+        assertThat(incident(start("activiti", "v-2", Map.of("count", 1, "local", "approved"))))
+                .contains("approved", "quorate.delegates.locals");
+    }
+
+    @Test
     void whatCannotWorkRaisesAnIncident() {
         assertThat(incident(start("camunda", "k-3", Map.of("api", true)))).contains("getProcessEngineServices");
         assertThat(incident(start("activiti", "a-2", Map.of("count", 1.5)))).contains("variable-types");

@@ -171,6 +171,9 @@ class Legacy {
     public static class Counter implements org.activiti.engine.delegate.JavaDelegate {
         @Override
         public void execute(org.activiti.engine.delegate.DelegateExecution execution) {
+            if (execution.hasVariable("local")) {
+                execution.setVariableLocal((String) execution.getVariable("local"), true);
+            }
             execution.setVariable("count", (Integer) execution.getVariable("count") + 1);
         }
     }

@@ -3,16 +3,22 @@ package dev.quorate.spring.test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.client.Answer;
 import dev.quorate.junit.DevServer;
 import dev.quorate.spring.EventHandler;
 import dev.quorate.spring.JobWorker;
 import dev.quorate.spring.QuorateAutoConfiguration;
+import dev.quorate.spring.QuorateProperties;
 import dev.quorate.spring.QuorateRuntime;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -20,11 +26,13 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.ApplicationContext;
+import org.springframework.scheduling.annotation.Async;
 
 /** How an application starts and stops. */
 class SetupTest {
@@ -49,6 +57,19 @@ class SetupTest {
         String book() {
             return "receipt";
         }
+    }
+
+    static class Answering {
+        @JobWorker("book")
+        Answer book() {
+            return Answer.block("no");
+        }
+    }
+
+    static class Hasty {
+        @Async
+        @JobWorker("book")
+        void book() {}
     }
 
     static class Slow {
@@ -93,10 +114,39 @@ class SetupTest {
     }
 
     @Test
+    void anOldCopyDoesNotBringItsModelBack(@TempDir Path folder) throws IOException {
+        Path file = folder.resolve("ages.bpmn");
+        List<String> newest = new ArrayList<>();
+        for (String name : List.of("old", "new", "old", "newer")) {
+            Files.writeString(file, """
+                    <definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="tests">
+                      <process id="ages" name="%s" isExecutable="true">
+                        <startEvent id="a"/><sequenceFlow id="b" sourceRef="a" targetRef="c"/><endEvent id="c"/>
+                      </process>
+                    </definitions>
+                    """.formatted(name));
+            runner.withPropertyValues("quorate.models=" + file.toUri()).run(it -> assertThat(it).hasNotFailed());
+            newest.add(server.client().getDefinition("ages").send().definition().name());
+        }
+        assertThat(newest).containsExactly("old", "new", "new", "newer");
+    }
+
+    @Test
+    void noPropertyIsIgnoredOrTakenAsMilliseconds() {
+        refuses(runner.withPropertyValues("quorate.worker.enabled=false"), "quorate.worker.enabled");
+        refuses(runner.withPropertyValues("quorate.password=secret"), "quorate.user");
+        runner.withPropertyValues("quorate.workers.lease=30", "quorate.store.keep=30").run(context -> {
+            QuorateProperties properties = context.getBean(QuorateProperties.class);
+            assertThat(properties.workers().lease()).hasSeconds(30);
+            assertThat(properties.store().keep()).hasDays(30);
+        });
+    }
+
+    @Test
     void aHandlerIsNotOpenByAccident() {
         var open = runner.withBean(Open.class);
         refuses(open, "quorate.handlers.secret");
-        refuses(open.withPropertyValues("quorate.handlers.secret=${NOT_SET}"), "placeholder");
+        refuses(open.withPropertyValues("quorate.handlers.secret=whsec_${NOT_SET}"), "placeholder");
         open.withPropertyValues("quorate.handlers.unsigned=true").run(context -> assertThat(context).hasNotFailed());
     }
 
@@ -116,6 +166,8 @@ class SetupTest {
     @Test
     void aWorkerThatCannotWorkStopsTheStart() {
         refuses(runner.withBean(WithoutDatabase.class), "needs a database");
+        refuses(runner.withBean(Answering.class), "count as success");
+        refuses(runner.withBean(Hasty.class), "before its work is done");
         refuses(runner.withBean(Nameless.class), "result = ");
         refuses(runner.withBean("one", Slow.class).withBean("two", Slow.class), "both serve book");
     }

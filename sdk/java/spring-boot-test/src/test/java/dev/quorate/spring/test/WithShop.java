@@ -10,7 +10,11 @@ import org.springframework.beans.factory.annotation.Autowired;
 /** The tests that share one context and one server. */
 @QuorateBootTest(
         classes = Shop.class,
-        properties = {"quorate.delegates.beans=rates", "quorate.delegates.variable-types.sum=java.math.BigDecimal"})
+        properties = {
+            "quorate.delegates.beans=rates",
+            "quorate.delegates.locals=note",
+            "quorate.delegates.variable-types.sum=java.math.BigDecimal"
+        })
 abstract class WithShop {
     @Autowired
     Quorate quorate;
