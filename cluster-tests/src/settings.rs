@@ -88,9 +88,14 @@ pub(crate) fn file(
         .zip(1..)
         .map(|(ports, id)| format!("{{ id = {id}, address = \"127.0.0.1:{}\" }}", ports.peer))
         .collect();
+    let lines = |section: &str| {
+        let keys = settings.extra.iter().filter(|(of, _, _)| *of == section);
+        Vec::from_iter(keys.map(|(_, key, value)| format!("{key} = {value}\n"))).concat()
+    };
     let mut text = format!(
-        "[node]\nid = {id}\ndata = {data:?}\n\n[cluster]\nid = \"{cluster}\"\npartitions = {}\npeers = [{}]\n\n\
+        "[node]\nid = {id}\ndata = {data:?}\n{}\n[cluster]\nid = \"{cluster}\"\npartitions = {}\npeers = [{}]\n\n\
          [listen]\nclient = \"127.0.0.1:{}\"\npeer = \"127.0.0.1:{}\"\nadmin = \"127.0.0.1:{}\"\n",
+        lines("node"),
         settings.partitions,
         peers.join(", "),
         mine.client,
@@ -98,10 +103,8 @@ pub(crate) fn file(
         mine.admin,
     );
     let sections: BTreeSet<&str> = settings.extra.iter().map(|(section, _, _)| *section).collect();
-    for section in sections {
-        let keys = settings.extra.iter().filter(|(of, _, _)| *of == section);
-        let lines: Vec<String> = keys.map(|(_, key, value)| format!("{key} = {value}\n")).collect();
-        let _always = write!(text, "\n[{section}]\n{}", lines.concat());
+    for section in sections.into_iter().filter(|it| *it != "node") {
+        let _always = write!(text, "\n[{section}]\n{}", lines(section));
     }
     text
 }

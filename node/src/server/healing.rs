@@ -34,7 +34,7 @@ pub(super) async fn open_groups(
     let Some((first, error)) = failed.first() else { return opened.into_iter().collect() };
     for (healing, error) in &failed {
         let is_damage = matches!(error.code, "STATE_DAMAGED" | "LOG_DAMAGED" | "GROUP_UNREADABLE");
-        if !is_damage || !healing.is_needed() || healing.attempts.is_alone() {
+        if !is_damage || !healing.is_needed() || !healing.attempts.may_heal() {
             return Err(error.clone());
         }
     }

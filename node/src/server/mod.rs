@@ -74,7 +74,7 @@ impl Server {
         let (mut tasks, mut greeting) = (Tasks::default(), Vec::new());
         check_not_half_restored(&config.node.data)?;
         let members = Arc::new(Members::open(&config, fatal.clone())?);
-        let attempts = Arc::new(HealingAttempts::open(&config.node.data, members.clone()));
+        let attempts = Arc::new(HealingAttempts::open(&config.node, members.clone()));
         let fatal = attempts.clone().restart_on_damage(fatal);
         let listen = |port, stop: &CancellationToken, answer| {
             Listening::new(port, &config, tls.clone(), stop.clone(), answer)

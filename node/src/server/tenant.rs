@@ -93,7 +93,7 @@ impl Greeting {
         let config = Arc::new(config);
         let outside = Arc::new(NodeOutside::new(config.clone(), members.clone())?);
         // The others can't be trusted to have more than a node that is to accept a loss.
-        let may_heal = !attempts.is_alone() && !config.accepts_loss;
+        let may_heal = attempts.may_heal() && !config.accepts_loss;
         let (data, options) = (&config.node.data, raft_store::Options::default());
         let opened = Store::open_to_heal(data, &identity(&config), &fatal, &options, may_heal);
         let (store, unusable) = opened.map_err(|error| unopened(&config, &error))?;

@@ -63,7 +63,7 @@ impl Cluster {
     fn config(&self, at: usize, addresses: &Addresses) -> Config {
         let peers = self.addresses.iter().zip(1..);
         Config {
-            node: NodeConfig { id: at as u64 + 1, data: self.data(at) },
+            node: NodeConfig { id: at as u64 + 1, data: self.data(at), heal: true },
             cluster: ClusterConfig {
                 generation: 1,
                 id: "test".into(),

@@ -106,6 +106,28 @@ async fn a_damaged_node_restarts_with_its_copy_only_when_the_others_can_spare_it
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_must_not_heal_stays_damaged_while_the_others_serve() {
+    let cluster = Cluster::start_with(Settings::quick(3).partitions(1).with("node", "heal", false));
+    let client = cluster.client_of(2).await;
+    let keys = fill(&client).await;
+    until_all_agree(&cluster).await;
+    spoil(&cluster, 1);
+    until(&cluster, 2, "it knows", |it| damaged(it) == [1]).await;
+    for key in &keys {
+        client.call(set(*key, amount(7))).await.unwrap();
+    }
+    until_logged(&cluster, 1, "state_halted", 1).await;
+    assert!(!cluster.is_ready(1) && !cluster.printed(1).contains("healing_begins"));
+
+    cluster.kill(1);
+    std::fs::write(cluster.data(1).join("state/CURRENT"), "MANIFEST-999999\n").unwrap();
+    cluster.spawn(1);
+    ends_with(&cluster, 1, EXIT_DATA, "STATE_DAMAGED");
+    replace(&cluster, 1);
+    until_all_agree(&cluster).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_nodes_that_are_damaged_in_different_partitions_heal_each_other() {
     let cluster = Cluster::start_with(Settings::quick(3).partitions(3));
     let keys = fill(&cluster.client().await).await;

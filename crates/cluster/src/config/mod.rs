@@ -97,11 +97,13 @@ pub struct NodeConfig {
     pub id: u64,
     /// Data folder.
     pub data: PathBuf,
+    /// False if the node leaves damaged files to its operator.
+    pub heal: bool,
 }
 
 impl Default for NodeConfig {
     fn default() -> Self {
-        Self { id: 0, data: PathBuf::from("quorate-data") }
+        Self { id: 0, data: PathBuf::from("quorate-data"), heal: true }
     }
 }
 
@@ -363,7 +365,7 @@ impl Config {
     #[must_use]
     pub fn single(data: PathBuf, client: &str, admin: &str) -> Self {
         Self {
-            node: NodeConfig { id: 1, data },
+            node: NodeConfig { id: 1, data, heal: true },
             cluster: ClusterConfig {
                 id: "dev".into(),
                 generation: 1,

@@ -26,6 +26,7 @@ const NUMBER: &str = "a whole number";
 pub const SETTINGS: &[Setting] = &[
     of("node.id", "a whole number from 1", "number of this node; never given to another one later"),
     of("node.data", "a path", "data folder"),
+    of("node.heal", "`true` or `false`", "replace damaged files by a copy, and restart with it"),
     of(
         "cluster.id",
         "a text of 1 to 128 bytes",

@@ -1,13 +1,14 @@
 //! Counts the attempts of a node to heal, for all its tenants and across restarts. So a disk that damages
 //! everything causes longer and longer pauses, and no endless loop.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
 
 use raft_store::{FatalHook, OpenError, Stop};
 
+use crate::config::NodeConfig;
 use crate::members::Members;
 
 /// The file in the data folder that has the time of each attempt, in seconds since 1970.
@@ -22,6 +23,7 @@ const FIRST_PAUSE_SECONDS: u64 = 60;
 /// The recent attempts of this node.
 pub struct HealingAttempts {
     path: PathBuf,
+    is_wanted: bool,
     members: Arc<Members>,
     times: Mutex<Vec<u64>>,
     has_told_pause: AtomicBool,
@@ -31,13 +33,14 @@ pub struct HealingAttempts {
 
 impl HealingAttempts {
     /// Reads the earlier attempts. A line that can't be read counts as one of now.
-    pub fn open(data: &Path, members: Arc<Members>) -> Self {
-        let path = data.join(FILE);
+    pub fn open(node: &NodeConfig, members: Arc<Members>) -> Self {
+        let path = node.data.join(FILE);
         let text = std::fs::read(&path).unwrap_or_default();
         let text = String::from_utf8_lossy(&text);
         let times = text.lines().map(|it| it.parse().unwrap_or_else(|_| now())).collect();
         Self {
             path,
+            is_wanted: node.heal,
             members,
             times: Mutex::new(times),
             has_told_pause: AtomicBool::new(false),
@@ -45,9 +48,9 @@ impl HealingAttempts {
         }
     }
 
-    /// True if no other node could have a copy.
-    pub fn is_alone(&self) -> bool {
-        self.members.roster().voters().iter().all(|it| *it == self.members.node)
+    /// False if the settings forbid it, or no other node could have a copy.
+    pub fn may_heal(&self) -> bool {
+        self.is_wanted && self.members.roster().voters().iter().any(|it| *it != self.members.node)
     }
 
     /// Number of attempts in the last day.
@@ -85,7 +88,7 @@ impl HealingAttempts {
     pub fn restart_on_damage(self: Arc<Self>, fatal: FatalHook) -> FatalHook {
         Arc::new(move |why| match &why {
             Stop::Folder(OpenError::StateDamaged(what) | OpenError::LogDamaged(what))
-                if !self.is_alone() && !self.must_pause() && self.count() =>
+                if self.may_heal() && !self.must_pause() && self.count() =>
             {
                 fatal(Stop::Restart(what.clone()));
             }

@@ -142,7 +142,7 @@ impl Healing {
     async fn run(&self, tenants: &[Arc<Self>]) {
         loop {
             sleep(PAUSE).await;
-            if !self.is_needed() || self.attempts.is_alone() || self.attempts.must_pause() {
+            if !self.is_needed() || !self.attempts.may_heal() || self.attempts.must_pause() {
                 continue;
             }
             self.check_again().await;
