@@ -176,7 +176,7 @@ pub(crate) fn of_move(ctx: &mut Ctx<'_>, before: &Instance, by: &str) {
     let mut lost = refusals::standing_since(ctx, None, ctx.state().account().unnamed_moves()[0]);
     lost.retain(|it| !it.may_be_read(ctx, &after));
     let mut debts: Vec<Waived> = lost.iter().map(|it| named(ctx, &it.entry)).collect();
-    let ahead = Ahead::of(ctx, &places_before(ctx, before, &went), &after);
+    let ahead = Ahead::of(ctx, before, &went, &after);
     let read = read_refusals(ctx, went.to, &ahead);
     debts.extend(read.iter().map(|it| named(ctx, it)));
     tasks_passed_over(ctx, before, &ahead, &mut debts);
@@ -227,14 +227,12 @@ struct Ahead {
 }
 
 impl Ahead {
-    fn of(ctx: &Ctx<'_>, before: &[Point], after: &[(LocalId, Point)]) -> Self {
+    fn of(ctx: &Ctx<'_>, before: &Instance, went: &WentBack, after: &[(LocalId, Point)]) -> Self {
         let (state, definition) = (ctx.state(), ctx.model.definition());
-        let is_scope = |region| {
-            let region = state.region(region);
-            region.parent.is_none() || region.activity.is_some()
-        };
         let alone = ctx.events().iter().find_map(|event| match event {
-            Event::Token(TokenEvent::BranchOpened(it)) if is_scope(it.region) => Some(it.branch),
+            Event::Token(TokenEvent::BranchOpened(it)) if is_scope(state, it.region) => {
+                Some(it.branch)
+            }
             _ => None,
         });
         let is_moved = |token: LocalId| alone.is_some_and(|it| back::is_under(state, token, it));
@@ -242,17 +240,40 @@ impl Ahead {
             let places = after.iter().filter(|(token, at)| has(*token, *at)).map(|it| it.1);
             still_to_come(definition, &Vec::from_iter(places))
         };
-        let all = ahead_of(&|_, _| true);
         let others = ahead_of(&|token, at| !is_moved(token) && ctx.model.is_main(at.element()));
         let is_split = alone.is_some() && !others.is_empty();
-        let awaited =
-            if is_split { &others & &ahead_of(&|it, _| is_moved(it)) } else { all.clone() };
-        Self { before: still_to_come(definition, before), after: all, awaited, is_split }
+        let apart = if is_split { BTreeSet::new() } else { split_off(ctx, after) };
+        let awaited = match is_split {
+            true => &others & &ahead_of(&|it, _| is_moved(it)),
+            false => ahead_of(&|it, _| !apart.contains(&it)),
+        };
+        let before = still_to_come(definition, &places_before(ctx, before, went, &apart));
+        Self { before, after: ahead_of(&|_, _| true), awaited, is_split }
     }
 
     fn passes_over(&self, node: ElementIndex) -> bool {
         self.before.contains(&node) && !self.awaited.contains(&node)
     }
+}
+
+/// True for a process or an activity. Unlike those of a fork, its branches never join.
+fn is_scope(state: &Instance, region: LocalId) -> bool {
+    let region = state.region(region);
+    region.parent.is_none() || region.activity.is_some()
+}
+
+/// The tokens that the moving one will never wait for, because an earlier move has split the flow.
+fn split_off(ctx: &Ctx<'_>, tokens: &[(LocalId, Point)]) -> BTreeSet<LocalId> {
+    let state = ctx.state();
+    let moving = tokens.iter().map(|it| it.0).find(|it| state.branch(*it).at == Place::Moving);
+    let own = std::iter::successors(moving, |it| state.region(state.branch(*it).region).parent);
+    let parts = own.filter(|it| is_scope(state, state.branch(*it).region)).flat_map(|own| {
+        let all = &state.region(state.branch(own).region).branches;
+        all.iter().copied().filter(move |it| *it != own)
+    });
+    let parts: Vec<LocalId> = parts.collect();
+    let main = tokens.iter().filter(|it| ctx.model.is_main(it.1.element())).map(|it| it.0);
+    main.filter(|token| parts.iter().any(|it| back::is_under(state, *token, *it))).collect()
 }
 
 /// The refusals that no longer stand because the file has a way for them, if the move leads to an
@@ -350,8 +371,15 @@ fn values_of_callers(
 }
 
 /// Where the flow was before a move, with what the move has undone and the forks that it has opened.
-fn places_before(ctx: &Ctx<'_>, before: &Instance, went: &WentBack) -> Vec<Point> {
-    let mut from: Vec<Point> = tokens(before).into_iter().map(|it| it.1).collect();
+/// The tokens in `apart` do not count.
+fn places_before(
+    ctx: &Ctx<'_>,
+    before: &Instance,
+    went: &WentBack,
+    apart: &BTreeSet<LocalId>,
+) -> Vec<Point> {
+    let own = tokens(before).into_iter().filter(|it| !apart.contains(&it.0));
+    let mut from: Vec<Point> = own.map(|it| it.1).collect();
     from.extend(last_visits(before).map(|it| Point::In(it.element)));
     from.extend(went.path.iter().map(|it| Point::In(it.element)));
     // A fork around the target opens only the branch that leads to it.

@@ -123,3 +123,15 @@ fn a_correction_names_a_step_that_has_approved_another_value() {
          correct pay $amount=900 user=root groups=admin reason=search",
     );
 }
+
+#[test]
+fn a_correction_of_one_part_of_a_split_flow_names_what_only_the_other_comes_to() {
+    leads_to(
+        &["s", "pay"],
+        "fork, guarded",
+        "start by=ines $amount=100
+         return a user=ann to=initiator resubmit=replay siblings=keep
+         reroute to=a from=b siblings=keep user=root groups=admin reason=search
+         correct pay user=root groups=admin reason=search",
+    );
+}
