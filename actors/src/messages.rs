@@ -128,6 +128,8 @@ pub(crate) enum OfferMsg {
     },
     /// Look for jobs without a hint.
     Tick,
+    /// The same, and say when no scan runs any more.
+    Look(oneshot::Sender<()>),
 }
 
 /// A parked request.

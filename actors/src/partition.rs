@@ -170,7 +170,7 @@ impl PartitionHandle {
     }
 
     /// Has the actors look at once for what is due, because a test has moved the clock. Returns the
-    /// position of the log, or None while the mailbox has work that is in no row yet.
+    /// position of the log, or None while a message or a lease is in no row yet.
     ///
     /// # Errors
     /// If this node does not lead the partition.
@@ -179,7 +179,8 @@ impl PartitionHandle {
         context.due.send(DueMsg::WakeAt(context.now()));
         let (reply, is_idle) = oneshot::channel();
         context.mail.send(mailbox::MailMsg::Look(reply));
-        if is_idle.await == Ok(true) { self.barrier().await.map(Some) } else { Ok(None) }
+        let is_idle = is_idle.await == Ok(true) && job_offers::settle(&context).await;
+        if is_idle { self.barrier().await.map(Some) } else { Ok(None) }
     }
 
     /// Sends work to an instance, if the key belongs to this partition.

@@ -26,6 +26,9 @@ use crate::request::{AnswerBody, Failure, JobWish, LeasedJob};
 /// After this many rows, a scan leaves an instance that refuses. So its exclusive jobs hide no others.
 const REFUSED_ROWS_MAX: usize = 32;
 
+/// Longest wait for the scans to end. Busy workers may keep them going.
+const LOOK_WAIT_MAX: Duration = Duration::from_secs(1);
+
 /// Numbers the parked requests, so that one can be withdrawn. Nobody else sees these numbers.
 static POLLS: AtomicU64 = AtomicU64::new(0);
 
@@ -45,6 +48,8 @@ pub(crate) struct State {
     context: Arc<Context>,
     /// Only job types that somebody asks for.
     types: BTreeMap<Arc<str>, Queue>,
+    /// Who waits until no scan runs.
+    lookers: Vec<oneshot::Sender<()>>,
 }
 
 /// Requests for one type, oldest first. One scan per type runs at a time.
@@ -102,6 +107,13 @@ pub(crate) async fn poll(context: &Context, wish: JobWish) -> Outcome {
     let outcome = answer.await.unwrap_or_else(|_| Err(failure::lost()));
     caller.answered = true;
     outcome
+}
+
+/// Gives the parked requests the jobs that there are. False if leases are still being written.
+pub(crate) async fn settle(context: &Context) -> bool {
+    let (reply, ended) = oneshot::channel();
+    context.offer.send(OfferMsg::Look(reply));
+    matches!(tokio::time::timeout(LOOK_WAIT_MAX, ended).await, Ok(Ok(())))
 }
 
 impl Drop for Caller<'_> {
@@ -177,7 +189,7 @@ impl Actor for OfferActor {
     ) -> Result<State, ActorProcessingErr> {
         let tick = Duration::from_millis(context.options.offer_tick_ms.max(1));
         myself.send_interval(tick, || OfferMsg::Tick);
-        Ok(State { myself, context, types: BTreeMap::new() })
+        Ok(State { myself, context, types: BTreeMap::new(), lookers: Vec::new() })
     }
 
     async fn handle(
@@ -192,11 +204,15 @@ impl Actor for OfferActor {
             OfferMsg::Gone { job_type, id } => drop(state.remove(&job_type, id)),
             OfferMsg::Expire { job_type, id } => state.expire(&job_type, id),
             OfferMsg::Scanned { job_type, left, cursor } => state.scanned(&job_type, left, cursor),
-            OfferMsg::Tick => {
-                let types: Vec<Arc<str>> = state.types.keys().cloned().collect();
-                for job_type in types {
-                    state.scan(&job_type);
-                }
+            OfferMsg::Tick => state.scan_all(),
+            OfferMsg::Look(reply) => {
+                state.scan_all();
+                state.lookers.push(reply);
+            }
+        }
+        if !state.lookers.is_empty() && state.types.values().all(|it| !it.scanning) {
+            for looker in state.lookers.drain(..) {
+                let _gone = looker.send(());
             }
         }
         Ok(())
@@ -213,6 +229,13 @@ impl State {
         }
         self.types.entry(job_type.clone()).or_default().polls.push_back(poll);
         self.scan(job_type);
+    }
+
+    fn scan_all(&mut self) {
+        let types: Vec<Arc<str>> = self.types.keys().cloned().collect();
+        for job_type in types {
+            self.scan(&job_type);
+        }
     }
 
     /// Looks for jobs for every parked request of a type. If a scan is running, it notes to look

@@ -67,6 +67,22 @@ async fn a_parked_poll_gets_the_job_as_it_comes() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_test_clock_waits_for_the_lease_of_a_parked_poll() {
+    let world = World::new();
+    let partition = world.lead(Options::default());
+    deploy(&partition, single("p", &job("a", "pay", false))).await;
+    let worker = partition.clone();
+    let parked = tokio::spawn(async move { poll(&worker, poll_of("pay", 1, 1_000, 30_000)).await });
+    pass_ms(100).await;
+    world.data().delay_ms = 200;
+    start(&partition, "p").await;
+    assert_eq!(leases(&world), 0);
+    assert!(partition.wake().await.unwrap().is_some());
+    assert_eq!(leases(&world), 1);
+    assert_eq!(parked.await.unwrap().len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_lease_that_ends_is_given_again_and_the_late_result_is_refused() {
     let world = World::new();
     let partition = world.lead(Options::default());
