@@ -85,11 +85,13 @@ async fn pay(job: Job) -> Result<Variables, JobFailure> {
     Ok(job.variables.get("amount").map(|it| ("paid".to_owned(), it.clone())).into_iter().collect())
 }
 
+/// A worker stops when its sender is dropped.
+type RunningWorker = (oneshot::Sender<()>, JoinHandle<Result<(), Error>>);
+
 struct Player {
     client: Client,
     handler: Arc<Handler>,
-    /// A worker stops when its sender is dropped.
-    workers: Vec<(oneshot::Sender<()>, JoinHandle<Result<(), Error>>)>,
+    workers: Vec<RunningWorker>,
 }
 
 impl Player {
