@@ -7,6 +7,7 @@ set -euo pipefail
 shopt -s nullglob
 sdk=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 
+# One after another, because several of them write to Maven's repository.
 if [[ ${1:-} == fetch ]]; then
     for script in "$sdk"/*/test.sh; do "$script" fetch; done
     exit
@@ -19,13 +20,22 @@ if ! command -v python3 >/dev/null; then
     [[ -z ${QUORATE_SKIP_NOTHING:-} ]]
     exit
 fi
-QUORATE_PLAYERS=$(mktemp -d) status=0
-export QUORATE_BIN QUORATE_PLAYERS PYTHONDONTWRITEBYTECODE=1
-trap 'rm -rf "$QUORATE_PLAYERS"' EXIT
-part() { timeout --foreground --verbose --kill-after=30s 20m "$@" || { echo "FAILED: $*"; status=1; }; }
+scratch=$(mktemp -d) status=0 started=()
+trap 'rm -rf "$scratch"' EXIT
+export QUORATE_BIN QUORATE_PLAYERS=$scratch/players PYTHONDONTWRITEBYTECODE=1
+mkdir "$QUORATE_PLAYERS"
+part() { timeout --foreground --verbose --kill-after=30s 20m "$@" || { echo "FAILED: $*"; return 1; }; }
 
-part python3 "$sdk/generate" --check
-for script in "$sdk"/*/test.sh; do part "$script"; done
+part python3 "$sdk/generate" --check || status=1
+# The folders run side by side, and their outputs are shown one after another.
+for script in "$sdk"/*/test.sh; do
+    part "$script" >"$scratch/${#started[@]}.log" 2>&1 &
+    started+=($!)
+done
+for number in "${!started[@]}"; do
+    wait "${started[number]}" || status=1
+    cat "$scratch/$number.log"
+done
 mapfile -t players < <(find -L "$QUORATE_PLAYERS" -maxdepth 1 -type f -executable | sort)
-((${#players[@]} == 0)) || part python3 "$sdk/tests/drive.py" "${players[@]}"
+((${#players[@]} == 0)) || part python3 "$sdk/tests/drive.py" "${players[@]}" || status=1
 exit "$status"
