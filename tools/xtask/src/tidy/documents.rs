@@ -67,10 +67,13 @@ fn is_own_path(files: &[File], name: &str) -> bool {
         && folder.is_some_and(|folder| !["", "."].contains(&folder) && tree::has(files, folder))
 }
 
-/// The written English pages must stay short. Generated pages and translations do not count.
+/// The written English pages must stay short. Generated pages and translations do not count, nor do
+/// the tables that `cargo xtask requirements` reads.
 pub(super) fn manual_length(files: &[File]) -> Problems {
     let is_written = |file: &&File| match file.path.strip_prefix("docs/") {
-        Some(page) => file.is("md") && !page.starts_with("reference/") && !page.starts_with("zh/"),
+        Some(page) => {
+            file.is("md") && !["reference/", "zh/", "spec/"].iter().any(|it| page.starts_with(it))
+        }
         None => ["README.md", "ARCHITECTURE.md"].contains(&file.path.as_str()),
     };
     let bytes: usize = files.iter().filter(is_written).map(|file| file.text.len()).sum();
@@ -163,6 +166,7 @@ mod tests {
         let paths = ["README.md", "docs/a/b.md", "README.zh.md", "docs/zh/a/b.md", "docs/a/b.py"];
         let mut files = Vec::from(paths.map(|path| file(path, &half)));
         files.push(file("docs/reference/api.md", &half));
+        files.push(file("docs/spec/requirements.md", &half));
         assert_eq!(manual_length(&files), Problems::new());
         files.push(file("ARCHITECTURE.md", "x"));
         assert_eq!(manual_length(&files).len(), 1);
