@@ -26,7 +26,7 @@ IMPORTS = (
 
 def emit(api: Api) -> dict[str, str]:
     records = [line for it in api.records.values() for line in _record(api, it)]
-    requests = [line for it in api.operations for line in _request(api, it)]
+    requests = [line for it in api.operations for line in _request(it)]
     operations = [line for it in api.operations for line in _operation(it)]
     return {
         f"{FOLDER}/Api.java": _file(
@@ -199,26 +199,19 @@ def _traits(operation: Operation) -> list[str]:
     return [f"Route.Trait.{name}" for name, holds in traits.items() if holds]
 
 
-def _equal_lists(api: Api, operation: Operation) -> list[Field]:
-    """The lists of a page that has several kinds of records, none of which an iterator could stand for."""
-    fields = api.records[operation.reply].fields if operation.items and operation.reply else ()
-    lists = [it for it in fields if it.type.item and it.type.item.kind == "record" and it.name != "positions"]
-    return lists if len(lists) > 1 else []
-
-
-def _request(api: Api, operation: Operation) -> list[str]:
+def _request(operation: Operation) -> list[str]:
     name, reply = pascal(operation.name), f"Api.{operation.reply}"
-    lists = _equal_lists(api, operation)
+    several = operation.lists if len(operation.lists) > 1 else ()
     if operation.downloads:
         base, more = f"Download<{name}>", []
     elif operation.events:
         base, more = f"Subscription<{name}, Api.{operation.events}>", [f"Api.{operation.events}.class"]
-    elif lists:
+    elif several:
         base, more = f"Pages<{name}, {reply}>", [f"{reply}.class", f"{reply}::nextCursor"]
-    elif operation.items and operation.items.type.item:
-        item = _type(operation.items.type.item, boxed=True, prefix="Api.")
+    elif operation.lists:
+        item = _type(operation.lists[0].item, boxed=True, prefix="Api.")
         base = f"Paged<{name}, {reply}, {item}>"
-        more = [f"{reply}.class", f"{reply}::{_name(operation.items)}", f"{reply}::nextCursor"]
+        more = [f"{reply}.class", f"{reply}::{_name(operation.lists[0])}", f"{reply}::nextCursor"]
     else:
         base, more = f"Call<{name}, {reply}>", [f"{reply}.class"]
     route = _call("private static final Route ROUTE = Route.of",
@@ -228,7 +221,7 @@ def _request(api: Api, operation: Operation) -> list[str]:
     for it in operation.fields:
         if it not in required:
             body += _setters(name, it)
-    for it in lists:
+    for it in several:
         stream = _type(it.type, boxed=True, prefix="Api.").replace("List", "Stream", 1)
         body += _method(f"The {it.name} of all pages.", f"{stream} {_name(it)}()",
                         f"pages().flatMap(page -> page.{_name(it)}().stream())")

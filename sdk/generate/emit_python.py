@@ -144,13 +144,17 @@ def _methods(of: Operation, prefix: str) -> Iterator[str]:
     """Each method hands its arguments on as `locals()`."""
     route, reply = f"_{of.name.upper()}", f"api.{of.reply}"
     define, wait = ("async def", "await ") if prefix else ("def", "")
-    if of.items and of.items.type.item:
-        item = _type(of.items.type.item, False, "api.")
-        name = of.name if of.name.startswith("list_") else f"{of.name}_{of.items.name}"
-        call = f'self._pages({route}, {reply}, "{of.items.name}", locals())'
-        yield from _method(of, f"def {name}", f"{prefix}Pages[{item}, {reply}]", call)
-        if name == of.name:
-            return
+    is_one_list = len(of.lists) == 1 and of.name.startswith("list_")
+    for it in of.lists:
+        name, item = of.name if is_one_list else f"{of.name}_{it.name}", _type(it.item, False, "api.")
+        call = f'self._pages({route}, {reply}, "{it.name}", locals())'
+        listing = of if is_one_list else replace(of, doc=f"The {it.name} of all pages of `{of.name}`.")
+        yield from _method(listing, f"def {name}", f"{prefix}Pages[{item}, {reply}]", call)
+    if is_one_list:
+        return
+    if of.lists:
+        others = " and ".join(f"`{of.name}_{it.name}`" for it in of.lists)
+        of = replace(of, doc=f"{of.doc} This is one page; for all, see {others}.")
     if of.downloads:
         yield from _method(of, f"{define} {of.name}", "bytes", f"{wait}self._download({route}, locals())")
         saving = replace(of, doc=f"`{of.name}` into a file, piece by piece. The file is replaced only by a whole one.")

@@ -160,11 +160,20 @@ def _methods(api: Api, of: Operation) -> list[str]:
     if of.events:
         # The client has these by hand, because they reconnect.
         return []
-    if of.items and of.items.type.item:
-        item = of.items.type.item
-        listing = f"Listing<{reply}, {f'api.{item.name}' if item.name else PLAIN[item.kind]}>"
-        call = f"list({arguments}, (page: {reply}) => page.{_name(of.items)})"
-        return _method(of.doc, name, [request], listing, call)
+    if of.lists:
+        def listing(doc: str, method: str, items: Field) -> list[str]:
+            item = f"api.{items.item.name}" if items.item.name else PLAIN[items.item.kind]
+            call = f"list({arguments}, (page: {reply}) => page.{_name(items)})"
+            return _method(doc, method, [request], f"Listing<{reply}, {item}>", call)
+
+        if len(of.lists) == 1:
+            return listing(of.doc, name, of.lists[0])
+        others = {camel(f"{of.name}_{it.name}"): it for it in of.lists}
+        doc = f"{of.doc} This is one page; for all, see {' and '.join(f'`{it}`' for it in others)}."
+        lines = _method(doc, name, [request], f"Promise<{reply}>", f"call({arguments})")
+        for other, it in others.items():
+            lines += listing(f"The {it.name} of all pages of `{name}`.", other, it)
+        return lines
     if of.uploads and not of.fields:
         call = f"upload(ROUTES.{name}, content, {{}}, options)"
         return _method(of.doc, name, ["content: Content"], f"Promise<{reply}>", call)

@@ -32,6 +32,13 @@ class Field:
     nullable: bool
     place: Place = "body"
 
+    @property
+    def item(self) -> Type:
+        """Of a list."""
+        if not self.type.item:
+            raise ValueError(f"{self.name} is no list")
+        return self.type.item
+
 
 @dataclass(frozen=True)
 class Record:
@@ -65,7 +72,7 @@ class Operation:
     is_command: bool  # it has `request_id`
     is_read_only: bool
     is_slow: bool  # an attempt needs more time than others
-    items: Field | None  # the main list that pages continue, by `cursor` and `next_cursor`
+    lists: tuple[Field, ...]  # what pages continue, by `cursor` and `next_cursor`; of several, none stands for all
 
 
 @dataclass
@@ -142,6 +149,7 @@ class _Reader:
             for it in ("application/json", "text/event-stream")
         )
         answered = {it.name: it for it in self.api.records[reply].fields} if reply else {}
+        paged = [answered[it] for it in of.get("x-paged", ())]
         return Operation(
             name=of["x-name"],
             id=of["operationId"],
@@ -158,7 +166,8 @@ class _Reader:
             is_command=of.get("x-request-id", False),
             is_read_only=of.get("x-read-only", False),
             is_slow=of.get("x-slow", False),
-            items=answered[of["x-paged"][0]] if "x-paged" in of else None,
+            # A further list of texts only marks some items of the first.
+            lists=(*paged[:1], *(it for it in paged[1:] if it.item.kind == "record")),
         )
 
     def named(self, name: str) -> Type:

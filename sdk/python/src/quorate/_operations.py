@@ -2391,7 +2391,7 @@ class Operations(Caller):
         """
         return self._call(_IMPORT_DIRECTORY, api.ChangeDirectoryReply, locals())
 
-    def list_directory(
+    def list_directory_departments(
         self,
         *,
         page_size: int | None = None,
@@ -2399,7 +2399,7 @@ class Operations(Caller):
         consistency: Literal["linearizable", "stale"] | None = None,
         at_least: Sequence[str] | None = None,
     ) -> Pages[api.Department, api.ListDirectoryReply]:
-        """Lists departments and people: all departments by id, then all people by id.
+        """The departments of all pages of `list_directory`.
 
         :param page_size: Most entries in one reply, 1 to 1000; 0 stands for 100. A page may hold fewer though there
         are more.
@@ -2408,6 +2408,43 @@ class Operations(Caller):
         :param at_least: Log positions that the read must include.
         """
         return self._pages(_LIST_DIRECTORY, api.ListDirectoryReply, "departments", locals())
+
+    def list_directory_people(
+        self,
+        *,
+        page_size: int | None = None,
+        cursor: str | None = None,
+        consistency: Literal["linearizable", "stale"] | None = None,
+        at_least: Sequence[str] | None = None,
+    ) -> Pages[api.Person, api.ListDirectoryReply]:
+        """The people of all pages of `list_directory`.
+
+        :param page_size: Most entries in one reply, 1 to 1000; 0 stands for 100. A page may hold fewer though there
+        are more.
+        :param cursor: The next_cursor of the previous page. If not set, the first page is read.
+        :param consistency: Linearizable or stale.
+        :param at_least: Log positions that the read must include.
+        """
+        return self._pages(_LIST_DIRECTORY, api.ListDirectoryReply, "people", locals())
+
+    def list_directory(
+        self,
+        *,
+        page_size: int | None = None,
+        cursor: str | None = None,
+        consistency: Literal["linearizable", "stale"] | None = None,
+        at_least: Sequence[str] | None = None,
+    ) -> api.ListDirectoryReply:
+        """Lists departments and people: all departments by id, then all people by id. This is one page; for all,
+        see `list_directory_departments` and `list_directory_people`.
+
+        :param page_size: Most entries in one reply, 1 to 1000; 0 stands for 100. A page may hold fewer though there
+        are more.
+        :param cursor: The next_cursor of the previous page. If not set, the first page is read.
+        :param consistency: Linearizable or stale.
+        :param at_least: Log positions that the read must include.
+        """
+        return self._call(_LIST_DIRECTORY, api.ListDirectoryReply, locals())
 
     def mute_notices(
         self,
@@ -3469,7 +3506,7 @@ class Operations(Caller):
         consistency: Literal["linearizable", "stale"] | None = None,
         at_least: Sequence[str] | None = None,
     ) -> Pages[api.OrderResult, api.OrderReply]:
-        """Gets the progress of an order, and the results of its items.
+        """The results of all pages of `get_order`.
 
         :param order_id: Id of the order.
         :param refused: Lists only the items that were refused.
@@ -3493,7 +3530,8 @@ class Operations(Caller):
         consistency: Literal["linearizable", "stale"] | None = None,
         at_least: Sequence[str] | None = None,
     ) -> api.OrderReply:
-        """Gets the progress of an order, and the results of its items.
+        """Gets the progress of an order, and the results of its items. This is one page; for all, see
+        `get_order_results`.
 
         :param order_id: Id of the order.
         :param refused: Lists only the items that were refused.
@@ -6239,7 +6277,7 @@ class AsyncOperations(AsyncCaller):
         """
         return await self._call(_IMPORT_DIRECTORY, api.ChangeDirectoryReply, locals())
 
-    def list_directory(
+    def list_directory_departments(
         self,
         *,
         page_size: int | None = None,
@@ -6247,7 +6285,7 @@ class AsyncOperations(AsyncCaller):
         consistency: Literal["linearizable", "stale"] | None = None,
         at_least: Sequence[str] | None = None,
     ) -> AsyncPages[api.Department, api.ListDirectoryReply]:
-        """Lists departments and people: all departments by id, then all people by id.
+        """The departments of all pages of `list_directory`.
 
         :param page_size: Most entries in one reply, 1 to 1000; 0 stands for 100. A page may hold fewer though there
         are more.
@@ -6256,6 +6294,43 @@ class AsyncOperations(AsyncCaller):
         :param at_least: Log positions that the read must include.
         """
         return self._pages(_LIST_DIRECTORY, api.ListDirectoryReply, "departments", locals())
+
+    def list_directory_people(
+        self,
+        *,
+        page_size: int | None = None,
+        cursor: str | None = None,
+        consistency: Literal["linearizable", "stale"] | None = None,
+        at_least: Sequence[str] | None = None,
+    ) -> AsyncPages[api.Person, api.ListDirectoryReply]:
+        """The people of all pages of `list_directory`.
+
+        :param page_size: Most entries in one reply, 1 to 1000; 0 stands for 100. A page may hold fewer though there
+        are more.
+        :param cursor: The next_cursor of the previous page. If not set, the first page is read.
+        :param consistency: Linearizable or stale.
+        :param at_least: Log positions that the read must include.
+        """
+        return self._pages(_LIST_DIRECTORY, api.ListDirectoryReply, "people", locals())
+
+    async def list_directory(
+        self,
+        *,
+        page_size: int | None = None,
+        cursor: str | None = None,
+        consistency: Literal["linearizable", "stale"] | None = None,
+        at_least: Sequence[str] | None = None,
+    ) -> api.ListDirectoryReply:
+        """Lists departments and people: all departments by id, then all people by id. This is one page; for all,
+        see `list_directory_departments` and `list_directory_people`.
+
+        :param page_size: Most entries in one reply, 1 to 1000; 0 stands for 100. A page may hold fewer though there
+        are more.
+        :param cursor: The next_cursor of the previous page. If not set, the first page is read.
+        :param consistency: Linearizable or stale.
+        :param at_least: Log positions that the read must include.
+        """
+        return await self._call(_LIST_DIRECTORY, api.ListDirectoryReply, locals())
 
     async def mute_notices(
         self,
@@ -7317,7 +7392,7 @@ class AsyncOperations(AsyncCaller):
         consistency: Literal["linearizable", "stale"] | None = None,
         at_least: Sequence[str] | None = None,
     ) -> AsyncPages[api.OrderResult, api.OrderReply]:
-        """Gets the progress of an order, and the results of its items.
+        """The results of all pages of `get_order`.
 
         :param order_id: Id of the order.
         :param refused: Lists only the items that were refused.
@@ -7341,7 +7416,8 @@ class AsyncOperations(AsyncCaller):
         consistency: Literal["linearizable", "stale"] | None = None,
         at_least: Sequence[str] | None = None,
     ) -> api.OrderReply:
-        """Gets the progress of an order, and the results of its items.
+        """Gets the progress of an order, and the results of its items. This is one page; for all, see
+        `get_order_results`.
 
         :param order_id: Id of the order.
         :param refused: Lists only the items that were refused.

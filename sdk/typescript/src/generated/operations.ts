@@ -640,9 +640,22 @@ export abstract class Operations extends Caller {
     return this.upload(ROUTES.importDirectory, content, request, options);
   }
 
-  /** Lists departments and people: all departments by id, then all people by id. */
-  listDirectory(request: api.ListDirectoryRequest = {}, options?: CallOptions): Listing<api.ListDirectoryReply, api.Department> {
+  /**
+   * Lists departments and people: all departments by id, then all people by id. This is one page; for all, see
+   * `listDirectoryDepartments` and `listDirectoryPeople`.
+   */
+  listDirectory(request: api.ListDirectoryRequest = {}, options?: CallOptions): Promise<api.ListDirectoryReply> {
+    return this.call(ROUTES.listDirectory, request, options);
+  }
+
+  /** The departments of all pages of `listDirectory`. */
+  listDirectoryDepartments(request: api.ListDirectoryRequest = {}, options?: CallOptions): Listing<api.ListDirectoryReply, api.Department> {
     return this.list(ROUTES.listDirectory, request, options, (page: api.ListDirectoryReply) => page.departments);
+  }
+
+  /** The people of all pages of `listDirectory`. */
+  listDirectoryPeople(request: api.ListDirectoryRequest = {}, options?: CallOptions): Listing<api.ListDirectoryReply, api.Person> {
+    return this.list(ROUTES.listDirectory, request, options, (page: api.ListDirectoryReply) => page.people);
   }
 
   /** Replaces the list of notices that a person does not want. */
