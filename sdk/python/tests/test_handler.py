@@ -192,3 +192,10 @@ def test_a_handler_answers_only_what_it_has_a_function_for():
     assert Handler(print, secret=False).handle({}, json.dumps(asked).encode()).status == 501
     tried = json.dumps({"data": event("try")}).encode()
     assert Handler(options=lambda _: {}, secret=False).handle({}, tried).status == 500
+
+
+@pytest.mark.parametrize(("name", "statuses"), [("resolver.call", [200, 500]), ("service.call", [500, 200])])
+def test_a_resolver_and_a_service_task_do_not_take_the_answer_of_the_other(name, statuses):
+    body = json.dumps({"data": {**event("call"), "event": name}}).encode()
+    functions = [lambda _: Answer.participants(["ann"]), lambda _: Answer.result({"paid": True})]
+    assert [Handler(it, secret=False).handle({}, body).status for it in functions] == statuses

@@ -4,6 +4,7 @@ import asyncio
 import pickle
 import re
 import socket
+from dataclasses import make_dataclass
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 
@@ -47,7 +48,13 @@ def test_without_an_answer_the_outcome_is_unknown_and_names_the_id(scripted):
 
 @pytest.mark.parametrize(
     "answers",
-    [[None, problem(401, "UNAUTHENTICATED")], [(200, b"<html>")], [(200, [])], [problem(500, "INTERNAL")]],
+    [
+        [None, problem(401, "UNAUTHENTICATED")],
+        [None, (404, b"<html>")],
+        [(200, b"<html>")],
+        [(200, [])],
+        [problem(500, "INTERNAL")],
+    ],
 )
 def test_what_may_have_happened_is_no_refusal(scripted, answers):
     scripted.answers = answers
@@ -55,13 +62,39 @@ def test_what_may_have_happened_is_no_refusal(scripted, answers):
         Client(scripted.url, **PATIENT).complete_task("1")
 
 
-def test_a_write_without_an_id_may_meet_its_own_effect(scripted):
-    scripted.answers = [None, problem(404, "USER_NOT_FOUND")]
+@pytest.mark.parametrize("refusal", [problem(404, "USER_NOT_FOUND"), problem(403, "NOT_AUTHORIZED")])
+def test_a_write_without_an_id_may_meet_its_own_effect(scripted, refusal):
+    scripted.answers = [None, refusal]
     client = Client(scripted.url, **PATIENT)
     with pytest.raises(OutcomeUnknown):
         client.remove_user("mia")
-    with pytest.raises(quorate.NotFound):
+    with pytest.raises(quorate.Refused, match=refusal[1]["code"]):
         client.remove_user("mia")
+
+
+def test_no_list_of_the_directory_stands_for_the_other(scripted):
+    pages = [(200, {"departments": [{"id": "sales"}], "next_cursor": "c"}), (200, {"people": [{"id": "mia"}]})]
+    client, scripted.answers = Client(scripted.url, **PATIENT), pages * 2
+    assert [it.id for it in client.list_directory_people()] == ["mia"]
+    assert [it.id for it in client.list_directory_departments()] == ["sales"]
+    with pytest.raises(TypeError):
+        list(client.list_directory())
+
+
+def test_an_error_is_no_data_even_as_a_dataclass():
+    with pytest.raises(TypeError, match="NoBudget"):
+        quorate.dumps(make_dataclass("NoBudget", ["amount"], bases=(Exception,))(1))
+
+
+def test_after_a_failure_a_worker_does_not_wait_for_work(scripted):
+    async def work():
+        async with AsyncClient(scripted.url, **PATIENT) as client, quorate.AsyncWorker(client, "pay", print):
+            while len(scripted.seen) < 3:
+                await asyncio.sleep(0.01)
+
+    scripted.answers = [problem(500, "INTERNAL"), (200, {})]
+    asyncio.run(work())
+    assert [quorate.loads(it["body"])["wait_ms"] for it in scripted.seen[:3]] == [10000, 0, 10000]
 
 
 def test_a_refusal_is_not_repeated_and_survives_pickling(scripted):

@@ -86,8 +86,6 @@ export type PartitionPage = FeedPage & { partition: number };
 interface Reader {
   partition: number;
   after: LogIndex;
-  /** The removals that are no news. A reader that starts at the beginning has none yet. */
-  removedUntil?: LogIndex;
 }
 
 /** `for await` gives each fact at least once, and those of an instance in order. `Client.feed` creates it. */
@@ -95,6 +93,8 @@ export class Feed implements AsyncIterable<FeedEntry> {
   readonly #client: Operations;
   readonly #options: FeedOptions;
   readonly #positions: PositionStore;
+  /** By partition, the removals that are no news: those before the first read from 0, and accepted gaps. */
+  readonly #known = new Map<number, LogIndex>();
 
   /** @internal */
   constructor(client: Operations, options: FeedOptions) {
@@ -132,7 +132,7 @@ export class Feed implements AsyncIterable<FeedEntry> {
       const status = await this.#patiently(() => this.#client.getStatus({}, { signal }), signal);
       for (const { partition } of status.partitions) {
         const after = (await this.#positions.load(partition)) ?? 0;
-        read({ partition, after, removedUntil: after > 0 ? after : undefined });
+        read({ partition, after });
       }
       for (; open > 0 && !signal.aborted; open--) {
         while (arrived.length === 0) await new Promise<void>(resolve => (wake = resolve));
@@ -169,12 +169,13 @@ export class Feed implements AsyncIterable<FeedEntry> {
     }
   }
 
-  async #checkGap(reader: Reader, { removedUntil }: FeedPage): Promise<void> {
-    if (removedUntil > reader.after && removedUntil > (reader.removedUntil ?? removedUntil)) {
-      const gap = new FeedGap(reader.partition, reader.after, removedUntil);
+  async #checkGap({ partition, after }: Reader, { removedUntil }: FeedPage): Promise<void> {
+    const known = this.#known.get(partition) ?? (after > 0 ? after : removedUntil);
+    if (removedUntil > after && removedUntil > known) {
+      const gap = new FeedGap(partition, after, removedUntil);
       if (!this.#options.onGap) throw gap;
       await this.#options.onGap(gap);
     }
-    reader.removedUntil = removedUntil;
+    this.#known.set(partition, removedUntil);
   }
 }

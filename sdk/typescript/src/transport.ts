@@ -97,6 +97,9 @@ export class Transport {
   constructor(addresses: string | readonly string[], options: ClientOptions) {
     checkOptions('a client', options, OPTIONS);
     if (options.login) checkOptions('login', options.login, ['user', 'password', 'tenant']);
+    if (options.login && !(options.login.user && options.login.password)) {
+      throw new TypeError('login needs a user and a password');
+    }
     if (options.tls) checkOptions('tls', options.tls, ['ca', 'cert', 'key']);
     this.#addresses = (typeof addresses === 'string' ? addresses.split(',') : addresses).map(baseOf);
     if (this.#addresses.length === 0) throw new TypeError('give the address of at least one node');
@@ -119,7 +122,7 @@ export class Transport {
       for (;;) {
         signal?.throwIfAborted();
         const session = this.#session;
-        const headers = await abortable(this.#headers(exchange), signal);
+        const headers = await inTime(this.#headers(exchange), deadline, exchange);
         const leftMs = Math.max(1, Math.min(attemptMs, deadline - performance.now(), TIMER_MS_MAX));
         const miss = await this.#attempt(this.#addresses[at] ?? '', exchange, headers, leftMs);
         if ('reply' in miss || (miss.isFinal && miss.isFromNode)) this.#preferred = at;
@@ -238,7 +241,7 @@ function failureOf(last: Miss, isOpen: boolean, { requestId, isReadOnly }: Excha
   if (last.isOpen && isFinal) return new UnknownOutcome(problem.code, problem.detail, requestId);
   // Only an answer from behind the check of request ids says what became of an earlier attempt.
   // Without an id, a repeat may meet its own effect.
-  const mayBeOwn = !requestId && !isReadOnly && [404, 409].includes(problem.status);
+  const mayBeOwn = !requestId && !isReadOnly && [403, 404, 409].includes(problem.status);
   const isAnswer = isFinal && isFromNode && problem.status !== 401 && !isBusy(problem) && !mayBeOwn;
   if (isAnswer || (!isOpen && (isFinal || isFromNode))) return refusalOf(problem, requestId);
   return new UnknownOutcome('UNAVAILABLE', `gave up; the last attempt: ${problem.detail}`, requestId, { cause });
@@ -296,11 +299,21 @@ export function pause(ms: number, signal: AbortSignal | undefined): Promise<void
   return sleep(ms, undefined, { signal }).catch(() => undefined);
 }
 
-function abortable<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (!signal) return work;
+/** Waits for credentials. A sign-in serves several calls, so it may outlast the time of this one. */
+function inTime<T>(work: Promise<T>, deadline: number, { signal, requestId }: Exchange<unknown>): Promise<T> {
   return new Promise((resolve, reject) => {
-    const abort = () => reject(signal.reason);
-    signal.addEventListener('abort', abort);
-    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
+    const fail = (error: unknown) => {
+      end();
+      reject(error);
+    };
+    const abort = () => fail(signal?.reason);
+    const giveUp = () => fail(new UnknownOutcome('UNAVAILABLE', 'the credentials did not come in time', requestId));
+    const timer = setTimeout(giveUp, Math.max(1, Math.min(deadline - performance.now(), TIMER_MS_MAX)));
+    const end = () => {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', abort);
+    };
+    signal?.addEventListener('abort', abort);
+    work.then(resolve, reject).finally(end);
   });
 }

@@ -186,6 +186,7 @@ test('a change without an id whose repeat may have met its own effect has an unk
     return client.publishProcessDraft({ definitionKey: 'expense' });
   };
   await assert.rejects(publish(hangUp, refuse(409, 'VERSION_CONFLICT')), UnknownOutcome);
+  await assert.rejects(publish(hangUp, refuse(403, 'NOT_AUTHORIZED')), UnknownOutcome);
   await assert.rejects(publish(refuse(409, 'VERSION_CONFLICT')), Refusal);
 });
 
@@ -210,4 +211,31 @@ test('an export leaves a node that hangs, and is whole or refused', async t => {
   const file = await client.exportInstances(start);
   assert.deepEqual([file.name, await file.text()], ['a.csv', 'abcabc']);
   await assert.rejects(client.exportInstances(start), { name: 'Refusal', code: 'NOT_AUTHORIZED' });
+});
+
+test('no list of the directory stands for the other', async t => {
+  const pages = [reply({ departments: [{ id: 'sales' }], people: [], next_cursor: 'c' })];
+  pages.push(reply({ departments: [], people: [{ id: 'mia' }] }));
+  const client = new Client((await scripted(t, ...pages, ...pages)).address, patient);
+  assert.deepEqual(await client.listDirectoryPeople().toArray(), [{ id: 'mia' }]);
+  assert.deepEqual(await client.listDirectoryDepartments().toArray(), [{ id: 'sales' }]);
+  const page = client.listDirectory();
+  assert.deepEqual([Symbol.asyncIterator in page, (await page).people.length], [false, 1]);
+});
+
+test('a call waits for its credentials no longer than its own time, and needs all of them', async () => {
+  const fetch = () => assert.fail('nothing is sent');
+  const client = new Client(undefined, { ...patient, fetch, token: () => new Promise(() => {}) });
+  const unknown = { name: 'UnknownOutcome', requestId: 'mine' };
+  await assert.rejects(client.startInstance({ ...start, requestId: 'mine' }, { timeoutMs: 50 }), unknown);
+  assert.throws(() => new Client(undefined, { login: { user: 'ann', password: undefined } }), /password/);
+});
+
+test('a reader of an empty partition hears of what came and went', async t => {
+  const status = reply({ partitions: [{ partition: 0 }] });
+  const page = at => reply({ entries: [], next_after: at, removed_until: at });
+  const server = await scripted(t, status, page(0), status, page(50));
+  const feed = new Client(server.address, patient).feed({ follow: false });
+  assert.equal((await feed.pages().next()).done, true);
+  await assert.rejects(feed.pages().next(), FeedGap);
 });

@@ -114,3 +114,22 @@ test('an error or a response that is returned allows nothing', async () => {
     assert.deepEqual([await said(kit.fetch(call('try'))), await said(kit.fetch(call('call')))], [500, 500]);
   }
 });
+
+test('a resolver and a service task do not take the answer of the other', async () => {
+  const ask = (event, answer) => {
+    const body = JSON.stringify({ data: { event_key: 'k', phase: 'call', event } });
+    const kit = createHandler({ secret: false, call: () => answer, onError() {} });
+    return said(kit.fetch(new Request('http://handler/', { method: 'POST', body })));
+  };
+  const [people, paid] = [{ participants: ['ann'] }, { variables: { paid: true } }];
+  assert.deepEqual([await ask('resolver.call', people), await ask('resolver.call', paid)], [people, 500]);
+  assert.deepEqual([await ask('service.call', people), await ask('service.call', paid)], [500, paid]);
+});
+
+test('a cancel has nothing to take back after a business error', async () => {
+  const seen = [];
+  const decline = () => Promise.reject(new BusinessError('NO_STOCK'));
+  const kit = createHandler({ secret, call: decline, cancel: event => seen.push(event.wasTried) });
+  for (const phase of ['call', 'cancel']) await kit.fetch(call(phase));
+  assert.deepEqual(seen, [false]);
+});

@@ -203,9 +203,10 @@ class Handler:
             raise TypeError(f"a handler's function returns an Answer or None, not {type(answer).__name__}")
         answer = answer or Answer.allow()
         # The engine would not take it, but it would be stored with its booking and be given to every repeat.
-        members = _MEMBERS.get(event.phase)
+        is_resolver = event.phase == "call" and event.name == "resolver.call"
+        members = _RESOLVER_MEMBERS if is_resolver else _MEMBERS.get(event.phase)
         if members and (wrong := answer.members.keys() - members):
-            raise TypeError(f"the answer to a {event.phase} can't have {min(wrong)}; look at event.phase")
+            raise TypeError(f"the answer to this {event.phase} can't have {min(wrong)}; look at event.phase and .name")
         return answer
 
 
@@ -313,5 +314,6 @@ def _headers(response: Response) -> list[tuple[str, str]]:
 
 
 _TOO_LARGE = _refuse(413, f"an event has at most {BODY_BYTES_MAX} bytes")
-_MEMBERS = {"try": {"alertMessage", "weakBlock"}, "call": {"outcome", "variables", "error", "participants"}}
+_MEMBERS = {"try": {"alertMessage", "weakBlock"}, "call": {"outcome", "variables", "error"}}
+_RESOLVER_MEMBERS = {"participants", "error"}
 _CANCELLED = {"try": Answer.block("This try was cancelled."), "call": Answer.error("CANCELLED", "It was cancelled.")}

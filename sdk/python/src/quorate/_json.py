@@ -45,7 +45,8 @@ def dumps(value: object) -> str:
             return "{" + ",".join(f"{dumps(name)}:{dumps(it)}" for name, it in value.items()) + "}"
         case Sequence() | Set() if not isinstance(value, bytes | bytearray | memoryview):
             return "[" + ",".join(map(dumps, value)) + "]"
-    if dataclasses.is_dataclass(value) and not isinstance(value, type):
+    # An error may be a dataclass too. As a result, it would report work as done that has failed.
+    if dataclasses.is_dataclass(value) and not isinstance(value, type | BaseException):
         members = {it.name: getattr(value, it.name) for it in dataclasses.fields(value)}
         if type(value).__module__ == api.__name__:
             members = {name.removesuffix("_"): it for name, it in members.items() if it is not None}

@@ -205,7 +205,8 @@ def _final(problem: api.Problem, sent: Request, may_have_acted: bool) -> Excepti
     if problem.status >= 500:
         return OutcomeUnknown(problem.code, problem.detail, sent.request_id)
     # The server checks credentials before it looks for the id. Without an id, a repeat may meet its own effect.
-    hides = problem.status == 401 or not sent.request_id and problem.status in (404, 409)
+    # A proxy's own answer has no type.
+    hides = problem.status == 401 or not problem.type or not sent.request_id and problem.status in (403, 404, 409)
     if may_have_acted and hides and not sent.route.is_read_only and sent.route.path != SIGN_IN.path:
         message = f"an attempt got no answer, and its repeat got {problem.code}: {problem.detail}"
         return OutcomeUnknown("UNAVAILABLE", message, sent.request_id)

@@ -128,7 +128,8 @@ class AsyncWorker:
                     fetch=self._fetch,
                     jobs_max=self._concurrency - len(running),
                     lease_ms=round(self._lease * 1000),
-                    wait_ms=round(self._poll_wait * 1000),
+                    # Only an answer ends a failure, so a health check should not have to wait for one.
+                    wait_ms=0 if self.failure else round(self._poll_wait * 1000),
                 )
             except Exception as error:
                 if str(error) != str(self.failure):

@@ -31,7 +31,7 @@ export interface HandlerEvent<P extends Phase = Phase, V = Variables> {
   sequence?: number;
   /** A cancel has none. They are null if they were too large to be sent. */
   variables: P extends 'cancel' ? undefined : V | null;
-  /** In a confirm or cancel: true if the store has an answer to its try or call. */
+  /** In a confirm or cancel: true if your function has allowed its try, or done its call. */
   wasTried: boolean;
   /** All members as they came, also those of single events such as `outcome` or `cause`. */
   data: Record<string, Json>;

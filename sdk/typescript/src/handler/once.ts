@@ -84,10 +84,12 @@ export class Once<V, T> {
     const needsAnswer = phase === 'try' || phase === 'call';
     if (!on && needsAnswer) throw Reply.failure(501, `the handler has no function for the phase ${phase}`);
     const members = Object.fromEntries(Object.entries(data).map(([name, it]) => [camel(name), it]));
-    const event = { ...members, wasTried: Boolean(answers.try ?? answers.call), data };
+    // A business error has booked nothing that a cancel could take back.
+    const earlier = answers.try ?? answers.call;
+    const event = { ...members, wasTried: earlier !== undefined && !('error' in JSON.parse(earlier)), data };
     const answer = await on?.call(this.phases, event as unknown as HandlerEvent<Phase, V>, transaction);
     if (!needsAnswer || answer === undefined) return '{}';
-    return phase === 'try' ? verdict(answer) : result(answer);
+    return phase === 'try' ? verdict(answer) : result(answer, data.event === 'resolver.call');
   }
 }
 
@@ -103,9 +105,9 @@ function verdict(answer: unknown): string {
   throw new TypeError("a try must return nothing, { block: 'why' } or { warn: 'why' }");
 }
 
-function result(answer: unknown): string {
-  if (isObject(answer) && Object.keys(answer).every(it => ['outcome', 'variables', 'participants'].includes(it))) {
-    return stringifyJson(answer);
-  }
-  throw new TypeError('a call must return nothing, { outcome, variables } or { participants }');
+/** An answer that the engine does not take would be stored with its booking, and be given to every repeat. */
+function result(answer: unknown, isResolver: boolean): string {
+  const known = isResolver ? ['participants'] : ['outcome', 'variables'];
+  if (isObject(answer) && Object.keys(answer).every(it => known.includes(it))) return stringifyJson(answer);
+  throw new TypeError(`this call must return nothing or { ${known.join(', ')} }; look at its member \`event\``);
 }
