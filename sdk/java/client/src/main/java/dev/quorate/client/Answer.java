@@ -35,7 +35,7 @@ public record Answer(Variables members) {
         return of(Map.of("outcome", outcome, "variables", Variables.of(variables)));
     }
 
-    /** A business error of a service task. It means that nothing happened, so the store rolls back. */
+    /** A business error of a service task. Nothing has happened, so the store rolls back and keeps only this. */
     public static Answer error(String code, String message) {
         return of(Map.of("error", Map.of("code", code, "message", Objects.requireNonNullElse(message, code))));
     }

@@ -25,15 +25,15 @@ final class Credentials {
         basic = user == null ? null : "Basic " + Base64.getEncoder().encodeToString(pair);
     }
 
-    /** Null if there is nothing to show. */
-    String header(Message message, Transport transport, Duration timeout) throws InterruptedException {
+    /** Null if there is nothing to show. Calls take turns, so each has only the time until its own deadline. */
+    String header(Message message, Transport transport, long deadline) throws InterruptedException {
         if (basic == null) {
             return tokens == null ? null : bearer(tokens.get());
         }
         if (message.route().path().equals(SIGN_IN.path())) {
             return basic;
         }
-        if (!signingIn.tryLock(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+        if (!signingIn.tryLock(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
             throw new OutcomeUnknownException("UNAVAILABLE", "the sign-in takes too long", null, null);
         }
         try {
@@ -41,7 +41,8 @@ final class Credentials {
             if (header == null) {
                 byte[] body = "{}".getBytes(StandardCharsets.UTF_8);
                 Message signIn = new Message(SIGN_IN, SIGN_IN.path(), "application/json", body, null, Duration.ZERO);
-                header = bearer(transport.call(signIn, timeout, Api.NewToken.class).secret());
+                Duration left = Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
+                header = bearer(transport.call(signIn, left, Api.NewToken.class).secret());
                 session.set(header);
             }
             return header;

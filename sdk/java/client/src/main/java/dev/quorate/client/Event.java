@@ -72,7 +72,7 @@ public final class Event {
         return data.text("operation_key");
     }
 
-    /** For a confirm or cancel: whether the store has its try or call. If not, nothing was reserved. */
+    /** For a confirm or cancel: whether its try was allowed or its call done. If not, nothing was reserved. */
     public boolean wasTried() {
         return wasTried;
     }

@@ -28,8 +28,8 @@ public final class Feed implements AutoCloseable {
     private final ReentrantLock delivering = new ReentrantLock(true);
     /** By partition; -1 stands for the search for partitions. */
     private final Map<Integer, RuntimeException> failures = new ConcurrentHashMap<>();
-    /** What was already removed when a partition was read from its beginning is no gap. */
-    private final Map<Integer, Long> removedBefore = new ConcurrentHashMap<>();
+    /** By partition, the removals that are no news: those before the first read from 0, and skipped gaps. */
+    private final Map<Integer, Long> known;
     private volatile boolean isClosed;
 
     private Feed(Builder settings, FeedListener listener) {
@@ -38,6 +38,7 @@ public final class Feed implements AutoCloseable {
         definition = settings.definition;
         positions = settings.positions;
         skipsGaps = settings.skipsGaps;
+        known = settings.known;
     }
 
     /** Why a partition is not being read at the moment. The reader keeps trying. */
@@ -109,9 +110,15 @@ public final class Feed implements AutoCloseable {
         Api.FeedPage page =
                 quorate.readFeed().partition(partition).after(after).definitionKey(definition).waitUpTo(wait).send();
         if (after == 0) {
-            removedBefore.put(partition, page.removedUntil());
-        } else if (!skipsGaps && page.removedUntil() > Math.max(after, removedBefore.getOrDefault(partition, 0L))) {
-            throw new FeedGapException(partition, after, page.removedUntil());
+            known.putIfAbsent(partition, page.removedUntil());
+        }
+        if (page.removedUntil() > Math.max(after, known.getOrDefault(partition, 0L))) {
+            FeedGapException gap = new FeedGapException(partition, after, page.removedUntil());
+            if (!skipsGaps) {
+                throw gap;
+            }
+            Threads.LOG.log(System.Logger.Level.WARNING, "the feed goes on after a gap", gap);
+            known.put(partition, page.removedUntil());
         }
         delivering.lock();
         try {
@@ -141,6 +148,8 @@ public final class Feed implements AutoCloseable {
         private String definition;
         private PositionStore positions = PositionStore.inMemory();
         private boolean skipsGaps;
+        /** It lasts from one drain to the next, as the positions do. */
+        private Map<Integer, Long> known = new ConcurrentHashMap<>();
 
         Builder(Quorate quorate) {
             this.quorate = quorate;
@@ -155,10 +164,11 @@ public final class Feed implements AutoCloseable {
         /** Where the positions are kept; in memory by default. */
         public Builder positions(PositionStore store) {
             positions = Objects.requireNonNull(store);
+            known = new ConcurrentHashMap<>();
             return this;
         }
 
-        /** Reads on where retention has removed unread facts, instead of failing with {@link FeedGapException}. */
+        /** Logs a {@link FeedGapException} as a warning and reads on, where retention has removed unread facts. */
         public Builder skipGaps() {
             skipsGaps = true;
             return this;

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -27,6 +28,7 @@ public final class HandlerKit {
     public static final int BODY_BYTES_MAX = 16 * 1024 * 1024;
 
     private final Handler handler;
+    private final Lookup.Options options;
     private final HandlerStore store;
     private final List<SecretKeySpec> keys;
     private final Duration tolerance;
@@ -41,6 +43,7 @@ public final class HandlerKit {
 
     private HandlerKit(Builder settings) {
         handler = settings.handler;
+        options = settings.options;
         store = settings.store;
         keys = List.copyOf(settings.keys);
         tolerance = settings.tolerance;
@@ -67,11 +70,18 @@ public final class HandlerKit {
         }
         Event event;
         try {
-            Variables envelope = Binder.read(new String(bytes, StandardCharsets.UTF_8), Variables.class);
-            if ("quorate.test".equals(envelope.get("type"))) {
+            Variables whole = Binder.read(new String(bytes, StandardCharsets.UTF_8), Variables.class);
+            // In binary mode the attributes are headers, and the body is the data.
+            String binaryType = header.apply("ce-type");
+            Object type = binaryType == null ? whole.get("type") : binaryType;
+            Variables data = binaryType == null ? Variables.of(whole.get("data")) : whole;
+            if ("quorate.test".equals(type)) {
                 return new Response(200, "{}");
             }
-            event = Event.of(Variables.of(envelope.get("data")));
+            if ("quorate.options.list".equals(type)) {
+                return list(Lookup.of(data));
+            }
+            event = Event.of(data);
         } catch (IllegalArgumentException error) {
             return refusal(400, error.getMessage());
         }
@@ -84,18 +94,41 @@ public final class HandlerKit {
         }
     }
 
+    private Response list(Lookup lookup) {
+        if (options == null) {
+            return refusal(501, "the handler lists no options; give its builder options(...)");
+        }
+        try {
+            List<Map<String, String>> all = options.list(lookup).entrySet().stream()
+                    .map(it -> Map.of("value", it.getKey(), "label", it.getValue())).toList();
+            return new Response(200, Json.write(Map.of("options", all)));
+        } catch (Exception error) {
+            Threads.LOG.log(System.Logger.Level.WARNING, "the handler failed to list " + lookup.field(), error);
+            return refusal(500, "the handler failed; see its log");
+        }
+    }
+
     /** Answers an event that came another way, such as a job. It throws what the handler or the store throws. */
     public Answer answer(Event event) {
         try {
-            String kept = store.update(event.key(), known -> act(event, known));
-            return Answer.of(answers(kept).get(event.data().text("phase")));
+            try {
+                return once(event, this::book);
+            } catch (Unbooked declined) {
+                // The process goes on with the error, so a repeat must not book after all.
+                return once(event, repeat -> declined.answer);
+            }
         } catch (Unkept refusal) {
             return refusal.answer;
         }
     }
 
+    private Answer once(Event event, Function<Event, Answer> make) {
+        String kept = store.update(event.key(), known -> act(event, known, make));
+        return Answer.of(answers(kept).get(event.data().text("phase")));
+    }
+
     /** Returns the answers of this key, by phase. */
-    private String act(Event event, String known) {
+    private String act(Event event, String known, Function<Event, Answer> make) {
         Map<String, Object> answers = new TreeMap<>(answers(known));
         if (answers.containsKey("cancel") && event.phase() == Event.Phase.TRY) {
             throw new Unkept(Answer.block("This try was cancelled."));
@@ -104,16 +137,28 @@ public final class HandlerKit {
             throw new Unkept(Answer.error("CANCELLED", "This call was cancelled."));
         }
         String phase = event.data().text("phase");
+        // A try that comes behind its confirm must not reserve any more.
+        if (answers.containsKey("confirm") && event.phase() == Event.Phase.TRY) {
+            answers.putIfAbsent(phase, Map.of());
+        }
         if (!answers.containsKey(phase)) {
-            Answer answer = ask(event.tried(answers.containsKey("try") || answers.containsKey("call")));
-            answer.checkFits(event);
-            if (event.phase() == Event.Phase.TRY && answer.isBlock()
-                    || event.phase() == Event.Phase.CALL && answer.members().containsKey("error")) {
-                throw new Unkept(answer);
-            }
-            answers.put(phase, answer.members());
+            boolean wasTried = answers.containsKey("try")
+                    || answers.get("call") instanceof Map<?, ?> call && !call.containsKey("error");
+            answers.put(phase, make.apply(event.tried(wasTried)).members());
         }
         return Json.write(answers);
+    }
+
+    private Answer book(Event event) {
+        Answer answer = ask(event);
+        answer.checkFits(event);
+        if (event.phase() == Event.Phase.TRY && answer.isBlock()) {
+            throw new Unkept(answer);
+        }
+        if (event.phase() == Event.Phase.CALL && answer.members().containsKey("error")) {
+            throw new Unbooked(answer);
+        }
+        return answer;
     }
 
     private Answer ask(Event event) {
@@ -171,14 +216,23 @@ public final class HandlerKit {
     }
 
     /** Carries an answer out of the store's transaction, which it rolls back. */
-    private static final class Unkept extends RuntimeException {
+    private static class Unkept extends RuntimeException {
         private static final long serialVersionUID = 1;
 
-        private final transient Answer answer;
+        final transient Answer answer;
 
         Unkept(Answer answer) {
             super(null, null, false, false);
             this.answer = answer;
+        }
+    }
+
+    /** The same for a business error, whose answer is then stored alone. */
+    private static final class Unbooked extends Unkept {
+        private static final long serialVersionUID = 1;
+
+        Unbooked(Answer answer) {
+            super(answer);
         }
     }
 
@@ -188,6 +242,7 @@ public final class HandlerKit {
         private final List<SecretKeySpec> keys = new ArrayList<>();
         private HandlerStore store = HandlerStore.inMemory();
         private Duration tolerance = Duration.ofMinutes(5);
+        private Lookup.Options options;
         private boolean isUnsigned;
 
         private Builder(Handler handler) {
@@ -210,6 +265,12 @@ public final class HandlerKit {
         /** Takes calls without a signature, from anybody who can reach the handler. */
         public Builder unsigned() {
             isUnsigned = true;
+            return this;
+        }
+
+        /** Lists the options of fields of the type {@code lookup}. Nothing of them is stored. */
+        public Builder options(Lookup.Options value) {
+            options = Objects.requireNonNull(value);
             return this;
         }
 

@@ -1,12 +1,8 @@
 package dev.quorate.client;
 
-import java.io.BufferedReader;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -30,8 +26,8 @@ public abstract class Subscription<S extends Subscription<S, E>, E> extends Requ
     }
 
     /**
-     * The events as they come. If a node is lost, another one goes on after the last event. Closing the stream, from
-     * any thread, or an interrupt ends it.
+     * The events as they come. If a node is lost, another one goes on after the last event, also after an outage.
+     * Closing the stream, from any thread, or an interrupt ends it.
      */
     public Stream<E> stream() {
         Events events = new Events();
@@ -42,13 +38,13 @@ public abstract class Subscription<S extends Subscription<S, E>, E> extends Requ
     private final class Events {
         private volatile Body body;
         private volatile boolean isClosed;
-        private BufferedReader lines;
+        private ServerEvents events;
         private String cursor;
 
         void connect() {
             body = caller.transport().exchange(
                     message(null, cursor), caller.callTimeout(), (it, deadline) -> it.patient(SILENCE_MAX));
-            lines = new BufferedReader(new InputStreamReader(body, StandardCharsets.UTF_8));
+            events = new ServerEvents(body);
         }
 
         /** Null at the end. */
@@ -58,9 +54,7 @@ public abstract class Subscription<S extends Subscription<S, E>, E> extends Requ
                     return read();
                 } catch (IOException lost) {
                     body.close();
-                    if (!isClosed && Threads.pause(PAUSE_MS)) {
-                        connect();
-                    } else {
+                    if (!reconnect()) {
                         break;
                     }
                 }
@@ -69,18 +63,26 @@ public abstract class Subscription<S extends Subscription<S, E>, E> extends Requ
             return null;
         }
 
-        private E read() throws IOException {
-            Map<String, String> fields = new HashMap<>();
-            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                String[] parts = line.split(": ?", 2);
-                if (parts.length == 2) {
-                    fields.put(parts[0], parts[1]);
-                } else if (line.isEmpty()) {
-                    if (fields.containsKey("data") && !fields.containsKey("event")) {
-                        cursor = fields.getOrDefault("id", cursor);
-                        return Binder.read(fields.get("data"), event);
+        /** False if the stream was ended meanwhile. */
+        private boolean reconnect() {
+            for (int failures = 0; !isClosed && Threads.pause(PAUSE_MS); failures++) {
+                try {
+                    connect();
+                    return true;
+                } catch (OutcomeUnknownException away) {
+                    if (failures == 0) {
+                        Threads.LOG.log(System.Logger.Level.WARNING, "a stream got no answer, and keeps trying", away);
                     }
-                    fields.clear();
+                }
+            }
+            return false;
+        }
+
+        private E read() throws IOException {
+            for (Map<String, String> fields = events.next(); fields != null; fields = events.next()) {
+                if (!fields.containsKey("event")) {
+                    cursor = fields.getOrDefault("id", cursor);
+                    return Binder.read(fields.get("data"), event);
                 }
             }
             throw new EOFException();

@@ -23,8 +23,6 @@ final class Transport {
     static final int REPLY_BYTES_MAX = 64 * 1024 * 1024;
     private static final long BACKOFF_MS_MIN = 20;
     private static final long BACKOFF_MS_MAX = 500;
-    /** An export begins to come only when the node has made all of it. */
-    private static final Duration EXPORT_TIME_MAX = Duration.ofMinutes(10);
 
     private final HttpClient http;
     private final List<String> addresses;
@@ -36,6 +34,18 @@ final class Transport {
     /** Reads the body of a success, until a time of {@link System#nanoTime}. */
     interface Reader<T> {
         T read(Body body, long deadline) throws IOException;
+    }
+
+    /** What a reader throws for a refusal within an answer that has begun well. */
+    static final class LateProblem extends IOException {
+        private static final long serialVersionUID = 1;
+
+        private final transient Api.Problem problem;
+
+        LateProblem(Api.Problem problem) {
+            super(problem.code() + ": " + problem.detail());
+            this.problem = problem;
+        }
     }
 
     Transport(HttpClient http, List<String> addresses, Credentials credentials, Duration attemptTimeout) {
@@ -112,7 +122,6 @@ final class Transport {
             long slowNanos = message.route().is(Route.Trait.SLOW) ? timeout.toNanos() / 2 : 0;
             long nanos = Math.max(attemptTimeout.toNanos(), slowNanos) + message.serverWait().toNanos();
             nanos = Math.max(1, Math.min(nanos, deadline - System.nanoTime()));
-            nanos += message.route().is(Route.Trait.EXPORT) ? EXPORT_TIME_MAX.toNanos() : 0;
             long end = System.nanoTime() + nanos;
             try {
                 HttpResponse<Body> response = http.send(request(at, authorization, nanos), info -> new Body());
@@ -122,6 +131,8 @@ final class Transport {
                     return result;
                 }
                 refused(at, problem(response, response.body().text(end)), authorization);
+            } catch (LateProblem late) {
+                refused(at, late.problem, authorization);
             } catch (IOException error) {
                 boolean isUnsent = error instanceof ConnectException || error instanceof HttpConnectTimeoutException
                         || error instanceof SSLHandshakeException;
@@ -138,7 +149,7 @@ final class Transport {
 
         private String authorization() throws InterruptedException {
             try {
-                return credentials.header(message, Transport.this, timeout);
+                return credentials.header(message, Transport.this, deadline);
             } catch (RuntimeException error) {
                 if (!mayHaveActed && !(error instanceof OutcomeUnknownException)) {
                     throw error;
@@ -153,6 +164,9 @@ final class Transport {
                     .timeout(Duration.ofNanos(nanos));
             if (authorization != null) {
                 request.header("Authorization", authorization);
+            }
+            if (message.route().is(Route.Trait.EXPORT)) {
+                request.header("Accept", "text/event-stream");
             }
             if (message.body() == null) {
                 return request.method(message.route().method(), HttpRequest.BodyPublishers.noBody()).build();

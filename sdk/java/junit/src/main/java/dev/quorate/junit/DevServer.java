@@ -203,6 +203,8 @@ public final class DevServer implements AutoCloseable {
         /** An endpoint that models may call. Addresses of this machine are allowed. */
         public Builder endpoint(String name, String url) {
             endpoints.append("[endpoints.%s]\nurl = %s\n".formatted(Json.write(name), Json.write(url)));
+            // The default is too short on a busy machine.
+            endpoints.append("timeout_ms = 20000\n");
             return this;
         }
 

@@ -12,9 +12,12 @@ import dev.quorate.client.FeedGapException;
 import dev.quorate.client.OutcomeUnknownException;
 import dev.quorate.client.PositionStore;
 import dev.quorate.client.Quorate;
+import dev.quorate.client.RefusedException;
 import dev.quorate.client.Worker;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,14 +25,20 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
+import java.util.logging.Logger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Replies that a healthy node can't be made to give at once. */
 class BrokenReplyTest {
+    private static final String HEAD = "event: head\ndata: {\"size\": 6}\n\n";
+    private static final String PIECE = "event: content\ndata: YWJj\n\n";
+
     private final HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
     private final Quorate quorate;
 
@@ -99,6 +108,69 @@ class BrokenReplyTest {
         assertThrows(RuntimeException.class, () -> hurried.getFile("digest").saveTo(target));
         assertEquals("old", Files.readString(target));
         assertArrayEquals(new String[] {"file"}, folder.toFile().list());
+    }
+
+    private static String late(int status, String code) {
+        return HEAD + PIECE + "event: problem\ndata: {\"status\": %d, \"code\": \"%s\"}\n\n".formatted(status, code);
+    }
+
+    @Test
+    @Timeout(120)
+    void anExportLeavesANodeThatHangs() throws IOException {
+        answer("/", 0, query -> HEAD + PIECE + PIECE);
+        try (ServerSocket frozen = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"))) {
+            Quorate both = Quorate.builder().attemptTimeout(Duration.ofMillis(500)).callTimeout(Waiting.PATIENCE)
+                    .addresses("127.0.0.1:" + frozen.getLocalPort(), "127.0.0.1:" + server.getAddress().getPort())
+                    .build();
+            assertEquals("abcabc", new String(both.exportInstances("p").bytes(), StandardCharsets.UTF_8));
+        }
+    }
+
+    @Test
+    void anExportIsWholeOrRefused(@TempDir Path folder) throws IOException {
+        Iterator<String> replies = List.of(HEAD + PIECE, late(503, "NODE_NOT_READY"), HEAD + PIECE + PIECE,
+                late(403, "NOT_AUTHORIZED")).iterator();
+        answer("/", 0, query -> replies.next());
+        Path target = folder.resolve("file");
+        quorate.exportInstances("p").saveTo(target);
+        assertThrows(RefusedException.class, () -> quorate.exportInstances("p").saveTo(target));
+        assertEquals("abcabc", Files.readString(target));
+        assertArrayEquals(new String[] {"file"}, folder.toFile().list());
+    }
+
+    @Test
+    void changesOutlastAnOutage() {
+        AtomicInteger calls = new AtomicInteger();
+        server.createContext("/", call -> {
+            boolean isAway = calls.incrementAndGet() == 2;
+            call.getResponseHeaders().add("Retry-After", "9000");
+            call.sendResponseHeaders(isAway ? 503 : 200, 0);
+            call.getResponseBody().write("data: {}\n\n".getBytes(StandardCharsets.UTF_8));
+            call.close();
+        });
+        try (Stream<Api.Changes> changes = quorate.watchChanges().stream()) {
+            assertEquals(2, changes.limit(2).toList().size());
+        }
+    }
+
+    @Test
+    void aReaderOfAnEmptyPartitionHearsOfWhatCameAndWent() {
+        Iterator<Integer> ends = List.of(0, 50, 50, 50).iterator();
+        answer("/v1/cluster/status", 0, query -> "{\"partitions\": [{\"partition\": 0}]}");
+        answer("/v1/feed", 0, query -> "{\"next_after\": %1$d, \"removed_until\": %1$d}".formatted(ends.next()));
+        Feed.Builder feed = quorate.feed();
+        feed.drain(fact -> { });
+        assertThrows(FeedGapException.class, () -> feed.drain(fact -> { }));
+        List<Throwable> logged = new CopyOnWriteArrayList<>();
+        Logger log = Logger.getLogger("dev.quorate");
+        log.setFilter(it -> !(it.getThrown() instanceof FeedGapException gap && logged.add(gap)));
+        try {
+            feed.skipGaps().drain(fact -> { });
+            feed.drain(fact -> { });
+        } finally {
+            log.setFilter(null);
+        }
+        assertEquals(1, logged.size());
     }
 
     @Test

@@ -8,6 +8,7 @@ import dev.quorate.client.Answer;
 import dev.quorate.client.Event;
 import dev.quorate.client.HandlerKit;
 import dev.quorate.client.HandlerServer;
+import dev.quorate.client.Json;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -63,6 +64,40 @@ class HandlerKitTest {
                 });
         next = Answer.result(Map.of("paid", true));
         assertEquals(next, kit.answer(event("call", "call")));
+    }
+
+    @Test
+    void aRepeatOfADeclinedCallBooksNothing() {
+        HandlerKit kit = HandlerKit.builder(this::act).unsigned().build();
+        next = Answer.error("NO_STOCK", "none");
+        Answer first = kit.answer(event("a", "call"));
+        next = null;
+        assertEquals(first, kit.answer(event("a", "call")));
+        kit.answer(event("a", "cancel"));
+        assertEquals(List.of("CALL", "CANCEL"), acts);
+    }
+
+    @Test
+    void aTryBehindItsConfirmReservesNothing() {
+        HandlerKit kit = HandlerKit.builder(this::act).unsigned().build();
+        kit.answer(event("a", "confirm"));
+        assertEquals(Answer.allow(), kit.answer(event("a", "try")));
+        assertEquals(List.of("CONFIRM"), acts);
+    }
+
+    @Test
+    void itListsOptionsInBothModes() throws IOException {
+        HandlerKit.Builder kit = HandlerKit.builder(this::act).unsigned();
+        String data = "{\"field\": \"project\", \"values\": [\"p1\"]}";
+        Map<String, String> binary = Map.of("ce-type", "quorate.options.list");
+        assertEquals(501, status(kit.build(), binary, data));
+        kit.options(lookup -> Map.of(lookup.values().get(0), lookup.field()));
+        assertEquals(200, status(kit.build(), binary, data));
+        byte[] body = ("{\"type\": \"quorate.options.list\", \"data\": " + data + "}").getBytes(StandardCharsets.UTF_8);
+        assertEquals(Map.of("options", List.of(Map.of("value", "p1", "label", "project"))),
+                Json.parse(kit.build().handle(name -> null, new ByteArrayInputStream(body)).body()));
+        assertEquals(500, status(kit.build(), binary, "{}"));
+        assertEquals(List.of(), acts);
     }
 
     @Test
