@@ -166,6 +166,8 @@ impl Endpoints {
             }
             let wait = error.retry_after() + jittered(backoff);
             if Instant::now() + wait >= deadline {
+                // The next call does not begin at a node that hangs.
+                self.preferred.store((at + 1) % self.nodes.len(), Ordering::Relaxed);
                 let error = told.filter(|_| !error.has_detail).unwrap_or(error);
                 return Err(error.given_up(patience.total));
             }

@@ -6,12 +6,15 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
-use proto::v1;
+use proto::{ApiRequest, v1};
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
+use tokio::time::Instant;
+use uuid::Uuid;
 
 use crate::client::Client;
 use crate::error::{Error, ErrorKind};
+use crate::reconcile::Repair;
 use crate::variables::{Variables, from_json, to_json};
 
 /// Pause after a request for jobs that got no answer.
@@ -175,11 +178,11 @@ impl Worker {
                 let permit =
                     room.clone().acquire_owned().await.expect("the semaphore is never closed");
                 let (client, handler) = (self.client.clone(), Arc::clone(handler));
-                let lease = self.extends.then_some(self.lease);
+                let (lease, renewed) = (self.lease, self.extends.then_some(self.lease));
                 running.spawn(async move {
-                    let extending = Box::pin(extend(&client, job.key, job.attempt, lease));
+                    let extending = Box::pin(extend(&client, job.key, job.attempt, renewed));
                     tokio::select! {
-                        () = Box::pin(work(&client, job, handler.as_ref())) => {}
+                        () = Box::pin(work(&client, job, handler.as_ref(), lease)) => {}
                         () = extending => {}
                     }
                     drop(permit);
@@ -209,9 +212,9 @@ async fn extend(client: &Client, job_key: i64, attempt: u32, lease: Option<Durat
     std::future::pending().await
 }
 
-/// Does one job. If the result can't be reported, it is dropped: the lease ends and the job is
-/// offered again, or a later attempt has it already.
-async fn work<H, F>(client: &Client, job: v1::Job, handler: &H)
+/// Does one job. A result that the engine will never take fails the attempt, so that it comes to an
+/// incident. Any other report that gets nowhere is dropped: the lease ends and the job is offered again.
+async fn work<H, F>(client: &Client, job: v1::Job, handler: &H, lease: Duration)
 where
     H: Fn(Job) -> F,
     F: Future<Output = Result<Variables, JobFailure>> + Send + 'static,
@@ -224,41 +227,60 @@ where
             .unwrap_or_else(|_| Err(JobFailure::new("the handler panicked"))),
         Err(error) => Err(JobFailure::new(error.to_string())),
     };
-    let view = v1::View::None.into();
-    let _reported = match outcome {
+    let (view, new_id) = (v1::View::None.into(), || Some(Uuid::now_v7().to_string()));
+    let refused = |error: Option<Error>| {
+        error.filter(|it| it.repair() == Repair::Ask).map(|it| JobFailure::new(it.to_string()))
+    };
+    let failure = match outcome {
         Ok(variables) => {
-            let variables_json = to_json(&variables);
+            let (variables_json, request_id) = (to_json(&variables), new_id());
             let done =
-                v1::CompleteJobRequest { job_key, attempt, variables_json, request_id: None, view };
-            client.call(done).await
+                v1::CompleteJobRequest { job_key, attempt, variables_json, request_id, view };
+            refused(report(client, done, lease).await)
         }
         Err(JobFailure { message, error_code: Some(code), .. }) => {
-            client
-                .call(v1::ThrowErrorRequest {
-                    activity_key: job_key,
-                    attempt,
-                    code,
-                    message: Some(message),
-                    view,
-                    ..Default::default()
-                })
-                .await
-        }
-        Err(JobFailure { message, attempts_left, backoff_ms, error_code: None }) => {
-            let request_id = None;
-            let failed = v1::FailJobRequest {
-                request_id,
-                job_key,
+            let thrown = v1::ThrowErrorRequest {
+                request_id: new_id(),
+                activity_key: job_key,
                 attempt,
-                attempts_left,
-                backoff_ms,
-                message,
+                code,
+                message: Some(message),
                 view,
-                variables_json: String::new(),
+                ..Default::default()
             };
-            client.call(failed).await
+            refused(report(client, thrown, lease).await)
         }
+        Err(failure) => Some(failure),
     };
+    if let Some(JobFailure { message, attempts_left, backoff_ms, .. }) = failure {
+        let failed = v1::FailJobRequest {
+            request_id: new_id(),
+            job_key,
+            attempt,
+            attempts_left,
+            backoff_ms,
+            message,
+            view,
+            variables_json: String::new(),
+        };
+        let _dropped = report(client, failed, lease).await;
+    }
+}
+
+/// Repeats a report for as long as a lease lasts, and returns its last error.
+async fn report(
+    client: &Client,
+    request: impl ApiRequest + Clone,
+    lease: Duration,
+) -> Option<Error> {
+    let began = Instant::now();
+    loop {
+        let error = client.call(request.clone()).await.err()?;
+        if error.kind != ErrorKind::Unavailable || began.elapsed() >= lease {
+            return Some(error);
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
 }
 
 /// A leased job with its variables.

@@ -30,7 +30,7 @@ pub struct HandlerEvent {
     pub key: String,
     /// Why it comes.
     pub phase: EventPhase,
-    /// In a confirm or cancel: true if the store has an answer to its try or call.
+    /// In a confirm or cancel: true if the store has an answer to its try or call, and that is no error.
     pub was_tried: bool,
     /// All its members, such as `event`, `business_id`, `decision` and `variables`.
     pub data: Value,
@@ -53,7 +53,7 @@ pub enum HandlerAnswer {
         /// Variables to set.
         variables: Variables,
     },
-    /// A business error of a service task. Book nothing with it.
+    /// A business error of a service task. The transaction is rolled back.
     Throw {
         /// The code that the process catches.
         code: String,
@@ -65,9 +65,9 @@ pub enum HandlerAnswer {
 }
 
 impl HandlerAnswer {
-    /// The body for the engine. None if the answer does not fit the phase, or if it is a block
+    /// The body for the engine. None if the answer does not fit the call, or if it is a block
     /// without a message, which the engine would let pass.
-    pub(super) fn body(&self, phase: EventPhase) -> Option<String> {
+    pub(super) fn body(&self, phase: EventPhase, is_resolver: bool) -> Option<String> {
         let body = match (phase, self) {
             (_, Self::Pass) => json!({}),
             (EventPhase::Try, Self::Block(message)) if !message.is_empty() => {
@@ -76,16 +76,18 @@ impl HandlerAnswer {
             (EventPhase::Try, Self::Warn(message)) if !message.is_empty() => {
                 json!({"alertMessage": message, "weakBlock": true})
             }
-            (EventPhase::Call, Self::Done { outcome: None, variables }) => {
+            (EventPhase::Call, Self::Done { outcome: None, variables }) if !is_resolver => {
                 json!({"variables": variables})
             }
-            (EventPhase::Call, Self::Done { outcome, variables }) => {
+            (EventPhase::Call, Self::Done { outcome, variables }) if !is_resolver => {
                 json!({"outcome": outcome, "variables": variables})
             }
             (EventPhase::Call, Self::Throw { code, message }) => {
                 json!({"error": {"code": code, "message": message}})
             }
-            (EventPhase::Call, Self::Participants(people)) => json!({"participants": people}),
+            (EventPhase::Call, Self::Participants(people)) if is_resolver => {
+                json!({"participants": people})
+            }
             _ => return None,
         };
         Some(body.to_string())

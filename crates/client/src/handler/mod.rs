@@ -102,28 +102,51 @@ impl<S: AnswerStore> HandlerKit<S> {
         ) -> Result<HandlerAnswer, ApplicationError>,
     {
         let (key, phase) = (event.key.clone(), event.phase);
-        let (mut transaction, stored) = self.store.begin(&key).await?;
-        let mut answers: BTreeMap<EventPhase, String> =
-            serde_json::from_str(stored.as_deref().filter(|it| !it.is_empty()).unwrap_or("{}"))?;
+        let is_resolver = event.data["event"] == "resolver.call";
+        let (mut transaction, mut answers) = self.begin(&key).await?;
         if let Some(known) = known(&answers, phase) {
             return Ok(known);
         }
-        event.was_tried =
-            answers.contains_key(&EventPhase::Try) || answers.contains_key(&EventPhase::Call);
+        event.was_tried = answers.contains_key(&EventPhase::Try)
+            || answers.get(&EventPhase::Call).is_some_and(|it| !is_error(it));
         let answer = act(event, &mut transaction).await?;
-        let body =
-            answer.body(phase).ok_or_else(|| format!("{answer:?} is no answer to {phase:?}"))?;
-        if !matches!(answer, HandlerAnswer::Block(_)) {
-            answers.insert(phase, body.clone());
-            let text = serde_json::to_string(&answers)?;
-            self.store.commit(transaction, &key, text).await?;
+        let body = answer.body(phase, is_resolver);
+        let body = body.ok_or_else(|| format!("{answer:?} is no answer to this {phase:?}"))?;
+        match answer {
+            HandlerAnswer::Block(_) => return Ok(response(StatusCode::OK, body)),
+            HandlerAnswer::Throw { .. } => {
+                // The error is remembered, but not what was booked before it.
+                drop(transaction);
+                (transaction, answers) = self.begin(&key).await?;
+                if let Some(known) = known(&answers, phase) {
+                    return Ok(known);
+                }
+            }
+            _ => {}
         }
+        answers.insert(phase, body.clone());
+        let text = serde_json::to_string(&answers)?;
+        self.store.commit(transaction, &key, text).await?;
         Ok(response(StatusCode::OK, body))
+    }
+
+    /// A transaction for a key, and the earlier answers under it.
+    async fn begin(&self, key: &str) -> Result<(S::Transaction, Answers), ApplicationError> {
+        let (transaction, stored) = self.store.begin(key).await?;
+        let stored = stored.as_deref().filter(|it| !it.is_empty()).unwrap_or("{}");
+        Ok((transaction, serde_json::from_str(stored)?))
     }
 }
 
+/// The body of each answer under one key.
+type Answers = BTreeMap<EventPhase, String>;
+
+fn is_error(body: &str) -> bool {
+    serde_json::from_str::<Value>(body).is_ok_and(|it| it.get("error").is_some())
+}
+
 /// The response that follows from the earlier answers under the same key, if one does.
-fn known(answers: &BTreeMap<EventPhase, String>, phase: EventPhase) -> Option<Response<String>> {
+fn known(answers: &Answers, phase: EventPhase) -> Option<Response<String>> {
     let is_cancelled = answers.contains_key(&EventPhase::Cancel);
     let body = match (phase, answers.get(&phase)) {
         (EventPhase::Call, _) if is_cancelled => {
@@ -180,6 +203,23 @@ mod tests {
         assert!(send(&kit, "cancel", HandlerAnswer::Pass).await.2);
         let (_, body, was_asked) = send(&kit, "try", HandlerAnswer::Pass).await;
         assert!(body.contains("alertMessage") && !was_asked);
+    }
+
+    #[tokio::test]
+    async fn a_business_error_is_remembered_but_leaves_nothing_to_cancel() {
+        let kit = HandlerKit::unsigned(MemoryAnswers::default());
+        assert_eq!(send(&kit, "call", HandlerAnswer::Participants(Vec::new())).await.0, 500);
+        let error = HandlerAnswer::Throw { code: "DECLINED".into(), message: String::new() };
+        let (_, first, _) = send(&kit, "call", error).await;
+        assert_eq!(send(&kit, "call", HandlerAnswer::Pass).await, (200, first, false));
+        let cancel = json!({"data": {"event_key": "k", "phase": "cancel"}}).to_string();
+        let (headers, mut was_tried) = (HeaderMap::new(), None);
+        let response = kit.handle(&headers, cancel.as_bytes(), async |event, _| {
+            was_tried = Some(event.was_tried);
+            Ok(HandlerAnswer::Pass)
+        });
+        assert_eq!(response.await.status(), StatusCode::OK);
+        assert_eq!(was_tried, Some(false));
     }
 
     #[tokio::test]

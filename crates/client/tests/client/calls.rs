@@ -168,6 +168,21 @@ async fn a_worker_reports_every_job_with_its_attempt() {
 }
 
 #[tokio::test]
+async fn a_result_that_is_refused_fails_the_attempt() {
+    let turns = vec![Turn::Refuse(refusal(Code::InvalidArgument, "INVALID_ARGUMENT"))];
+    let (address, script) = serve(turns, vec![job(1)]).await;
+    let both_reported = async {
+        while script.reported.lock().unwrap().len() < 2 {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    let worker = client(vec![address]).await.worker("pack");
+    let work = worker.run_until(both_reported, |job| async { Ok(job.variables) });
+    tokio::time::timeout(Duration::from_secs(60), work).await.unwrap().unwrap();
+    assert_eq!(script.reported.lock().unwrap()[1].2, "failed: INVALID_ARGUMENT: no");
+}
+
+#[tokio::test]
 async fn an_extending_worker_renews_the_lease_of_a_running_job() {
     let (address, script) = serve(vec![], vec![job(1)]).await;
     let until_sent = |method: &'static str| {
