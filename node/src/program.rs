@@ -575,6 +575,7 @@ mod tests {
                     // The path of the program may be the value of a variable for another command.
                     let before = line[..at].rsplit([' ', '(']).next().unwrap_or_default();
                     let is_called = !before.contains('=')
+                        && !line.starts_with("from quorate import ")
                         && words.first().is_some_and(|word| word.starts_with(char::is_lowercase));
                     if !is_called {
                         continue;
