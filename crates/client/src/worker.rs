@@ -270,7 +270,7 @@ where
 /// Repeats a report for as long as a lease lasts, and returns its last error.
 async fn report(
     client: &Client,
-    request: impl ApiRequest + Clone,
+    request: impl ApiRequest,
     lease: Duration,
 ) -> Option<Error> {
     let began = Instant::now();
