@@ -85,14 +85,16 @@ bench: build
 	$(OPTIMISED) --package node --package bench --bin bench
 	$(TARGET)/release/bench $(ARGS)
 
+# The programs that make and judge the faults. TOOLS=debug saves a second optimised build, but they then run slower.
+TOOLS := release
 chaos-programs: setup $(CONSOLE)
-	$(OPTIMISED) --workspace --bin chaos --bin simulation --bin quorate-planted
+	$(if $(filter debug,$(TOOLS)),$(QUICK),$(OPTIMISED) --workspace) --bin chaos --bin simulation --bin quorate-planted
 
 HOURS := 1
 CLUSTERS := 4
-CHAOS := $(TARGET)/release/chaos --report docs/inside/fault-report.md --clusters $(CLUSTERS)
+CHAOS := $(TARGET)/$(TOOLS)/chaos --report docs/inside/fault-report.md --clusters $(CLUSTERS)
 chaos: build chaos-programs
-	$(CHAOS) faults --hours $(HOURS) $(ARGS)
+	QUORATE_BIN=$(abspath $(TARGET))/release/quorate $(CHAOS) faults --hours $(HOURS) $(ARGS)
 	$(CHAOS) simulation --seconds $$(awk 'BEGIN { print int($(HOURS) * 360) + 1 }')
 	$(CHAOS) planted
 
