@@ -268,11 +268,7 @@ where
 }
 
 /// Repeats a report for as long as a lease lasts, and returns its last error.
-async fn report(
-    client: &Client,
-    request: impl ApiRequest,
-    lease: Duration,
-) -> Option<Error> {
+async fn report(client: &Client, request: impl ApiRequest, lease: Duration) -> Option<Error> {
     let began = Instant::now();
     loop {
         let error = client.call(request.clone()).await.err()?;
