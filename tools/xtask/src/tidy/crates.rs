@@ -77,6 +77,20 @@ const ALLOWED: &[Allowed] = &[
         tests_use: &[],
     },
     Allowed {
+        name: "earlier",
+        uses: &[
+            "bpmn",
+            "expr",
+            "engine",
+            "raft-store",
+            "proto",
+            "quorate-client",
+            "cluster",
+            "api",
+        ],
+        tests_use: &[],
+    },
+    Allowed {
         name: "node",
         uses: &[
             "engine",
@@ -89,6 +103,7 @@ const ALLOWED: &[Allowed] = &[
             "reads",
             "cluster",
             "api",
+            "earlier",
         ],
         tests_use: &[],
     },

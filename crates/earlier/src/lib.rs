@@ -1,0 +1,3 @@
+//! All that serves only earlier releases: their data folders, requests, flags and settings.
+//!
+//! New work must never need this crate, and nothing here may show in help, reference or OpenAPI.
