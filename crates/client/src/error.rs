@@ -26,6 +26,13 @@ pub struct Error {
     pub request_id: Option<String>,
     /// True if this comes from the service itself, not from the transport.
     pub(crate) has_detail: bool,
+    // Copies from the detail, for programs of release 65b7468.
+    #[doc(hidden)]
+    pub code: String,
+    #[doc(hidden)]
+    pub retry_after: Option<Duration>,
+    #[doc(hidden)]
+    pub remedy: Option<Box<crate::Remedy>>,
 }
 
 impl Deref for Error {
@@ -70,7 +77,21 @@ impl Error {
         let retryable = kind == ErrorKind::Unavailable;
         let detail =
             ErrorDetail { code: code.to_owned(), message, retryable, ..Default::default() };
-        Self { detail: Box::new(detail), kind, request_id: None, has_detail: false }
+        Self::of(detail, kind, false)
+    }
+
+    fn of(detail: ErrorDetail, kind: ErrorKind, has_detail: bool) -> Self {
+        let (code, remedy) = (detail.code.clone(), crate::Remedy::of(&detail));
+        let retry_after = detail.retry_after_ms.map(Duration::from_millis);
+        Self {
+            detail: Box::new(detail),
+            kind,
+            request_id: None,
+            has_detail,
+            code,
+            retry_after,
+            remedy,
+        }
     }
 
     /// The error for a status of the node at `address`.
@@ -78,9 +99,7 @@ impl Error {
         let (code, kind) = code_and_kind(status.code());
         match proto::detail_of(status) {
             None => Self::new(code, format!("{address}: {}", status.message()), kind),
-            Some(detail) => {
-                Self { detail: Box::new(detail), kind, request_id: None, has_detail: true }
-            }
+            Some(detail) => Self::of(detail, kind, true),
         }
     }
 

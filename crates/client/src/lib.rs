@@ -26,6 +26,9 @@ mod credentials;
 mod reconcile;
 mod variables;
 mod worker;
+#[doc(hidden)]
+#[path = "../../earlier/client/mod.rs"]
+pub mod first_release;
 
 pub use backup::BackupStream;
 pub use changes::ChangeStream;
@@ -35,6 +38,8 @@ pub use error::{ApplicationError, Error, ErrorKind};
 pub use export::ExportStream;
 pub use feed::Feed;
 pub use feed_reader::{FeedError, FeedReader};
+#[doc(hidden)]
+pub use first_release::beside::*;
 pub use handler::{
     AnswerStore, EventPhase, HandlerAnswer, HandlerEvent, HandlerKit, MemoryAnswers,
     MemoryTransaction, Signatures,
@@ -45,8 +50,13 @@ pub use pages::ListRequest;
 pub use positions::{FilePositions, PositionStore};
 /// A request. Every message of [`api`] whose name ends in `Request` is one.
 pub use proto::ApiRequest;
-/// The messages of the API. The `.proto` files document them.
-pub use proto::v1 as api;
 pub use reconcile::{Adopt, Known, Repair};
 pub use variables::{Variables, from_json, to_json};
 pub use worker::{Job, JobFailure, Worker};
+
+/// The messages of the API. The `.proto` files document them.
+pub mod api {
+    #[doc(hidden)]
+    pub use crate::first_release::api::InstanceStatus;
+    pub use proto::v1::*;
+}

@@ -3,6 +3,7 @@
 //!
 //! Each release has a record in `cluster-tests/releases/`. Nothing here may change a record.
 
+mod first_client;
 mod node;
 mod scenario;
 mod stored;

@@ -5,4 +5,5 @@ mod calls;
 mod command_line;
 #[path = "../../src/encoded_message.rs"]
 mod encoded_message;
+mod first_release;
 mod support;

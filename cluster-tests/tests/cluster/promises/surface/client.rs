@@ -11,17 +11,29 @@ use syn::punctuated::Punctuated;
 use syn::visit_mut::{self, VisitMut};
 use syn::{Attribute, Fields, ImplItem, Item, TraitItem, UseTree, Visibility};
 
-use super::{Lines, REQUIRES};
-use crate::promises::read;
+use super::{Lines, REQUIRES, broken};
+use crate::promises::{crate_in, folder_of, read, root};
 
 const CLIENT: &str = "quorate_client";
+/// The module with the names of release 65b7468. It is held to the record of that release only.
+const FIRST_RELEASE: &str = "quorate_client::first_release";
+const GENERATED: &str = "proto::v1";
 
 pub(super) fn lines(client: &Path, proto: &Path) -> Lines {
+    lines_of(CLIENT, client, proto)
+}
+
+/// The lines for callers who take the module `top` for the crate.
+fn lines_of(top: &str, client: &Path, proto: &Path) -> Lines {
     let mut crates = Crates::default();
     for (name, folder) in [(CLIENT, client), ("proto", proto)] {
         crates.load_file(name, &folder.join("src/lib.rs"), &folder.join("src"));
     }
-    crates.export(CLIENT, "");
+    // Inner modules come first, because outer ones export what those have got by `*`.
+    for module in Vec::from_iter(crates.modules.keys().rev().cloned()) {
+        crates.spell_out(&module);
+    }
+    crates.export(top, "");
     let mut lines = Lines::new();
     for (module, items) in &crates.modules {
         for item in items {
@@ -38,24 +50,32 @@ struct Crates {
     modules: BTreeMap<String, Vec<Item>>,
     /// The full path of each public item, and a name under which callers reach it.
     exports: Vec<(String, String)>,
+    /// Modules that export all generated messages, and so stand for their module.
+    facades: Vec<String>,
 }
 
 impl Crates {
     fn load_file(&mut self, module: &str, file: &Path, folder: &Path) {
         let parsed = syn::parse_file(&read(file));
-        self.load(module, parsed.expect("the sources are Rust").items, folder);
+        self.load(module, parsed.expect("the sources are Rust").items, file, folder);
     }
 
-    fn load(&mut self, module: &str, mut items: Vec<Item>, folder: &Path) {
+    fn load(&mut self, module: &str, mut items: Vec<Item>, source: &Path, folder: &Path) {
         // What is behind a `cfg` is not there for every caller.
         items.retain(|item| !has(head(item).0, "cfg"));
+        items.extend(Vec::from_iter(items.iter().filter_map(table_of_calls)));
         for item in &items {
             let Item::Mod(inner) = item else { continue };
             let path = format!("{module}::{}", inner.ident);
+            if let Some(file) = inner.attrs.iter().find_map(path_in) {
+                let file = source.with_file_name(file);
+                self.load_file(&path, &file, file.parent().unwrap());
+                continue;
+            }
             let folder = folder.join(inner.ident.to_string());
             let file = folder.with_extension("rs");
             match &inner.content {
-                Some((_, items)) => self.load(&path, items.clone(), &folder),
+                Some((_, items)) => self.load(&path, items.clone(), source, &folder),
                 None if file.exists() => self.load_file(&path, &file, &folder),
                 None => self.load_file(&path, &folder.join("mod.rs"), &folder),
             }
@@ -63,12 +83,35 @@ impl Crates {
         self.modules.insert(module.to_owned(), items);
     }
 
+    /// Adds a `use` for each name that a module exports by `*`, unless it has that name itself.
+    fn spell_out(&mut self, module: &str) {
+        let public = |of: &str| {
+            let items = self.modules[of].iter().filter(|it| head(it).1.is_some_and(is_public));
+            Vec::from_iter(items.flat_map(names))
+        };
+        let mut spelled = Vec::new();
+        let mut is_facade = false;
+        for (_, path) in public(module).into_iter().filter(|it| it.0 == "*") {
+            let from = self.resolve(module, &path);
+            is_facade |= from == GENERATED;
+            for (name, _) in public(&from) {
+                if name != "*" && self.find(module, &name).is_none() {
+                    spelled.push(syn::parse_str(&format!("pub use {from}::{name};")).unwrap());
+                }
+            }
+        }
+        self.facades.extend(is_facade.then(|| module.to_owned()));
+        self.modules.get_mut(module).unwrap().extend(spelled);
+    }
+
     /// Notes the public names of a module, and of the public modules in it.
     fn export(&mut self, module: &str, prefix: &str) {
         let public = self.modules[module].iter().filter(|it| head(it).1.is_some_and(is_public));
         for (name, _) in Vec::from_iter(public.flat_map(names)) {
-            assert_ne!(name, "*", "{module} must name what it exports");
             let path = self.resolve(module, std::slice::from_ref(&name));
+            if name == "*" || path == FIRST_RELEASE {
+                continue;
+            }
             if self.modules.contains_key(&path) {
                 self.export(&path, &format!("{prefix}{name}::"));
             }
@@ -93,18 +136,19 @@ impl Crates {
 
     fn find(&self, module: &str, name: &str) -> Option<String> {
         let (_, used) = self.modules.get(module)?.iter().flat_map(names).find(|it| it.0 == name)?;
-        Some(match used.first() {
+        let found = match used.first() {
             None => format!("{module}::{name}"),
             Some(first) if first == name => used.join("::"),
             Some(_) => self.resolve(module, &used),
-        })
+        };
+        Some(if self.facades.contains(&found) { GENERATED.to_owned() } else { found })
     }
 
     /// How callers name what has this full path. None if they can't.
     fn public_name(&self, path: &str) -> Option<String> {
         self.exports.iter().find_map(|(full, name)| {
             let rest = path.strip_prefix(full)?;
-            let is_generated = full == "proto::v1" && rest.starts_with("::");
+            let is_generated = full == GENERATED && rest.starts_with("::");
             (rest.is_empty() || is_generated).then(|| format!("{name}{rest}"))
         })
     }
@@ -258,6 +302,26 @@ impl VisitMut for Writer<'_> {
     fn visit_visibility_mut(&mut self, _: &mut Visibility) {}
 }
 
+/// The functions that the rows of a `calls!` become.
+fn table_of_calls(item: &Item) -> Option<Item> {
+    let Item::Macro(table) = item else { return None };
+    let rows: syn::File =
+        table.mac.path.is_ident("calls").then(|| table.mac.parse_body())?.unwrap();
+    let functions = rows.items.iter().map(|row| {
+        let Item::Fn(row) = row else { panic!("a row looks like a function") };
+        let syn::Signature { ident, inputs, output, .. } = &row.sig;
+        let syn::ReturnType::Type(_, reply) = output else { panic!("{ident} has a reply") };
+        quote::quote!(pub async fn #ident(&self, #inputs) -> Result<#reply, Error> {})
+    });
+    Some(syn::parse_quote!(impl Client { #(#functions)* }))
+}
+
+/// The file that a `#[path]` names.
+fn path_in(attribute: &Attribute) -> Option<String> {
+    let meta = attribute.meta.require_name_value().ok().filter(|it| it.path.is_ident("path"))?;
+    Some(text(&meta.value).trim_matches('"').to_owned())
+}
+
 /// The attributes, the visibility and the name of an item, as far as it has them.
 fn head(item: &Item) -> (&[Attribute], Option<&Visibility>, Option<&syn::Ident>) {
     match item {
@@ -332,6 +396,42 @@ fn has(attributes: &[Attribute], name: &str) -> bool {
 
 fn is_public(visibility: &Visibility) -> bool {
     matches!(visibility, Visibility::Public(_))
+}
+
+/// What would break a program of 65b7468 that takes the module `top` for the crate.
+fn broken_since_the_first_release(top: &str) -> Vec<String> {
+    let record = read(&folder_of("65b7468").join("client.txt"));
+    let today = lines_of(top, &crate_in(root(), "client"), &crate_in(root(), "proto"));
+    // A program can still parse and run commands. It can't build them or take them apart.
+    let kept = ["cli::run", "cli::Command impl", "cli::Flags.", "cli::Flags impl", "cli::Output"];
+    let is_held =
+        |line: &&str| !line.starts_with("cli::") || kept.iter().any(|it| line.starts_with(it));
+    broken(&record.lines().filter(is_held).map(str::to_owned).collect(), &today)
+}
+
+#[test]
+fn the_first_release_has_all_its_items_in_its_module() {
+    assert_eq!(broken_since_the_first_release(FIRST_RELEASE), [""; 0]);
+}
+
+#[test]
+fn the_first_release_has_its_items_in_the_root_unless_they_are_taken() {
+    let taken = [
+        // These three are reached through `Deref`, with the same types.
+        "gone or changed: Error.correctable: bool",
+        "gone or changed: Error.instance_key: Option<i64>",
+        "gone or changed: Error.retryable: bool",
+        // Release 0.1.0 gave these another meaning.
+        "gone or changed: Error.findings: Box<[api::Finding]>",
+        "gone or changed: Error.message: Box<str>",
+        "gone or changed: Error.request_id: Option<uuid::Uuid>",
+        "gone or changed: Error.standing: Option<Box<api::Standing>>",
+        "new demand: JobFailure by a literal requires error_code",
+        "new demand: Options by a literal requires credentials",
+        "new demand: Options by a literal requires waits_when_overloaded",
+    ];
+    let found = Lines::from_iter(broken_since_the_first_release(CLIENT));
+    assert_eq!(found, Lines::from(taken.map(str::to_owned)));
 }
 
 /// No source text shows these traits, so the compiler checks them.
