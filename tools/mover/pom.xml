@@ -35,7 +35,7 @@
       <artifactId>tomlj</artifactId>
       <version>1.1.1</version>
     </dependency>
-    <!-- The licences of these two drivers let us ship them. All others come by a flag. -->
+    <!-- We may ship these two drivers. All others come by a flag. H2 also keeps the scratch file. -->
     <dependency>
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
@@ -46,7 +46,6 @@
       <groupId>com.h2database</groupId>
       <artifactId>h2</artifactId>
       <version>2.3.232</version>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
