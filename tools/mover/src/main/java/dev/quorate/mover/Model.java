@@ -26,6 +26,7 @@ final class Model {
         String kind;
         Node parent;
         boolean isRepeated;
+        boolean isSequential;
         /** The variables that hold the item of a run, and all items. */
         String item;
         String collection;
@@ -142,6 +143,7 @@ final class Model {
         switch (part) {
             case "multiInstanceLoopCharacteristics" -> {
                 node.isRepeated = true;
+                node.isSequential = "true".equals(attributes.get("isSequential"));
                 node.item = attributes.get("elementVariable");
                 node.collection = attributes.getOrDefault("collection", "").replaceAll("[$#{}\\s]", "");
             }

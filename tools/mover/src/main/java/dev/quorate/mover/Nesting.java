@@ -52,12 +52,11 @@ final class Nesting {
         List<Step> all = visits.getOrDefault(step.node.parent, List.of());
         List<Step> possible = all.stream().filter(it -> it.ended == null || !it.ended.isBefore(step.began)).toList();
         if (possible.size() <= 1) {
-            return !possible.isEmpty() ? possible.get(0)
-                    : all.isEmpty() || step.node.startsByEvent() ? null : all.get(all.size() - 1);
+            return !possible.isEmpty() ? possible.get(0) : all.isEmpty() ? null : all.get(all.size() - 1);
         }
         for (Row execution : records.outwards(step.execution)) {
             for (int at = possible.size() - 1; at >= 0; at--) {
-                if (possible.get(at).execution.equals(execution.id())) {
+                if (execution.id().equals(possible.get(at).execution)) {
                     return possible.get(at);
                 }
             }

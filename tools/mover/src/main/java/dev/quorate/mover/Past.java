@@ -22,6 +22,7 @@ final class Past {
 
     final List<Step> steps = new ArrayList<>();
     private final List<Taken> taken = new ArrayList<>();
+    private final List<Step> arrivals = new ArrayList<>();
     private final Engine engine;
     private final Records records;
     private final Model model;
@@ -63,7 +64,7 @@ final class Past {
 
     /** Adds a step that history has no row for. */
     Step add(String id, Node node, String execution, Instant began) {
-        latest = began == null || began.isBefore(latest) ? latest : began;
+        latest = began.isBefore(latest) ? latest : began;
         Step step = new Step(id, node, execution, latest);
         List<Taken> ways = taken.stream().filter(it -> it.line.target() == node).toList();
         ways.stream().filter(it -> it.execution.equals(execution)).findFirst().or(() -> ways.stream().findFirst())
@@ -75,11 +76,19 @@ final class Past {
         return step;
     }
 
+    /** A token that still waits is no part of the past. */
+    void waitsAtJoin(Step arrival) {
+        if (steps.remove(arrival)) {
+            arrivals.add(arrival);
+        }
+    }
+
     /** To be called when the open steps are known. */
     void finish() {
-        steps.removeIf(step -> engine != Engine.CAMUNDA && step.node.startsByEvent()
-                && (step.in == null || step.ended == null && !step.isOpen));
         steps.stream().filter(step -> step.ended == null && !step.isOpen).toList().forEach(this::close);
+        if (engine == Engine.ACTIVITI) {
+            Unrecorded.cancel(records, steps, arrivals);
+        }
         if (engine == Engine.CAMUNDA) {
             steps.stream().filter(step -> step.end == End.CANCELLED && !isExplained(step))
                     .forEach(step -> step.end = End.MOVED);
@@ -90,7 +99,11 @@ final class Past {
 
     private void visit(Row row) {
         String name = row.text("ACT_ID_");
-        Step step = add(row.id(), model.node(name.replace(BODY, "")), row.text("EXECUTION_ID_"), latest);
+        Node node = model.node(name.replace(BODY, ""));
+        if (engine != Engine.CAMUNDA) {
+            enter(node, row);
+        }
+        Step step = add(row.id(), node, row.text("EXECUTION_ID_"), latest);
         step.row = row;
         step.isBody = name.endsWith(BODY);
         step.taskId = row.text("TASK_ID_");
@@ -99,6 +112,20 @@ final class Past {
         }
         if (!step.node.is("endEvent") && !step.node.is("boundaryEvent")) {
             step.end = row.is("ACT_INST_STATE_", CANCELED_IN_CAMUNDA) ? End.CANCELLED : end(row);
+        }
+    }
+
+    /** Activiti has no row for an event sub-process, and mostly none for its start. */
+    private void enter(Node node, Row row) {
+        Node start = node.startsByEvent() ? node
+                : node.sources.stream().filter(Node::startsByEvent).findFirst().orElse(null);
+        Step newest = start == null ? null : last(it -> it.node == start.parent || it.node == start.parent.parent);
+        if (start == null || newest != null && newest.node == start.parent) {
+            return;
+        }
+        add(row.id() + ":" + start.parent.id, start.parent, null, latest);
+        if (start != node) {
+            add(row.id() + ":" + start.id, start, row.text("EXECUTION_ID_"), latest).ended = latest;
         }
     }
 
@@ -167,6 +194,11 @@ final class Past {
     /** Activiti forgets to end some rows. What followed shows when they ended. */
     private void close(Step step) {
         Node node = step.node;
+        Step inner = last(it -> it.in == step);
+        if (inner != null && inner.isCompleted() && inner.node.targets.isEmpty() && !inner.node.breaksOff) {
+            step.ended = inner.ended;
+            return;
+        }
         Step next = steps.subList(steps.indexOf(step) + 1, steps.size()).stream()
                 .filter(it -> it.scope() == step.scope() && (node.targets.contains(it.node)
                         || it.node.host == node && !"false".equals(it.node.attributes.get("cancelActivity"))))

@@ -19,6 +19,8 @@ final class Step {
     boolean isOpen;
     /** It stands for a repeated activity as a whole. */
     boolean isBody;
+    /** One of several runs was completed, and no row says which. So none of them names its people. */
+    boolean isAnonymous;
     Step in;
     Integer run;
     Long runs;
@@ -70,7 +72,7 @@ final class Step {
         ObjectNode step = Json.object("id", id, "node", node.id, "in", in == null ? null : in.id, "run", run,
                 "runs", runs, "line", line, "began_at", began, "ended_at", isOpen ? null : ended,
                 "end", isOpen || end == End.COMPLETED ? null : end.name().toLowerCase(Locale.ROOT),
-                "variables", variables, "set", set);
+                "variables", isAnonymous ? null : variables, "set", set);
         // These say something even if they are empty.
         if (task != null) {
             step.set("task", task);

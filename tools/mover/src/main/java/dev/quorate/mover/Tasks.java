@@ -95,6 +95,14 @@ final class Tasks {
     private void describe(Step step) {
         // Below the history level `audit`, the row of the activity is all that is left of a task.
         Row row = step.openTask != null ? step.openTask : step.pastTask != null ? step.pastTask : step.row;
+        if (step.isAnonymous) {
+            step.task = Json.object("name", row.text("NAME_", "ACT_NAME_"));
+            if (step.isCompleted()) {
+                Json.put(step.task, "decision", decision(step, List.of()));
+                note("actor-unknown", step, null, "several runs ended at once, and no row says which was completed");
+            }
+            return;
+        }
         String assignee = row.text("ASSIGNEE_");
         step.task = Json.object("name", row.text("NAME_", "ACT_NAME_"), "assignee", mapping.person(assignee),
                 "owner", "PENDING".equals(row.text("DELEGATION_")) ? mapping.person(row.text("OWNER_")) : null,

@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -83,7 +82,7 @@ final class Tokens {
                 || isRun && !execution.flag("IS_ACTIVE_") && inner.isEmpty() && !tasks.containsKey(id))) {
             return;
         }
-        Predicate<Step> isHere = it -> it.node == node && id.equals(it.execution);
+        Predicate<Step> isHere = it -> it.node == node && (it.execution == null || id.equals(it.execution));
         if (execution.flag("IS_MI_ROOT_")) {
             repeated(execution, node, in);
         } else if (isIdle && node.isJoin()) {
@@ -182,8 +181,13 @@ final class Tokens {
         }
         Row task = node.is("userTask") ? tasks.get(execution.id()) : null;
         Instant began = task != null ? task.time("CREATE_TIME_") : jobs.created(execution.id());
-        Step step = known != null ? known : past.add(execution.id() + ":" + node.id + ":" + past.steps.size(), node,
-                execution.id(), Objects.requireNonNullElse(began, Instance.started(records)));
+        if (known == null && began == null) {
+            // Activiti's jobs have no time, but the token came when the step before ended.
+            Step before = past.last(it -> it.isCompleted() && (node.sources.contains(it.node) || it.node == node));
+            began = before != null ? before.ended : Instance.started(records);
+        }
+        Step step = known != null ? known
+                : past.add(execution.id() + ":" + node.id + ":" + past.steps.size(), node, execution.id(), began);
         claimed.add(step);
         step.isOpen = true;
         step.in = in;
@@ -202,7 +206,7 @@ final class Tokens {
     }
 
     private void join(Step arrival, Node node, Step in) {
-        past.steps.remove(arrival);
+        past.waitsAtJoin(arrival);
         joins.add(Json.object("node", node.id, "line", arrival == null ? null : arrival.line,
                 "in", in == null ? null : in.id));
     }

@@ -84,7 +84,10 @@ final class Variables {
         boolean isGlobal = isOfProcess(row);
         Step owner = isGlobal ? null : owner(row, history, isLive);
         if (!isGlobal && COUNTERS.contains(name)) {
-            count(name, row, owner);
+            count(name, row, isLive ? owner : null);
+            return;
+        }
+        if (!isLive && owner != null && owner.isOpen && row.text("TASK_ID_") == null) {
             return;
         }
         if (row.text("TASK_ID_") != null && owner != null) {
@@ -158,6 +161,7 @@ final class Variables {
     private Step writer(Instant time, Step scope) {
         List<Step> ending = past.steps.stream()
                 .filter(it -> it.node.mayWrite() && !it.isBody && (scope == null || it.isWithin(scope)))
+                .filter(it -> !it.isTask() || it.end != Step.End.CANCELLED)
                 .filter(it -> Times.isNear(it.ended, time) && !it.ended.isBefore(time))
                 .filter(it -> !it.began.isAfter(time) || it.node.is("startEvent") && it.node.parent == null)
                 // Nobody completes a task in the millisecond in which it opens, but some columns have whole seconds.
@@ -201,11 +205,10 @@ final class Variables {
 
     private void count(String name, Row row, Step owner) {
         Long number = row.number("LONG_");
-        if (number != null && name.equals("loopCounter") && owner != null && owner.isRun()
-                && (owner.isOpen || owner.run == null)) {
+        if (number != null && name.equals("loopCounter") && owner != null && owner.isRun() && owner.isOpen) {
             owner.run = number.intValue();
         }
-        if (name.equals("nrOfInstances") && owner != null && owner.isOpen) {
+        if (name.equals("nrOfInstances") && owner != null && owner.isOpen && owner.node.isRepeated) {
             past.steps.stream().filter(it -> it.isOpen && it.node == owner.node && it.scope() == owner.scope())
                     .forEach(it -> it.runs = number);
         }
