@@ -31,6 +31,8 @@ mod rights;
 mod view;
 pub mod search;
 
+pub mod transfer;
+
 /// The decision that refuses.
 pub const REJECT: &str = "reject";
 /// The group whose members may administer every instance.
@@ -73,9 +75,9 @@ pub use event::*;
 pub use flow::reason::{Reason, ReasonKind};
 pub use instance::{
     Acknowledge, Activity, ActivityState, Added, Branch, Call, Carried, Compensable, Copy,
-    Decision, Duty, Holder, Incident, Instance, ItemState, Job, Kept, Lease, Loop, Measure,
-    Measured, PastOutcome, Place, Region, SharedMap, Stage, Status, Subscription, Task, TimerState,
-    Transition, Undoer, Visit, WorkItem, Write,
+    Decision, Duty, Holder, ImportOrigin, Incident, Instance, ItemState, Job, Kept, Lease, Loop,
+    Measure, Measured, PastOutcome, Place, Region, SharedMap, Stage, Status, Subscription, Task,
+    TimerState, Transition, Undoer, Visit, WorkItem, Write,
 };
 pub use key::{Key, LocalId, Millis, Partition};
 pub use library::{Decision as DeployedDecision, Library, NoLibrary, Pick};

@@ -53,7 +53,7 @@ pub(crate) fn run(ctx: &mut Ctx<'_>, effects: &mut Watch<'_>) -> Result<(), Reje
     }
 }
 
-fn carry_out(ctx: &mut Ctx<'_>, next: Move) -> Result<(), Rejection> {
+pub(crate) fn carry_out(ctx: &mut Ctx<'_>, next: Move) -> Result<(), Rejection> {
     match next {
         Move::Take { branch, flow } => {
             ctx.emit(FlowTaken { branch, flow });

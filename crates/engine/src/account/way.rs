@@ -13,7 +13,7 @@ use crate::key::LocalId;
 
 /// The visits on the way to a branch, or all that stand. Of the decisions or calls of one node only the
 /// newest counts, but each run of a repeated activity has its own.
-pub(super) fn current(definition: &Definition, state: &Instance, to: Option<LocalId>) -> Vec<Spot> {
+pub(crate) fn current(definition: &Definition, state: &Instance, to: Option<LocalId>) -> Vec<Spot> {
     let mut left_out = BTreeSet::new();
     let first: Vec<LocalId> = match to {
         Some(branch) => {

@@ -45,7 +45,7 @@ pub(crate) use end_instance::{
 };
 pub(crate) use ended_call::returned_into;
 pub(crate) use leave::{all_undone, is_under, visits_from, visits_left};
-pub(crate) use reroute::reroute;
+pub(crate) use reroute::{jump, reroute};
 pub(crate) use retract::retract;
 pub(crate) use return_task::{reject, return_task, rules_of};
 pub(crate) use return_to_caller::{

@@ -52,6 +52,24 @@ pub(crate) fn reroute(
     Ok(())
 }
 
+/// Replays a move of another engine, which may lead to any node.
+///
+/// # Errors
+/// Why these tokens can't get there.
+pub(crate) fn jump(
+    ctx: &mut Ctx<'_>,
+    (operator, reason): (&Operator, Option<&str>),
+    moved: &[LocalId],
+    to: ElementIndex,
+    siblings: SiblingPolicy,
+) -> Result<(), String> {
+    let site = locate::locate(ctx, to)?;
+    let plan = plan(ctx, &site, moved, Some(siblings)).map_err(|why| why.to_string())?;
+    let variables = &crate::Variables::new();
+    carry_out(ctx, Mover { kind: BackKind::Reroute, operator, reason, variables }, &site, plan);
+    Ok(())
+}
+
 /// What happens to each branch.
 struct Plan {
     /// Branches that leave region visits while others stay there. Their joins do not wait for them.

@@ -8,7 +8,7 @@ use crate::event::GateOpened;
 use crate::flow::catch;
 use crate::key::LocalId;
 
-pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, catch: &Catch) {
+pub(crate) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, catch: &Catch) {
     // A token came by the link, so there is nothing to wait for.
     if let [Trigger::Link { .. }] = catch.triggers[..] {
         return ctx.push(Move::Leave { branch, element });

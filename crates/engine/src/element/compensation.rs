@@ -24,7 +24,7 @@ use crate::model::Model;
 
 /// Remembers a completed activity if there is something to undo. Handlers themselves are not
 /// undone. True if the activity has a handler of its own.
-pub(super) fn remember(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
+pub(crate) fn remember(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) -> bool {
     recall::hand_back(ctx, branch, element);
     let source = ctx.element(element);
     let is_sub_process =

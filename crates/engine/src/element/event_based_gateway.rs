@@ -7,7 +7,7 @@ use crate::event::GateOpened;
 use crate::flow::catch;
 use crate::key::LocalId;
 
-pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
+pub(crate) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
     let definition = ctx.model.definition();
     let mut events = Vec::new();
     for flow in &ctx.element(element).outgoing {

@@ -7,7 +7,7 @@ use crate::ctx::Ctx;
 use crate::flow::catch;
 use crate::key::LocalId;
 
-pub(super) fn work(
+pub(crate) fn work(
     ctx: &mut Ctx<'_>,
     branch: LocalId,
     element: ElementIndex,

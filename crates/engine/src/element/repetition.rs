@@ -94,7 +94,7 @@ pub(super) fn open_loop(
     open_planned(ctx, branch, element, LoopPlan { total: None, items: None, sequential: true });
 }
 
-pub(super) fn plan(
+pub(crate) fn plan(
     ctx: &Ctx<'_>,
     branch: LocalId,
     rules: &MultiInstance,
@@ -122,7 +122,13 @@ pub(super) fn plan(
     Ok(LoopPlan { total: Some(total), items: None, sequential })
 }
 
-fn open_planned(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, plan: LoopPlan) {
+/// Opens a repeated activity with this plan, and begins its runs.
+pub(crate) fn open_planned(
+    ctx: &mut Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    plan: LoopPlan,
+) {
     let nothing = plan.total == Some(0);
     let activity = ctx.next_id();
     ctx.emit(LoopOpened { activity, branch, element, plan, at: ctx.now });
@@ -355,7 +361,7 @@ pub(crate) fn counters(state: &Instance, activity: LocalId, done: u32) -> Counte
 }
 
 /// Ends a loop: cancels runs that are still open, sets the results, and leaves the activity.
-fn complete(ctx: &mut Ctx<'_>, activity: LocalId) {
+pub(crate) fn complete(ctx: &mut Ctx<'_>, activity: LocalId) {
     let Some(state) = state_of(ctx.state(), activity) else { return };
     let (region, outputs) = (state.region, state.outputs.clone());
     let open = ctx.state().activity(activity).expect("the loop is open");

@@ -10,7 +10,7 @@ use crate::data::data_object;
 use crate::event::{IncidentCode, RegionOpened, RegionReopened, SubProcessOpened};
 use crate::key::LocalId;
 
-pub(super) fn work(
+pub(crate) fn work(
     ctx: &mut Ctx<'_>,
     branch: LocalId,
     element: ElementIndex,

@@ -43,7 +43,7 @@ pub(crate) struct Unheard {
 
 /// Throws in order until the branch is gone or has to wait. Events that make it wait come last. All
 /// expressions are evaluated first, so a failed event has thrown nothing and can be tried again.
-pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, throws: &[Throw]) {
+pub(crate) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, throws: &[Throw]) {
     let ready = throws.iter().map(|throw| prepare(ctx, branch, element, throw));
     match ready.collect::<Result<Vec<Ready>, String>>() {
         Ok(mut ready) => {

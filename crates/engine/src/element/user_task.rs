@@ -19,7 +19,7 @@ use crate::time::{deadline, timer};
 /// Priority of a task if the file does not set it.
 pub const PRIORITY_DEFAULT: i32 = 50;
 
-pub(super) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, task: &UserTask) {
+pub(crate) fn work(ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex, task: &UserTask) {
     if people::ask(ctx, branch, element, task.rules())
         || listener::stops(ctx, branch, element, task)
     {
@@ -123,7 +123,7 @@ fn task_data(
 
 /// Sets the name of an open user task, if the file computes it. If it can't be computed, the name
 /// is shown as written, and people can still work. A loop or a stopped branch then gets no name of its own.
-pub(super) fn give_name(ctx: &mut Ctx<'_>, task: LocalId, branch: LocalId, element: ElementIndex) {
+pub(crate) fn give_name(ctx: &mut Ctx<'_>, task: LocalId, branch: LocalId, element: ElementIndex) {
     let ElementKind::UserTask(rules) = &ctx.element(element).kind else { return };
     let Some(title) = &rules.title else { return };
     let mut name = match evaluate::value(ctx, branch, title) {

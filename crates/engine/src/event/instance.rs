@@ -26,6 +26,8 @@ facts! {
         Described(Description),
         Migrated(InstanceMigrated),
         CalledAgain(CalledAgain),
+        PastAccepted(PastAccepted),
+        Imported(InstanceImported),
     }
 }
 
@@ -142,6 +144,31 @@ pub struct CalledAgain {
 
 impl CalledAgain {
     /// The level of this fact, and of the parcel that leads to it.
+    pub const LEVEL: u32 = 2;
+}
+
+/// Another engine has gone on although the account lacked this. It holds nothing up.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PastAccepted {
+    /// What it lacked.
+    pub debts: Vec<super::Waived>,
+}
+
+/// All facts before this one were replayed from the record of another engine.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InstanceImported {
+    /// The name of the system that it comes from.
+    pub source: String,
+    /// Its id there.
+    pub id: String,
+    /// Who imported it.
+    pub by: String,
+    /// When it happened.
+    pub at: Millis,
+}
+
+impl InstanceImported {
+    /// The level of this fact, and of [`PastAccepted`].
     pub const LEVEL: u32 = 2;
 }
 

@@ -141,6 +141,9 @@ impl Event {
                 content: Parcel::ReturnIntoChild { .. },
                 ..
             })) => CalledAgain::LEVEL,
+            Self::Instance(InstanceEvent::PastAccepted(_) | InstanceEvent::Imported(_)) => {
+                InstanceImported::LEVEL
+            }
             Self::Effect(_)
             | Self::Call(CallEvent::ParcelQueued(ParcelQueued {
                 content: Parcel::ToChild { .. },

@@ -20,9 +20,15 @@ pub(crate) fn settle(ctx: &mut Ctx<'_>) -> bool {
     if ctx.state().status() == Status::Finished && !ctx.state().undoes_after_its_end() {
         return false;
     }
-    if back::give_up_one(ctx) || condition::look(ctx) || waiting::go_on(ctx) {
+    if back::give_up_one(ctx) || condition::look(ctx) || waiting::go_on(ctx) || fire_any(ctx) {
         return true;
     }
+    raise_all_stuck(ctx);
+    false
+}
+
+/// True if a join went on.
+pub(crate) fn fire_any(ctx: &mut Ctx<'_>) -> bool {
     let joins: BTreeSet<(ElementIndex, LocalId)> = waiting_joins(ctx.state());
     for (element, scope) in &joins {
         let fired = match ctx.element(*element).kind {
@@ -34,15 +40,16 @@ pub(crate) fn settle(ctx: &mut Ctx<'_>) -> bool {
             return true;
         }
     }
-    if fire_inclusive(ctx) {
-        return true;
-    }
-    for (element, scope) in joins {
+    fire_inclusive(ctx)
+}
+
+/// Gives each parallel join that can never fire an incident.
+pub(crate) fn raise_all_stuck(ctx: &mut Ctx<'_>) {
+    for (element, scope) in waiting_joins(ctx.state()) {
         if let ElementKind::ParallelGateway = ctx.element(element).kind {
             raise_if_stuck(ctx, element, scope);
         }
     }
-    false
 }
 
 /// True if an inclusive join went on.

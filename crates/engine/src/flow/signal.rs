@@ -79,7 +79,8 @@ pub(crate) fn tell_caller(ctx: &mut Ctx<'_>, name: &str, variables: &Variables) 
     }
 }
 
-fn triggers(kind: &ElementKind) -> &[Trigger] {
+/// What an event waits for.
+pub(crate) fn triggers(kind: &ElementKind) -> &[Trigger] {
     match kind {
         ElementKind::CatchEvent(catch) | ElementKind::BoundaryEvent { catch, .. } => {
             &catch.triggers

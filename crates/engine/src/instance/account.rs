@@ -29,6 +29,10 @@ const KEPT_BYTES_MAX: usize = 512;
 /// How a digest begins.
 const DIGEST: &str = "\0sha256:";
 
+mod imported;
+
+pub use imported::ImportOrigin;
+
 /// The account of an instance. Its numbers are revisions.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Account {
@@ -80,6 +84,7 @@ struct Seldom {
     asked_again: BTreeSet<ElementIndex>,
     /// When an administrator passed over a node that has not opened since.
     passed_over: BTreeMap<ElementIndex, u64>,
+    imported: Option<ImportOrigin>,
 }
 
 /// A call that did not wait for the end of its instance.

@@ -14,6 +14,7 @@ mod shared_map;
 mod task;
 mod variables;
 
+pub use account::ImportOrigin;
 pub(crate) use account::{Opening, is_digest, kept};
 pub(crate) use decision::{DECISION, OUTCOME_VARIABLES};
 pub(crate) use effects::{Doer, EffectRecord, EffectState, JobKey, VisitId};

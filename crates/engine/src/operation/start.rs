@@ -90,7 +90,7 @@ pub(crate) fn completed(model: &Model, initiator: Option<&str>, given: &Variable
 
 /// Sets the variables that came with an event. If the file keeps them for the mappings of the start
 /// event, they are set in its branch, otherwise in the process.
-fn begin(ctx: &mut Ctx<'_>, element: ElementIndex, mut variables: Variables) {
+pub(crate) fn begin(ctx: &mut Ctx<'_>, element: ElementIndex, mut variables: Variables) {
     let (region, branch) = (Instance::ROOT_REGION, Instance::ROOT_BRANCH);
     if !variables.is_empty() {
         if ctx.element(element).extras().results_stay_local {

@@ -75,6 +75,10 @@ fn standing<'s>(desk: &'s Desk<'_, '_>, rules: &Approval, person: &str) -> Optio
     if vote.and_then(|it| it.decision.as_deref()).is_some_and(|it| !crate::is_yes(it)) {
         return None;
     }
+    // Nobody knows what an imported vote without a word has said.
+    if vote.is_some_and(|it| it.decision.is_none() && state.is_imported(it.revision)) {
+        return None;
+    }
     // Nobody has approved what was hidden from them.
     let rights = &rules_of(desk.ctx, vote.map_or(found.element(), |it| it.element)).fields;
     let was_hidden = |name: &Arc<str>| {

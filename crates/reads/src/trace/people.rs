@@ -44,6 +44,15 @@ impl Tracer<'_> {
                 ..by(&it.by, of("process.migrated"))
             },
             InstanceEvent::CalledAgain(_) => of("process.called_again"),
+            InstanceEvent::PastAccepted(it) => TraceEntry {
+                nodes: it.debts.iter().map(|it| self.id_of(it.element)).collect(),
+                ..of("instance.past_accepted")
+            },
+            InstanceEvent::Imported(it) => TraceEntry {
+                name: Some(it.source.clone()),
+                message: Some(it.id.clone()),
+                ..by(&it.by, of("instance.imported"))
+            },
             InstanceEvent::Restarted(_) => of("process.restarted"),
         }
     }

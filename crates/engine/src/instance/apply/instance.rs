@@ -29,6 +29,8 @@ impl Instance {
             InstanceEvent::CalledAgain(again) => {
                 self.parent = self.parent.map(|it| crate::Parent { call: again.call, ..it });
             }
+            InstanceEvent::PastAccepted(accepted) => self.enter_accepted(&accepted.debts),
+            InstanceEvent::Imported(imported) => self.enter_import(imported),
             InstanceEvent::Resumed(_) => self.suspension = None,
             InstanceEvent::AcknowledgeAwaited(awaited) => {
                 self.acknowledge = Some(Acknowledge { cancels: awaited.cancels });

@@ -104,3 +104,8 @@ pub(crate) fn follow(
     record::advance_queues(ctx)?;
     Ok(Next::Commit)
 }
+
+/// Opens the call of an imported job that is not for workers. No handler hears of it.
+pub(crate) fn call_for_job(ctx: &mut Ctx<'_>, job: crate::LocalId) -> Result<(), Rejection> {
+    service::open(ctx, job).map_or(Ok(()), |_| record::advance_queues(ctx))
+}

@@ -59,7 +59,7 @@ pub(super) fn follow_jobs(ctx: &mut Ctx<'_>) {
 }
 
 /// Opens the call of a job, unless the job is for workers.
-fn open(ctx: &mut Ctx<'_>, id: LocalId) -> Option<LocalId> {
+pub(super) fn open(ctx: &mut Ctx<'_>, id: LocalId) -> Option<LocalId> {
     let state = ctx.state();
     let (activity, job) = (state.activity(id)?, state.job(id)?);
     let is_known = |name: &&str| job.dispatch.is_some() || ctx.library.has_endpoint(name);

@@ -53,6 +53,8 @@ fn instance(event: &InstanceEvent) -> String {
         }
         InstanceEvent::Proposed(_) => "start proposed".to_owned(),
         InstanceEvent::Described(it) => format!("described {:?}", it.title),
+        InstanceEvent::PastAccepted(it) => format!("accepted {} debts", it.debts.len()),
+        InstanceEvent::Imported(it) => format!("imported {} from {}", it.id, it.source),
         InstanceEvent::CalledAgain(it) => format!("called again by #{}", it.call),
         InstanceEvent::Migrated(it) => format!("migrated to version {}", it.version),
         InstanceEvent::Restarted(it) => format!("round {}", it.generation),

@@ -1,0 +1,157 @@
+//! Repeated activities of the past have the recorded runs, whatever their collections hold today.
+
+use bpmn::{ElementIndex, MultiInstance, Repeat};
+use expr::Value;
+
+use super::family::{Hold, Replay};
+use super::{INSTANCE_TOO_LARGE, ImportNote, PRESENT_DIFFERS};
+use crate::ctx::{Ctx, Move};
+use crate::data::run_copies;
+use crate::element::{compensation, repetition};
+use crate::{BranchEnded, Instance, LocalId, LocalsSet, LoopPlan, LoopRunDone, Place};
+
+impl Replay<'_> {
+    /// Opens a repeated activity, and begins its runs.
+    pub(super) fn open_runs(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        branch: LocalId,
+        element: ElementIndex,
+    ) -> Result<(), ImportNote> {
+        let whole = self.stay_of.get(&branch).copied();
+        self.keep_own(ctx, branch, element);
+        let plan = match (&ctx.element(element).extras().repeat, whole) {
+            (Some(Repeat::MultiInstance(rules)), Some(whole)) => {
+                self.plan(ctx, branch, rules, whole)?
+            }
+            (Some(Repeat::MultiInstance(rules)), None) => {
+                LoopPlan { total: Some(0), items: None, sequential: rules.sequential }
+            }
+            (_, Some(whole)) if !self.past.stays[whole].runs.is_empty() => {
+                LoopPlan { total: None, items: None, sequential: true }
+            }
+            _ => {
+                ctx.push(Move::Route { branch, element });
+                return Ok(());
+            }
+        };
+        repetition::open_planned(ctx, branch, element, plan);
+        if let Place::Activity(id) = ctx.state().branch(branch).at {
+            self.holds.insert(branch, Hold::Runs(id));
+        }
+        Ok(())
+    }
+
+    fn plan(
+        &mut self,
+        ctx: &Ctx<'_>,
+        branch: LocalId,
+        rules: &MultiInstance,
+        whole: usize,
+    ) -> Result<LoopPlan, ImportNote> {
+        let (element, is_open) =
+            (self.past.stays[whole].element, self.past.stays[whole].end.is_none());
+        let (recorded, told) = (self.past.stays[whole].runs.len(), self.past.runs_in_all(whole));
+        let refuse = |replay: &Self, reason: String| {
+            Err(replay.note(PRESENT_DIFFERS, Some(element), reason))
+        };
+        let today = repetition::plan(ctx, branch, rules);
+        let today_items = match today.as_ref().map(|it| &it.items) {
+            Ok(Some(Value::List(items))) => items.as_slice(),
+            _ => &[],
+        };
+        let total = match (is_open, rules.sequential, told, &today) {
+            (true, true, Some(told), _) => told.max(recorded),
+            (true, true, None, Ok(today)) => today.total.map_or(0, |it| it as usize).max(recorded),
+            (true, true, None, Err(why)) => {
+                return refuse(self, format!("no step says how many `runs` it has, and {why}"));
+            }
+            (true, false, Some(told), _) if told > recorded => {
+                return refuse(self, format!("it has {told} runs, and steps for {recorded}"));
+            }
+            _ => recorded,
+        };
+        if total > ctx.limits.loop_runs_max {
+            let reason = format!("it has {total} runs, the limit is {}", ctx.limits.loop_runs_max);
+            return Err(self.note(INSTANCE_TOO_LARGE, Some(element), reason));
+        }
+        if rules.collection.is_some() && total > recorded && total > today_items.len() {
+            let why =
+                today.as_ref().err().map_or("its collection has fewer items today", String::as_str);
+            return refuse(
+                self,
+                format!("{} of its runs are still to come, but {why}", total - recorded),
+            );
+        }
+        let mut runs = self.past.stays[whole].runs.clone();
+        if is_open
+            && rules.output_collection.is_some()
+            && runs.iter().any(|it| self.past.stays[*it].is_completed())
+        {
+            return refuse(self, "the results of its ended runs are not known".to_owned());
+        }
+        let mut items: Vec<Value> = runs
+            .iter()
+            .enumerate()
+            .map(|(index, run)| self.item(rules, *run, today_items.get(index)))
+            .collect();
+        // A run that was removed from an open activity counts for nothing.
+        if is_open {
+            let mut kept = runs.iter().map(|it| !self.past.stays[*it].is_broken_off());
+            items.retain(|_| kept.next().unwrap_or(true));
+            runs.retain(|it| !self.past.stays[*it].is_broken_off());
+        }
+        items.extend(today_items.iter().take(total).skip(recorded).cloned());
+        let total = u32::try_from(total - (recorded - runs.len())).ok();
+        self.past.stays[whole].runs = runs;
+        let items = rules.collection.as_ref().map(|_| Value::List(items.into()));
+        Ok(LoopPlan { total, items, sequential: rules.sequential })
+    }
+
+    /// The item of a run: the recorded one, or else its person if the collection has people.
+    fn item(&self, rules: &MultiInstance, run: usize, today: Option<&Value>) -> Value {
+        let stay = &self.past.stays[run];
+        let own = stay
+            .step
+            .zip(rules.element_variable.as_deref())
+            .and_then(|(step, name)| step.variables.0.get(name));
+        let person = stay.task().and_then(|it| it.owner.as_deref().or(it.assignee.as_deref()));
+        let person = person
+            .filter(|_| !stay.is_open && today.is_none_or(|it| matches!(it, Value::String(_))));
+        own.cloned().or(person.map(Value::from)).or_else(|| today.cloned()).unwrap_or_default()
+    }
+
+    /// The stay of a branch that is a run.
+    pub(super) fn stay_of_run(&self, state: &Instance, run: LocalId) -> Option<usize> {
+        let region = state.region(state.branch(run).region);
+        let whole = &self.past.stays[*self.stay_of.get(&region.parent?)?];
+        whole.runs.get(region.branches.binary_search(&run).ok()?).copied()
+    }
+
+    /// A run has ended. The next one begins if there is a stay for it.
+    pub(super) fn end_run(&self, ctx: &mut Ctx<'_>, branch: LocalId, element: ElementIndex) {
+        let Some((activity, _)) = repetition::loop_of(ctx.state(), branch) else { return };
+        let variables = match compensation::remember(ctx, branch, element) {
+            true => ctx.state().branch(branch).locals.clone(),
+            false => run_copies::at_the_end(ctx, branch),
+        };
+        let region = ctx.state().region(ctx.state().branch(branch).region);
+        let index = region
+            .branches
+            .binary_search(&branch)
+            .ok()
+            .and_then(|it| u32::try_from(it).ok())
+            .unwrap_or(0);
+        let whole = region.parent.and_then(|it| self.stay_of.get(&it));
+        let has_next =
+            whole.is_some_and(|it| self.past.stays[*it].runs.len() > region.branches.len());
+        ctx.emit(BranchEnded { branch });
+        if !variables.is_empty() {
+            ctx.emit(LocalsSet { branch, variables });
+        }
+        ctx.emit(LoopRunDone { activity, index, output: None });
+        if has_next {
+            repetition::make_runs(ctx, activity);
+        }
+    }
+}
