@@ -136,7 +136,7 @@ final class Jobs {
                 .matches("(transition-notify-listener-take|activity-end).*");
         switch (handler) {
             case "async-continuation" -> add(new Job(row, isAfter ? Kind.AFTER : Kind.BEFORE, isDead), notes);
-            case "async-leave" -> add(new Job(row, Kind.AFTER, isDead), notes);
+            case "async-after" -> add(new Job(row, Kind.AFTER, isDead), notes);
             case "trigger-timer", "timer-transition", "timer-intermediate-transition",
                     "timer-start-event-subprocess" -> {
                 timers.add(row);
@@ -146,7 +146,7 @@ final class Jobs {
                 }
             }
             // A finished run leaves this job, which only looks whether all runs are done.
-            case "parallel-multi-instance-complete", "parallel-multi-instance-no-wait-async-leave" -> { }
+            case "parallel-multi-instance-complete", "parallel-multi-instance-no-waits-async-leave" -> { }
             case "timer-task-listener" -> notes.accept(new Note("timer-of-listener", null, null,
                     row.text("HANDLER_CFG_"), "the timeout listener of a task is not called here"));
             default -> {

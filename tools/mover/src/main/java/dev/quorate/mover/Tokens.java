@@ -83,7 +83,8 @@ final class Tokens {
             return;
         }
         Predicate<Step> isHere = it -> it.node == node && (it.execution == null || id.equals(it.execution));
-        if (execution.flag("IS_MI_ROOT_")) {
+        // After an activity without runs, Activiti leaves this flag on the token.
+        if (execution.flag("IS_MI_ROOT_") && node.isRepeated && (isIdle || !inner.isEmpty())) {
             repeated(execution, node, in);
         } else if (isIdle && node.isJoin()) {
             join(past.last(isHere), node, in);

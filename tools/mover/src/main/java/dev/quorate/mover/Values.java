@@ -7,7 +7,9 @@ import java.math.BigDecimal;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.Base64;
 import java.util.Objects;
 
@@ -73,7 +75,7 @@ final class Values {
             case "double" -> row.get("DOUBLE_") instanceof Number it ? decimal(it) : null;
             case "bigdecimal", "biginteger" -> text == null ? null : json(text);
             case "date", "instant", "jodadatetime", "localdate", "jodadate", "localdatetime" ->
-                number == null ? null : NODES.textNode(time(type, Instant.ofEpochMilli(number)));
+                number == null ? null : NODES.textNode(time(type, number));
             case "emptyCollection" -> NODES.arrayNode();
             case "json", "longJson", "spin://application/json" -> json(text(row, text, bytes));
             case "xml" -> NODES.textNode(text(row, text, bytes));
@@ -109,12 +111,14 @@ final class Values {
         }
     }
 
-    /** The engines store a local date or time as the moment at which their JVM's clock shows it. */
-    private static String time(String type, Instant moment) {
+    /** Each type has its own way to turn a local date or time into a number. */
+    private static String time(String type, long number) {
         return switch (type) {
-            case "localdate", "jodadate" -> moment.atZone(ZoneId.systemDefault()).toLocalDate().toString();
-            case "localdatetime" -> Serialized.text(moment.atZone(ZoneId.systemDefault()).toLocalDateTime());
-            default -> moment.toString();
+            case "localdate" -> LocalDate.ofEpochDay(number).toString();
+            case "jodadate" -> LocalDate.ofInstant(Instant.ofEpochMilli(number), ZoneId.systemDefault()).toString();
+            case "localdatetime" ->
+                Serialized.text(Instant.ofEpochMilli(number).atZone(ZoneOffset.UTC).toLocalDateTime());
+            default -> Instant.ofEpochMilli(number).toString();
         };
     }
 

@@ -19,6 +19,8 @@ final class Variables {
     final ObjectNode ofProcess = Json.object();
     private final Map<String, Step> byId = new HashMap<>();
     private final Map<String, Step> byTask = new HashMap<>();
+    /** The number of the run that an execution is made for. */
+    private final Map<String, Long> indexes = new HashMap<>();
     private final Records records;
     private final Mapping mapping;
     private final Past past;
@@ -35,6 +37,10 @@ final class Variables {
         for (Step step : past.steps) {
             byId.put(step.id, step);
             byTask.put(step.taskId, step);
+        }
+        for (String table : List.of("ACT_HI_VARINST", "ACT_RU_VARIABLE")) {
+            records.rows(table).stream().filter(row -> "loopCounter".equals(row.text("NAME_")))
+                    .forEach(row -> indexes.put(row.text("EXECUTION_ID_"), row.number("LONG_")));
         }
         for (Row row : Times.sorted(records.rows("ACT_HI_DETAIL"), "TIME_")) {
             if ("VariableUpdate".equals(row.text("TYPE_")) && row.text("TASK_ID_") == null) {
@@ -101,7 +107,8 @@ final class Variables {
                 credit(writer, row, isGlobal);
             }
         }
-        JsonNode value = carry(row, owner, isGlobal || owner != null, isLive && (owner == null || owner.isOpen));
+        boolean isOver = owner != null ? !owner.isOpen : !isGlobal && indexes.containsKey(row.text("EXECUTION_ID_"));
+        JsonNode value = carry(row, owner, isGlobal || owner != null, isLive && !isOver);
         if (value != null) {
             (isGlobal ? ofProcess : owner.variables).set(name, value);
         }
@@ -191,7 +198,13 @@ final class Variables {
         if (step == null && history != null) {
             step = byId.get(history.text("ACT_INST_ID_"));
         }
-        if (step == null || step.isBody && !execution.equals(step.execution)) {
+        Long index = indexes.get(execution);
+        Step body = step;
+        if (body != null && body.isBody && index != null && !execution.equals(body.execution)) {
+            // Camunda keeps the item of a run that is a scope in an execution between the whole and the run.
+            return past.last(it -> it.in == body && it.run != null && it.run.longValue() == index);
+        }
+        if (step == null) {
             Step run = past.last(it -> it.isRun() && execution.equals(it.execution));
             step = run != null || isLive ? run : past.last(it -> execution.equals(it.execution));
         }

@@ -51,8 +51,9 @@ class ValuesTest {
         assertEquals("\"2023-11-14T22:13:20.123Z\"", read("date", "LONG_", 1700000000123L));
         assertEquals("{\"cost\":0.30}", read("json", "TEXT_", "{\"cost\": 0.30}"));
         long day = LocalDate.of(2026, 3, 1).atStartOfDay(ZoneId.systemDefault()).toInstant().toEpochMilli();
-        assertEquals("\"2026-03-01\"", read("localdate", "LONG_", day));
-        assertEquals("\"2026-03-01T00:00:00\"", read("localdatetime", "LONG_", day));
+        assertEquals("\"2026-03-01\"", read("jodadate", "LONG_", day));
+        assertEquals("\"1970-01-03\"", read("localdate", "LONG_", 2L));
+        assertEquals("\"1970-01-01T00:01:00\"", read("localdatetime", "LONG_", 60_000L));
         for (String type : List.of("null", "string", "boolean", "integer", "double", "date", "json", "serializable")) {
             assertEquals("null", read(type, "TEXT_", null), type);
         }
