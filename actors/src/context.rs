@@ -204,10 +204,18 @@ impl Context {
 
     /// The first reply to this request, if it was carried out before.
     pub(crate) fn replayed(&self, id: Uuid, digest: Digest) -> Result<Option<Answered>, Failure> {
-        match self.ports.store.request(id).map_err(failure::unreadable)? {
-            Some(first) => repeated(id, digest, &first).map(Some),
-            None => Ok(None),
-        }
+        self.replayed_or(id, digest, || None)
+    }
+
+    /// The same for a request that an earlier release may have stored with another digest.
+    pub(crate) fn replayed_or(
+        &self,
+        id: Uuid,
+        digest: Digest,
+        earlier: impl FnOnce() -> Option<Digest>,
+    ) -> Result<Option<Answered>, Failure> {
+        let first = self.ports.store.request(id).map_err(failure::unreadable)?;
+        first.map(|it| repeated(id, payload::either(it.digest, digest, earlier), &it)).transpose()
     }
 }
 

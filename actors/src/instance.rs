@@ -178,8 +178,14 @@ impl State {
 
     async fn run(&mut self, work: &Parked) -> Result<Ran, Failure> {
         let task = &work.work.task;
+        let earlier = || match task {
+            Task::Command { command, .. } => {
+                self.context.ports.log.earlier_digest(self.key, command)
+            }
+            _ => None,
+        };
         if let Some((id, digest)) = request_of(task)
-            && let Some(answer) = self.context.replayed(id, digest)?
+            && let Some(answer) = self.context.replayed_or(id, digest, earlier)?
         {
             return Ok(Ran::Answered(answer));
         }

@@ -42,6 +42,16 @@ pub(crate) fn is_same_payload(one: Digest, other: Digest) -> bool {
     one.as_u64_pair().1 == other.as_u64_pair().1
 }
 
+/// The digest of a repeat, in the form of the `stored` one. Release 65b7468 made its digests of the
+/// payload as it was sent.
+pub(crate) fn either(
+    stored: Digest,
+    digest: Digest,
+    earlier: impl FnOnce() -> Option<Digest>,
+) -> Digest {
+    if stored != digest && earlier() == Some(stored) { stored } else { digest }
+}
+
 /// A command without differences that have no meaning.
 fn of_command(command: &Command) -> Command {
     let mut same = command.clone();

@@ -31,6 +31,11 @@ pub trait Log: Send + Sync + 'static {
     /// # Errors
     /// If this node can't prove that it leads.
     fn barrier(&self) -> BoxFuture<'_, Result<u64, ProposeError>>;
+
+    /// The digest with which release 65b7468 would have written this command, if it knew the command.
+    fn earlier_digest(&self, _instance: Key, _command: &engine::Command) -> Option<engine::Digest> {
+        None
+    }
 }
 
 /// A record that a majority has and that is applied here.

@@ -34,6 +34,7 @@ struct Payload<'a> {
 /// Starts an instance, or answers with the one that the business key or request id belongs to.
 pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit>) -> Outcome {
     let mut digest = digest_of(&start);
+    let earlier = || Some(encoding::digest_of(&payload_of(&start, &start.variables)));
     let store = context.ports.store.as_ref();
     let (mut request_id, mut generation) = (start.request_id, 1);
     if let Some(business_key) = &start.business_key {
@@ -42,6 +43,7 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
         let found =
             store.business_key(&start.definition, business_key).map_err(failure::unreadable)?;
         if let Some(holder) = found {
+            let digest = payload::either(holder.digest, digest, earlier);
             // The very request that started a withdrawn instance may come again, late.
             let repeated =
                 holder.withdrawn.iter().find(|it| start.request_id.is_some() && it.1 == digest);
@@ -53,7 +55,7 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
         }
     }
     if let Some(id) = request_id
-        && let Some(answer) = context.replayed(id, digest)?
+        && let Some(answer) = context.replayed_or(id, digest, earlier)?
     {
         return Ok(answer);
     }
@@ -303,12 +305,16 @@ fn version(context: &Context, start: &Start) -> Result<u32, Failure> {
 }
 
 fn digest_of(start: &Start) -> Digest {
-    payload::stored_digest(&Payload {
+    payload::stored_digest(&payload_of(start, &payload::of_variables(&start.variables)))
+}
+
+fn payload_of<'a>(start: &'a Start, variables: &'a Variables) -> Payload<'a> {
+    Payload {
         definition: &start.definition,
         version: start.version,
         business_key: start.business_key.as_deref(),
         initiator: start.initiator.as_deref(),
-        variables: &payload::of_variables(&start.variables),
+        variables,
         at: start.at.as_deref(),
-    })
+    }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use actors::PartitionHandle;
 use actors::ports::{Committed, Log, Outside, Peers, Ports, ProposeError};
 use actors::request::{Answer, Ask, Failure, Install};
-use engine::{Partition, RECORD_BYTES_MAX, Record};
+use engine::{Command, Digest, Key, Partition, RECORD_BYTES_MAX, Record};
 use futures::future::BoxFuture;
 use openraft::async_runtime::WatchReceiver;
 use opentelemetry::trace::SpanKind;
@@ -79,6 +79,10 @@ impl GroupLog {
 }
 
 impl Log for GroupLog {
+    fn earlier_digest(&self, instance: Key, command: &Command) -> Option<Digest> {
+        earlier::format4::digest_of_command(instance, command)
+    }
+
     fn propose(&self, record: Record) -> BoxFuture<'_, Result<Committed, ProposeError>> {
         let (payload, span) = (Payload::of(&record), span_of(self.group.partition, &record));
         let needed = (Release::this().level_of)(&record);

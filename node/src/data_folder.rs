@@ -5,7 +5,7 @@ use raft_store::{FatalHook, Identity, OpenError, Store};
 use cluster::config::Config;
 use cluster::exit_error::Coded;
 
-/// This file is in a data folder while a restore fills it.
+/// This file is in a data folder while a restore or an upgrade fills it.
 pub(crate) const RESTORING: &str = "restoring";
 
 pub(crate) fn open_store(config: &Config, fatal: FatalHook) -> Result<Store, Coded> {

@@ -14,6 +14,7 @@ use sd_notify::NotifyState;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::backup;
+use crate::data_folder::RESTORING;
 use crate::dev;
 use crate::handler_check::HandlerCheck;
 use crate::logging;
@@ -65,6 +66,9 @@ enum Command {
         /// Which shell
         shell: help::Shell,
     },
+    /// Make a new data folder of one that release 65b7468 has written
+    #[command(hide = true)]
+    UpgradeData(earlier::format4::UpgradeData),
     #[command(flatten)]
     Client(Box<quorate_client::cli::Command>),
 }
@@ -227,6 +231,9 @@ pub fn main() -> ExitCode {
                 Ok(command.run().map(|said| logging::print(std::io::stdout(), said)))
             }
             Command::Config(command) => Ok(config(command)),
+            Command::UpgradeData(command) => {
+                return print_all(Box::pin(command.run(RESTORING, fatal_hook())).await?.as_bytes());
+            }
         };
         let outcome = outcome.unwrap_or_else(|error| {
             let message = format!("the program failed: {error}");

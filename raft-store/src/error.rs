@@ -55,7 +55,8 @@ pub enum OpenError {
     },
     /// The folder was written by a program from before the first release.
     #[error(
-        "the data folder has format {found}, this program reads formats from {oldest} on; use the older program, or give the node another folder"
+        "the data folder has format {found}, this program reads formats from {oldest} on; {}",
+        advice_for_format(*found)
     )]
     TooOld {
         /// Format in the folder.
@@ -179,6 +180,16 @@ impl From<ReadError> for io::Error {
         match error {
             ReadError::Corrupt(_) => Self::new(io::ErrorKind::InvalidData, error.to_string()),
             ReadError::Installing | ReadError::Damaged(_) => Self::other(error.to_string()),
+        }
+    }
+}
+
+/// What to do with a data folder that is too old to be opened.
+fn advice_for_format(format: u32) -> &'static str {
+    match format {
+        4 => "make a new folder of it with `quorate upgrade-data OLD NEW`",
+        _ => {
+            "that format was never released: use the program that wrote it, or give the node another folder"
         }
     }
 }

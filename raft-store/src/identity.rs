@@ -13,7 +13,8 @@ use crate::keys;
 
 /// Version of the layout of the data folder. Newer ones are refused.
 pub const FORMAT_VERSION: u32 = 15;
-/// Oldest version that is read. Formats 1 to 7 were never released.
+/// Oldest version that is read. Of those before it only format 4 was released, and `quorate
+/// upgrade-data` converts that.
 const FORMAT_VERSION_MIN: u32 = 15;
 /// A data folder with this file is never opened again. The file says why.
 pub(crate) const DIFFERS_FILE: &str = "replica-differs";

@@ -29,7 +29,8 @@ pub(crate) async fn correlate_to(
         variables: payload::of_variables(&asked.variables),
         ..asked.clone()
     });
-    if let Some(answer) = context.replayed(asked.request_id, digest)? {
+    let earlier = || Some(encoding::digest_of(&asked));
+    if let Some(answer) = context.replayed_or(asked.request_id, digest, earlier)? {
         return Ok(answer);
     }
     let store = context.ports.store.as_ref();

@@ -192,7 +192,7 @@ impl Deciding<'_> {
                 self.signal(index, *id, SignalPayload { name, variables }, *thrower)?;
             }
             Input::Ask(MailAsk::Answered { id, digest, reply }) => {
-                if !self.repeated(index, *id, *digest)? {
+                if !self.repeated(index, *id, *digest, &())? {
                     if let Some(reply) = reply {
                         self.request(*id, *digest, &MailReply::Answered(reply.clone()));
                     }
@@ -226,7 +226,7 @@ impl Deciding<'_> {
             )
         });
         if let Some((id, digest)) = request
-            && self.repeated(index, id, digest)?
+            && self.repeated(index, id, digest, publish)?
         {
             return Ok(());
         }
@@ -260,7 +260,7 @@ impl Deciding<'_> {
                 ..correlate.clone()
             }),
         );
-        if self.repeated(index, id, digest)? {
+        if self.repeated(index, id, digest, correlate)? {
             return Ok(());
         }
         let shelf = self.shelf(&correlate.at)?;
@@ -298,7 +298,7 @@ impl Deciding<'_> {
     ) -> Result<(), StoreError> {
         let variables = &payload::of_variables(payload.variables);
         let digest = encoding::digest_of(&SignalPayload { name: payload.name, variables });
-        if self.repeated(index, id, digest)? {
+        if self.repeated(index, id, digest, &payload)? {
             return Ok(());
         }
         if self.known.signals >= self.context.options.signals_max {
@@ -433,7 +433,13 @@ impl Deciding<'_> {
 
     /// True if the request was carried out before, in this record or an earlier one. Its first
     /// reply is the answer then.
-    fn repeated(&mut self, index: usize, id: Uuid, digest: Digest) -> Result<bool, StoreError> {
+    fn repeated(
+        &mut self,
+        index: usize,
+        id: Uuid,
+        digest: Digest,
+        sent: &impl Serialize,
+    ) -> Result<bool, StoreError> {
         let in_record = self.draft.batch.requests.iter().find(|request| request.id == id);
         let found = match in_record {
             Some(request) => Some((None, request.digest, request.reply.clone())),
@@ -443,7 +449,7 @@ impl Deciding<'_> {
             }
         };
         let Some((position, first, reply)) = found else { return Ok(false) };
-        let reply = if first == digest {
+        let reply = if first == payload::either(first, digest, || Some(encoding::digest_of(sent))) {
             let unreadable =
                 |message| Failure::Quarantined { message: format!("request {id}: {message}") };
             let reply = encoding::decode_mail_reply(&reply).map_err(unreadable);

@@ -88,7 +88,8 @@ mod tests {
     #[test]
     fn each_command_stands_in_one_group() {
         let program = command();
-        let mut known = Vec::from_iter(program.get_subcommands().map(Command::get_name));
+        let shown = program.get_subcommands().filter(|it| !it.is_hide_set());
+        let mut known = Vec::from_iter(shown.map(Command::get_name));
         let mut grouped = GROUPS.map(|(_, names)| names).concat();
         known.sort_unstable();
         grouped.sort_unstable();

@@ -141,7 +141,7 @@ fn check_not_half_restored(data: &Path) -> Result<(), Coded> {
     if !data.join(RESTORING).exists() {
         return Ok(());
     }
-    let what = "a restore has not finished; wait for it, or keep the backup and restore it into an empty folder";
+    let what = "a restore or `quorate upgrade-data` has not finished; wait for it, or keep the backup or old folder and do it again into an empty folder";
     Err(Coded::data("DATA_FOLDER_HALF_RESTORED", format!("{}: {what}", data.display())))
 }
 

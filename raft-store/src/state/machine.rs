@@ -22,7 +22,9 @@ use crate::error::ReadError;
 use crate::rows::{Rows, checksum};
 use crate::snapshot::{SnapshotBuilder, SnapshotData, Snapshots, install};
 use crate::tables::meta;
-use crate::types::{Entry, LogId, Snapshot, SnapshotMeta, StoredMembership, TypeConfig};
+use crate::types::{
+    Entry, LeaderId, LogId, Payload, Snapshot, SnapshotMeta, StoredMembership, TypeConfig,
+};
 
 /// Bytes of entries after which their rows are written, even if more entries wait.
 const TOGETHER_BYTES_MAX: usize = 256 * 1024;
@@ -49,6 +51,16 @@ impl StateMachine {
     #[must_use]
     pub fn reader(&self) -> StateReader {
         StateReader::new(self.partition, self.shared.clone())
+    }
+
+    /// Applies records that come from no log, as the entry at `index`. Its group must not run.
+    ///
+    /// # Errors
+    /// If the rows can't be read or written.
+    pub fn apply_alone(&mut self, index: u64, payload: Payload) -> io::Result<Vec<Applied>> {
+        let log_id = LogId::new(LeaderId { term: 1, node_id: 0 }, index);
+        let entry = Entry { log_id, payload: EntryPayload::Normal(payload) };
+        Ok(self.write(&[(entry, None)], log_id)?.concat())
     }
 
     /// Applies entries in one write, and answers them after it. A halted state answers for no record, so

@@ -129,7 +129,11 @@ fn concerns_handler(state: &Instance, branch: LocalId, debt: &Entry) -> bool {
         || (is_handler(state, debt.spot.branch) && debt.id != calls::OF_CALLERS)
 }
 
-fn reading<T>(model: &Model, instance: &Instance, read: impl FnOnce(&Ctx<'_>) -> T) -> T {
+pub(crate) fn reading<T>(
+    model: &Model,
+    instance: &Instance,
+    read: impl FnOnce(&Ctx<'_>) -> T,
+) -> T {
     let (limits, now) = (Limits::default(), instance.started_at());
     read(&Ctx::new(model, &NoLibrary, instance, now, &limits, &Command::Cancel))
 }

@@ -180,6 +180,7 @@ impl Instance {
     pub fn job_key(&self, tenant: Option<&str>, node: &str, job: LocalId) -> Option<Uuid> {
         let generation = match self.effect_of(job).map(|(_, it)| &it.work) {
             Some(Doer::Job(_, JobKey::Leased { generation, .. })) => *generation,
+            Some(Doer::Job(_, JobKey::Sent(key))) => return Some(*key),
             _ => self.generation,
         };
         Some(self.leased_key(tenant, node, job, (generation, self.activity(job)?.visit)))
