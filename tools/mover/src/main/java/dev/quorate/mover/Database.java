@@ -31,7 +31,9 @@ final class Database {
     /** Of a longer value, one byte more than this is read. */
     static final int BLOB_BYTES_MAX = 8 << 20;
     /** Oracle allows no longer list in a query. */
-    static final int KEYS_MAX = 1000;
+    private static final int KEYS_MAX = 1000;
+    /** H2 compares each row that it finds with the whole list again. */
+    private static final int KEYS_IN_H2_MAX = 50;
     private static final int FETCH_ROWS = 1000;
     private static final int FETCH_BLOBS = 16;
     private static final String MARK = "ACT_RU_EXECUTION";
@@ -146,8 +148,9 @@ final class Database {
             return;
         }
         List<String> all = List.copyOf(keys);
-        for (int from = 0; from < all.size(); from += KEYS_MAX) {
-            List<String> part = all.subList(from, Math.min(all.size(), from + KEYS_MAX));
+        int most = about.getDatabaseProductName().equals("H2") ? KEYS_IN_H2_MAX : KEYS_MAX;
+        for (int from = 0; from < all.size(); from += most) {
+            List<String> part = all.subList(from, Math.min(all.size(), from + most));
             String marks = String.join(",", Collections.nCopies(part.size(), "?"));
             each("select * from {" + table + "} where " + column + " in (" + marks + ")", part, reader);
         }

@@ -5,8 +5,10 @@ import dev.quorate.mover.Mapping.Rule;
 import java.io.OutputStream;
 import java.nio.charset.CharacterCodingException;
 import java.sql.SQLException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -33,11 +35,18 @@ final class Definitions {
             "(\\s[\\w.-]+:(?:assignee|owner|candidate(?:Starter)?(Users|Groups))\\s*=\\s*)([\"'])(.*?)\\3");
     private static final Pattern NAMED =
             Pattern.compile("(?:calledElement|decisionRef|formRef)\\s*=\\s*[\"']([^\"']*)");
+    private static final Pattern BOUND =
+            Pattern.compile("calledElementBinding\\s*=\\s*.(version|deployment)|sameDeployment\\s*=\\s*.true");
+    private static final Pattern NUMBERED = Pattern.compile("(calledElement|decisionRef|formRef)Version\\s*=");
 
     /** One version of a process, decision or form. */
     private record Version(String table, Row row) {
         String key() {
             return row.text("KEY_");
+        }
+
+        boolean isProcess() {
+            return table.equals(PROCESSES);
         }
 
         long number() {
@@ -73,7 +82,7 @@ final class Definitions {
                 .collect(Collectors.toSet());
         versions.removeIf(it -> it.row.text("DERIVED_FROM_") != null
                 || !it.row.tenant().equals(own.contains(it.series()) ? tenant : ""));
-        versions.stream().filter(it -> it.table.equals(PROCESSES)).forEach(it -> processes.put(it.row.id(), it.row));
+        versions.stream().filter(Version::isProcess).forEach(it -> processes.put(it.row.id(), it.row));
         for (String key : options.processes) {
             requireProcess("--process", key);
         }
@@ -117,20 +126,9 @@ final class Definitions {
 
     /** Writes the files, oldest first. With chosen processes, it writes only these and what they name. */
     void write(OutputStream out, Set<String> used, List<String> chosen, Report report) throws SQLException {
-        Set<String> keys = chosen.isEmpty() ? null : reached(used, chosen);
-        Map<List<String>, List<Version>> files = new HashMap<>();
-        Set<List<String>> seen = new HashSet<>();
-        for (Version version : versions) {
-            boolean isNewest = seen.add(version.series());
-            boolean isWanted = keys == null || keys.contains(version.key());
-            if (used.contains(version.row.id()) && version.table.equals(PROCESSES)
-                    || isWanted && (isNewest || !version.table.equals(PROCESSES))) {
-                files.computeIfAbsent(version.file(), file -> new ArrayList<>()).add(version);
-                if (isNewest && version.row.is("SUSPENSION_STATE_", Instance.SUSPENDED)) {
-                    report.add("definition-suspended", version.key(), "it can be started here until you switch it off");
-                }
-            }
-        }
+        Map<List<String>, List<Version>> files = needed(used, chosen, report).stream()
+                .collect(Collectors.groupingBy(Version::file));
+        files.values().forEach(file -> file.sort(Comparator.comparing(Version::key)));
         List<Row> all = new ArrayList<>(database.all("select ID_, DEPLOY_TIME_ from {ACT_RE_DEPLOYMENT}"));
         if (database.has("ACT_DMN_DEPLOYMENT")) {
             all.addAll(database.all("select ID_, DEPLOY_TIME_ from {ACT_DMN_DEPLOYMENT}"));
@@ -164,8 +162,10 @@ final class Definitions {
 
     private void write(OutputStream out, List<Version> file, Row deployment, Report report) throws SQLException {
         Version first = file.get(0);
-        String kind = first.table.equals(PROCESSES) ? "" : first.table.contains("FORM") ? "form:" : "decision:";
-        List<ObjectNode> listed = file.stream().sorted(Comparator.comparing(Version::key))
+        String kind = first.isProcess() ? "" : first.table.contains("FORM") ? "form:" : "decision:";
+        // Flowable lists a decision service in place of its decisions. Without a list, all of the file is deployed.
+        boolean hasService = file.stream().anyMatch(it -> "decision_service".equals(it.row.text("DECISION_TYPE_")));
+        List<ObjectNode> listed = hasService ? null : file.stream()
                 .map(it -> Json.object("key", kind + it.key(), "version", it.number())).toList();
         try {
             String text = text(first);
@@ -192,27 +192,46 @@ final class Definitions {
         });
     }
 
-    /** The keys that the chosen processes name, also through others. A computed name can be any. */
-    private Set<String> reached(Set<String> used, List<String> chosen) throws SQLException {
-        Set<String> keys = new HashSet<>(chosen);
-        used.forEach(id -> keys.add(key(id)));
-        Set<String> read = new HashSet<>();
-        for (int known = 0; known < keys.size();) {
-            known = keys.size();
-            for (Version version : versions) {
-                if (version.table.equals(PROCESSES) && keys.contains(version.key())
-                        && (read.add(version.key()) || used.contains(version.row.id()))) {
-                    String text = text(version);
-                    boolean isComputed = NAMED.matcher(text).results().anyMatch(it -> it.group(1).contains("{"));
-                    Set<String> named = NAMED.matcher(text).results().map(it -> it.group(1))
-                            .collect(Collectors.toSet());
-                    versions.stream().filter(it -> isComputed || named.contains(it.key())
-                            || !it.table.equals(PROCESSES) && text.contains(it.key()))
-                            .forEach(it -> keys.add(it.key()));
-                }
+    /** The versions in use, the newest of the chosen processes, and all that these name, also through others. */
+    private Set<Version> needed(Set<String> used, List<String> chosen, Report report) throws SQLException {
+        Set<List<String>> seen = new HashSet<>();
+        Set<Version> newest = versions.stream().filter(it -> seen.add(it.series())).collect(Collectors.toSet());
+        Set<String> keys = used.stream().map(this::key).collect(Collectors.toSet());
+        keys.addAll(chosen);
+        Set<Version> needed = versions.stream().filter(it -> it.isProcess() ? used.contains(it.row.id())
+                || newest.contains(it) && (chosen.isEmpty() || keys.contains(it.key())) : chosen.isEmpty())
+                .collect(Collectors.toSet());
+        for (Deque<Version> unread = new ArrayDeque<>(needed); !unread.isEmpty();) {
+            Version version = unread.pop();
+            if (newest.contains(version) && version.row.is("SUSPENSION_STATE_", Instance.SUSPENDED)) {
+                report.add("definition-suspended", version.key(), "it can be started here until you switch it off");
             }
+            String text = version.isProcess() ? textOrNothing(version) : "";
+            Set<String> named = NAMED.matcher(text).results().map(it -> it.group(1)).collect(Collectors.toSet());
+            boolean isComputed = named.stream().anyMatch(it -> it.contains("{"));
+            boolean isBound = BOUND.matcher(text).find();
+            if (NUMBERED.matcher(text).find()) {
+                report.add("version-named", version.row.text("RESOURCE_NAME_"), "it names a version by its number; "
+                        + "look in the dry run whether that version keeps its number");
+            }
+            // Flowable names a decision in a field, so any mention of its key counts.
+            versions.stream().filter(it -> !needed.contains(it) && (it.isProcess()
+                    ? (isComputed || named.contains(it.key())) && (isBound || newest.contains(it))
+                    : isComputed || text.contains(it.key()))).toList().forEach(it -> {
+                        needed.add(it);
+                        unread.add(it);
+                    });
         }
-        return keys;
+        return needed;
+    }
+
+    /** The report names a file that can't be read when it is to be written. */
+    private String textOrNothing(Version version) throws SQLException {
+        try {
+            return text(version);
+        } catch (LeftOut unreadable) {
+            return "";
+        }
     }
 
     private String text(Version version) throws SQLException {
@@ -235,7 +254,7 @@ final class Definitions {
 
     private String tenant(Options options) throws SQLException {
         Set<String> all = new TreeSet<>();
-        versions.stream().filter(it -> it.table.equals(PROCESSES)).forEach(it -> all.add(it.row.tenant()));
+        versions.stream().filter(Version::isProcess).forEach(it -> all.add(it.row.tenant()));
         for (String table : Stream.of("ACT_RU_EXECUTION", "ACT_HI_PROCINST").filter(database::has).toList()) {
             database.each("select distinct TENANT_ID_ from {" + table + "}", List.of(), row -> all.add(row.tenant()));
         }
@@ -253,7 +272,7 @@ final class Definitions {
         Set<String> missing = new TreeSet<>(rule.nodes());
         Set<String> tasks = new TreeSet<>();
         for (Version version : versions) {
-            if (!missing.isEmpty() && version.table.equals(PROCESSES)
+            if (!missing.isEmpty() && version.isProcess()
                     && (rule.process() == null || rule.process().equals(version.key()))) {
                 try {
                     model(version.row).nodes.values().stream().filter(it -> it.is("userTask"))

@@ -6,6 +6,7 @@ import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
+import java.util.ServiceConfigurationError;
 import java.util.TimeZone;
 import picocli.CommandLine;
 
@@ -53,6 +54,10 @@ public final class Main {
             return FAILED;
         } catch (IOException | UncheckedIOException failure) {
             err.println("error: a file can't be read or written: " + Report.printable(failure.toString()));
+            return FAILED;
+        } catch (RuntimeException | ServiceConfigurationError | LinkageError | OutOfMemoryError failure) {
+            // The JVM would exit with 1, which says that the file is written.
+            failure.printStackTrace(err);
             return FAILED;
         }
     }

@@ -5,6 +5,7 @@ import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -153,6 +154,8 @@ final class Move {
                 family(out, root);
             } catch (LeftOut left) {
                 report.leaveOut(root.id, left.note);
+            } catch (UncheckedIOException failure) {
+                throw failure.getCause();
             } catch (RuntimeException surprise) {
                 // Applications write to these tables too, and one odd row must not hold up all other instances.
                 report.leaveOut(root.id, new Report.Note("rows-not-understood", null, null, null,
