@@ -1,8 +1,9 @@
 //! What all actors of one partition share, and types that several of their messages use.
 //!
-//! Locks here protect plain values for a moment and are never held across an await.
+//! Locks here protect plain values for a moment and are never held across an await, but for `reserving`.
 
 use std::collections::HashMap;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use engine::{
@@ -137,6 +138,10 @@ pub(crate) struct Context {
     pub(crate) ports: Ports,
     pub(crate) options: Options,
     pub(crate) counters: Arc<Counters>,
+    /// The highest sequence number that was given out.
+    pub(crate) last_sequence: AtomicU64,
+    /// Held by an import until the keys that it sets aside are in the log.
+    pub(crate) reserving: tokio::sync::Mutex<()>,
     /// Permits for parked requests for jobs.
     pub(crate) polls: Arc<Semaphore>,
     pub(crate) supervisor: ActorRef<SupervisorMsg>,
@@ -157,6 +162,17 @@ impl Context {
     /// The partition's time. All its decisions use it.
     pub(crate) fn now(&self) -> Millis {
         self.ports.clock.now()
+    }
+
+    /// A key that no instance has had.
+    pub(crate) fn new_key(&self) -> Result<Key, Failure> {
+        let sequence = self.last_sequence.fetch_add(1, Ordering::AcqRel) + 1;
+        if sequence > Key::SEQUENCE_MAX {
+            let message = "the partition has used up its instance keys; start with another \
+                           business key, or in a new cluster";
+            return Err(Failure::Unavailable { message: message.to_owned() });
+        }
+        Ok(Key::instance_of(self.partition, sequence))
     }
 
     /// Sends work to an instance. If the partition has ended, the work is dropped, and its waiter

@@ -8,6 +8,7 @@
 
 mod check;
 mod linked;
+mod old_versions;
 mod directory;
 mod receivers;
 
@@ -57,6 +58,23 @@ pub(crate) async fn deploy(
         return Ok(answered);
     }
     everywhere(context, answered, "the deployment").await
+}
+
+/// Deploys the files of an import on partition 0 and waits until every partition has them.
+pub(crate) async fn import_files(
+    context: &Arc<Context>,
+    asked: crate::import::FilesAsk,
+    permit: Option<Permit>,
+) -> Outcome {
+    let ((reply, answer), dry_run) = (oneshot::channel(), asked.dry_run);
+    context.deploy.send(DeployMsg::Import { asked, reply, permit });
+    let answered = answer.await.unwrap_or_else(|_| Err(failure::lost()))?;
+    if !dry_run {
+        // A repeat stores nothing, but what the first attempt has stored may still be under way.
+        let open = context.ports.store.undistributed().map_err(failure::unreadable)?;
+        distributed(context, open.into_iter().collect(), "the deployment").await?;
+    }
+    Ok(answered)
 }
 
 /// Switches a process on partition 0 and waits until every partition knows of it.
@@ -161,6 +179,9 @@ impl Actor for Deployer {
         let (outcome, reply, permit) = match message {
             DeployMsg::Deploy { resources, purpose, reply, permit } => {
                 (store_new(context, resources, purpose).await, reply, permit)
+            }
+            DeployMsg::Import { asked, reply, permit } => {
+                (old_versions::store(context, asked).await, reply, permit)
             }
             DeployMsg::Switch { definition, off, reply, permit } => {
                 (store_switch(context, &definition, off).await, reply, permit)

@@ -99,7 +99,8 @@ fn canonical(value: &impl Serialize) -> Vec<u8> {
 }
 
 /// The id of the request that delivers a parcel. It is the same for every attempt.
-pub(crate) fn request_id(parcel: Key) -> Uuid {
+#[must_use]
+pub fn request_id(parcel: Key) -> Uuid {
     Uuid::new_v5(&PARCELS, &parcel.0.to_be_bytes())
 }
 

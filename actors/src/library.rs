@@ -42,10 +42,7 @@ impl<'a> Deployed<'a> {
 
     /// The library for a step, which also knows the endpoints.
     pub(crate) fn of(ports: &'a Ports) -> Self {
-        Self {
-            outside: Some(ports.outside.as_ref()),
-            ..Self::new(ports.store.as_ref(), &ports.models)
-        }
+        Self::new(ports.store.as_ref(), &ports.models).beside(ports.outside.as_ref())
     }
 
     /// Whether all reads succeeded.
@@ -54,6 +51,21 @@ impl<'a> Deployed<'a> {
     /// The failure of a read. What was decided then must not be used.
     pub fn outcome(self) -> Result<(), Failure> {
         self.failed.into_inner().map_or(Ok(()), Err)
+    }
+
+    /// The library that also knows the endpoints of a node.
+    #[must_use]
+    pub fn beside(self, outside: &'a dyn Outside) -> Self {
+        Self { outside: Some(outside), ..self }
+    }
+
+    pub(crate) fn parts(&self) -> (&'a dyn Store, &'a Models) {
+        (self.store, self.models)
+    }
+
+    /// A stored version.
+    pub(crate) fn row(&self, key: &str, version: u32) -> Option<DefinitionRow> {
+        self.read(self.store.definition(key, version))?
     }
 
     /// The version of the definition `key` that `pick` selects.

@@ -60,6 +60,12 @@ pub(crate) enum DeployMsg {
         reply: oneshot::Sender<Outcome>,
         permit: Option<Permit>,
     },
+    /// Deploy the files of an import.
+    Import {
+        asked: crate::import::FilesAsk,
+        reply: oneshot::Sender<Outcome>,
+        permit: Option<Permit>,
+    },
     /// Switch a process off or on.
     Switch {
         definition: String,

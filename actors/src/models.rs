@@ -79,6 +79,15 @@ impl Models {
     /// # Errors
     /// If one does not compile.
     pub fn unstored(&self, files: Vec<(String, Vec<u8>)>) -> Result<Unstored, Failure> {
+        self.unstored_with(files, false)
+    }
+
+    /// The same for files that may be of release 0.1.0.
+    pub(crate) fn unstored_with(
+        &self,
+        files: Vec<(String, Vec<u8>)>,
+        has_free_words: bool,
+    ) -> Result<Unstored, Failure> {
         let (mut all, invalid) = (Unstored::default(), |message| Failure::Invalid { message });
         for (name, file) in bundled(&self.decisions, files) {
             if bpmn::FormFile::is_meant(&name, &file) {
@@ -90,7 +99,7 @@ impl Models {
                 all.decisions.push(Arc::new(import.model));
                 continue;
             }
-            for (key, model) in self.compile(&file, false).map_err(invalid)?.0 {
+            for (key, model) in self.compile(&file, has_free_words).map_err(invalid)?.0 {
                 all.processes.insert(key, model.map_err(invalid)?);
             }
         }

@@ -19,7 +19,7 @@ use crate::options::Options;
 use crate::ports::Ports;
 use crate::request::{Answer, AnswerBody, Ask, Failure, Install, MailAsk};
 use crate::supervisor::{Opening, Supervisor};
-use crate::{deploy, failure, family, groups, mailbox, payload, start};
+use crate::{deploy, failure, family, groups, import, mailbox, payload, start};
 
 /// A partition's actors could not be started.
 #[derive(Debug, thiserror::Error)]
@@ -158,6 +158,7 @@ impl PartitionHandle {
             Ask::Access(change) => note(context, Record::Access(change)).await,
             Ask::Kept(change) => keep(context, change).await,
             Ask::Number(series) => start::number::draw(context, series).await,
+            Ask::Import(asked) => Box::pin(import::ask(context, asked, permit)).await,
             Ask::ActivateJobs(wish) => {
                 let outcome = job_offers::poll(context, wish).await;
                 if matches!(outcome, Err(Failure::Overloaded { .. })) {
@@ -332,6 +333,7 @@ fn class(ask: &Ask) -> Class {
         | Ask::PublishDraft(..)
         | Ask::Switch { .. }
         | Ask::Directory(_)
+        | Ask::Import(_)
         | Ask::Mail(MailAsk::Publish(_)) => Class::Begin,
         Ask::Install(_)
         | Ask::Number(_)

@@ -103,6 +103,11 @@ pub trait Store: Send + Sync + 'static {
     /// The newest instance that was started with a business key.
     fn business_key(&self, definition: &str, key: &str) -> Result<Option<KeyHolder>, StoreError>;
 
+    /// The instance that had this id in a source, if it was imported.
+    fn imported(&self, source: &str, id: &str) -> Result<Option<engine::OldName>, StoreError>;
+    /// True if a sequence number was set aside for the instances of a source.
+    fn is_reserved(&self, source: &str, sequence: u64) -> Result<bool, StoreError>;
+
     /// The instance of a start that waits for its pre-events.
     fn proposed(&self, proposal: uuid::Uuid) -> Result<Option<Key>, StoreError>;
 

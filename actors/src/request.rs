@@ -72,6 +72,8 @@ pub enum Ask {
     },
     /// Draw the next request number of a series (partition 0 only).
     Number(engine::NumberSeries),
+    /// A part of an import.
+    Import(crate::import::ImportAsk),
 }
 
 /// A publication whose files may be deployed now.
@@ -344,6 +346,10 @@ pub enum AnswerBody {
     Directory(DirectoryChanged),
     /// The request number that was drawn.
     Number(String),
+    /// To the files of an import, in their order.
+    Files(Vec<crate::import::FileArrival>),
+    /// To the families of an import, in their order.
+    Families(Vec<crate::import::FamilyArrival>),
 }
 
 /// The result of a change of the directory.

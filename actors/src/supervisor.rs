@@ -65,7 +65,6 @@ pub(crate) struct State {
     context: Arc<Context>,
     /// Refuses new requests once the supervisor has ended.
     _opened: watch::Sender<Option<Arc<Context>>>,
-    last_sequence: u64,
     live: HashMap<Key, Live>,
     keys: HashMap<ActorId, Key>,
     children: HashMap<ActorId, Child>,
@@ -105,7 +104,7 @@ impl Actor for Supervisor {
     ) -> Result<State, ActorProcessingErr> {
         pass_barrier(&opening).await;
         let last_sequence = opening.ports.store.last_sequence()?;
-        let (context, opened) = context_of(&myself, opening);
+        let (context, opened) = context_of(&myself, opening, last_sequence);
         let options = &context.options;
         let quarantine = Quarantine::new(
             options.panics_max,
@@ -116,7 +115,6 @@ impl Actor for Supervisor {
             myself: myself.clone(),
             context: context.clone(),
             _opened: opened.clone(),
-            last_sequence,
             live: HashMap::new(),
             keys: HashMap::new(),
             children: HashMap::new(),
@@ -184,11 +182,14 @@ async fn pass_barrier(opening: &Opening) {
 fn context_of(
     myself: &ActorRef<SupervisorMsg>,
     opening: Opening,
+    last_sequence: u64,
 ) -> (Arc<Context>, watch::Sender<Option<Arc<Context>>>) {
     let Opening { partition, ports, options, counters, opened } = opening;
     let context = Context {
         partition,
         counters,
+        last_sequence: last_sequence.into(),
+        reserving: tokio::sync::Mutex::default(),
         polls: Arc::new(Semaphore::new(options.polls_max)),
         supervisor: myself.clone(),
         due: Slot::default(),
@@ -209,14 +210,10 @@ fn context_of(
 
 impl State {
     async fn start(&mut self, work: Box<Work>) {
-        if self.last_sequence >= Key::SEQUENCE_MAX {
-            let message = "the partition has used up its instance keys; start with another \
-                           business key, or in a new cluster";
-            answer(*work, Failure::Unavailable { message: message.to_owned() });
-            return;
+        match self.context.new_key() {
+            Ok(key) => self.deliver(key, work).await,
+            Err(failure) => answer(*work, failure),
         }
-        self.last_sequence += 1;
-        self.deliver(Key::instance_of(self.context.partition, self.last_sequence), work).await;
     }
 
     async fn deliver(&mut self, key: Key, work: Box<Work>) {

@@ -22,7 +22,8 @@ pub(crate) fn is_same_file(one: Digest, other: Digest) -> bool {
 }
 
 /// True if the definitions with this digest count as saying `words="*"`.
-pub(crate) fn are_free(digest: Digest) -> bool {
+#[must_use]
+pub fn are_free(digest: Digest) -> bool {
     digest != marked(digest)
 }
 

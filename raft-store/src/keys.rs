@@ -158,6 +158,12 @@ pub(crate) mod table {
     pub(crate) const NUMBER_COUNTER: u8 = 0x2b;
     /// A request number that was given: no value.
     pub(crate) const NUMBER_GIVEN: u8 = 0x2c;
+    /// Old id, source: an instance that was imported, and the digest of its line. It is kept for ever.
+    pub(crate) const IMPORTED: u8 = 0x2d;
+    /// Instance key: when it was imported from another engine.
+    pub(crate) const IMPORTED_AT: u8 = 0x2f;
+    /// Source, last sequence number: the number before those that were set aside for its instances.
+    pub(crate) const RESERVED: u8 = 0x2e;
     /// Definition key, version, time, instance key: revision and root of a finished instance.
     pub(crate) const FINISHED: u8 = 0x3e;
     /// No further key: the revision of the mailbox and the last number given out.

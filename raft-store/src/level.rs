@@ -25,6 +25,7 @@ fn level_of(record: &Record) -> Level {
         Record::Order(_, OrderChange::Placed(order, ..)) => order.level(),
         Record::Kept(change) => change.level(),
         Record::Number(_) => engine::NumberSeries::LEVEL,
+        Record::Import(change) => change.level(),
         _ => FIRST_LEVEL,
     }
 }

@@ -70,6 +70,21 @@ pub(super) fn check(
     }
 }
 
+/// The processes of a file that release 0.1.0 has accepted, whatever was added to the check since.
+pub(super) fn of_first_release(context: &Context, xml: &[u8]) -> Option<Vec<Candidate>> {
+    let (options, endpoints) = (&context.options, context.ports.outside.endpoints());
+    let digest = encoding::digest_of_bytes(xml);
+    let file = File { context, index: 0, resource: "", xml, digest, now: context.now() };
+    let candidate = |it: Definition| {
+        receivers::of_definition(&endpoints, &it).is_empty().then_some(())?;
+        let (key, name, tag) = (it.key.clone(), it.name.clone(), it.version_tag.clone());
+        let starts = starts_of(&Model::new(it, &options.limits).ok()?, &options.limits).ok()?;
+        Some(file.candidate(key, name, tag, starts, Vec::new()))
+    };
+    let import = bpmn::import_of_first_release(xml, &options.import).ok()?;
+    import.definitions.into_iter().map(candidate).collect()
+}
+
 #[derive(Default)]
 struct Checked {
     candidates: Vec<Candidate>,

@@ -164,7 +164,7 @@ impl Data {
             Record::Order(..) | Record::Access(_) | Record::Kept(_) => {
                 unreachable!("the node writes these")
             }
-            Record::Number(_) => unreachable!("numbers are tested with the real store"),
+            Record::Number(_) | Record::Import(_) => unreachable!("the real store tests these"),
             Record::Batch(batch) => self.apply_batch(batch),
             Record::Remove(_) => unreachable!("removals are tested with the real store"),
             Record::Deploy(deploy) => {
@@ -456,6 +456,14 @@ impl Store for World {
 
     fn request(&self, id: Uuid) -> Result<Option<FirstReply>, StoreError> {
         Ok(self.data().requests.get(&id).cloned())
+    }
+
+    fn imported(&self, _source: &str, _id: &str) -> Result<Option<engine::OldName>, StoreError> {
+        Ok(None)
+    }
+
+    fn is_reserved(&self, _source: &str, _sequence: u64) -> Result<bool, StoreError> {
+        Ok(false)
     }
 
     fn last_sequence(&self) -> Result<u64, StoreError> {

@@ -26,6 +26,7 @@ mod load;
 mod chaos;
 mod retention;
 mod backup;
+mod transfer;
 mod operating;
 mod years;
 #[cfg(target_os = "linux")]

@@ -20,10 +20,28 @@ export function decided(decision?: string | null) {
   return !decision || decision === 'approve' ? t('approved', '同意') : decision;
 }
 
+type Vote = { decision?: string | null; imported?: boolean | null };
+
+/** The other system may not have kept what the person decided. That is never shown as an approval. */
+export const isUnknown = (it: Vote) => Boolean(it.imported && !it.decision);
+
+export const unknownVerdict = () => t('finished it (verdict unknown)', '办理（结论不明）');
+
+export const verdictOf = (it: Vote) => (isUnknown(it) ? unknownVerdict() : decided(it.decision));
+
+/** It follows what was done in the system that an instance was imported from. */
+export const importedMark = (it: Vote) => (it.imported ? t(' (imported)', '（导入）') : '');
+
+export const originWords = ({ source, id, at }: Schema['ImportMark']) =>
+  t(
+    `Imported from ${source} ${when(at)}. Its id there was ${id}.`,
+    `${when(at)}从${source}导入，原编号为${id}。`,
+  );
+
 /** The word for an outcome or its class, and its colour. What ends without anybody's approval is only completed. */
 export function outcomeWords(outcome?: Schema['Outcome'] | string | null): [string, string] {
   const [kind, last] = typeof outcome === 'string' ? [outcome, {}] : [outcome?.class, outcome?.last];
-  const isApproved = last && !('decision' in last && last.decision === 'reject');
+  const isApproved = last && !('decision' in last && (last.decision === 'reject' || isUnknown(last)));
   const words: Record<string, [string, string]> = {
     completed: [isApproved ? t('Approved', '已通过') : t('Completed', '已完成'), 'ma'],
     rejected: [t('Rejected', '已拒绝'), 'ci'],
@@ -69,8 +87,8 @@ export function whereItIs(standing: Schema['Standing']) {
   const last = standing.last_transition;
   const before = last
     ? t(
-        `${actingFor(you(last.operator), last.substituted_from)} ${decided(last.decision)} ${when(last.at)}. `,
-        `${actingFor(you(last.operator), last.substituted_from)}已于${when(last.at)}${decided(last.decision)}。`,
+        `${actingFor(you(last.operator), last.substituted_from)} ${verdictOf(last)} ${when(last.at)}. `,
+        `${actingFor(you(last.operator), last.substituted_from)}已于${when(last.at)}${verdictOf(last)}。`,
       )
     : '';
   const now = standing.outcome ? outcomeWords(standing.outcome)[0] : joined(places(standing.current_nodes));

@@ -81,6 +81,7 @@ export async function loadCase(instance_key: string, task_key?: string) {
   return {
     standing,
     title: instance.title,
+    imported: instance.imported,
     variables: work?.variables ?? instance.variables,
     graph,
     trace,

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { get } from '../api/client';
-import { outcomeWords } from '../api/explain';
+import { originWords, outcomeWords } from '../api/explain';
 import { departmentName, nameOf, person, type Definition } from '../api/known';
 import { useLoad } from '../api/live';
 import { Diagram, statesOf } from '../diagram/diagram';
@@ -92,6 +92,7 @@ export function Sheet({ of, definition }: Props) {
           {standing.business_key ?? standing.instance_key} · {outcomeWords(standing.outcome)[0]}
         </span>
       </p>
+      {of.imported && <p class="q">{originWords(of.imported)}</p>}
       <Form fields={fields} values={variables} marks={capitalsOf(fields, variables)} instance={standing.instance_key} />
       {record === 'signatures' ? (
         <Signatures of={of} definition={definition} />

@@ -1,7 +1,7 @@
 // The time line of an approval: what was decided, who has it now, and who will probably follow.
 
 import type { Schema } from '../api/client';
-import { actingFor, decided, dueWords, outcomeWords, you } from '../api/explain';
+import { actingFor, decided, dueWords, importedMark, isUnknown, originWords, outcomeWords, unknownVerdict, verdictOf, you } from '../api/explain';
 import { groupName } from '../api/groups';
 import { definitionOf, nameOf, type Definition } from '../api/known';
 import { useLoad } from '../api/live';
@@ -60,7 +60,7 @@ export function didWords(fact: Fact, definition?: Definition) {
   if (!isDecision(fact)) return words[fact.kind];
   // Who submits their own request again is not at a step of the process.
   if (fact.decision === 'submit' && definition?.isStart(fact.node ?? '')) return t('submitted it again', '重新提交');
-  const [word, step] = [decided(fact.decision), fact.node_name ?? fact.node];
+  const [word, step] = [verdictOf(fact), (fact.node_name ?? fact.node) + importedMark(fact)];
   return fact.kind.startsWith('task.auto')
     ? t(`${word} automatically, ${step}`, `自动${word}，${step}`)
     : t(`${word}, ${step}`, `${word}，${step}`);
@@ -82,7 +82,7 @@ function Past({ deed: { fact, isUndone, tookMs }, of }: { deed: Deed; of: Case }
   const badge: [string, IconName] | null =
     fact.kind === 'task.returned' || isAskedAgain(fact)
       ? ['ga', 'left']
-      : isDecision(fact) && !isUndone
+      : isDecision(fact) && !isUndone && !isUnknown(fact)
         ? isNo
           ? ['ci', 'x']
           : ['ma', 'check']
@@ -155,6 +155,8 @@ export function Tally({ voting, big, me = session.value.user }: { voting: Voting
 interface Voiced {
   opinion?: string | null;
   substituted_from?: string | null;
+  decision?: string | null;
+  imported?: boolean | null;
 }
 
 function Voice({ voice, said }: { voice: Schema['Voice']; said?: Voiced }) {
@@ -171,7 +173,7 @@ function Voice({ voice, said }: { voice: Schema['Voice']; said?: Voiced }) {
     waiting: [t('comes later', '等待中'), 'f'],
     assisted: [t('gave an opinion', '已给意见'), 'q'],
   };
-  const [words, tone] = states[voice.state] ?? open;
+  const [words, tone] = said && isUnknown(said) ? [unknownVerdict(), 'q'] : (states[voice.state] ?? open);
   return (
     <div class="voice">
       <Face id={voice.person} />
@@ -182,7 +184,7 @@ function Voice({ voice, said }: { voice: Schema['Voice']; said?: Voiced }) {
         {voice.weight > 1 && <span class="f"> ×{voice.weight}</span>}{' '}
         {voice.has_veto && <span class="tag">{t('veto', '一票否决')}</span>}
       </span>
-      <span class={tone}>{words}</span>
+      <span class={tone}>{words + importedMark(said ?? {})}</span>
       {said?.opinion && <p>{said.opinion}</p>}
     </div>
   );
@@ -421,6 +423,7 @@ export function Timeline({ of, way = of.graph.way }: { of: Case; way?: Schema['W
         <span>{t('So far', '审批进度')}</span>
         <span>{duration(Math.max(0, took))}</span>
       </div>
+      {of.imported && <Note>{originWords(of.imported)}</Note>}
       <PastList of={of} deeds={pastOf(of)} />
       <Now of={of} />
       {outcome && (

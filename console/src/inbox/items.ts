@@ -1,7 +1,7 @@
 // The four lists of a person as rows of one kind, and the filters over them.
 
 import { command, get, pages, type Schema, type Variables } from '../api/client';
-import { decided, outcomeWords } from '../api/explain';
+import { outcomeWords, verdictOf } from '../api/explain';
 import { groupName } from '../api/groups';
 import { definitionOf, nameOf } from '../api/known';
 import { asMe, me, session } from '../api/session';
@@ -39,9 +39,9 @@ export interface Item {
 /** The list from which the person has opened an approval. */
 export const cameFrom = { path: '/', items: [] as Item[] };
 
-function doneWord({ undone, returned, decision }: Schema['DoneItem']) {
+function doneWord({ undone, returned, decision, verdict_unknown }: Schema['DoneItem']) {
   if (undone) return undone.operation === 'retract' ? t('taken back', '已收回') : t('undone', '不再计入');
-  return returned ? t('returned', '退回') : decided(decision);
+  return returned ? t('returned', '退回') : verdictOf({ decision, imported: verdict_unknown });
 }
 
 /** The states by which a list can be filtered. */

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import type { Variables } from '../api/client';
-import { outcomeWords } from '../api/explain';
+import { originWords, outcomeWords } from '../api/explain';
 import { definitionOf, nameOf } from '../api/known';
 import { may } from '../api/session';
 import { openDialog } from '../kit/dialog';
@@ -121,6 +121,7 @@ export function Now({ seen }: { seen: Seen }) {
           {standing.initiator && <Who id={standing.initiator} />}
           <span class="f">{when(standing.started_at)}</span>
         </p>
+        {seen.imported && <p class="f">{originWords(seen.imported)}</p>}
       </Section>
     </>
   );

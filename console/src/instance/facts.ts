@@ -46,7 +46,8 @@ export function useInstance(instance_key: string) {
       get('/v1/instances/{instance_key}/graph', { instance_key }),
       readFacts(),
     ]);
-    return { standing: instance.standing!, variables: instance.variables, title: instance.title, graph, facts };
+    const { variables, title, imported } = instance;
+    return { standing: instance.standing!, variables, title, imported, graph, facts };
   };
   return useLoad(load, [instance_key], { live: instance_key });
 }

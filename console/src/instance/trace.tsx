@@ -1,8 +1,9 @@
 // The facts of an instance as rows, newest first.
 
 import { useMemo } from 'preact/hooks';
-import { actingFor, decided, outcomeWords } from '../api/explain';
+import { actingFor, decided, importedMark, outcomeWords, verdictOf } from '../api/explain';
 import { nameOf, type Definition } from '../api/known';
+import { isDecision } from '../approval/case';
 import { saidOf } from '../approval/timeline';
 import { isLine, partsOf } from '../diagram/model';
 import { textOf } from '../form/fields';
@@ -71,7 +72,7 @@ export function detailsOf(fact: Fact, definition?: Definition) {
     ...(fact.people ?? []).map(nameOf),
   ];
   const parts = [
-    fact.decision && decided(fact.decision),
+    (fact.decision || (fact.imported && isDecision(fact))) && verdictOf(fact) + importedMark(fact),
     fact.name,
     targets.length > 0 && `→ ${joined(targets)}`,
     messageOf(fact),

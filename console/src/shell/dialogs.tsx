@@ -37,10 +37,14 @@ async function instancesWith(text: string) {
   return (await Promise.all(found)).flatMap(it => it.instances);
 }
 
+/** The instances that had this id in the system that they were imported from. */
+const importedAs = async (id: string) => (await get('/v1/imported', { id })).instances;
+
 function useHits(text: string): Hit[] {
   const own = useLoad(() => Promise.all(LISTS.map(it => loadItems(it, 200))), []).data ?? [];
   const startable = useLoad(() => get('/v1/startable', me()), []).data?.definitions ?? [];
   const others = useLoad(() => (text && may('see') ? instancesWith(text) : null), [text], { delayMs: 150 });
+  const imported = useLoad(() => (/^\S+$/.test(text) && may('see') ? importedAs(text) : null), [text], { delayMs: 150 });
   // A number is also looked for among the older lines of the person's lists.
   const older = useLoad(
     () => (mayBeNumber(text) ? Promise.all(LISTS.map(it => it && itemsWith(it, text))) : null),
@@ -64,6 +68,10 @@ function useHits(text: string): Hit[] {
       more: it.business_key ?? it.key,
       path: `/operate/instances/${it.key}`,
     }));
+  for (const it of (imported.data ?? []).filter(it => isNew(it.instance_key!))) {
+    const label = t(`Imported from ${it.source}`, `从${it.source}导入`);
+    found.unshift({ icon: 'flow', label, more: it.id, path: `/operate/instances/${it.instance_key}` });
+  }
   const acts: Hit[] = [
     ...startable.map((it): Hit => ({
       icon: 'plus',

@@ -21,6 +21,8 @@ pub(crate) const COMMAND_BYTES_MAX: usize = 1024 * 1024;
 pub(crate) const MODEL_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Most bytes of a file of people and departments.
 pub(crate) const DIRECTORY_BYTES_MAX: usize = 8 * 1024 * 1024;
+/// Most bytes of the lines of an import in one request, and so of one line.
+pub(crate) const IMPORT_BYTES_MAX: usize = 12 * 1024 * 1024;
 /// Most items of a page.
 pub(crate) const PAGE_ITEMS_MAX: u32 = 1_000;
 /// Items of a page if the caller does not set a number.

@@ -39,7 +39,7 @@ impl Asked {
 }
 
 /// The first of these ids, and how many more there are.
-fn listed(ids: &[impl AsRef<str>]) -> String {
+pub(crate) fn listed(ids: &[impl AsRef<str>]) -> String {
     let first = Vec::<&str>::from_iter(ids.iter().take(LISTED_MAX).map(AsRef::as_ref)).join(", ");
     match ids.len().saturating_sub(LISTED_MAX) {
         0 => first,

@@ -289,6 +289,7 @@ fn read(Read { query, .. }: Read) -> Result<Found, Failure> {
             variables,
             substituted: Default::default(),
             account: Default::default(),
+            imported: None,
         })
     } else if query.get::<GetGroups>().is_some() {
         Found::of::<GetGroups>(Some(Vec::new()))

@@ -26,6 +26,7 @@ pub mod agreement;
 mod reply;
 mod rest;
 mod test_clock;
+mod transfer;
 
 pub use methods::{HandoverPart, object_name};
 

@@ -18,6 +18,7 @@ mod export;
 mod feed;
 mod feed_reader;
 mod handler;
+mod import;
 mod job_stream;
 mod options;
 mod pages;
@@ -44,6 +45,7 @@ pub use handler::{
     AnswerStore, EventPhase, HandlerAnswer, HandlerEvent, HandlerKit, MemoryAnswers,
     MemoryTransaction, Signatures,
 };
+pub use import::{ImportOptions, ImportSummary};
 pub use job_stream::JobStream;
 pub use options::Options;
 pub use pages::ListRequest;

@@ -94,11 +94,13 @@ pub use record::agreement::{
     Agreement, BUILT_IN_AGREEMENT, Objections, agreed_by, built_in_agreement,
 };
 pub use record::draft_book::{Around, DraftBook, DraftEffect};
+pub use record::import::{FamilyRecord, ImportChange, MemberFacts, OldName};
 pub use record::kept::{KeptChange, PIECE_BYTES, UPLOAD_BYTES_MAX, Upload, UploadRoom};
 pub use record::process_draft::{
     DraftChange, DraftVersion, NamedPeople, PROCESS_DRAFTS_MAX, ProcessDraft, ProcessRights,
     Publication, PublicationEnd, PublicationResult,
 };
+pub use record::stored_family::StoredFamily;
 pub use record::switch::StartSwitch;
 pub use record::{
     AccessChange, Applied, Batch, DefinitionRow, Deploy, Digest, Finished, FirstReply,

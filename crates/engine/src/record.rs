@@ -5,6 +5,8 @@ pub(crate) mod process_draft;
 pub(crate) mod draft_book;
 pub(crate) mod agreement;
 pub(crate) mod switch;
+pub(crate) mod import;
+pub(crate) mod stored_family;
 
 use std::collections::BTreeMap;
 
@@ -71,6 +73,8 @@ pub enum Record {
     Kept(crate::KeptChange),
     /// Partition 0 only: draws the next number of a series. The revision in the answer is its count.
     Number(NumberSeries),
+    /// A part of an import.
+    Import(crate::ImportChange),
 }
 
 /// The request numbers with one beginning. They share a counter, whichever process they are for.

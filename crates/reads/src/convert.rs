@@ -147,6 +147,7 @@ pub fn last_transition(transition: LastTransition) -> v1::LastTransition {
         version: transition.version,
         undone: transition.undone.map(undone),
         substituted_from: None,
+        imported: false,
     }
 }
 
@@ -184,6 +185,7 @@ pub fn read_standing(view: &InstanceView) -> v1::Standing {
     let decisions = standing.decisions.iter_mut().chain(&mut standing.last_transition);
     for decision in decisions.chain(outcomes.filter_map(|it| it.last.as_mut())) {
         decision.substituted_from = view.substituted.get(&decision.version).cloned();
+        decision.imported = view.imported.as_ref().is_some_and(|it| decision.version <= it.1);
     }
     standing
 }

@@ -16,6 +16,7 @@ use std::collections::BTreeMap;
 use actors::request::{Arrears, Failure};
 use engine::{Calendar, Department, Key, Partition, Person, Standing, Variables};
 
+use proto::v1;
 use serde::{Deserialize, Serialize};
 
 pub use self::access::*;
@@ -158,4 +159,7 @@ pub struct InstanceView {
     /// What it owes. It comes with the variables.
     #[serde(default)]
     pub account: Arrears,
+    /// Where it came from, with its revision after the import.
+    #[serde(default)]
+    pub imported: Option<(v1::ImportMark, u64)>,
 }

@@ -68,6 +68,14 @@ impl Store for GroupStore {
         }))
     }
 
+    fn imported(&self, source: &str, id: &str) -> Answered<Option<engine::OldName>> {
+        self.0.imported(source, id).map_err(store_error)
+    }
+
+    fn is_reserved(&self, source: &str, sequence: u64) -> Answered<bool> {
+        self.0.is_reserved(source, sequence).map_err(store_error)
+    }
+
     fn proposed(&self, proposal: Uuid) -> Answered<Option<Key>> {
         self.0.proposed(proposal).map_err(store_error)
     }

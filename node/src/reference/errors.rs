@@ -25,7 +25,7 @@ person. The Rust client returns it from `Error::repair`.
 ";
 
 /// The heading and introduction of each part. The anchor of a heading names its table in `codes.toml`.
-const PARTS: [(&str, &str); 10] = [
+const PARTS: [(&str, &str); 11] = [
     ("Refusals", "Nothing has changed."),
     ("No answer", "The cluster could not answer the request."),
     (
@@ -42,6 +42,7 @@ const PARTS: [(&str, &str); 10] = [
          not prevent the deployment. [BPMN](bpmn.md) lists the rules for reading BPMN and DMN files; \
          the following ones are checked after that.",
     ),
+    ("Import", "The results of [an import](../operate/export.md) have these codes and notices."),
     ("Command line", "The command line adds these codes to those of the server."),
     (
         "Exit codes",

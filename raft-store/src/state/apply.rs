@@ -12,7 +12,7 @@ use engine::{
 };
 
 use super::cache::InstanceCache;
-use super::{lock, mailbox, remove};
+use super::{import, lock, mailbox, remove};
 use crate::error::Result;
 use crate::rows::Rows;
 use crate::tables::counts::{self, Counts};
@@ -38,7 +38,7 @@ pub(super) struct Memory {
     pub(super) counts: Counts,
     /// Bytes of history that were removed since the last write.
     pub(super) removed_bytes: u64,
-    next_sequence: u64,
+    pub(super) next_sequence: u64,
     pub(super) requests: Remembered,
 }
 
@@ -137,6 +137,7 @@ fn record(
         Record::Kept(change) => crate::tables::kept::apply(db, partition, change),
         Record::Order(id, change) => order::apply(db, partition, *id, change),
         Record::Number(series) => number::draw(db, partition, series),
+        Record::Import(change) => import::apply(db, partition, memory, index, change),
         Record::Remove(finished) => remove::apply(db, memory, finished),
         Record::Replied(replied) => {
             let first = request::complete(db, partition, index, replied)?;
@@ -254,7 +255,7 @@ fn unique_key(step: &Batch) -> Option<(&str, &str)> {
 }
 
 /// Writes the facts of a step: history, indexes, feed and counts. Returns the instance after it.
-fn write_step(
+pub(super) fn write_step(
     db: &mut Rows<'_>,
     memory: &mut Memory,
     index: u64,

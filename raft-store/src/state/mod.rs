@@ -10,6 +10,7 @@ mod cache;
 mod directories;
 mod flusher;
 mod machine;
+mod import;
 mod mailbox;
 mod marks;
 mod open_lists;

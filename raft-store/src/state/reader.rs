@@ -9,7 +9,7 @@ use std::sync::atomic::Ordering;
 use engine::mailbox::{Address, ScheduleRow, Shelf, SignalRow};
 use engine::{
     DefinitionRow, Digest, Directory, DirectoryChange, Dispatch, DispatchLane, Finished,
-    FirstReply, Instance, Key, Millis, OrderItem, Partition, Undoer, Variables,
+    FirstReply, Instance, Key, Millis, OldName, OrderItem, Partition, Undoer, Variables,
 };
 use tokio::sync::futures::Notified;
 use uuid::Uuid;
@@ -29,9 +29,9 @@ use crate::tables::newest::ListPlace;
 use crate::tables::work_item::{self, ItemRow, ListedItem, TasksOf};
 use crate::tables::{
     PAGE_ROWS_MAX, Page, access, business_key, copy, counts, definition, directory, dispatch, done,
-    done_since, due, family, feed, finished, history, instance, job_offer, mail, mailbox, meta,
-    order, parcel, remarks, request, schedule, signal, signal_subscription, unacknowledged,
-    waiting,
+    done_since, due, family, feed, finished, history, imported, instance, job_offer, mail, mailbox,
+    meta, number, order, parcel, remarks, request, schedule, signal, signal_subscription,
+    unacknowledged, waiting,
 };
 use crate::types::{LogId, StoredMembership};
 use crate::{Card, CardKind, Catalogue, Level, Mark, OrderRow, Usage, codec};
@@ -164,6 +164,36 @@ impl StateReader {
         business_key: &str,
     ) -> Result<Option<BusinessKeyRow>> {
         self.read(|db, partition| business_key::find(db, partition, definition, business_key))
+    }
+
+    /// A page of the keys of all instances.
+    pub fn instance_keys(&self, after: Option<Key>) -> Result<Page> {
+        self.read(|db, partition| instance::keys(db, partition, after))
+    }
+
+    /// The instance that had this id in a source, if it was imported.
+    pub fn imported(&self, source: &str, id: &str) -> Result<Option<OldName>> {
+        self.read(|db, partition| imported::find(db, partition, source, id))
+    }
+
+    /// The same for all sources.
+    pub fn imported_from_any(&self, id: &str) -> Result<Vec<OldName>> {
+        self.read(|db, partition| imported::of_id(db, partition, id))
+    }
+
+    /// When an instance was imported from another engine, if it was.
+    pub fn imported_at(&self, instance: Key) -> Result<Option<Millis>> {
+        self.read(|db, _| imported::time(db, instance))
+    }
+
+    /// True if a sequence number was set aside for the instances of a source.
+    pub fn is_reserved(&self, source: &str, sequence: u64) -> Result<bool> {
+        self.read(|db, partition| imported::is_reserved(db, partition, source, sequence))
+    }
+
+    /// A page of the counters of request numbers, by beginning.
+    pub fn counters(&self, after: Option<&str>) -> Result<Vec<(String, u64)>> {
+        self.read(|db, partition| number::counters(db, partition, after))
     }
 
     /// The instance of a start that waits for its pre-events.

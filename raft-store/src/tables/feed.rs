@@ -25,12 +25,21 @@ pub struct FeedFacts {
     pub instance: Key,
     /// Key of its definition.
     pub definition: String,
-    /// Revision of the first fact.
+    /// Revision of the first fact. For an import it is one more than `last`, because the past of the
+    /// instance is no news.
     pub first: u64,
     /// Revision of the last fact.
     pub last: u64,
     /// Bytes of the facts.
     pub bytes: u64,
+}
+
+impl FeedFacts {
+    /// True if it stands for the import of the instance.
+    #[must_use]
+    pub fn is_import(&self) -> bool {
+        self.first > self.last
+    }
 }
 
 fn prefix(partition: Partition) -> RowKey {

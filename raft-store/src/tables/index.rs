@@ -10,8 +10,8 @@ use engine::{ActivityState, Event, Instance, InstanceEvent, LocalId, NoteEvent, 
 use super::card::Card;
 use super::due::DueKind;
 use super::{
-    catalogue, copy, dispatch, due, finished, instance, job_offer, parcel, signal_subscription,
-    unacknowledged, work_item,
+    catalogue, copy, dispatch, due, finished, imported, instance, job_offer, parcel,
+    signal_subscription, unacknowledged, work_item,
 };
 use crate::keys::RowKey;
 use crate::rows::Rows;
@@ -76,6 +76,7 @@ impl Touched {
         if self.whole {
             put_all(&mut rows, [instance::row(instance)]);
             put_all(&mut rows, dispatch::proposal_row(instance));
+            put_all(&mut rows, imported::time_row(instance));
             let whole = unacknowledged::row(instance).into_iter().chain(copy::rows(instance));
             rows.extend(whole.map(|row| (row.into(), Vec::new())));
         }
@@ -90,6 +91,7 @@ fn touches_whole(event: &Event) -> bool {
         Event::Instance(
             InstanceEvent::Started(_)
                 | InstanceEvent::Proposed(_)
+                | InstanceEvent::Imported(_)
                 | InstanceEvent::Finished(_)
                 | InstanceEvent::Reopened(_)
                 | InstanceEvent::AcknowledgeAwaited(_)

@@ -7,9 +7,9 @@
 
 use std::sync::Arc;
 
-use engine::{Instance, Key};
+use engine::{Instance, Key, Partition};
 
-use super::{get, history};
+use super::{Page, get, history, page};
 use crate::codec;
 use crate::error::Result;
 use crate::keys::{RowKey, table};
@@ -77,6 +77,11 @@ pub(crate) fn fold(db: &Rows<'_>, of: Key) -> Result<Option<Folded>> {
 /// Whether an instance runs. None if there is no such instance.
 pub(crate) fn runs(db: &Rows<'_>, instance: Key) -> Result<Option<bool>> {
     get(db, &key(table::INSTANCE, instance))
+}
+
+/// A page of the keys of all instances.
+pub(crate) fn keys(db: &Rows<'_>, partition: Partition, after: Option<Key>) -> Result<Page> {
+    page(db, &RowKey::new(partition, table::INSTANCE), after, usize::MAX)
 }
 
 /// The row that says that an instance exists, and whether it runs.

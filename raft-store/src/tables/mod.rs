@@ -20,6 +20,7 @@ pub(crate) mod family;
 pub(crate) mod feed;
 pub(crate) mod finished;
 pub(crate) mod history;
+pub(crate) mod imported;
 pub(crate) mod index;
 pub(crate) mod instance;
 pub(crate) mod job_offer;

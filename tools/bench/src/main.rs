@@ -19,6 +19,7 @@ mod import;
 mod inbox;
 mod jobs;
 mod lists;
+mod move_in;
 mod multi;
 mod overload;
 mod own;
@@ -68,7 +69,7 @@ pub(crate) struct Options {
     /// Instances of the `waiting`, `lists` and `own` measurements.
     #[arg(long, default_value_t = 1_000_000)]
     waiting: usize,
-    /// Instances of the `idle`, `inbox`, `jobs` and `disk` measurements.
+    /// Instances of the `idle`, `inbox`, `jobs`, `disk` and `move-in` measurements.
     #[arg(long, default_value_t = 100_000)]
     instances: usize,
     /// Faults of each kind in the `failover` measurement.
@@ -135,6 +136,8 @@ enum What {
     Idle,
     /// Memory of an import of 100,000 people, and the refusal of a longer list.
     Import,
+    /// Instances a second and memory of `quorate import` on one node, and of their export.
+    MoveIn,
     /// An absence, a task for a group and a deployment, in a company and in one of ten times its size.
     Growth,
     /// Time until a fresh node serves.
@@ -203,6 +206,7 @@ fn measure(what: What, options: &Options) -> Result<(), String> {
             What::Removal => removal::measure(options).await,
             What::Idle => idle::measure(options).await,
             What::Import => import::measure(options).await,
+            What::MoveIn => move_in::measure(options).await,
             What::Growth => growth::measure(options).await,
             What::Ready => ready::measure(options).await,
             What::Rejoin => rejoin::measure(options).await,

@@ -150,7 +150,7 @@ impl Servers {
 
     /// The most resident memory that each server has had so far, together, in MiB.
     pub(crate) fn peak_mib(&self) -> f64 {
-        self.children.iter().map(|child| mib_of(child.id(), "VmHWM:")).sum()
+        self.children.iter().map(peak_mib_of).sum()
     }
 }
 
@@ -160,6 +160,11 @@ impl Drop for Servers {
             stop(child);
         }
     }
+}
+
+/// The most resident memory that a process has had so far, in MiB.
+pub(crate) fn peak_mib_of(child: &Child) -> f64 {
+    mib_of(child.id(), "VmHWM:")
 }
 
 /// Kills a process and waits for its end.

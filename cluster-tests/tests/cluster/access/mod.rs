@@ -14,6 +14,7 @@ mod drafts;
 mod backup;
 mod changes;
 mod leaders;
+mod transfer;
 
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};

@@ -250,8 +250,14 @@ impl Layout {
     /// A decision as a line, such as `2027-03-01 09:30 [Review] Ann approved: fine`.
     fn told(&self, deed: &Deed) -> String {
         let (at, who) = (self.local(deed.at).strftime("%F %R"), self.who(deed));
-        let decision = self.word(&DECISIONS, deed.decision.as_deref().unwrap_or(APPROVE));
+        let decision = match is_unknown(deed) {
+            true => self.say(["finished it (verdict unknown)", "办理（结论不明）"]),
+            false => self.word(&DECISIONS, deed.decision.as_deref().unwrap_or(APPROVE)),
+        };
         let mut line = format!("{at} [{}] {who} {decision}", deed.step);
+        if deed.is_imported {
+            line += self.say([" (imported)", "（导入）"]);
+        }
         if deed.is_undone {
             line += self.say([" (no longer counts)", "（不再计入）"]);
         }
@@ -275,7 +281,12 @@ impl Layout {
 /// The decisions of approvers that still count.
 fn votes(of: &Exported) -> impl DoubleEndedIterator<Item = &Deed> {
     let is_vote = |it: &Deed| !matches!(it.decision.as_deref(), Some(RETURN | SUBMIT | "assist"));
-    of.deeds.iter().filter(move |it| !it.is_undone && is_vote(it))
+    of.deeds.iter().filter(move |it| !it.is_undone && is_vote(it) && !is_unknown(it))
+}
+
+/// True if another engine has not kept what the person decided.
+fn is_unknown(deed: &Deed) -> bool {
+    deed.is_imported && deed.decision.is_none()
 }
 
 fn is_table(field: &FormField) -> bool {

@@ -32,7 +32,7 @@ pub(super) fn methods(to: &mut Methods) {
         .method(get_department);
 }
 
-async fn change(api: Api, ask: Ask) -> Answered<v1::ChangeDirectoryReply> {
+pub(crate) async fn change(api: Api, ask: Ask) -> Answered<v1::ChangeDirectoryReply> {
     if let (Some(call), Ask::Directory(DirectoryAsk::Edit(edit))) = (&api.call, &ask)
         && (edit.replace || !edit.people.is_empty())
     {
@@ -79,7 +79,7 @@ pub(super) async fn import(
 }
 
 /// Does work that may take seconds, without holding up other requests.
-pub(super) async fn aside<T: Send + 'static>(
+pub(crate) async fn aside<T: Send + 'static>(
     work: impl FnOnce() -> Answered<T> + Send + 'static,
 ) -> Answered<T> {
     let done = tokio::task::spawn_blocking(work).await;
@@ -87,7 +87,7 @@ pub(super) async fn aside<T: Send + 'static>(
 }
 
 /// The newest directory, from the memory of this node.
-pub(super) async fn stored(api: &Api) -> Answered<(Option<v1::Position>, Arc<engine::Directory>)> {
+pub(crate) async fn stored(api: &Api) -> Answered<(Option<v1::Position>, Arc<engine::Directory>)> {
     let (newest, _) = api.read(ListDirectory { after: None, entries_max: 1 }, None).await?;
     let consistency = v1::Consistency::Stale.into();
     let own = v1::Freshness { consistency, at_least: Vec::from_iter(newest) };

@@ -43,6 +43,7 @@ async fn get_instance(api: Api, request: v1::GetInstanceRequest) -> Answered<v1:
     Ok(v1::GetInstanceReply {
         standing: Some(convert::read_standing(&view)),
         title: view.title,
+        imported: view.imported.map(|it| it.0),
         variables_json: convert::json::text(view.variables.unwrap_or_default()),
         position,
     })

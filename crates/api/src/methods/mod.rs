@@ -36,10 +36,12 @@ mod report;
 mod route;
 mod search;
 mod task;
+mod transfer;
 mod trial;
 mod unary;
 
 pub use bulk::Part as HandoverPart;
+pub(crate) use directory::{aside, change as change_directory, stored as stored_directory};
 pub use file::object_name;
 pub(super) use message::publish_message;
 
@@ -193,6 +195,7 @@ fn handlers(api: Api) -> BTreeMap<String, Handler> {
         route::methods,
         search::methods,
         task::methods,
+        transfer::methods,
         trial::methods,
     ] {
         add(&mut methods);

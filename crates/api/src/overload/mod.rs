@@ -38,9 +38,17 @@ const POLL_HOLD_MAX: Duration = Duration::from_millis(25);
 /// How much of a refused request is read, and for how long. HTTP ends a connection with many unread bodies.
 const DISCARD_MAX: (usize, Duration) = (1024 * 1024, Duration::from_millis(100));
 
-/// The methods that bring new work.
-const STARTS: [&str; 6] =
-    ["StartInstance", "PublishMessage", "BroadcastSignal", "Deploy", "ImportDirectory", "PutFile"];
+/// The methods that bring new work. An export can wait like them.
+const STARTS: [&str; 8] = [
+    "StartInstance",
+    "PublishMessage",
+    "BroadcastSignal",
+    "Deploy",
+    "ImportDirectory",
+    "PutFile",
+    "ImportLines",
+    "ExportLines",
+];
 
 impl Class {
     /// Its name in the metrics.

@@ -20,12 +20,15 @@ const ARCHIVES: [&str; 3] =
 /// Media types of a table. Browsers on Windows give the third to CSV.
 const TABLES: [&str; 4] =
     ["text/csv", "text/tab-separated-values", "application/vnd.ms-excel", WORKBOOK];
+/// Media type of JSON lines.
+const LINES: &str = "application/x-ndjson";
 
 /// Largest body of an operation that receives files. None for all others.
 pub(crate) fn file_bytes_max(path: &str) -> Option<usize> {
     match path.rsplit('/').next()? {
         "Deploy" => Some(check::MODEL_BYTES_MAX),
         "ImportDirectory" => Some(check::DIRECTORY_BYTES_MAX),
+        "ImportLines" => Some(check::IMPORT_BYTES_MAX),
         "PutFile" => Some(engine::UPLOAD_BYTES_MAX),
         _ => None,
     }
@@ -51,6 +54,9 @@ pub(super) async fn read(
         message.set_field_by_name("content", Value::Bytes(bytes(request, bytes_max).await?));
         return Ok(message);
     }
+    if method.name() == "ImportLines" {
+        return lines(message, request, &query, bytes_max).await;
+    }
     let format = if is_of_type(&request, &["application/json"]) {
         "json"
     } else if is_of_type(&request, &TABLES) || is_of_type(&request, &ARCHIVES) {
@@ -66,6 +72,27 @@ pub(super) async fn read(
     }
     let content = bytes(request, bytes_max).await?;
     message.set_field_by_name("content", Value::Bytes(content));
+    Ok(message)
+}
+
+/// The request of an import. Its body is the message in JSON, or the lines themselves.
+async fn lines(
+    mut message: DynamicMessage,
+    request: Request,
+    query: &[(String, String)],
+    bytes_max: usize,
+) -> Result<DynamicMessage, Status> {
+    if is_of_type(&request, &["application/json"]) {
+        json::fill(&mut message, members(request, bytes_max).await?).map_err(invalid)?;
+    } else if is_of_type(&request, &[LINES, "application/jsonl"]) {
+        message.set_field_by_name("content", Value::Bytes(bytes(request, bytes_max).await?));
+    } else {
+        let message = format!("send the lines with Content-Type: {LINES}, or a request in JSON");
+        return Err(ApiError::new(UNSUPPORTED_MEDIA_TYPE, message).into());
+    }
+    for (name, text) in query {
+        json::put(&mut message, name, text).map_err(invalid)?;
+    }
     Ok(message)
 }
 
@@ -157,6 +184,8 @@ pub(super) fn describe(description: &mut serde_json::Value) {
     let binary = json!({ "schema": { "type": "string", "format": "binary" } });
     deploy["requestBody"]["content"]["application/zip"] = binary.clone();
     deploy["requestBody"]["content"]["multipart/form-data"] = form;
+
+    description["paths"]["/v1/import"]["post"]["requestBody"]["content"][LINES] = text.clone();
 
     let import = &mut description["paths"]["/v1/directory"]["post"];
     let parameter = |name: &str, of: &str, about: &str| json!({ "name": name, "in": "query", "schema": { "type": of }, "description": about });

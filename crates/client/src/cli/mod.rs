@@ -16,6 +16,7 @@ mod special_commands;
 mod report;
 mod print;
 mod table;
+mod transfer;
 mod trial;
 mod views;
 
@@ -39,7 +40,7 @@ Standard output is data, standard error is talk. Colours are off if NO_COLOR is 
 
 /// First words of all commands, in the order of the help. The text describes a first word that has
 /// several commands.
-const FIRST: [(&str, &str); 35] = [
+const FIRST: [(&str, &str); 37] = [
     ("deploy", ""),
     ("try", ""),
     ("clock", "Skip time on a node of `quorate dev`"),
@@ -74,6 +75,8 @@ const FIRST: [(&str, &str); 35] = [
     ("hold", "Forbid to erase the data of a person"),
     ("cluster", "Look at nodes and partitions; add, remove, replace and drain nodes"),
     ("storage", ""),
+    ("export", ""),
+    ("import", ""),
     ("call", ""),
 ];
 

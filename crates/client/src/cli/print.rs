@@ -58,10 +58,20 @@ fn for_terminal(data: &[u8]) -> String {
     escaped(&String::from_utf8_lossy(data).replace("\r\n", "\n"), &['\n', '\t'])
 }
 
-/// A document with line breaks. JSON escapes only some control characters by itself.
+/// A document with line breaks.
 pub(crate) fn pretty(document: &Value) -> String {
+    harmless(&format!("{document:#}"))
+}
+
+/// A document in one line.
+pub(crate) fn json_line(document: &Value) -> String {
+    harmless(&document.to_string())
+}
+
+/// JSON escapes only some control characters by itself.
+fn harmless(json: &str) -> String {
     let mut made = String::new();
-    for character in format!("{document:#}").chars() {
+    for character in json.chars() {
         match is_obeyed(character) && character != '\n' {
             true => made.push_str(&format!("\\u{:04x}", u32::from(character))),
             false => made.push(character),

@@ -11,6 +11,10 @@ use crate::cli::print::{pretty, talk, talk_error};
 use crate::cli::views::state;
 use crate::{Error, ErrorKind};
 
+/// What is said about a file that was cut off.
+const INCOMPLETE: &str = "the end line is missing, or names another number of instances than could be \
+                          read; get the whole file, and import it again";
+
 /// Why a command ends without success.
 #[derive(Debug)]
 pub(crate) enum Failure {
@@ -24,6 +28,8 @@ pub(crate) enum Failure {
     Refused(String),
     /// The cluster did not reach the state that the command waited for.
     NotReady(String),
+    /// The file of an import was cut off.
+    Incomplete,
 }
 
 impl From<Error> for Failure {
@@ -39,6 +45,7 @@ pub(crate) fn report(failure: &Failure, flags: &Flags) -> ExitCode {
         Failure::Field(message) => return say(flags, "NO_SUCH_FIELD", message, 1),
         Failure::Refused(message) => return say(flags, "REFUSED", message, 1),
         Failure::NotReady(message) => return say(flags, "NOT_READY", message, 5),
+        Failure::Incomplete => return say(flags, "FILE_INCOMPLETE", INCOMPLETE, 1),
         Failure::Call(error) => error,
     };
     if flags.output == OutputFormat::Json {

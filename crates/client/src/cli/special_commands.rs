@@ -19,7 +19,7 @@ use crate::cli::flags::{Flags, OutputFormat};
 use crate::cli::print::{out, pretty, show, table, talk, with_progress, write_out};
 use crate::cli::report::{Failure, say_finding};
 use crate::cli::trial::{self, Try};
-use crate::cli::views;
+use crate::cli::{transfer, views};
 
 /// Entries of one request for a trace.
 const TRACE_PAGE: u32 = 1_000;
@@ -102,6 +102,12 @@ pub(super) const SPECIAL: &[Special] = &[
     }),
     special("cluster wait", Wait::augment_args, |it, _, flags| {
         Box::pin(cluster::wait(read(it), flags))
+    }),
+    special("export", transfer::Export::augment_args, |it, _, flags| {
+        Box::pin(transfer::export(read(it), flags))
+    }),
+    special("import", transfer::Import::augment_args, |it, _, flags| {
+        Box::pin(transfer::import(read(it), flags))
     }),
     special("call", Call::augment_args, |it, client, flags| {
         Box::pin(call(read(it), client, flags))
@@ -224,6 +230,7 @@ async fn trace(command: Trace, client: &Client, flags: &Flags) -> Result<(), Fai
 /// The other fields of a trace entry, in one cell.
 fn detail(entry: &Value) -> String {
     let names = [
+        "imported",
         "through",
         "substituted_from",
         "decision",

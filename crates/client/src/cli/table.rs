@@ -136,6 +136,7 @@ pub(super) const TABLE: &[Entry] = &[
     act("start", "StartInstance").places(&["definition_key"]),
     entry("instance get", "GetInstance", views::instance),
     entry("instance list", "ListInstances", |it| table(&it["instances"], INSTANCES)),
+    entry("instance find", "FindImported", super::transfer::found).places(&["id"]),
     order("instance migrate", "MigrateInstances").flags(&[("mapping", "map")]).must("definition"),
     order("instance govern", "GovernInstances").must("action"),
     order("instance reroute-all", "RerouteInstances").must("to"),

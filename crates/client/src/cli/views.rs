@@ -138,6 +138,10 @@ pub(super) fn instance(reply: &Value) -> String {
         suspension.operator as suspended by";
     let standing = &reply["standing"];
     let mut said = list(standing, fields);
+    if let Some(source) = reply["imported"]["source"].as_str() {
+        let (id, at) = (text(&reply["imported"], "id"), text(&reply["imported"], "at"));
+        said += &format!("\nimported from {source} at {at}; its id there was {id}");
+    }
     said += &format!("\nvariables\n{}", pretty(&reply["variables"]));
     said += &waiting_below(standing);
     said += &owed_below(standing);

@@ -89,7 +89,7 @@ enum Attempt<T> {
 }
 
 /// The partition that a business key belongs to. It is the same on every node and never changes.
-fn partition_of(definition: &str, business_key: &str, partitions: u16) -> Partition {
+pub fn partition_of(definition: &str, business_key: &str, partitions: u16) -> Partition {
     let mut name = Vec::with_capacity(definition.len() + business_key.len() + 1);
     name.extend_from_slice(definition.as_bytes());
     name.push(0);
@@ -121,7 +121,7 @@ fn is_idempotent(ask: &Ask) -> bool {
             | MailAsk::Signal { .. },
         ) => true,
         Ask::Ahead { .. } | Ask::Remove(_) | Ask::Order(..) | Ask::Access(_) => true,
-        Ask::Kept(_) | Ask::PublishDraft(..) | Ask::Switch { .. } => true,
+        Ask::Kept(_) | Ask::PublishDraft(..) | Ask::Switch { .. } | Ask::Import(_) => true,
         // A repeat only leaves a gap.
         Ask::Number(_) => true,
         Ask::ActivateJobs { .. } => false,
@@ -210,6 +210,7 @@ impl Router {
                 });
             }
             Ask::ActivateJobs(wish) => return self.activate_jobs(wish).await,
+            Ask::Import(asked) => asked.partition(),
             Ask::Remove(finished) => finished.instance.partition(),
             Ask::CorrelateTo(asked) => asked.instance.partition(),
             Ask::Mail(MailAsk::Publish(publish)) => home_of(&publish.at, self.partitions()),

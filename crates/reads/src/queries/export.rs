@@ -66,6 +66,9 @@ pub struct Deed {
     pub at: Millis,
     /// True if it no longer counts.
     pub is_undone: bool,
+    /// True if it was made in another engine. Without a decision, its verdict is then unknown.
+    #[serde(default)]
+    pub is_imported: bool,
 }
 
 impl Query for GetExported {
@@ -141,6 +144,7 @@ impl Reading<'_> {
         facts.check()?;
         let whole = |(item, deed): (LocalId, Deed)| Deed {
             absent: decided.absent(item, &deed.person),
+            is_imported: instance.imported().is_some_and(|it| deed.at <= it.at),
             is_undone: deed.decision.as_deref() != Some(RETURN)
                 && decided.undone(item, deed.at).is_some(),
             ..deed
@@ -203,7 +207,16 @@ impl Follower {
         let (Some(person), Some((step, submits))) = (by, self.steps.get(&item)) else { return };
         let [decision, opinion] = said;
         let (step, decision) = (step.clone(), submits.then(|| SUBMIT.to_owned()).or(decision));
-        let deed = Deed { step, person, absent: None, decision, opinion, at, is_undone: false };
+        let deed = Deed {
+            step,
+            person,
+            absent: None,
+            decision,
+            opinion,
+            at,
+            is_undone: false,
+            is_imported: false,
+        };
         self.deeds.push((item, deed));
     }
 }

@@ -18,6 +18,8 @@ const FACTS_MAX: u64 = 1_000;
 const ROWS_MAX: usize = 10_000;
 /// Entries that are read at a time.
 const ENTRIES_PAGE: usize = 32;
+/// The kind of the one entry that an imported instance gets for its past.
+const IMPORTED: &str = "instance.imported";
 
 queries!(ReadFeed);
 
@@ -73,7 +75,8 @@ impl Reading<'_> {
         // The facts of one instance have no gaps, so its history is read once for the whole page.
         let mut spans: BTreeMap<Key, (u64, u64)> = BTreeMap::new();
         for facts in rows.iter().flat_map(|row| &row.steps) {
-            spans.entry(facts.instance).or_insert((facts.first, facts.last)).1 = facts.last;
+            let first = facts.first.min(facts.last);
+            spans.entry(facts.instance).or_insert((first, facts.last)).1 = facts.last;
         }
         let mut known = BTreeMap::new();
         for (key, (first, last)) in spans {
@@ -83,13 +86,20 @@ impl Reading<'_> {
         // The last steps of an instance are still listed while it is being removed.
         let mut left_out = 0;
         let steps = rows.into_iter().flat_map(|row| std::iter::repeat(row.index).zip(row.steps));
-        for (index, FeedFacts { instance, definition, first, last, .. }) in steps {
+        for (index, step) in steps {
+            let is_import = step.is_import();
+            let FeedFacts { instance, definition, first, last, .. } = step;
             let Some(known) = known.get_mut(&instance) else {
                 left_out = index;
                 continue;
             };
-            for _ in first..=last {
-                let Some(fact) = known.facts.next() else { break };
+            for _ in first.min(last)..=last {
+                let Some(mut fact) = known.facts.next() else { break };
+                // Stored facts have no fact for their import, and their last one is no news.
+                if is_import && fact.kind != IMPORTED {
+                    let (sequence, at_ms, kind) = (fact.sequence, fact.at_ms, IMPORTED.to_owned());
+                    fact = v1::TraceEntry { sequence, at_ms, kind, ..Default::default() };
+                }
                 entries.push(v1::FeedEntry {
                     instance_key: convert::key(instance),
                     definition_key: definition.clone(),
@@ -148,7 +158,7 @@ fn steps(reader: &StateReader, query: &ReadFeed) -> Answered<Steps> {
             row.steps.retain(is_wanted);
             for step in &row.steps {
                 steps += 1;
-                facts += step.last - step.first + 1;
+                facts += step.last.saturating_sub(step.first) + 1;
                 bytes += step.bytes;
             }
             let is_full =

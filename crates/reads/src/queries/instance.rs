@@ -13,6 +13,7 @@ use super::query::{Partitions, Query, Subject, queries};
 use super::{
     Answered, Facts, PAGE_BYTES_MAX, Reading, definitions, instance_of, no_instance, unreadable,
 };
+use crate::convert;
 use crate::request::{InstanceView, LinesOf};
 use crate::trace::trace;
 
@@ -125,7 +126,11 @@ impl Reading<'_> {
             true => (self.substituted(&instance, &standing)?, Arrears::of(&model, &instance)),
             false => Default::default(),
         };
-        Ok(InstanceView { standing, title, variables, substituted, account })
+        let imported = instance.imported().map(|it| {
+            let (source, id, at_ms) = (it.source.clone(), it.id.clone(), convert::millis(it.at));
+            (v1::ImportMark { source, id, at_ms }, it.revision)
+        });
+        Ok(InstanceView { standing, title, variables, substituted, account, imported })
     }
 
     /// For whom substitutes made the decisions of a standing, by version.
@@ -142,11 +147,12 @@ impl Reading<'_> {
     }
 
     fn trace(&self, key: Key, after: u64, entries_max: u32) -> Answered<TracePage> {
-        let models = self.reads.models_of(self.reader, &*instance_of(self.reader, key)?)?;
+        let instance = instance_of(self.reader, key)?;
+        let models = self.reads.models_of(self.reader, &instance)?;
         let mut facts = Facts::new(self.reader, key);
         let max = (entries_max as usize).min(raft_store::PAGE_ROWS_MAX);
         let key = key.instance();
-        let (entries, more) = trace(
+        let (mut entries, more) = trace(
             models.iter().map(|it| it.definition()),
             key,
             &mut facts,
@@ -159,6 +165,8 @@ impl Reading<'_> {
         if self.reader.runs(key).map_err(unreadable)?.is_none() {
             return Err(no_instance(key));
         }
+        let past = instance.imported().map_or(0, |it| it.revision);
+        entries.iter_mut().filter(|it| it.sequence < past).for_each(|it| it.imported = Some(true));
         Ok(TracePage { entries, more })
     }
 

@@ -28,6 +28,7 @@ mod route;
 mod search;
 mod starters;
 mod summary;
+mod transfer;
 mod workers;
 
 pub use access::*;
@@ -57,6 +58,7 @@ pub use sight::changes::{Audience, Changed};
 pub use sight::{GetSight, ListSights};
 pub use starters::*;
 pub use summary::ListSummaries;
+pub use transfer::*;
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -101,6 +103,7 @@ pub(crate) const ALL: &[&[Served]] = &[
     sight::SERVED,
     starters::SERVED,
     summary::SERVED,
+    transfer::SERVED,
 ];
 
 /// A page of a trace or feed ends after this many bytes of facts, and a reply with jobs after this

@@ -268,7 +268,10 @@ impl Reading<'_> {
         let shown = Shown::by(engine::fields_of(&model, row.element));
         let (title, fields_json) =
             described(about.description.as_deref(), |name| shown.has_whole(name));
+        let is_wordless = row.decision.is_none() && !row.returned;
+        let imported_at = is_wordless.then(|| self.reader.imported_at(place.key)).transpose();
         Ok(Some(v1::DoneItem {
+            verdict_unknown: imported_at.map_err(unreadable)?.flatten() >= Some(place.at),
             title,
             fields_json,
             key: convert::key(place.key),
