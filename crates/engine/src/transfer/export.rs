@@ -1,22 +1,24 @@
 //! Makes the readable line of a family from its facts.
 
+mod open;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, FlowIndex};
 
+use super::past::is_on_the_way;
 use super::{
-    InstanceLine, LineAutomatic, LineComment, LineDefinition, LineEventKind, LineIncident, LineJob,
-    LineJoin, LineOutcome, LinePart, LineSide, LineStage, LineStep, LineSubscription, LineTask,
-    LineTime, LineTimer, LineVariables, LineVote, StepEnd, VoteState,
+    InstanceLine, LineAutomatic, LineComment, LinePart, LineStep, LineTask, LineTime,
+    LineVariables, LineVote, StepEnd, VoteState,
 };
 use crate::element::repetition;
 use crate::flow::join::is_join;
 use crate::{
     APPROVE, Activity, ActivityEvent, ActivityState, Automatic, BackEvent, BackKind, CallEvent,
-    ClosedHow, Event, IncidentCode, Instance, InstanceEvent, ItemState, Key, Library, LocalId,
-    Millis, Model, NodeSide, NoteEvent, Parcel, Place, Stage, Task, TaskEvent, TaskOrigin,
-    TokenEvent, VariableEvent, VotePart, Wait, WorkItem,
+    ClosedHow, Event, Instance, InstanceEvent, ItemState, Key, Library, LocalId, Millis, Model,
+    NoteEvent, Parcel, Task, TaskEvent, TokenEvent, VariableEvent, Variables, VotePart, WentBack,
+    WorkItem,
 };
 
 /// The facts of an instance, in batches with their times.
@@ -36,7 +38,9 @@ fn of_member(
     library: &dyn Library,
 ) -> Option<InstanceLine> {
     let batches = others.remove(&key)?;
-    let facts = batches.iter().flat_map(|(at, events)| events.iter().map(|it| (*at, it)));
+    let facts = batches
+        .iter()
+        .flat_map(|(at, events)| events.iter().enumerate().map(|(place, it)| (*at, it, place)));
     let is_mark = |it: &Event| matches!(it, Event::Instance(InstanceEvent::Imported(_)));
     let mut reader = Reader {
         state: Instance::unborn(key),
@@ -48,11 +52,12 @@ fn of_member(
         items: BTreeMap::new(),
         calls: BTreeMap::new(),
         mover: None,
+        given: Variables::new(),
         time: Millis(0),
         line: InstanceLine { id: key.to_string(), ..InstanceLine::default() },
     };
-    for (at, event) in facts {
-        if at != reader.time || matches!(event, Event::Task(TaskEvent::Opened(_))) {
+    for (at, event, place) in facts {
+        if place == 0 || matches!(event, Event::Task(TaskEvent::Opened(_))) {
             (reader.mover, reader.last) = (None, None);
         }
         reader.time = at;
@@ -90,16 +95,20 @@ struct Reader {
     /// The step that has called each instance.
     calls: BTreeMap<Key, String>,
     /// Who moves tokens in the present batch, and why.
-    mover: Option<(String, Option<String>)>,
+    mover: Option<WentBack>,
+    /// The variables of the start, until that has its step.
+    given: Variables,
     time: Millis,
     line: InstanceLine,
 }
 
 impl Reader {
+    fn source(&self, element: ElementIndex) -> Option<&bpmn::Element> {
+        self.model.as_ref()?.definition().elements.get(element.0 as usize)
+    }
+
     fn node(&self, element: ElementIndex) -> String {
-        let found =
-            self.model.as_ref().and_then(|it| it.definition().elements.get(element.0 as usize));
-        found.map_or_else(|| format!("#{}", element.0), |it| it.id.clone())
+        self.source(element).map_or_else(|| format!("#{}", element.0), |it| it.id.clone())
     }
 
     fn flow(&self, flow: FlowIndex) -> Option<String> {
@@ -139,6 +148,7 @@ impl Reader {
             run: run.and_then(|it| u32::try_from(it).ok()),
             line: flow.and_then(|it| self.flow(it)),
             began_at: LineTime(at),
+            set: LineVariables(std::mem::take(&mut self.given)),
             ..LineStep::default()
         };
         self.open.insert(branch, self.steps.len());
@@ -150,10 +160,11 @@ impl Reader {
         let Some(step) = self.open.remove(&branch).map(|it| &mut self.steps[it]) else { return };
         step.ended_at.get_or_insert(LineTime(self.time.max(step.began_at.0)));
         step.end = end;
-        if let (StepEnd::Moved, Some(task), Some((by, reason))) = (end, &mut step.task, &self.mover)
+        if let (StepEnd::Moved, Some(task), Some(went)) = (end, &mut step.task, &self.mover)
+            && task.decision.is_none()
         {
-            (task.by, task.opinion) =
-                (Some(by.clone()).filter(|it| !it.is_empty()), reason.clone());
+            task.by = Some(went.operator.clone()).filter(|it| !it.is_empty());
+            task.opinion.clone_from(&went.reason);
         }
     }
 
@@ -182,7 +193,7 @@ impl Reader {
             (Event::Task(TaskEvent::Decided(decided)), Some(open)) => {
                 self.describe(&open);
                 let (decision, at) = (self.word(decided.decision.as_ref()), LineTime(decided.at));
-                let is_step = matches!(&open.state, ActivityState::Task(it) if matches!(it.origin, TaskOrigin::Inserted { .. }));
+                let is_step = crate::approval::step_of(&self.state, decided.task).is_some();
                 let Some(step) = self.step_at(open.branch) else { return };
                 step.ended_at = (!is_step).then_some(at);
                 let task = step.task.get_or_insert_default();
@@ -197,13 +208,12 @@ impl Reader {
             }
             (Event::Token(TokenEvent::BranchEnded(ended)), _) => {
                 let visit = self.state.branch(ended.branch).path.last();
-                let kind = self
-                    .model
-                    .as_ref()
-                    .zip(visit)
-                    .map(|(model, it)| &model.definition().element(it.element).kind);
-                let has_begun = matches!(kind, Some(ElementKind::UserTask(_)))
-                    && visit.is_some_and(|it| it.done.is_none() && it.region.is_none());
+                let source = visit
+                    .filter(|it| it.done.is_none() && it.region.is_none())
+                    .and_then(|it| self.source(it.element));
+                let has_begun = source.is_some_and(|it| {
+                    matches!(it.kind, ElementKind::UserTask(_)) && it.extras().skip.is_none()
+                });
                 self.end(
                     ended.branch,
                     if has_begun { self.broken_off() } else { StepEnd::Completed },
@@ -217,11 +227,12 @@ impl Reader {
     fn after(&mut self, event: &Event) {
         match event {
             Event::Token(TokenEvent::Entered(it)) => {
-                let has_arrived = self
-                    .model
-                    .as_ref()
-                    .is_some_and(|model| is_join(model.definition().element(it.element)));
-                if !has_arrived {
+                // A join has its steps from the arrivals. A fork that a move opens was not passed.
+                let source = self.source(it.element);
+                let is_opened = it.flow.is_none()
+                    && self.mover.as_ref().is_some_and(|went| went.to != it.element);
+                let is_fork = source.is_some_and(|it| is_on_the_way(it) && it.outgoing.len() > 1);
+                if !(source.is_some_and(is_join) || (is_opened && is_fork)) {
                     self.begin(it.branch, it.element, it.flow, it.at);
                 }
             }
@@ -234,56 +245,32 @@ impl Reader {
                 self.end(it.parent, StepEnd::Completed)
             }
             Event::Activity(ActivityEvent::LoopOpened(it)) => {
-                self.step_at(it.branch).into_iter().for_each(|step| step.runs = it.plan.total);
+                if let Some(step) = self.step_at(it.branch) {
+                    step.runs = it.plan.total;
+                }
             }
-            Event::Task(TaskEvent::Opened(it)) => {
-                let step = self.open.get(&it.branch).copied();
-                self.items.extend(it.items.iter().filter_map(|new| Some((new.id, step?))));
-            }
-            Event::Task(TaskEvent::NodePassed(it)) => {
-                let (by, decision, automatic) =
-                    (it.by.clone(), it.decision.clone(), Some(automatic(&it.automatic)));
-                self.step_at(it.branch).into_iter().for_each(|step| {
-                    step.task = Some(LineTask {
-                        by: by.clone(),
-                        decision: decision.clone(),
-                        automatic,
-                        ..LineTask::default()
-                    })
-                });
-            }
+            Event::Task(event) => self.after_work(event),
             Event::Variable(VariableEvent::Set(it))
                 if it.region == Instance::ROOT_REGION && !self.is_imported =>
             {
-                if let Some(step) = self
-                    .last
-                    .map(|it| &mut self.steps[it])
-                    .filter(|it| it.task.as_ref().is_none_or(|it| it.decision.is_some()))
-                {
-                    step.set.0.extend(it.variables.clone());
+                match self.last {
+                    Some(step) => self.steps[step].set.0.extend(it.variables.clone()),
+                    None if self.steps.is_empty() => self.given.extend(it.variables.clone()),
+                    None => {}
                 }
             }
             Event::Call(CallEvent::ChildStarted(it)) => {
                 let step = self.state.activity(it.activity).and_then(|it| self.id_at(it.branch));
                 self.calls.extend(step.map(|step| (it.child, step)));
             }
-            Event::Call(CallEvent::ParcelQueued(it)) => {
-                if let Parcel::CancelChild { child } = it.content {
-                    self.calls.entry(child).or_default();
-                }
+            // An instance that started too late for its call has no step.
+            Event::Call(CallEvent::ParcelQueued(crate::ParcelQueued {
+                content: Parcel::CancelChild { child },
+                ..
+            })) => {
+                self.calls.entry(*child).or_default();
             }
-            Event::Back(BackEvent::WentBack(it)) => {
-                self.mover = Some((it.operator.clone(), it.reason.clone()));
-                if matches!(it.kind, BackKind::Reopen | BackKind::ToCaller | BackKind::ByCaller) {
-                    self.needs("a move out of an instance or into a finished one");
-                }
-            }
-            Event::Back(BackEvent::PathCut(it)) if self.mover.is_some() => {
-                self.end(it.branch, StepEnd::Moved)
-            }
-            Event::Back(BackEvent::WentStraightBack(_) | BackEvent::RegionReopened(_)) => {
-                self.needs("decisions that were kept over a move")
-            }
+            Event::Back(event) => self.after_move(event),
             Event::Note(NoteEvent::Commented(it)) => {
                 let step =
                     it.item.and_then(|it| self.items.get(&it)).map(|it| self.steps[*it].id.clone());
@@ -294,6 +281,51 @@ impl Reader {
                     text: it.text.clone(),
                     step,
                 });
+            }
+            _ => {}
+        }
+    }
+
+    fn after_move(&mut self, event: &BackEvent) {
+        match event {
+            BackEvent::WentBack(it) => {
+                self.mover = Some(it.clone());
+                match it.kind {
+                    BackKind::Correct | BackKind::Reopen => {
+                        self.needs("a correction or a reopening")
+                    }
+                    BackKind::ToCaller | BackKind::ByCaller => self.needs("a return to a caller"),
+                    BackKind::Return
+                    | BackKind::Retract
+                    | BackKind::Reroute
+                    | BackKind::Rejected => {}
+                }
+            }
+            BackEvent::PathCut(it) if self.mover.is_some() => self.end(it.branch, StepEnd::Moved),
+            BackEvent::WentStraightBack(_) | BackEvent::RegionReopened(_) => {
+                self.needs("decisions that were kept over a move")
+            }
+            _ => {}
+        }
+    }
+
+    fn after_work(&mut self, event: &TaskEvent) {
+        match event {
+            TaskEvent::Opened(it) => {
+                let step = self.open.get(&it.branch).copied();
+                self.items.extend(it.items.iter().filter_map(|new| Some((new.id, step?))));
+            }
+            TaskEvent::ItemsAdded(it) => {
+                let step =
+                    self.state.activity(it.task).and_then(|it| self.open.get(&it.branch)).copied();
+                self.items.extend(it.items.iter().filter_map(|new| Some((new.id, step?))));
+            }
+            TaskEvent::ItemChanged(it) => self.last = self.items.get(&it.item).copied(),
+            TaskEvent::NodePassed(it) => {
+                let Some(step) = self.step_at(it.branch) else { return };
+                let (by, decision, automatic) =
+                    (it.by.clone(), it.decision.clone(), Some(automatic(&it.automatic)));
+                step.task = Some(LineTask { by, decision, automatic, ..LineTask::default() });
             }
             _ => {}
         }
@@ -324,7 +356,9 @@ impl Reader {
                 |it| people(it),
             )
         };
-        self.step_at(open.branch).into_iter().for_each(|step| step.task = Some(described.clone()));
+        if let Some(step) = self.step_at(open.branch) {
+            step.task = Some(described);
+        }
     }
 
     fn votes(&self, task: &Task) -> Vec<LineVote> {
@@ -335,7 +369,8 @@ impl Reader {
             let item = task.items.get(id)?;
             let (mut task, mut when) = (people(item), None);
             let state = match &item.state {
-                ItemState::Open | ItemState::Waiting => VoteState::Pending,
+                ItemState::Open => VoteState::Open,
+                ItemState::Waiting => VoteState::Waiting,
                 ItemState::Closed(ClosedHow::Removed) => VoteState::Removed,
                 ItemState::Closed(_) => VoteState::Closed,
                 ItemState::Decided { by, decision, opinion, at, revision, carried } => {
@@ -370,181 +405,6 @@ impl Reader {
         });
         votes.collect()
     }
-
-    /// Adds what is open after the last fact.
-    fn finish(mut self) -> InstanceLine {
-        let state = self.state.clone();
-        for (id, open) in state.activities().iter() {
-            self.wait(open);
-            if open.state.host().is_none() {
-                self.hold(*id, open);
-            }
-        }
-        for (id, branch) in state.branches().iter() {
-            if let Place::Arrived(join, flow) = branch.at {
-                self.line.joins.push(LineJoin {
-                    node: self.node(join),
-                    line: self.flow(flow),
-                    within: self.within(*id),
-                });
-            }
-            if !matches!(branch.at, Place::Activity(_)) {
-                self.end(*id, StepEnd::Completed);
-            }
-        }
-        self.name_the_rest();
-        let open: std::collections::BTreeSet<usize> = self.open.values().copied().collect();
-        let mut line = self.line;
-        for (at, step) in self.steps.into_iter().enumerate() {
-            if open.contains(&at) { &mut line.open } else { &mut line.past }.push(step);
-        }
-        let (definition, conclusion) = (state.definition(), state.conclusion());
-        let root = state.regions().get(&Instance::ROOT_REGION);
-        InstanceLine {
-            definition: LineDefinition {
-                key: definition.key.to_string(),
-                version: definition.version,
-            },
-            business_key: state.business_key().map(str::to_owned),
-            initiator: state.initiator().map(str::to_owned),
-            started_at: LineTime(state.started_at()),
-            ended_at: state.outcome().map(|it| LineTime(it.at)),
-            outcome: state.outcome().map(|it| LineOutcome {
-                class: it.class.as_str().to_owned(),
-                code: Some(it.code.clone()),
-                by: conclusion.and_then(|it| it.operator.clone()),
-                reason: conclusion.and_then(|it| it.reason.clone()),
-            }),
-            suspended: state.suspension().is_some(),
-            variables: LineVariables(root.map(|it| it.variables.clone()).unwrap_or_default()),
-            ..line
-        }
-    }
-
-    /// Adds a timer or a subscription.
-    fn wait(&mut self, open: &Activity) {
-        let is_of_scope = open.state.host().is_some_and(|it| self.state.activity(it).is_none());
-        let (node, step) = (
-            self.node(open.element),
-            if is_of_scope { self.within(open.branch) } else { self.id_at(open.branch) },
-        );
-        let (kind, name) = match &open.state {
-            ActivityState::Timer(timer) => {
-                let repeats_left = timer.repeats_left.filter(|it| *it > 0);
-                return self.line.timers.push(LineTimer {
-                    node,
-                    step,
-                    due: LineTime(timer.due),
-                    repeats_left,
-                });
-            }
-            ActivityState::Subscription(crate::Subscription {
-                wait: Wait::Message { name, .. },
-                ..
-            }) => (LineEventKind::Message, name),
-            ActivityState::Subscription(crate::Subscription {
-                wait: Wait::Signal { name },
-                ..
-            }) => (LineEventKind::Signal, name),
-            _ => return,
-        };
-        self.line.subscriptions.push(LineSubscription { node, step, kind, name: name.to_string() });
-    }
-
-    /// Completes the step of an activity that holds a token.
-    fn hold(&mut self, id: LocalId, open: &Activity) {
-        self.describe(open);
-        let incident = self.state.incidents().values().find(|it| it.activity == Some(id)).cloned();
-        let mut variables = self.state.branch(open.branch).locals.clone();
-        variables.extend(
-            open.state
-                .region()
-                .map(|it| self.state.region(it).variables.clone())
-                .unwrap_or_default(),
-        );
-        let (mut job, mut stage, mut runs) = (None, None, None);
-        match &open.state {
-            ActivityState::Job(it) if it.handler.is_some() => {
-                self.needs("the job of a listener, a resolver or an expression")
-            }
-            ActivityState::Job(it) => {
-                let side = it.continues.map(|it| {
-                    if it == NodeSide::Before { LineSide::Before } else { LineSide::After }
-                });
-                job = Some(LineJob { retries: Some(it.attempts_left), side });
-            }
-            ActivityState::Parked { .. } if incident.is_none() => {
-                self.needs("a branch that waits for others")
-            }
-            ActivityState::Parked { stage: own } => {
-                stage = Some(match own {
-                    Stage::Entering => LineStage::Entering,
-                    Stage::Working => LineStage::Working,
-                    Stage::Finishing => LineStage::Finishing,
-                    Stage::Leaving => LineStage::Leaving,
-                });
-            }
-            ActivityState::Loop(it) if it.paused.is_some() => {
-                self.needs("runs that are about to begin")
-            }
-            ActivityState::Loop(it) => runs = it.plan.total,
-            ActivityState::Compensation { .. } => self.needs("work that is being undone"),
-            ActivityState::Task(it) if matches!(it.origin, TaskOrigin::Inserted { .. }) => {
-                self.needs("a temporary step")
-            }
-            ActivityState::Task(it) if it.items.values().any(|it| it.duties.len() > 1) => {
-                self.needs("a chain of helpers")
-            }
-            _ => {}
-        }
-        if !self.open.contains_key(&open.branch) {
-            self.begin(open.branch, open.element, None, open.opened_at);
-        }
-        let Some(step) = self.step_at(open.branch) else { return };
-        let code = |it: &crate::Incident| stage.map(|_| it.code.as_str().to_owned());
-        step.incident =
-            incident.map(|it| LineIncident { code: code(&it), stage, message: it.message });
-        (step.variables, step.job, step.runs) = (LineVariables(variables), job, runs.or(step.runs));
-    }
-
-    /// Names what the instance holds that no step can say.
-    fn name_the_rest(&mut self) {
-        let state = self.state.clone();
-        let runs = state.outcome().is_none();
-        let is_delivered =
-            |it: &Parcel| matches!(it, Parcel::Subscribe { .. } | Parcel::Unsubscribe { .. });
-        let stops = |code| state.incidents().values().any(|it| it.code == code);
-        let plans = state.branches().values().any(|it| {
-            !it.at.is_over() && it.path.last().is_some_and(|it| it.straight_back.is_some())
-        });
-        let has_debts = self.model.as_ref().is_some_and(|model| {
-            crate::owed(model, &state)
-                .iter()
-                .any(|it| !matches!(it.kind, crate::DebtKind::Decision | crate::DebtKind::Refusal))
-        });
-        let rest = [
-            (runs && !state.inserted().is_empty(), "a temporary step"),
-            (runs && !state.kept().is_empty(), "branches that stayed over a return"),
-            (plans, "a plan to go straight back"),
-            (runs && state.acknowledge().is_some(), "a start that waits to be acknowledged"),
-            (
-                state.suspension().is_some_and(|it| it.timers_run),
-                "a suspension in which timers run",
-            ),
-            (
-                !state.parcels().values().all(is_delivered) || !state.dispatches().is_empty(),
-                "calls and messages that are under way",
-            ),
-            (
-                has_debts || stops(IncidentCode::NotEarned) || stops(IncidentCode::NoWayBack),
-                "an approval that is not earned",
-            ),
-        ];
-        if !runs {
-            self.line.needs_stored.retain(|_| !state.activities().is_empty());
-        }
-        rest.into_iter().filter(|it| it.0).for_each(|(_, what)| self.needs(what));
-    }
 }
 
 fn people(item: &WorkItem) -> LineTask {
@@ -553,6 +413,8 @@ fn people(item: &WorkItem) -> LineTask {
         owner: item.duties.first().map(|it| it.owner.clone()),
         candidate_users: item.data.candidate_users.clone(),
         candidate_groups: item.data.candidate_groups.clone(),
+        meant_for: item.substituted_from.clone(),
+        read_at: item.read_at.map(LineTime),
         ..LineTask::default()
     }
 }

@@ -32,6 +32,9 @@ const READINGS_MAX: usize = 48;
 /// Most moves for one family, over all readings.
 const MOVES_MAX: usize = 300_000;
 
+/// So many waiting tokens are looked at in the time of one move.
+const LOOKS_PER_MOVE: usize = 20;
+
 /// Most steps of one family.
 const STEPS_MAX: usize = 20_000;
 
@@ -282,6 +285,8 @@ impl<'a> Replay<'a> {
     ) -> Result<ImportedFamily, ImportNote> {
         self.step(self.line.started_at.0, |replay, ctx| replay.start(ctx, definition, caller))?;
         while let Some((at, next)) = self.next_happening(&self.state) {
+            // Looking at very many tokens is work too.
+            self.family.moves.set(self.family.moves.get() + self.holds.len() / LOOKS_PER_MOVE);
             self.step(at, |replay, ctx| {
                 replay.comment(ctx, false);
                 replay.happen(ctx, next)
@@ -312,7 +317,10 @@ impl<'a> Replay<'a> {
         valid_decisions::tell(&mut ctx, &before);
         description::follow(&mut ctx, &before);
         // The past sends nothing. Only a subscription that is still open has to be made.
-        let is_wanted = |it: &Parcel| matches!(it, Parcel::Subscribe { subscription, .. } if ctx.state().activity(*subscription).is_some());
+        let is_wanted = |it: &Parcel| match it {
+            Parcel::Subscribe { subscription, .. } => ctx.state().activity(*subscription).is_some(),
+            _ => false,
+        };
         let past = ctx.state().parcels().iter().filter(|(_, it)| !is_wanted(it));
         for parcel in past.map(|(id, _)| *id).collect::<Vec<_>>() {
             ctx.emit(ParcelDelivered { parcel });
@@ -462,7 +470,8 @@ fn check_sizes(line: &InstanceLine, limits: &Limits) -> Result<(), String> {
             .flat_map(|it| it.votes.iter().map(|it| &it.task).chain([it]))
     };
     let people = tasks().flat_map(|it: &LineTask| {
-        let single = [&it.assignee, &it.owner, &it.by, &it.decision].into_iter().flatten();
+        let single =
+            [&it.assignee, &it.owner, &it.meant_for, &it.by, &it.decision].into_iter().flatten();
         single.chain(&it.candidate_users).chain(&it.candidate_groups)
     });
     let commenters = line.comments.iter().flat_map(|it| &it.by);

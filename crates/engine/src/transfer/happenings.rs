@@ -12,8 +12,8 @@ use crate::element::{boundary_event, call_activity, event_sub_process, repetitio
 use crate::flow::signal::triggers;
 use crate::flow::{catch, region};
 use crate::{
-    ActivityState, Commented, GatePassed, Instance, JobActivated, JobCompleted, LocalId, Millis,
-    Variables,
+    ActivityState, Commented, GatePassed, Incident, IncidentCode, Instance, JobActivated,
+    JobCompleted, LocalId, Millis, Variables,
 };
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -49,12 +49,10 @@ impl Replay<'_> {
             self.holds.iter().filter_map(|(branch, hold)| self.due(state, *branch, hold));
         let next = of_holds.chain(self.events(state)).chain(self.next_jump(state)).min();
         let next = next.or_else(|| self.next_drop(state)).filter(|_| state.outcome().is_none());
-        next.map(|(at, _, _, happening)| (self.time_of(happening).unwrap_or(at), happening))
-    }
-
-    fn time_of(&self, happening: Happening) -> Option<Millis> {
-        let Happening::Jump(stay) = happening else { return None };
-        Some(self.past.stays[stay].began)
+        next.map(|(at, _, _, happening)| match happening {
+            Happening::Jump(stay) => (self.past.stays[stay].began, happening),
+            _ => (at, happening),
+        })
     }
 
     fn due(&self, state: &Instance, branch: LocalId, hold: &Hold) -> Option<Ranked> {
@@ -68,7 +66,7 @@ impl Replay<'_> {
                 let is_quiet = throws.iter().all(|it| matches!(it, Throw::Link { .. }));
                 (visit?.at, if is_quiet { Rank::Work } else { Rank::Throw })
             }
-            Hold::Activity(_, votes) if let Some(next) = votes.last() => (next.at, Rank::Work),
+            Hold::Activity(_, votes) if !votes.is_empty() => (votes.last()?.at, Rank::Work),
             _ if stay.is_some_and(|it| it.end.is_none()) || self.is_broken_off(state, branch) => {
                 return None;
             }
@@ -116,7 +114,7 @@ impl Replay<'_> {
     fn fired(&self, state: &Instance, branch: LocalId, event: ElementIndex) -> Option<usize> {
         let (at, within) = (*self.stay_of.get(&branch)?, self.around(state, branch));
         let (host, stays) = (&self.past.stays[at], &self.past.stays);
-        let found = self.past.free(event, &within).find(|it| stays[*it].began >= host.began)?;
+        let found = self.firings(event, &within).find(|it| stays[*it].began >= host.began)?;
         let again = self
             .past
             .free(host.element, &within)
@@ -126,6 +124,21 @@ impl Replay<'_> {
         let ends_it = is_interrupting(&self.model.definition().element(event).kind);
         (is_in_time && again.is_none_or(|it| found < it) && !(ends_it && host.is_open))
             .then_some(found)
+    }
+
+    /// The free stays of an event. If the line has none at all, those of the node that only it leads to.
+    fn firings<'s>(
+        &'s self,
+        event: ElementIndex,
+        within: &'s [usize],
+    ) -> impl Iterator<Item = usize> + 's {
+        let (definition, source) =
+            (self.model.definition(), self.model.definition().element(event));
+        let own = source.parent.filter(|_| matches!(source.kind, ElementKind::StartEvent(_)));
+        let is_recorded = self.past.has(event) || own.is_some_and(|it| self.past.has(it));
+        let next = source.outgoing.first().map(|it| definition.flow(*it).target);
+        let next = next.filter(|it| !is_recorded && definition.element(*it).incoming.len() == 1);
+        self.past.free(next.unwrap_or(event), within)
     }
 
     /// The next firings of the boundary events and event sub-processes.
@@ -163,8 +176,11 @@ impl Replay<'_> {
         for scope in scopes {
             for start in self.model.event_starts(state.region(scope).element) {
                 let within = self.within(state, scope);
-                let nodes = [Some(*start), definition.element(*start).parent].into_iter().flatten();
-                let first = nodes.filter_map(|it| self.past.free(it, &within).next()).min();
+                let own = definition
+                    .element(*start)
+                    .parent
+                    .and_then(|it| self.past.free(it, &within).next());
+                let first = own.into_iter().chain(self.firings(*start, &within).next()).min();
                 let owner = state.region(scope).parent.and_then(|it| self.stay_of.get(&it));
                 let again = owner
                     .and_then(|it| self.past.free(self.past.stays[*it].element, &within).next());
@@ -227,9 +243,8 @@ impl Replay<'_> {
         let watches = |it: &crate::Activity| it.element == event && it.state.host() == Some(host);
         let watchers =
             ctx.state().activities().iter().filter(|(_, it)| watches(it)).map(|(id, _)| *id);
-        let needs_all = matches!(&ctx.element(event).kind, ElementKind::BoundaryEvent { catch, .. } | ElementKind::CatchEvent(catch) if catch.all);
-        let watchers: Vec<LocalId> =
-            watchers.take(if needs_all { usize::MAX } else { 1 }).collect();
+        let count = if needs_all(&ctx.element(event).kind) { usize::MAX } else { 1 };
+        let watchers: Vec<LocalId> = watchers.take(count).collect();
         let none = &Variables::new();
         match &ctx.element(event).kind {
             _ if !watchers.is_empty() => {
@@ -262,7 +277,16 @@ impl Replay<'_> {
         };
         match self.holds.remove(&branch) {
             Some(Hold::Throw) => {
-                throw_event::work(ctx, branch, element, &inner_throws(&ctx.element(element).kind))
+                throw_event::work(ctx, branch, element, &inner_throws(&ctx.element(element).kind));
+                // Camunda 7 goes on behind an error that nothing catches.
+                let stops =
+                    |it: &&Incident| it.branch == branch && it.code == IncidentCode::ErrorNotCaught;
+                if let Some(stopped) =
+                    ctx.state().incidents().values().find(stops).and_then(|it| it.activity)
+                {
+                    region::cancel_activity(ctx, stopped);
+                    ctx.push(Move::Leave { branch, element });
+                }
             }
             Some(Hold::Runs(id)) => repetition::complete(ctx, id),
             Some(Hold::Activity(id, mut votes)) => match votes.pop() {
@@ -341,5 +365,13 @@ pub(super) fn is_interrupting(kind: &ElementKind) -> bool {
         }
         ElementKind::StartEvent(start) => start.interrupting,
         _ => true,
+    }
+}
+
+/// True for an event that waits for all of several triggers.
+pub(super) fn needs_all(kind: &ElementKind) -> bool {
+    match kind {
+        ElementKind::BoundaryEvent { catch, .. } | ElementKind::CatchEvent(catch) => catch.all,
+        _ => false,
     }
 }

@@ -5,7 +5,7 @@ use bpmn::{ElementIndex, ElementKind};
 use super::family::{Hold, Replay, SLACK_MS};
 use super::happenings::{Happening, Rank, Ranked};
 use super::past::{NEVER, Stay, is_on_the_way};
-use super::{ImportNote, JUMP_REPLAYED, PAST_DIFFERS, StepEnd};
+use super::{ImportNote, JUMP_REPLAYED, LineTask, PAST_DIFFERS, StepEnd};
 use crate::account::waivers;
 use crate::ctx::Ctx;
 use crate::element::repetition;
@@ -76,20 +76,10 @@ impl Replay<'_> {
         let others_wait = before.branches().having(Measure::Waiting).next().is_some();
         let keeps = others_work || (others_wait && self.choose(2) == 1);
         let siblings = if keeps { SiblingPolicy::Keep } else { SiblingPolicy::Cancel };
-        let stays = left.iter().flat_map(|it| self.past.stays[it.1].runs.iter().chain([&it.1]));
-        let tasks = stays
-            .map(|it| &self.past.stays[*it])
-            .filter(|it| it.is_broken_off())
-            .filter_map(Stay::task);
-        let task =
-            tasks.min_by_key(|it| (it.by.is_none(), it.opinion.is_none() && it.decision.is_none()));
-        let said = task.filter(|it| it.opinion.is_some() || it.decision.is_some());
-        let user = task.and_then(|it| it.by.clone()).or_else(|| said?.assignee.clone());
-        let user = user.unwrap_or_else(|| self.family.terms.source.to_owned());
-        let (operator, reason) =
-            (Operator { user, groups: Vec::new() }, task.and_then(|it| it.opinion.as_deref()));
+        let (operator, reason) = self.mover(left.iter().map(|it| it.1));
+        self.decide_before_jump(ctx, &moved);
         let (to, opened) = self.target(ctx, stay);
-        let jumped = back::jump(ctx, (&operator, reason), &moved, to, siblings);
+        let jumped = back::jump(ctx, (&operator, reason.as_deref()), &moved, to, siblings);
         jumped.map_err(|why| {
             self.note(PAST_DIFFERS, Some(to), format!("no token can jump here: {why}"))
         })?;
@@ -105,8 +95,38 @@ impl Replay<'_> {
         for branch in all {
             self.holds.remove(&branch);
         }
-        self.notice(JUMP_REPLAYED, to, "a token was put here; that counts as a reroute, and what it has undone is no target of a return");
+        let reason = "a token was put here, which counts as a reroute; what it left is undone";
+        self.notice(JUMP_REPLAYED, to, reason);
         Ok(())
+    }
+
+    /// Who has moved the tokens of some stays, and why. If nobody is known, it was the old engine.
+    fn mover(&self, left: impl Iterator<Item = usize>) -> (Operator, Option<String>) {
+        let stays = left.flat_map(|it| self.past.stays[it].runs.iter().copied().chain([it]));
+        let tasks = stays
+            .map(|it| &self.past.stays[it])
+            .filter(|it| it.is_broken_off())
+            .filter_map(Stay::task);
+        let has_spoken = |it: &&LineTask| it.opinion.is_some() || it.decision.is_some();
+        let task = tasks.min_by_key(|it| (it.by.is_none(), !has_spoken(it)));
+        let user =
+            task.and_then(|it| it.by.clone()).or_else(|| task.filter(has_spoken)?.assignee.clone());
+        let user = user.unwrap_or_else(|| self.family.terms.source.to_owned());
+        (Operator { user, groups: Vec::new() }, task.and_then(|it| it.opinion.clone()))
+    }
+
+    /// A task may have been decided before its token was moved.
+    fn decide_before_jump(&self, ctx: &mut Ctx<'_>, moved: &[LocalId]) {
+        for branch in moved {
+            let task = self.stay_of.get(branch).and_then(|it| self.past.stays[*it].task());
+            if let Place::Activity(id) = ctx.state().branch(*branch).at
+                && task.is_some_and(|it| it.decision.is_some())
+                && ctx.state().task(id).is_some()
+            {
+                self.decide(ctx, *branch, id);
+                region::close_attached(ctx, id);
+            }
+        }
     }
 
     /// The node that a jump leads to, and the stays of the sub-processes that it opens on its way.
@@ -170,6 +190,10 @@ impl Replay<'_> {
         let Place::Activity(id) = ctx.state().branch(branch).at else { return };
         let element = ctx.state().activities()[&id].element;
         region::cancel_activity(ctx, id);
+        let region = ctx.state().branch(branch).region;
+        if region != ctx.state().scope_of(branch) {
+            ctx.emit(crate::BranchExcused { region });
+        }
         region::take_in(ctx, branch, element);
         self.notice(JUMP_REPLAYED, element, "its token was taken away, and its branch has ended");
     }

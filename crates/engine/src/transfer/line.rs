@@ -200,6 +200,9 @@ pub struct LineTask {
     /// Who decides, while the assignee only helps.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner: Option<String>,
+    /// Who was meant to have it, if that person is away or has left.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub meant_for: Option<String>,
     /// People who may claim it.
     #[serde(default, skip_serializing_if = "is_default")]
     pub candidate_users: Vec<String>,
@@ -219,6 +222,9 @@ pub struct LineTask {
     /// Why no person decided.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub automatic: Option<LineAutomatic>,
+    /// When its holder first read it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub read_at: Option<LineTime>,
     /// Due date.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub due: Option<LineTime>,
@@ -263,9 +269,11 @@ pub struct LineVote {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum VoteState {
-    /// It is open, or waits for its turn.
+    /// It is not decided. The rules of the node say whose turn it is.
     #[default]
-    Pending,
+    Open,
+    /// It waits for its turn.
+    Waiting,
     /// It was decided.
     Decided,
     /// It was closed without a decision.

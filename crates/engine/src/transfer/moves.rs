@@ -6,10 +6,11 @@ use bpmn::{ElementIndex, ElementKind, FlowIndex, Throw};
 use super::family::{Caller, Hold, Replay, SLACK_MS};
 use super::past::is_on_the_way;
 use super::{ImportNote, LineSide, LineStage, PAST_DIFFERS, PRESENT_DIFFERS, StepEnd};
+use crate::account::words::EVERY;
 use crate::ctx::{Ctx, Move};
 use crate::element::job::{self, JobFor};
 use crate::element::{self, boundary_event, compensation, io_mapping, repetition, sub_process};
-use crate::flow::{check_joins, join};
+use crate::flow::{check_joins, join, merge};
 use crate::{
     CallOpened, ChildStarted, ChildWorked, GateOpened, IncidentCode, LocalId, LocalsSet, NodeSide,
     Parent, Place, Stage, VariablesSet, approval, back, people, walk,
@@ -76,6 +77,9 @@ impl Replay<'_> {
     ) -> bool {
         self.holds.remove(&branch);
         let source = ctx.element(element);
+        if flow.is_some() && merge::is_closed(ctx, branch, element) {
+            return true;
+        }
         let found = match repetition::is_run(ctx.state(), branch, element) {
             true => self.stay_of_run(ctx.state(), branch),
             false => self.stay_at(ctx, branch, element, flow),
@@ -95,6 +99,15 @@ impl Replay<'_> {
         };
         self.past.take(stay);
         self.stay_of.insert(branch, stay);
+        let decides = matches!(
+            source.kind,
+            ElementKind::UserTask(_)
+                | ElementKind::CallActivity(_)
+                | ElementKind::SubProcess { .. }
+        );
+        if decides && flow.is_some() && ctx.state().visits(element) > 0 {
+            super::present::accept_earlier_round(ctx, branch, element);
+        }
         if join::is_join(source) {
             self.arrivals.insert(element, stay);
         } else {
@@ -172,11 +185,10 @@ impl Replay<'_> {
         if self.halts(ctx, branch, element, LineStage::Entering)? {
             return Ok(());
         }
-        if let Some(open) = open.filter(|it| it.job.is_some() || it.incident.is_some()) {
+        if let Some(open) = open.filter(|it| it.job.is_some()) {
             let has_job = !is_whole && ctx.model.job_of(element, None).is_some();
             let side = open.job.as_ref().and_then(|it| it.side);
-            let is_stopped = open.incident.as_ref().is_some_and(|it| it.stage.is_some());
-            let has_opened = open.task.is_some() || is_stopped || self.has_opened(open);
+            let has_opened = open.task.is_some() || self.has_opened(open);
             if has_job && side.is_some() {
                 // Its listeners are still to come.
                 self.keep_own(ctx, branch, element);
@@ -214,10 +226,17 @@ impl Replay<'_> {
         let step = self.stay_of.get(&branch).and_then(|it| self.past.stays[*it].step);
         let mut variables = step.map(|it| it.variables.0.clone()).unwrap_or_default();
         let repeats = ctx.element(element).extras().repeat.is_some();
+        // The account must see that a task has a value of its own for what is guarded, so that comes later.
+        let is_guarded = |name: &str| {
+            step.is_some_and(|it| it.task.is_some())
+                && ctx.model.guarded().iter().any(|it| it == name || it == EVERY)
+        };
         variables.retain(|name, value| {
             let is_counter = name.starts_with("nrOf") && name.ends_with("Instances")
                 || &**name == repetition::LOOP_COUNTER;
-            !(repeats && is_counter) && ctx.state().branch(branch).locals.get(name) != Some(value)
+            let is_early = is_guarded(name) && ctx.state().branch(branch).at == Place::Moving;
+            let is_there = ctx.state().branch(branch).locals.get(name) == Some(value);
+            !(is_early || is_there || (repeats && is_counter))
         });
         if !variables.is_empty() {
             ctx.emit(LocalsSet { branch, variables });
@@ -294,7 +313,13 @@ impl Replay<'_> {
         let end = stay.map_or(Some(StepEnd::Completed), |it| self.past.stays[it].end);
         let source = ctx.element(element);
         match &source.kind {
-            ElementKind::UserTask(task) => return self.open_task(ctx, branch, element, task),
+            ElementKind::UserTask(_) => return self.open_task(ctx, branch, element),
+            // A return to the initiator opens the start as a task.
+            ElementKind::StartEvent(_)
+                if stay.is_some_and(|it| self.past.stays[it].task().is_some()) =>
+            {
+                return self.open_task(ctx, branch, element);
+            }
             ElementKind::CallActivity(_) => self.call(ctx, branch, element)?,
             ElementKind::SubProcess { start, kind } => {
                 sub_process::work(ctx, branch, element, *start, kind);
@@ -317,25 +342,48 @@ impl Replay<'_> {
             ElementKind::ThrowEvent(_) | ElementKind::EndEvent(_) if end.is_some() => {
                 self.holds.insert(branch, Hold::Throw);
             }
-            _ if let Some(task) = ctx.model.job_of(element, None) => {
-                match job::open(ctx, branch, element, JobFor::Node(task)) {
-                    Ok(job) => boundary_event::arm_all(ctx, job, branch, element),
-                    Err(why) if end.is_none() => {
-                        return Err(self.note(PRESENT_DIFFERS, Some(element), why));
-                    }
-                    Err(_) => wait(ctx, branch, element),
-                }
-            }
-            _ if end.is_none() => return self.continue_at(ctx, branch, element, NodeSide::Before),
-            ElementKind::ServiceTask(_) | ElementKind::BusinessRuleTask(_)
-                if !source.boundary.is_empty() || end != Some(StepEnd::Completed) =>
-            {
-                wait(ctx, branch, element);
-            }
-            _ => ctx.push(Move::Leave { branch, element }),
+            _ => self.serve(ctx, branch, element, end)?,
         }
         if let Place::Activity(id) = ctx.state().branch(branch).at {
             self.holds.insert(branch, Hold::Activity(id, Vec::new()));
+        }
+        Ok(())
+    }
+
+    /// The work of a node that needs no person: a job, or what the old engine has computed.
+    fn serve(
+        &self,
+        ctx: &mut Ctx<'_>,
+        branch: LocalId,
+        element: ElementIndex,
+        end: Option<StepEnd>,
+    ) -> Result<(), ImportNote> {
+        let source = ctx.element(element);
+        if let Some(task) = ctx.model.job_of(element, None) {
+            match job::open(ctx, branch, element, JobFor::Node(task)) {
+                Ok(job) => boundary_event::arm_all(ctx, job, branch, element),
+                Err(why) if end.is_none() => {
+                    return Err(self.note(PRESENT_DIFFERS, Some(element), why));
+                }
+                Err(_) => wait(ctx, branch, element),
+            }
+            return Ok(());
+        }
+        let step = self.stay_of.get(&branch).and_then(|it| self.past.stays[*it].step);
+        let computes =
+            matches!(source.kind, ElementKind::ServiceTask(_) | ElementKind::BusinessRuleTask(_));
+        match end {
+            None if step.is_some_and(|it| it.incident.is_some()) => {
+                return self.continue_at(ctx, branch, element, NodeSide::Before);
+            }
+            None => {
+                let reason = "its step is open, but no token can wait here without a `job`";
+                return Err(self.note(PRESENT_DIFFERS, Some(element), reason));
+            }
+            Some(end) if computes && (end != StepEnd::Completed || !source.boundary.is_empty()) => {
+                wait(ctx, branch, element)
+            }
+            Some(_) => ctx.push(Move::Leave { branch, element }),
         }
         Ok(())
     }
@@ -440,10 +488,12 @@ impl Replay<'_> {
 
     /// Sets the variables that a stay has written.
     pub(super) fn write(&mut self, ctx: &mut Ctx<'_>, branch: LocalId, stay: usize) {
-        let mut set = self.past.stays[stay].step.map(|it| it.set.0.clone()).unwrap_or_default();
-        self.known.extend(set.clone());
-        set.retain(|name, value| ctx.state().variable(branch, name) != Some(value));
-        ctx.set_variables_around(branch, &set);
+        let Some(step) = self.past.stays[stay].step else { return };
+        self.known.extend(step.set.0.clone());
+        // The instance has begun with those of its start.
+        if ctx.state().flows_taken() > 0 {
+            ctx.set_variables_around(branch, &step.set.0);
+        }
     }
 }
 

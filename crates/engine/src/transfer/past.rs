@@ -223,6 +223,11 @@ impl<'l> Past<'l> {
         stay.runs = runs;
     }
 
+    /// True if a node has any stay.
+    pub(super) fn has(&self, element: ElementIndex) -> bool {
+        self.free.contains_key(&element)
+    }
+
     /// The stay of a step.
     pub(super) fn named(&self, id: &str) -> Option<usize> {
         self.by_id.get(id).copied()

@@ -15,8 +15,8 @@ use crate::ctx::Ctx;
 use crate::model::readers::{self, Carrier};
 use crate::people::gaps;
 use crate::{
-    ActivityState, Cause, DebtKind, Instance, InstanceImported, Measure, Outcome, OutcomeClass,
-    PastAccepted, Place, Suspension, VariablesReplaced, Waived, back,
+    ActivityState, Cause, DebtKind, Instance, InstanceImported, LocalId, Measure, Outcome,
+    OutcomeClass, PastAccepted, Place, Suspension, VariablesReplaced, Waived, back,
 };
 
 /// The classes of outcomes, each with what ends an instance so.
@@ -47,7 +47,7 @@ impl Replay<'_> {
         })
     }
 
-    /// Ends an instance that its flow has not ended, and checks that every step has had its token.
+    /// Checks that every step has had its token, and ends an instance that its flow has not ended.
     pub(super) fn conclude(&mut self, ctx: &mut Ctx<'_>) -> Result<(), ImportNote> {
         self.comment(ctx, true);
         let lost = self
@@ -82,6 +82,10 @@ impl Replay<'_> {
                 format!("the `step` of the called instance {} is no call of its own", called.id),
             ));
         }
+        self.end_as_told(ctx)
+    }
+
+    fn end_as_told(&self, ctx: &mut Ctx<'_>) -> Result<(), ImportNote> {
         let told = self.line.outcome.as_ref();
         let class = told.map(|told| CLASSES.into_iter().find(|it| it.0.as_str() == told.class));
         if class == Some(None) || (told.is_some() && self.line.ended_at.is_none()) {
@@ -114,13 +118,31 @@ impl Replay<'_> {
 
     /// The instance comes to the time of the import.
     pub(super) fn arrive(&mut self, ctx: &mut Ctx<'_>) -> Result<(), ImportNote> {
+        self.check_end(ctx.state())?;
         self.check_tokens(ctx.state())?;
         let (region, variables) = (Instance::ROOT_REGION, &self.line.variables.0);
         if ctx.state().region(region).variables != *variables {
             ctx.emit(VariablesReplaced { region, variables: variables.clone() });
         }
-        if ctx.state().outcome().is_some() {
+        if let Some(own) = ctx.state().outcome() {
+            let told = self
+                .line
+                .outcome
+                .as_ref()
+                .and_then(|it| Some((it.class.as_str(), it.code.as_deref()?)));
+            if told.is_some_and(|it| it != (own.class.as_str(), own.code.as_str())) {
+                let reason = format!(
+                    "its past finishes it here as {} with the code {}",
+                    own.class.as_str(),
+                    own.code
+                );
+                return Err(self.note(PRESENT_DIFFERS, own.end_node, reason));
+            }
             return Ok(());
+        }
+        let held = ctx.state().activities().values().filter(|it| it.state.host().is_none());
+        for (branch, element) in held.map(|it| (it.branch, it.element)).collect::<Vec<_>>() {
+            self.keep_own(ctx, branch, element);
         }
         self.check_verdicts(ctx)?;
         self.set_waits(ctx)?;
@@ -171,24 +193,22 @@ impl Replay<'_> {
         Ok(())
     }
 
+    /// Checks that the instance is over exactly if its line says so.
+    fn check_end(&self, state: &Instance) -> Result<(), ImportNote> {
+        let (node, reason) = match (state.outcome(), self.line.ended_at) {
+            (Some(own), None) => (own.end_node, "its past finishes it, but it has no `ended_at`"),
+            (None, Some(_)) => (
+                state.current_nodes().first().copied(),
+                "it has ended with a token here; if it was deleted, say so in `outcome`",
+            ),
+            _ => return Ok(()),
+        };
+        Err(self.note(PRESENT_DIFFERS, node, reason))
+    }
+
     /// Checks that the tokens are at the open steps and joins of the line, and nowhere else.
     fn check_tokens(&self, state: &Instance) -> Result<(), ImportNote> {
         let differs = |node, reason: &str| Err(self.note(PRESENT_DIFFERS, node, reason));
-        match (state.outcome(), self.line.ended_at) {
-            (Some(outcome), None) => {
-                return differs(
-                    outcome.end_node,
-                    "its past finishes it here, but it has no `ended_at`",
-                );
-            }
-            (None, Some(_)) => {
-                return differs(
-                    state.current_nodes().first().copied(),
-                    "it has ended, but a token is still here; if it was deleted, say so in `outcome`",
-                );
-            }
-            _ => {}
-        }
         let mut open: BTreeSet<usize> =
             (0..self.past.stays.len()).filter(|it| self.past.stays[*it].is_open).collect();
         // Of several tokens at a join, those whose lines are known are looked for first.
@@ -315,13 +335,24 @@ impl Replay<'_> {
             );
             self.notice(PAST_ACCEPTED, debt.element, reason);
         }
-        let debts: Vec<Waived> = missing
-            .iter()
-            .map(|it| Waived { kind: it.kind, element: it.element, id: it.id })
-            .collect();
-        if !debts.is_empty() {
-            ctx.emit(PastAccepted { debts });
-        }
+        record_accepted(ctx, missing);
+    }
+}
+
+/// A branch comes to a node again. What its earlier round lacks must not count once more after a return.
+pub(super) fn accept_earlier_round(ctx: &mut Ctx<'_>, branch: LocalId, node: ElementIndex) {
+    let mut missing = last_check::missing(ctx, None);
+    missing.retain(|debt| {
+        let mut around = std::iter::successors(Some(debt.element), |it| ctx.element(*it).parent);
+        around.any(|it| it == node) && !ctx.state().is_of_another_run(debt.spot.branch, branch)
+    });
+    record_accepted(ctx, &missing);
+}
+
+fn record_accepted(ctx: &mut Ctx<'_>, missing: &[Entry]) {
+    let debts = missing.iter().map(|it| Waived { kind: it.kind, element: it.element, id: it.id });
+    if !missing.is_empty() {
+        ctx.emit(PastAccepted { debts: debts.collect() });
     }
 }
 

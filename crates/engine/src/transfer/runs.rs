@@ -55,7 +55,19 @@ impl Replay<'_> {
         let refuse = |replay: &Self, reason: String| {
             Err(replay.note(PRESENT_DIFFERS, Some(element), reason))
         };
-        let today = repetition::plan(ctx, branch, rules);
+        let mut present = Ctx::new(
+            ctx.model,
+            ctx.library,
+            ctx.state(),
+            ctx.now,
+            ctx.limits,
+            &crate::Command::Cancel,
+        );
+        present.emit(crate::VariablesSet {
+            region: Instance::ROOT_REGION,
+            variables: self.line.variables.0.clone(),
+        });
+        let today = repetition::plan(&present, branch, rules);
         let today_items = match today.as_ref().map(|it| &it.items) {
             Ok(Some(Value::List(items))) => items.as_slice(),
             _ => &[],
@@ -84,23 +96,16 @@ impl Replay<'_> {
             );
         }
         let mut runs = self.past.stays[whole].runs.clone();
-        if is_open
-            && rules.output_collection.is_some()
-            && runs.iter().any(|it| self.past.stays[*it].is_completed())
-        {
+        let has_ended = |it: &usize| self.past.stays[*it].is_completed();
+        if is_open && rules.output_collection.is_some() && runs.iter().any(has_ended) {
             return refuse(self, "the results of its ended runs are not known".to_owned());
         }
-        let mut items: Vec<Value> = runs
-            .iter()
-            .enumerate()
-            .map(|(index, run)| self.item(rules, *run, today_items.get(index)))
-            .collect();
         // A run that was removed from an open activity counts for nothing.
-        if is_open {
-            let mut kept = runs.iter().map(|it| !self.past.stays[*it].is_broken_off());
-            items.retain(|_| kept.next().unwrap_or(true));
-            runs.retain(|it| !self.past.stays[*it].is_broken_off());
-        }
+        let counts = |run: &usize| !(is_open && self.past.stays[*run].is_broken_off());
+        let kept = runs.iter().enumerate().filter(|it| counts(it.1));
+        let mut items: Vec<Value> =
+            kept.map(|(at, run)| self.item(rules, *run, today_items.get(at))).collect();
+        runs.retain(counts);
         items.extend(today_items.iter().take(total).skip(recorded).cloned());
         let total = u32::try_from(total - (recorded - runs.len())).ok();
         self.past.stays[whole].runs = runs;

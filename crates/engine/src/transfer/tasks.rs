@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use bpmn::{ElementIndex, UserTask};
+use bpmn::{Approval, ElementIndex, ElementKind};
 
 use super::family::{Hold, Replay};
 use super::{
@@ -34,27 +34,25 @@ impl Replay<'_> {
         ctx: &mut Ctx<'_>,
         branch: LocalId,
         element: ElementIndex,
-        file: &UserTask,
     ) -> Result<(), ImportNote> {
+        let rules = approval::rules_at(ctx.model, element, &TaskOrigin::Flow);
         let at = self.stay_of.get(&branch).copied().ok_or_else(|| {
             self.note(super::PAST_DIFFERS, Some(element), "no step says who had this task")
         })?;
         let (stay, none) = (&self.past.stays[at], LineTask::default());
         let is_open = stay.end.is_none();
         let task = stay.task().or_else(|| self.past.stays[*stay.runs.first()?].task());
-        let was_passed = task.is_none_or(|it| {
-            it.votes.is_empty() && it.automatic.is_some_and(|it| it != LineAutomatic::Deadline)
-        });
-        if stay.is_completed() && was_passed {
-            let (by, decision) = task.map(|it| (it.by.clone(), word(it))).unwrap_or_default();
-            let automatic = task.and_then(|it| automatic(ctx, it)).unwrap_or(Automatic::Skipped);
-            ctx.emit(NodePassed { branch, element, by, decision, automatic, at: ctx.now });
-            ctx.push(Move::Leave { branch, element });
+        if stay.is_completed() && pass(ctx, branch, element, task) {
             return Ok(());
         }
-        let (task, votes) = (task.unwrap_or(&none), self.votes(ctx, branch, at, file)?);
+        let (task, votes) = (task.unwrap_or(&none), self.votes(ctx, branch, at, rules)?);
         let id = ctx.next_id();
-        if is_open && votes.is_empty() && data(task).is_open_to_all() && file.names_people() {
+        if let ElementKind::UserTask(file) = &ctx.element(element).kind
+            && is_open
+            && votes.is_empty()
+            && data(task).is_open_to_all()
+            && file.names_people()
+        {
             self.notice(
                 PEOPLE_DIFFER,
                 element,
@@ -65,39 +63,19 @@ impl Replay<'_> {
             return Ok(());
         }
         let form_key = user_task::form_key(ctx, branch, element);
-        let with_task = |own: &LineTask| {
-            let (due, priority) =
-                (own.due.or(task.due).map(|it| it.0), own.priority.or(task.priority));
-            let data = TaskData {
-                form_key: form_key.clone(),
-                due,
-                priority: priority.unwrap_or(PRIORITY_DEFAULT),
-                ..data(own)
-            };
-            let owner = own.owner.clone().filter(|it| {
-                is_open && own.assignee.is_some() && own.assignee.as_ref() != Some(it)
-            });
-            WorkItem {
-                duties: owner.map(|owner| Duty { owner, since: ctx.now }).into_iter().collect(),
-                ..WorkItem::of(data)
-            }
-        };
+        let with_task =
+            |own: &LineTask| work_item(own, task, form_key.clone(), is_open.then_some(ctx.now));
         let (items, units, mut ballots) = match votes.is_empty() {
             true => {
                 (vec![NewItem { id, item: with_task(task) }], vec![ItemUnit::of(id)], Vec::new())
             }
-            false => seated(file, id, ctx.now, &votes, with_task),
+            false => seated(rules, id, ctx.now, &votes, with_task),
         };
         self.items.extend(
             votes.iter().zip(&items).filter_map(|((_, stay), new)| Some(((*stay)?, new.id))),
         );
         self.items.insert(at, items[0].id);
-        let origin = ctx
-            .state()
-            .branch(branch)
-            .readmission
-            .as_ref()
-            .map_or(TaskOrigin::Flow, |it| TaskOrigin::Back(it.kind));
+        let origin = origin(ctx, branch, element);
         ctx.emit(TaskOpened {
             task: id,
             branch,
@@ -108,19 +86,11 @@ impl Replay<'_> {
             directory: 0,
             at: ctx.now,
         });
-        match task.name.as_ref() {
-            Some(name) if Some(name) != ctx.element(element).name.as_ref() => {
-                ctx.emit(TaskNamed {
-                    task: id,
-                    name: super::present::shortened(name, ctx.limits.id_bytes_max),
-                });
-            }
-            Some(_) => {}
-            None => user_task::give_name(ctx, id, branch, element),
-        }
+        give_name(ctx, id, task);
         boundary_event::arm_all(ctx, id, branch, element);
         if is_open {
-            deadline::arm(ctx, id, branch, element, file.rules());
+            deadline::arm(ctx, id, branch, element, rules);
+            self.write(ctx, branch, at);
         }
         ballots.sort_by_key(|it| it.at);
         ballots.reverse();
@@ -134,7 +104,7 @@ impl Replay<'_> {
         ctx: &Ctx<'_>,
         branch: LocalId,
         at: usize,
-        file: &UserTask,
+        rules: &Approval,
     ) -> Result<Vec<(LineVote, Option<usize>)>, ImportNote> {
         let (stay, stays) = (&self.past.stays[at], &self.past.stays);
         let (element, is_open, runs) = (stay.element, stay.end.is_none(), stay.runs.clone());
@@ -143,7 +113,7 @@ impl Replay<'_> {
             let state = match stays[*run].end {
                 Some(StepEnd::Completed) => VoteState::Decided,
                 Some(_) if is_open => VoteState::Removed,
-                _ => VoteState::Pending,
+                _ => VoteState::Open,
             };
             let (task, at) = (
                 stays[*run].task().cloned().unwrap_or_default(),
@@ -153,12 +123,9 @@ impl Replay<'_> {
         });
         let mut votes: Vec<_> = own.chain(of_runs).collect();
         let told = self.past.runs_in_all(at);
-        if is_open
-            && !runs.is_empty()
-            && file.rules().sequential
-            && told.is_none_or(|it| it > runs.len())
+        if is_open && !runs.is_empty() && rules.sequential && told.is_none_or(|it| it > runs.len())
         {
-            let found = people::participants(ctx, branch, element, file.rules()).map(|it| it.units);
+            let found = people::participants(ctx, branch, element, rules).map(|it| it.units);
             let found = found.ok().filter(|it| told.is_none_or(|told| told == it.len()));
             let found = found.ok_or_else(|| {
                 self.note(
@@ -183,7 +150,8 @@ impl Replay<'_> {
         }
         let decided = || votes.iter().map(|it| &it.0).filter(|it| it.state == VoteState::Decided);
         if is_open && decided().any(|it| word(&it.task).is_none() && it.task.automatic.is_none()) {
-            let reason = "its open vote counts the verdicts so far, and one is not known; say in the mapping where it is";
+            let reason =
+                "its open vote needs a verdict that is not known; say in the mapping where it is";
             return Err(self.note(VERDICT_UNKNOWN, Some(element), reason));
         }
         if votes.len() > ctx.limits.task_items_max || votes.iter().any(|it| it.0.weight == Some(0))
@@ -286,9 +254,28 @@ impl Replay<'_> {
     }
 }
 
+/// Passes a node at which no task has opened. False if one has.
+fn pass(
+    ctx: &mut Ctx<'_>,
+    branch: LocalId,
+    element: ElementIndex,
+    task: Option<&LineTask>,
+) -> bool {
+    let was_passed = task.is_none_or(|it| {
+        it.votes.is_empty() && it.automatic.is_some_and(|it| it != LineAutomatic::Deadline)
+    });
+    if was_passed {
+        let (by, decision) = task.map(|it| (it.by.clone(), word(it))).unwrap_or_default();
+        let automatic = task.and_then(|it| automatic(ctx, it)).unwrap_or(Automatic::Skipped);
+        ctx.emit(NodePassed { branch, element, by, decision, automatic, at: ctx.now });
+        ctx.push(Move::Leave { branch, element });
+    }
+    was_passed
+}
+
 /// The work items and units of a task with several votes, and the votes that were cast.
 fn seated(
-    file: &UserTask,
+    rules: &Approval,
     task: LocalId,
     now: Millis,
     votes: &[(LineVote, Option<usize>)],
@@ -306,7 +293,8 @@ fn seated(
                 let at = vote.at.map_or(now, |it| it.0.max(now));
                 ballots.push(Ballot { at, item: id, task: vote.task.clone(), stay: *stay });
             }
-            VoteState::Pending | VoteState::Closed => {}
+            VoteState::Waiting => item.state = ItemState::Waiting,
+            VoteState::Open | VoteState::Closed => {}
         }
         draft.items.insert(id, Arc::new(item));
         let part = match vote.part {
@@ -323,12 +311,56 @@ fn seated(
             }),
         }
     }
-    for (id, _) in vote::turns(file.rules(), &draft).into_iter().filter(|it| !it.1) {
-        draft.items.entry(id).and_modify(|it| Arc::make_mut(it).state = ItemState::Waiting);
+    for (id, opens) in vote::turns(rules, &draft) {
+        let state = if opens { ItemState::Open } else { ItemState::Waiting };
+        draft.items.entry(id).and_modify(|it| Arc::make_mut(it).state = state);
     }
     let items =
         draft.items.into_iter().map(|(id, item)| NewItem { id, item: Arc::unwrap_or_clone(item) });
     (items.collect(), draft.units, ballots)
+}
+
+/// The work item of somebody in a task. A delegation counts if the task is still open, since this time.
+fn work_item(
+    own: &LineTask,
+    task: &LineTask,
+    form_key: Option<String>,
+    open_since: Option<Millis>,
+) -> WorkItem {
+    let due = own.due.or(task.due).map(|it| it.0);
+    let priority = own.priority.or(task.priority).unwrap_or(PRIORITY_DEFAULT);
+    let data = TaskData { form_key, due, priority, ..data(own) };
+    let owner =
+        own.owner.clone().filter(|it| data.assignee.as_ref().is_some_and(|helper| helper != it));
+    let duties =
+        owner.zip(open_since).map(|(owner, since)| Duty { owner, since }).into_iter().collect();
+    WorkItem {
+        duties,
+        substituted_from: own.meant_for.clone(),
+        read_at: own.read_at.map(|it| it.0),
+        ..WorkItem::of(data)
+    }
+}
+
+fn origin(ctx: &Ctx<'_>, branch: LocalId, element: ElementIndex) -> TaskOrigin {
+    match (&ctx.state().branch(branch).readmission, &ctx.element(element).kind) {
+        (Some(again), _) => TaskOrigin::Back(again.kind),
+        (None, ElementKind::UserTask(_)) => TaskOrigin::Flow,
+        (None, _) => TaskOrigin::Back(crate::BackKind::Return),
+    }
+}
+
+/// Gives a task its recorded name, or else that of the file.
+fn give_name(ctx: &mut Ctx<'_>, id: LocalId, task: &LineTask) {
+    let crate::Activity { branch, element, .. } = *ctx.state().activities()[&id];
+    match &task.name {
+        None => user_task::give_name(ctx, id, branch, element),
+        name if *name == ctx.element(element).name => {}
+        Some(name) => ctx.emit(TaskNamed {
+            task: id,
+            name: super::present::shortened(name, ctx.limits.id_bytes_max),
+        }),
+    }
 }
 
 fn change_item(ctx: &mut Ctx<'_>, item: LocalId, change: ItemChange) {

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use bpmn::{Timer, Trigger};
+
 use super::family::Replay;
-use super::happenings::is_interrupting;
+use super::happenings::{is_interrupting, needs_all};
 use super::present::shortened;
 use super::{
     INCIDENT_DIFFERS, ImportNote, LineEventKind, LineStep, LineTimer, PRESENT_DIFFERS, WAIT_DIFFERS,
@@ -11,7 +13,7 @@ use super::{
 use crate::ctx::Ctx;
 use crate::data::evaluate;
 use crate::element::continuation;
-use crate::flow::{check_joins, region};
+use crate::flow::{check_joins, region, signal};
 use crate::operation::{dispatch, job};
 use crate::{
     Activity, ActivityCancelled, ActivityState, ConditionChanged, Instance, JobUpdated, LocalId,
@@ -95,6 +97,7 @@ impl<'a> Replay<'a> {
                     ));
                 }
                 Purpose::Event => {}
+                _ if self.line.timers.iter().any(|it| it.node == ctx.element(open.element).id) => {}
                 _ if timer.due > ctx.now => continue,
                 _ => self.notice(
                     WAIT_DIFFERS,
@@ -110,7 +113,9 @@ impl<'a> Replay<'a> {
     /// Sets a timer whose time can't be computed any more, in the place of the incident that says so.
     fn set_failed_timer(&self, ctx: &mut Ctx<'_>, told: &LineTimer) -> Result<(), ImportNote> {
         let element = super::past::node(ctx.model.definition(), self.line, &told.node)?;
-        let has_timer = crate::flow::signal::triggers(&ctx.element(element).kind).iter().any(|it| matches!(it, bpmn::Trigger::Timer(timer) if !matches!(timer, bpmn::Timer::Cycle(_))));
+        let is_once =
+            |it: &Trigger| matches!(it, Trigger::Timer(Timer::Date(_) | Timer::Duration(_)));
+        let has_timer = signal::triggers(&ctx.element(element).kind).iter().any(is_once);
         let failed =
             ctx.state().incidents().iter().find(|(_, it)| it.element == element && has_timer);
         let Some((incident, branch, Some(host))) =
@@ -168,6 +173,11 @@ impl<'a> Replay<'a> {
             own.swap_remove(at);
         }
         for (element, _, name) in own {
+            if needs_all(&ctx.element(element).kind) {
+                let reason =
+                    format!("it needs several events, and no step says that {name} has come");
+                return Err(self.note(PRESENT_DIFFERS, Some(element), reason));
+            }
             self.notice(
                 WAIT_DIFFERS,
                 element,
@@ -177,7 +187,7 @@ impl<'a> Replay<'a> {
         Ok(())
     }
 
-    /// A condition that is true already has not fired in the old engine, and does not fire here.
+    /// A condition that is true already does not fire with the import.
     fn watch_conditions(&mut self, ctx: &mut Ctx<'_>) {
         let open = ctx.state().activities().having(Measure::Subscriptions);
         let holding = open.filter(|(_, it)| {
@@ -200,12 +210,13 @@ impl<'a> Replay<'a> {
         });
         for (subscription, element) in holding.map(|(id, it)| (*id, it.element)).collect::<Vec<_>>()
         {
-            ctx.emit(ConditionChanged { subscription, holds: true });
-            self.notice(
-                WAIT_DIFFERS,
-                element,
-                "its condition is true already, and fires only when it becomes true again",
-            );
+            if !is_interrupting(&ctx.element(element).kind) && ctx.state().visits(element) > 0 {
+                ctx.emit(ConditionChanged { subscription, holds: true });
+            } else {
+                let reason =
+                    "its condition is true already, and fires when one of its variables is set";
+                self.notice(WAIT_DIFFERS, element, reason);
+            }
         }
     }
 

@@ -89,6 +89,7 @@ fn recorded_histories_lead_to_the_recorded_states() {
         record(&["effects/a_job_under_way_is_awaited_and_undone"])
     }));
     seen.extend(replay("renamed.txt", || history(&crate::effects::paid_and_renamed())));
+    seen.extend(replay("imported.txt", || history(&crate::transfer::cases::half_signed())));
     seen.extend(replay("zones.txt", || {
         record(&["user_task/dates_are_in_the_zone_of_the_calendar"])
     }));

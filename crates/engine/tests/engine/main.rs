@@ -38,6 +38,7 @@ mod receivers;
 mod start_timer;
 mod time_zones;
 mod votes;
+mod transfer;
 mod random;
 mod active_path;
 mod many_hands;
