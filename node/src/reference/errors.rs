@@ -35,11 +35,6 @@ const PARTS: [(&str, &str); 11] = [
          then tries the failed work again.",
     ),
     ("Warnings", "The command was carried out. Its reply lists these codes in `warnings`."),
-    (
-        "Import",
-        "`quorate import` refuses an instance, or gives a notice about it, with these codes. Each names \
-         the node and the reason.",
-    ),
     ("Decisions", "The `failures` of a [decision](../model/decisions.md) have these codes."),
     (
         "Findings",
