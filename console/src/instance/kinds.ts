@@ -29,6 +29,7 @@ export const KINDS: Record<string, Said> = {
   'copy.read': ['Copy read', '抄送已阅'],
   'copy.sent': ['Copy sent', '抄送'],
   'deadline.armed': ['Deadline set', '设定时限'],
+  'instance.imported': ['Imported', '已导入'],
   'instance.past_accepted': ['Accepted as it went in the old engine', '按原引擎的结果认可'],
   'debt.checked': ['Approvals checked', '核对审批'],
   'debt.waived': ['Approval waived', '免除审批'],
