@@ -31,7 +31,10 @@ final class Tokens {
         this.jobs = jobs;
         for (Row execution : Times.sorted(records.rows("ACT_RU_EXECUTION"), "START_TIME_")) {
             // The scope of a finished activity stays for its compensation, which the past shows too.
-            if (!execution.flag("IS_EVENT_SCOPE_")) {
+            // Activiti gives the same flag to an event sub-process that runs.
+            Node node = model.nodes.get(execution.text("ACT_ID_"));
+            if (!execution.flag("IS_EVENT_SCOPE_") || engine == Engine.ACTIVITI && execution.flag("IS_ACTIVE_")
+                    && node != null && "true".equals(node.attributes.get("triggeredByEvent"))) {
                 children.computeIfAbsent(execution.text("PARENT_ID_"), id -> new ArrayList<>()).add(execution);
             }
         }
