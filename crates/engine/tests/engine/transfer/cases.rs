@@ -113,6 +113,71 @@ fn runs_one_after_the_other_go_on_with_the_collection_of_today() {
     play(&mut driver, &commands);
 }
 
+#[test]
+fn a_completion_condition_counts_the_runs_of_the_past() {
+    let condition = "><completionCondition>${nrOfCompletedInstances >= 2}</completionCondition>\
+        </multiInstanceLoopCharacteristics></userTask>";
+    let model = SIGNERS.replace("/></userTask>", condition);
+    let run = |run: u64, user: &str| json!({"run": run, "task": {"assignee": user}});
+    let past = vec![decided("lead", (0, 1), "bob", "approve"), signed(0, (1, 2), "carol")];
+    let law = waits_for("law", 1, "lex");
+    let open =
+        [law.clone(), step("sign", 1, None, run(1, "dave")), step("sign", 1, None, run(2, "erin"))];
+    let mut driver = imported(&model, json!({"past": past, "open": open}), &[]);
+    let dave = format!("complete #{} user=dave", driver.open("sign").expect("a run"));
+    play(&mut driver, &[(&dave, "join law"), ("complete law user=lex", "cfo")]);
+
+    let mut cancelled = step("sign", 1, 3, run(2, "erin"));
+    cancelled["end"] = json!("cancelled");
+    let past = [past, vec![signed(1, (1, 3), "dave"), cancelled]].concat();
+    let members = json!({"past": past, "open": [law], "joins": [{"node": "join"}]});
+    let commands = [("complete law user=lex", "cfo"), ("complete cfo user=cfo", "ended e")];
+    play(&mut imported(&model, members, &[]), &commands);
+}
+
+#[test]
+fn each_run_of_a_call_has_its_instance_and_that_has_its_own() {
+    let calling = |called: &str, inside: &str| {
+        let call =
+            format!("<callActivity id=\"c\" calledElement=\"{called}\">{inside}</callActivity>");
+        support::model(&format!("start s -> c\n{call}\nflow c -> e\nend e"))
+    };
+    let twice = "<multiInstanceLoopCharacteristics><loopCardinality>2</loopCardinality>\
+        </multiInstanceLoopCharacteristics>";
+    let files = Files::default()
+        .with("test", &calling("middle", twice))
+        .with("middle", &calling("inner", ""))
+        .with("inner", &support::model("start s -> a\nuser a -> e\nend e"));
+    let called = |id: String, key: &str, of: &str, open: Value, called: Vec<Value>| {
+        let definition = json!({"key": key, "version": 1});
+        line(
+            json!({"id": id, "step": of, "definition": definition, "open": [open], "called": called}),
+        )
+    };
+    let middle = |run: u64| {
+        let inner = called(format!("i{run}"), "inner", "c0", waits_for("a", 0, "ann"), Vec::new());
+        called(
+            format!("m{run}"),
+            "middle",
+            &format!("c0-{run}"),
+            step("c", 0, None, json!({})),
+            vec![inner],
+        )
+    };
+    let open = [0, 1].map(|run| step("c", 0, None, json!({"run": run})));
+    let members = json!({"open": open, "called": [middle(1), middle(0)]});
+    let members = import(&files, members).expect("it is imported").members;
+    let id_of =
+        |key| members.iter().find(|it| it.instance.key() == key).expect("a member").id.as_str();
+    let callers = members
+        .iter()
+        .map(|it| (it.id.as_str(), it.instance.parent().map(|it| id_of(it.instance))));
+    let expected =
+        [("1", None), ("m1", Some("1")), ("i1", Some("m1")), ("m0", Some("1")), ("i0", Some("m0"))];
+    assert_eq!(callers.collect::<Vec<_>>(), expected);
+    assert!(members.iter().all(|it| it.instance.family() == members[0].instance.key()));
+}
+
 const ROUNDS: &str = "start s -> draft
 user draft assignee=ines -> review
 user review assignee=bob -> x
