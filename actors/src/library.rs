@@ -153,6 +153,10 @@ impl Library for Deployed<'_> {
         self.outside?.tenant()
     }
 
+    fn leaves_to_workers(&self, job_type: &str) -> bool {
+        self.outside.is_some_and(|it| it.leaves_to_workers(job_type))
+    }
+
     fn has_endpoint(&self, name: &str) -> bool {
         self.outside.is_some_and(|it| it.endpoints().contains_key(name))
     }

@@ -194,6 +194,11 @@ pub trait Outside: Send + Sync + 'static {
     /// The names of all endpoints, each with whether it can answer. A broker can't.
     fn endpoints(&self) -> BTreeMap<String, bool>;
 
+    /// True if HTTP tasks with this job type are left to workers.
+    fn leaves_to_workers(&self, _job_type: &str) -> bool {
+        false
+    }
+
     /// The name of the tenant. That of the server itself has none.
     fn tenant(&self) -> Option<&str> {
         None

@@ -196,7 +196,9 @@ fn command() -> clap::Command {
 /// Carries out the command of the command line.
 #[must_use]
 pub fn main() -> ExitCode {
-    let cli = Cli::from_arg_matches(&command().get_matches()).unwrap_or_else(|it| it.exit());
+    let typed = earlier::programs::CommandLine::read().unwrap_or_else(|error| failed(&error));
+    let matches = command().get_matches_from(&typed.arguments);
+    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|it| it.exit());
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .event_interval(TASKS_BETWEEN_POLLS)
         .enable_all()
@@ -209,7 +211,7 @@ pub fn main() -> ExitCode {
     };
     let outcome = runtime.block_on(async {
         let outcome = match cli.command {
-            Command::Client(command) => return Ok(quorate_client::cli::run(*command).await),
+            Command::Client(command) => return Ok(typed.run(*command).await),
             Command::Handler(HandlerCommand::Check(check)) => {
                 let (report, has_passed) = Box::pin(check.run()).await?;
                 logging::print(std::io::stdout(), report);

@@ -135,6 +135,11 @@ impl Endpoints {
             if let Some(value) = &self.authorization {
                 request.metadata_mut().insert("authorization", value.clone());
             }
+            // Without it, a server has to find out which release has numbered the fields.
+            let release = crate::earlier_script::release().unwrap_or("current");
+            request
+                .metadata_mut()
+                .insert("quorate-release", AsciiMetadataValue::from_static(release));
             if !patience.lasting {
                 request.set_timeout(left);
             }

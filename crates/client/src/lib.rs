@@ -11,6 +11,8 @@ pub mod cli;
 mod backup;
 mod changes;
 mod client;
+#[path = "../../earlier/included/script.rs"]
+mod earlier_script;
 mod encoded_message;
 mod endpoints;
 mod error;
@@ -35,6 +37,8 @@ pub use backup::BackupStream;
 pub use changes::ChangeStream;
 pub use client::Client;
 pub use credentials::Credentials;
+#[doc(hidden)]
+pub use earlier_script::EarlierScript;
 pub use error::{ApplicationError, Error, ErrorKind};
 pub use export::ExportStream;
 pub use feed::Feed;

@@ -1,7 +1,7 @@
 //! Joins the dispatchers to the endpoints, and follows changes of their configuration.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
 use actors::SpanCause;
@@ -18,6 +18,7 @@ use crate::exit_error::Coded;
 use crate::members::Members;
 use crate::spans::{self, Span};
 use reads::convert;
+use reads::queries::Reads;
 
 /// Pause between two looks at the configuration file and the files of secrets.
 const RELOAD_PAUSE: Duration = Duration::from_secs(1);
@@ -34,6 +35,8 @@ pub struct NodeOutside {
     pub sources: Arc<Sources>,
     /// Where new uploads go, unless the nodes keep them.
     pub bucket: Option<Bucket>,
+    /// They know for which job types workers ask.
+    pub reads: OnceLock<Weak<Reads>>,
     members: Arc<Members>,
 }
 
@@ -43,6 +46,7 @@ impl NodeOutside {
             connections: config.connections()?,
             sources: Arc::new(config.sources()?),
             bucket: config.bucket()?,
+            reads: OnceLock::new(),
             config,
             members,
         })
@@ -173,6 +177,13 @@ impl NodeOutside {
 impl Outside for NodeOutside {
     fn endpoints(&self) -> BTreeMap<String, bool> {
         self.connections.names()
+    }
+
+    fn leaves_to_workers(&self, job_type: &str) -> bool {
+        let reads = self.reads.get().and_then(Weak::upgrade);
+        let is_asked_for = reads.is_some_and(|it| it.workers.serve(job_type));
+        let is_wanted = self.config.earlier.leaves_http_tasks(is_asked_for);
+        is_wanted && !self.connections.has_http_task_hosts()
     }
 
     fn tenant(&self) -> Option<&str> {

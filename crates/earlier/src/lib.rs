@@ -3,3 +3,4 @@
 //! New work must never need this crate, and nothing here may show in help, reference or OpenAPI.
 
 pub mod format4;
+pub mod programs;

@@ -103,6 +103,12 @@ impl Connections {
         of_events.map(|(name, it)| (name.clone(), it.can_answer())).collect()
     }
 
+    /// False if HTTP tasks may call no host.
+    #[must_use]
+    pub fn has_http_task_hosts(&self) -> bool {
+        !lock(&self.http_tasks).config.http_task_hosts.is_empty()
+    }
+
     /// The endpoints that bring notices to people, each with the name of its channel.
     #[must_use]
     pub fn channels(&self) -> Vec<(String, &'static str)> {

@@ -46,6 +46,11 @@ pub trait Library {
     fn has_endpoint(&self, _name: &str) -> bool {
         false
     }
+
+    /// True if HTTP tasks with this job type are left to workers, as release 65b7468 left them.
+    fn leaves_to_workers(&self, _job_type: &str) -> bool {
+        false
+    }
 }
 
 /// Which version is wanted.

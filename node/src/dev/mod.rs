@@ -45,10 +45,11 @@ pub fn config(data: PathBuf, port: u16) -> Result<Config, Coded> {
 /// # Errors
 /// If the file can't be read or has other settings.
 pub fn with_endpoints(config: Config, file: Option<PathBuf>) -> Result<Config, Coded> {
-    let read = load(&Source { file, ..Source::default() })?;
+    let read = load(&Source { file, env: earlier::programs::variables(), ..Source::default() })?;
     let onto = |config| {
-        let Config { endpoints, outbound, inbound, engine, console, source, .. } = read.clone();
-        Config { endpoints, outbound, inbound, engine, console, source, ..config }
+        let Config { endpoints, outbound, inbound, engine, console, earlier, source, .. } =
+            read.clone();
+        Config { endpoints, outbound, inbound, engine, console, earlier, source, ..config }
     };
     if onto(Config::default()) != read {
         let message = "quorate dev takes only [endpoints], [outbound], [inbound], [engine] and [console] from a file; use quorate server for other settings";

@@ -134,7 +134,8 @@ fn door(tenants: &[Running]) -> Result<Door, Coded> {
     let pages = |it: &_, path: &_| {
         crate::reference::answer(it).or_else(|| crate::console::answer(it, path))
     };
-    Ok(Door::new(keepers.collect::<Result<_, _>>()?, pages))
+    let around = |api| earlier::programs::around(api, tenants[0].router.config.earlier.release);
+    Ok(Door::new(keepers.collect::<Result<_, _>>()?, pages, &around))
 }
 
 fn check_not_half_restored(data: &Path) -> Result<(), Coded> {

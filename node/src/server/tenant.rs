@@ -308,6 +308,7 @@ impl Running {
             ldap.boxed(),
             self.outside.clone().claim_folder().boxed(),
             router.clone().stay_drained().boxed(),
+            earlier::programs::ask_resolvers(router.clone()).boxed(),
         ] {
             tasks.spawn(stop.clone().run_until_cancelled_owned(work).map(drop));
         }
@@ -315,7 +316,8 @@ impl Running {
 
     /// Starts the tasks that follow the leadership of all groups and balance it.
     fn lead(&self, tasks: &mut Tasks, metrics: &Arc<Metrics>) {
-        let Router { config, groups, .. } = &*self.router;
+        let Router { config, groups, reads, .. } = &*self.router;
+        self.outside.reads.get_or_init(|| Arc::downgrade(reads));
         for group in groups.iter() {
             let (router, metrics, config) = (self.router.clone(), metrics.clone(), config.clone());
             let node = config.node.id;
@@ -428,7 +430,9 @@ impl ServePeers {
 
 /// Both APIs over the router, with metrics.
 fn api(router: &Arc<Router>, metrics: &Arc<Metrics>, serves: watch::Receiver<bool>) -> Api {
-    let metrics = metrics.clone();
-    let count = move |name, class, code: &str, took| metrics.request(name, class, code, took);
+    let (metrics, release) = (metrics.clone(), router.config.earlier.release);
+    let count = move |name, class, code: &str, took| {
+        metrics.request(earlier::programs::operation(release, name), class, code, took);
+    };
     Api::new(Arc::new(router.clone()), serves).counted(count)
 }

@@ -94,14 +94,19 @@ fn take_path<'a>(paths: &'a [String], uri: &mut Uri) -> &'a str {
 }
 
 impl Door {
-    pub fn new(keepers: Vec<Arc<Keeper>>, pages: Pages) -> Self {
+    /// `around` is put around the API of each tenant. It sees only requests that were let in.
+    pub fn new(
+        keepers: Vec<Arc<Keeper>>,
+        pages: Pages,
+        around: &dyn Fn(Service) -> Service,
+    ) -> Self {
         let served = |keeper: Arc<Keeper>| {
             let service = keeper.api.clone().into_service();
             (
                 keeper,
-                Box::new(move |request| {
+                around(Box::new(move |request| {
                     service.clone().oneshot(request).map(IntoResponse::into_response).boxed()
-                }) as Service,
+                })),
             )
         };
         Self {

@@ -1,6 +1,9 @@
 //! A directory as JSON. Entries are read one by one, so that an error in one does not hide errors
 //! in others, and lists are counted while they are read.
 
+#[path = "../../../earlier/included/absences.rs"]
+mod earlier_absences;
+
 use std::marker::PhantomData;
 
 use engine::{DEPARTMENTS_MAX, EntryProblem, PEOPLE_MAX};
@@ -59,7 +62,7 @@ pub(super) fn read(entries: &mut Entries, text: &str) -> Result<(), Unreadable> 
     }
     entries.asked.edit.people.reserve_exact(document.people.0.len());
     for (line, value) in values(text, &document.people.0) {
-        let value = value?;
+        let value = earlier_absences::as_today(value?, false);
         let keeps_absences = value.get("absences").is_none_or(Value::is_null);
         if let Some(person) = entry(entries, value, line) {
             entries.person(person, keeps_absences, line);

@@ -35,7 +35,7 @@ pub struct Flags {
     )]
     pub output: OutputFormat,
     /// Print only this field of the json document, as plain text: names and positions separated by
-    /// dots, such as instance.key or definitions.0.key. `*` means every entry, one per line, and
+    /// dots, such as standing.instance_key or definitions.0.key. `*` means every entry, one per line, and
     /// `#` the number of entries. Several paths, separated by commas, are printed next to each
     /// other, separated by tabs
     #[arg(long, global = true, value_name = "PATH", help_heading = "Flags of every command")]

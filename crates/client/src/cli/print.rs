@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use crate::cli::flags::{Flags, OutputFormat};
 use crate::cli::report::Failure;
+use crate::earlier_script;
 
 /// After this time, a command says that it is still working.
 const PROGRESS_AFTER: Duration = Duration::from_millis(400);
@@ -23,7 +24,7 @@ pub(crate) fn show(
         return lines_of(document, paths).map(|lines| lines.iter().for_each(|line| out(line)));
     }
     match flags.output {
-        OutputFormat::Json => out(&pretty(document)),
+        OutputFormat::Json => out(&pretty(&earlier_script::printed(document))),
         OutputFormat::Table => out(&visible(&text(document))),
     }
     Ok(())
@@ -234,7 +235,7 @@ fn plain(value: &Value) -> String {
 fn lines_of(document: &Value, paths: &str) -> Result<Vec<String>, Failure> {
     let mut columns = Vec::new();
     for path in paths.split(',') {
-        columns.push(fields(document, path)?);
+        columns.push(earlier_script::found(document, |it| fields(it, path))?);
     }
     let height = columns[0].len();
     if columns.iter().any(|column| column.len() != height) {

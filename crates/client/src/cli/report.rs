@@ -49,7 +49,7 @@ pub(crate) fn report(failure: &Failure, flags: &Flags) -> ExitCode {
         Failure::Call(error) => error,
     };
     if flags.output == OutputFormat::Json {
-        talk(&pretty(&document(error)));
+        talk(&pretty(&crate::earlier_script::failure(document(error))));
     } else {
         say_error(error);
     }

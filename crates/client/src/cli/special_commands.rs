@@ -20,6 +20,7 @@ use crate::cli::print::{out, pretty, show, table, talk, with_progress, write_out
 use crate::cli::report::{Failure, say_finding};
 use crate::cli::trial::{self, Try};
 use crate::cli::{transfer, views};
+use crate::earlier_script;
 
 /// Entries of one request for a trace.
 const TRACE_PAGE: u32 = 1_000;
@@ -357,7 +358,9 @@ async fn handover(command: Handover, client: &Client, flags: &Flags) -> Result<(
         tokio::time::sleep(PAUSE * repeats).await;
         request.page = Some(v1::Page { page_size: 0, cursor: reply.next_cursor });
     }
-    show(flags, &json::value(&all), |document| {
+    let mut document = json::value(&all);
+    document["request_id"] = id.to_string().into();
+    show(flags, &document, |document| {
         let columns = "instance_key as instance, task_keys as tasks, result.code as result, result.message, \
                 result.warnings.*.message as warning";
         table(&document["items"], columns)
@@ -370,7 +373,7 @@ async fn handover(command: Handover, client: &Client, flags: &Flags) -> Result<(
     let is_refused =
         |item: &&v1::HandoverItem| item.result.as_ref().is_some_and(|it| it.code != "OK");
     match all.items.iter().filter(is_refused).count() {
-        0 => Ok(()),
+        refused if refused == 0 || earlier_script::release().is_some() => Ok(()),
         refused => {
             let message =
                 format!("{refused} of {} instances refused it, see above", all.items.len());
@@ -451,7 +454,7 @@ async fn feed(command: Feed, client: &Client, flags: &Flags) -> Result<(), Failu
 fn line(entry: &v1::FeedEntry, flags: &Flags) -> String {
     let document = json::value(entry);
     if flags.output == OutputFormat::Json {
-        return document.to_string();
+        return earlier_script::printed(&document).to_string();
     }
     let text = |name: &str| document[name].as_str().unwrap_or("-").to_owned();
     let names = ["instance_key", "at", "kind", "node", "operator", "decision"];

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use toml::{Table, Value};
 
-use super::{Config, settings, tenants};
+use super::{Config, EarlierSettings, settings, tenants};
 use crate::exit_error::Coded;
 
 /// Environment variables with this prefix and a double underscore are settings.
@@ -37,27 +37,29 @@ pub struct Source {
 pub fn load(source: &Source) -> Result<Config, Coded> {
     let schema = schema();
     let mut table = source.file.as_ref().map(read).transpose()?.unwrap_or_default();
+    let (earlier, given) = EarlierSettings::take(&mut table, source)?;
     let (tenants, place) =
         (tenants::take(&mut table)?, source.file.clone().unwrap_or_default().display().to_string());
     check_file(&schema, &table, &place)?;
-    for (name, text) in &source.env {
+    for (name, text) in &given.env {
         let Some(path) = name.strip_prefix(ENV_PREFIX) else { continue };
         let Some((section, key)) = path.split_once("__") else { continue };
         let (section, key) = (section.to_lowercase(), key.to_lowercase());
         set(&schema, &mut table, &section, &key, text, &format!("the variable {name}"))?;
     }
-    for (name, text) in &source.flags {
+    for (name, text) in &given.flags {
         let (section, key) = name.split_once('.').ok_or_else(|| {
             let message = format!("--set {name} must be section.key=value, as in node.id=2");
             Coded::config("CONFIG_INVALID", message)
         })?;
         set(&schema, &mut table, section, key, text, "--set")?;
     }
-    let mut server = built(table.clone(), source)?;
+    let mut server = Config { earlier, ..built(table.clone(), source)? };
     for (tenant, own) in tenants {
         let source = Source { tenant, ..source.clone() };
         let config = check_file(&schema, &own, &place)
-            .and_then(|()| built(tenants::merged(table.clone(), own)?, &source));
+            .and_then(|()| built(tenants::merged(table.clone(), own)?, &source))
+            .map(|it| Config { earlier: server.earlier.clone(), ..it });
         server.tenants.push(tenants::set_apart(config.map_err(|error| source.placed(error))?));
     }
     if source.tenant.is_empty() {

@@ -11,9 +11,12 @@ mod tenants;
 mod files;
 mod backup;
 mod telemetry;
+#[path = "../../../earlier/included/config.rs"]
+mod earlier;
 
 pub use backup::BackupConfig;
 pub use check::{NODES_MAX, host_and_port};
+pub use earlier::{EarlierRelease, EarlierResolver, EarlierSettings};
 pub use files::FilesConfig;
 pub use load::{Source, load};
 pub use log_filter::log_filter;
@@ -74,6 +77,9 @@ pub struct Config {
     pub oidc: OidcConfig,
     /// `[ldap]`
     pub ldap: LdapConfig,
+    /// What serves only programs of an earlier release.
+    #[serde(skip)]
+    pub earlier: EarlierSettings,
     /// The configurations that follow from `[tenants.NAME]`.
     #[serde(skip)]
     pub tenants: Vec<Config>,

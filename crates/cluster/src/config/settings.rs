@@ -280,6 +280,7 @@ pub fn dump(config: &Config) -> String {
         text.push_str(line);
         text.push('\n');
     }
+    text += &config.earlier.dump();
     for tenant in &config.tenants {
         let named = BTreeMap::from([(&tenant.source.tenant, tenants::shown(config, tenant))]);
         text += &format!(

@@ -12,6 +12,7 @@ mod link;
 mod links;
 mod listen;
 mod outbox;
+#[path = "../../../earlier/included/protocol_10/mod.rs"]
 mod protocol_10;
 
 pub use connect::{CALLERS_WAIT, Greeter};

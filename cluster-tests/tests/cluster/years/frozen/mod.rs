@@ -21,7 +21,7 @@ fn path(from_root: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(from_root)
 }
 
-/// Release 0.1.0 sent these calls in bincode. `peer/protocol_10` translates them, and tests their samples.
+/// Release 0.1.0 sent these calls in bincode. `protocol_10` in `crates/earlier` translates them, and tests their samples.
 const TRANSLATED: [&str; 4] = ["ask", "read", "lead", "backup"];
 
 fn lines(file: &Path) -> Vec<String> {

@@ -64,8 +64,9 @@ pub(super) fn open(ctx: &mut Ctx<'_>, id: LocalId) -> Option<LocalId> {
     let (activity, job) = (state.activity(id)?, state.job(id)?);
     let is_known = |name: &&str| job.dispatch.is_some() || ctx.library.has_endpoint(name);
     let resolver = resolver_in(&job.job_type).filter(is_known);
-    let (endpoint, http) =
-        (resolver.or(job.job_type.strip_prefix(ENDPOINT_JOB)), HttpDialect::of(&job.job_type));
+    let endpoint = resolver.or(job.job_type.strip_prefix(ENDPOINT_JOB));
+    let http = HttpDialect::of(&job.job_type)
+        .filter(|_| job.dispatch.is_some() || !ctx.library.leaves_to_workers(&job.job_type));
     if endpoint.is_none() && http.is_none() {
         return None;
     }

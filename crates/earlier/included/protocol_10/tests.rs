@@ -15,7 +15,7 @@ use crate::members::{Change, Roster};
 use crate::router::{BackupAsk, LeadAsk};
 
 const SAMPLES: &str =
-    include_str!("../../../../../cluster-tests/tests/cluster/years/frozen/0.1.0/samples.txt");
+    include_str!("../../../../cluster-tests/tests/cluster/years/frozen/0.1.0/samples.txt");
 
 /// The samples with a name, without their mark. Most are a request and then some answer.
 fn samples(name: &str) -> Vec<Vec<u8>> {
