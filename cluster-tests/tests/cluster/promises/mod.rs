@@ -4,6 +4,7 @@
 //! Each release has a record in `cluster-tests/releases/`. Nothing here may change a record.
 
 mod first_client;
+mod first_programs;
 mod node;
 mod scenario;
 mod stored;
@@ -45,6 +46,7 @@ fn the_program_offers_what_every_release_offered() {
     scenario::play(&node);
     let surface = Surface::of_program(&node, root());
     for_every_release(|record| [surface.check(record), surface::settings::check(record)].concat());
+    surface.check_first_release(&node);
 }
 
 /// Without the variable the record is thrown away, and only shows that the next release can be recorded.

@@ -52,8 +52,13 @@ impl Surface {
 
     /// What would break a program that was written against the release of a record.
     pub(super) fn check(&self, record: &Path) -> Vec<String> {
+        self.check_files(record, &Vec::from_iter(self.0.iter().map(|it| it.0)))
+    }
+
+    /// The same for some files of a record.
+    pub(super) fn check_files(&self, record: &Path, files: &[&str]) -> Vec<String> {
         let mut problems = Vec::new();
-        for (file, new) in &self.0 {
+        for (file, new) in self.0.iter().filter(|it| files.contains(&it.0)) {
             let old = Lines::from_iter(read(&record.join(file)).lines().map(str::to_owned));
             assert!(!old.is_empty(), "{file} in {} is empty", record.display());
             problems.extend(broken(&old, new).iter().map(|it| format!("{file}: {it}")));
