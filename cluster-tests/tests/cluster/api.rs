@@ -112,6 +112,8 @@ async fn rest_and_the_command_line_print_the_same_document() {
         let output = std::process::Command::new(server_binary())
             .args(command.split(' '))
             .args(["-o", "json", "--endpoint", &cluster().endpoint(1)])
+            // Otherwise it has the members of release 65b7468 too.
+            .env("QUORATE_EARLIER__RELEASE", "none")
             .output()
             .expect("the program runs");
         let printed: serde_json::Value =
