@@ -63,7 +63,7 @@ pub(crate) async fn deploy(
 /// Deploys the files of an import on partition 0 and waits until every partition has them.
 pub(crate) async fn import_files(
     context: &Arc<Context>,
-    asked: crate::import::FilesAsk,
+    asked: crate::request::import::FilesAsk,
     permit: Option<Permit>,
 ) -> Outcome {
     let ((reply, answer), dry_run) = (oneshot::channel(), asked.dry_run);

@@ -7,6 +7,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use crate::request::import::ArrivingFile;
 use crate::request::{AnswerBody, Correlated};
 
 /// Namespace of the ids of requests that deliver parcels. Never changes.
@@ -89,6 +90,14 @@ pub(crate) fn digest_of(value: &impl Serialize) -> Digest {
 /// Digest of bytes.
 pub(crate) fn digest_of_bytes(bytes: &[u8]) -> Digest {
     Uuid::new_v5(&DIGEST_NAMESPACE, bytes)
+}
+
+impl ArrivingFile {
+    /// Digest of its bytes.
+    #[must_use]
+    pub fn digest(&self) -> Digest {
+        digest_of_bytes(&self.content)
+    }
 }
 
 fn canonical(value: &impl Serialize) -> Vec<u8> {

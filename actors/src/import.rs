@@ -3,7 +3,6 @@
 //! No actor is needed, because nobody knows the keys before the record is applied. The reads here only save
 //! work: the log refuses an old id that it has seen.
 
-mod asked;
 mod decide;
 mod surroundings;
 
@@ -18,14 +17,14 @@ use engine::{
 };
 use futures::future::{join_all, try_join_all};
 
-pub use self::asked::*;
-pub(crate) use self::decide::told;
+pub use self::decide::key_changed;
 use self::decide::{Decided, Parsed};
 pub use self::surroundings::Surroundings;
 use crate::admission::Permit;
 use crate::context::{Answered, Context, Outcome};
 use crate::library::Deployed;
 use crate::ports::ProposeError;
+pub use crate::request::import::*;
 use crate::request::{AnswerBody, Ask, Failure, MailAsk, home_of};
 use crate::{deploy, failure};
 
@@ -185,7 +184,7 @@ fn too_large(bytes: usize, bytes_max: usize) -> Warning {
 
 /// The notice for an instance whose business key another one has too.
 #[must_use]
-pub fn shared_business_key(other: Key) -> Warning {
+pub fn shared_business_key(other: impl std::fmt::Display) -> Warning {
     let message = format!(
         "instance {other} has the same business key. Lists show both; a start with that key meets \
          the first, or an imported one that runs rather than a finished one"

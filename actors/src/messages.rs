@@ -62,7 +62,7 @@ pub(crate) enum DeployMsg {
     },
     /// Deploy the files of an import.
     Import {
-        asked: crate::import::FilesAsk,
+        asked: crate::request::import::FilesAsk,
         reply: oneshot::Sender<Outcome>,
         permit: Option<Permit>,
     },

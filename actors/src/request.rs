@@ -1,6 +1,8 @@
 //! Requests to a partition, and its answers. They are plain serializable data, because a request
 //! may be forwarded to another node.
 
+pub(crate) mod import;
+
 use engine::mailbox::Address;
 use engine::{
     Absence, Command, Deploy, Digest, DirectoryChange, DirectoryEdit, Finished, Key, Millis,
@@ -73,7 +75,7 @@ pub enum Ask {
     /// Draw the next request number of a series (partition 0 only).
     Number(engine::NumberSeries),
     /// A part of an import.
-    Import(crate::import::ImportAsk),
+    Import(import::ImportAsk),
 }
 
 /// A publication whose files may be deployed now.
@@ -347,9 +349,9 @@ pub enum AnswerBody {
     /// The request number that was drawn.
     Number(String),
     /// To the files of an import, in their order.
-    Files(Vec<crate::import::FileArrival>),
+    Files(Vec<import::FileArrival>),
     /// To the families of an import, in their order.
-    Families(Vec<crate::import::FamilyArrival>),
+    Families(Vec<import::FamilyArrival>),
 }
 
 /// The result of a change of the directory.

@@ -12,14 +12,16 @@ use engine::{DefinitionRow, Deploy, Digest};
 use super::check::{Candidate, check, of_first_release};
 use crate::context::{Answered, Context, Outcome};
 use crate::forms::{self, Linker};
-use crate::import::{ArrivingDefinition, ArrivingFile, FileArrival, FilesAsk, OldVersion, told};
+use crate::ports::ProposeError;
+use crate::request::import::{
+    ArrivingDefinition, ArrivingFile, FileArrival, FilesAsk, OldVersion, told,
+};
 use crate::request::{AnswerBody, Failure};
 use crate::{decisions, failure, retry, switch, words};
 
 /// The record while it is made.
 struct Plan<'a> {
     context: &'a Context,
-    level: u32,
     is_dry_run: bool,
     /// All old versions so far.
     versions: Vec<OldVersion>,
@@ -32,9 +34,13 @@ struct Plan<'a> {
 
 pub(super) async fn store(context: &Context, asked: FilesAsk) -> Outcome {
     let FilesAsk { files, versions, dry_run } = asked;
+    let (level, needed) = (context.ports.store.level(), engine::InstanceImported::LEVEL);
+    let level = level.map_err(failure::unreadable)?;
+    if level < needed {
+        return Err(failure::not_proposed(ProposeError::LevelTooLow { needed, level }));
+    }
     let mut plan = Plan {
         context,
-        level: context.ports.store.level().map_err(failure::unreadable)?,
         is_dry_run: dry_run,
         versions,
         forms: Vec::new(),
@@ -86,7 +92,7 @@ impl Plan<'_> {
             }
             let digest = match file.has_free_words {
                 true => candidate.digest,
-                false => words::digest_at(self.level, candidate.digest),
+                false => words::digest_at(engine::LEVEL, candidate.digest),
             };
             let own = (content != file.content).then_some(file.content.as_slice());
             let here = match self.same(&key, version, digest, own)? {

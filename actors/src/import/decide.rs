@@ -12,6 +12,7 @@ use engine::{
 
 use super::{ArrivedInstance, ArrivingFamily, FamilyContent, Surroundings};
 use crate::request::Failure;
+use crate::request::import::told;
 use crate::size::Size;
 use crate::{failure, retry, words};
 
@@ -76,9 +77,12 @@ impl Parsed {
     }
 }
 
-/// A notice, or the reason for a refusal.
-pub(crate) fn told(code: &str, message: String) -> Warning {
-    Warning { code: code.to_owned(), message, node: None }
+/// The notice for a family of our own that can't keep its keys.
+#[must_use]
+pub fn key_changed() -> Warning {
+    let message = "its key is not free here. Its tasks and jobs get new keys too, and its jobs new \
+                   idempotency keys";
+    told("KEY_CHANGED", message.to_owned())
 }
 
 fn not_usable(why: &str) -> Warning {
@@ -182,9 +186,7 @@ fn restored(
         made.members.push((id, instance, facts));
     }
     if old != keys {
-        let message = "its key is not free here. Its tasks and jobs have new keys too, and its jobs \
-                       new idempotency keys";
-        made.notices.push(told("KEY_CHANGED", message.to_owned()));
+        made.notices.push(key_changed());
     }
     Ok(made)
 }

@@ -11,11 +11,12 @@ use engine::{
     RECORD_BYTES_MAX, Warning, stored_bytes,
 };
 
-use super::decide::{Parsed, decide, told};
+use super::decide::{Parsed, decide};
 use super::{ArrivingFamily, ArrivingFile, FamiliesAsk, FamilyArrival, OldVersion};
 use crate::decisions;
 use crate::library::Deployed;
 use crate::request::Failure;
+use crate::request::import::told;
 use crate::unstored::Unstored;
 
 /// The library of an import, and what else it decides with.

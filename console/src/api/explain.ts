@@ -33,10 +33,7 @@ export const verdictOf = (it: Vote) => (isUnknown(it) ? unknownVerdict() : decid
 export const importedMark = (it: Vote) => (it.imported ? t(' (imported)', '（导入）') : '');
 
 export const originWords = ({ source, id, at }: Schema['ImportMark']) =>
-  t(
-    `Imported from ${source} ${when(at)}. Its id there was ${id}.`,
-    `${when(at)}从${source}导入，原编号为${id}。`,
-  );
+  t(`Imported from ${source} ${when(at)}. Its id there was ${id}.`, `${when(at)}从${source}导入，原编号为${id}。`);
 
 /** The word for an outcome or its class, and its colour. What ends without anybody's approval is only completed. */
 export function outcomeWords(outcome?: Schema['Outcome'] | string | null): [string, string] {

@@ -1,7 +1,18 @@
 // The time line of an approval: what was decided, who has it now, and who will probably follow.
 
 import type { Schema } from '../api/client';
-import { actingFor, decided, dueWords, importedMark, isUnknown, originWords, outcomeWords, unknownVerdict, verdictOf, you } from '../api/explain';
+import {
+  actingFor,
+  decided,
+  dueWords,
+  importedMark,
+  isUnknown,
+  originWords,
+  outcomeWords,
+  unknownVerdict,
+  verdictOf,
+  you,
+} from '../api/explain';
 import { groupName } from '../api/groups';
 import { definitionOf, nameOf, type Definition } from '../api/known';
 import { useLoad } from '../api/live';

@@ -44,7 +44,9 @@ function useHits(text: string): Hit[] {
   const own = useLoad(() => Promise.all(LISTS.map(it => loadItems(it, 200))), []).data ?? [];
   const startable = useLoad(() => get('/v1/startable', me()), []).data?.definitions ?? [];
   const others = useLoad(() => (text && may('see') ? instancesWith(text) : null), [text], { delayMs: 150 });
-  const imported = useLoad(() => (/^\S+$/.test(text) && may('see') ? importedAs(text) : null), [text], { delayMs: 150 });
+  const imported = useLoad(() => (/^\S+$/.test(text) && may('see') ? importedAs(text) : null), [text], {
+    delayMs: 150,
+  });
   // A number is also looked for among the older lines of the person's lists.
   const older = useLoad(
     () => (mayBeNumber(text) ? Promise.all(LISTS.map(it => it && itemsWith(it, text))) : null),

@@ -26,7 +26,6 @@ pub mod agreement;
 mod reply;
 mod rest;
 mod test_clock;
-mod transfer;
 
 pub use methods::{HandoverPart, object_name};
 

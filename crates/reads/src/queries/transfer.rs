@@ -264,6 +264,8 @@ pub struct Arrived {
     pub imported: Option<OldName>,
     /// Its revision, if it is here under its own key, as after a restore.
     pub revision: Option<u64>,
+    /// True if its own key was given out here.
+    pub is_key_used: bool,
     /// The instance that has its business key.
     pub holder: Option<Key>,
 }
@@ -283,6 +285,7 @@ impl Query for FindArrived {
                 let both = all.entry(place).or_default();
                 both.imported = both.imported.take().or(found.imported);
                 both.revision = both.revision.or(found.revision);
+                both.is_key_used |= found.is_key_used;
                 both.holder = both.holder.or(found.holder);
             }
             all
@@ -304,6 +307,9 @@ impl Query for FindArrived {
                     here.started_at() == at && *here.definition().key == *it.definition
                 };
                 found.revision = here.filter(is_same).map(|it| it.revision());
+                let next = on.reader.next_sequence().map_err(unreadable)?;
+                found.is_key_used = key.sequence() < next
+                    && !on.reader.is_reserved(&self.source, key.sequence()).map_err(unreadable)?;
             }
             if let Some(key) = &it.business_key {
                 let row = on.reader.business_key(&it.definition, key).map_err(unreadable)?;

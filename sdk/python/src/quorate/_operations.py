@@ -683,6 +683,18 @@ _UNCLAIM_TASK_BY_NODE = Route(
     "POST", "/v1/instances/{instance_key}/nodes/{node}/unclaim",
     has_json_body=True, is_command=True,
 )
+_EXPORT_LINES = Route(
+    "POST", "/v1/export",
+    has_json_body=True, is_slow=True,
+)
+_FIND_IMPORTED = Route(
+    "GET", "/v1/imported",
+    is_read_only=True,
+)
+_IMPORT_LINES = Route(
+    "POST", "/v1/import",
+    has_json_body=True, is_slow=True,
+)
 
 
 class Operations(Caller):
@@ -4570,6 +4582,67 @@ class Operations(Caller):
         """
         return self._call(_UNCLAIM_TASK_BY_NODE, api.CommandReply, locals())
 
+    def export_lines(
+        self,
+        *,
+        cursor: str | None = None,
+        definition_key: str | None = None,
+        instance_key: str | None = None,
+        instances_only: bool | None = None,
+        running: bool | None = None,
+    ) -> api.ExportLinesReply:
+        """Gives the next lines of an export. The audit records that.
+
+        :param cursor: The `next_cursor` of the last reply. The other fields must stay the same.
+        :param definition_key: Only instances of this definition.
+        :param instance_key: Only this instance, or the one that has called it.
+        :param instances_only: Leaves out definitions, people and the counters of request numbers.
+        :param running: True for only running instances, false for only finished ones.
+        """
+        return self._call(_EXPORT_LINES, api.ExportLinesReply, locals())
+
+    def find_imported(
+        self,
+        *,
+        id: str | None = None,
+        source: str | None = None,
+        consistency: Literal["linearizable", "stale"] | None = None,
+        at_least: Sequence[str] | None = None,
+    ) -> api.FindImportedReply:
+        """Finds imported instances by the id that they had before.
+
+        :param id: The id that the instance had.
+        :param source: Only instances from this source.
+        :param consistency: Linearizable or stale.
+        :param at_least: Log positions that the read must include.
+        """
+        return self._call(_FIND_IMPORTED, api.FindImportedReply, locals())
+
+    def import_lines(
+        self,
+        *,
+        content: str | None = None,
+        dry_run: bool | None = None,
+        earlier: str | None = None,
+        lines_before: int | None = None,
+        source: str | None = None,
+        versions: Sequence[api.ImportedVersion] | None = None,
+    ) -> api.ImportLinesReply:
+        """Takes lines in, and says what became of each. An instance is written once for each source and old id, so
+        a repeat is safe. Files also need the right deploy, and people the right manage-people. Over HTTP the body
+        may be the lines themselves, as application/x-ndjson.
+
+        :param content: Whole lines; at most 12 MiB and 10,000 of them. Only the first may be a header.
+        :param dry_run: Says what would happen, and changes nothing.
+        :param earlier: For a dry run: the file and directory lines of earlier parts, which count as imported. They
+        may be compressed with gzip, and have at most 64 MiB.
+        :param lines_before: How many lines of the file stand before these.
+        :param source: The system that the instances come from. It is needed without a header, and replaces that of
+        one.
+        :param versions: The `versions` of the results of earlier parts.
+        """
+        return self._call(_IMPORT_LINES, api.ImportLinesReply, locals())
+
 
 class AsyncOperations(AsyncCaller):
     async def create_first_administrator(
@@ -8455,3 +8528,64 @@ class AsyncOperations(AsyncCaller):
         :param view: How much of the standing the reply has; full if not set.
         """
         return await self._call(_UNCLAIM_TASK_BY_NODE, api.CommandReply, locals())
+
+    async def export_lines(
+        self,
+        *,
+        cursor: str | None = None,
+        definition_key: str | None = None,
+        instance_key: str | None = None,
+        instances_only: bool | None = None,
+        running: bool | None = None,
+    ) -> api.ExportLinesReply:
+        """Gives the next lines of an export. The audit records that.
+
+        :param cursor: The `next_cursor` of the last reply. The other fields must stay the same.
+        :param definition_key: Only instances of this definition.
+        :param instance_key: Only this instance, or the one that has called it.
+        :param instances_only: Leaves out definitions, people and the counters of request numbers.
+        :param running: True for only running instances, false for only finished ones.
+        """
+        return await self._call(_EXPORT_LINES, api.ExportLinesReply, locals())
+
+    async def find_imported(
+        self,
+        *,
+        id: str | None = None,
+        source: str | None = None,
+        consistency: Literal["linearizable", "stale"] | None = None,
+        at_least: Sequence[str] | None = None,
+    ) -> api.FindImportedReply:
+        """Finds imported instances by the id that they had before.
+
+        :param id: The id that the instance had.
+        :param source: Only instances from this source.
+        :param consistency: Linearizable or stale.
+        :param at_least: Log positions that the read must include.
+        """
+        return await self._call(_FIND_IMPORTED, api.FindImportedReply, locals())
+
+    async def import_lines(
+        self,
+        *,
+        content: str | None = None,
+        dry_run: bool | None = None,
+        earlier: str | None = None,
+        lines_before: int | None = None,
+        source: str | None = None,
+        versions: Sequence[api.ImportedVersion] | None = None,
+    ) -> api.ImportLinesReply:
+        """Takes lines in, and says what became of each. An instance is written once for each source and old id, so
+        a repeat is safe. Files also need the right deploy, and people the right manage-people. Over HTTP the body
+        may be the lines themselves, as application/x-ndjson.
+
+        :param content: Whole lines; at most 12 MiB and 10,000 of them. Only the first may be a header.
+        :param dry_run: Says what would happen, and changes nothing.
+        :param earlier: For a dry run: the file and directory lines of earlier parts, which count as imported. They
+        may be compressed with gzip, and have at most 64 MiB.
+        :param lines_before: How many lines of the file stand before these.
+        :param source: The system that the instances come from. It is needed without a header, and replaces that of
+        one.
+        :param versions: The `versions` of the results of earlier parts.
+        """
+        return await self._call(_IMPORT_LINES, api.ImportLinesReply, locals())

@@ -812,6 +812,8 @@ class DoneItem:
     """Title of the instance, if its definition gives it one."""
     undone: DecisionUndone | None = None
     """How the decision was undone; not set while it counts."""
+    verdict_unknown: bool = False
+    """True if it was done in another system, which has not kept the decision. It is no approval."""
     visit: int
     """Which visit of the node, from 1."""
 
@@ -969,6 +971,20 @@ class ExportHead:
 
 
 @dataclass(kw_only=True)
+class ExportLinesReply:
+    """Some lines of an export."""
+
+    instances: int
+    """Number of instance lines so far, these included."""
+    lines: list[str] = field(default_factory=list)
+    """The lines, each a JSON object. There may be none although more follow."""
+    next_cursor: str | None = None
+    """Send it to get the next lines. Not set after the last one."""
+    oversized_keys: list[str] = field(default_factory=list)
+    """Instances whose lines are too long to be imported."""
+
+
+@dataclass(kw_only=True)
 class ExportPart:
     """One message of an export."""
 
@@ -1037,6 +1053,10 @@ class FeedEntry:
     """Key of its definition."""
     due_at: datetime | None = None
     """When a timer fires, a lease ends or a job is offered again."""
+    imported: bool | None = None
+    """True if it happened in the system that the instance was imported from. A vote without a decision then has an
+    unknown verdict.
+    """
     incident_key: str | None = None
     """Key of the incident concerned."""
     instance_key: str
@@ -1149,6 +1169,16 @@ class FieldProblem:
     """`required`, `type`, `option`, `check`, `calculated`, `reserved` or `read_only`; or `range`, `no_duration`,
     `phone`, `account`, `picture` or `request` for fields of these types.
     """
+
+
+@dataclass(kw_only=True)
+class FindImportedReply:
+    """The instances that had an id."""
+
+    instances: list[ImportedInstance] = field(default_factory=list)
+    """One for each source."""
+    positions: list[Position] = field(default_factory=list)
+    """Log positions at which the answer is true, one per partition."""
 
 
 @dataclass(kw_only=True)
@@ -1363,6 +1393,8 @@ class GetGraphReply:
 class GetInstanceReply:
     """An instance."""
 
+    imported: ImportMark | None = None
+    """Where it came from, if it began in another system."""
     position: Position | None = None
     """Log position at which the answer is true."""
     standing: Standing | None = None
@@ -1659,6 +1691,126 @@ class Header:
     """Name."""
     value: str
     """Value."""
+
+
+@dataclass(kw_only=True)
+class ImportLinesReply:
+    """What became of some lines."""
+
+    announced: int | None = None
+    """The number of instances that an end line names, if there was one."""
+    results: list[ImportResult] = field(default_factory=list)
+    """One for each line but header and end, in their order."""
+    source: str
+    """The source. Send it with the next part."""
+
+
+@dataclass(kw_only=True)
+class ImportMark:
+    """The origin of an instance that began in another system."""
+
+    at: datetime
+    """When it was imported."""
+    id: str
+    """The id of the instance there."""
+    source: str
+    """That system."""
+
+
+@dataclass(kw_only=True)
+class ImportNotice:
+    """Something to know about a line that was imported."""
+
+    code: str
+    """Stable code."""
+    message: str
+    """What it is about, and what to do."""
+    node: str | None = None
+    """Id of the node that it is about."""
+
+
+@dataclass(kw_only=True)
+class ImportResult:
+    """The result for one line."""
+
+    called: list[ImportedInstance] = field(default_factory=list)
+    """The instances that it has called."""
+    code: str | None = None
+    """Stable code of the reason why nothing was done."""
+    findings: list[Finding] = field(default_factory=list)
+    """What the check of a file or of people has found."""
+    id: str | None = None
+    """The old id of an instance, or the name of a file."""
+    instance_key: str | None = None
+    """Key of the instance here. A dry run has none for a new one."""
+    line: int
+    """Number of the line, from 1."""
+    message: str | None = None
+    """The reason, in words."""
+    node: str | None = None
+    """Id of the node that the reason is about."""
+    notices: list[ImportNotice] = field(default_factory=list)
+    """What goes differently from now on."""
+    outcome: str | None = None
+    """The class of its outcome, if it has finished."""
+    state: str | None = None
+    """What became of it. One of: imported, unchanged, changed, refused."""
+    type: str
+    """Its type; `unknown` if it could not be read."""
+    versions: list[ImportedVersion] = field(default_factory=list)
+    """The definitions of a file."""
+    waits: list[ImportWait] = field(default_factory=list)
+    """Where it and the instances that it has called wait."""
+
+
+@dataclass(kw_only=True)
+class ImportWait:
+    """A place where an imported instance waits."""
+
+    due_at: datetime | None = None
+    """When a timer fires."""
+    groups: list[str] = field(default_factory=list)
+    """The candidate groups of a task without an assignee."""
+    id: str
+    """Old id of the instance."""
+    kind: str
+    """task, job, timer, message, signal, condition, events, call, runs, ad_hoc, join, undoing or incident."""
+    name: str | None = None
+    """The type of a job, or the name of a message, signal or called definition."""
+    node: str
+    """Node id."""
+    users: list[str] = field(default_factory=list)
+    """The assignee of a task, or else its candidate users."""
+
+
+@dataclass(kw_only=True)
+class ImportedInstance:
+    """An instance with its old id."""
+
+    id: str
+    """Its id there."""
+    instance_key: str | None = None
+    """Its key here. It may have been removed since."""
+    source: str
+    """The system that it came from."""
+
+
+@dataclass(kw_only=True)
+class ImportedVersion:
+    """The version here on which the instances of an old version run."""
+
+    digest: str | None = None
+    """Digest of the file of the import. Without one, the caller has chosen the version, and no file is deployed for
+    it.
+    """
+    key: str
+    """Definition key."""
+    problem: str | None = None
+    """Why the file was refused."""
+    version: int | None = None
+    """The old version. If it is not set, this stands for all."""
+    version_here: int | None = None
+    """The version here. Not set if the file was refused."""
 
 
 @dataclass(kw_only=True)
@@ -1969,6 +2121,10 @@ class LastTransition:
     """When the person decided."""
     decision: str | None = None
     """Decision."""
+    imported: bool = False
+    """True if it was made in the system that the instance was imported from. Without a decision, its verdict is
+    then unknown. Only GetInstance has this.
+    """
     node: str
     """Its node."""
     operator: str
@@ -3553,6 +3709,10 @@ class TraceEntry:
     """Decision."""
     due_at: datetime | None = None
     """When a timer fires, a lease ends or a job is offered again."""
+    imported: bool | None = None
+    """True if it happened in the system that the instance was imported from. A vote without a decision then has an
+    unknown verdict.
+    """
     incident_key: str | None = None
     """Key of the incident concerned."""
     kind: str

@@ -176,6 +176,9 @@ export const ROUTES = {
   listTasks: { method: 'GET', path: '/v1/tasks', request: 'ListTasksRequest', reply: 'ListTasksReply', isReadOnly: true },
   unclaimTask: { method: 'POST', path: '/v1/tasks/{task_key}/unclaim', request: 'UnclaimTaskRequest', reply: 'CommandReply', query: [], person: 'operator', isCommand: true },
   unclaimTaskByNode: { method: 'POST', path: '/v1/instances/{instance_key}/nodes/{node}/unclaim', request: 'UnclaimTaskByNodeRequest', reply: 'CommandReply', query: [], person: 'operator', isCommand: true },
+  exportLines: { method: 'POST', path: '/v1/export', request: 'ExportLinesRequest', reply: 'ExportLinesReply', query: [], isSlow: true },
+  findImported: { method: 'GET', path: '/v1/imported', request: 'FindImportedRequest', reply: 'FindImportedReply', isReadOnly: true },
+  importLines: { method: 'POST', path: '/v1/import', request: 'ImportLinesRequest', reply: 'ImportLinesReply', query: [], isSlow: true },
 } satisfies Record<string, Route>;
 
 /** Every operation of the API. */
@@ -1119,5 +1122,29 @@ export abstract class Operations extends Caller {
   /** Gives a claimed task back to its candidates. */
   unclaimTaskByNode(request: api.UnclaimTaskByNodeRequest, options?: CallOptions): Promise<api.CommandReply> {
     return this.call(ROUTES.unclaimTaskByNode, request, options);
+  }
+
+  /** Gives the next lines of an export. The audit records that. */
+  exportLines(request: api.ExportLinesRequest = {}, options?: CallOptions): Promise<api.ExportLinesReply> {
+    return this.call(ROUTES.exportLines, request, options);
+  }
+
+  /** Finds imported instances by the id that they had before. */
+  findImported(request: api.FindImportedRequest = {}, options?: CallOptions): Promise<api.FindImportedReply> {
+    return this.call(ROUTES.findImported, request, options);
+  }
+
+  /**
+   * Takes lines in, and says what became of each. An instance is written once for each source and old id, so a
+   * repeat is safe. Files also need the right deploy, and people the right manage-people. Over HTTP the body may
+   * be the lines themselves, as application/x-ndjson.
+   */
+  importLines(request: api.ImportLinesRequest = {}, options?: CallOptions): Promise<api.ImportLinesReply> {
+    return this.call(ROUTES.importLines, request, options);
+  }
+
+  /** `importLines` with the content of a file. */
+  importLinesContent(content: Content, request: Pick<api.ImportLinesRequest, 'dryRun'> = {}, options?: CallOptions): Promise<api.ImportLinesReply> {
+    return this.upload(ROUTES.importLines, content, request, options);
   }
 }

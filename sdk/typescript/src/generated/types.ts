@@ -714,6 +714,8 @@ export interface DoneItem {
   title: string | null;
   /** How the decision was undone; not set while it counts. */
   undone: DecisionUndone | null;
+  /** True if it was done in another system, which has not kept the decision. It is no approval. */
+  verdictUnknown: boolean;
   /** Which visit of the node, from 1. */
   visit: number;
 }
@@ -853,6 +855,18 @@ export interface ExportHead {
   timeZone: string;
 }
 
+/** Some lines of an export. */
+export interface ExportLinesReply {
+  /** Number of instance lines so far, these included. */
+  instances: number;
+  /** The lines, each a JSON object. There may be none although more follow. */
+  lines: string[];
+  /** Send it to get the next lines. Not set after the last one. */
+  nextCursor: string | null;
+  /** Instances whose lines are too long to be imported. */
+  oversizedKeys: string[];
+}
+
 /** One message of an export. */
 export interface ExportPart {
   /** The next bytes of the file. */
@@ -915,6 +929,11 @@ export interface FeedEntry {
   definitionKey: string;
   /** When a timer fires, a lease ends or a job is offered again. */
   dueAt?: Date | null;
+  /**
+   * True if it happened in the system that the instance was imported from. A vote without a decision then has an
+   * unknown verdict.
+   */
+  imported?: boolean | null;
   /** Key of the incident concerned. */
   incidentKey?: string | null;
   /** Key of the instance. */
@@ -1022,6 +1041,14 @@ export interface FieldProblem {
    * `phone`, `account`, `picture` or `request` for fields of these types.
    */
   rule: string;
+}
+
+/** The instances that had an id. */
+export interface FindImportedReply {
+  /** One for each source. */
+  instances: ImportedInstance[];
+  /** Log positions at which the answer is true, one per partition. */
+  positions: Position[];
 }
 
 /** A finding of a deployment check: the rule, the place, the problem and how to solve it. */
@@ -1215,6 +1242,8 @@ export interface GetGraphReply {
 
 /** An instance. */
 export interface GetInstanceReply {
+  /** Where it came from, if it began in another system. */
+  imported: ImportMark | null;
   /** Log position at which the answer is true. */
   position: Position | null;
   /** The state of the instance. */
@@ -1480,6 +1509,113 @@ export interface Header {
   name: string;
   /** Value. */
   value: string;
+}
+
+/** What became of some lines. */
+export interface ImportLinesReply {
+  /** The number of instances that an end line names, if there was one. */
+  announced: number | null;
+  /** One for each line but header and end, in their order. */
+  results: ImportResult[];
+  /** The source. Send it with the next part. */
+  source: string;
+}
+
+/** The origin of an instance that began in another system. */
+export interface ImportMark {
+  /** When it was imported. */
+  at: Date;
+  /** The id of the instance there. */
+  id: string;
+  /** That system. */
+  source: string;
+}
+
+/** Something to know about a line that was imported. */
+export interface ImportNotice {
+  /** Stable code. */
+  code: string;
+  /** What it is about, and what to do. */
+  message: string;
+  /** Id of the node that it is about. */
+  node?: string | null;
+}
+
+/** The result for one line. */
+export interface ImportResult {
+  /** The instances that it has called. */
+  called?: ImportedInstance[];
+  /** Stable code of the reason why nothing was done. */
+  code?: string | null;
+  /** What the check of a file or of people has found. */
+  findings?: Finding[];
+  /** The old id of an instance, or the name of a file. */
+  id?: string | null;
+  /** Key of the instance here. A dry run has none for a new one. */
+  instanceKey?: string | null;
+  /** Number of the line, from 1. */
+  line: number;
+  /** The reason, in words. */
+  message?: string | null;
+  /** Id of the node that the reason is about. */
+  node?: string | null;
+  /** What goes differently from now on. */
+  notices?: ImportNotice[];
+  /** The class of its outcome, if it has finished. */
+  outcome?: string | null;
+  /** What became of it. */
+  state: 'imported' | 'unchanged' | 'changed' | 'refused' | LaterWord | null;
+  /** Its type; `unknown` if it could not be read. */
+  type: string;
+  /** The definitions of a file. */
+  versions?: ImportedVersion[];
+  /** Where it and the instances that it has called wait. */
+  waits?: ImportWait[];
+}
+
+/** A place where an imported instance waits. */
+export interface ImportWait {
+  /** When a timer fires. */
+  dueAt?: Date | null;
+  /** The candidate groups of a task without an assignee. */
+  groups?: string[];
+  /** Old id of the instance. */
+  id: string;
+  /** task, job, timer, message, signal, condition, events, call, runs, ad_hoc, join, undoing or incident. */
+  kind: string;
+  /** The type of a job, or the name of a message, signal or called definition. */
+  name?: string | null;
+  /** Node id. */
+  node: string;
+  /** The assignee of a task, or else its candidate users. */
+  users?: string[];
+}
+
+/** An instance with its old id. */
+export interface ImportedInstance {
+  /** Its id there. */
+  id: string;
+  /** Its key here. It may have been removed since. */
+  instanceKey?: string | null;
+  /** The system that it came from. */
+  source: string;
+}
+
+/** The version here on which the instances of an old version run. */
+export interface ImportedVersion {
+  /**
+   * Digest of the file of the import. Without one, the caller has chosen the version, and no file is deployed for
+   * it.
+   */
+  digest?: string | null;
+  /** Definition key. */
+  key: string;
+  /** Why the file was refused. */
+  problem?: string | null;
+  /** The old version. If it is not set, this stands for all. */
+  version?: number | null;
+  /** The version here. Not set if the file was refused. */
+  versionHere?: number | null;
 }
 
 /** An open incident: the process cannot go on at one place until a person repairs it. */
@@ -1767,6 +1903,11 @@ export interface LastTransition {
   at: Date;
   /** Decision. */
   decision: string | null;
+  /**
+   * True if it was made in the system that the instance was imported from. Without a decision, its verdict is then
+   * unknown. Only GetInstance has this.
+   */
+  imported: boolean;
   /** Its node. */
   node: string;
   /** User name of the person. */
@@ -3176,6 +3317,11 @@ export interface TraceEntry {
   decision?: string | null;
   /** When a timer fires, a lease ends or a job is offered again. */
   dueAt?: Date | null;
+  /**
+   * True if it happened in the system that the instance was imported from. A vote without a decision then has an
+   * unknown verdict.
+   */
+  imported?: boolean | null;
   /** Key of the incident concerned. */
   incidentKey?: string | null;
   /** What happened: a stable word such as task.completed, line.taken or incident.raised. */
@@ -6460,4 +6606,49 @@ export interface UnclaimTaskByNodeRequest {
   requestId?: string | null;
   /** How much of the standing the reply has; full if not set. */
   view?: 'none' | 'brief' | 'full' | null;
+}
+
+/** The request of `exportLines`. */
+export interface ExportLinesRequest {
+  /** The `next_cursor` of the last reply. The other fields must stay the same. */
+  cursor?: string | null;
+  /** Only instances of this definition. */
+  definitionKey?: string | null;
+  /** Only this instance, or the one that has called it. */
+  instanceKey?: string | null;
+  /** Leaves out definitions, people and the counters of request numbers. */
+  instancesOnly?: boolean;
+  /** True for only running instances, false for only finished ones. */
+  running?: boolean | null;
+}
+
+/** The request of `findImported`. */
+export interface FindImportedRequest {
+  /** The id that the instance had. */
+  id?: string;
+  /** Only instances from this source. */
+  source?: string;
+  /** Linearizable or stale. */
+  consistency?: 'linearizable' | 'stale';
+  /** Log positions that the read must include. */
+  atLeast?: readonly string[];
+}
+
+/** The request of `importLines`. */
+export interface ImportLinesRequest {
+  /** Whole lines; at most 12 MiB and 10,000 of them. Only the first may be a header. */
+  content?: string;
+  /** Says what would happen, and changes nothing. */
+  dryRun?: boolean;
+  /**
+   * For a dry run: the file and directory lines of earlier parts, which count as imported. They may be compressed
+   * with gzip, and have at most 64 MiB.
+   */
+  earlier?: string;
+  /** How many lines of the file stand before these. */
+  linesBefore?: number | bigint;
+  /** The system that the instances come from. It is needed without a header, and replaces that of one. */
+  source?: string | null;
+  /** The `versions` of the results of earlier parts. */
+  versions?: readonly ImportedVersion[];
 }

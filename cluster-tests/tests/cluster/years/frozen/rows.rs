@@ -8,8 +8,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use engine::{
-    Batch, DraftChange, Event, InstanceEvent, KeptChange, Key, Millis, NumberSeries, Partition,
-    ProcessDraft, Record, Request, TaskEvent, UploadRoom,
+    Batch, DraftChange, Event, ImportChange, InstanceEvent, KeptChange, Key, Millis, NumberSeries,
+    Partition, ProcessDraft, Record, Request, TaskEvent, UploadRoom,
 };
 use openraft::EntryPayload;
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
@@ -98,6 +98,7 @@ pub(super) async fn written(records: Vec<Record>) -> Vec<String> {
     }
     lines.extend(of_records(records, &mut firsts).await);
     lines.push(of_level_2(all, &mut firsts).await);
+    lines.push(of_import(&mut firsts).await);
     let source = std::fs::read_to_string(path("raft-store/src/keys.rs")).unwrap();
     let tables = source.lines().filter(|it| it.starts_with("    pub(crate) const "));
     let number = |it: &&str| unhex(it.split_once("0x").unwrap().1.trim_end_matches(';'))[0];
@@ -123,6 +124,47 @@ async fn of_level_2(histories: Vec<Vec<Event>>, firsts: &mut Firsts) -> String {
     };
     let history = histories.into_iter().find(|it| it.iter().any(is_vote)).unwrap();
     format!("level 2 {:016x}", of_history(replica, history, firsts).await)
+}
+
+/// Applies the records of an import.
+async fn of_import(firsts: &mut Firsts) -> String {
+    let mut replica = Replica::new();
+    replica.apply(EntryPayload::Normal(Payload::raising(2)), firsts).await;
+    let (key, at, source, id) = (Key::instance_of(PARTITION, 1), Millis(1), "old", "7");
+    let definition = engine::DefinitionRef { key: "leave".into(), version: 1 };
+    let business_key = Some("key".into());
+    let events = vec![
+        engine::InstanceStarted {
+            key,
+            definition,
+            business_key,
+            initiator: None,
+            parent: None,
+            at,
+        }
+        .into(),
+        engine::InstanceImported { source: source.into(), id: id.into(), by: "ada".into(), at }
+            .into(),
+    ];
+    let family = engine::FamilyRecord {
+        members: vec![engine::MemberFacts { key, steps: vec![(at, events)] }],
+        names: vec![engine::OldName {
+            source: source.into(),
+            id: id.into(),
+            instance: key,
+            digest: Uuid::max(),
+        }],
+        start_digest: Some(Uuid::nil()),
+        last_sequence: 1,
+    };
+    for change in [
+        ImportChange::Reserve { source: source.into(), after: 0, until: 3 },
+        ImportChange::Family(Box::new(family)),
+        ImportChange::Counters(vec![("BX-".into(), 9)]),
+    ] {
+        replica.apply(carrying(&Record::Import(change)), firsts).await;
+    }
+    format!("import {:016x}", replica.checksum())
 }
 
 /// Makes a step of each fact, and removes the instance if it ends.

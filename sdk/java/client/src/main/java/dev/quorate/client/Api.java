@@ -1055,6 +1055,8 @@ public final class Api {
      * @param substitutedFrom The person for whom they acted as a substitute. May be null.
      * @param title Title of the instance, if its definition gives it one. May be null.
      * @param undone How the decision was undone; not set while it counts. May be null.
+     * @param verdictUnknown True if it was done in another system, which has not kept the decision. It is
+     *     no approval.
      * @param visit Which visit of the node, from 1.
      */
     public record DoneItem(
@@ -1075,6 +1077,7 @@ public final class Api {
             String substitutedFrom,
             String title,
             DecisionUndone undone,
+            boolean verdictUnknown,
             int visit) {}
 
     /**
@@ -1254,6 +1257,20 @@ public final class Api {
             String timeZone) implements Part {}
 
     /**
+     * Some lines of an export.
+     *
+     * @param instances Number of instance lines so far, these included.
+     * @param lines The lines, each a JSON object. There may be none although more follow.
+     * @param nextCursor Send it to get the next lines. Not set after the last one. May be null.
+     * @param oversizedKeys Instances whose lines are too long to be imported.
+     */
+    public record ExportLinesReply(
+            long instances,
+            List<String> lines,
+            String nextCursor,
+            List<String> oversizedKeys) {}
+
+    /**
      * One message of an export.
      *
      * @param content The next bytes of the file. May be null.
@@ -1305,6 +1322,8 @@ public final class Api {
      * @param decision Decision. May be null.
      * @param definitionKey Key of its definition.
      * @param dueAt When a timer fires, a lease ends or a job is offered again. May be null.
+     * @param imported True if it happened in the system that the instance was imported from. A vote
+     *     without a decision then has an unknown verdict. May be null.
      * @param incidentKey Key of the incident concerned. May be null.
      * @param instanceKey Key of the instance.
      * @param kind What happened: a stable word such as task.completed, line.taken or incident.raised.
@@ -1355,6 +1374,7 @@ public final class Api {
             String decision,
             String definitionKey,
             Instant dueAt,
+            Boolean imported,
             String incidentKey,
             String instanceKey,
             String kind,
@@ -1431,6 +1451,14 @@ public final class Api {
      *     <code>request</code> for fields of these types.
      */
     public record FieldProblem(String field, String message, String rule) {}
+
+    /**
+     * The instances that had an id.
+     *
+     * @param instances One for each source.
+     * @param positions Log positions at which the answer is true, one per partition.
+     */
+    public record FindImportedReply(List<ImportedInstance> instances, List<Position> positions) {}
 
     /**
      * A finding of a deployment check: the rule, the place, the problem and how to solve it.
@@ -1629,12 +1657,18 @@ public final class Api {
     /**
      * An instance.
      *
+     * @param imported Where it came from, if it began in another system. May be null.
      * @param position Log position at which the answer is true. May be null.
      * @param standing The state of the instance. May be null.
      * @param title Title of the instance, if its definition gives it one. May be null.
      * @param variables Variables of the process, a JSON object.
      */
-    public record GetInstanceReply(Position position, Standing standing, String title, Variables variables) {}
+    public record GetInstanceReply(
+            ImportMark imported,
+            Position position,
+            Standing standing,
+            String title,
+            Variables variables) {}
 
     /**
      * A person.
@@ -2031,6 +2065,168 @@ public final class Api {
     public record Header(String name, String value) {}
 
     /**
+     * What became of some lines.
+     *
+     * @param announced The number of instances that an end line names, if there was one. May be null.
+     * @param results One for each line but header and end, in their order.
+     * @param source The source. Send it with the next part.
+     */
+    public record ImportLinesReply(Long announced, List<ImportResult> results, String source) {}
+
+    /**
+     * The origin of an instance that began in another system.
+     *
+     * @param at When it was imported.
+     * @param id The id of the instance there.
+     * @param source That system.
+     */
+    public record ImportMark(Instant at, String id, String source) {}
+
+    /**
+     * Something to know about a line that was imported.
+     *
+     * @param code Stable code.
+     * @param message What it is about, and what to do.
+     * @param node Id of the node that it is about. May be null.
+     */
+    public record ImportNotice(String code, String message, String node) {}
+
+    /**
+     * The result for one line.
+     *
+     * @param called The instances that it has called.
+     * @param code Stable code of the reason why nothing was done. May be null.
+     * @param findings What the check of a file or of people has found.
+     * @param id The old id of an instance, or the name of a file. May be null.
+     * @param instanceKey Key of the instance here. A dry run has none for a new one. May be null.
+     * @param line Number of the line, from 1.
+     * @param message The reason, in words. May be null.
+     * @param node Id of the node that the reason is about. May be null.
+     * @param notices What goes differently from now on.
+     * @param outcome The class of its outcome, if it has finished. May be null.
+     * @param state What became of it. One of: imported, unchanged, changed, refused. May be null.
+     * @param type Its type; <code>unknown</code> if it could not be read.
+     * @param versions The definitions of a file.
+     * @param waits Where it and the instances that it has called wait.
+     */
+    public record ImportResult(
+            List<ImportedInstance> called,
+            String code,
+            List<Finding> findings,
+            String id,
+            String instanceKey,
+            long line,
+            String message,
+            String node,
+            List<ImportNotice> notices,
+            String outcome,
+            String state,
+            String type,
+            List<ImportedVersion> versions,
+            List<ImportWait> waits) {}
+
+    /**
+     * A place where an imported instance waits.
+     *
+     * @param dueAt When a timer fires. May be null.
+     * @param groups The candidate groups of a task without an assignee.
+     * @param id Old id of the instance.
+     * @param kind task, job, timer, message, signal, condition, events, call, runs, ad_hoc, join, undoing
+     *     or incident.
+     * @param name The type of a job, or the name of a message, signal or called definition. May be null.
+     * @param node Node id.
+     * @param users The assignee of a task, or else its candidate users.
+     */
+    public record ImportWait(
+            Instant dueAt,
+            List<String> groups,
+            String id,
+            String kind,
+            String name,
+            String node,
+            List<String> users) {}
+
+    /**
+     * An instance with its old id.
+     *
+     * @param id Its id there.
+     * @param instanceKey Its key here. It may have been removed since. May be null.
+     * @param source The system that it came from.
+     */
+    public record ImportedInstance(String id, String instanceKey, String source) {}
+
+    /**
+     * The version here on which the instances of an old version run.
+     *
+     * @param digest Digest of the file of the import. Without one, the caller has chosen the version, and
+     *     no file is deployed for it. May be null.
+     * @param key Definition key.
+     * @param problem Why the file was refused. May be null.
+     * @param version The old version. If it is not set, this stands for all. May be null.
+     * @param versionHere The version here. Not set if the file was refused. May be null.
+     */
+    public record ImportedVersion(
+            String digest,
+            String key,
+            String problem,
+            Integer version,
+            Integer versionHere) {
+        /** Begins a record in which nothing is set. */
+        public static Builder builder() {
+            return new Builder();
+        }
+
+        /** Sets the members by name. */
+        public static final class Builder {
+            private String digest;
+            private String key;
+            private String problem;
+            private Integer version;
+            private Integer versionHere;
+
+            private Builder() {}
+
+            /**
+             * Digest of the file of the import. Without one, the caller has chosen the version, and no file is
+             * deployed for it.
+             */
+            public Builder digest(String value) {
+                this.digest = value;
+                return this;
+            }
+
+            /** Definition key. */
+            public Builder key(String value) {
+                this.key = value;
+                return this;
+            }
+
+            /** Why the file was refused. */
+            public Builder problem(String value) {
+                this.problem = value;
+                return this;
+            }
+
+            /** The old version. If it is not set, this stands for all. */
+            public Builder version(int value) {
+                this.version = value;
+                return this;
+            }
+
+            /** The version here. Not set if the file was refused. */
+            public Builder versionHere(int value) {
+                this.versionHere = value;
+                return this;
+            }
+
+            /** Creates the record. */
+            public ImportedVersion build() {
+                return new ImportedVersion(digest, key, problem, version, versionHere);
+            }
+        }
+    }
+
+    /**
      * An open incident: the process cannot go on at one place until a person repairs it.
      *
      * @param activityKey Key of the task, job or timer concerned; not set for a stuck join. May be null.
@@ -2402,6 +2598,8 @@ public final class Api {
      *
      * @param at When the person decided.
      * @param decision Decision. May be null.
+     * @param imported True if it was made in the system that the instance was imported from. Without a
+     *     decision, its verdict is then unknown. Only GetInstance has this.
      * @param node Its node.
      * @param operator User name of the person.
      * @param substitutedFrom The person for whom the operator decided as a substitute. Only GetInstance
@@ -2413,6 +2611,7 @@ public final class Api {
     public record LastTransition(
             Instant at,
             String decision,
+            boolean imported,
             String node,
             String operator,
             String substitutedFrom,
@@ -4359,6 +4558,8 @@ public final class Api {
      * @param correlationKey Correlation key of a message. May be null.
      * @param decision Decision. May be null.
      * @param dueAt When a timer fires, a lease ends or a job is offered again. May be null.
+     * @param imported True if it happened in the system that the instance was imported from. A vote
+     *     without a decision then has an unknown verdict. May be null.
      * @param incidentKey Key of the incident concerned. May be null.
      * @param kind What happened: a stable word such as task.completed, line.taken or incident.raised.
      * @param line Id of the line concerned. May be null.
@@ -4404,6 +4605,7 @@ public final class Api {
             String correlationKey,
             String decision,
             Instant dueAt,
+            Boolean imported,
             String incidentKey,
             String kind,
             String line,

@@ -1557,4 +1557,23 @@ public abstract sealed class Operations permits Quorate {
                 .set(Request.Place.PATH, "instance_key", instanceKey)
                 .set(Request.Place.PATH, "node", node);
     }
+
+    /** Gives the next lines of an export. The audit records that. */
+    public Requests.ExportLines exportLines() {
+        return new Requests.ExportLines(caller());
+    }
+
+    /** Finds imported instances by the id that they had before. */
+    public Requests.FindImported findImported() {
+        return new Requests.FindImported(caller());
+    }
+
+    /**
+     * Takes lines in, and says what became of each. An instance is written once for each source and old
+     * id, so a repeat is safe. Files also need the right deploy, and people the right manage-people. Over
+     * HTTP the body may be the lines themselves, as application/x-ndjson.
+     */
+    public Requests.ImportLines importLines() {
+        return new Requests.ImportLines(caller());
+    }
 }

@@ -8238,4 +8238,131 @@ public final class Requests {
             return set(Place.BODY, "view", value);
         }
     }
+
+    /** Gives the next lines of an export. The audit records that. */
+    public static final class ExportLines
+            extends Call<ExportLines, Api.ExportLinesReply> {
+        private static final Route ROUTE = Route.of("POST", "/v1/export", Route.Trait.JSON_BODY, Route.Trait.SLOW);
+
+        ExportLines(Caller caller) {
+            super(caller, ROUTE, Api.ExportLinesReply.class);
+        }
+
+        /** The <code>next_cursor</code> of the last reply. The other fields must stay the same. */
+        public ExportLines cursor(String value) {
+            return set(Place.BODY, "cursor", value);
+        }
+
+        /** Only instances of this definition. */
+        public ExportLines definitionKey(String value) {
+            return set(Place.BODY, "definition_key", value);
+        }
+
+        /** Only this instance, or the one that has called it. */
+        public ExportLines instanceKey(String value) {
+            return set(Place.BODY, "instance_key", value);
+        }
+
+        /** Leaves out definitions, people and the counters of request numbers. */
+        public ExportLines instancesOnly(boolean value) {
+            return set(Place.BODY, "instances_only", value);
+        }
+
+        /** True for only running instances, false for only finished ones. */
+        public ExportLines running(boolean value) {
+            return set(Place.BODY, "running", value);
+        }
+    }
+
+    /** Finds imported instances by the id that they had before. */
+    public static final class FindImported
+            extends Call<FindImported, Api.FindImportedReply> {
+        private static final Route ROUTE = Route.of("GET", "/v1/imported", Route.Trait.READ_ONLY);
+
+        FindImported(Caller caller) {
+            super(caller, ROUTE, Api.FindImportedReply.class);
+        }
+
+        /** The id that the instance had. */
+        public FindImported id(String value) {
+            return set(Place.QUERY, "id", value);
+        }
+
+        /** Only instances from this source. */
+        public FindImported source(String value) {
+            return set(Place.QUERY, "source", value);
+        }
+
+        /** Linearizable or stale. One of: linearizable, stale. */
+        public FindImported consistency(String value) {
+            return set(Place.QUERY, "consistency", value);
+        }
+
+        /** Log positions that the read must include. */
+        public FindImported atLeast(List<String> value) {
+            return set(Place.QUERY, "at_least", value);
+        }
+
+        /** Log positions that the read must include. */
+        public FindImported atLeast(String... values) {
+            return atLeast(List.of(values));
+        }
+    }
+
+    /**
+     * Takes lines in, and says what became of each. An instance is written once for each source and old
+     * id, so a repeat is safe. Files also need the right deploy, and people the right manage-people. Over
+     * HTTP the body may be the lines themselves, as application/x-ndjson.
+     */
+    public static final class ImportLines
+            extends Call<ImportLines, Api.ImportLinesReply> {
+        private static final Route ROUTE = Route.of("POST", "/v1/import", Route.Trait.JSON_BODY, Route.Trait.SLOW);
+
+        ImportLines(Caller caller) {
+            super(caller, ROUTE, Api.ImportLinesReply.class);
+        }
+
+        /** Whole lines; at most 12 MiB and 10,000 of them. Only the first may be a header. */
+        public ImportLines content(String value) {
+            return set(Place.BODY, "content", value);
+        }
+
+        /** Says what would happen, and changes nothing. */
+        public ImportLines dryRun(boolean value) {
+            return set(Place.BODY, "dry_run", value);
+        }
+
+        /**
+         * For a dry run: the file and directory lines of earlier parts, which count as imported. They may be
+         * compressed with gzip, and have at most 64 MiB.
+         */
+        public ImportLines earlier(String value) {
+            return set(Place.BODY, "earlier", value);
+        }
+
+        /** How many lines of the file stand before these. */
+        public ImportLines linesBefore(long value) {
+            return set(Place.BODY, "lines_before", value);
+        }
+
+        /** The system that the instances come from. It is needed without a header, and replaces that of one. */
+        public ImportLines source(String value) {
+            return set(Place.BODY, "source", value);
+        }
+
+        /** The <code>versions</code> of the results of earlier parts. */
+        public ImportLines versions(List<Api.ImportedVersion> value) {
+            return set(Place.BODY, "versions", value);
+        }
+
+        /** The <code>versions</code> of the results of earlier parts. */
+        public ImportLines versions(Api.ImportedVersion... values) {
+            return versions(List.of(values));
+        }
+
+        /** Sends a file as the body, with one of these media types: application/x-ndjson. */
+        public ImportLines content(byte[] bytes, String mediaType) {
+            return upload(bytes, mediaType);
+        }
+    }
 }

@@ -3,8 +3,7 @@
 use engine::{Current, Digest, Key, Millis, OutcomeClass, Partition, Warning};
 use serde::{Deserialize, Serialize};
 
-use crate::encoding;
-use crate::request::Finding;
+use super::Finding;
 
 /// A part of an import. Each may be repeated.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -75,14 +74,6 @@ pub struct ArrivingFile {
     pub has_free_words: bool,
     /// True if it is as Quorate stores it, with the forms that it links.
     pub is_as_stored: bool,
-}
-
-impl ArrivingFile {
-    /// Digest of its bytes.
-    #[must_use]
-    pub fn digest(&self) -> Digest {
-        encoding::digest_of_bytes(&self.content)
-    }
 }
 
 /// An old version in a file.
@@ -182,4 +173,9 @@ pub struct ArrivedInstance {
     pub outcome: Option<OutcomeClass>,
     /// Where it waits.
     pub current: Vec<Current>,
+}
+
+/// A notice, or the reason for a refusal.
+pub(crate) fn told(code: &str, message: String) -> Warning {
+    Warning { code: code.to_owned(), message, node: None }
 }

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use actors::Deployed;
 use actors::import::{
-    ArrivedInstance, FamiliesAsk, FamilyArrival, ImportAsk, Surroundings, shared_business_key,
+    ArrivedInstance, FamiliesAsk, FamilyArrival, ImportAsk, Surroundings, key_changed,
+    shared_business_key,
 };
 use actors::request::{AnswerBody, Ask};
 use cluster::router::partition_of;
@@ -44,19 +45,24 @@ pub(super) async fn take(import: &mut Import, lines: Pending<'_, Family>) -> Ans
         let mut partition = home(&import.source, &family, partitions);
         if let Some(first) = found.imported {
             let is_same = first.digest == family.arriving.digest;
-            before(result, first.instance, is_same);
+            before(result, Some(first.instance), is_same);
             // Stored facts still need their subscriptions, if the first import was cut short.
             if !is_same || family.own.is_none() || import.is_dry_run {
                 continue;
             }
             partition = first.instance.partition();
         } else if let Some((own, revision)) = family.own.as_ref().zip(found.revision) {
-            before(result, own.key, revision == own.revision);
+            before(result, Some(own.key), revision == own.revision);
             continue;
         }
-        result.notices.extend(found.holder.map(shared_business_key).map(notice));
-        // A dry run reads the same in every partition.
-        let partition = if import.is_dry_run { Partition(0) } else { partition };
+        if import.is_dry_run {
+            let own = family.own.as_ref();
+            let moves = own.is_some_and(|it| found.is_key_used || it.key.partition() != partition);
+            result.notices.extend(moves.then(key_changed).map(notice));
+            result.notices.extend(found.holder.map(shared_business_key).map(notice));
+            // It reads the same in every partition.
+            partition = Partition(0);
+        }
         open.entry(partition).or_default().push((result, family));
     }
     if import.is_dry_run {
@@ -117,7 +123,11 @@ async fn try_out(import: &mut Import, lines: Pending<'_, Family>) -> Answered<()
     // This also brings the rows of this node up to date.
     let directory = people::directory(import).await?;
     let (results, families): (Vec<_>, Vec<_>) = lines.into_iter().unzip();
-    let digests = Vec::from_iter(families.iter().map(|it| it.arriving.digest));
+    let known = |it: &Family| {
+        let business_key = it.business_key.clone().map(|key| (it.definition.clone(), key));
+        (it.arriving.id.clone(), it.arriving.digest, business_key)
+    };
+    let known = Vec::from_iter(families.iter().map(known));
     let (asked, files) = (asked(import, Partition(0), families), std::mem::take(&mut import.files));
     let (local, now) = (import.api.local()?, import.api.now()?);
     let (router, outside) = (local.router.clone(), local.outside.clone());
@@ -126,20 +136,37 @@ async fn try_out(import: &mut Import, lines: Pending<'_, Family>) -> Answered<()
         let stored = Deployed::new(&store, &router.reads.models).beside(&*outside);
         Ok(Surroundings::new(stored, &asked, now, &limits).dry_run(files, directory)?)
     });
-    for ((result, digest), arrival) in results.into_iter().zip(digests).zip(all.await?) {
+    let all = all.await?;
+    let (mut digests, mut holders) = (BTreeMap::new(), BTreeMap::new());
+    for ((result, (id, digest, key)), arrival) in results.into_iter().zip(known).zip(all) {
+        if let Some(first) = digests.get(&id) {
+            before(result, None, *first == digest);
+            continue;
+        }
         fill(import, result, digest, arrival);
+        if result.state() != ImportState::Imported {
+            continue;
+        }
+        let is_free = ["withdrawn", "abandoned"].contains(&result.outcome());
+        let other = key.filter(|_| !is_free).and_then(|key| holders.insert(key, id.clone()));
+        result.notices.extend(other.map(shared_business_key).map(notice));
+        digests.insert(id, digest);
     }
     Ok(())
 }
 
-fn before(result: &mut v1::ImportResult, instance: Key, is_same: bool) {
-    result.instance_key = Some(convert::key(instance));
+/// In a dry run there is no key if the first import is that of an earlier line.
+fn before(result: &mut v1::ImportResult, instance: Option<Key>, is_same: bool) {
+    result.instance_key = instance.map(convert::key);
+    result.notices.clear();
     if is_same {
         return result.set_state(ImportState::Unchanged);
     }
+    let place =
+        instance.map_or("in an earlier line".to_owned(), |it| format!("here as instance {it}"));
     let message = format!(
-        "it is here as instance {instance}, with another content; bring that up to date by hand. \
-         If this is another instance with the same id, give the file another source"
+        "it is {place}, with another content; bring that up to date by hand. If this is another \
+         instance with the same id, give the file another source"
     );
     let why = Warning { code: "IMPORTED_BEFORE".to_owned(), message, node: None };
     explain(result, ImportState::Changed, why);
@@ -149,7 +176,7 @@ fn fill(import: &Import, result: &mut v1::ImportResult, own: engine::Digest, it:
     let (members, notices) = match it {
         FamilyArrival::Arrived { members, notices } => (members, notices),
         FamilyArrival::Before { instance, digest } => {
-            return before(result, instance, digest == own);
+            return before(result, Some(instance), digest == own);
         }
         FamilyArrival::Refused(why) => {
             result.notices.clear();

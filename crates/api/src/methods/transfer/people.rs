@@ -9,12 +9,16 @@ use proto::v1::{self, ImportState};
 
 use super::import::{Import, Pending, refuse};
 use crate::directory::listed;
-use crate::error::Answered;
+use crate::error::{Answered, ApiError};
 use crate::methods::{aside, change_directory, stored_directory};
 
 pub(super) async fn take(import: &mut Import, lines: Pending<'_, DirectoryEdit>) -> Answered<()> {
+    if lines.is_empty() {
+        return Ok(());
+    }
+    let mut here = directory(import).await?;
     for (result, edit) in lines {
-        let (edit, kept) = additions(edit, &*directory(import).await?);
+        let (edit, kept) = additions(edit, &here);
         if !kept.is_empty() {
             let message = format!("these stay as they are here: {}", listed(&kept));
             result.notices.push(v1::ImportNotice {
@@ -23,20 +27,27 @@ pub(super) async fn take(import: &mut Import, lines: Pending<'_, DirectoryEdit>)
                 message,
             });
         }
-        if edit.people.is_empty() && edit.departments.is_empty() && edit.calendar.is_none() {
-            result.set_state(ImportState::Unchanged);
-            continue;
-        }
-        let done = if import.is_dry_run {
-            let (before, now) = (directory(import).await?, import.api.now()?);
-            let decided = actors::decide_directory(&before, edit.clone(), now);
-            decided.map(|_| import.people.push(edit)).map_err(Into::into)
-        } else {
-            let ask = Ask::Directory(DirectoryAsk::Edit(edit));
-            change_directory(import.api.clone(), ask).await.map(drop)
+        let change = actors::decide_directory(&here, edit.clone(), import.api.now()?);
+        let done = match change.map_err(ApiError::from) {
+            Ok(None) => {
+                result.set_state(ImportState::Unchanged);
+                continue;
+            }
+            Ok(Some(change)) if import.is_dry_run => {
+                import.people.push(edit);
+                Ok(change)
+            }
+            Ok(Some(change)) => {
+                let ask = Ask::Directory(DirectoryAsk::Edit(edit));
+                change_directory(import.api.clone(), ask).await.map(|_| change)
+            }
+            Err(error) => Err(error),
         };
         match done {
-            Ok(()) => result.set_state(ImportState::Imported),
+            Ok(change) => {
+                Arc::make_mut(&mut here).apply(&change);
+                result.set_state(ImportState::Imported);
+            }
             Err(error) => refuse(result, error)?,
         }
     }
