@@ -21,6 +21,10 @@ const UNORDERED: [&str; 2] = ["handlers", "dissenters"];
 /// Fails with the first place where `new` is not what `old` says.
 pub(super) fn compare(mut old: Value, new: &Instance) -> Result<(), Reason> {
     old["parcels"].as_object_mut().into_iter().flatten().for_each(|(_, it)| rename_parcel(it));
+    // Today the end of an instance ends its suspension.
+    if new.outcome().is_some() && new.suspension().is_none() {
+        old["suspension"] = Value::Null;
+    }
     let elements = old["visits"].as_object().into_iter().flatten();
     let elements = elements.filter_map(|(it, _)| it.parse().ok());
     let visits = BTreeMap::from_iter(elements.map(|it: u32| (it, new.visits(ElementIndex(it)))));

@@ -7,22 +7,22 @@ use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, Text};
 use engine::{
-    ActivityState, BeganBeside, DebtsWaived, EffectKeyKept, Event, Holder, Instance, ItemUnit, Key,
-    LocalId, Millis, Model, Parcel, Readmission, RootCaller, StepRemoved, StepTaken, StraightBack,
-    Task, TaskData, TaskOrigin, ValuesKept, Visit, Wait, WentStraightBack, WorkItem,
+    ActivityState, BeganBeside, EffectKeyKept, Event, Holder, Instance, ItemUnit, Job, Key,
+    LocalId, Millis, Model, Parcel, PastAccepted, Readmission, RootCaller, StepRemoved, StepTaken,
+    StraightBack, Subscription, Task, TaskData, TaskOrigin, ValuesKept, Visit, Wait,
+    WentStraightBack, WorkItem, earlier,
 };
 use serde_json::{Value, json};
 
 use super::schema::{list, number, text, today, variant};
 use super::{Reason, digest_of};
 
-/// Who has waived the refusals that the old program went past.
+/// The operator of facts that nobody has asked for.
 const UPGRADE: &str = "upgrade-data";
 
 /// One step, as far as it is converted.
 pub(super) struct NewStep<'a> {
     model: &'a Model,
-    now: Millis,
     pub(super) after: Instance,
     pub(super) events: Vec<Event>,
     /// The branch of the newest fact that has one.
@@ -41,7 +41,7 @@ impl<'a> NewStep<'a> {
         root: Option<Key>,
     ) -> Result<Self, Reason> {
         let (after, events, cut) = (before.clone(), Vec::new(), Vec::new());
-        let mut step = Self { model, now, after, events, acting: None, has_gone_back: false, cut };
+        let mut step = Self { model, after, events, acting: None, has_gone_back: false, cut };
         step.acting = facts.iter().find_map(|it| step.branch_of(variant(it).1));
         for (name, fact) in facts.iter().map(variant) {
             step.acting = step.branch_of(fact).or(step.acting);
@@ -50,28 +50,22 @@ impl<'a> NewStep<'a> {
                 step.emit(RootCaller { root });
             }
         }
-        for event in engine::earlier::facts_behind(model, before, &step.events, now) {
+        for event in earlier::facts_behind(model, before, &step.events, now) {
             step.emit(event);
         }
         Ok(step)
     }
 
-    /// Adds what an instance needs to go on after its last old step. Returns what people should know.
+    /// Adds what an instance needs to go on after its last old step. Returns what its past lacks.
     pub(super) fn end(&mut self) -> Result<Vec<String>, Reason> {
         self.check_work_under_way()?;
         self.keep_job_keys();
-        let definition = self.model.definition();
-        let mut notices = Vec::new();
-        let debts = match self.after.outcome() {
-            None => engine::earlier::refusals_left_behind(self.model, &self.after),
-            Some(_) => Vec::new(),
+        let (debts, notices): (Vec<_>, Vec<_>) = match self.after.outcome() {
+            None => earlier::debts_left_behind(self.model, &self.after).into_iter().unzip(),
+            Some(_) => Default::default(),
         };
         if !debts.is_empty() {
-            notices.extend(debts.iter().map(|it| {
-                let node = &definition.element(it.element).id;
-                format!("the flow went on behind a refusal at {node}, which is waived")
-            }));
-            self.emit(DebtsWaived { by: UPGRADE.into(), debts, is_of_move: false, at: self.now });
+            self.emit(PastAccepted { debts });
         }
         match engine::check(self.model, &self.after).first() {
             None => Ok(notices),
@@ -235,26 +229,31 @@ impl<'a> NewStep<'a> {
 
     /// Refuses work that today's engine would finish in another way.
     fn check_work_under_way(&self) -> Result<(), Reason> {
-        for open in self.after.activities().values() {
-            let is_lost = match &open.state {
-                ActivityState::Job(job) => job.handler.is_some_and(|at| {
-                    match self.listener_types(open.element).get(at as usize) {
-                        Some(known) => known.is_some_and(|it| it != &*job.job_type),
-                        None => !job.job_type.starts_with("resolver:"),
-                    }
-                }),
-                // Today an instance hears its own signal before the parcel leaves.
-                ActivityState::Subscription(it) => self.after.parcels().values().any(|parcel| {
-                    matches!((parcel, &it.wait), (Parcel::Signal { name, .. }, Wait::Signal { name: own }) if name == own)
-                }),
-                _ => false,
+        for (id, open) in self.after.activities().iter() {
+            let is_listener =
+                |job: &Job, at: u32| match self.listener_types(open.element).get(at as usize) {
+                    Some(known) => known.is_none_or(|it| it == &*job.job_type),
+                    None => job.job_type.starts_with("resolver:"),
+                };
+            let is_sent = |own: &Arc<str>| {
+                let mut parcels = self.after.parcels().values();
+                parcels.any(|it| matches!(it, Parcel::Signal { name, .. } if name == own))
             };
-            if is_lost {
-                let node = &self.model.definition().element(open.element).id;
-                return Err(format!(
-                    "a listener or signal is under way at {node}; let the old program finish that"
-                ));
-            }
+            let what = match &open.state {
+                ActivityState::Job(job) if job.handler.is_some_and(|at| !is_listener(job, at)) => {
+                    "the job of a listener that is no job today"
+                }
+                // Today an instance hears its own signal before the parcel leaves.
+                ActivityState::Subscription(Subscription {
+                    wait: Wait::Signal { name }, ..
+                }) if is_sent(name) => "a signal that it has sent itself",
+                _ if earlier::is_out_of_reach(self.model, &self.after, *id) => {
+                    "a vote that has opened again for fewer people than it needs"
+                }
+                _ => continue,
+            };
+            let node = &self.model.definition().element(open.element).id;
+            return Err(format!("{node} waits for {what}; finish that with the old program"));
         }
         Ok(())
     }
@@ -263,13 +262,11 @@ impl<'a> NewStep<'a> {
     fn keep_job_keys(&mut self) {
         let state = self.after.clone();
         for (id, open) in state.activities().iter() {
-            if state.job(*id).is_some_and(|job| job.attempt > 0 && job.handler.is_none())
-                && let Some(visit) = state.branch(open.branch).path.last()
-            {
+            if let Some((element, visit)) = earlier::visit_of_attempt(&state, *id) {
                 let node = &self.model.definition().element(open.element).id;
                 let parts = (state.key(), state.generation(), node, open.visit, id);
                 let key = digest_of(&raft_store::encode(&parts)[1..]);
-                self.emit(EffectKeyKept { element: visit.element, visit: visit.number, key });
+                self.emit(EffectKeyKept { element, visit, key });
             }
         }
     }

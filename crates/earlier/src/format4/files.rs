@@ -76,14 +76,15 @@ fn change(text: &str, refused: &Refused) -> Option<(Range<usize>, String, &'stat
             |it: &Node<'_, '_>| it.tag_name().namespace().is_some_and(|it| it.starts_with(QUORATE));
         return removed(node.ancestors().take_while(is_own).last()?.range());
     }
-    let attribute = node.attributes().find(|it| it.range().contains(&at))?;
-    let (name, range) = (attribute.name(), attribute.range());
-    if name.starts_with("candidateStarter") {
-        return removed(range);
+    // The old program let everybody start.
+    if refused.rule == "name-not-constant" && node.has_tag_name("process") {
+        let attribute = node.attributes().find(|it| it.name().starts_with("candidateStarter"));
+        let element = node.descendants().find(|it| it.tag_name().name() == "potentialStarter");
+        return removed(attribute.map(|it| it.range()).or(element.map(|it| it.range()))?);
     }
+    let range = node.attribute_node("name").filter(|_| node.has_tag_name("userTask"))?.range();
     let plain = text[range.clone()].replace("${", "$ {").replace("#{", "# {");
-    let is_name = name == "name" && node.tag_name().name() == "userTask";
-    (is_name && plain.len() > range.len()).then_some((range, plain, "made plain text of a name"))
+    (plain.len() > range.len()).then_some((range, plain, "made plain text of a name"))
 }
 
 #[cfg(test)]

@@ -166,7 +166,7 @@ impl<'a> NewPartition<'a> {
         }
         if old.bytes(&history(last + 1))?.is_none() {
             for notice in step.end()? {
-                self.tally.notice(format!("instance {instance}: {notice}"));
+                self.tally.notice(format!("instance {instance}: it went on although {notice}"));
             }
             self.tally.instances += 1;
             self.tally.running += u64::from(step.after.outcome().is_none());
