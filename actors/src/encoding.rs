@@ -113,6 +113,14 @@ pub fn request_id(parcel: Key) -> Uuid {
     Uuid::new_v5(&PARCELS, &parcel.0.to_be_bytes())
 }
 
+/// False for a request that a partition may have sent itself. Its id is made of keys and numbers, which
+/// mean something else in another cluster.
+#[must_use]
+pub fn is_of_caller(id: Uuid, reply: &[u8]) -> bool {
+    id.get_version() != Some(uuid::Version::Sha1)
+        || decode_reply(reply).is_ok_and(|it| it.view != engine::View::None)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -40,7 +40,7 @@ mod mailbox;
 
 pub use cause::SpanCause;
 pub use deploy::decide_directory;
-pub use encoding::{MailReply, request_id as parcel_request_id};
+pub use encoding::{MailReply, is_of_caller, request_id as parcel_request_id};
 pub use failure::rejected;
 pub use figures::Figures;
 pub use library::Deployed;

@@ -189,6 +189,8 @@ pub enum MailAsk {
         /// The instance that threw it. It does not get the signal again.
         thrower: Option<Key>,
     },
+    /// Take in a line of an import. Goes to this partition.
+    Arrive(Partition, Box<import::MailArrival>),
 }
 
 /// A message for everything that waits for it.
@@ -352,6 +354,13 @@ pub enum AnswerBody {
     Files(Vec<import::FileArrival>),
     /// To the families of an import, in their order.
     Families(Vec<import::FamilyArrival>),
+    /// To what an import has brought to a mailbox.
+    MailArrived {
+        /// How many of its rows were not here before.
+        new: u32,
+        /// How many have no place here.
+        left_out: u32,
+    },
 }
 
 /// The result of a change of the directory.

@@ -3,6 +3,8 @@
 //! It keeps the addresses that it has read and changed in memory, since nobody else writes them. If
 //! a record is not plainly successful, it forgets them. The rules are in `engine::mailbox`.
 
+mod arrive;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -199,6 +201,7 @@ impl Deciding<'_> {
                     self.reply(index, Ok(AnswerBody::Answered(reply.clone())));
                 }
             }
+            Input::Ask(MailAsk::Arrive(_, what)) => self.arrive(index, what)?,
             Input::Delivered { at, number, definition, receiver, delivered } => {
                 self.delivered(at, *number, definition, receiver, *delivered)?;
             }

@@ -34,6 +34,7 @@ use crate::admission::Permit;
 use crate::context::{Answered, Context, Outcome};
 use crate::failure;
 use crate::ports::{Committed, ProposeError, StoreError};
+use crate::request::import::MailArrival;
 use crate::request::{AnswerBody, Failure, MailAsk, home_of};
 
 pub(crate) enum MailMsg {
@@ -119,6 +120,10 @@ fn check(context: &Context, ask: &MailAsk) -> Result<(), Failure> {
         }
         MailAsk::Correlate(correlate) => (&correlate.at, context.options.limits.id_bytes_max),
         MailAsk::Subscribe { at, .. } | MailAsk::Unsubscribe { at, .. } => (at, usize::MAX),
+        MailAsk::Arrive(_, what) => match what.as_ref() {
+            MailArrival::Message(_, it) => (&it.at, context.options.limits.id_bytes_max),
+            MailArrival::Timers(..) | MailArrival::Requests { .. } => return Ok(()),
+        },
         MailAsk::Signal { .. } | MailAsk::Answered { .. } => return Ok(()),
     };
     if at.name.len() > text_max || at.key.len() > text_max {

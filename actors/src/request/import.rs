@@ -1,7 +1,12 @@
 //! The requests of an import, and their answers.
 
-use engine::{Current, Digest, Key, Millis, OutcomeClass, Partition, Warning};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use engine::mailbox::{Address, ScheduleRow};
+use engine::{Current, Digest, Key, Millis, OutcomeClass, Partition, Variables, Warning};
 use serde::{Deserialize, Serialize};
+use uuid::Uuid;
 
 use super::Finding;
 
@@ -42,7 +47,8 @@ pub struct OldVersion {
 
 impl OldVersion {
     /// The first entry that is about an old version.
-    pub(crate) fn find<'a>(all: &'a [Self], key: &str, version: u32) -> Option<&'a Self> {
+    #[must_use]
+    pub fn find<'a>(all: &'a [Self], key: &str, version: u32) -> Option<&'a Self> {
         all.iter().find(|it| it.key == key && it.version.is_none_or(|it| it == version))
     }
 }
@@ -173,6 +179,37 @@ pub struct ArrivedInstance {
     pub outcome: Option<OutcomeClass>,
     /// Where it waits.
     pub current: Vec<Current>,
+}
+
+/// Something that the mailbox of another cluster has kept. Under its id it is taken only once.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub enum MailArrival {
+    /// A kept message.
+    Message(Uuid, ArrivingMessage),
+    /// The next times of the timer starts of a version here.
+    Timers(Uuid, ScheduleRow),
+    /// Requests that were carried out.
+    Requests {
+        /// The source of their instances.
+        source: String,
+        /// Id, digest and first reply of each.
+        requests: Vec<(Uuid, Digest, Vec<u8>)>,
+    },
+}
+
+/// A kept message.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ArrivingMessage {
+    /// Its address.
+    pub at: Address,
+    /// The publisher's id.
+    pub message_id: Option<String>,
+    /// Its variables.
+    pub variables: Variables,
+    /// The end of its time to live. None if it is only for those who wait already.
+    pub until: Option<Millis>,
+    /// Definitions that have had it.
+    pub taken: BTreeSet<Arc<str>>,
 }
 
 /// A notice, or the reason for a refusal.

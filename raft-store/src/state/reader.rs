@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use engine::mailbox::{Address, ScheduleRow, Shelf, SignalRow};
+use engine::mailbox::{Address, Mail, ScheduleRow, Shelf, SignalRow};
 use engine::{
     DefinitionRow, Digest, Directory, DirectoryChange, Dispatch, DispatchLane, Finished,
     FirstReply, Instance, Key, Millis, OldName, OrderItem, Partition, Undoer, Variables,
@@ -189,6 +189,16 @@ impl StateReader {
     /// True if a sequence number was set aside for the instances of a source.
     pub fn is_reserved(&self, source: &str, sequence: u64) -> Result<bool> {
         self.read(|db, partition| imported::is_reserved(db, partition, source, sequence))
+    }
+
+    /// A page of all kept messages.
+    pub fn mails(&self, after: Option<&(Address, u64)>) -> Result<Vec<(Address, Mail)>> {
+        self.read(|db, partition| mail::page(db, partition, after))
+    }
+
+    /// A page of all requests that were carried out.
+    pub fn requests(&self, after: Option<Uuid>) -> Result<Vec<(Uuid, FirstReply)>> {
+        self.read(|db, partition| request::page(db, partition, after))
     }
 
     /// A page of the counters of request numbers, by beginning.

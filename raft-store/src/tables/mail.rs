@@ -5,7 +5,7 @@ use engine::{Millis, Partition, Variables};
 
 use super::{all, get};
 use crate::codec;
-use crate::error::Result;
+use crate::error::{ReadError, Result};
 use crate::keys::{self, RowKey, table};
 use crate::rows::Rows;
 
@@ -119,4 +119,28 @@ pub(crate) fn deadlines(
         )?;
         Ok((Millis(at), codec::decode(value)?))
     })
+}
+
+/// A page of all kept messages, by address and number.
+pub(crate) fn page(
+    db: &Rows<'_>,
+    partition: Partition,
+    after: Option<&(Address, u64)>,
+) -> Result<Vec<(Address, Mail)>> {
+    let all = RowKey::new(partition, table::MAIL);
+    let from = after.map_or_else(|| all.clone(), |it| prefix(partition, &it.0).number(it.1).next());
+    super::list(db, &all, &from, usize::MAX, |key, value| {
+        let at = address_in(&key[keys::PREFIX_BYTES..]);
+        let at = at.ok_or_else(|| ReadError::Damaged("a message has no address".into()))?;
+        Ok((at, codec::decode(value)?))
+    })
+}
+
+/// The address with which the rest of a key begins.
+fn address_in(mut key: &[u8]) -> Option<Address> {
+    let mut text = || {
+        let length = u32::from_be_bytes(key.split_off(..4)?.try_into().ok()?);
+        Some(str::from_utf8(key.split_off(..length as usize)?).ok()?.into())
+    };
+    Some(Address { name: text()?, key: text()? })
 }

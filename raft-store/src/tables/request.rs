@@ -62,6 +62,20 @@ pub(crate) fn find(db: &Rows<'_>, partition: Partition, id: Uuid) -> Result<Opti
     get(db, &key(partition, id))
 }
 
+/// A page of all requests, by id.
+pub(crate) fn page(
+    db: &Rows<'_>,
+    partition: Partition,
+    after: Option<Uuid>,
+) -> Result<Vec<(Uuid, FirstReply)>> {
+    let all = RowKey::new(partition, table::REQUEST);
+    let from = after.map_or_else(|| all.clone(), |id| key(partition, id).next());
+    super::list(db, &all, &from, usize::MAX, |row, value| {
+        let id = ids_in(&row[keys::PREFIX_BYTES..]).next().unwrap_or_default();
+        Ok((id, codec::decode(value)?))
+    })
+}
+
 /// Replaces a first reply by the complete one. If that was done already, or the row was removed,
 /// nothing is written. Returns the reply that counts.
 pub(crate) fn complete(

@@ -6,6 +6,7 @@ mod import;
 mod files;
 mod people;
 mod families;
+mod mailbox;
 mod export;
 
 use access::Right;

@@ -118,6 +118,7 @@ fn is_idempotent(ask: &Ask) -> bool {
             | MailAsk::Subscribe { .. }
             | MailAsk::Unsubscribe { .. }
             | MailAsk::Answered { .. }
+            | MailAsk::Arrive(..)
             | MailAsk::Signal { .. },
         ) => true,
         Ask::Ahead { .. } | Ask::Remove(_) | Ask::Order(..) | Ask::Access(_) => true,
@@ -221,6 +222,7 @@ impl Router {
                 });
             }
             Ask::Mail(MailAsk::Answered { id, .. }) => self.any_partition(Some(*id)),
+            Ask::Mail(MailAsk::Arrive(partition, _)) => *partition,
             Ask::Mail(MailAsk::Signal { .. }) => return self.broadcast(ask).await,
         };
         Ok((partition, self.ask_partition(partition, ask).await?))

@@ -1,6 +1,6 @@
 //! The content of one address, and the effect of requests on it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::facts::{Address, Addressee, Asker, Mail, MailFact, Waiting};
@@ -196,6 +196,20 @@ impl<'a> Turn<'a> {
         posted: Posted,
         mails_max: usize,
     ) -> Result<bool, Unposted> {
+        self.post_again(number, posted, BTreeSet::new(), mails_max)
+    }
+
+    /// The same for a message that the definitions in `taken` have had elsewhere.
+    ///
+    /// # Errors
+    /// As [`Self::post`].
+    pub fn post_again(
+        &mut self,
+        number: u64,
+        posted: Posted,
+        taken: BTreeSet<Arc<str>>,
+        mails_max: usize,
+    ) -> Result<bool, Unposted> {
         let Posted { message_id, variables, time_to_live_ms, asker, starts } = posted;
         if let Some(id) = &message_id
             && let Some(first) =
@@ -212,7 +226,7 @@ impl<'a> Turn<'a> {
             message_id,
             deadline: lives.then(|| Millis(self.now.0.saturating_add(time_to_live_ms))),
             asker,
-            taken: Default::default(),
+            taken,
             open: BTreeMap::new(),
         };
         let mut given = Vec::new();

@@ -29,6 +29,7 @@ mod search;
 mod starters;
 mod summary;
 mod transfer;
+mod mailbox;
 mod workers;
 
 pub use access::*;
@@ -42,6 +43,7 @@ pub use form::*;
 pub use inbox::*;
 pub use instance::*;
 pub use kept::*;
+pub use mailbox::*;
 pub use options::*;
 pub use orders::*;
 pub use people::*;
@@ -104,6 +106,7 @@ pub(crate) const ALL: &[&[Served]] = &[
     starters::SERVED,
     summary::SERVED,
     transfer::SERVED,
+    mailbox::SERVED,
 ];
 
 /// A page of a trace or feed ends after this many bytes of facts, and a reply with jobs after this

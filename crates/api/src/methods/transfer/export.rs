@@ -11,12 +11,14 @@ use raft_store::StateReader;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::need;
+use super::{mailbox, need};
 use crate::error::{Answered, ApiError};
 use crate::methods::{aside, stored_directory};
 use crate::{Api, check, directory};
 use reads::convert;
-use reads::queries::{GetDefinition, ListDirectory, PAGE_BYTES_MAX, ReadFamilies, unreadable};
+use reads::queries::{
+    GetDefinition, ListDirectory, MailboxPlace, PAGE_BYTES_MAX, ReadFamilies, unreadable,
+};
 use reads::request::{DefinitionName, EntryName};
 
 /// Where an export stands. The stages are in the order of the file.
@@ -29,6 +31,7 @@ enum Stage {
     Files(Option<(u32, Digest)>),
     Numbers(Option<String>),
     Instances(Partition, Option<Key>),
+    Mailbox(Partition, MailboxPlace),
     End,
 }
 
@@ -53,6 +56,13 @@ pub(crate) async fn export(
         running: request.running,
     };
     let first = Stage::Instances(wanted.partition, None);
+    let is_whole =
+        instance.is_none() && wanted.definition.is_none() && wanted.running != Some(false);
+    let last = match (request.instances_only, is_whole) {
+        (true, _) => Stage::End,
+        (false, true) => Stage::Mailbox(Partition(0), MailboxPlace::Messages(None)),
+        (false, false) => Stage::Mailbox(Partition(0), MailboxPlace::Timers(None)),
+    };
     let (lines, next) = match stage {
         Stage::Header if request.instances_only => (vec![header(&api, &wanted).await?], first),
         Stage::Header => (vec![header(&api, &wanted).await?], Stage::Directory(None)),
@@ -60,8 +70,9 @@ pub(crate) async fn export(
         Stage::Files(after) => own_rows(&api, move |reader| files(reader, after)).await?,
         Stage::Numbers(after) => own_rows(&api, move |it| numbers(it, after, first)).await?,
         Stage::Instances(partition, after) => {
-            families(&api, ReadFamilies { partition, after, ..wanted }, &mut reply).await?
+            families(&api, ReadFamilies { partition, after, ..wanted }, &mut reply, last).await?
         }
+        Stage::Mailbox(partition, after) => kept(&api, partition, after).await?,
         Stage::End => {
             reply.lines = vec![line("end", &json!({ "instances": instances }))];
             return Ok(reply);
@@ -73,16 +84,19 @@ pub(crate) async fn export(
 
 fn place(cursor: &str) -> Answered<(Stage, u64)> {
     let json = BASE64_URL_SAFE_NO_PAD.decode(cursor).ok();
-    json.and_then(|it| serde_json::from_slice(&it).ok())
-        .ok_or_else(|| ApiError::invalid("cursor is not the next_cursor of an export"))
+    json.and_then(|it| serde_json::from_slice(&it).ok()).ok_or_else(foreign_cursor)
+}
+
+fn foreign_cursor() -> ApiError {
+    ApiError::invalid("cursor is not the next_cursor of an export")
 }
 
 /// A line with its type first, where people look for it.
-fn line(kind: &str, members: &Value) -> String {
+pub(super) fn line(kind: &str, members: &Value) -> String {
     format!(r#"{{"type":"{kind}",{}"#, &members.to_string()[1..])
 }
 
-fn time(at: Millis) -> String {
+pub(super) fn time(at: Millis) -> String {
     let at = jiff::Timestamp::from_millisecond(convert::millis(at));
     at.unwrap_or(jiff::Timestamp::MAX).to_string()
 }
@@ -174,11 +188,11 @@ fn file_line(
     rows: &[DefinitionRow],
 ) -> Result<String, raft_store::ReadError> {
     let mut definitions = Vec::new();
-    for DefinitionRow { key, version, .. } in rows {
+    for row @ DefinitionRow { key, version, .. } in rows {
         let mut definition = json!({ "key": key, "version": version });
         if actors::forms::is_process(key) && reader.latest(key)? == Some(*version) {
             let switch = StartSwitch::read(key, |it| reader.latest(it))?;
-            definition["switched_off"] = switch.is_off().into();
+            definition["switched_off"] = (switch.is_off() || mailbox::has_timers(row)).into();
         }
         definitions.push(definition);
     }
@@ -215,6 +229,7 @@ async fn families(
     api: &Api,
     query: ReadFamilies,
     reply: &mut v1::ExportLinesReply,
+    then: Stage,
 ) -> Answered<Page> {
     let (partition, following) = (query.partition, query.partition.0.saturating_add(1));
     let is_last = query.instance.is_some() || following >= query.partitions;
@@ -224,8 +239,27 @@ async fn families(
     reply.oversized_keys = oversized.map(|it| convert::key(it.0)).collect();
     let next = match page.next {
         Some(key) => Stage::Instances(partition, Some(key)),
-        None if is_last => Stage::End,
+        None if is_last => then,
         None => Stage::Instances(Partition(following), None),
     };
     Ok((page.lines.into_iter().map(|it| it.1).collect(), next))
+}
+
+/// Messages and request ids of each partition, and last the timer starts, which partition 0 has.
+async fn kept(api: &Api, partition: Partition, after: MailboxPlace) -> Answered<Page> {
+    let partitions = api.local()?.router.partitions();
+    if partition.0 >= partitions {
+        return Err(foreign_cursor());
+    }
+    let following = Partition(partition.0 + 1);
+    let then = match after {
+        MailboxPlace::Messages(_) => Stage::Mailbox(partition, MailboxPlace::Requests(None)),
+        MailboxPlace::Requests(_) if following.0 < partitions => {
+            Stage::Mailbox(following, MailboxPlace::Messages(None))
+        }
+        MailboxPlace::Requests(_) => Stage::Mailbox(Partition(0), MailboxPlace::Timers(None)),
+        MailboxPlace::Timers(_) => Stage::End,
+    };
+    let (lines, next) = mailbox::export(api, partition, after).await?;
+    Ok((lines, next.map_or(then, |it| Stage::Mailbox(partition, it))))
 }

@@ -10,7 +10,7 @@ use engine::Warning;
 use proto::v1::{self, ImportState};
 
 use super::line::{self, Content, Line};
-use super::{families, files, need, people};
+use super::{families, files, mailbox, need, people};
 use crate::error::{Answered, ApiError};
 use crate::methods::aside;
 use crate::{Api, check};
@@ -129,7 +129,7 @@ impl Import {
     /// People come first, then files, then instances. Returns what an end line announces.
     async fn take(&mut self, lines: Pending<'_, Answered<Content>>) -> Answered<Option<u64>> {
         let (mut edits, mut files, mut instances) = (Vec::new(), Vec::new(), Vec::new());
-        let (mut others, mut announced) = (Vec::new(), None);
+        let (mut others, mut mail, mut announced) = (Vec::new(), Vec::new(), None);
         for (result, content) in lines {
             match content {
                 Ok(Content::Header(_)) => {}
@@ -137,6 +137,7 @@ impl Import {
                 Ok(Content::File(file)) => files.push((result, file)),
                 Ok(Content::Numbers(it)) => others.push((result, ImportAsk::Counters(it))),
                 Ok(Content::Instance(family)) => instances.push((result, *family)),
+                Ok(Content::Mail(line)) => mail.push((result, *line)),
                 Ok(Content::End(count)) => announced = Some(count),
                 Err(error) => refuse(result, error)?,
             }
@@ -157,6 +158,11 @@ impl Import {
             result.set_state(ImportState::Imported);
         }
         Box::pin(families::take(self, instances)).await?;
+        for (result, line) in mail {
+            if let Err(error) = Box::pin(mailbox::take(self, result, line)).await {
+                refuse(result, error)?;
+            }
+        }
         Ok(announced)
     }
 }

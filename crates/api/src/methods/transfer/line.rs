@@ -8,6 +8,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
+use super::mailbox::MailLine;
 use crate::check;
 use crate::directory::{self, Asked};
 use crate::error::{Answered, ApiError};
@@ -21,6 +22,7 @@ pub(super) enum Content {
     File(ArrivingFile),
     Numbers(Vec<(String, u64)>),
     Instance(Box<Family>),
+    Mail(Box<MailLine>),
     /// The number of instance lines.
     End(u64),
 }
@@ -126,6 +128,9 @@ pub(super) fn read(text: &[u8]) -> Line {
         "file" => typed(members).and_then(file),
         "numbers" => typed(members).and_then(numbers),
         "instance" => instance(members),
+        "message" | "requests" | "timer_start" => {
+            typed(Map::from_iter([(kind.clone(), members.into())])).map(Content::Mail)
+        }
         "end" => typed(members).map(|it: End| Content::End(it.instances)),
         _ => return unknown(format!("this release knows no line of the type `{kind}`")),
     };
@@ -140,7 +145,7 @@ fn typed<T: DeserializeOwned>(members: Map<String, Value>) -> Answered<T> {
     T::deserialize(Value::Object(members)).map_err(|error| invalid(error.to_string()))
 }
 
-fn time(member: &str, text: Option<String>) -> Answered<Option<Millis>> {
+pub(super) fn time(member: &str, text: Option<String>) -> Answered<Option<Millis>> {
     let read = |text: String| {
         let at = text.parse::<jiff::Timestamp>().ok();
         let at = at.and_then(|at| u64::try_from(at.as_millisecond()).ok());
