@@ -4,6 +4,7 @@
 //! Each release has a record in `cluster-tests/releases/`. Nothing here may change a record.
 
 mod first_client;
+mod first_data;
 mod first_programs;
 mod node;
 mod scenario;

@@ -89,10 +89,15 @@ impl Node {
         assert!(status.success(), "the node stopped with {status}");
     }
 
-    pub(super) fn backup(&self, folder: &Path) {
+    /// The command line for this node.
+    pub(super) fn client(&self) -> Command {
         let mut command = program();
         command.env("QUORATE_ENDPOINT", self.cluster.rest(1)).env("QUORATE_TOKEN", ROOT_TOKEN);
-        output(command.args(["backup", "create"]).arg(folder));
+        command
+    }
+
+    pub(super) fn backup(&self, folder: &Path) {
+        output(self.client().args(["backup", "create"]).arg(folder));
     }
 
     pub(super) fn restore(&self, folder: &Path) {

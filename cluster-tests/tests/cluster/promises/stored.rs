@@ -184,7 +184,7 @@ fn go_on(node: &Node, answers: &Answers) -> BTreeMap<String, Value> {
 }
 
 /// Does what the instances wait for, until nothing is left but what `may_stay`.
-fn drive(node: &Node, may_stay: fn(&Value) -> bool) {
+pub(super) fn drive(node: &Node, may_stay: fn(&Value) -> bool) {
     until("the instances have ended", || {
         let mut left = Vec::new();
         let running = node.get("/v1/instances?page_size=1000&state=running");
@@ -260,7 +260,7 @@ fn ends(node: &Node) -> BTreeMap<String, Value> {
     ends
 }
 
-fn instances(node: &Node) -> Vec<Value> {
+pub(super) fn instances(node: &Node) -> Vec<Value> {
     let rows = node.get("/v1/instances?page_size=1000");
     let get = |row: &Value| node.get(&format!("/v1/instances/{}", text(&row["key"])));
     list(&rows["instances"]).iter().map(get).collect()
@@ -271,7 +271,7 @@ fn name(standing: &Value) -> String {
 }
 
 /// Notes where `new` lacks something of `old`, or has another value. New members are fine.
-fn compare(place: &str, old: &Value, new: &Value, problems: &mut Vec<String>) {
+pub(super) fn compare(place: &str, old: &Value, new: &Value, problems: &mut Vec<String>) {
     match (old, new) {
         (Value::Object(old), Value::Object(new)) => {
             for (name, old) in old {
@@ -299,11 +299,11 @@ fn compare(place: &str, old: &Value, new: &Value, problems: &mut Vec<String>) {
     }
 }
 
-fn list(value: &Value) -> &[Value] {
+pub(super) fn list(value: &Value) -> &[Value] {
     value.as_array().unwrap_or_else(|| panic!("{value} is no list"))
 }
 
-fn text(value: &Value) -> &str {
+pub(super) fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_else(|| panic!("{value} is no text"))
 }
 
