@@ -38,6 +38,14 @@ fn only_administrators_of_a_whole_tenant_move_its_instances() {
         assert!(audit.iter().any(|it| it == entry), "{entry}: {audit:?}");
     }
 
+    let message = json!({"type": "message", "number": 1, "name": "paid", "correlation_key": "b1"});
+    let message = json!({"content": message.to_string(), "source": "moved"});
+    assert_eq!(
+        site.caller("ada", "administer").code("ImportLines", message.clone()),
+        "NOT_AUTHORIZED"
+    );
+    site.caller("ada", "administer publish").good("ImportLines", message);
+
     let other = site.at(1, &root_token("b"));
     wait_for("the other tenant serves", || other.call("ListDefinitions", json!({})).is_ok());
     assert!(!export(&other).unwrap().contains("raise"));

@@ -153,8 +153,10 @@ pub(super) async fn take(
         result.set_state(ImportState::Unchanged);
         return Ok(());
     }
-    if matches!(line, MailLine::TimerStart { .. }) {
-        super::need(api, access::Right::Deploy)?;
+    match line {
+        MailLine::Message { .. } => super::need(api, access::Right::Publish)?,
+        MailLine::TimerStart { .. } => super::need(api, access::Right::Deploy)?,
+        MailLine::Requests { .. } => {}
     }
     let mut tell = |code: &str, message: &str| {
         result.notices.push(notice(Warning {
