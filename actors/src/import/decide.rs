@@ -80,8 +80,8 @@ impl Parsed {
 /// The notice for a family of our own that can't keep its keys.
 #[must_use]
 pub fn key_changed() -> Warning {
-    let message = "its key is not free here. Its tasks and jobs get new keys too, and its jobs new \
-                   idempotency keys";
+    let message = "its key is not free here. Its tasks and jobs get new keys too; a job that a \
+                   worker has had keeps its idempotency key";
     told("KEY_CHANGED", message.to_owned())
 }
 
@@ -170,25 +170,52 @@ fn restored(
         Made { start_digest, import_digest: import_digest.unwrap_or_default(), ..Made::default() };
     for mut facts in stored.members {
         let (id, mut missing) = (facts.key.to_string(), None);
-        if old != keys {
-            facts.renumber(|key| new.get(&key).copied());
-        }
         facts.visit_versions(|key, version| match around.version(key, *version) {
             Ok(here) => *version = here,
             Err(refusal) => missing = Some(refusal),
         });
         missing.map_or(Ok(()), Err)?;
-        let mut instance = Instance::unborn(facts.key);
-        facts.steps.iter().flat_map(|it| &it.1).for_each(|event| instance.apply(event));
-        if !instance.has_started() || instance.key() != facts.key {
-            return Err(not_usable("it has no start"));
+        if old != keys || old_tenant(around) != around.tenant() {
+            keep_job_keys(around, &mut facts)?;
         }
-        made.members.push((id, instance, facts));
+        if old != keys {
+            facts.renumber(|key| new.get(&key).copied());
+        }
+        made.members.push((id, folded(&facts)?, facts));
     }
     if old != keys {
         made.notices.push(key_changed());
     }
     Ok(made)
+}
+
+fn folded(facts: &MemberFacts) -> Result<Instance, Warning> {
+    let mut instance = Instance::unborn(facts.key);
+    facts.steps.iter().flat_map(|it| &it.1).for_each(|event| instance.apply(event));
+    if !instance.has_started() || instance.key() != facts.key {
+        return Err(not_usable("it has no start"));
+    }
+    Ok(instance)
+}
+
+/// The tenant that has exported. An export names it in its source; under another name, it is the one here.
+fn old_tenant<'a>(around: &'a Surroundings<'_>) -> Option<&'a str> {
+    match around.asked.source.strip_prefix("quorate:") {
+        Some(cluster) => cluster.split_once('/').map(|it| it.1),
+        None => around.tenant(),
+    }
+}
+
+/// The idempotency key of a job is made of its instance's key and tenant. With another one, a payment
+/// that is under way would be made twice, and a refund would name a payment that nobody knows.
+fn keep_job_keys(around: &Surroundings<'_>, facts: &mut MemberFacts) -> Result<(), Warning> {
+    let instance = folded(facts)?;
+    let model = around.model(instance.definition());
+    let model = model.ok_or_else(|| not_usable("its definition can't be read"))?;
+    if let Some((_, events)) = facts.steps.last_mut() {
+        events.extend(instance.job_keys_kept(old_tenant(around), model.definition()));
+    }
+    Ok(())
 }
 
 fn recorded(

@@ -135,3 +135,20 @@ fn an_empty_server_gives_the_same_answers_and_goes_on() {
         assert!(edited.fates().contains(&"STORED_INVALID"), "{:?}", edited.printed);
     }
 }
+
+#[test]
+fn a_job_that_a_worker_has_had_keeps_its_idempotency_key_under_another_key() {
+    let (old, new) = (Place::start(1, 1), Place::start(1, 1));
+    let job = |place: &Place| place.ask("job activate pay --lease 1s --wait 60s")["jobs"][0].take();
+    old.deploy(
+        Draft::new("bill").job("pay", "pay", "").end("done").path("start -> pay -> done").file(),
+    );
+    old.ask("start bill");
+    let first = job(&old);
+    new.deploy(two_steps("leave").file());
+    new.ask("start leave");
+    assert_eq!(new.run("import -", &old.export("")).count("imported"), 1);
+    let second = job(&new);
+    assert_ne!(key_of(&second), key_of(&first));
+    assert_eq!(second["idempotency_key"].as_str().unwrap(), first["idempotency_key"]);
+}

@@ -85,7 +85,7 @@ pub struct EffectRecalled {
     pub in_full: bool,
 }
 
-/// The idempotency key of a worker's job is made of the id of its node, and a migration changes that id next.
+/// The idempotency key of a worker's job stays, though a migration or an import changes what it is made of.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EffectKeyKept {
     /// The node.

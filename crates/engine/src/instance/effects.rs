@@ -8,14 +8,14 @@ mod past;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bpmn::ElementIndex;
+use bpmn::{Definition, ElementIndex};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use self::past::Past;
 use super::{Activity, Instance, Place, SharedMap};
 use crate::command::Variables;
-use crate::event::{Fate, Renumbering};
+use crate::event::{EffectEvent, EffectKeyKept, Event, Fate, Renumbering};
 use crate::key::{Key, LocalId};
 
 /// Namespace of the idempotency keys of workers' jobs. Never changes.
@@ -82,7 +82,7 @@ pub(crate) enum Doer {
 /// The idempotency key of a job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum JobKey {
-    /// That of its dispatch, or one that a migration has kept.
+    /// That of its dispatch, or one that a migration or an import has kept.
     Sent(Uuid),
     /// What the key of a worker is made of, besides the ids of the job and of its node.
     Leased { visit: u32, generation: u32 },
@@ -184,6 +184,22 @@ impl Instance {
             _ => self.generation,
         };
         Some(self.leased_key(tenant, node, job, (generation, self.activity(job)?.visit)))
+    }
+
+    /// The facts by which the jobs that workers of this tenant have got keep their idempotency keys, whatever
+    /// key and tenant the instance has afterwards.
+    #[must_use]
+    pub fn job_keys_kept(&self, tenant: Option<&str>, definition: &Definition) -> Vec<Event> {
+        let mut facts = Vec::new();
+        for (&(element, visit), record) in self.effects.records.iter() {
+            if let Doer::Job(job, JobKey::Leased { visit: number, generation }) = record.work {
+                let node = &definition.element(element).id;
+                let key = self.leased_key(tenant, node, job, (generation, number));
+                let kept = EffectKeyKept { element, visit, key };
+                facts.push(Event::Effect(EffectEvent::KeyKept(kept)));
+            }
+        }
+        facts
     }
 
     pub(crate) fn leased_key(

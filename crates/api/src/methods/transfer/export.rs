@@ -108,9 +108,11 @@ async fn header(api: &Api, wanted: &ReadFamilies) -> Answered<String> {
         api.find(GetDefinition { which, with_file: false }).await?;
     }
     let config = &api.local()?.router.config;
+    // An import takes what follows a slash for the tenant.
+    let cluster = config.cluster.id.replace('/', "%2F");
     let source = match config.source.tenant.as_str() {
-        "" => format!("quorate:{}", config.cluster.id),
-        tenant => format!("quorate:{}/{tenant}", config.cluster.id),
+        "" => format!("quorate:{cluster}"),
+        tenant => format!("quorate:{cluster}/{tenant}"),
     };
     let at = time(api.now()?);
     Ok(line("header", &json!({ "form": super::FORM, "source": source, "exported_at": at })))
