@@ -13,7 +13,8 @@
 //! Empty members may be left out, and unknown ones are refused. The import walks the process from its
 //! start. Gateways take the lines that lead to the steps, and tasks get the recorded people and votes. No
 //! script, job, listener or message of the past acts again. If that does not explain every step, or does
-//! not lead to exactly what is open, the line is refused.
+//! not lead to exactly what is open, the line is refused. Conditions are not checked, and what the old
+//! system went past holds nothing up: the notice `PAST_ACCEPTED` names it.
 //!
 //! Every task, call and wait needs a step. Steps for gateways, starts, ends and sub-processes may be
 //! left out, but they make the way certain. A join has a step for each token that came. A boundary event,
@@ -231,7 +232,7 @@ pub struct LineTask {
     /// Priority.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub priority: Option<i32>,
-    /// Its work items, if it has several.
+    /// Its work items, if it has several. While it is open, they include everybody whom its rules ask.
     #[serde(default, skip_serializing_if = "is_default")]
     pub votes: Vec<LineVote>,
 }
@@ -242,7 +243,7 @@ pub struct LineTask {
 pub struct LineVote {
     /// Its people and its decision.
     pub task: LineTask,
-    /// Where it stands.
+    /// Where it stands. With a `decision` it must be `decided`.
     #[serde(default, skip_serializing_if = "is_default")]
     pub state: VoteState,
     /// When it was decided.

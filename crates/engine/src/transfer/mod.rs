@@ -15,6 +15,7 @@ mod happenings;
 mod jump;
 mod runs;
 mod tasks;
+mod votes;
 
 mod present;
 mod waits;

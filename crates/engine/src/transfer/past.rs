@@ -354,6 +354,12 @@ fn sorted<'l>(
         }
         stays.push(stay);
     }
+    let mut steps = line.past.iter().chain(&line.open);
+    if let Some(step) = steps.find(|it| it.within.as_ref().is_some_and(|id| !ids.contains(id))) {
+        let (instance, node) = (line.id.clone(), Some(step.node.clone()));
+        let reason = format!("the `in` of the step {} names no step", step.id);
+        return Err(ImportNote { code: INSTANCE_INVALID, instance, node, reason });
+    }
     stays.sort_by_key(|it| it.began);
     Ok(stays)
 }

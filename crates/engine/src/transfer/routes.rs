@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use bpmn::{ElementIndex, ElementKind, FlowIndex};
 
 use super::family::{Hold, Replay};
-use super::{ImportNote, LineStage, PAST_DIFFERS};
+use super::{ImportNote, LineStage, PAST_ACCEPTED, PAST_DIFFERS};
+use crate::account::words::EVERY;
 use crate::ctx::Ctx;
 use crate::element::end_event;
 use crate::flow::{join, route};
@@ -59,6 +60,11 @@ impl Replay<'_> {
         if flows.is_empty() {
             self.holds.insert(branch, Hold::Lost(element));
             return Ok(());
+        }
+        let is_read = |name: &String| name == EVERY || inputs.keys().any(|it| **it == **name);
+        if !today.is_empty() && flows != today && ctx.model.guarded().iter().any(is_read) {
+            let reason = "the values of the line lead elsewhere from here; that holds nothing up";
+            self.notice(PAST_ACCEPTED, element, reason);
         }
         // The record shows only values that are known to be those of that time.
         inputs.retain(|name, value| {

@@ -42,10 +42,10 @@ impl Replay<'_> {
         let (stay, none) = (&self.past.stays[at], LineTask::default());
         let is_open = stay.end.is_none();
         let task = stay.task().or_else(|| self.past.stays[*stay.runs.first()?].task());
-        if stay.is_completed() && pass(ctx, branch, element, task) {
+        if stay.is_completed() && self.passes(ctx, branch, element, task) {
             return Ok(());
         }
-        let (task, votes) = (task.unwrap_or(&none), self.votes(ctx, branch, at, rules)?);
+        let (task, votes) = (task.unwrap_or(&none), self.checked_votes(ctx, branch, at, rules)?);
         let id = ctx.next_id();
         if let ElementKind::UserTask(file) = &ctx.element(element).kind
             && is_open
@@ -98,8 +98,28 @@ impl Replay<'_> {
         Ok(())
     }
 
+    /// Passes a node at which no task has opened, with a notice if nothing here says why. False if one has.
+    fn passes(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        branch: LocalId,
+        element: ElementIndex,
+        task: Option<&LineTask>,
+    ) -> bool {
+        if task.is_none() && ctx.element(element).extras().skip.is_none() {
+            let rules = approval::rules_at(ctx.model, element, &TaskOrigin::Flow);
+            let found = people::participants(ctx, branch, element, rules);
+            if !found.is_ok_and(|it| it.automatic.is_some()) {
+                let reason =
+                    "its step has no `task`, so it counts as skipped; that holds nothing up here";
+                self.notice(super::PAST_ACCEPTED, element, reason);
+            }
+        }
+        pass(ctx, branch, element, task)
+    }
+
     /// The work items of a task that has several, each with the run that it was in the old engine.
-    fn votes(
+    pub(super) fn votes(
         &mut self,
         ctx: &Ctx<'_>,
         branch: LocalId,
@@ -367,7 +387,7 @@ fn change_item(ctx: &mut Ctx<'_>, item: LocalId, change: ItemChange) {
     ctx.emit(ItemChanged { item, change, by: None, at: ctx.now });
 }
 
-fn data(task: &LineTask) -> TaskData {
+pub(super) fn data(task: &LineTask) -> TaskData {
     let sorted = |names: &[String]| {
         let names: std::collections::BTreeSet<&String> =
             names.iter().filter(|it| !it.is_empty()).collect();
@@ -385,7 +405,7 @@ fn actor(task: &LineTask) -> Option<String> {
     task.by.clone().or_else(|| task.assignee.clone()).filter(|it| !it.is_empty())
 }
 
-fn word(task: &LineTask) -> Option<String> {
+pub(super) fn word(task: &LineTask) -> Option<String> {
     task.decision.clone().filter(|it| !it.trim().is_empty())
 }
 

@@ -486,7 +486,8 @@ fn work_items(model: &Model, state: &Instance, wrong: &mut Vec<String>) {
         }
         let rules = approval::rules_of(model, activity);
         if let Some(verdict) = approval::verdict(rules, task) {
-            wrong.push(format!("task {id} is open, but its votes decide it: {verdict:?}"));
+            let word = verdict.decision.as_deref().unwrap_or(crate::APPROVE);
+            wrong.push(format!("task {id} is open, but its votes decide it as `{word}`"));
         }
         let turns = approval::turns(rules, task);
         for (item, opens) in &turns {

@@ -4,6 +4,7 @@ mod writing;
 
 pub(crate) mod cases;
 mod round_trip;
+mod votes;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

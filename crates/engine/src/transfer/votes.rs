@@ -1,0 +1,82 @@
+//! Checks that the votes of a line mean here what the line says, and that none is missing.
+
+use std::collections::BTreeSet;
+
+use bpmn::{Approval, Mode};
+
+use super::family::Replay;
+use super::tasks::{data, word};
+use super::{INSTANCE_INVALID, ImportNote, LineVote, PRESENT_DIFFERS, VERDICT_UNKNOWN, VoteState};
+use crate::account::words;
+use crate::ctx::Ctx;
+use crate::{LocalId, is_refusal, people};
+
+impl Replay<'_> {
+    /// The work items of a task that has several, unless a decision would be lost or misread, or an open
+    /// vote could pass with fewer people than it needs.
+    pub(super) fn checked_votes(
+        &mut self,
+        ctx: &Ctx<'_>,
+        branch: LocalId,
+        at: usize,
+        rules: &Approval,
+    ) -> Result<Vec<(LineVote, Option<usize>)>, ImportNote> {
+        let votes = self.votes(ctx, branch, at, rules)?;
+        let stay = &self.past.stays[at];
+        let (element, is_open) = (stay.element, stay.end.is_none());
+        let is_lost = |(vote, run): &(LineVote, Option<usize>)| {
+            (is_open || run.is_none())
+                && vote.state != VoteState::Decided
+                && word(&vote.task).is_some()
+        };
+        if votes.iter().any(is_lost) || (is_open && stay.task().and_then(word).is_some()) {
+            let reason =
+                "a `decision` needs a step that is completed, or a vote whose `state` is `decided`";
+            return Err(self.note(INSTANCE_INVALID, Some(element), reason));
+        }
+        if !is_open {
+            return Ok(votes);
+        }
+        let mut said = votes.iter().filter_map(|it| word(&it.0.task));
+        if let Some(said) =
+            said.find(|it| !is_refusal(it) && !words::is_taken(ctx.model, element, it, true))
+        {
+            let reason = words::why_not(ctx.model, element, &said, true);
+            return Err(self.note(VERDICT_UNKNOWN, Some(element), reason));
+        }
+        // A task that has nobody goes to the people that the file names.
+        let has_nobody = votes.is_empty() && stay.task().is_none_or(|it| data(it).is_open_to_all());
+        if has_nobody || matches!(rules.mode, Mode::Any) {
+            return Ok(votes);
+        }
+        // The old engine knows best how many runs it has made.
+        let (given, needed) = match self.past.runs_in_all(at).filter(|_| !stay.runs.is_empty()) {
+            Some(told) => (votes.len(), told),
+            None => {
+                let found = people::participants(ctx, branch, element, rules);
+                (named(&votes), found.map_or(0, |it| it.units.len()))
+            }
+        };
+        if given < needed {
+            let reason = format!(
+                "its vote is among {needed}, but the line has {given}; list them all in `votes`, with the \
+                 `state` `removed` for those who are not asked"
+            );
+            return Err(self.note(PRESENT_DIFFERS, Some(element), reason));
+        }
+        Ok(votes)
+    }
+}
+
+/// How many different participants a task has, without those who were added.
+fn named(votes: &[(LineVote, Option<usize>)]) -> usize {
+    if votes.is_empty() {
+        return 1;
+    }
+    let mut seen = BTreeSet::new();
+    let tasks = votes.iter().filter(|it| it.0.added_by.is_none()).map(|it| &it.0.task);
+    tasks
+        .map(|it| it.meant_for.as_ref().or(it.owner.as_ref()).or(it.assignee.as_ref()))
+        .filter(|person| person.is_none_or(|it| seen.insert(it)))
+        .count()
+}
