@@ -192,6 +192,9 @@ fn a_dry_run_says_what_an_import_then_does_once_for_each_old_id() {
     }
     assert_eq!(place.instances().len(), 2);
 
+    for wrong in ["import - --map leaf=1", "import - --map leave:2=7"] {
+        assert_eq!(place.run(wrong, &whole(&[half_way("4", "leave", 2)])).exit, Some(3));
+    }
     let mapped = place.run("import - --map leave:2=1", &whole(&[half_way("4", "leave", 2)]));
     assert_eq!((mapped.exit, mapped.fates()), (Some(0), vec!["imported"]));
     let cut = place.run("import -", whole(&lines[..2]).rsplit_once('{').unwrap().0);

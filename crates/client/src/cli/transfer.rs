@@ -167,8 +167,10 @@ pub(super) async fn import(it: Import, flags: &Flags) -> Result<(), Failure> {
         true => Box::new(io::stdin()),
         false => Box::new(std::fs::File::open(&file).map_err(|it| unreadable(it.to_string()))?),
     };
+    let client = patient_client(flags).await?;
+    check_chosen(&client, &versions).await?;
     let options = ImportOptions { dry_run, source, versions, requests_max: parallel.into() };
-    let (client, progress) = (patient_client(flags).await?, Progress::new());
+    let progress = Progress::new();
     let each = |result: &v1::ImportResult| {
         progress.add(u64::from(result.r#type == "instance"));
         if flags.get.is_none() {
@@ -191,6 +193,22 @@ pub(super) async fn import(it: Import, flags: &Flags) -> Result<(), Failure> {
             }
         }),
     }
+}
+
+/// Refuses a `--map` to what is not deployed. A mistyped key would else leave instances on another version.
+async fn check_chosen(client: &Client, versions: &[v1::ImportedVersion]) -> Result<(), Failure> {
+    // The keys of decisions and forms have a prefix.
+    for it in versions.iter().filter(|it| !it.key.contains(':')) {
+        let which = Some(v1::get_definition_request::Which::DefinitionKey(it.key.clone()));
+        let request = v1::GetDefinitionRequest { which, version: it.version_here, freshness: None };
+        // Whoever imports need not have the right to read definitions.
+        if let Err(error) = client.call(request).await
+            && error.kind == crate::ErrorKind::NotFound
+        {
+            return Err(error.into());
+        }
+    }
+    Ok(())
 }
 
 fn conclude(summary: &ImportSummary, dry_run: bool, flags: &Flags) -> Result<(), Failure> {
