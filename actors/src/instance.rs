@@ -29,7 +29,7 @@ use crate::messages::SupervisorMsg;
 use crate::ports::{Committed, ProposeError, record_of};
 use crate::request::{AnswerBody, Arrears, Failure};
 use crate::size::Size;
-use crate::{encoding, failure, lease, start};
+use crate::{encoding, failure, lease, payload, start};
 
 /// The actor of one instance.
 pub(crate) struct InstanceActor;
@@ -179,8 +179,9 @@ impl State {
     async fn run(&mut self, work: &Parked) -> Result<Ran, Failure> {
         let task = &work.work.task;
         let earlier = || match task {
-            Task::Command { command, .. } => {
-                self.context.ports.log.earlier_digest(self.key, command)
+            Task::Command { command, request: Some((_, digest)), .. } => {
+                let sent = payload::as_sent(self.key, command, *digest);
+                self.context.ports.log.earlier_digest(self.key, &sent)
             }
             _ => None,
         };

@@ -52,6 +52,15 @@ pub(crate) fn either(
     if stored != digest && earlier() == Some(stored) { stored } else { digest }
 }
 
+/// A command without the groups that the directory has added since its `digest` was made.
+pub(crate) fn as_sent(instance: Key, command: &Command, digest: Digest) -> Command {
+    let mut bare = command.clone();
+    if let Some(operator) = parts(&mut bare).0 {
+        operator.groups.clear();
+    }
+    if digest_of(instance, &bare) == digest { bare } else { command.clone() }
+}
+
 /// A command without differences that have no meaning.
 fn of_command(command: &Command) -> Command {
     let mut same = command.clone();
@@ -198,6 +207,14 @@ mod tests {
             batch: false,
             dry_run: false,
         })
+    }
+
+    #[test]
+    fn only_groups_from_the_directory_are_taken_out_of_a_repeat() {
+        let (key, filled) = (Key(1 << 21), complete(&["b", "a"], &[]));
+        for sent in [complete(&[], &[]), filled.clone()] {
+            assert_eq!(as_sent(key, &filled, digest_of(key, &sent)), sent);
+        }
     }
 
     #[test]
