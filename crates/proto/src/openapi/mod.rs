@@ -253,6 +253,8 @@ impl Schemas {
             json!({ "type": "string", "enum": [kind], "description": "Which variant this is." });
         variant["required"].as_array_mut().expect("it was made as a list").push("kind".into());
         choice["discriminator"]["mapping"][kind] = reference["$ref"].clone();
+        let kinds = choice["properties"]["kind"]["oneOf"].as_array_mut();
+        kinds.expect("it was made as a list").push(json!({ "const": kind }));
         choice["oneOf"].as_array_mut().expect("it was made as a list").push(reference);
     }
 
@@ -314,6 +316,9 @@ fn object(fields: &[FieldDescriptor], about: &str, schemas: &mut Schemas) -> Val
                 json!({
                     "title": type_name(choice.name()),
                     "description": comment(&choice.parent_file(), choice.path()),
+                    "type": "object",
+                    "required": ["kind"],
+                    "properties": { "kind": { "type": "string", "oneOf": [] } },
                     "oneOf": [],
                     "discriminator": { "propertyName": "kind" },
                 })

@@ -87,9 +87,6 @@ impl<'a> Reader<'a> {
         if is_anything && writer == Writer::Caller {
             self.lines.insert(format!("{place} may be null"));
         }
-        if let Some(tag) = schema["discriminator"]["propertyName"].as_str() {
-            self.tag(place, tag, &schema["discriminator"]["mapping"]);
-        }
         let words = items(&schema["enum"]).chain(schema.get("const"));
         self.lines.extend(words.map(|it| format!("{place} = {}", word(it))));
         for name in items(&schema["required"]).map(word) {
@@ -114,13 +111,6 @@ impl<'a> Reader<'a> {
         if schema["type"] == "object" {
             self.lines.insert(place.to_owned());
         }
-    }
-
-    /// The member that says which variant an object is.
-    fn tag(&mut self, place: &str, tag: &str, variants: &Value) {
-        let inner = format!("{place}.{tag}");
-        self.lines.extend(members(variants).map(|(word, _)| format!("{inner} = {word}")));
-        self.lines.extend([format!("{inner} is always there"), format!("{place}: object"), inner]);
     }
 }
 
