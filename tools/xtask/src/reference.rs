@@ -1,7 +1,8 @@
-//! Writes the pages of `docs/reference/`, or finds those that are stale. Two are read from the
+//! Writes the pages of `docs/reference/`, or finds those that are stale. Three are read from the
 //! sources; the program prints or serves the others. Nobody edits these pages.
 
 mod bpmn;
+mod instance_form;
 mod limits;
 mod metrics;
 
@@ -47,7 +48,11 @@ pub(crate) fn stale(files: &[File]) -> Vec<String> {
 }
 
 fn of_sources(files: &[File]) -> Result<Vec<Page>, String> {
-    Ok(vec![("limits", limits::page(files)?), ("bpmn", bpmn::page(files)?)])
+    Ok(vec![
+        ("limits", limits::page(files)?),
+        ("bpmn", bpmn::page(files)?),
+        ("instance-form", instance_form::page(files)?),
+    ])
 }
 
 fn differing(pages: &[Page], files: &[File]) -> Vec<String> {

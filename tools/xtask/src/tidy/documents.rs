@@ -8,6 +8,9 @@ use crate::tree::{self, File};
 /// Most bytes of all English pages that people write, so that a newcomer can read them.
 const MANUAL_BYTES_MAX: usize = 300_000;
 
+/// `make chaos` writes the rest of a page from here.
+const REPORT_MARK: &str = "<!-- report: written by make chaos -->";
+
 /// Most bytes of ARCHITECTURE.md, so that people read it again.
 const MAP_BYTES_MAX: usize = 12_000;
 
@@ -67,7 +70,7 @@ fn is_own_path(files: &[File], name: &str) -> bool {
         && folder.is_some_and(|folder| !["", "."].contains(&folder) && tree::has(files, folder))
 }
 
-/// The written English pages must stay short. Generated pages and translations do not count, nor do
+/// The written English pages must stay short. Generated text and translations do not count, nor do
 /// the tables that `cargo xtask requirements` reads.
 pub(super) fn manual_length(files: &[File]) -> Problems {
     let is_written = |file: &&File| match file.path.strip_prefix("docs/") {
@@ -76,7 +79,11 @@ pub(super) fn manual_length(files: &[File]) -> Problems {
         }
         None => ["README.md", "ARCHITECTURE.md"].contains(&file.path.as_str()),
     };
-    let bytes: usize = files.iter().filter(is_written).map(|file| file.text.len()).sum();
+    let bytes: usize = files
+        .iter()
+        .filter(is_written)
+        .map(|file| file.text.find(REPORT_MARK).unwrap_or(file.text.len()))
+        .sum();
     if bytes <= MANUAL_BYTES_MAX {
         return Problems::new();
     }
