@@ -180,15 +180,14 @@ impl Reader {
             .filter(|it| it.state.host().is_none())
             .cloned();
         match (event, closed) {
-            (Event::Activity(ActivityEvent::Cancelled(_)), Some(open)) => {
-                // An import sets a timer anew, and the token stays.
-                if !(self.is_imported
+            // An import sets a timer anew, and the token stays.
+            (Event::Activity(ActivityEvent::Cancelled(_)), Some(open))
+                if self.is_imported
                     && matches!(open.state, ActivityState::Timer(_))
-                    && self.mover.is_none())
-                {
-                    self.describe(&open);
-                    self.end(open.branch, self.broken_off());
-                }
+                    && self.mover.is_none() => {}
+            (Event::Activity(ActivityEvent::Cancelled(_)), Some(open)) => {
+                self.describe(&open);
+                self.end(open.branch, self.broken_off());
             }
             (Event::Task(TaskEvent::Decided(decided)), Some(open)) => {
                 self.describe(&open);

@@ -56,7 +56,8 @@ fn every_old_request_is_told_apart_and_keeps_its_values() {
             let old = filled(&method.old, &|it| it.name() != left_out);
             let (bytes, today) = (old.encode_to_vec(), method.today.input());
             assert_eq!(method.writer(&bytes, Caller::Unknown), Writer::Old, "{}", today.name());
-            let made = numbers::renumbered(&method.old, &today, &bytes).expect(today.name());
+            let made = numbers::renumbered(&method.old, &today, &bytes)
+                .unwrap_or_else(|| panic!("{}", today.name()));
             let made = DynamicMessage::decode(today, &made[..]).unwrap();
             assert_eq!(values(&made), values(&old), "{}", made.descriptor().name());
         }
