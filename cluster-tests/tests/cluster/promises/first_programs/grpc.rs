@@ -155,7 +155,8 @@ fn its_stubs_read_every_field_of_a_reply() {
     let mut changed = BTreeSet::new();
     while let Some((old, today)) = open.pop() {
         for field in old.fields() {
-            let now = today.get_field(field.number()).expect(field.full_name());
+            let now =
+                today.get_field(field.number()).unwrap_or_else(|| panic!("{}", field.full_name()));
             let is_same = match (field.kind(), now.kind()) {
                 (Kind::Message(old), Kind::Message(today)) => {
                     open.push((old, today));
