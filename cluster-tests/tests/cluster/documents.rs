@@ -33,6 +33,8 @@ const EVENTS: &str = "docs/integrate/events.md";
 const WORKERS: &str = "docs/integrate/workers.md";
 /// These pages need the clock of `quorate dev`.
 const TIME: [&str; 2] = ["docs/model/time.md", "docs/zh/model/time.md"];
+/// This page needs a Flowable database, so `tools/mover/test.sh` runs it.
+const MOVING: &str = "docs/operate/move-in.md";
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
@@ -163,7 +165,7 @@ fn integrators_read_how_long_a_request_id_counts() {
 /// A new page needs no test of its own, unless it needs more than one fresh node.
 #[test]
 fn examples_of_all_other_pages_are_true() {
-    let special = [&OPERATING[..], &SECURING, &[EVENTS, WORKERS], &TIME].concat();
+    let special = [&OPERATING[..], &SECURING, &[EVENTS, WORKERS, MOVING], &TIME].concat();
     let mut pages = pages_with_examples("docs");
     pages.retain(|page| !special.contains(&page.as_str()));
     assert!(pages.len() >= 10, "only {pages:?} have examples");
