@@ -39,7 +39,7 @@ final class Page {
                     .directory(root.toFile()).redirectErrorStream(true).redirectOutput(said.toFile());
             shell.environment().putAll(Map.of("PATH", folder + ":" + System.getenv("PATH"), "OLD_DB", url,
                     "QUORATE_ENDPOINT", quorate.address(), "TMPDIR", folder.toString(), "no_proxy", "*",
-                    "JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"));
+                    "TZ", Tests.ZONE, "JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"));
             int status = Tests.await(shell.start());
             Tests.check(status == 0, "the page fails:\n" + Files.readString(said));
             check(quorate);
@@ -59,7 +59,7 @@ final class Page {
     }
 
     /** Three requests for leave: one that carol alone has signed, one that is new, and one that is granted. */
-    static String fill(Path path) throws Exception {
+    private static String fill(Path path) throws Exception {
         try (Database database = Database.h2File(path.toString()); OldEngine engine = new Flowable(database, "audit")) {
             Instant now = Instant.now().minusSeconds(3600);
             engine.setClock(now);

@@ -3,8 +3,10 @@ package moving;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import moving.Command.Verb;
 
 /** Holds the trace of an imported instance against what people really did in the old engine. */
@@ -13,7 +15,10 @@ final class Past {
 
     /** The decisions in a trace that are marked as imported, or those that are not. */
     static List<JsonNode> decisions(List<JsonNode> trace, boolean imported) {
+        // Where a task has work items, the vote that ends it is followed by the completion.
+        Set<List<JsonNode>> told = new HashSet<>();
         return trace.stream().filter(it -> it.path("kind").asText().matches("task\\.(completed|decided)"))
+                .filter(it -> told.add(List.of(it.path("node"), it.path("visit"), it.path("at"), it.path("operator"))))
                 .filter(it -> it.path("imported").asBoolean() == imported).toList();
     }
 

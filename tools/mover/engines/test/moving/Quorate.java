@@ -180,8 +180,8 @@ final class Quorate implements AutoCloseable {
             page = get("instances/" + instance + "/trace?page_size=1000&after_sequence=" + entries.size());
             page.path("entries").forEach(entries::add);
         } while (page.path("truncated").asBoolean());
-        entries.stream().filter(it -> it.path("node").asText().startsWith("call") && it.hasNonNull("instance_key"))
-                .map(it -> it.path("instance_key").asText()).distinct().toList()
+        entries.stream().filter(it -> it.path("node").asText().startsWith("call") && it.hasNonNull("related_key"))
+                .map(it -> it.path("related_key").asText()).distinct().toList()
                 .forEach(it -> entries.addAll(trace(it)));
         return entries;
     }

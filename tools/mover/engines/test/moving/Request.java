@@ -28,6 +28,12 @@ final class Request {
     private final OldEngine engine;
     /** The ids of tasks, and the nodes, whose holder was changed. Engines differ in whom they ask there later. */
     private final Set<String> handedOn = new HashSet<>();
+    /** Its jobs fail until there is an incident. */
+    private boolean isDoomed;
+    /** Its next verdict is a refusal. */
+    private boolean isRefused;
+    /** It is returned as soon as somebody can. */
+    private boolean mustReturn;
     private String id;
     private Standing standing;
 
@@ -67,6 +73,8 @@ final class Request {
         engine.perform(id, command);
         done.add(command);
         doneAt.add(now);
+        isRefused &= !command.variables().equals(model.verdict(false));
+        mustReturn &= command.verb() != Verb.RETURN;
         if (command.verb() == Verb.TRANSFER || command.verb() == Verb.DELEGATE) {
             handedOn.addAll(List.of(command.item().id(), command.item().node()));
         }
@@ -76,7 +84,11 @@ final class Request {
     /** Lives through the days before the export. It stops at a random point, or in a situation that is wanted. */
     void driveHalfWay(String definition, Instant export, Set<String> wanted) {
         int days = random.nextInt(4);
-        int commands = random.nextInt(8) == 0 ? 60 : random.nextInt(12);
+        isDoomed = wanted.contains("incident")
+                && model.files().values().stream().anyMatch(it -> it.matches("(?s).*id=\"(job|external)\\d.*"));
+        isRefused = wanted.contains("second round");
+        boolean goesFar = isDoomed || wanted.contains("called process") && model.files().size() > 1;
+        int commands = random.nextInt(8) == 0 || goesFar ? 60 : random.nextInt(12);
         Instant now = export.minus(Duration.ofDays(days)).minus(Duration.ofMinutes(3));
         start(definition, now);
         while (standing.end() == null) {
@@ -86,28 +98,39 @@ final class Request {
                 days--;
                 catchUp(now, now.plus(Duration.ofDays(1)));
                 now = now.plus(Duration.ofDays(1));
-            } else if (days == 0 && (wanted.removeAll(situations()) || command == null || commands <= 0)) {
-                leave(command, now, wanted);
-                return;
+            } else if (days == 0 && takes(wanted)) {
+                break;
+            } else if (days == 0 && (command == null || commands <= 0)) {
+                leave(command, now);
+                break;
             } else {
                 commands--;
                 perform(command, now);
                 catchUp(now, now);
             }
         }
+        isDoomed = false;
+        isRefused = false;
     }
 
-    private void leave(Command next, Instant now, Set<String> wanted) {
-        int luck = random.nextInt(24);
-        if (!wanted.isEmpty() && luck > 2) {
-            return;
+    private boolean takes(Set<String> wanted) {
+        Set<String> found = situations();
+        if (isDoomed && !found.contains("incident")) {
+            return false;
         }
-        if (luck == 0 || luck == 3) {
+        mustReturn = wanted.contains("way back") && found.contains("way back");
+        return wanted.removeAll(found);
+    }
+
+    /** Some are deleted or suspended at last, and for some the job executor has not yet done its part. */
+    private void leave(Command next, Instant now) {
+        int luck = random.nextInt(16);
+        if (luck == 0) {
             perform(new Command(Verb.DELETE, null), now);
             catchUp(now, now);
-        } else if (luck == 1 || luck == 4) {
+        } else if (luck == 1) {
             perform(new Command(Verb.SUSPEND, null), now);
-        } else if (luck < 7 && next != null) {
+        } else if (luck < 5 && next != null) {
             perform(next, now);
             standing = engine.look(id);
         }
@@ -120,6 +143,9 @@ final class Request {
             found.add(item.kind());
             if (!item.instance().equals(id)) {
                 found.add("called process");
+            }
+            if (item.node().matches("(task|review)\\d+") && !targets(item).isEmpty()) {
+                found.add("way back");
             }
             if (item.fact("owner") != null) {
                 found.add("delegation");
@@ -172,22 +198,25 @@ final class Request {
     /** Activiti breaks a foreign key if an event sub-process interrupts more than the process and one token. */
     private boolean canTake(Item event) {
         return engine.dialect != Dialect.ACTIVITI || !event.node().startsWith("messageStart")
-                || engine.nodeOfExecution(id).size() <= 3 && standing.of("task").size() == 1;
+                || engine.nodeOfExecution(id).size() <= 3 && standing.of("task").size() == 1
+                        && standing.of("task").get(0).instance().equals(id);
     }
 
     /** What has failed once mostly fails again. */
     private boolean fails(Item job) {
-        return random.nextInt(10) < (job.facts().get("attempts").equals(OldEngine.ATTEMPTS) ? 4 : 9);
+        return isDoomed || random.nextInt(10) < (job.facts().get("attempts").equals(OldEngine.ATTEMPTS) ? 4 : 9);
     }
 
     private Command forTask(Item task, boolean isAlone) {
         String person = task.fact("assignee");
         int luck = random.nextInt(20);
+        List<String> targets = targets(task);
         if (person == null) {
             String candidate = one(random, task.fact("users").isEmpty()
                     ? Company.GROUPS.get(one(random, List.of(task.fact("groups").split(","))))
                     : List.of(task.fact("users").split(",")));
-            return luck < 14 ? new Command(Verb.CLAIM, task, candidate, null) : completion(task, candidate);
+            return luck < 14 || mustReturn ? new Command(Verb.CLAIM, task, candidate, null)
+                    : completion(task, candidate);
         }
         if (task.fact("owner") != null) {
             return new Command(Verb.RESOLVE, task, person, null);
@@ -200,15 +229,18 @@ final class Request {
                 && done.stream().anyMatch(it -> it.verb() == Verb.CLAIM && it.item().id().equals(task.id()))) {
             return new Command(Verb.UNCLAIM, task, person, null);
         }
-        List<String> targets = model.returns().getOrDefault(task.node(), List.of()).stream()
-                .filter(it -> !handedOn.contains(it)).toList();
         // Quorate lets nobody leave a multi-instance activity by a return, and Activiti's command moves one token.
         boolean canLeave = !task.node().startsWith("sign") || isAlone && engine.dialect != Dialect.ACTIVITI;
-        if (luck > 15 && canLeave && !targets.isEmpty() && done.stream().filter(it -> it.verb() == Verb.RETURN)
-                .count() < 2) {
+        boolean wants = mustReturn || luck > 15 && done.stream().filter(it -> it.verb() == Verb.RETURN).count() < 2;
+        if (wants && canLeave && !targets.isEmpty()) {
             return new Command(Verb.RETURN, task, person, one(random, targets));
         }
         return completion(task, person);
+    }
+
+    private List<String> targets(Item task) {
+        return model.returns().getOrDefault(task.node(), List.of()).stream().filter(it -> !handedOn.contains(it))
+                .toList();
     }
 
     private Command completion(Item task, String person) {
@@ -216,7 +248,7 @@ final class Request {
         if (task.node().startsWith("revise")) {
             set = Map.of("amount", Values.amount(random));
         } else if (task.node().matches("(review|sign).*")) {
-            set = model.verdict(random.nextInt(task.node().startsWith("sign") ? 6 : 3) > 0);
+            set = model.verdict(random.nextInt(task.node().startsWith("sign") ? 6 : 3) > 0 && !isRefused);
         }
         String opinion = "opinion " + done.size() + one(random, List.of("", "：同意，\n  请尽快办理", " and so on".repeat(30)));
         return new Command(Verb.COMPLETE, task, person, null, set, random.nextInt(4) == 0 ? null : opinion);

@@ -3,6 +3,7 @@ package moving;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.TimeZone;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -12,6 +13,8 @@ public final class Tests {
     /** A copy of the checkout with the page and the built jar. */
     private static final Path ROOT = Path.of(System.getProperty("root", "")).toAbsolutePath();
     static final Path JAR = ROOT.resolve("tools/mover/target/quorate-mover.jar");
+    /** The old engines write local times, and say nowhere of which zone. */
+    static final String ZONE = "Asia/Shanghai";
     /** The files of a test are in a folder of its name. */
     private static final Path FILES = Path.of(System.getProperty("files", "")).toAbsolutePath();
     private static final String CASES = System.getenv().getOrDefault("QUORATE_RANDOM_CASES", "");
@@ -40,6 +43,7 @@ public final class Tests {
 
     /** Runs the tests with these names, or all. */
     public static void main(String[] names) {
+        TimeZone.setDefault(TimeZone.getTimeZone(ZONE));
         Tests tests = new Tests(List.of(names));
         tests.trial("flowable", 1, INSTANCES, () -> Database.h2("REGULAR"), it -> new Flowable(it, "audit"));
         tests.trial("activiti", 2, INSTANCES, () -> Database.h2("LEGACY"), Activiti::new);

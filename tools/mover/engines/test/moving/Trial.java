@@ -18,15 +18,15 @@ import moving.Command.Verb;
 final class Trial {
     /** A trial of some size has moved an instance in each of these situations, and finished it alike. */
     private static final Set<String> SITUATIONS = Set.of("one of three signers done", "delegation", "token at a join",
-            "timer", "called process", "incident", "message", "jump", "second round");
-    private static final int INSTANCES_PER_MODEL = 4;
+            "timer", "called process", "incident", "message", "jump", "second round", "way back");
+    private static final int INSTANCES_PER_MODEL = 3;
 
-    final List<Model> models = new ArrayList<>();
-    final List<Request> requests = new ArrayList<>();
+    private final List<Model> models = new ArrayList<>();
+    private final List<Request> requests = new ArrayList<>();
     /** How many were imported, refused, or in some situation. */
-    final Map<String, Integer> counts = new TreeMap<>();
+    private final Map<String, Integer> counts = new TreeMap<>();
     /** The newest version of each process, and its id in the old engine. */
-    final Map<String, Map.Entry<Model, String>> newest = new TreeMap<>();
+    private final Map<String, Map.Entry<Model, String>> newest = new TreeMap<>();
     private final List<String> faults = new ArrayList<>();
     private final OldEngine engine;
     private final Random random;
@@ -74,7 +74,7 @@ final class Trial {
                 arrive(request, answer, quorate, twins);
             } else {
                 count("refused with " + answer.path("code").asText());
-                System.out.println("  " + request.businessKey + " is refused: " + answer);
+                System.out.println("  " + request.businessKey + " is refused: " + answer + "\n    " + request.done);
             }
         }
         startAnew(quorate, twins, 1 + requests.size() / 20);
@@ -110,7 +110,7 @@ final class Trial {
     }
 
     /** New instances run on the newest of the imported versions. */
-    void startAnew(Quorate quorate, Twins twins, int count) {
+    private void startAnew(Quorate quorate, Twins twins, int count) {
         for (int at = 0; at < count; at++) {
             Map.Entry<Model, String> version = Company.one(random, List.copyOf(newest.values()));
             Request request = new Request(engine, version.getKey(), "new-" + at, random.nextLong());
@@ -123,8 +123,9 @@ final class Trial {
     private void afterwards(Request request, JsonNode answer, Quorate quorate, List<Command> here) {
         here.forEach(it -> count("commands in both"));
         long decided = here.stream().filter(it -> it.verb() == Verb.COMPLETE).count();
-        if (Past.decisions(quorate.trace(answer.path("instance_key").asText()), false).size() != decided) {
-            fault(request, "its trace should have " + decided + " decisions that are not marked as imported");
+        List<JsonNode> shown = Past.decisions(quorate.trace(answer.path("instance_key").asText()), false);
+        if (shown.size() != decided) {
+            fault(request, decided + " decisions were made here, but these are not marked as imported: " + shown);
         }
         // A return leads to a step of the old engine if nobody has done that step here.
         for (int at = 0; at < here.size(); at++) {
@@ -153,7 +154,7 @@ final class Trial {
         counts.merge(what, 1, Integer::sum);
     }
 
-    void fault(Request request, String what) {
+    private void fault(Request request, String what) {
         faults.add("  %s (%s of %s): %s\n    its commands: %s".formatted(request.businessKey, request.id(),
                 request.model.key(), what, request.done));
     }

@@ -36,7 +36,7 @@ final class Values {
         List<String> people = new ArrayList<>(Company.PEOPLE);
         Collections.shuffle(people, random);
         Map<String, Object> all = new TreeMap<>();
-        all.put("note", "Zürich → 上海 \"quoted\"\nand 😀");
+        all.put("note", "Zürich → 上海 \"quoted\"\nand more");
         all.put("orderNumber", 9_007_199_254_740_993L);
         all.put("floor", (short) -3);
         all.put("rate", 0.1);
@@ -45,7 +45,7 @@ final class Values {
         all.put("nothing", null);
         all.put("reference", new UUID(random.nextLong(), random.nextLong()));
         all.put("rows", new ArrayList<>(List.of(new HashMap<>(Map.of("item", "desk", "cost", new BigDecimal("0.30"))),
-                new HashMap<>(Map.of("tags", new ArrayList<>(List.of(1, true, "x")))))));
+                new HashMap<>(Map.of("tags", new ArrayList<>(List.of(1, true, "😀")))))));
         if (dialect != Dialect.CAMUNDA) {
             all.put("essay", "很长 long ".repeat(600));
             all.put("document", JSON.valueToTree(Map.of("pages", List.of(1, 2), "title", "offer")));
