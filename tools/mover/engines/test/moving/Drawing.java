@@ -36,8 +36,10 @@ final class Drawing {
 
         /** Beside other branches, a plain end would leave them waiting at the join. */
         Place branch() {
-            return "denied".equals(refusal) ? new Place(sheet, depth + 1, "stopped", "<terminateEventDefinition/>")
-                    : deeper();
+            if ("denied".equals(refusal)) {
+                return new Place(sheet, depth + 1, "stopped", "<terminateEventDefinition/>");
+            }
+            return "".equals(ending) ? new Place(sheet, depth + 1, null, null) : deeper();
         }
     }
 

@@ -250,7 +250,8 @@ final class Request {
         } else if (task.node().matches("(review|sign).*")) {
             set = model.verdict(random.nextInt(task.node().startsWith("sign") ? 6 : 3) > 0 && !isRefused);
         }
-        String opinion = "opinion " + done.size() + one(random, List.of("", "：同意，\n  请尽快办理", " and so on".repeat(30)));
+        String opinion = "opinion " + done.size()
+                + one(random, List.of("", "：同意，\n  请尽快办理", " and so on".repeat(30)));
         return new Command(Verb.COMPLETE, task, person, null, set, random.nextInt(4) == 0 ? null : opinion);
     }
 }

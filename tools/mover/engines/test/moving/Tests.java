@@ -20,8 +20,8 @@ public final class Tests {
     private static final String CASES = System.getenv().getOrDefault("QUORATE_RANDOM_CASES", "");
     private static final String SEED = System.getenv().getOrDefault("QUORATE_MOVER_SEED", "");
     /** From this size on, a trial must have met every situation. */
-    private static final int INSTANCES = 24;
-    private static final int FEW = 8;
+    private static final int INSTANCES = 18;
+    private static final int FEW = 6;
 
     private interface Test {
         void run() throws Exception;
@@ -68,14 +68,13 @@ public final class Tests {
         int count = CASES.isEmpty() ? fixedCount : Integer.parseInt(CASES);
         long seed = !SEED.isEmpty() ? Long.parseLong(SEED) : CASES.isEmpty() ? fixedSeed : new Random().nextLong();
         test(name, () -> {
-            System.out.println(name + ": " + count + " instances from the seed " + seed);
+            System.out.println(name + ": at least " + count + " instances from the seed " + seed);
             try (Database database = open.call(); OldEngine engine = boot.apply(database);
                     Quorate quorate = new Quorate()) {
                 Trial trial = new Trial(engine, seed);
-                trial.driveHalfWay(count);
+                driven += trial.driveHalfWay(count, count >= INSTANCES);
                 imported += trial.moveAndFinish(quorate, FILES.resolve(name));
-                driven += count;
-                trial.judge(CASES.isEmpty() && SEED.isEmpty() ? count == INSTANCES : count >= 4 * INSTANCES);
+                trial.judge(count >= INSTANCES);
             }
         });
     }

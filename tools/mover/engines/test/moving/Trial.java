@@ -36,23 +36,27 @@ final class Trial {
         random = new Random(seed);
     }
 
-    /** Every third model is a new version of the one before. */
-    void driveHalfWay(int count) {
+    /**
+     * Every third model is a new version of the one before. A trial that shall have all situations gets more instances
+     * while it lacks one. Gives their number.
+     */
+    int driveHalfWay(int count, boolean hasAll) {
         Instant export = Instant.ofEpochMilli(System.currentTimeMillis());
         Drawing drawing = new Drawing(random, engine.dialect);
         Set<String> wanted = new TreeSet<>(SITUATIONS);
-        while (requests.size() < count) {
+        while (requests.size() < count || hasAll && !wanted.isEmpty() && requests.size() < 5 * count) {
             Model model = drawing.draw("process" + (models.size() - (models.size() % 3 == 2 ? 1 : 0)));
             engine.setClock(export.minus(Duration.ofDays(30)).plusSeconds(models.size()));
             models.add(model);
             String definition = engine.deploy(model);
             newest.put(model.key(), Map.entry(model, definition));
-            for (int at = 0; at < INSTANCES_PER_MODEL && requests.size() < count; at++) {
+            for (int at = 0; at < INSTANCES_PER_MODEL; at++) {
                 Request request = new Request(engine, model, "request-" + requests.size(), random.nextLong());
                 requests.add(request);
                 request.driveHalfWay(definition, export, wanted);
             }
         }
+        return requests.size();
     }
 
     /** Gives the number of instances that were imported. */
