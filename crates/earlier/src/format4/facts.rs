@@ -58,7 +58,6 @@ impl<'a> NewStep<'a> {
 
     /// Adds what an instance needs to go on after its last old step. Returns what its past lacks.
     pub(super) fn end(&mut self) -> Result<Vec<String>, Reason> {
-        self.check_work_under_way()?;
         self.keep_job_keys();
         let (debts, notices): (Vec<_>, Vec<_>) = match self.after.outcome() {
             None => earlier::debts_left_behind(self.model, &self.after).into_iter().unzip(),
@@ -228,7 +227,7 @@ impl<'a> NewStep<'a> {
     }
 
     /// Refuses work that today's engine would finish in another way.
-    fn check_work_under_way(&self) -> Result<(), Reason> {
+    pub(super) fn check_work_under_way(&self) -> Result<(), Reason> {
         for (id, open) in self.after.activities().iter() {
             let is_listener =
                 |job: &Job, at: u32| match self.listener_types(open.element).get(at as usize) {
@@ -253,7 +252,7 @@ impl<'a> NewStep<'a> {
                 _ => continue,
             };
             let node = &self.model.definition().element(open.element).id;
-            return Err(format!("{node} waits for {what}; finish that with the old program"));
+            return Err(format!("{node} waits for {what}"));
         }
         Ok(())
     }

@@ -60,6 +60,8 @@ struct Tally {
     requests: u64,
     notices: Vec<String>,
     notices_left_out: u64,
+    /// Work that only the old program can finish.
+    unfinished: Vec<String>,
 }
 
 impl Tally {
@@ -69,6 +71,14 @@ impl Tally {
         } else {
             self.notices_left_out += 1;
         }
+    }
+
+    /// Names all unfinished work at once, because each attempt needs a stop of the old cluster.
+    fn check_finished(&self) -> Result<(), Reason> {
+        if self.unfinished.is_empty() {
+            return Ok(());
+        }
+        Err(format!("finish this with the old program first: {}", self.unfinished.join("; ")))
     }
 }
 
@@ -190,7 +200,7 @@ fn write_rows(all: &[OldFolder], store: &Store, tally: &mut Tally) -> Result<(),
         let filled = NewPartition::fill(store.group(partition).1, (&first.1, own), tally);
         filled.map_err(|why| not_upgraded(&old.path, &why))?;
     }
-    Ok(())
+    tally.check_finished().map_err(|why| not_upgraded(&all[0].path, &why))
 }
 
 /// Removes what was written. The mark goes last.
@@ -231,4 +241,17 @@ fn report(config: &Config, tally: &Tally) -> String {
         );
     }
     said
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn all_unfinished_work_is_named_at_once() {
+        assert_eq!(Tally::default().check_finished(), Ok(()));
+        let unfinished = vec!["instance 1: a".to_owned(), "instance 2: b".to_owned()];
+        let said = Tally { unfinished, ..Tally::default() }.check_finished().unwrap_err();
+        assert!(said.ends_with(": instance 1: a; instance 2: b"), "{said}");
+    }
 }

@@ -165,8 +165,12 @@ impl<'a> NewPartition<'a> {
             self.tally.compared += 1;
         }
         if old.bytes(&history(last + 1))?.is_none() {
-            for notice in step.end()? {
-                self.tally.notice(format!("instance {instance}: it went on although {notice}"));
+            if let Err(why) = step.check_work_under_way() {
+                self.tally.unfinished.push(format!("instance {instance}: {why}"));
+            } else {
+                for notice in step.end()? {
+                    self.tally.notice(format!("instance {instance}: it went on although {notice}"));
+                }
             }
             self.tally.instances += 1;
             self.tally.running += u64::from(step.after.outcome().is_none());
