@@ -235,6 +235,24 @@ fn old_versions_displace_nothing_and_start_nothing() {
 }
 
 #[test]
+fn a_timer_start_that_became_due_during_the_move_fires() {
+    let place = Place::start(1, 1);
+    let wait = "<timerEventDefinition><timeDuration>P30D</timeDuration></timerEventDefinition>";
+    let review = two_steps("review")
+        .node(&format!(r#"<startEvent id="due">{wait}</startEvent>"#))
+        .path("due -> first");
+    let times = json!({
+        "type": "timer_start", "definition": "review", "version": 1, "switched_off": false,
+        "timers": [{"node": "due", "due": AT, "repeats_left": 0}],
+    });
+    let done = place.run("import -", &whole(&[file(&review, 1), times]));
+    assert_eq!(done.fates(), ["imported"; 2], "{}", done.talk);
+    let has_fired = async || (place.instances().len() == 1).then_some(());
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    runtime.block_on(cluster_tests::eventually("a start", has_fired));
+}
+
+#[test]
 fn two_imports_at_once_go_on_after_kills_and_take_each_instance_once() {
     const COUNT: usize = 420;
     take_turn(Load::Heavy);

@@ -179,10 +179,10 @@ pub(super) async fn take(
         None => (0, 1),
         Some(_) if import.is_dry_run => (1, 0),
         Some((partition, what)) => {
-            match api.ask(Ask::Mail(MailAsk::Arrive(partition, Box::new(what)))).await?.1 {
-                AnswerBody::MailArrived { new, left_out } => (new, left_out),
-                _ => return Err(reply::mismatch()),
+            if let (Some(_), MailArrival::Timers(id, row)) = (&switch, &what) {
+                switch_on(api, *id, row).await?;
             }
+            arrive(api, partition, what).await?
         }
     };
     if left_out > 0 {
@@ -190,11 +190,28 @@ pub(super) async fn take(
     }
     if let Some(definition) = switch.filter(|_| new > 0) {
         tell("START_TIMER_RUNS", &format!("{definition} is switched on again, with its old times"));
-        if !import.is_dry_run {
-            api.ask(Ask::Switch { definition, off: false }).await?;
-        }
     }
     result.set_state(if new > 0 { ImportState::Imported } else { ImportState::Unchanged });
+    Ok(())
+}
+
+/// Returns how many rows are new, and how many have no place here.
+async fn arrive(api: &Api, partition: Partition, what: MailArrival) -> Answered<(u32, u32)> {
+    match api.ask(Ask::Mail(MailAsk::Arrive(partition, Box::new(what)))).await?.1 {
+        AnswerBody::MailArrived { new, left_out } => Ok((new, left_out)),
+        _ => Err(reply::mismatch()),
+    }
+}
+
+/// Switches a process on before its old times arrive, because one that is overdue fires at once, and would
+/// start nothing. The times that it has got here are taken away first. A repeat changes nothing.
+async fn switch_on(api: &Api, id: Uuid, row: &ScheduleRow) -> Answered<()> {
+    let none = ScheduleRow { timers: Vec::new(), ..row.clone() };
+    let none = MailArrival::Timers(Uuid::new_v5(&id, b"none"), none);
+    let (new, _) = arrive(api, Partition(0), none).await?;
+    if new > 0 {
+        api.ask(Ask::Switch { definition: row.definition.to_string(), off: false }).await?;
+    }
     Ok(())
 }
 
