@@ -7,14 +7,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use engine::{
-    DefinitionRef, DeployedDecision, Digest, Directory, ImportChange, Key, Library, Limits, Millis,
-    Model, Pick, RECORD_BYTES_MAX, Warning, stored_bytes,
+    DefinitionRef, DeployedDecision, Digest, Directory, Key, Library, Limits, Millis, Model, Pick,
+    RECORD_BYTES_MAX, Warning, stored_bytes,
 };
 
 use super::decide::{Parsed, decide};
 use super::{ArrivingFamily, ArrivingFile, FamiliesAsk, FamilyArrival, OldVersion};
 use crate::decisions;
-use crate::failure::LEVEL_TOO_LOW;
 use crate::library::Deployed;
 use crate::request::Failure;
 use crate::request::import::told;
@@ -76,14 +75,8 @@ impl<'a> Surroundings<'a> {
             old => old.to_vec(),
         };
         let decided = decide(self, family, parsed, &keys)?;
-        let bytes = stored_bytes(&decided.record);
-        let needed = ImportChange::Family(Box::new(decided.record)).level();
-        if needed > self.level() {
-            let hint = "finish the upgrade of all nodes, and take upgrade.level_max away";
-            return Err(told(LEVEL_TOO_LOW, format!("an import needs level {needed}; {hint}")));
-        }
-        match bytes {
-            RECORD_BYTES_MAX.. => Err(super::too_large(bytes, RECORD_BYTES_MAX)),
+        match stored_bytes(&decided.record) {
+            bytes @ RECORD_BYTES_MAX.. => Err(super::too_large(bytes, RECORD_BYTES_MAX)),
             _ => Ok(FamilyArrival::Arrived { members: decided.members, notices: decided.notices }),
         }
     }

@@ -204,15 +204,6 @@ fn a_dry_run_says_what_an_import_then_does_once_for_each_old_id() {
 }
 
 #[test]
-fn a_dry_run_foresees_a_level_that_is_too_low() {
-    let settings = Settings::quick(1).partitions(1).with("upgrade", "level_max", 1);
-    let place = Place(Cluster::start_with(settings));
-    let lines = whole(&[file(&two_steps("leave"), 1), half_way("1", "leave", 1)]);
-    let tried = place.run("import - --dry-run", &lines);
-    assert_eq!((tried.exit, &tried.of("1")["code"]), (Some(1), &"LEVEL_TOO_LOW".into()));
-}
-
-#[test]
 fn old_versions_displace_nothing_and_start_nothing() {
     let place = Place::start(1, 2);
     let version = |name: &str| two_steps("leave").node(&format!("<!-- {name} -->"));
