@@ -19,6 +19,12 @@ final class Page {
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\n(# test: .*?)^```$");
     /** As in the tests of the other pages: {@code grep -q} must not fail what still writes to it. */
     private static final String HEAD = "set -euo pipefail\ngrep() { command grep \"$@\" && cat >/dev/null; }\n";
+    /** After the page: read as UTC, the database's times are hours ahead, and only then does the report say so. */
+    private static final String WRONG_ZONE = """
+            test "$(grep -c time-ahead "$work/report.jsonl" </dev/null)" = 0
+            java -jar tools/mover/target/quorate-mover.jar --url "$OLD_DB" --user sa --source wrong --time-zone UTC \\
+                --out "$work/wrong.jsonl" | grep 'time-ahead (3)'
+            """;
     private static final List<String> SIGNERS = List.of("carol", "dave", "erin");
 
     private Page() {}
@@ -35,7 +41,7 @@ final class Page {
         Files.createSymbolicLink(folder.resolve("quorate"), Path.of(System.getenv("QUORATE_BIN")));
         try (Quorate quorate = new Quorate()) {
             Path said = folder.resolve("said.txt");
-            ProcessBuilder shell = new ProcessBuilder("bash", "-xc", HEAD + String.join("\n", blocks))
+            ProcessBuilder shell = new ProcessBuilder("bash", "-xc", HEAD + String.join("\n", blocks) + WRONG_ZONE)
                     .directory(root.toFile()).redirectErrorStream(true).redirectOutput(said.toFile());
             shell.environment().putAll(Map.of("PATH", folder + ":" + System.getenv("PATH"), "OLD_DB", url,
                     "QUORATE_ENDPOINT", quorate.address(), "TMPDIR", folder.toString(), "no_proxy", "*",

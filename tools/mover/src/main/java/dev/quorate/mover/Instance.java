@@ -3,6 +3,7 @@ package dev.quorate.mover;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.quorate.mover.Report.Note;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,6 +18,7 @@ import java.util.stream.Stream;
 final class Instance {
     static final int SUSPENDED = 2;
     private static final int CALL_LEVELS_MAX = 100;
+    private static final Duration CLOCKS_APART_MAX = Duration.ofMinutes(10);
 
     final List<Note> notes = new ArrayList<>();
     final Set<String> definitionIds = new HashSet<>();
@@ -77,6 +79,10 @@ final class Instance {
         Instant started = started(records);
         Instant latest = past.steps.stream().map(it -> it.ended != null ? it.ended : it.began)
                 .max(Comparator.naturalOrder()).orElse(started);
+        if (latest.isAfter(Instant.now().plus(CLOCKS_APART_MAX))) {
+            noted.accept(new Note("time-ahead", null, null, null,
+                    "a step is dated " + latest + ", which is still to come; check --time-zone"));
+        }
         line.setAll(Json.object("id", records.id,
                 "definition", Json.object("key", definition.text("KEY_"), "version", definition.number("VERSION_")),
                 "business_key", records.head().text("BUSINESS_KEY_"),
