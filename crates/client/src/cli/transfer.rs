@@ -134,7 +134,7 @@ pub(super) async fn export(it: Export, flags: &Flags) -> Result<(), Failure> {
     };
     part.as_file().sync_all().map_err(unwritable)?;
     part.persist(&file).map_err(|why| unwritable(why.error))?;
-    let said = format!("wrote {instances} instance(s) to {}", file.display());
+    let said = format!("wrote {instances} instance(s) to {}, without uploads", file.display());
     show(flags, &json!({ "instances": instances }), |_| said)
 }
 
