@@ -211,4 +211,5 @@ def main():
         shutil.move(Path(folder, "folder.tar.gz"), HERE / "folder.tar.gz")
 
 
-main()
+if __name__ == "__main__":
+    main()

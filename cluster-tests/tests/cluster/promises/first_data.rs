@@ -213,6 +213,24 @@ fn the_data_folder_of_65b7468_is_upgraded_and_goes_on() {
 }
 
 #[test]
+fn a_vote_that_was_open_for_too_few_asks_all_its_voters() {
+    take_turn(Load::Light);
+    let (folder, archive) = (tempfile::tempdir().unwrap(), folder_of("65b7468/data/vote.tar.gz"));
+    output(Command::new("tar").arg("-xzf").arg(archive).current_dir(&folder));
+    let (old, node) = (folder.path().join("data"), Node::prepare(1));
+    let said = output(program().arg("upgrade-data").arg(old).arg(node.cluster.data(1)));
+    assert!(said.contains("board asks all its voters again"), "{said}");
+    node.start();
+    let outcomes = ["carl", "bob", "eve"].map(|user| {
+        let task = node.get(&format!("/v1/inbox?user={user}"))["tasks"][0]["key"].clone();
+        let vote = json!({ "operator": { "user": user }, "decision": "approve" });
+        let done = node.post(&format!("/v1/tasks/{}/complete", text(&task)), &vote).unwrap();
+        done["standing"]["outcome"]["code"].clone()
+    });
+    assert_eq!(outcomes, [Value::Null, Value::Null, json!("passed")]);
+}
+
+#[test]
 fn an_export_carries_kept_messages_request_ids_and_timer_starts() {
     take_turn(Load::Light);
     let unpacked = unpack();

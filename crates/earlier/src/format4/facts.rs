@@ -7,10 +7,10 @@ use std::sync::Arc;
 
 use bpmn::{ElementIndex, ElementKind, Text};
 use engine::{
-    ActivityState, BeganBeside, EffectKeyKept, Event, Holder, Instance, ItemUnit, Job, Key,
-    LocalId, Millis, Model, Parcel, PastAccepted, Readmission, RootCaller, StepRemoved, StepTaken,
-    StraightBack, Subscription, Task, TaskData, TaskOrigin, ValuesKept, Visit, Wait,
-    WentStraightBack, WorkItem, earlier,
+    ActivityState, BeganBeside, EffectKeyKept, Event, Holder, Instance, ItemState, ItemUnit,
+    ItemsAdded, Job, Key, LocalId, Millis, Model, NewItem, Parcel, PastAccepted, Readmission,
+    RootCaller, StepRemoved, StepTaken, StraightBack, Subscription, Task, TaskData, TaskOrigin,
+    ValuesKept, Visit, Wait, WentStraightBack, WorkItem, earlier,
 };
 use serde_json::{Value, json};
 
@@ -226,6 +226,30 @@ impl<'a> NewStep<'a> {
         types.collect()
     }
 
+    /// The old program opened a vote again for some of its people, and counted among these. Today `passAt`
+    /// holds, so the others of an earlier round are asked too. Returns the nodes of such votes.
+    pub(super) fn fill_votes(
+        &mut self,
+        now: Millis,
+        history: impl Fn() -> Result<Vec<Value>, Reason>,
+    ) -> Result<Vec<&'a str>, Reason> {
+        let (state, mut nodes) = (self.after.clone(), Vec::new());
+        for (id, open) in state.activities().iter() {
+            let is_short = earlier::is_out_of_reach(self.model, &state, *id);
+            let Some(task) = state.task(*id).filter(|_| is_short) else { continue };
+            for round in history()?.iter().rev().filter_map(|it| it.get("Task.Opened")) {
+                if today::<ElementIndex>(&round["element"])? == open.element
+                    && let Some((items, units)) = left_out(task, round, self.after.next_id())?
+                {
+                    self.emit(ItemsAdded { task: *id, items, units, by: UPGRADE.into(), at: now });
+                    nodes.push(self.model.definition().element(open.element).id.as_str());
+                    break;
+                }
+            }
+        }
+        Ok(nodes)
+    }
+
     /// Refuses work that today's engine would finish in another way.
     pub(super) fn check_work_under_way(&self) -> Result<(), Reason> {
         for (id, open) in self.after.activities().iter() {
@@ -247,7 +271,7 @@ impl<'a> NewStep<'a> {
                     wait: Wait::Signal { name }, ..
                 }) if is_sent(name) => "a signal that it has sent itself",
                 _ if earlier::is_out_of_reach(self.model, &self.after, *id) => {
-                    "a vote that has opened again for fewer people than it needs"
+                    "a vote that has opened again for other and fewer people than it needs"
                 }
                 _ => continue,
             };
@@ -300,6 +324,32 @@ fn new_item(old: &Value) -> Value {
         "data": old["data"], "state": state, "duties": [], "has_veto": false,
         "substituted_from": old["substituted_from"], "added": old["added"],
     }})
+}
+
+/// The work items of an earlier `round` that a task lacks, and its units with them. None if it lacks nobody,
+/// or has somebody whose place in that round is not known.
+fn left_out(
+    task: &Task,
+    round: &Value,
+    next: LocalId,
+) -> Result<Option<(Vec<NewItem>, Vec<ItemUnit>)>, Reason> {
+    let old: Vec<NewItem> = today(&list(&round["items"]).iter().map(new_item).collect())?;
+    let units: Vec<ItemUnit> = today(&round["units"])?;
+    let first = |unit: &ItemUnit| old.iter().find(|it| unit.items.first() == Some(&it.id));
+    let mut places = Vec::from_iter(units.iter().filter_map(|it| Some((it, &first(it)?.item))));
+    let is_in_turn = places.iter().any(|(_, item)| item.state == ItemState::Waiting);
+    for item in task.items.values().filter(|it| it.added.is_none()) {
+        let is_own = |it: &WorkItem| it.owner().is_some() && it.owner() == item.owner();
+        let Some(own) = places.iter().position(|(_, it)| is_own(it)) else { return Ok(None) };
+        places.remove(own);
+    }
+    let (mut items, mut units) = (Vec::new(), task.units.clone());
+    for (id, (unit, item)) in (next.0..).map(LocalId).zip(places) {
+        let state = if is_in_turn { ItemState::Waiting } else { ItemState::Open };
+        items.push(NewItem { id, item: WorkItem { state, ..item.clone() } });
+        units.push(ItemUnit { items: vec![id], ..unit.clone() });
+    }
+    Ok((!items.is_empty()).then_some((items, units)))
 }
 
 /// A task in which each of these people has one vote.

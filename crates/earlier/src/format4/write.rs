@@ -165,6 +165,10 @@ impl<'a> NewPartition<'a> {
             self.tally.compared += 1;
         }
         if old.bytes(&history(last + 1))?.is_none() {
+            let fact = |revision| Ok(old.needed(&history(revision), "HistoryRow")?["event"].take());
+            for node in step.fill_votes(now, || (1..=last).map(fact).collect())? {
+                self.tally.notice(format!("instance {instance}: {node} asks all its voters again"));
+            }
             if let Err(why) = step.check_work_under_way() {
                 self.tally.unfinished.push(format!("instance {instance}: {why}"));
             } else {
