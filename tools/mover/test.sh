@@ -23,7 +23,7 @@ fi
 export QUORATE_BIN
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-root=$scratch/root built=$scratch/root/tools/mover
+root=$scratch/checkout built=$scratch/checkout/tools/mover
 mkdir -p "$built" "$root/docs/operate"
 tar -C "$here" --exclude=target -cf - . | tar -C "$built" -xf -
 

@@ -113,6 +113,18 @@ impl Endpoints {
         self.repeat(first, Patience { lasting: true, ..patience }, send).await
     }
 
+    /// A message with the headers that every call has.
+    fn request(&self, message: Bytes) -> Request<Bytes> {
+        let mut request = Request::new(message);
+        if let Some(value) = &self.authorization {
+            request.metadata_mut().insert("authorization", value.clone());
+        }
+        // Without it, a server has to find out which release has numbered the fields.
+        let release = crate::earlier_script::release().unwrap_or("current");
+        request.metadata_mut().insert("quorate-release", AsciiMetadataValue::from_static(release));
+        request
+    }
+
     /// Sends `message` until there is an answer or a refusal, or the time is over.
     async fn repeat<R, A>(
         &self,
@@ -131,15 +143,7 @@ impl Endpoints {
         loop {
             let (address, channel) = &self.nodes[at % self.nodes.len()];
             let left = patience.attempt.min(deadline.saturating_duration_since(Instant::now()));
-            let mut request = Request::new(message.clone());
-            if let Some(value) = &self.authorization {
-                request.metadata_mut().insert("authorization", value.clone());
-            }
-            // Without it, a server has to find out which release has numbered the fields.
-            let release = crate::earlier_script::release().unwrap_or("current");
-            request
-                .metadata_mut()
-                .insert("quorate-release", AsciiMetadataValue::from_static(release));
+            let mut request = self.request(message.clone());
             if !patience.lasting {
                 request.set_timeout(left);
             }

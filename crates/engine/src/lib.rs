@@ -30,6 +30,7 @@ mod people;
 mod rights;
 mod view;
 pub mod search;
+#[path = "../../earlier/included/engine.rs"]
 pub mod earlier;
 
 pub mod transfer;

@@ -179,7 +179,7 @@ fn what_is_exported_anywhere_is_refused_or_goes_on_the_same() {
 
 #[test]
 #[ignore = "long: cuts every script"]
-fn so_it_is_in_every_script() {
+fn long_round_trip_of_every_script() {
     check_scripts(1);
 }
 
