@@ -429,7 +429,10 @@ impl<'a> Replay<'a> {
         reason: impl Into<String>,
     ) {
         let note = self.note(code, Some(node), reason);
-        if self.line.ended_at.is_none() && self.made.notices.last() != Some(&note) {
+        // What a finished call has gone past matters to a caller that still runs.
+        let matters = self.line.ended_at.is_none()
+            || (self.line.step.is_some() && code == super::PAST_ACCEPTED);
+        if matters && self.made.notices.last() != Some(&note) {
             self.made.notices.push(note);
         }
     }

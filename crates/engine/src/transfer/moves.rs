@@ -5,7 +5,9 @@ use bpmn::{ElementIndex, ElementKind, FlowIndex, Throw};
 
 use super::family::{Caller, Hold, Replay, SLACK_MS};
 use super::past::is_on_the_way;
-use super::{ImportNote, LineSide, LineStage, PAST_DIFFERS, PRESENT_DIFFERS, StepEnd};
+use super::{
+    ImportNote, LineSide, LineStage, PAST_ACCEPTED, PAST_DIFFERS, PRESENT_DIFFERS, StepEnd,
+};
 use crate::account::words::EVERY;
 use crate::ctx::{Ctx, Move};
 use crate::element::job::{self, JobFor};
@@ -13,7 +15,7 @@ use crate::element::{self, boundary_event, compensation, io_mapping, repetition,
 use crate::flow::{check_joins, join, merge};
 use crate::{
     CallOpened, ChildStarted, ChildWorked, GateOpened, IncidentCode, LocalId, LocalsSet, NodeSide,
-    Parent, Place, Stage, VariablesSet, approval, back, people, walk,
+    OutcomeClass, Parent, Place, Stage, VariablesSet, approval, back, people, walk,
 };
 
 impl Replay<'_> {
@@ -411,6 +413,7 @@ impl Replay<'_> {
         let stay = self.stay_of.get(&branch).map(|it| &self.past.stays[*it]);
         let (id, is_open) =
             (stay.and_then(|it| it.step).map(|it| &it.id), stay.is_some_and(|it| it.end.is_none()));
+        let is_done = stay.is_some_and(|it| it.end == Some(StepEnd::Completed));
         let called = self.line.called.iter().find(|it| id.is_some() && it.step.as_ref() == id);
         if is_open != called.is_some_and(|it| it.ended_at.is_none()) {
             let reason = if is_open {
@@ -421,6 +424,10 @@ impl Replay<'_> {
             return Err(self.note(PRESENT_DIFFERS, Some(element), reason));
         }
         let Some(called) = called else {
+            if is_done {
+                let reason = "no instance in `called` names its step; that holds nothing up here";
+                self.notice(PAST_ACCEPTED, element, reason);
+            }
             wait(ctx, branch, element);
             return Ok(());
         };
@@ -435,9 +442,19 @@ impl Replay<'_> {
         let parent = Parent { instance: ctx.state().key(), call: activity, depth };
         let caller =
             Caller { parent, path: back::caller_path(ctx, branch, element), state: ctx.state() };
-        let made = self.family.replay(called, Some(&caller))?;
+        let mut made = self.family.replay(called, Some(&caller))?;
         if let Some(child) = made.members.last() {
             ctx.emit(ChildStarted { activity, child: child.instance.key() });
+        }
+        let class = made.members.last().and_then(|it| it.instance.outcome()).map(|it| it.class);
+        if let Some(class) = class.filter(|it| is_done && *it != OutcomeClass::Completed) {
+            let reason =
+                format!("its instance has ended as {}; that holds nothing up here", class.as_str());
+            self.notice(PAST_ACCEPTED, element, reason);
+        }
+        let has_ended = self.line.ended_at.is_some() && self.line.step.is_none();
+        if !is_open && (has_ended || !is_done || class != Some(OutcomeClass::Completed)) {
+            made.notices.clear();
         }
         let has_worked = |it: &super::ImportedMember| it.instance.last_transition().is_some();
         if is_open && made.members.iter().any(has_worked) {

@@ -4,7 +4,7 @@ use bpmn::{ElementIndex, MultiInstance, Repeat};
 use expr::Value;
 
 use super::family::{Hold, Replay};
-use super::{INSTANCE_TOO_LARGE, ImportNote, PRESENT_DIFFERS};
+use super::{INSTANCE_TOO_LARGE, ImportNote, PAST_ACCEPTED, PRESENT_DIFFERS};
 use crate::ctx::{Ctx, Move};
 use crate::data::run_copies;
 use crate::element::{compensation, repetition};
@@ -22,6 +22,7 @@ impl Replay<'_> {
         self.keep_own(ctx, branch, element);
         let plan = match (&ctx.element(element).extras().repeat, whole) {
             (Some(Repeat::MultiInstance(rules)), Some(whole)) => {
+                self.tell_of_missing_runs(rules, whole);
                 self.plan(ctx, branch, rules, whole)?
             }
             (Some(Repeat::MultiInstance(rules)), None) => {
@@ -40,6 +41,18 @@ impl Replay<'_> {
             self.holds.insert(branch, Hold::Runs(id));
         }
         Ok(())
+    }
+
+    /// Tells of an activity that has ended before all its runs, although no condition lets it.
+    fn tell_of_missing_runs(&mut self, rules: &MultiInstance, whole: usize) {
+        let stay = &self.past.stays[whole];
+        let (element, recorded) = (stay.element, stay.runs.len());
+        let needs_all = stay.is_completed() && rules.completion.is_none();
+        if let Some(told) = self.past.runs_in_all(whole).filter(|it| needs_all && *it > recorded) {
+            let reason =
+                format!("it has ended after {recorded} of {told} runs; that holds nothing up here");
+            self.notice(PAST_ACCEPTED, element, reason);
+        }
     }
 
     fn plan(
@@ -81,6 +94,14 @@ impl Replay<'_> {
             (true, false, Some(told), _) if told > recorded => {
                 return refuse(self, format!("it has {told} runs, and steps for {recorded}"));
             }
+            (true, false, None, Ok(today))
+                if today.total.is_some_and(|it| it as usize > recorded) =>
+            {
+                return refuse(
+                    self,
+                    "today it has more runs than steps, and none says `runs`".to_owned(),
+                );
+            }
             _ => recorded,
         };
         if total > ctx.limits.loop_runs_max {
@@ -95,12 +116,24 @@ impl Replay<'_> {
                 format!("{} of its runs are still to come, but {why}", total - recorded),
             );
         }
-        let mut runs = self.past.stays[whole].runs.clone();
+        let runs = &self.past.stays[whole].runs;
         let has_ended = |it: &usize| self.past.stays[*it].is_completed();
         if is_open && rules.output_collection.is_some() && runs.iter().any(has_ended) {
             return refuse(self, "the results of its ended runs are not known".to_owned());
         }
-        // A run that was removed from an open activity counts for nothing.
+        Ok(self.keep_runs(rules, whole, total, today_items))
+    }
+
+    /// Plans the runs that count. One that was removed from an open activity counts for nothing.
+    fn keep_runs(
+        &mut self,
+        rules: &MultiInstance,
+        whole: usize,
+        total: usize,
+        today_items: &[Value],
+    ) -> LoopPlan {
+        let mut runs = self.past.stays[whole].runs.clone();
+        let (is_open, recorded) = (self.past.stays[whole].end.is_none(), runs.len());
         let counts = |run: &usize| !(is_open && self.past.stays[*run].is_broken_off());
         let kept = runs.iter().enumerate().filter(|it| counts(it.1));
         let mut items: Vec<Value> =
@@ -110,7 +143,7 @@ impl Replay<'_> {
         let total = u32::try_from(total - (recorded - runs.len())).ok();
         self.past.stays[whole].runs = runs;
         let items = rules.collection.as_ref().map(|_| Value::List(items.into()));
-        Ok(LoopPlan { total, items, sequential: rules.sequential })
+        LoopPlan { total, items, sequential: rules.sequential }
     }
 
     /// The item of a run: the recorded one, or else its person if the collection has people.

@@ -2,14 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{Approval, Mode};
+use bpmn::{Approval, Mode, ParticipantPart};
 
 use super::family::Replay;
 use super::tasks::{data, word};
-use super::{INSTANCE_INVALID, ImportNote, LineVote, PRESENT_DIFFERS, VERDICT_UNKNOWN, VoteState};
+use super::{
+    INSTANCE_INVALID, ImportNote, LineVote, PAST_ACCEPTED, PRESENT_DIFFERS, VERDICT_UNKNOWN,
+    VoteState,
+};
 use crate::account::words;
 use crate::ctx::Ctx;
-use crate::{LocalId, is_refusal, people};
+use crate::{LocalId, is_refusal, is_yes, people};
 
 impl Replay<'_> {
     /// The work items of a task that has several, unless a decision would be lost or misread, or an open
@@ -34,37 +37,77 @@ impl Replay<'_> {
                 "a `decision` needs a step that is completed, or a vote whose `state` is `decided`";
             return Err(self.note(INSTANCE_INVALID, Some(element), reason));
         }
-        if !is_open {
+        let is_misread = |it: &LineVote| {
+            !it.task.votes.is_empty()
+                || (it.task.automatic.is_some() && word(&it.task).is_some_and(|it| !is_yes(&it)))
+        };
+        if votes.iter().any(|it| is_misread(&it.0)) {
+            let reason =
+                "a vote has no `votes` of its own, and one that is `automatic` can only approve";
+            return Err(self.note(INSTANCE_INVALID, Some(element), reason));
+        }
+        if !is_open && !stay.is_completed() {
             return Ok(votes);
         }
         let mut said = votes.iter().filter_map(|it| word(&it.0.task));
-        if let Some(said) =
-            said.find(|it| !is_refusal(it) && !words::is_taken(ctx.model, element, it, true))
+        if let Some(said) = said
+            .find(|it| is_open && !is_refusal(it) && !words::is_taken(ctx.model, element, it, true))
         {
             let reason = words::why_not(ctx.model, element, &said, true);
             return Err(self.note(VERDICT_UNKNOWN, Some(element), reason));
         }
-        // A task that has nobody goes to the people that the file names.
+        // An open task that has nobody goes to the people that the file names.
         let has_nobody = votes.is_empty() && stay.task().is_none_or(|it| data(it).is_open_to_all());
-        if has_nobody || matches!(rules.mode, Mode::Any) {
-            return Ok(votes);
+        if !(is_open && has_nobody) {
+            self.check_voters(ctx, branch, at, rules, &votes)?;
+        }
+        Ok(votes)
+    }
+
+    /// Compares the voters of a task with those whom its rules ask.
+    fn check_voters(
+        &mut self,
+        ctx: &Ctx<'_>,
+        branch: LocalId,
+        at: usize,
+        rules: &Approval,
+        votes: &[(LineVote, Option<usize>)],
+    ) -> Result<(), ImportNote> {
+        let stay = &self.past.stays[at];
+        let (element, is_open) = (stay.element, stay.end.is_none());
+        let found = people::participants(ctx, branch, element, rules);
+        let units = found.map(|it| it.units).unwrap_or_default();
+        let lacks_weights =
+            units.iter().any(|it| it.weight != 1) && votes.iter().all(|it| it.0.weight.is_none());
+        let lacks_parts = units.iter().any(|it| it.part != ParticipantPart::Voter)
+            && votes.iter().all(|it| it.0.part.is_none());
+        if is_open && votes.len() >= units.len() && (lacks_weights || lacks_parts) {
+            let reason = "its people do not count the same; give each in `votes` the `weight` and `part` of the file";
+            return Err(self.note(PRESENT_DIFFERS, Some(element), reason));
+        }
+        if matches!(rules.mode, Mode::Any) {
+            return Ok(());
         }
         // The old engine knows best how many runs it has made.
         let (given, needed) = match self.past.runs_in_all(at).filter(|_| !stay.runs.is_empty()) {
             Some(told) => (votes.len(), told),
-            None => {
-                let found = people::participants(ctx, branch, element, rules);
-                (named(&votes), found.map_or(0, |it| it.units.len()))
-            }
+            None => (named(votes), units.len()),
         };
-        if given < needed {
+        if is_open && given < needed {
             let reason = format!(
                 "its vote is among {needed}, but the line has {given}; list them all in `votes`, with the \
                  `state` `removed` for those who are not asked"
             );
             return Err(self.note(PRESENT_DIFFERS, Some(element), reason));
         }
-        Ok(votes)
+        let (given, needed) = (named(votes), units.len());
+        if given < needed {
+            let reason = format!(
+                "its rules ask {needed}, but the line has {given}; that holds nothing up here"
+            );
+            self.notice(PAST_ACCEPTED, element, reason);
+        }
+        Ok(())
     }
 }
 
