@@ -317,17 +317,12 @@ fn seated(
             VoteState::Open | VoteState::Closed => {}
         }
         draft.items.insert(id, Arc::new(item));
-        let part = match vote.part {
-            Some(LinePart::Lead) => VotePart::Lead,
-            Some(LinePart::Assist) => VotePart::Assist,
-            None => VotePart::Voter,
-        };
         match draft.units.last_mut().filter(|_| vote.follows) {
             Some(unit) => unit.items.push(id),
             None => draft.units.push(ItemUnit {
                 items: vec![id],
                 weight: vote.weight.unwrap_or(1),
-                part,
+                part: part(vote),
             }),
         }
     }
@@ -425,4 +420,12 @@ fn automatic(ctx: &Ctx<'_>, task: &LineTask) -> Option<Automatic> {
         LineAutomatic::Skipped => Automatic::Skipped,
         LineAutomatic::Deadline => Automatic::Deadline,
     })
+}
+
+pub(super) fn part(vote: &LineVote) -> VotePart {
+    match vote.part {
+        Some(LinePart::Lead) => VotePart::Lead,
+        Some(LinePart::Assist) => VotePart::Assist,
+        None => VotePart::Voter,
+    }
 }

@@ -2,17 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{Approval, Mode, ParticipantPart};
+use bpmn::{Approval, Mode};
 
 use super::family::Replay;
-use super::tasks::{data, word};
+use super::tasks::{data, part, word};
 use super::{
     INSTANCE_INVALID, ImportNote, LineVote, PAST_ACCEPTED, PRESENT_DIFFERS, VERDICT_UNKNOWN,
     VoteState,
 };
 use crate::account::words;
 use crate::ctx::Ctx;
-use crate::{LocalId, is_refusal, is_yes, people};
+use crate::{LocalId, VotePart, is_refusal, is_yes, people};
 
 impl Replay<'_> {
     /// The work items of a task that has several, unless a decision would be lost or misread, or an open
@@ -77,11 +77,11 @@ impl Replay<'_> {
         let (element, is_open) = (stay.element, stay.end.is_none());
         let found = people::participants(ctx, branch, element, rules);
         let units = found.map(|it| it.units).unwrap_or_default();
-        let lacks_weights =
-            units.iter().any(|it| it.weight != 1) && votes.iter().all(|it| it.0.weight.is_none());
-        let lacks_parts = units.iter().any(|it| it.part != ParticipantPart::Voter)
-            && votes.iter().all(|it| it.0.part.is_none());
-        if is_open && votes.len() >= units.len() && (lacks_weights || lacks_parts) {
+        // The file says how much a vote counts, whatever the line says or leaves out.
+        let of_file = units.iter().map(|it| (it.weight, it.part.into()));
+        let of_line = votes.iter().map(|it| &it.0).filter(|it| !it.follows);
+        let of_line = of_line.map(|it| (it.weight.unwrap_or(1), part(it)));
+        if is_open && units.len().max(votes.len()) > 1 && seats(of_file) != seats(of_line) {
             let reason = "its people do not count the same; give each in `votes` the `weight` and `part` of the file";
             return Err(self.note(PRESENT_DIFFERS, Some(element), reason));
         }
@@ -122,4 +122,12 @@ fn named(votes: &[(LineVote, Option<usize>)]) -> usize {
         .map(|it| it.meant_for.as_ref().or(it.owner.as_ref()).or(it.assignee.as_ref()))
         .filter(|person| person.is_none_or(|it| seen.insert(it)))
         .count()
+}
+
+/// The weights and parts of the votes that count differently from a plain one, in order.
+fn seats(all: impl Iterator<Item = (u32, VotePart)>) -> Vec<(u32, u8)> {
+    let special = all.filter(|it| *it != (1, VotePart::Voter));
+    let mut seats = Vec::from_iter(special.map(|(weight, part)| (weight, part as u8)));
+    seats.sort_unstable();
+    seats
 }

@@ -84,6 +84,8 @@ fn an_open_vote_says_who_counts_more() {
         assert_eq!(refused(&model, voting(&votes)), ("PRESENT_DIFFERS", "sign".into()));
         votes[2][member] = value;
         imported(&model, voting(&votes), &[]);
+        // Nor can a line give a weight or a part that the file lacks.
+        assert_eq!(refused(BOARD, voting(&votes)), ("PRESENT_DIFFERS", "sign".into()));
     }
 }
 
