@@ -16,7 +16,10 @@ const GROUPS: [(&str, &[&str]); 7] = [
         &["instance", "incident", "dispatch", "endpoint", "order", "directory", "handover"],
     ),
     ("security administrators", &["token", "role", "user", "audit", "person", "hold", "cert"]),
-    ("operators", &["standalone", "server", "config", "cluster", "backup", "storage"]),
+    (
+        "operators",
+        &["standalone", "server", "config", "cluster", "backup", "storage", "export", "import"],
+    ),
     ("everybody", &["sign-in", "sign-out", "whoami", "reference", "completions"]),
 ];
 
