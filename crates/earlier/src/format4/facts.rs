@@ -20,6 +20,9 @@ use super::{Reason, digest_of};
 /// The operator of facts that nobody has asked for.
 const UPGRADE: &str = "upgrade-data";
 
+/// New work items, and all units of their task.
+type Seats = (Vec<NewItem>, Vec<ItemUnit>);
+
 /// One step, as far as it is converted.
 pub(super) struct NewStep<'a> {
     model: &'a Model,
@@ -328,11 +331,7 @@ fn new_item(old: &Value) -> Value {
 
 /// The work items of an earlier `round` that a task lacks, and its units with them. None if it lacks nobody,
 /// or has somebody whose place in that round is not known.
-fn left_out(
-    task: &Task,
-    round: &Value,
-    next: LocalId,
-) -> Result<Option<(Vec<NewItem>, Vec<ItemUnit>)>, Reason> {
+fn left_out(task: &Task, round: &Value, next: LocalId) -> Result<Option<Seats>, Reason> {
     let old: Vec<NewItem> = today(&list(&round["items"]).iter().map(new_item).collect())?;
     let units: Vec<ItemUnit> = today(&round["units"])?;
     let first = |unit: &ItemUnit| old.iter().find(|it| unit.items.first() == Some(&it.id));
