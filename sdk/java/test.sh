@@ -7,6 +7,8 @@ set -euo pipefail
 shopt -s nullglob
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 export QUORATE_ROOT=${here%/sdk/java}
+# To Spring, this variable of the Rust tests would be the property quorate.models.
+unset QUORATE_MODELS
 # These JVMs are short-lived, and spend much of their time on loading classes.
 quick='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms256m'
 quick+=' -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote'
