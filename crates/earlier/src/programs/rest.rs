@@ -31,6 +31,9 @@ const PARAMETERS: [(&str, &str, &str); 7] = [
 /// The end of an absence without end. It lies behind the last time that today's JSON can write.
 const FOR_EVER_MS: i64 = 253_402_300_799_999;
 
+/// The schemas of the objects that get old members.
+const WITH_OLD_MEMBERS: [&str; 3] = ["Absence", "ReplicaStatus", "ItemResult"];
+
 /// The old members of an object in a reply, each with a comma before it.
 type Members = fn(&str) -> Option<String>;
 
@@ -41,6 +44,10 @@ pub(super) fn answer(api: &Api, request: Request, caller: Caller) -> BoxFuture<'
     let is_old = renamed.is_some() || caller != Caller::Unknown;
     let mut query = renamed;
     let steps = Vec::from_iter(head.uri.path().strip_prefix("/v1/").unwrap_or_default().split('/'));
+    if steps == ["openapi.json"] {
+        let answer = api(Request::from_parts(head, sent));
+        return answer.then(|it| body::of_response(it, with_open_schemas)).boxed();
+    }
     let (mut added, mut lists_instances) = (None, false);
     match (head.method.as_str(), &steps[..]) {
         ("GET", ["inbox"]) if is_old => {
@@ -84,6 +91,14 @@ pub(super) fn answer(api: &Api, request: Request, caller: Caller) -> BoxFuture<'
         }
     };
     changed.boxed()
+}
+
+/// Generated clients refuse a member that the description lacks, unless it allows further ones.
+fn with_open_schemas(description: &[u8]) -> Option<Vec<u8>> {
+    let open: Members = |_| Some(r#","additionalProperties":true"#.to_owned());
+    WITH_OLD_MEMBERS.iter().try_fold(description.to_vec(), |text, name| {
+        with_members(&text, &format!("components.schemas.{name}"), open)
+    })
 }
 
 /// The query with today's parameters. None if it has no old one.
