@@ -45,6 +45,15 @@ final class Move {
                     .toString()));
         }
         run(command, "export.txt");
+        List<String> told = lines("report.jsonl").stream()
+                .filter(it -> it.path("code").asText().equals("listens-longer"))
+                .map(it -> it.path("instance").asText()).toList();
+        for (JsonNode line : lines("export.jsonl")) {
+            boolean listens = line.path("subscriptions").valueStream()
+                    .anyMatch(it -> it.path("node").asText().startsWith("messageStart"));
+            Tests.check(!listens || told.contains(line.path("id").asText()),
+                    "the report does not say that " + line.path("id") + " may listen longer");
+        }
         Map<String, JsonNode> entries = new HashMap<>();
         lines("report.jsonl").stream().filter(it -> it.hasNonNull("left_out"))
                 .forEach(it -> entries.put(it.path("left_out").asText(), it));

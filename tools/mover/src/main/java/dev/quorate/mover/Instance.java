@@ -69,6 +69,11 @@ final class Instance {
         Row definition = definitions.process(records.head().text("PROC_DEF_ID_"), records.isRunning());
         definitionIds.add(definition.id());
         Model model = definitions.model(definition);
+        if (records.isRunning() && model.nodes.values().stream().anyMatch(Model.Node::startsByEvent)) {
+            noted.accept(new Note("listens-longer", null, null, null, "it has an event sub-process; in Quorate, "
+                    + "that and the boundary events around it listen until their scope ends, while the old engine "
+                    + "may stop when a branch ends or the event sub-process starts"));
+        }
         Past past = new Past(engine, records, model);
         Jobs jobs = new Jobs(engine, records, noted);
         Tokens tokens = new Tokens(engine, records, model, past, jobs);

@@ -182,10 +182,11 @@ final class Tasks {
     }
 
     /** A task that its skipExpression has passed is recorded like one that was completed at once. */
-    private static boolean isSkipped(Step step) {
+    private boolean isSkipped(Step step) {
         return step.node.attributes.containsKey("skipExpression") && step.isCompleted()
                 && step.row.text("COMPLETED_BY_") == null
-                && (step.taskId == null || !step.ended.isAfter(step.began.plus(SKIPPED_WITHIN)));
+                && (step.taskId == null || !step.ended.isAfter(step.began.plus(SKIPPED_WITHIN))
+                        && comments.stream().noneMatch(it -> step.taskId.equals(it.text("TASK_ID_"))));
     }
 
     /** The engines write the full text in their JVM's encoding, and only its beginning as text. */
