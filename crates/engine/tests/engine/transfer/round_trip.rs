@@ -174,24 +174,13 @@ fn cuts(script: &str) -> Vec<Result<Option<String>, &'static str>> {
 
 #[test]
 fn what_is_exported_anywhere_is_refused_or_goes_on_the_same() {
-    check_scripts(4);
-}
-
-#[test]
-#[ignore = "long: cuts every script"]
-fn long_round_trip_of_every_script() {
-    check_scripts(1);
-}
-
-/// Cuts one of so many scripts.
-fn check_scripts(stride: usize) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scripts");
     let entries = |folder: &Path| {
         std::fs::read_dir(folder).expect("a folder").map(|it| it.expect("an entry").path())
     };
     let (mut refused, mut accepted, mut wrong) = (BTreeMap::<&str, usize>::new(), 0, Vec::new());
     let paths: BTreeSet<_> = entries(&root).flat_map(|it| entries(&it)).collect();
-    for path in paths.into_iter().step_by(stride) {
+    for path in paths {
         if LEFT_OUT.iter().any(|it| path.ends_with(it)) {
             continue;
         }
