@@ -186,6 +186,14 @@ pub(crate) fn of_choice(
     since: u64,
     was_skipped: bool,
 ) -> Vec<Arc<str>> {
+    // Nobody knows whom a worker would name now.
+    let is_by_worker = people::has_resolver(rules_of(ctx, node))
+        || people::listener::may_name(ctx.model, node)
+        || ctx.model.asks_at(node).any(|it| ctx.model.has_bean_call(it));
+    let reads = ctx.model.asks_at(node).next().is_some() || ctx.model.collection_of(node).is_some();
+    if !reads && !is_by_worker {
+        return Vec::new();
+    }
     let mut changed = changed(ctx.state(), branch, since, 0);
     changed.retain(|it| it.is_by_submit || guards_source_of(ctx, node, &it.name));
     let then = changed.iter().map(|it| (it.name.clone(), it.then.clone().unwrap_or(Value::Null)));
@@ -209,10 +217,6 @@ pub(crate) fn of_choice(
             names.extend(read.into_iter().cloned());
         }
     }
-    // Nobody knows whom a worker would name now.
-    let is_by_worker = people::has_resolver(rules_of(ctx, node))
-        || people::listener::may_name(ctx.model, node)
-        || ctx.model.asks_at(node).any(|it| ctx.model.has_bean_call(it));
     if !was_skipped && is_by_worker {
         let guarded = changed.iter().filter(|it| it.was_set() && guards(ctx, node, &it.name));
         names.extend(guarded.map(|it| it.name.clone()));

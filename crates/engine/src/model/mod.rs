@@ -37,6 +37,8 @@ pub struct Model {
     definition: Definition,
     feel: BTreeMap<String, Program>,
     uel: BTreeMap<String, Program>,
+    /// The conditions of its rules that can be parsed.
+    pub(crate) rule_conditions: BTreeMap<String, Program>,
     /// Start events of the event sub-processes of each scope, in document order.
     event_starts: BTreeMap<Option<ElementIndex>, Vec<ElementIndex>>,
     /// Variables that some node guards.
@@ -114,8 +116,13 @@ impl Model {
             });
         let gives_back = rules(&definition).any(|rules| rules.back.restore);
         let (main, form) = (readers::main_flow(&definition), ReadyForm::default());
+        let condition = |it: &bpmn::PlacedRule| {
+            let source = it.rule.when.as_ref()?;
+            Some((source.clone(), expr::parse(expr::Language::Feel, source, &limits.expr).ok()?))
+        };
         let mut model = Self {
             node_forms: node_forms::ReadyNodeForms::of(&definition, limits),
+            rule_conditions: definition.rules.iter().filter_map(condition).collect(),
             definition,
             feel,
             uel,

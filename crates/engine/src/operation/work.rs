@@ -2,6 +2,7 @@
 //! carries them out.
 
 use super::{activity_of, check_operator, check_version, find_item, is_owed_to, may_act};
+use crate::account::rules;
 use crate::command::{ActOnItem, Operator, TaskRef, WorkAction};
 use crate::ctx::Ctx;
 use crate::data::form::check_places;
@@ -14,9 +15,17 @@ pub(crate) fn work(ctx: &mut Ctx<'_>, command: &ActOnItem) -> Result<(), Rejecti
     check_version(ctx, *expected_version)?;
     check_operator(ctx, operator)?;
     let own = |ctx: &Ctx<'_>| own_item(ctx, task, operator, false);
+    // Whoever does this with an offered work item gets it afterwards, as if by a claim.
+    let taken = |ctx: &Ctx<'_>| {
+        let item = own(ctx)?;
+        if ctx.state().item(item).is_some_and(|it| it.1.data.assignee.is_none()) {
+            rules::check_payer(ctx, item, operator)?;
+        }
+        Ok::<_, Rejection>(item)
+    };
     match action {
         WorkAction::Return(action) => {
-            let item = own(ctx)?;
+            let item = taken(ctx)?;
             approval::check_decides(ctx, activity_of(ctx, item), item)?;
             check_places(ctx, item, &action.variables, *expected_version)?;
             back::return_task(ctx, item, operator, action)
@@ -33,7 +42,7 @@ pub(crate) fn work(ctx: &mut Ctx<'_>, command: &ActOnItem) -> Result<(), Rejecti
             approval::resolve(ctx, item, operator, opinion.as_deref(), variables)
         }
         WorkAction::AddApprover { users, position, note } => {
-            approval::add_approver(ctx, own(ctx)?, operator, users, *position, note.as_deref())
+            approval::add_approver(ctx, taken(ctx)?, operator, users, *position, note.as_deref())
         }
         // The person who added an approver may still wait, or may have decided already.
         WorkAction::RemoveApprover { user } => approval::remove_approver(ctx, task, operator, user),

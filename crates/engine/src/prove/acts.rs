@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, ElementKind, Trigger};
+use bpmn::{DeadlineAction, ElementIndex, ElementKind, OnReject, Trigger};
 
 use super::bits::Bits;
 use super::people::{ADMINISTRATORS, Look};
-use super::print::{Scene, is_reminder, is_spent};
+use super::print::{Print, Scene, deadline_of, is_reminder, is_spent};
 use super::stage::{place, triggers_of};
 use crate::REJECT;
 use crate::account::rules;
@@ -48,12 +48,15 @@ pub(super) struct Act {
     pub(super) fills: bool,
     /// An axis and its new sample. The present sample means its twin.
     pub(super) change: Option<(usize, usize)>,
+    /// For a reject where the file ends a rejected request: the fingerprint of all that says if this one does.
+    pub(super) ending: Option<u128>,
 }
 
 impl Act {
     fn new(name: &'static str, kind: MoveKind, element: ElementIndex) -> Self {
         let (desk, other, word, back, position, change) = (None, None, None, None, None, None);
-        Self { name, kind, element, desk, other, word, back, position, fills: false, change }
+        let (fills, ending) = (false, None);
+        Self { name, kind, element, desk, other, word, back, position, fills, change, ending }
     }
 
     fn at(name: &'static str, kind: MoveKind, desk: &Desk) -> Self {
@@ -79,6 +82,8 @@ pub(super) struct Desk {
 #[derive(Default)]
 pub(super) struct Listing {
     pub(super) acts: Vec<Act>,
+    /// Deadlines that only give work to a leader. The first of them is a detour.
+    pub(super) escalations: Vec<Act>,
     /// The desks of the tasks whose turn it is, each task by itself.
     desks: Vec<Vec<Desk>>,
     /// Tasks that nobody of the directory can decide.
@@ -141,8 +146,8 @@ impl Scene<'_> {
                     Some(_) => self.stage.ground.directory.is_active(user),
                     None => Opening::of(element, open, item).check(self.ctx, user).is_ok(),
                 };
-                let seat = self.item(item, it);
-                for (user, look) in self.world.company.holders(cast, &it.data, &may) {
+                let seat = self.item(element, item, it);
+                for (user, look) in self.world.company.holders((cast, element), &it.data, &may) {
                     if all.iter().all(|it| it.key != (seat, look)) {
                         all.push(Desk {
                             element,
@@ -170,7 +175,7 @@ impl Scene<'_> {
                 && self.stage.ground.directory.is_reachable(user)
                 && opening.check(self.ctx, user).is_ok()
         };
-        self.world.company.anybody(&self.stage.cast, &may)
+        self.world.company.anybody((&self.stage.cast, desk.element), &may)
     }
 
     fn task_acts(&self, element: ElementIndex, all: &mut Listing) {
@@ -213,14 +218,21 @@ impl Scene<'_> {
                 ..approve.clone()
             };
             let others = Vec::from_iter(words.iter().map(other));
-            all.acts.extend(
-                [approve, Act::at("reject", MoveKind::Reject, desk)]
-                    .into_iter()
-                    .chain(filling)
-                    .chain(others),
-            );
+            let reject =
+                Act { ending: self.ending(desk), ..Act::at("reject", MoveKind::Reject, desk) };
+            all.acts.extend([approve, reject].into_iter().chain(filling).chain(others));
         }
         all.desks.push(desks);
+    }
+
+    fn ending(&self, desk: &Desk) -> Option<u128> {
+        let ends = rules_of(self.ctx, desk.element).on_reject == OnReject::Finish;
+        let (task, mut print) =
+            (self.world.state.task(desk.task).filter(|_| ends)?, Print::default());
+        print.number(place(desk.element));
+        print.part(self.task(desk.element, task));
+        print.part(desk.key.0);
+        Some(print.end())
     }
 
     /// The results that a token waits for at a node.
@@ -315,7 +327,16 @@ impl Scene<'_> {
                 && offered.insert(open.element)
             {
                 let name = if due(open).is_some() { "deadline" } else { "result" };
-                all.acts.push(Act::new(name, MoveKind::Result, open.element));
+                let is_own = |it: &&&std::sync::Arc<Activity>| {
+                    it.state.host() == open.state.host() && due(it).is_some()
+                };
+                let only_escalates = due(open).is_some()
+                    && watching.iter().filter(is_own).all(|it| {
+                        deadline_of(self.stage, it)
+                            .is_some_and(|it| *it == DeadlineAction::Escalate)
+                    });
+                let acts = if only_escalates { &mut all.escalations } else { &mut all.acts };
+                acts.push(Act::new(name, MoveKind::Result, open.element));
             }
         }
     }

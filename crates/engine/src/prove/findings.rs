@@ -154,7 +154,7 @@ impl Notes {
         self.found.insert(sign.key(), (cost, finding));
     }
 
-    /// `cut` is why the search has not come to its end.
+    /// `cut` is why the search has not come to its end. The verdicts say nothing of the gaps yet.
     pub(super) fn report(
         &self,
         stage: &Stage<'_>,
@@ -167,11 +167,8 @@ impl Notes {
         if cut.is_none() && stage.values.gaps.is_empty() {
             self.unreached(stage, &mut findings, &mut gaps);
         }
-        let verdict = |is_broken: bool| match (is_broken, gaps.is_empty()) {
-            (true, _) => ProofVerdict::Broken,
-            (false, true) => ProofVerdict::Holds,
-            (false, false) => ProofVerdict::NotFinished,
-        };
+        let verdict =
+            |is_broken| if is_broken { ProofVerdict::Broken } else { ProofVerdict::Holds };
         let rules = stage.ground.rules.iter().enumerate().map(|(at, it)| RuleAnswer {
             rule: it.rule.clone(),
             is_of_company: it.is_of_company,

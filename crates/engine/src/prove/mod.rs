@@ -4,13 +4,7 @@
 //! request for it. The search is pure and gives the same report every time. Its caller runs it in
 //! slices, and has the clock.
 //!
-//! A state stands for many requests: it holds a set of initiators and a set of samples for each group of
-//! fields. One of these requests is played. When a step enters an element that tells the others from
-//! it, the set is divided, and the rest is played again from the start. So the work grows with the sum
-//! of the choices, and not with their product. A state is dropped if an earlier one has the same
-//! fingerprint and all its choices, as far as the way ahead can tell them apart.
-//!
-//! States are explored by their detours and then by their moves, so each case is a shortest one.
+//! Today comes first. Then follow the days on which an absence brings a new kind of people, without detours.
 
 mod report;
 mod stage;
@@ -21,119 +15,30 @@ mod world;
 mod print;
 mod findings;
 mod bits;
+mod states;
+mod search;
 
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap};
-use std::rc::Rc;
-
-use bpmn::ElementIndex;
+use std::collections::BTreeSet;
 
 pub use self::report::*;
 
-use self::acts::{Act, Listing};
-use self::bits::Bits;
-use self::findings::{Cost, Notes, Sign};
-use self::print::Scene;
-use self::stage::{Ground, Outlook, Stage, place};
-use self::world::{Halt, Log, World, start_of};
+use self::search::Search;
+use self::stage::{Ground, Stage};
 use crate::command::DefinitionRef;
 use crate::key::Millis;
 use crate::library::Library;
 use crate::limits::Limits;
 use crate::model::Model;
-use crate::rejection::Rejection;
-use crate::view::ahead::{Case, Expectation};
-
-/// Most moves of a case. A trial takes no more.
-const MOVES_MAX: usize = 200;
-/// Most worlds in each of the two halves of the cache.
-const WORLDS_MAX: usize = 2_000;
-/// What a world, a state and one set of a state hold, roughly.
-const WORLD_BYTES: usize = 16 << 10;
-const STATE_BYTES: usize = 400;
-const SET_BYTES: usize = 48;
-
-/// Worlds by their state and the options of their start.
-type Worlds = BTreeMap<(usize, Vec<usize>), Rc<World>>;
 
 /// A proof that is under way.
 pub struct Prover<'a> {
-    stage: Stage<'a>,
+    today: Search<'a>,
     bounds: ProofBounds,
-    states: Vec<State>,
-    queue: BinaryHeap<Reverse<(Cost, usize, Turn)>>,
-    /// The acts that are still to be played for the state whose turn it is.
-    todo: Vec<Attempt>,
-    /// The starts of the requests whose values change. They wait until those without a detour are done.
-    changing: Vec<Attempt>,
-    seen: BTreeMap<u128, Seen>,
-    /// When the first half is full, the second is dropped.
-    worlds: [Worlds; 2],
-    notes: Notes,
-    explored: usize,
-    steps: u64,
-}
-
-/// Some requests that have gone the same way.
-#[derive(Clone)]
-struct Attempt {
-    /// The state before the last act. None for a start.
-    from: Option<(usize, Act)>,
-    /// The options of each axis.
-    sets: Vec<Bits>,
-    course: Course,
-}
-
-/// Where requests stand with their detours.
-#[derive(Clone, Copy, Default)]
-struct Course {
-    /// A change that is still to come is counted already.
-    detours: u8,
-    /// The axis whose values are still to change.
-    focus: Option<usize>,
-    /// True if the request was returned for that change.
-    is_due: bool,
-    /// The axis whose values have changed, and its option at the start.
-    changed: Option<(usize, usize)>,
-}
-
-struct State {
-    attempt: Attempt,
-    moves: usize,
-    print: u128,
-    outlook: Rc<Outlook>,
-    is_watched: bool,
-    /// The tasks that its requests could go back to. Once it is known that an earlier state covers all
-    /// else, only those that no such state had.
-    passed: Bits,
-    is_covered: bool,
-}
-
-/// The states with one fingerprint that were explored.
-#[derive(Default)]
-struct Seen {
-    /// The sets of each, with all options that look the same ahead.
-    covers: Vec<Vec<Bits>>,
-    passed: Bits,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Turn {
-    Ordinary,
-    Detours,
-}
-
-impl Attempt {
-    /// The options with which the one request that is played has started.
-    fn witness(&self) -> Vec<usize> {
-        let mut options = Vec::from_iter(self.sets.iter().map(Bits::first));
-        self.course.changed.into_iter().for_each(|(axis, option)| options[axis] = option);
-        options
-    }
-
-    fn cost(&self, moves: usize) -> Cost {
-        (self.course.detours - u8::from(self.course.focus.is_some() && !self.course.is_due), moves)
-    }
+    /// When an absence begins or ends, and whose it is. The last is searched next.
+    days: Vec<(Millis, String)>,
+    later: Option<Search<'a>>,
+    /// What those days have shown. A trial plays today, so it could not show their cases.
+    gaps: BTreeSet<ProofGap>,
 }
 
 impl<'a> Prover<'a> {
@@ -147,398 +52,65 @@ impl<'a> Prover<'a> {
         bounds: ProofBounds,
     ) -> Self {
         let stage = Stage::new(Ground::new(process, library, now, limits));
-        let sets = Vec::from_iter(stage.axes().map(|it| Bits::from_iter(0..it.size)));
-        let start = Attempt { from: None, sets, course: Course::default() };
-        let mut changing = Vec::new();
-        for axis in (1..start.sets.len())
-            .filter(|it| bounds.detours_max > 0 && stage.dimension(*it).steers())
-        {
-            for option in start.sets[axis].iter() {
-                let mut it = Attempt {
-                    course: Course { detours: 1, focus: Some(axis), ..start.course },
-                    ..start.clone()
-                };
-                it.sets[axis] = Bits::from_iter([option]);
-                changing.push(it);
-            }
-        }
-        changing.reverse();
-        Self {
-            stage,
-            bounds,
-            states: Vec::new(),
-            queue: BinaryHeap::new(),
-            todo: vec![start],
-            changing,
-            seen: BTreeMap::new(),
-            worlds: Default::default(),
-            notes: Notes::default(),
-            explored: 0,
-            steps: 0,
-        }
+        let days = people::other_days(&stage.ground, &stage.cast);
+        Self { today: Search::new(stage, bounds), bounds, days, later: None, gaps: BTreeSet::new() }
     }
 
     /// Goes on for about so many steps of the engine. True if it is over: nothing is left, or its memory is full.
     pub fn advance(&mut self, steps: u64) -> bool {
-        let (until, mut turns) = (self.steps.saturating_add(steps), 0);
-        while self.steps + turns < until && !self.is_over() {
-            let is_first_round = self.queue.peek().is_some_and(|it| it.0.0.0 == 0);
-            if let Some(attempt) = self.todo.pop() {
-                self.attempt(attempt);
-            } else if !is_first_round && !self.changing.is_empty() {
-                self.todo = std::mem::take(&mut self.changing);
-            } else if let Some(Reverse((_, state, turn))) = self.queue.pop() {
-                self.take_turn(state, turn);
-                turns += 1;
-            }
+        if !self.today.advance(steps) {
+            return false;
         }
-        self.is_over()
+        let Some((day, absent)) = self.days.last().filter(|_| self.today.is_done()) else {
+            return true;
+        };
+        let later = self.later.get_or_insert_with(|| {
+            let Ground { model, definition, library, limits, .. } = &self.today.stage.ground;
+            let ground = Ground::new((model, definition.clone()), *library, *day, limits);
+            Search::new(Stage::new(ground), ProofBounds { detours_max: 0, ..self.bounds })
+        });
+        if later.advance(steps) {
+            let (known, found) = (self.today.report(None), later.report(None));
+            let is_new = |it: &ProofFinding| {
+                let is_same = |to: &ProofFinding| {
+                    (to.kind, &to.rule) == (it.kind, &it.rule)
+                        && (it.rule.is_some() || to.node == it.node)
+                };
+                it.kind != FindingKind::Unreached && !known.findings.iter().any(is_same)
+            };
+            self.gaps.extend(found.findings.into_iter().filter(is_new).map(|it| ProofGap {
+                kind: GapKind::Absence,
+                node: Some(it.node),
+                detail: Some(absent.clone()),
+            }));
+            self.gaps.extend(found.gaps);
+            self.later = None;
+            self.days.pop();
+        }
+        self.days.is_empty()
     }
 
     /// How far it has come.
     #[must_use]
     pub fn progress(&self) -> ProofProgress {
-        let waiting = self.todo.iter().chain(&self.changing).map(|it| it.course.detours);
-        let next = waiting.chain(self.queue.peek().map(|it| it.0.0.0)).min();
-        ProofProgress {
-            steps: self.steps,
-            states: self.explored,
-            waiting: self.queue.len() + self.changing.len(),
-            bytes: self.bytes(),
-            detours: next.unwrap_or(self.bounds.detours_max.saturating_add(1)),
-            findings: self.notes.count(),
-        }
+        let today = self.today.progress();
+        ProofProgress { waiting: today.waiting + self.days.len(), ..today }
     }
 
     /// What is known now. If the search has not come to its end, `cut` says why; by default it is the time.
     #[must_use]
     pub fn report(&self, cut: Option<GapKind>) -> ProofReport {
-        let why = if self.is_full() { GapKind::Memory } else { cut.unwrap_or(GapKind::Time) };
-        let (detours_max, states, steps) = (self.bounds.detours_max, self.explored, self.steps);
-        let covered = ProofCoverage { detours_max, states, steps, ..ProofCoverage::default() };
-        self.notes.report(&self.stage, (!self.is_done()).then_some(why), covered)
-    }
-
-    fn is_done(&self) -> bool {
-        self.todo.is_empty() && self.queue.is_empty() && self.changing.is_empty()
-    }
-
-    fn is_full(&self) -> bool {
-        self.bytes() > self.bounds.bytes_max
-    }
-
-    fn is_over(&self) -> bool {
-        self.is_done() || self.is_full()
-    }
-
-    fn bytes(&self) -> usize {
-        let sets = self.states.first().map_or(0, |it| {
-            it.attempt.sets.len() * SET_BYTES + it.attempt.sets[0].words().len() * 8
-        });
-        (self.states.len() + self.todo.len()) * (STATE_BYTES + sets)
-            + self.explored * sets
-            + self.worlds.iter().map(BTreeMap::len).sum::<usize>() * WORLD_BYTES
-            + self.stage.outlook_bytes()
-    }
-
-    /// Lists the acts of a state, unless an earlier one covers it.
-    fn take_turn(&mut self, id: usize, turn: Turn) {
-        if turn == Turn::Ordinary && !self.admit(id) {
-            return;
-        }
-        let Some(world) = self.world(id, &self.states[id].attempt.witness()) else { return };
-        let State { attempt, moves, passed, is_covered, .. } = &self.states[id];
-        let (course, moves, mut signs) = (attempt.course, *moves, Vec::new());
-        let (acts, listing) = world.read(&self.stage, |here| {
-            let mut listing = here.ordinary();
-            let acts = match turn {
-                Turn::Ordinary => next_acts(here, &mut listing, course, &mut signs),
-                Turn::Detours => {
-                    let all = here.detours(&listing, is_covered.then_some(passed)).into_iter();
-                    all.map(|it| (it, Course { detours: course.detours + 1, ..course })).collect()
-                }
-            };
-            (acts, listing)
-        });
-        for (act, course) in acts.into_iter().rev() {
-            self.todo.push(Attempt { from: Some((id, act)), sets: attempt.sets.clone(), course });
-        }
-        if turn == Turn::Ordinary && !course.is_due && course.detours < self.bounds.detours_max {
-            self.queue.push(Reverse(((course.detours + 1, moves), id, Turn::Detours)));
-        }
-        self.notes.has_cut_orders |= listing.is_cut;
-        listing
-            .unplayed
-            .iter()
-            .for_each(|it| self.notes.gap(&self.stage, GapKind::NotPlayed, *it, None));
-        if !signs.is_empty() {
-            self.tell(&signs, &self.states[id].attempt.clone(), moves);
-        }
-    }
-
-    /// Enters a state among the explored. False if nothing about it is new.
-    fn admit(&mut self, id: usize) -> bool {
-        let state = &mut self.states[id];
-        let seen = self.seen.entry(state.print).or_default();
-        state.is_covered = seen.covers(&state.attempt.sets);
-        if state.is_covered {
-            state.passed = state.passed.without(&seen.passed);
-        } else {
-            let alike = &state.outlook.alike[usize::from(state.is_watched)];
-            seen.covers.push(
-                state.attempt.sets.iter().zip(alike).map(|(set, it)| it.widened(set)).collect(),
-            );
-            self.explored += 1;
-        }
-        seen.passed.add(&state.passed);
-        !state.is_covered || !state.passed.is_empty()
-    }
-
-    /// Plays one act with one request. Those that the step has told from it get an attempt of their own.
-    fn attempt(&mut self, mut attempt: Attempt) {
-        let (witness, mut log) = (attempt.witness(), Log::default());
-        let played = match &attempt.from {
-            None => World::start(&self.stage, &witness, &mut log),
-            Some((id, act)) => match self.world(*id, &witness) {
-                Some(before) => before.after(&self.stage, act, &mut log),
-                None => return,
-            },
-        };
-        self.steps += log.steps.max(1);
-        let moves = attempt.from.as_ref().map_or(0, |it| self.states[it.0].moves) + log.moves.len();
-        self.divide(&mut attempt, &log.entered, played.as_ref());
-        let world = match played {
-            Ok(world) => world,
-            Err(halt) => return self.halted(&attempt, &halt, moves),
-        };
-        self.notes.reached.add(&log.entered);
-        let act = attempt.from.as_ref().map(|it| &it.1);
-        act.iter().for_each(|it| *self.notes.acts.entry(it.name).or_default() += 1);
-        if let Some((axis, sample)) = act.and_then(|it| it.change) {
-            attempt.course = Course {
-                focus: None,
-                is_due: false,
-                changed: Some((axis, witness[axis])),
-                ..attempt.course
-            };
-            attempt.sets[axis] = Bits::from_iter([sample]);
-        }
-        let signs = self.notes.signs(&self.stage, &world);
-        self.tell(&signs, &attempt, moves);
-        if world.state.outcome().is_none() {
-            self.reach(attempt, world, moves);
-        }
-    }
-
-    fn divide(&mut self, attempt: &mut Attempt, entered: &Bits, played: Result<&World, &Halt>) {
-        let (stage, mut asked) = (&self.stage, entered.clone());
-        let (ground, act) = (&stage.ground, attempt.from.as_ref().map(|it| &it.1));
-        if act.is_none() {
-            asked.insert(ground.start_view());
-            asked.add(&ground.model.event_starts(None).iter().copied().map(place).collect());
-        }
-        match (played, act.and_then(|it| it.change)) {
-            // A step that is refused leaves no facts of where it has been.
-            (Err(Halt::Refused(Rejection::ServiceFailed { element, .. })), _) => {
-                let from = act.map(|it| it.element).or(ground.model.definition().start_by_key());
-                from.into_iter()
-                    .chain([*element])
-                    .for_each(|it| asked.add(&ground.near(place(it))));
-            }
-            // The account asks where the choices that were made would lead with the new value.
-            (Ok(world), Some((axis, _))) => {
-                let readers =
-                    stage.axis(axis).views.keys().copied().filter(|it| *it < ground.start_view());
-                readers
-                    .filter(|it| world.state.visits(ElementIndex(*it as u32)) > 0)
-                    .for_each(|it| asked.add(&ground.near(it)));
-            }
-            _ => {}
-        }
-        for view in stage.views(&asked).iter() {
-            for axis in stage.divided.get(&view).into_iter().flatten().copied() {
-                let alike = stage.axis(axis).views[&view].around(attempt.sets[axis].first());
-                if !attempt.sets[axis].is_within(alike) {
-                    let mut rest = attempt.clone();
-                    rest.sets[axis] = attempt.sets[axis].without(alike);
-                    attempt.sets[axis] = attempt.sets[axis].and(alike);
-                    self.todo.push(rest);
-                }
-            }
-        }
-    }
-
-    fn halted(&mut self, attempt: &Attempt, halt: &Halt, moves: usize) {
-        let act = attempt.from.as_ref().map(|it| &it.1);
-        let start = self.stage.ground.model.definition().start_by_key();
-        let element = act.map(|it| it.element).or(start).unwrap_or(ElementIndex(0));
-        match halt {
-            Halt::Unlike => self.notes.gap(&self.stage, GapKind::Unlike, element, None),
-            Halt::Refused(Rejection::RuleBroken { .. }) => {}
-            Halt::Refused(_) if act.is_some_and(|it| !it.is_plain()) => {}
-            Halt::Refused(refusal @ Rejection::ServiceFailed { element, .. }) => {
-                self.tell(
-                    &[Sign::new(FindingKind::Stops, *element, Some(refusal.code()))],
-                    attempt,
-                    moves,
-                );
-            }
-            Halt::Refused(refusal) => self.notes.gap(
-                &self.stage,
-                GapKind::Refused,
-                element,
-                Some(refusal.code().to_owned()),
-            ),
-        }
-    }
-
-    /// Queues a state, unless an explored one covers it.
-    fn reach(&mut self, attempt: Attempt, world: World, moves: usize) {
-        let (state, course) = (&world.state, attempt.course);
-        if let Some(node) = state.current_nodes().first().filter(|_| moves >= MOVES_MAX) {
-            return self.notes.gap(
-                &self.stage,
-                GapKind::Length,
-                *node,
-                Some(MOVES_MAX.to_string()),
-            );
-        }
-        let print =
-            world.read(&self.stage, |here| here.state(course.focus)) ^ u128::from(course.is_due);
-        let mut passed = Bits::default();
-        if course.detours < self.bounds.detours_max && !course.is_due {
-            let last = state
-                .decisions()
-                .iter()
-                .rfind(|it| it.undone.is_none())
-                .map(|it| place(it.element));
-            passed = self
-                .stage
-                .targets
-                .iter()
-                .filter(|it| state.visits(ElementIndex(*it as u32)) > 0)
-                .chain(last)
-                .collect();
-        }
-        if self
-            .seen
-            .get(&print)
-            .is_some_and(|it| it.covers(&attempt.sets) && passed.is_within(&it.passed))
+        let mut report = self.today.report(cut);
+        let is_cut = self.today.is_done() && !self.days.is_empty();
+        let cut = ProofGap { kind: cut.unwrap_or(GapKind::Time), node: None, detail: None };
+        let gaps = report.gaps.drain(..).chain(self.gaps.clone()).chain(is_cut.then_some(cut));
+        report.gaps = BTreeSet::from_iter(gaps).into_iter().collect();
+        let verdicts =
+            report.rules.iter_mut().map(|it| &mut it.verdict).chain([&mut report.verdict]);
+        for verdict in verdicts.filter(|it| **it == ProofVerdict::Holds && !report.gaps.is_empty())
         {
-            return;
+            *verdict = ProofVerdict::NotFinished;
         }
-        let (id, outlook, is_watched) =
-            (self.states.len(), world.outlook.clone(), world.company.is_watched());
-        self.queue.push(Reverse(((course.detours, moves), id, Turn::Ordinary)));
-        self.remember((id, attempt.witness()), Rc::new(world));
-        self.states.push(State {
-            attempt,
-            moves,
-            print,
-            outlook,
-            is_watched,
-            passed,
-            is_covered: false,
-        });
+        report
     }
-
-    /// The world of a state for one of its requests. What the cache lacks is played again.
-    fn world(&mut self, id: usize, witness: &[usize]) -> Option<Rc<World>> {
-        let (mut way, mut key, mut world) = (Vec::new(), (id, witness.to_vec()), None);
-        loop {
-            world = world.or_else(|| self.worlds.iter().find_map(|it| it.get(&key)).cloned());
-            way.extend(world.is_none().then_some(key.0));
-            match &self.states[key.0].attempt.from {
-                Some((before, _)) if world.is_none() => key.0 = *before,
-                _ => break,
-            }
-        }
-        for id in way.into_iter().rev() {
-            let (act, mut log) =
-                (self.states[id].attempt.from.as_ref().map(|it| &it.1), Log::default());
-            let played = match world.zip(act) {
-                Some((before, act)) => before.after(&self.stage, act, &mut log),
-                None => World::start(&self.stage, witness, &mut log),
-            };
-            self.steps += log.steps;
-            let Ok(played) = played.map(Rc::new) else {
-                self.notes.gap(
-                    &self.stage,
-                    GapKind::Unlike,
-                    act.map_or(ElementIndex(0), |it| it.element),
-                    None,
-                );
-                return None;
-            };
-            self.remember((id, witness.to_vec()), played.clone());
-            world = Some(played);
-        }
-        world
-    }
-
-    fn remember(&mut self, key: (usize, Vec<usize>), world: Rc<World>) {
-        if self.worlds[0].len() >= WORLDS_MAX.min(self.bounds.bytes_max / 8 / WORLD_BYTES) {
-            self.worlds = [BTreeMap::new(), std::mem::take(&mut self.worlds[0])];
-        }
-        self.worlds[0].insert(key, world);
-    }
-
-    /// Keeps the signs of an attempt for which it is the shortest case so far.
-    fn tell(&mut self, signs: &[Sign], attempt: &Attempt, moves: usize) {
-        for sign in signs {
-            if self.notes.wants(&self.stage, sign, attempt.cost(moves)) {
-                let case = self.case(attempt);
-                self.notes.keep(&self.stage, sign, attempt.cost(moves), case);
-            }
-        }
-    }
-
-    /// Plays the request of an attempt from its start, and notes the moves.
-    fn case(&mut self, attempt: &Attempt) -> Case {
-        let links = std::iter::successors(attempt.from.as_ref(), |it| {
-            self.states[it.0].attempt.from.as_ref()
-        });
-        let (acts, witness, mut log) = (Vec::from_iter(links), attempt.witness(), Log::default());
-        let mut world = World::start(&self.stage, &witness, &mut log);
-        for (_, act) in acts.into_iter().rev() {
-            world = world.and_then(|it| it.after(&self.stage, act, &mut log));
-        }
-        self.steps += log.steps;
-        Case {
-            start: start_of(&self.stage, &witness),
-            moves: log.moves,
-            expect: Expectation::default(),
-        }
-    }
-}
-
-impl Seen {
-    fn covers(&self, sets: &[Bits]) -> bool {
-        self.covers.iter().any(|cover| sets.iter().zip(cover).all(|(set, it)| set.is_within(it)))
-    }
-}
-
-/// The acts of a state that cost no further detour, each with the course behind it.
-fn next_acts(
-    here: &Scene<'_>,
-    listing: &mut Listing,
-    course: Course,
-    signs: &mut Vec<Sign>,
-) -> Vec<(Act, Course)> {
-    signs
-        .extend(listing.unmanned.iter().map(|it| Sign::new(FindingKind::NobodyDecides, *it, None)));
-    let is_explained = !signs.is_empty()
-        || !listing.unplayed.is_empty()
-        || !here.world.state.incidents().is_empty();
-    if listing.acts.is_empty() && !is_explained {
-        signs.extend(here.stuck_at().map(|it| Sign::new(FindingKind::Deadlock, it, None)));
-    }
-    let ordinary = std::mem::take(&mut listing.acts).into_iter().filter(|_| !course.is_due);
-    let mut all = Vec::from_iter(ordinary.map(|it| (it, course)));
-    if let Some(axis) = course.focus {
-        all.extend(here.changes(listing, axis, course.is_due).into_iter().map(|it| (it, course)));
-        let returns = here.returns_for_change(listing).into_iter().filter(|_| !course.is_due);
-        all.extend(returns.map(|it| (it, Course { is_due: true, ..course })));
-    }
-    all
 }

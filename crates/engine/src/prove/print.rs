@@ -62,7 +62,7 @@ impl Print {
         self.0.add(value, 0);
     }
 
-    fn part(&mut self, part: u128) {
+    pub(super) fn part(&mut self, part: u128) {
         self.word((part >> 64) as u64);
         self.word(part as u64);
     }
@@ -89,13 +89,22 @@ pub(super) struct Scene<'a> {
 impl Scene<'_> {
     /// `focus` is the axis whose values may still change.
     pub(super) fn state(&self, focus: Option<usize>) -> u128 {
-        let (World { state, company, outlook, .. }, mut print) = (self.world, Print::default());
+        let (World { company, .. }, mut print) = (self.world, Print::default());
+        print.part(self.beside(None, focus));
+        company.add_to(&self.stage.cast, &mut print);
+        print.end()
+    }
+
+    /// The same without the decisions so far, and without what is open at a node.
+    pub(super) fn beside(&self, node: Option<ElementIndex>, focus: Option<usize>) -> u128 {
+        let (World { state, outlook, .. }, mut print) = (self.world, Print::default());
         let living = state
             .branches()
             .iter()
             .filter(|(_, it)| !it.at.is_over() && state.region(it.region).open);
         print.unordered(living.map(|(id, _)| self.branch(*id, focus)).collect());
-        let open = state.activities().values().filter(|it| !is_reminder(self.stage, it));
+        let open = state.activities().values();
+        let open = open.filter(|it| Some(it.element) != node && !is_reminder(self.stage, it));
         print.unordered(open.map(|it| self.activity(it, focus)).collect());
         let incidents = state.incidents().values();
         print.unordered(
@@ -105,7 +114,6 @@ impl Scene<'_> {
         );
         print.number(state.kept().len());
         self.variables(&mut print);
-        company.add_to(&self.stage.cast, &mut print);
         let calls = self.stage.cast.helping_calls.iter().map(|it| has_entered(state, it));
         calls.chain([has_entered(state, &self.stage.calls)]).for_each(|it| print.flags([it]));
         let account = state.account();
@@ -313,16 +321,16 @@ impl Scene<'_> {
     }
 
     /// Voters who look alike can change places, unless they are asked in turn.
-    fn task(&self, element: ElementIndex, task: &Task) -> u128 {
+    pub(super) fn task(&self, element: ElementIndex, task: &Task) -> u128 {
         let is_sequential = back::rules_of(self.ctx, element).sequential;
         let units = task.units.iter().enumerate().map(|(at, unit)| {
             let mut print = Print::default();
             [if is_sequential { at } else { 0 }, unit.weight as usize, unit.part as usize]
                 .into_iter()
                 .for_each(|it| print.number(it));
-            unit.items
-                .iter()
-                .for_each(|id| print.part(task.items.get(id).map_or(0, |it| self.item(*id, it))));
+            unit.items.iter().for_each(|id| {
+                print.part(task.items.get(id).map_or(0, |it| self.item(element, *id, it)))
+            });
             print.end()
         });
         let mut print = Print::default();
@@ -331,7 +339,7 @@ impl Scene<'_> {
         print.end()
     }
 
-    pub(super) fn item(&self, id: LocalId, item: &WorkItem) -> u128 {
+    pub(super) fn item(&self, element: ElementIndex, id: LocalId, item: &WorkItem) -> u128 {
         let (account, mut print) = (self.world.state.account(), Print::default());
         let is_handed = account.rules().is_some_and(|it| it.handed.get(&id) == Some(&true));
         print.flags([
@@ -354,15 +362,18 @@ impl Scene<'_> {
             }
             ItemState::Open | ItemState::Waiting => {
                 let data = &item.data;
+                let (company, cast) = (&self.world.company, &self.stage.cast);
+                let look = |id: &String| company.look_at(cast, element, id);
                 let owners = item.duties.iter().map(|it| &it.owner);
                 for people in [
                     Vec::from_iter(data.assignee.iter().chain(owners)),
                     Vec::from_iter(&item.substituted_from),
                 ] {
                     print.number(people.len());
-                    people.into_iter().for_each(|it| self.person(&mut print, it));
+                    people.into_iter().for_each(|it| look(it).add_to(&mut print));
                 }
-                let look = |id: &String| self.world.company.look(&self.stage.cast, id);
+                let added = data.assignee.as_ref().filter(|_| item.added.is_some());
+                print.number(added.and_then(|it| company.met_by(it)).map_or(0, |it| it + 1));
                 let looks =
                     std::collections::BTreeSet::from_iter(data.candidate_users.iter().map(look));
                 looks.into_iter().for_each(|it| it.add_to(&mut print));
@@ -443,21 +454,21 @@ impl Scene<'_> {
     }
 }
 
+/// What a timer does, if it is a deadline.
+pub(super) fn deadline_of<'s>(stage: &Stage<'s>, open: &Activity) -> Option<&'s DeadlineAction> {
+    match (&open.state, &stage.ground.elements()[place(open.element)].kind) {
+        (ActivityState::Timer(timer), ElementKind::UserTask(task)) => {
+            let Purpose::Deadline(at) = timer.purpose else { return None };
+            task.rules().deadlines.get(at as usize).map(|it| &it.action)
+        }
+        _ => None,
+    }
+}
+
 /// True for a deadline that only reminds, and for a timer that only tells a handler.
 pub(super) fn is_reminder(stage: &Stage<'_>, open: &Activity) -> bool {
-    let (ActivityState::Timer(timer), kind) =
-        (&open.state, &stage.ground.elements()[place(open.element)].kind)
-    else {
-        return false;
-    };
-    match (timer.purpose, kind) {
-        (Purpose::Deadline(at), ElementKind::UserTask(task)) => task
-            .rules()
-            .deadlines
-            .get(at as usize)
-            .is_none_or(|it| it.action == DeadlineAction::Remind),
-        (purpose, _) => purpose != Purpose::Event,
-    }
+    matches!(&open.state, ActivityState::Timer(it) if it.purpose != Purpose::Event)
+        && deadline_of(stage, open).is_none_or(|it| *it == DeadlineAction::Remind)
 }
 
 /// True for an event that interrupts nothing, and has happened once. It could add branches without end.

@@ -9,7 +9,8 @@ use crate::view::ahead::Case;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ProofBounds {
     /// Most detours of one request. A detour is a transfer, a delegation, an added approver, a
-    /// return, a retract, a withdrawal or a change of values. At most one of them is a change.
+    /// return, a retract, a withdrawal, a change of values, or any number of escalations. At most one of
+    /// them is a change.
     pub detours_max: u8,
     /// The search stops when it holds about so much.
     pub bytes_max: usize,
@@ -172,6 +173,8 @@ pub enum GapKind {
     Call,
     /// Two requests that the search took for alike have gone different ways at a node.
     Unlike,
+    /// Something is found at a node once a planned absence has begun or ended. The detail is whose it is.
+    Absence,
 }
 
 impl GapKind {
@@ -189,6 +192,7 @@ impl GapKind {
             Self::Refused => "refused",
             Self::Call => "call",
             Self::Unlike => "unlike",
+            Self::Absence => "absence",
         }
     }
 }

@@ -113,6 +113,13 @@ impl World {
         })
     }
 
+    /// The same request, seen with all that an earlier state had ahead.
+    pub(super) fn with_outlook(&self, stage: &Stage<'_>, outlook: Rc<Outlook>) -> Self {
+        let ctx = ctx_of(stage, &self.state, self.now, &Command::Cancel);
+        let company = Company::of(stage, &ctx, &outlook, self.options[0]);
+        Self { state: self.state.clone(), options: self.options.clone(), outlook, company, ..*self }
+    }
+
     pub(super) fn after(&self, stage: &Stage<'_>, act: &Act, log: &mut Log) -> Result<Self, Halt> {
         let node = Some(stage.ground.elements()[place(act.element)].id.clone());
         let it = TrialMove {

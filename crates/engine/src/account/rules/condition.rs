@@ -8,6 +8,7 @@ use expr::{Language, Program, Value};
 use crate::command::Variables;
 use crate::data::evaluate::INITIATOR;
 use crate::limits::Limits;
+use crate::model::Model;
 
 /// A parsed condition.
 pub(super) enum Condition {
@@ -35,6 +36,17 @@ impl Condition {
             Some(Ok(program)) => Self::Of(Box::new(program)),
             Some(Err(_)) => Self::Unreadable,
         }
+    }
+
+    /// The same for a rule of a file, which was parsed with it.
+    pub(super) fn in_file(rule: &RequestRule, model: &Model) -> Self {
+        let parsed = |source| model.rule_conditions.get(source).cloned().map(Box::new);
+        rule.when.as_ref().map_or(Self::Always, |it| parsed(it).map_or(Self::Unreadable, Self::Of))
+    }
+
+    /// False for what only may be a name, such as `a-b`, unless it has a value.
+    pub(super) fn shows(&self, name: &str, value: &Value) -> bool {
+        *value != Value::Null || matches!(self, Self::Of(it) if it.names().contains(name))
     }
 
     /// The variables that it may read.

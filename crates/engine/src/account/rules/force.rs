@@ -92,7 +92,7 @@ impl Force {
                 for rule in model.definition().rules.iter().map(|it| &it.rule) {
                     if !bindings.iter().any(|it| it.height == height && it.rule == *rule) {
                         let (condition, file) =
-                            (Condition::of(rule, ctx.limits), Some(file.clone()));
+                            (Condition::in_file(rule, model), Some(file.clone()));
                         names.extend(condition.names().cloned());
                         bindings.push(Binding {
                             rule: rule.clone(),

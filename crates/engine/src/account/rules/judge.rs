@@ -109,6 +109,7 @@ impl Case<'_> {
             Some(true) if self.is_met(&mut result) => RuleVerdict::Held,
             Some(true) => RuleVerdict::Broken,
         };
+        result.values.retain(|name, it| of.condition.shows(name, it));
         if result.verdict.stops() && self.evidence.waivers.iter().any(|it| covers(it, &result)) {
             result.verdict = RuleVerdict::Waived;
         }
@@ -147,7 +148,7 @@ impl Case<'_> {
             }
             RuleKind::DifferentPeople => {
                 let mut seen = BTreeSet::new();
-                counting.retain(|it| seen.insert(folded_name(actor(it))));
+                counting.retain(|it| seen.insert(folded_name(actor(it).trim())));
                 counting.len() >= rule.count as usize
             }
             RuleKind::NotInitiator => {
@@ -239,7 +240,7 @@ fn actor(cast: &Cast) -> &str {
 }
 
 fn is_by(cast: &Cast, name: &str) -> bool {
-    is_same_name(&cast.counted.by, name) || is_same_name(actor(cast), name)
+    [&cast.counted.by, actor(cast)].iter().any(|it| is_same_name(it.trim(), name.trim()))
 }
 
 fn is_of_its_people(rule: &RequestRule, cast: &Cast) -> bool {

@@ -3,7 +3,7 @@
 //! An act names nobody. It names a look, so it means the same for every initiator that the way so far
 //! has not told apart.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bpmn::{ElementIndex, ElementKind};
 use expr::Value;
@@ -26,23 +26,33 @@ pub(in crate::prove) struct Look {
     /// Their place around the initiator.
     slot: Option<u16>,
     marks: usize,
+    /// Their leaders, at a task that escalates.
+    above: usize,
     /// A fingerprint of their labels, as far as tasks ahead remember people.
     labels: u64,
     /// For somebody who has decided and is remembered: which of those who look alike, from 1.
     earlier: usize,
+    /// For somebody who is asked again after their approval has met a rule: the first of these rules.
+    met: Option<usize>,
 }
 
 impl Look {
     pub(in crate::prove) fn add_to(self, print: &mut Print) {
         print.number(self.slot.map_or(0, |it| usize::from(it) + 1));
         print.number(self.marks);
+        print.number(self.above);
         print.number(self.earlier);
         print.word(self.labels);
     }
 
     /// True for somebody who has no part in the request.
     pub(in crate::prove) fn is_stranger(self) -> bool {
-        self.slot.is_none() && self.earlier == 0
+        self.slot.is_none() && self.earlier == 0 && self.met.is_none()
+    }
+
+    /// True if not every request of a state needs to have somebody of this look.
+    pub(in crate::prove) fn may_be_missing(self) -> bool {
+        self.met.is_some()
     }
 }
 
@@ -120,6 +130,22 @@ impl Company {
         self.earlier.iter().find(|it| it.0 == id).map_or_else(|| self.fresh(cast, id), |it| it.1)
     }
 
+    /// The same for somebody who has work at a task, or gets it.
+    pub(in crate::prove) fn look_at(&self, cast: &Cast, task: ElementIndex, id: &str) -> Look {
+        let look = self.look(cast, id);
+        let escalates = cast.seats.get(&place(task)).is_some_and(|it| it.escalations > 0);
+        Look { above: cast.marks(id, look.slot, escalates).1, ..look }
+    }
+
+    /// The first rule that a person's approval meets. A reject of theirs would take that back.
+    pub(in crate::prove) fn met_by(&self, id: &str) -> Option<usize> {
+        self.said
+            .iter()
+            .filter(|it| it.approves && it.by == id)
+            .flat_map(|it| it.roles.iter())
+            .min()
+    }
+
     fn fresh(&self, cast: &Cast, id: &str) -> Look {
         let (profile, slot) = (cast.profile(id), cast.circles[self.initiator].slot_of(id));
         let slot = slot.filter(|it| *it < CHAIN || self.is_watched());
@@ -129,7 +155,7 @@ impl Company {
             print.bits(&profile.handed_to.and(watched));
             print.end() as u64
         });
-        Look { slot, marks: profile.marks, labels, earlier: 0 }
+        Look { slot, marks: cast.marks(id, slot, false).0, above: 0, labels, earlier: 0, met: None }
     }
 
     /// Adds all that a rule or a task ahead can learn from the decisions so far.
@@ -159,15 +185,18 @@ impl Company {
     /// One person of each look who may have a work item.
     pub(in crate::prove) fn holders(
         &self,
-        cast: &Cast,
+        (cast, task): (&Cast, ElementIndex),
         data: &TaskData,
         may: &dyn Fn(&str) -> bool,
     ) -> Vec<(String, Look)> {
         if let Some(holder) = &data.assignee {
-            return Vec::from_iter(may(holder).then(|| (holder.clone(), self.look(cast, holder))));
+            let look = || (holder.clone(), self.look_at(cast, task, holder));
+            return Vec::from_iter(may(holder).then(look));
         }
+        let mut found = Vec::new();
         if data.is_open_to_all() {
-            return self.anybody(cast, may);
+            self.gather((cast, task), &cast.pools, may, &mut found);
+            return found;
         }
         let (directory, groups) = (&cast.directory, &data.candidate_groups);
         let is_member = |id: &str| {
@@ -178,8 +207,12 @@ impl Company {
                 .flat_map(|it| it.groups.iter().chain(&it.roles));
             own.filter(|it| !is_admin_group(it)).any(|it| groups.contains(it))
         };
-        let mut found = Vec::new();
-        self.gather(cast, &cast.members(groups), &|it| is_member(it) && may(it), &mut found);
+        self.gather(
+            (cast, task),
+            &cast.members(groups),
+            &|it| is_member(it) && may(it),
+            &mut found,
+        );
         // Groups may also come with a person's token, and administrators always do.
         let unlisted = groups.iter().filter(|it| cast.members(std::slice::from_ref(it)).is_empty());
         let outsiders = Vec::from_iter(unlisted.flat_map(|group| match is_admin_group(group) {
@@ -190,25 +223,40 @@ impl Company {
         data.candidate_users
             .iter()
             .chain(outsiders)
-            .for_each(|it| self.offer(cast, it, may, &mut found));
+            .for_each(|it| self.offer((cast, task), it, may, &mut found));
         found
     }
 
-    /// One person of each look in the whole company.
+    /// Those of the whole company who are worth trying if work goes to somebody else.
+    ///
+    /// A role only helps to meet rules. So whatever goes wrong with a stranger who has one also goes wrong with a
+    /// plain stranger, unless a rule stops that request first.
     pub(in crate::prove) fn anybody(
         &self,
-        cast: &Cast,
+        (cast, task): (&Cast, ElementIndex),
         may: &dyn Fn(&str) -> bool,
     ) -> Vec<(String, Look)> {
         let mut found = Vec::new();
-        self.gather(cast, &cast.pools, may, &mut found);
+        self.gather((cast, task), &cast.pools, may, &mut found);
+        let plain = found.iter().filter(|it| it.1.is_stranger() && cast.profile(&it.0).is_plain);
+        let plain = BTreeMap::from_iter(plain.rev().map(|it| (it.1.labels, it.1)));
+        found
+            .retain(|(_, it)| !it.is_stranger() || plain.get(&it.labels).is_none_or(|to| to == it));
+        let forgives = cast.seats.get(&place(task)).is_some_and(|it| it.forgives);
+        for Said { by, .. } in self.said.iter().filter(|_| forgives && !self.is_watched()) {
+            let met = self.met_by(by);
+            if met.is_some() && found.iter().all(|it| it.1.met != met) && may(by) {
+                let look = Look { slot: None, marks: 0, above: 0, labels: 0, earlier: 0, met };
+                found.push((by.clone(), look));
+            }
+        }
         found
     }
 
     /// Adds a stranger of each pool, and then the people who have a part in the request.
     fn gather(
         &self,
-        cast: &Cast,
+        (cast, task): (&Cast, ElementIndex),
         pools: &[Vec<String>],
         may: &dyn Fn(&str) -> bool,
         found: &mut Vec<(String, Look)>,
@@ -227,7 +275,7 @@ impl Company {
         for pool in pools {
             let first =
                 pool.iter().filter(is_apart).find(is_free).or_else(|| pool.iter().find(is_free));
-            first.into_iter().for_each(|it| self.offer(cast, it, &|_| true, found));
+            first.into_iter().for_each(|it| self.offer((cast, task), it, &|_| true, found));
         }
         let around =
             cast.circles[self.initiator].people().filter(|it| it.0 < CHAIN || self.is_watched());
@@ -239,17 +287,17 @@ impl Company {
         around
             .map(|it| it.1)
             .chain(decided.map(String::as_str))
-            .for_each(|it| self.offer(cast, it, may, found));
+            .for_each(|it| self.offer((cast, task), it, may, found));
     }
 
     fn offer(
         &self,
-        cast: &Cast,
+        (cast, task): (&Cast, ElementIndex),
         id: &str,
         may: &dyn Fn(&str) -> bool,
         found: &mut Vec<(String, Look)>,
     ) {
-        let look = self.look(cast, id);
+        let look = self.look_at(cast, task, id);
         if found.iter().all(|it| it.1 != look) && may(id) {
             found.push((id.to_owned(), look));
         }

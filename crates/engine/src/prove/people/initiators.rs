@@ -20,11 +20,15 @@ pub(super) const CHAIN: u16 = 10;
 const HEADS: u16 = 100;
 
 /// An initiator and the people around them, by their places. One person may have several.
-pub(super) struct Circle(Vec<(u16, String)>);
+pub(super) struct Circle {
+    places: Vec<(u16, String)>,
+    /// True if the initiator's absence is left out of sight.
+    is_present: bool,
+}
 
 impl Circle {
     pub(super) fn initiator(&self) -> &str {
-        &self.0[0].1
+        &self.places[0].1
     }
 
     pub(super) fn at(&self, slot: u16) -> Option<&str> {
@@ -37,7 +41,7 @@ impl Circle {
     }
 
     pub(super) fn people(&self) -> impl Iterator<Item = (u16, &str)> {
-        self.0.iter().map(|(slot, id)| (*slot, id.as_str()))
+        self.places.iter().map(|(slot, id)| (*slot, id.as_str()))
     }
 }
 
@@ -65,9 +69,13 @@ pub(super) fn kinds(ground: &Ground<'_>, cast: &Cast, ids: &[&str]) -> (Vec<Circ
     let sorter = Sorter { ground, cast, below, in_order: cast.labels(&|it| it.is_sequential) };
     let (mut rough, mut fine) = (BTreeMap::new(), BTreeMap::new());
     let mut all: Vec<(usize, Circle, BTreeMap<usize, u128>)> = Vec::new();
+    starters.sort_by_key(|it| cast.stand_ins.contains_key(*it));
     for id in &starters {
         let circle = sorter.circle(id);
         let at = *rough.entry(sorter.rough(&circle)).or_insert_with(|| {
+            if let Some(known) = sorter.as_if_present(id).and_then(|it| fine.get(&it)) {
+                return *known;
+            }
             let seen = sorter.seen(&circle);
             *fine.entry(seen.clone()).or_insert_with(|| {
                 all.push((0, circle, seen));
@@ -110,14 +118,24 @@ impl Sorter<'_> {
         );
         let head = |at: usize| departments[at..].iter().find_map(|it| it.leader.as_deref());
         add(HEADS, (0..departments.len()).map_while(head).collect(), heads);
-        Circle(all)
+        Circle { places: all, is_present: false }
+    }
+
+    /// What the views would see of an absent initiator who was there. None if the absence can matter: it does not
+    /// if her stand-in only submits the request again.
+    fn as_if_present(&self, id: &str) -> Option<BTreeMap<usize, u128>> {
+        let circle = Circle { is_present: true, ..self.circle(id) };
+        let is_idle = !self.cast.asks_initiator
+            && circle.at(STAND_IN).is_none()
+            && !self.cast.told_apart.contains(id);
+        (is_idle && self.cast.stand_ins.contains_key(id)).then(|| self.seen(&circle))
     }
 
     /// Equal for two circles only if every view sees the same of them. It is quick, and sees too much.
     fn rough(&self, circle: &Circle) -> u128 {
         let mut print = Print::default();
         for (slot, id) in circle.people() {
-            self.place(&mut print, circle, (slot, id));
+            self.place(&mut print, circle, (slot, id), true);
             print.number(self.cast.profile_of.get(id).copied().unwrap_or(0));
             print.text(if self.cast.profile(id).labels.meets(&self.in_order) { id } else { "" });
         }
@@ -125,13 +143,17 @@ impl Sorter<'_> {
     }
 
     /// A place, and the first places of its person and of their stand-in.
-    fn place(&self, print: &mut Print, circle: &Circle, (slot, id): (u16, &str)) {
-        let stand_in = self.cast.stand_ins.get(id);
+    fn place(&self, print: &mut Print, circle: &Circle, (slot, id): (u16, &str), escalates: bool) {
+        let is_present = circle.is_present && id == circle.initiator();
+        let stand_in = self.cast.stand_ins.get(id).filter(|_| !is_present);
         for slot in [Some(slot), circle.slot_of(id), stand_in.and_then(|it| circle.slot_of(it))] {
             print.number(slot.map_or(0, |it| usize::from(it) + 1));
         }
-        print.number(self.cast.profile(id).marks);
-        print.number(stand_in.map_or(0, |it| self.cast.profile(it).marks));
+        for id in [id].into_iter().chain(stand_in.map(String::as_str)) {
+            let (marks, above) = self.cast.marks(id, circle.slot_of(id), escalates);
+            print.number(if is_present { 0 } else { marks });
+            print.number(above);
+        }
     }
 
     /// What each view sees of a circle.
@@ -140,11 +162,11 @@ impl Sorter<'_> {
         let (mut plain, mut close) = (Print::default(), Print::default());
         for (slot, id) in circle.people() {
             if slot < CHAIN {
-                self.place(&mut plain, circle, (slot, id));
+                self.place(&mut plain, circle, (slot, id), true);
             }
-            self.place(&mut close, circle, (slot, id));
+            self.place(&mut close, circle, (slot, id), true);
             // If a kind has few people, it matters that one of them is not free for other parts.
-            let (kind, few) = (cast.profile(id).kind, POOL_MAX.min(circle.0.len()));
+            let (kind, few) = (cast.profile(id).kind, POOL_MAX.min(circle.places.len()));
             let is_rare =
                 cast.pools.iter().any(|it| it.len() <= few && it.iter().any(|it| it == id));
             close.number(if is_rare { kind + 1 } else { 0 });
@@ -164,10 +186,26 @@ impl Sorter<'_> {
         all
     }
 
+    /// True if a task goes its way without an initiator, because each of its teams has another member like her.
+    fn has_double(&self, initiator: &str, seats: &Seats) -> bool {
+        let marks = |id: &str| self.cast.profile(id).marks;
+        let has = |team: &String| {
+            let pools = self.cast.members(std::slice::from_ref(team));
+            let mut members = pools.iter().flatten();
+            members.any(|it| it != initiator && marks(it) == marks(initiator))
+        };
+        seats.spares_initiator
+            && seats.escalations == 0
+            && !seats.teams.is_empty()
+            && seats.teams.iter().all(has)
+    }
+
     fn at_task(&self, circle: &Circle, seats: &Seats, is_close: bool) -> u128 {
+        let is_missed = is_close || !self.has_double(circle.initiator(), seats);
         let is_seated = |id: &str| {
             let profile = self.cast.profile(id);
-            profile.labels.meets(&seats.labels) || profile.through.meets(&seats.labels)
+            (profile.labels.meets(&seats.labels) || profile.through.meets(&seats.labels))
+                && (is_missed || id != circle.initiator())
         };
         let is_spared = seats.spares_initiator && (seats.is_open || is_seated(circle.initiator()));
         let is_led = seats.levels + seats.heads > 0 || is_spared;
@@ -177,7 +215,7 @@ impl Sorter<'_> {
                 continue;
             }
             let profile = self.cast.profile(id);
-            self.place(&mut print, circle, (slot, id));
+            self.place(&mut print, circle, (slot, id), seats.escalations > 0);
             print.bits(&profile.labels.and(&seats.labels));
             print.bits(&profile.through.and(&seats.labels));
             let (title, is_known, is_placed) = &profile.standing;

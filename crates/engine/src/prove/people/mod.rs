@@ -6,6 +6,7 @@
 mod seats;
 mod initiators;
 mod company;
+mod absences;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,6 +16,7 @@ use std::sync::Arc;
 use bpmn::{ElementKind, RequestRule, RuleKind, Text};
 use expr::Value;
 
+pub(super) use self::absences::other_days;
 pub(super) use self::company::{Company, Look};
 use self::initiators::{BELOW, CHAIN, Circle, HERSELF};
 use self::seats::{Labels, Seats, Usher};
@@ -42,7 +44,13 @@ type Pools = Rc<[Vec<String>]>;
 struct Profile {
     /// The number of their [`Marks`].
     marks: usize,
-    /// The number of their marks together with the labels of tasks that remember.
+    /// The same without their roles. It is all that shows of an initiator who never decides.
+    marks_aside: usize,
+    /// The number of the roles of their nearest leaders, if a deadline escalates.
+    above: usize,
+    /// True if they are there, and neither they nor those leaders help to meet a rule.
+    is_plain: bool,
+    /// The number of their marks and leaders together with the labels of tasks that remember.
     kind: usize,
     labels: Bits,
     /// The labels of those whose work comes to them: by an absence, or by an escalation.
@@ -54,7 +62,7 @@ struct Profile {
 }
 
 /// What makes one approver another than the next, wherever they are asked.
-#[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Marks {
     has_left: bool,
     /// The rules whose people they are among.
@@ -63,10 +71,8 @@ struct Marks {
     name: Option<String>,
     /// The roles of their stand-in today, and whether they keep access.
     stand_in: Option<(Bits, bool)>,
-    /// The roles of those for whom they stand in today, if there are any.
-    stands_in: Option<Bits>,
-    /// The roles of their nearest leaders, if a deadline escalates.
-    above: Vec<Bits>,
+    /// The rules that they meet for those whose stand-in they are today.
+    stands_in: Bits,
 }
 
 /// Somebody who may be chosen in a field.
@@ -84,6 +90,10 @@ pub(super) struct Cast {
     seats: BTreeMap<usize, Seats>,
     /// The most different people that a rule asks for.
     count_max: usize,
+    /// True if some task lets the initiator decide.
+    asks_initiator: bool,
+    /// The people with whom a condition compares the initiator.
+    told_apart: BTreeSet<String>,
     /// The first is that of people whom nothing names.
     profiles: Vec<Profile>,
     profile_of: BTreeMap<String, usize>,
@@ -127,6 +137,8 @@ impl Cast {
             directory: ground.directory.clone(),
             count_max: ground.rules.iter().map(|it| it.rule.count as usize).max().unwrap_or(0),
             helping_calls: ground.rules.iter().map(|it| helping_calls(ground, &it.rule)).collect(),
+            asks_initiator: seats.values().any(|it| !it.spares_initiator),
+            told_apart: told_apart.clone(),
             seats,
             departments,
             ..Self::default()
@@ -141,7 +153,7 @@ impl Cast {
         let ids = strangers.chain(directory.people.keys().chain(named).map(String::as_str));
         let mut known = BTreeSet::new();
         let ids = Vec::from_iter(ids.filter(|it| known.insert(*it)));
-        cast.sort(ground, &ids, &labels, told_apart);
+        cast.sort(ground, &ids, &labels);
         cast.pools = cast.pooled(ids.iter().copied().filter(|it| directory.is_reachable(it)));
         (cast.circles, cast.axis, cast.starters) = initiators::kinds(ground, &cast, &ids);
         cast.picked =
@@ -155,13 +167,7 @@ impl Cast {
     }
 
     /// Gives everybody a profile.
-    fn sort(
-        &mut self,
-        ground: &Ground<'_>,
-        ids: &[&str],
-        labels: &Labels,
-        told_apart: &BTreeSet<String>,
-    ) {
+    fn sort(&mut self, ground: &Ground<'_>, ids: &[&str], labels: &Labels) {
         let (directory, nobody) = (&*ground.directory, Person::default());
         let person = |id: &str| directory.people.get(id).unwrap_or(&nobody);
         let roles = |id: &str| roles_of(ground, id, &person(id).roles, &person(id).groups);
@@ -181,7 +187,8 @@ impl Cast {
         for (id, stand_in) in
             ids.iter().zip(&stand_ins).filter_map(|it| Some((*it.0, it.1.as_ref()?)))
         {
-            lent.entry(&stand_in.user).or_default().add(&roles(id));
+            let lends = |it: &usize| ground.rules[*it].rule.stand_ins;
+            lent.entry(&stand_in.user).or_default().add(&roles(id).iter().filter(lends).collect());
             self.stand_ins.insert(id.to_owned(), stand_in.user.clone());
         }
         let mut through: BTreeMap<&str, Bits> = BTreeMap::new();
@@ -191,38 +198,49 @@ impl Cast {
             stand_in.iter().for_each(|it| through.entry(&it.user).or_default().add(own));
             above(id).for_each(|it| through.entry(it).or_default().add(&own.and(&escalated)));
         }
-        let (mut marks, mut kinds) =
-            (BTreeMap::from([(Marks::default(), 0)]), BTreeMap::from([(Default::default(), 0)]));
-        let mut profiles = BTreeMap::from([(Profile::default(), 0)]);
+        let (mut all_marks, mut leaders, mut kinds) = (numbering(), numbering(), numbering());
+        let mut profiles = numbering();
         for ((id, own), stand_in) in ids.iter().zip(own).zip(&stand_ins) {
-            let marks = number(
-                &mut marks,
-                Marks {
-                    has_left: !directory.is_active(id),
-                    roles: roles(id),
-                    name: told_apart.get(*id).cloned(),
-                    stand_in: stand_in.as_ref().map(|it| (roles(&it.user), it.keeps_access)),
-                    stands_in: lent.remove(*id),
-                    above: above(id).map(roles).collect(),
-                },
-            );
+            let aside = Marks {
+                has_left: !directory.is_active(id),
+                name: self.told_apart.get(*id).cloned(),
+                stand_in: stand_in.as_ref().map(|it| (roles(&it.user), it.keeps_access)),
+                ..Marks::default()
+            };
+            let stands_in = lent.remove(*id).unwrap_or_default();
+            let marks = Marks { roles: roles(id), stands_in, ..aside.clone() };
+            let [marks, marks_aside] = [marks, aside].map(|it| number(&mut all_marks, it));
+            let above = Vec::from_iter(above(id).map(roles));
+            let is_plain = marks == 0 && above.iter().all(Bits::is_empty);
+            let above = number(&mut leaders, above);
             let handed_to = stand_in
                 .as_ref()
                 .map(|it| labels.of(&it.user, person(&it.user)))
                 .unwrap_or_default();
-            let kind =
-                number(&mut kinds, (marks, own.and(&remembered), handed_to.and(&remembered)));
-            let standing = self.standing(ground, id);
-            let through = through.remove(*id).unwrap_or_default();
-            let profile = number(
-                &mut profiles,
-                Profile { marks, kind, labels: own, through, handed_to, standing },
-            );
-            self.profile_of.insert((*id).to_owned(), profile);
+            let kind = (marks, above, own.and(&remembered), handed_to.and(&remembered));
+            let profile = Profile {
+                marks,
+                marks_aside,
+                above,
+                is_plain,
+                kind: number(&mut kinds, kind),
+                labels: own,
+                through: through.remove(*id).unwrap_or_default(),
+                handed_to,
+                standing: self.standing(ground, id),
+            };
+            self.profile_of.insert((*id).to_owned(), number(&mut profiles, profile));
         }
-        let mut profiles = Vec::from_iter(profiles);
-        profiles.sort_by_key(|it| it.1);
-        self.profiles = profiles.into_iter().map(|it| it.0).collect();
+        self.profiles = in_order(profiles);
+    }
+
+    /// The numbers of a person's marks and leaders, as far as they can show at this place around the initiator.
+    fn marks(&self, id: &str, slot: Option<u16>, escalates: bool) -> (usize, usize) {
+        let profile = self.profile(id);
+        if slot == Some(HERSELF) && !self.asks_initiator {
+            return (profile.marks_aside, 0);
+        }
+        (profile.marks, if escalates { profile.above } else { 0 })
     }
 
     /// A title that a task asks for, whether the directory has the person, and whether it has their department.
@@ -329,6 +347,17 @@ fn pick(number: usize) -> Value {
 fn number_of_pick(value: &Value) -> Option<usize> {
     let Value::String(text) = value else { return None };
     text.strip_prefix(PICK)?.parse().ok()
+}
+
+/// Things with their numbers. The default has the first.
+fn numbering<T: Default + Ord>() -> BTreeMap<T, usize> {
+    BTreeMap::from([(T::default(), 0)])
+}
+
+fn in_order<T>(known: BTreeMap<T, usize>) -> Vec<T> {
+    let mut all = Vec::from_iter(known);
+    all.sort_by_key(|it| it.1);
+    all.into_iter().map(|it| it.0).collect()
 }
 
 /// The number of something among those seen so far.

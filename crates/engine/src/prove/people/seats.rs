@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bpmn::{DeadlineAction, Dedupe, OnEmpty, OnSelf, Text, UserTask, Who};
+use bpmn::{DeadlineAction, Dedupe, Mode, OnEmpty, OnReject, OnSelf, Text, UserTask, Who};
 
 use super::super::bits::Bits;
 use crate::directory::{Directory, Person};
@@ -57,6 +57,8 @@ impl Labels {
 #[derive(Default)]
 pub(super) struct Seats {
     pub(super) labels: Bits,
+    /// If it asks nothing but groups, of each of which any member decides: these.
+    pub(super) teams: Vec<String>,
     /// How many leaders above somebody it can ask.
     pub(super) levels: usize,
     /// How many heads of the initiator's departments.
@@ -73,6 +75,22 @@ pub(super) struct Seats {
     pub(super) escalations: usize,
     /// True if it matters there who has decided before.
     pub(super) remembers: bool,
+    /// True if a request may be approved although somebody rejects it here.
+    pub(super) forgives: bool,
+}
+
+fn teams(task: &UserTask) -> Option<Vec<String>> {
+    let mut texts = Vec::from_iter(&task.candidate_groups);
+    for it in &task.rules().participants {
+        let Who::Groups(groups) = &it.who else { return None };
+        texts.extend(it.as_one.then_some(groups)?);
+    }
+    let mut all = Vec::new();
+    for text in texts {
+        let Text::Literal(names) = text else { return None };
+        all.extend(bpmn::split_names(names).map(str::to_owned));
+    }
+    (task.assignee.is_none() && task.candidate_users.is_empty()).then_some(all)
 }
 
 /// Reads the tasks of a file.
@@ -88,10 +106,13 @@ impl Usher<'_> {
     pub(super) fn seats(&mut self, task: &UserTask) -> Seats {
         let rules = task.rules();
         let mut seats = Seats {
+            teams: teams(task).unwrap_or_default(),
             is_open: !task.names_people(),
             spares_initiator: rules.on_self != OnSelf::Approve,
             is_sequential: rules.sequential,
             remembers: rules.dedupe != Dedupe::None,
+            forgives: matches!(rules.mode, Mode::Vote { .. })
+                || matches!(rules.on_reject, OnReject::Line | OnReject::Unsaid),
             ..Seats::default()
         };
         self.name(&mut seats, &[Label::User], task.assignee.as_slice());

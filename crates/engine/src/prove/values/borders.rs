@@ -10,7 +10,7 @@ use expr::{Decimal, Formula, Making, Program, Value};
 
 use super::super::report::{GapKind, ProofGap};
 use super::numbers::{self, Poly};
-use super::paths::{has_few_values, is_counted, is_list, is_understood};
+use super::paths::{has_few_values, is_counted, is_list, is_money, is_understood, subjects};
 use super::{COUNT, field_at, root_of};
 use crate::data::clock::OnlyTime;
 use crate::data::evaluate::{INITIATOR, is_told_by_instance};
@@ -23,6 +23,9 @@ use crate::model::Model;
 const TERMS_MAX: usize = 20_000;
 /// Most different things that one term may be.
 const WORTHS_MAX: usize = 512;
+
+/// Most rounded sums of money in one comparison.
+const ROUNDINGS_MAX: usize = 3;
 
 /// What is known about one value that somebody enters: a field, a part of one, or the length of a list.
 #[derive(Default)]
@@ -274,7 +277,14 @@ impl<'a> Borders<'a> {
             self.used.extend(self.origin.checked.is_none().then(|| key.to_owned()));
             self.open.push(key.to_owned());
             for maker in self.makers[key].clone() {
-                all.extend(self.member(&maker.term, path[key.len()..].trim_start_matches('.')));
+                let made = self.member(&maker.term, path[key.len()..].trim_start_matches('.'));
+                let is_rounded = maker.element.is_none() && is_money(self.model, key);
+                all.extend(made.into_iter().map(|it| match it {
+                    Worth::Entered(poly) if is_rounded => {
+                        Worth::Entered(numbers::rounded(poly, key, &|it| is_money(self.model, it)))
+                    }
+                    other => other,
+                }));
             }
             self.show(root);
             self.open.pop();
@@ -457,7 +467,7 @@ impl<'a> Borders<'a> {
         }
         for worth in &all {
             let Worth::Entered(poly) = worth else { continue };
-            for path in poly.keys().flatten() {
+            for path in poly.keys().flatten().filter(|it| !numbers::is_rounding(it)) {
                 // Where no form says that it is a list, its sum does.
                 if field_at(self.model, root_of(path)).is_none() {
                     self.lever(root_of(path)).is_list = true;
@@ -557,6 +567,12 @@ impl<'a> Borders<'a> {
 
     /// Notes that it matters whether a number is below, at or above zero.
     fn cut(&mut self, poly: &Poly, is_date: bool) {
+        if let Some(all) = numbers::with_each_rounding(poly) {
+            if poly.keys().flatten().filter(|it| numbers::is_rounding(it)).count() > ROUNDINGS_MAX {
+                return self.unknown();
+            }
+            return all.iter().for_each(|it| self.cut(it, is_date));
+        }
         let Some((poly, border)) = numbers::normal(poly) else { return };
         let paths: Vec<&String> = poly.keys().flatten().collect();
         let is_check = self.origin.checked.is_some();
@@ -575,15 +591,6 @@ impl<'a> Borders<'a> {
                 self.joints.push(Joint { poly, borders: vec![border], origin: self.origin.clone() })
             }
         }
-    }
-}
-
-/// The paths that a term reads.
-pub(super) fn subjects(term: &Formula) -> Vec<&str> {
-    match term {
-        Formula::Closed(_) => Vec::new(),
-        Formula::Subject(path) => vec![path],
-        Formula::Made(_, parts) => parts.iter().flat_map(subjects).collect(),
     }
 }
 

@@ -9,6 +9,8 @@ use jiff::civil::Date;
 /// A sum. Each of its terms is a factor times some levers, none of which stands twice in it.
 pub(super) type Poly = BTreeMap<Vec<String>, Decimal>;
 
+/// Before the path of a calculated field, it means the rounding of that field.
+const ROUNDING: char = '~';
 const EPOCH: Date = Date::constant(1970, 1, 1);
 const DAY_SECONDS: i64 = 86_400;
 
@@ -55,6 +57,38 @@ pub(super) fn negated(poly: &Poly) -> Option<Poly> {
 pub(super) fn inverse(poly: &Poly) -> Option<Poly> {
     let constant = poly.get(&Vec::new()).filter(|_| poly.len() == 1)?;
     Decimal::ONE.checked_div(*constant).ok().map(of_constant)
+}
+
+/// A sum of money as a form stores it. Unless it is in whole cents, it gets a term for its rounding: half a cent
+/// times something between -1 and 1.
+pub(super) fn rounded(mut poly: Poly, field: &str, is_money: &dyn Fn(&str) -> bool) -> Poly {
+    let is_exact = |(paths, factor): (&Vec<String>, &Decimal)| match &paths[..] {
+        [] => factor.checked_mul(100_i64.into()).is_ok_and(|it| it.is_integer()),
+        [only] => is_money(only) && factor.is_integer(),
+        _ => false,
+    };
+    if poly.keys().any(|it| !it.is_empty()) && !poly.iter().all(is_exact) {
+        let half_a_cent = hundredths(1).checked_div(2_i64.into()).expect("it is small");
+        poly.insert(vec![format!("{ROUNDING}{field}")], half_a_cent);
+    }
+    poly
+}
+
+pub(super) fn is_rounding(path: &str) -> bool {
+    path.starts_with(ROUNDING)
+}
+
+/// A sum with its first rounding left out, and with it as far up and down as it goes. None if it has none.
+pub(super) fn with_each_rounding(poly: &Poly) -> Option<[Poly; 3]> {
+    let rounding = poly.keys().flatten().find(|it| is_rounding(it))?;
+    Some([0_i64, 1, -1].map(|way| {
+        let term = |(paths, factor): (&Vec<String>, &Decimal)| {
+            let rest = Vec::from_iter(paths.iter().filter(|it| *it != rounding).cloned());
+            let way = if rest.len() < paths.len() { way } else { 1 };
+            Some(Poly::from([(rest, factor.checked_mul(way.into()).ok()?)]))
+        };
+        poly.iter().try_fold(Poly::new(), |all, it| sum(&all, &term(it)?)).unwrap_or_default()
+    }))
 }
 
 /// The equation `poly = 0` as a sum whose first factor is 1, and the constant that it equals. None

@@ -1,6 +1,7 @@
 //! What a path such as `items.price` means in the forms of a process.
 
 use bpmn::{FieldType, FormField};
+use expr::Formula;
 
 use super::{COUNT, OPTIONS_MAX};
 use crate::data::fields::range::DURATION;
@@ -10,6 +11,15 @@ use crate::model::Model;
 /// The variable of a path.
 pub(in crate::prove) fn root_of(path: &str) -> &str {
     path.split(['.', COUNT]).next().unwrap_or(path)
+}
+
+/// The paths that a term reads.
+pub(super) fn subjects(term: &Formula) -> Vec<&str> {
+    match term {
+        Formula::Closed(_) => Vec::new(),
+        Formula::Subject(path) => vec![path],
+        Formula::Made(_, parts) => parts.iter().flat_map(subjects).collect(),
+    }
 }
 
 /// The field or column with this path, if a form gives it a type.
@@ -24,6 +34,10 @@ pub(super) fn field_at<'m>(model: &'m Model, path: &str) -> Option<&'m FormField
 
 pub(super) fn is_counted(field: &FormField) -> bool {
     matches!(field.kind, FieldType::Number | FieldType::Money | FieldType::Date)
+}
+
+pub(super) fn is_money(model: &Model, path: &str) -> bool {
+    field_at(model, path).is_some_and(|it| it.kind == FieldType::Money)
 }
 
 pub(super) fn is_list(field: &FormField) -> bool {

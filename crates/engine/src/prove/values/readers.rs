@@ -10,7 +10,8 @@ use bpmn::{
 use expr::{Formula, Making, Program, Value};
 
 use super::super::stage::{Ground, triggers_of};
-use super::borders::{Borders, Maker, subjects};
+use super::borders::{Borders, Maker};
+use super::paths::subjects;
 use super::{COUNT, field_at, root_of};
 use crate::data::evaluate::DECISIONS;
 use crate::library::Pick;

@@ -1,9 +1,11 @@
 //! Small processes, and the whole answer for each.
 
-use engine::MoveKind;
-use engine::prove::{GapKind, ProofBounds, ProofReport};
+use std::sync::Arc;
 
-use super::fixture::{Cards, Firm, changes, company, list, template};
+use engine::prove::{GapKind, ProofBounds, ProofReport};
+use engine::{Absence, Directory, Millis, MoveKind, Person};
+
+use super::fixture::{Cards, Firm, NOW, changes, company, list, template};
 use super::{changed, confirm, told};
 
 const FORM: &str = r#"<form:fields>
@@ -19,6 +21,8 @@ const FORM: &str = r#"<form:fields>
       <form:field name="line" type="money" currency="EUR" calculate="= units * price"/>
     </form:field>
     <form:field name="total" type="money" currency="EUR" calculate="= sum(items.line)"/>
+    <form:field name="fee" type="money" currency="EUR" calculate="= days * 1"/>
+    <form:field name="share" type="money" currency="EUR" calculate="= amount / 1000"/>
     </form:fields>"#;
 const FIXED: &str = r#"transferable="false" addDepth="0""#;
 
@@ -55,6 +59,10 @@ fn borders_are_found_through_calculations_and_results() {
         ("amount > days", "amount > 10 and days < 10", "holds"),
         ("amount > days", "amount >= 10 and days <= 10", "broken; rule_broken cfo"),
         ("days >= 3", "days > 2", "broken; rule_broken cfo"),
+        ("fee > 100", "days > 100", "broken; rule_broken cfo"),
+        ("fee >= 100", "days >= 100", "holds"),
+        ("share > 10", "amount > 10000", "broken; rule_broken cfo"),
+        ("share >= 10", "amount > 10000", "holds"),
         ("score > 5 or amount > 10", "amount > 10", "holds"),
         ("score > 5 and amount > 10", "amount > 10", "broken; rule_broken cfo"),
         ("bonus > 5", "false", "broken; stops n4"),
@@ -136,6 +144,61 @@ fn a_person_who_is_picked_may_be_the_one_who_approves_again() {
     ));
     assert_eq!(told(&report), "broken; rule_broken two");
     assert_eq!(report.findings[0].detours, 0);
+}
+
+const CFO: &str = r#"<quorate:rule id="cfo" kind="approval" roles="CFO"/>"#;
+
+#[test]
+fn an_absence_that_begins_or_ends_later_is_named_if_it_breaks_a_rule() {
+    const DAY: u64 = 24 * 60 * 60 * 1000;
+    for (asked, (absent, substitute), (from, until), wanted) in [
+        ("dirk", ("dirk", "bob"), (11, 20), "not_finished; absence: dirk"),
+        ("dirk", ("dirk", "dora"), (11, 20), "holds"),
+        ("dirk", ("dirk", "bob"), (1, 9), "holds"),
+        ("dirk", ("ann", "bob"), (11, 20), "holds"),
+        ("bob", ("bob", "dirk"), (9, 20), "not_finished; absence: bob"),
+    ] {
+        let mut it = Cards::default();
+        let parts = [it.ask(&format!(r#"users="{asked}""#), FIXED, "")];
+        let file = it.file(CFO, &parts).replace("superior", "approve");
+        let [from, until] = [from, until].map(|day| Millis(NOW.0 + day * DAY - 10 * DAY));
+        let (substitute, definitions) = (substitute.to_owned(), Vec::new());
+        let absences = vec![Absence { substitute, from, until, definitions, keeps_access: false }];
+        let mut directory = Directory::clone(&company(0));
+        let person = Person { absences, ..directory.people[absent].clone() };
+        directory.people.insert(absent.to_owned(), person);
+        let report = Firm::of(&[file], &Arc::new(directory)).prove();
+        assert_eq!(told(&report), wanted, "{asked}, {absent}");
+    }
+}
+
+#[test]
+fn an_approver_who_is_added_to_a_vote_can_take_her_approval_back() {
+    let mut it = Cards::default();
+    let parts = [
+        it.ask(r#"groups="directors" asOne="true""#, FIXED, ""),
+        it.ask(r#"groups="heads""#, r#"mode="vote" passAt="66%""#, ""),
+    ];
+    let report = answer(it.file(CFO, &parts));
+    assert_eq!(told(&report), "broken; rule_broken cfo");
+    let moves = &report.findings[0].case.as_ref().unwrap().moves;
+    let rejects = moves.iter().find(|it| it.kind == MoveKind::Reject).unwrap();
+    assert_eq!(rejects.user, moves[0].user);
+}
+
+#[test]
+fn escalations_are_one_detour_together() {
+    let mut it = Cards::default();
+    let parts = [(); 2].map(|()| it.ask(r#"users="dirk""#, FIXED, ""));
+    let file = it.file(CFO, &parts).replace("remind", "escalate").replace("superior", "approve");
+    let mut directory = Directory::clone(&company(0));
+    let person = Person { leader: Some("bea".to_owned()), ..directory.people["dirk"].clone() };
+    directory.people.insert("dirk".to_owned(), person);
+    let report = Firm::of(&[file], &Arc::new(directory)).prove();
+    assert_eq!(
+        (told(&report).as_str(), report.findings[0].detours),
+        ("broken; rule_broken cfo", 1)
+    );
 }
 
 #[test]

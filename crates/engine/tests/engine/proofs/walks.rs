@@ -43,6 +43,7 @@ struct Walk<'a> {
     state: Instance,
     now: Millis,
     facts: Vec<Event>,
+    commands: Vec<Command>,
 }
 
 impl Walk<'_> {
@@ -52,6 +53,7 @@ impl Walk<'_> {
         {
             self.facts.extend(done.events);
             self.state = done.after;
+            self.commands.push(command.clone());
         }
     }
 
@@ -223,12 +225,12 @@ impl Walk<'_> {
     }
 }
 
-/// The initiator and the facts of one walk.
-fn walk(firm: &Firm, dice: &mut Dice) -> (String, Vec<Event>) {
+/// Whether a walk was approved, or what is wrong with it.
+fn walk(firm: &Firm, rules: &[RequestRule], dice: &mut Dice) -> Result<bool, String> {
     let key = Key::instance_of(Partition(0), 1);
     let people = firm.directory.people.iter().filter(|it| !it.1.disabled).map(|it| it.0).collect();
-    let mut it =
-        Walk { firm, dice, people, state: Instance::unborn(key), now: NOW, facts: Vec::new() };
+    let (state, facts, commands) = (Instance::unborn(key), Vec::new(), Vec::new());
+    let mut it = Walk { firm, dice, people, state, now: NOW, facts, commands };
     let (initiator, variables) = (it.anybody(), it.values(false, 1));
     it.send(&Command::Start(StartInstance {
         key,
@@ -243,14 +245,16 @@ fn walk(firm: &Firm, dice: &mut Dice) -> (String, Vec<Event>) {
         generation: 1,
     }));
     (0..COMMANDS_MAX).for_each(|_| it.act());
-    (initiator, it.facts)
+    judge(firm, rules, &initiator, &it.facts)
+        .map_err(|fault| it.commands.iter().fold(fault, |all, it| format!("{all}\n{it:?}")))
 }
 
 /// What the facts show to be wrong, and whether the request was approved.
 fn judge(
     firm: &Firm,
     rules: &[RequestRule],
-    (initiator, facts): &(String, Vec<Event>),
+    initiator: &str,
+    facts: &[Event],
 ) -> Result<bool, String> {
     let (file, mut values) = (firm.models[0].definition(), Variables::new());
     let (mut approvals, mut submits) = (Vec::new(), BTreeSet::new());
@@ -335,12 +339,7 @@ fn walks(files: &[String], count: usize, dice: &mut Dice) -> Result<usize, Strin
         (bare[0].find("<quorate:rule ").unwrap(), bare[0].find("<form:fields>").unwrap());
     bare[0].replace_range(from..to, "");
     let firms = [Firm::of(&bare, &people), ruled];
-    firms
-        .iter()
-        .cycle()
-        .take(count)
-        .map(|it| judge(it, &rules, &walk(it, dice)).map(usize::from))
-        .sum()
+    firms.iter().cycle().take(count).map(|it| walk(it, &rules, dice).map(usize::from)).sum()
 }
 
 fn find_nothing(count: usize, with_long: bool) {
@@ -361,7 +360,6 @@ fn walks_find_nothing_where_the_rules_hold() {
     find_nothing(30, false);
 }
 
-/// It fails for `payment_duties`: a walk gets the payment to an approver, though the proof holds.
 #[test]
 #[ignore = "long"]
 fn long_walks_find_nothing_where_the_rules_hold() {

@@ -156,6 +156,8 @@ fn who_approves_does_not_pay() {
         &[
             ("complete a user=cas; claim pay user=cas groups=cash", "RULE_BROKEN pay"),
             ("complete a user=cas; complete pay user=cas groups=cash", "RULE_BROKEN pay"),
+            ("complete a user=cas; return pay user=cas groups=cash to=a", "RULE_BROKEN pay"),
+            ("complete a user=cas; return pay user=cy groups=cash to=a", "a"),
             (
                 "complete a user=cas; complete pay user=cy groups=cash; complete z user=zed",
                 "completed",
