@@ -48,6 +48,7 @@ export function gapWords({ kind, node, detail }: Schema['ProofGap']): string {
   const branch = branchOf(process.value, node ?? '')?.[1];
   const [at, it] = [branch ? quoted(branchTitle(branch, process.value)) : step(node ?? ''), detail ?? ''];
   const fields = joined(it.split(/, ?/).map(name => quoted(fieldOf(name).label)));
+  const absent = kind === 'absence' ? nameOf(it) : '';
   const words: Record<string, string> = {
     time: t(`The time of ${duration(+it)} was over.`, `已用完${duration(+it)}的时间上限。`),
     memory: t(`The memory of ${it} MiB was full.`, `已用完${it} MiB的内存上限。`),
@@ -65,6 +66,10 @@ export function gapWords({ kind, node, detail }: Schema['ProofGap']): string {
     call: t(
       `The rule ${quoted(it)} depends on who approves in another process.`,
       `规则${quoted(it)}取决于子流程由谁审批。`,
+    ),
+    absence: t(
+      `A request goes wrong here once the absence of ${absent} begins or ends.`,
+      `${absent}的代理期开始或结束后，有申请会在这里出问题。`,
     ),
     unlike: t('Requests that seemed alike have gone different ways.', '看似相同的申请走向不同。'),
   };
@@ -112,8 +117,8 @@ export function coveredWords(covered: Schema['ProofCoverage']): [string, string]
     [
       t('Detours', '额外操作'),
       t(
-        `At most ${detours} in a request, such as a transfer, a return or a change of values`,
-        `每份申请最多${detours}次，如转办、退回或修改内容`,
+        `At most ${detours} in a request, such as a transfer, a return, an escalation or a change of values`,
+        `每份申请最多${detours}次，如转办、退回、超时交给上级或修改内容`,
       ),
     ],
     [

@@ -381,15 +381,14 @@ impl Scene<'_> {
             };
             all.extend(self.others(desk, MoveKind::Transfer).into_iter().map(to));
         }
-        for (_, look) in
-            self.others(desk, MoveKind::AddApprover).into_iter().filter(|_| rules.add_depth_max > 0)
-        {
+        let added = (rules.add_depth_max > 0).then(|| self.others(desk, MoveKind::AddApprover));
+        for (at, (_, look)) in added.into_iter().flatten().enumerate() {
             let add =
                 Act { other: Some(look), ..Act::at("add_approver", MoveKind::AddApprover, desk) };
-            all.extend(
-                [Position::Before, Position::After, Position::Parallel]
-                    .map(|it| Act { position: Some(it), ..add.clone() }),
-            );
+            // The position changes when somebody is asked, and that is the same whoever it is.
+            let positions = [Position::Parallel, Position::Before, Position::After].into_iter();
+            let positions = positions.take(if at == 0 { usize::MAX } else { 1 });
+            all.extend(positions.map(|it| Act { position: Some(it), ..add.clone() }));
         }
     }
 

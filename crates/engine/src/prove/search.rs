@@ -28,8 +28,6 @@ use crate::view::ahead::{Case, Expectation};
 
 /// Most moves of a case. A trial takes no more.
 const MOVES_MAX: usize = 200;
-/// Most worlds in each of the two halves of the cache.
-const WORLDS_MAX: usize = 2_000;
 /// What a world, a state and one set of a state hold, roughly.
 const WORLD_BYTES: usize = 16 << 10;
 const STATE_BYTES: usize = 400;
@@ -53,7 +51,9 @@ pub(super) struct Search<'a> {
     partings: BTreeMap<u128, Seen>,
     /// See [`Act::ending`]. These have ended their request, so they need not be played again.
     endings: BTreeSet<u128>,
-    /// When the first half is full, the second is dropped.
+    /// The worlds of the states that wait for their first turn, as far as a quarter of the memory takes them.
+    waiting: BTreeMap<usize, Rc<World>>,
+    /// Worlds that were played lately. When the first half has an eighth of the memory, the second is dropped.
     worlds: [Worlds; 2],
     notes: Notes,
     explored: usize,
@@ -94,6 +94,7 @@ impl<'a> Search<'a> {
             seen: BTreeMap::new(),
             partings: BTreeMap::new(),
             endings: BTreeSet::new(),
+            waiting: BTreeMap::new(),
             worlds: Default::default(),
             notes: Notes::default(),
             explored: 0,
@@ -158,16 +159,19 @@ impl<'a> Search<'a> {
         });
         (self.states.len() + self.todo.len()) * (STATE_BYTES + sets)
             + (self.explored + self.partings.len()) * sets
-            + self.worlds.iter().map(BTreeMap::len).sum::<usize>() * WORLD_BYTES
+            + (self.worlds[0].len() + self.worlds[1].len() + self.waiting.len()) * WORLD_BYTES
             + self.stage.outlook_bytes()
     }
 
     /// Lists the acts of a state, unless an earlier one covers it.
     fn take_turn(&mut self, id: usize, turn: Turn) {
+        let kept = self.waiting.remove(&id);
         if turn == Turn::Ordinary && !self.admit(id) {
             return;
         }
-        let Some(world) = self.world(id, &self.states[id].attempt.witness()) else { return };
+        let witness = self.states[id].attempt.witness();
+        let Some(world) = kept.or_else(|| self.world(id, &witness)) else { return };
+        self.remember((id, witness), world.clone());
         let State { attempt, moves, passed, is_covered, .. } = &self.states[id];
         let (course, moves, mut signs) = (attempt.course, *moves, Vec::new());
         let (acts, listing) = world.read(&self.stage, |here| {
@@ -385,7 +389,9 @@ impl<'a> Search<'a> {
         let (id, outlook, is_watched) =
             (self.states.len(), world.outlook.clone(), world.company.is_watched());
         self.queue.push(Reverse(((course.detours, moves), id, Turn::Ordinary)));
-        self.remember((id, attempt.witness()), Rc::new(world));
+        if self.waiting.len() < self.bounds.bytes_max / 4 / WORLD_BYTES {
+            self.waiting.insert(id, Rc::new(world));
+        }
         self.states.push(State {
             attempt,
             moves,
@@ -442,7 +448,7 @@ impl<'a> Search<'a> {
     }
 
     fn remember(&mut self, key: (usize, Vec<usize>), world: Rc<World>) {
-        if self.worlds[0].len() >= WORLDS_MAX.min(self.bounds.bytes_max / 8 / WORLD_BYTES) {
+        if self.worlds[0].len() >= self.bounds.bytes_max / 8 / WORLD_BYTES {
             self.worlds = [BTreeMap::new(), std::mem::take(&mut self.worlds[0])];
         }
         self.worlds[0].insert(key, world);

@@ -77,8 +77,7 @@ impl Library for Firm {
     }
 }
 
-/// The templates with rules that hold, and changes of them that break one. Those marked `long` are
-/// tried in full only by the long run.
+/// The templates with rules that hold, and changes of them that break one.
 pub(crate) fn changes() -> Json {
     let path =
         concat!(env!("CARGO_MANIFEST_DIR"), "/../../crates/engine/tests/proofs/changes.json");

@@ -7,9 +7,6 @@ use serde_json::{Value, json};
 use super::super::case::*;
 use super::{program, written};
 
-/// The gate plays one of so many changes.
-const GATE_STRIDE: usize = 17;
-
 fn read(path: &str) -> String {
     std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(path)).unwrap()
 }
@@ -163,24 +160,18 @@ fn replay(key: &Value, finding: &Value) {
     good(case.govern("root", "terminate", json!({ "reason": "it is played" })));
 }
 
-fn prove_and_replay(stride: usize) {
+#[test]
+fn the_last_check_stops_the_cases_of_all_changed_templates() {
     let _own = own_dev();
     good(post("/v1/directory", &data("directory.json")));
     let all = data("changes.json");
-    for change in list(&all["changes"]).iter().step_by(stride) {
+    for change in list(&all["changes"]) {
         let files = files(&all["templates"][text(&change["template"])], change);
         let paths = files.iter().map(|it| written(cluster(), (it.0.clone(), it.1.clone().into())));
         let paths = Vec::from_iter(paths);
-        let prove = |detours: &str, wait: &str| -> Value {
-            let mut command = program(cluster(), &base(), "prove");
-            command.args(&paths).args(["--detours", detours, "--wait", wait, "-o", "json"]);
-            serde_json::from_slice(&command.output().unwrap().stdout).expect("it prints an answer")
-        };
-        // A search goes on after its first finding, and one with detours is long.
-        let mut proof = prove("0", "10m");
-        if list(&proof["findings"]).iter().all(|it| it["rule"] != change["rule"]) {
-            proof = prove("1", "1m");
-        }
+        let mut prove = program(cluster(), &base(), "prove");
+        let printed = prove.args(&paths).args(["--wait", "10m", "-o", "json"]).output().unwrap();
+        let proof: Value = serde_json::from_slice(&printed.stdout).expect("it prints an answer");
         let mut broken = list(&proof["findings"]).to_vec();
         broken.retain(|it| it["kind"] == "rule_broken");
         println!("{}: {} case(s)", change["name"], broken.len());
@@ -193,15 +184,4 @@ fn prove_and_replay(stride: usize) {
         let main = list(&deployed["definitions"]).iter().find(|it| it["resource"] == files[0].0);
         broken.iter().for_each(|it| replay(&main.unwrap()["key"], it));
     }
-}
-
-#[test]
-fn the_last_check_stops_the_cases_of_some_changed_templates() {
-    prove_and_replay(GATE_STRIDE);
-}
-
-#[test]
-#[ignore = "long run"]
-fn long_the_last_check_stops_the_cases_of_all_changed_templates() {
-    prove_and_replay(1);
 }

@@ -152,6 +152,9 @@ fn gap(proof: &v1::Proof, it: &v1::ProofGap) -> String {
         "refused" => format!("the engine refuses what the search enters, with {detail}"),
         "call" => format!("rule {detail} depends on who approves in a called process"),
         "unlike" => "requests that seemed alike have gone different ways".to_owned(),
+        "absence" => {
+            format!("a request goes wrong here once the absence of {detail} begins or ends")
+        }
         other => format!("{other} {detail}"),
     };
     if it.node.is_some() { format!("{at}: {words}") } else { words }

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{ElementIndex, RequestRule, RuleKind};
+use bpmn::{ElementIndex, OnSelf, RequestRule, RuleKind};
 use expr::Value;
 
 use super::force::{Binding, Force};
 use super::reach::{self, Stake};
 use super::refusal_path;
 use super::votes::{Cast, Evidence};
+use crate::back::rules_of;
 use crate::command::Variables;
 use crate::ctx::Ctx;
 use crate::directory::Belonging;
@@ -229,7 +230,9 @@ impl Case<'_> {
             }
             all.extend(members);
         }
-        all.retain(|it| directory.is_active(it));
+        let is_spared = rules_of(self.ctx, self.gate.element).on_self != OnSelf::Approve;
+        let spared = self.ctx.state().initiator().filter(|_| is_spared);
+        all.retain(|it| directory.is_active(it) && Some(*it) != spared);
         all
     }
 }

@@ -228,9 +228,6 @@ impl Company {
     }
 
     /// Those of the whole company who are worth trying if work goes to somebody else.
-    ///
-    /// A role only helps to meet rules. So whatever goes wrong with a stranger who has one also goes wrong with a
-    /// plain stranger, unless a rule stops that request first.
     pub(in crate::prove) fn anybody(
         &self,
         (cast, task): (&Cast, ElementIndex),
@@ -238,10 +235,6 @@ impl Company {
     ) -> Vec<(String, Look)> {
         let mut found = Vec::new();
         self.gather((cast, task), &cast.pools, may, &mut found);
-        let plain = found.iter().filter(|it| it.1.is_stranger() && cast.profile(&it.0).is_plain);
-        let plain = BTreeMap::from_iter(plain.rev().map(|it| (it.1.labels, it.1)));
-        found
-            .retain(|(_, it)| !it.is_stranger() || plain.get(&it.labels).is_none_or(|to| to == it));
         let forgives = cast.seats.get(&place(task)).is_some_and(|it| it.forgives);
         for Said { by, .. } in self.said.iter().filter(|_| forgives && !self.is_watched()) {
             let met = self.met_by(by);
@@ -254,6 +247,9 @@ impl Company {
     }
 
     /// Adds a stranger of each pool, and then the people who have a part in the request.
+    ///
+    /// A role only helps to meet rules. So whatever goes wrong with a stranger who has one also goes wrong with a
+    /// plain stranger, unless a rule stops that request first.
     fn gather(
         &self,
         (cast, task): (&Cast, ElementIndex),
@@ -277,6 +273,10 @@ impl Company {
                 pool.iter().filter(is_apart).find(is_free).or_else(|| pool.iter().find(is_free));
             first.into_iter().for_each(|it| self.offer((cast, task), it, &|_| true, found));
         }
+        let plain = found.iter().filter(|it| it.1.is_stranger() && cast.profile(&it.0).is_plain);
+        let plain = BTreeMap::from_iter(plain.rev().map(|it| (it.1.labels, it.1)));
+        found
+            .retain(|(_, it)| !it.is_stranger() || plain.get(&it.labels).is_none_or(|to| to == it));
         let around =
             cast.circles[self.initiator].people().filter(|it| it.0 < CHAIN || self.is_watched());
         let decided = self

@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use bpmn::RuleKind;
-
 use super::super::bits::Axis;
 use super::super::print::Print;
 use super::super::stage::Ground;
@@ -16,6 +14,8 @@ pub(super) const HERSELF: u16 = 0;
 pub(super) const STAND_IN: u16 = 1;
 /// Somebody whom the initiator leads.
 pub(super) const BELOW: u16 = 2;
+/// Somebody whose stand-in the initiator is.
+pub(super) const REPLACED: u16 = 3;
 pub(super) const CHAIN: u16 = 10;
 const HEADS: u16 = 100;
 
@@ -50,6 +50,8 @@ struct Sorter<'a> {
     cast: &'a Cast,
     /// One person for each leader, if a task asks the leader of somebody who is picked.
     below: BTreeMap<&'a str, &'a str>,
+    /// One absent person for each stand-in, if a task lets the initiator decide.
+    replaced: BTreeMap<&'a str, &'a str>,
     /// The labels of tasks that ask one after the other. There, the order of the ids counts.
     in_order: super::super::bits::Bits,
 }
@@ -66,7 +68,10 @@ pub(super) fn kinds(ground: &Ground<'_>, cast: &Cast, ids: &[&str]) -> (Vec<Circ
     }
     let led = present.iter().filter(|_| cast.seats.values().any(|it| it.follows_a_pick));
     let below = led.filter_map(|it| Some((directory.leader_of(it)?, *it))).collect();
-    let sorter = Sorter { ground, cast, below, in_order: cast.labels(&|it| it.is_sequential) };
+    let absent = cast.stand_ins.iter().filter(|_| cast.asks_initiator);
+    let replaced = absent.map(|(absent, stand_in)| (stand_in.as_str(), absent.as_str())).collect();
+    let sorter =
+        Sorter { ground, cast, below, replaced, in_order: cast.labels(&|it| it.is_sequential) };
     let (mut rough, mut fine) = (BTreeMap::new(), BTreeMap::new());
     let mut all: Vec<(usize, Circle, BTreeMap<usize, u128>)> = Vec::new();
     starters.sort_by_key(|it| cast.stand_ins.contains_key(*it));
@@ -93,8 +98,9 @@ impl Sorter<'_> {
     fn circle(&self, id: &str) -> Circle {
         let (directory, seats) = (&*self.ground.directory, || self.cast.seats.values());
         let mut all = vec![(HERSELF, id.to_owned())];
-        if self.ground.rules.iter().any(|it| it.rule.kind == RuleKind::NotInitiator) {
+        if self.cast.bars_initiator {
             all.extend(self.cast.stand_ins.get(id).map(|it| (STAND_IN, it.clone())));
+            all.extend(self.replaced.get(id).map(|it| (REPLACED, (*it).to_owned())));
         }
         all.extend(self.below.get(id).map(|it| (BELOW, (*it).to_owned())));
         // The next leader decides in the place of one who has left.
@@ -139,7 +145,20 @@ impl Sorter<'_> {
             print.number(self.cast.profile_of.get(id).copied().unwrap_or(0));
             print.text(if self.cast.profile(id).labels.meets(&self.in_order) { id } else { "" });
         }
+        self.picks(&mut print, circle, self.cast.seats.values().any(|it| it.is_open));
         print.end()
+    }
+
+    /// If a kind has few people, the one who is picked of it may be near the initiator.
+    fn picks(&self, print: &mut Print, circle: &Circle, are_asked: bool) {
+        for pool in self.cast.pools.iter().filter(|_| are_asked) {
+            let id = self.cast.one_of(pool, circle);
+            for id in [Some(id), self.cast.stand_ins.get(id).map(String::as_str)] {
+                print.number(
+                    id.and_then(|it| circle.slot_of(it)).map_or(0, |it| usize::from(it) + 1),
+                );
+            }
+        }
     }
 
     /// A place, and the first places of its person and of their stand-in.
@@ -210,12 +229,16 @@ impl Sorter<'_> {
         let is_spared = seats.spares_initiator && (seats.is_open || is_seated(circle.initiator()));
         let is_led = seats.levels + seats.heads > 0 || is_spared;
         let mut print = Print::default();
+        self.picks(&mut print, circle, seats.is_open);
         for (slot, id) in circle.people() {
             if !is_led && !(is_seated(id) && (is_close || slot < CHAIN)) {
                 continue;
             }
             let profile = self.cast.profile(id);
             self.place(&mut print, circle, (slot, id), seats.escalations > 0);
+            // Those who are left without the initiator differ by what she is.
+            print.number(if is_seated(id) { profile.marks } else { 0 });
+            print.number(if is_seated(id) && seats.escalations > 0 { profile.above } else { 0 });
             print.bits(&profile.labels.and(&seats.labels));
             print.bits(&profile.through.and(&seats.labels));
             let (title, is_known, is_placed) = &profile.standing;

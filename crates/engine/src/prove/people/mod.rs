@@ -18,7 +18,7 @@ use expr::Value;
 
 pub(super) use self::absences::other_days;
 pub(super) use self::company::{Company, Look};
-use self::initiators::{BELOW, CHAIN, Circle, HERSELF};
+use self::initiators::{BELOW, CHAIN, Circle, HERSELF, REPLACED, STAND_IN};
 use self::seats::{Labels, Seats, Usher};
 use super::bits::{Axis, Bits};
 use super::stage::{Ground, tasks};
@@ -92,6 +92,8 @@ pub(super) struct Cast {
     count_max: usize,
     /// True if some task lets the initiator decide.
     asks_initiator: bool,
+    /// True if a rule says that she must not.
+    bars_initiator: bool,
     /// The people with whom a condition compares the initiator.
     told_apart: BTreeSet<String>,
     /// The first is that of people whom nothing names.
@@ -138,6 +140,7 @@ impl Cast {
             count_max: ground.rules.iter().map(|it| it.rule.count as usize).max().unwrap_or(0),
             helping_calls: ground.rules.iter().map(|it| helping_calls(ground, &it.rule)).collect(),
             asks_initiator: seats.values().any(|it| !it.spares_initiator),
+            bars_initiator: ground.rules.iter().any(|it| it.rule.kind == RuleKind::NotInitiator),
             told_apart: told_apart.clone(),
             seats,
             departments,
@@ -159,6 +162,8 @@ impl Cast {
         cast.picked =
             (0..cast.pools.len()).map(Picked::OfKind).chain([Picked::Around(HERSELF)]).collect();
         cast.picked.extend(cast.tells_apart().then_some(Picked::Around(CHAIN)));
+        let near = [STAND_IN, REPLACED].into_iter().filter(|_| cast.bars_initiator);
+        cast.picked.extend(near.map(Picked::Around));
         if cast.seats.values().any(|it| it.follows_a_pick) {
             let kinds = cast.circles.iter().map(|it| Picked::Named(it.initiator().to_owned()));
             cast.picked.extend(kinds.chain([Picked::Around(BELOW)]));
@@ -311,6 +316,14 @@ impl Cast {
             .map_or_else(|| value.clone(), |it| pick((it + steps) % self.picked.len()))
     }
 
+    /// Somebody of a pool. If it can be, neither they nor their stand-in are near the initiator.
+    fn one_of<'p>(&self, pool: &'p [String], circle: &Circle) -> &'p str {
+        let is_apart = |id: &&String| {
+            [*id].into_iter().chain(self.stand_ins.get(*id)).all(|it| circle.slot_of(it).is_none())
+        };
+        pool.iter().find(is_apart).unwrap_or(&pool[0])
+    }
+
     /// A value with people in place of its picks, for an initiator of this kind.
     pub(super) fn named(&self, value: &Value, initiator: usize) -> Value {
         let circle = &self.circles[initiator];
@@ -321,14 +334,7 @@ impl Cast {
                 .filter(|it| self.directory.is_reachable(it))
                 .unwrap_or(circle.initiator())
                 .into(),
-            (_, Some(Picked::OfKind(kind))) => {
-                let pool = &self.pools[*kind];
-                pool.iter()
-                    .find(|it| circle.slot_of(it).is_none())
-                    .unwrap_or(&pool[0])
-                    .as_str()
-                    .into()
-            }
+            (_, Some(Picked::OfKind(kind))) => self.one_of(&self.pools[*kind], circle).into(),
             (Value::List(items), _) => {
                 Value::List(Arc::new(items.iter().map(|it| self.named(it, initiator)).collect()))
             }

@@ -9,7 +9,7 @@ use bpmn::FieldType;
 use expr::{Decimal, Formula, Making, Program, Value};
 
 use super::super::report::{GapKind, ProofGap};
-use super::numbers::{self, Poly};
+use super::numbers::{self, Poly, ROUNDINGS_MAX};
 use super::paths::{has_few_values, is_counted, is_list, is_money, is_understood, subjects};
 use super::{COUNT, field_at, root_of};
 use crate::data::clock::OnlyTime;
@@ -23,9 +23,6 @@ use crate::model::Model;
 const TERMS_MAX: usize = 20_000;
 /// Most different things that one term may be.
 const WORTHS_MAX: usize = 512;
-
-/// Most rounded sums of money in one comparison.
-const ROUNDINGS_MAX: usize = 3;
 
 /// What is known about one value that somebody enters: a field, a part of one, or the length of a list.
 #[derive(Default)]
@@ -567,10 +564,10 @@ impl<'a> Borders<'a> {
 
     /// Notes that it matters whether a number is below, at or above zero.
     fn cut(&mut self, poly: &Poly, is_date: bool) {
+        if poly.keys().flatten().filter(|it| numbers::is_rounding(it)).count() > ROUNDINGS_MAX {
+            return self.unknown();
+        }
         if let Some(all) = numbers::with_each_rounding(poly) {
-            if poly.keys().flatten().filter(|it| numbers::is_rounding(it)).count() > ROUNDINGS_MAX {
-                return self.unknown();
-            }
             return all.iter().for_each(|it| self.cut(it, is_date));
         }
         let Some((poly, border)) = numbers::normal(poly) else { return };

@@ -11,6 +11,8 @@ pub(super) type Poly = BTreeMap<Vec<String>, Decimal>;
 
 /// Before the path of a calculated field, it means the rounding of that field.
 const ROUNDING: char = '~';
+/// Most roundings in one comparison.
+pub(super) const ROUNDINGS_MAX: usize = 3;
 const EPOCH: Date = Date::constant(1970, 1, 1);
 const DAY_SECONDS: i64 = 86_400;
 

@@ -146,6 +146,14 @@ fn a_person_who_is_picked_may_be_the_one_who_approves_again() {
     assert_eq!(report.findings[0].detours, 0);
 }
 
+#[test]
+fn a_person_who_is_picked_may_be_the_stand_in_of_the_initiator() {
+    let mut it = Cards::default();
+    let parts = [it.ask(r#"users="= checker""#, FIXED, "")];
+    let rule = r#"<quorate:rule id="own" kind="not_initiator"/>"#;
+    assert_eq!(told(&answer(it.file(&format!("{rule}{FORM}"), &parts))), "broken; rule_broken own");
+}
+
 const CFO: &str = r#"<quorate:rule id="cfo" kind="approval" roles="CFO"/>"#;
 
 #[test]

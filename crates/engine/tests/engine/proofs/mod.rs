@@ -4,6 +4,7 @@
 mod fixture;
 mod answers;
 mod walks;
+mod drawn;
 
 use engine::prove::{FindingKind, ProofBounds, ProofFinding, ProofReport, ProofVerdict};
 use engine::{MoveKind, trial};
@@ -36,7 +37,9 @@ fn confirm(firm: &Firm, finding: &ProofFinding) {
             .iter()
             .any(|(node, it)| *node == finding.node && Some(&it.rule.id) == finding.rule.as_ref()),
         FindingKind::WithoutPerson => {
-            played.outcome.is_some() && case.moves.iter().all(|it| it.kind == MoveKind::Result)
+            // Only a detour can undo an approval.
+            let approves = case.moves.iter().any(|it| it.kind == MoveKind::Approve);
+            played.outcome.is_some() && (!approves || finding.detours > 0)
         }
         _ => played.outcome.is_none(),
     };
@@ -62,19 +65,9 @@ const STEPS_MAX: u64 = 10_000;
 
 #[test]
 fn each_change_of_a_template_is_found_and_its_case_is_a_trial() {
-    changes_are_found(false, STEPS_MAX);
-}
-
-#[test]
-#[ignore = "long"]
-fn long_each_change_that_takes_many_steps_is_found() {
-    changes_are_found(true, u64::MAX);
-}
-
-fn changes_are_found(is_long: bool, steps_max: u64) {
     let (all, people, mut missed) = (changes(), company(0), Vec::new());
     assert!(list(&all["changes"]).len() >= 50);
-    for change in list(&all["changes"]).iter().filter(|it| (it["long"] == true) == is_long) {
+    for change in list(&all["changes"]) {
         let firm = Firm::of(&changed(&all, change), &people);
         let mut prover = firm.prover(ProofBounds::default());
         let found = loop {
@@ -84,7 +77,7 @@ fn changes_are_found(is_long: bool, steps_max: u64) {
                 .into_iter()
                 .find(|it| it.rule.as_deref() == Some(text(&change["rule"])));
             let steps = report.covered.steps;
-            if found.is_some() || is_over || steps > steps_max {
+            if found.is_some() || is_over || steps > STEPS_MAX {
                 println!("{} {}: {steps} steps", change["template"], change["name"]);
                 break found;
             }
@@ -95,25 +88,13 @@ fn changes_are_found(is_long: bool, steps_max: u64) {
     assert!(missed.is_empty(), "{}", missed.join("\n"));
 }
 
-/// A long one is searched without detours here.
 #[test]
 fn the_rules_of_the_prepared_templates_hold_within_few_steps() {
-    templates_hold(|it| u8::from(it["long"] != true), STEPS_MAX);
-}
-
-#[test]
-#[ignore = "long"]
-fn long_the_rules_of_all_prepared_templates_hold_with_a_detour() {
-    templates_hold(|_| 1, u64::MAX);
-}
-
-fn templates_hold(detours: fn(&Json) -> u8, steps_max: u64) {
     let (all, people, mut failed) = (changes(), company(0), Vec::new());
     for (name, it) in all["templates"].as_object().unwrap() {
         let firm = Firm::of(&template(it, true), &people);
-        let mut prover =
-            firm.prover(ProofBounds { detours_max: detours(it), ..ProofBounds::default() });
-        prover.advance(steps_max);
+        let mut prover = firm.prover(ProofBounds::default());
+        prover.advance(STEPS_MAX);
         let report = prover.report(None);
         println!("{name}: {} steps, {}", report.covered.steps, told(&report));
         let holds = report.verdict == ProofVerdict::Holds;
@@ -136,8 +117,8 @@ fn a_company_of_ten_thousand_has_few_kinds_of_people() {
 fn long_every_template_and_forty_cards_are_answered_within_their_steps() {
     let all = changes();
     let templates = all["templates"].as_object().unwrap().iter();
-    let templates = templates.map(|(name, it)| (name.as_str(), template(it, false), 30_000));
-    for (name, files, steps_max) in templates.chain([("procurement", vec![procurement()], 400_000)])
+    let templates = templates.map(|(name, it)| (name.as_str(), template(it, false), 15_000));
+    for (name, files, steps_max) in templates.chain([("procurement", vec![procurement()], 300_000)])
     {
         for people in [company(0), company(10_000)] {
             let firm = Firm::of(&files, &people);

@@ -5,11 +5,11 @@
 
 use std::collections::BTreeSet;
 
-use bpmn::{FieldType, FormField, RangeUnit, RequestRule, RuleKind};
+use bpmn::{DeadlineAction, ElementKind, FieldType, FormField, RangeUnit, RequestRule, RuleKind};
 use engine::{
     ActOnInstance, ActOnItem, ActivityState, BackTo, ChildNews, Command, CompleteTask, Event,
     HearChild, IncidentEvent, Instance, InstanceAction, InstanceEvent, ItemChange, Key, LocalId,
-    Millis, Operator, Outcome, OutcomeClass, Partition, Position, Resubmission, ReturnTask,
+    Millis, Operator, Outcome, OutcomeClass, Partition, Person, Position, Resubmission, ReturnTask,
     SiblingPolicy, Signature, SignatureKind, StartInstance, TaskEvent, TaskRef, VariableEvent,
     Variables, WorkAction, step,
 };
@@ -22,16 +22,16 @@ use super::fixture::{Firm, NOW, changes, company, list, template};
 /// Most commands of one walk.
 const COMMANDS_MAX: usize = 120;
 
-struct Dice(u64);
+pub(super) struct Dice(pub(super) u64);
 
 impl Dice {
-    fn below(&mut self, count: usize) -> usize {
+    pub(super) fn below(&mut self, count: usize) -> usize {
         self.0 =
             self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) as usize % count.max(1)
     }
 
-    fn one_of<T: Clone>(&mut self, all: &[T]) -> Option<T> {
+    pub(super) fn one_of<T: Clone>(&mut self, all: &[T]) -> Option<T> {
         all.get(self.below(all.len())).cloned()
     }
 }
@@ -44,6 +44,9 @@ struct Walk<'a> {
     now: Millis,
     facts: Vec<Event>,
     commands: Vec<Command>,
+    /// Detours that it may still take, and the commands before the first.
+    detours: usize,
+    calm: usize,
 }
 
 impl Walk<'_> {
@@ -54,6 +57,14 @@ impl Walk<'_> {
             self.facts.extend(done.events);
             self.state = done.after;
             self.commands.push(command.clone());
+        }
+    }
+
+    fn detour(&mut self, command: &Command) {
+        let before = self.commands.len();
+        if self.detours > 0 && before >= self.calm {
+            self.send(command);
+            self.detours -= self.commands.len() - before;
         }
     }
 
@@ -112,7 +123,16 @@ impl Walk<'_> {
             }
             ActivityState::Timer(it) if it.host.is_none() || self.dice.below(4) == 0 => {
                 self.now = self.now.max(it.due);
-                Command::FireTimer { timer: id, due: it.due }
+                let fire = Command::FireTimer { timer: id, due: it.due };
+                let ElementKind::UserTask(task) =
+                    &self.firm.models[0].definition().element(activity.element).kind
+                else {
+                    return self.send(&fire);
+                };
+                if task.rules().deadlines.iter().any(|it| it.action == DeadlineAction::Escalate) {
+                    return self.detour(&fire);
+                }
+                fire
             }
             ActivityState::Call(call) => {
                 let outcome = Outcome {
@@ -170,20 +190,22 @@ impl Walk<'_> {
             _ => return self.decide(item, operator),
         };
         self.send(&Command::ClaimTask { task: task.clone(), operator: operator.clone() });
-        self.send(&Command::Work(ActOnItem {
+        let gives_back = matches!(action, WorkAction::Resolve { .. });
+        let work = Command::Work(ActOnItem {
             task,
             operator,
             action,
             expected_version: None,
             dry_run: false,
-        }));
+        });
+        if gives_back { self.send(&work) } else { self.detour(&work) }
     }
 
     fn retract(&mut self) {
         let Some(last) = self.state.decisions().back() else { return };
         let operator = Operator { user: last.operator.clone(), groups: Vec::new() };
         let action = InstanceAction::Retract { task: TaskRef::Task(last.task) };
-        self.send(&Command::Govern(ActOnInstance {
+        self.detour(&Command::Govern(ActOnInstance {
             operator,
             action,
             reason: None,
@@ -226,11 +248,17 @@ impl Walk<'_> {
 }
 
 /// Whether a walk was approved, or what is wrong with it.
-fn walk(firm: &Firm, rules: &[RequestRule], dice: &mut Dice) -> Result<bool, String> {
+fn walk(
+    firm: &Firm,
+    rules: &[RequestRule],
+    detours: usize,
+    dice: &mut Dice,
+) -> Result<bool, String> {
     let key = Key::instance_of(Partition(0), 1);
     let people = firm.directory.people.iter().filter(|it| !it.1.disabled).map(|it| it.0).collect();
     let (state, facts, commands) = (Instance::unborn(key), Vec::new(), Vec::new());
-    let mut it = Walk { firm, dice, people, state, now: NOW, facts, commands };
+    let calm = dice.below(12);
+    let mut it = Walk { firm, dice, people, state, now: NOW, facts, commands, detours, calm };
     let (initiator, variables) = (it.anybody(), it.values(false, 1));
     it.send(&Command::Start(StartInstance {
         key,
@@ -258,13 +286,19 @@ fn judge(
 ) -> Result<bool, String> {
     let (file, mut values) = (firm.models[0].definition(), Variables::new());
     let (mut approvals, mut submits) = (Vec::new(), BTreeSet::new());
+    let mut tasks = BTreeSet::new();
+    let approves_nothing =
+        |it| Some(it) == file.start || file.element(it).extras().pays == Some(true);
     for fact in facts {
+        if let Event::Task(TaskEvent::Opened(it)) = fact {
+            tasks.insert(it.task);
+        }
         let (item, by, word) = match fact {
             Event::Variable(VariableEvent::Set(it)) => {
                 values.extend(it.variables.clone());
                 continue;
             }
-            Event::Task(TaskEvent::Opened(it)) if Some(it.element) == file.start => {
+            Event::Task(TaskEvent::Opened(it)) if approves_nothing(it.element) => {
                 submits.extend(it.items.iter().map(|it| it.id).chain([it.task]));
                 continue;
             }
@@ -272,7 +306,10 @@ fn judge(
                 submits.extend(it.items.iter().map(|it| it.id));
                 continue;
             }
-            Event::Incident(IncidentEvent::Raised(it)) if it.code.is_of_last_check() => {
+            Event::Incident(IncidentEvent::Raised(it))
+                if it.code.is_of_last_check()
+                    || it.activity.is_none_or(|id| !tasks.contains(&id)) =>
+            {
                 return Err(it.message.clone());
             }
             Event::Instance(InstanceEvent::Finished(it))
@@ -313,7 +350,10 @@ fn is_met(
         .filter(|(_, then)| when.names().iter().all(|it| then.get(it) == values.get(it)));
     let (fresh, people) =
         (BTreeSet::from_iter(fresh.map(|it| it.0.as_str())), &firm.directory.people);
-    let mut listed = fresh.iter().filter_map(|it| people.get(*it));
+    let is_replaced = |it: &Person| it.absences.iter().any(|it| fresh.contains(&*it.substitute));
+    let listed =
+        people.iter().filter(|it| fresh.contains(&**it.0) || (rule.stand_ins && is_replaced(it.1)));
+    let mut listed = listed.map(|it| it.1);
     expr::evaluate(&when, values, limits).unwrap() == Value::Bool(false)
         || match rule.kind {
             RuleKind::Approval | RuleKind::ApprovalBeforePayment => listed.any(|it| {
@@ -331,7 +371,12 @@ fn is_met(
 }
 
 /// The number of approved requests among so many walks, or the first fault.
-fn walks(files: &[String], count: usize, dice: &mut Dice) -> Result<usize, String> {
+pub(super) fn walks(
+    files: &[String],
+    count: usize,
+    detours: usize,
+    dice: &mut Dice,
+) -> Result<usize, String> {
     let (people, mut bare) = (company(0), files.to_vec());
     let ruled = Firm::of(files, &people);
     let rules = Vec::from_iter(ruled.models[0].definition().rules.iter().map(|it| it.rule.clone()));
@@ -339,16 +384,18 @@ fn walks(files: &[String], count: usize, dice: &mut Dice) -> Result<usize, Strin
         (bare[0].find("<quorate:rule ").unwrap(), bare[0].find("<form:fields>").unwrap());
     bare[0].replace_range(from..to, "");
     let firms = [Firm::of(&bare, &people), ruled];
-    firms.iter().cycle().take(count).map(|it| walk(it, &rules, dice).map(usize::from)).sum()
+    firms
+        .iter()
+        .cycle()
+        .take(count)
+        .map(|it| walk(it, &rules, detours, dice).map(usize::from))
+        .sum()
 }
 
-fn find_nothing(count: usize, with_long: bool) {
+fn find_nothing(count: usize) {
     let dice = &mut Dice(seeds::seed(43));
     for (name, it) in changes()["templates"].as_object().unwrap() {
-        if it["long"] == true && !with_long {
-            continue;
-        }
-        let approved = walks(&template(it, true), count, dice)
+        let approved = walks(&template(it, true), count, usize::MAX, dice)
             .unwrap_or_else(|fault| panic!("{name}: {fault}"));
         println!("{name}: {approved} of {count} approved");
         assert!(approved > count / 10, "{name}: only {approved} walks came to an approval");
@@ -357,13 +404,13 @@ fn find_nothing(count: usize, with_long: bool) {
 
 #[test]
 fn walks_find_nothing_where_the_rules_hold() {
-    find_nothing(30, false);
+    find_nothing(30);
 }
 
 #[test]
 #[ignore = "long"]
 fn long_walks_find_nothing_where_the_rules_hold() {
-    find_nothing(3_000, true);
+    find_nothing(3_000);
 }
 
 #[test]
@@ -375,6 +422,6 @@ fn walks_find_what_a_change_breaks() {
         "the sign is turned",
     ] {
         let change = list(&all["changes"]).iter().find(|it| it["name"] == name).unwrap();
-        assert!(walks(&changed(&all, change), 3_000, &mut Dice(1)).is_err(), "{name}");
+        assert!(walks(&changed(&all, change), 3_000, usize::MAX, &mut Dice(1)).is_err(), "{name}");
     }
 }
