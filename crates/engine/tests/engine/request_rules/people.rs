@@ -170,7 +170,7 @@ fn who_approves_does_not_pay() {
         ],
     );
     let spared = "person ines groups=cash; person cy off; complete a user=cas";
-    cases(&file("groups=cash onSelf=superior"), &[(spared, "pay: duties broken -cas")]);
+    cases(&file("groups=cash +onSelf=superior"), &[(spared, "pay: duties broken -cas")]);
     let mut driver = started(&file("assignee=cas"));
     assert_eq!(run(&mut driver, "complete a user=cas"), "pay: duties broken -cas");
     assert_eq!(run(&mut driver, "resolve INCIDENT"), "pay: duties broken -cas");
