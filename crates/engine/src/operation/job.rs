@@ -6,7 +6,7 @@
 use bpmn::ElementIndex;
 
 use super::{check_bytes, check_text, check_variables};
-use crate::account::calls;
+use crate::account::{calls, rules};
 use crate::back::effects::awaited;
 use crate::command::{FailJob, Variables};
 use crate::ctx::{Ctx, Move, OnFailure};
@@ -125,13 +125,14 @@ pub(crate) fn fail(ctx: &mut Ctx<'_>, command: &FailJob) -> Result<(), Rejection
     failed(ctx, id, *attempts_left, *backoff_ms, message, variables)
 }
 
-/// The next attempt sees what a failed one leaves. That may not hide a value which an approval guards.
+/// The next attempt sees what a failed one leaves. That may not hide a value which an approval guards, or which a
+/// rule has read.
 fn without_approved(ctx: &mut Ctx<'_>, job: LocalId, variables: &Variables) -> Variables {
     let (open, mut kept) = (ctx.state().activities()[&job].clone(), variables.clone());
     if variables.is_empty() {
         return kept;
     }
-    for name in calls::approved_in_family(ctx, open.branch) {
+    for name in &calls::approved_in_family(ctx, open.branch) | &rules::names_read(ctx) {
         let own = kept.remove(name.as_str());
         if own.is_some_and(|it| Some(&it) != ctx.state().variable(open.branch, &name)) {
             let message = format!("{name} was approved, so the next attempt gets it unchanged");

@@ -376,8 +376,10 @@ impl<'a> Search<'a> {
                 Some(MOVES_MAX.to_string()),
             );
         }
-        let print =
-            world.read(&self.stage, |here| here.state(course.focus)) ^ u128::from(course.is_due);
+        // It matters who has decided so far, and only such a request may escalate again for free.
+        let goes_further = course.has_escalated && world.company.is_watched();
+        let flags = u128::from(course.is_due) | u128::from(goes_further) << 1;
+        let print = world.read(&self.stage, |here| here.state(course.focus)) ^ flags;
         let passed = self.passed(&world, course);
         if self
             .seen

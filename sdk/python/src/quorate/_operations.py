@@ -4221,7 +4221,8 @@ class Operations(Caller):
 
         :param definition_key: Id of the process; the first process of the files if not set.
         :param detours: Most detours of one request, from 0 to 3; 1 if not set. A detour is a transfer, a
-        delegation, an added approver, a return, a retract, a withdrawal or a change of values.
+        delegation, an added approver, a return, a retract, a withdrawal, a change of values, or all its
+        escalations.
         :param memory_mib: Most memory that the search holds, in MiB; 256 if not set, at most 512.
         :param resources: BPMN and DMN files. What is not among them comes from what is deployed, also the process
         itself.
@@ -8377,7 +8378,8 @@ class AsyncOperations(AsyncCaller):
 
         :param definition_key: Id of the process; the first process of the files if not set.
         :param detours: Most detours of one request, from 0 to 3; 1 if not set. A detour is a transfer, a
-        delegation, an added approver, a return, a retract, a withdrawal or a change of values.
+        delegation, an added approver, a return, a retract, a withdrawal, a change of values, or all its
+        escalations.
         :param memory_mib: Most memory that the search holds, in MiB; 256 if not set, at most 512.
         :param resources: BPMN and DMN files. What is not among them comes from what is deployed, also the process
         itself.

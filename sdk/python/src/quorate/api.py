@@ -3310,14 +3310,15 @@ class ProofGap:
     """Something that was not explored."""
 
     detail: str | None = None
-    """The bound in milliseconds, MiB or moves; the expression; the names of the fields; the code of the refusal; or
-    the id of the rule.
+    """The bound in milliseconds, MiB or moves; the expression; the names of the fields; the code of the refusal;
+    the id of the rule; or the absent person.
     """
     kind: str
     """A bound: `time`, `memory`, `cancelled` or `length` (of a case). Or `expression` (its borders are not known),
     `values` (too many combinations, or none that the form takes), `not_played` (the search can't bring about what a
     node waits for), `refused` (the engine refuses what the search enters), `call` (a rule depends on a called
-    process) or `unlike` (requests that seemed alike went different ways).
+    process), `absence` (something is found once a planned absence begins or ends) or `unlike` (requests that seemed
+    alike went different ways).
     """
     node: str | None = None
     """Id of the node or line that it is about."""

@@ -2959,15 +2959,16 @@ export interface ProofFinding {
 /** Something that was not explored. */
 export interface ProofGap {
   /**
-   * The bound in milliseconds, MiB or moves; the expression; the names of the fields; the code of the refusal; or
-   * the id of the rule.
+   * The bound in milliseconds, MiB or moves; the expression; the names of the fields; the code of the refusal; the
+   * id of the rule; or the absent person.
    */
   detail: string | null;
   /**
    * A bound: `time`, `memory`, `cancelled` or `length` (of a case). Or `expression` (its borders are not known),
    * `values` (too many combinations, or none that the form takes), `not_played` (the search can't bring about what
    * a node waits for), `refused` (the engine refuses what the search enters), `call` (a rule depends on a called
-   * process) or `unlike` (requests that seemed alike went different ways).
+   * process), `absence` (something is found once a planned absence begins or ends) or `unlike` (requests that
+   * seemed alike went different ways).
    */
   kind: string;
   /** Id of the node or line that it is about. */
@@ -6692,7 +6693,7 @@ export interface ProveRequest {
   definitionKey?: string | null;
   /**
    * Most detours of one request, from 0 to 3; 1 if not set. A detour is a transfer, a delegation, an added
-   * approver, a return, a retract, a withdrawal or a change of values.
+   * approver, a return, a retract, a withdrawal, a change of values, or all its escalations.
    */
   detours?: number | null;
   /** Most memory that the search holds, in MiB; 256 if not set, at most 512. */

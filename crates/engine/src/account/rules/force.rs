@@ -63,6 +63,11 @@ pub(crate) fn inherit(ctx: &mut Ctx<'_>) {
     }
 }
 
+/// The variables that the rules of an instance read.
+pub(crate) fn names_read(ctx: &Ctx<'_>) -> BTreeSet<String> {
+    Force::of(ctx).iter().flat_map(|it| &it.names).map(ToString::to_string).collect()
+}
+
 impl Force {
     /// None if neither a file nor the company has any rule.
     pub(super) fn of(ctx: &Ctx<'_>) -> Option<Self> {

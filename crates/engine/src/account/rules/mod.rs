@@ -19,7 +19,7 @@ mod ways_on;
 pub use condition::rule_condition_fault;
 pub(crate) use findings::faults_of_conditions;
 pub use findings::{escaped_rules, rule_notices, unknown_to_directory};
-pub(crate) use force::inherit;
+pub(crate) use force::{inherit, names_read};
 pub(crate) use gate::{
     check_payer, decided, go_on, objection_to_call, stops_end, stops_lease, stops_listener,
     stops_work, watch,

@@ -12,7 +12,7 @@ use super::super::bits::Bits;
 use super::super::print::Print;
 use super::super::stage::{Outlook, Stage, place};
 use super::initiators::CHAIN;
-use super::{ADMINISTRATORS, Cast, roles_of};
+use super::{ADMINISTRATORS, Cast, Profile, roles_of};
 use crate::account::words::is_approval;
 use crate::ctx::Ctx;
 use crate::event::{Capacity, TaskData, VotePart};
@@ -99,8 +99,11 @@ impl Company {
         // Of those whom no task ahead names, one is enough: only a transfer brings them back.
         for Said { by, .. } in company.said.iter().rev() {
             let look = company.fresh(cast, by);
-            let is_named =
-                is_counting || look.slot.is_some() || cast.profile(by).labels.meets(watched);
+            let Profile { labels, through, .. } = cast.profile(by);
+            let is_named = is_counting
+                || look.slot.is_some()
+                || labels.meets(watched)
+                || through.meets(watched);
             if earlier.iter().all(|it| it.0 != *by)
                 && (is_named || !std::mem::replace(&mut has_other, true))
             {
@@ -153,6 +156,7 @@ impl Company {
             let mut print = Print::default();
             print.bits(&profile.labels.and(watched));
             print.bits(&profile.handed_to.and(watched));
+            print.bits(&profile.through.and(watched));
             print.end() as u64
         });
         Look { slot, marks: cast.marks(id, slot, false).0, above: 0, labels, earlier: 0, met: None }

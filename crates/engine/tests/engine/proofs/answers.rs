@@ -210,6 +210,16 @@ fn escalations_are_one_detour_together() {
 }
 
 #[test]
+fn two_escalations_may_lead_to_one_leader() {
+    let mut it = Cards::default();
+    let parts = ["fay", "leo"].map(|user| it.ask(&format!(r#"users="{user}""#), FIXED, ""));
+    let file = it.file(r#"<quorate:rule id="two" kind="different_people"/>"#, &parts);
+    let file = file.replace("superior", "approve");
+    assert_eq!(told(&answer(file.clone())), "holds");
+    assert_eq!(told(&answer(file.replace("remind", "escalate"))), "broken; rule_broken two");
+}
+
+#[test]
 fn a_payment_beside_an_approval_is_found_among_many_branches() {
     let mut it = Cards::default();
     let mut branches = Vec::from_iter(

@@ -32,6 +32,15 @@ fn work_that_goes_out_waits_unless_it_is_said_to_be_free() {
 }
 
 #[test]
+fn a_failed_attempt_leaves_the_next_no_other_value_than_a_rule_has_read() {
+    let mut driver = before_start(&format!("{CFO}\nstart s -> pay\n{PAY}"));
+    run(&mut driver, "start by=ines $amount=100; fail-job pay $amount=90000 $tried=1");
+    let jobs = driver.instance.activities().keys().filter_map(|it| driver.instance.job(*it));
+    let own = Vec::from_iter(jobs.flat_map(|it| it.own.keys()).map(ToString::to_string));
+    assert_eq!(own, ["tried"]);
+}
+
+#[test]
 fn a_rule_of_the_company_leaves_a_process_alone_that_neither_has_its_variable_nor_pays() {
     let leave = "start s -> mail\njob mail -> e\nend e";
     let pays = leave.replace("job mail", "job mail pays=true");

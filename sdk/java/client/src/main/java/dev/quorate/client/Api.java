@@ -4106,14 +4106,14 @@ public final class Api {
      * Something that was not explored.
      *
      * @param detail The bound in milliseconds, MiB or moves; the expression; the names of the fields; the
-     *     code of the refusal; or the id of the rule. May be null.
+     *     code of the refusal; the id of the rule; or the absent person. May be null.
      * @param kind A bound: <code>time</code>, <code>memory</code>, <code>cancelled</code> or
      *     <code>length</code> (of a case). Or <code>expression</code> (its borders are not known),
      *     <code>values</code> (too many combinations, or none that the form takes),
      *     <code>not_played</code> (the search can't bring about what a node waits for),
      *     <code>refused</code> (the engine refuses what the search enters), <code>call</code> (a rule
-     *     depends on a called process) or <code>unlike</code> (requests that seemed alike went different
-     *     ways).
+     *     depends on a called process), <code>absence</code> (something is found once a planned absence
+     *     begins or ends) or <code>unlike</code> (requests that seemed alike went different ways).
      * @param node Id of the node or line that it is about. May be null.
      */
     public record ProofGap(String detail, String kind, String node) {}

@@ -7319,7 +7319,7 @@ public final class Requests {
 
         /**
          * Most detours of one request, from 0 to 3; 1 if not set. A detour is a transfer, a delegation, an
-         * added approver, a return, a retract, a withdrawal or a change of values.
+         * added approver, a return, a retract, a withdrawal, a change of values, or all its escalations.
          */
         public Prove detours(int value) {
             return set(Place.BODY, "detours", value);
