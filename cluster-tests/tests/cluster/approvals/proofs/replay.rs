@@ -171,9 +171,16 @@ fn prove_and_replay(stride: usize) {
         let files = files(&all["templates"][text(&change["template"])], change);
         let paths = files.iter().map(|it| written(cluster(), (it.0.clone(), it.1.clone().into())));
         let paths = Vec::from_iter(paths);
-        let mut prove = program(cluster(), &base(), "prove");
-        let printed = prove.args(&paths).args(["--wait", "10m", "-o", "json"]).output().unwrap();
-        let proof: Value = serde_json::from_slice(&printed.stdout).expect("it prints an answer");
+        let prove = |detours: &str, wait: &str| -> Value {
+            let mut command = program(cluster(), &base(), "prove");
+            command.args(&paths).args(["--detours", detours, "--wait", wait, "-o", "json"]);
+            serde_json::from_slice(&command.output().unwrap().stdout).expect("it prints an answer")
+        };
+        // A search goes on after its first finding, and one with detours is long.
+        let mut proof = prove("0", "10m");
+        if list(&proof["findings"]).iter().all(|it| it["rule"] != change["rule"]) {
+            proof = prove("1", "1m");
+        }
         let mut broken = list(&proof["findings"]).to_vec();
         broken.retain(|it| it["kind"] == "rule_broken");
         println!("{}: {} case(s)", change["name"], broken.len());
