@@ -222,7 +222,17 @@ impl Scene<'_> {
                 Act { ending: self.ending(desk), ..Act::at("reject", MoveKind::Reject, desk) };
             all.acts.extend([approve, reject].into_iter().chain(filling).chain(others));
         }
+        all.unplayed.extend(self.escalates_if_claimed(element, &desks).then_some(element));
         all.desks.push(desks);
+    }
+
+    /// True if a claim decides to whose leader work goes, and so how rules stand. A trial has no move for a claim.
+    fn escalates_if_claimed(&self, element: ElementIndex, desks: &[Desk]) -> bool {
+        let mut deadlines = rules_of(self.ctx, element).deadlines.iter();
+        let mut items = desks.iter().filter_map(|it| self.world.state.item(it.item));
+        !self.stage.ground.rules.is_empty()
+            && deadlines.any(|it| it.action == DeadlineAction::Escalate)
+            && items.any(|it| it.1.data.assignee.is_none() && it.1.data.candidate_users.is_empty())
     }
 
     fn ending(&self, desk: &Desk) -> Option<u128> {

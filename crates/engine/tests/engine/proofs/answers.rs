@@ -220,6 +220,14 @@ fn two_escalations_may_lead_to_one_leader() {
 }
 
 #[test]
+fn work_of_a_group_that_escalates_once_it_is_claimed_is_not_proven() {
+    let mut it = Cards::default();
+    let parts = [it.ask(r#"groups="directors" asOne="true""#, FIXED, "")];
+    let file = it.file(CFO, &parts).replace("remind", "escalate");
+    assert_eq!(told(&answer(file)), "not_finished; not_played: n1");
+}
+
+#[test]
 fn a_payment_beside_an_approval_is_found_among_many_branches() {
     let mut it = Cards::default();
     let mut branches = Vec::from_iter(

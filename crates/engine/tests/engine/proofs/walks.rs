@@ -52,8 +52,11 @@ struct Walk<'a> {
 impl Walk<'_> {
     fn send(&mut self, command: &Command) {
         let firm = self.firm;
-        if let Ok(done) = step(&firm.models[0], firm, &self.state, command, self.now, &firm.limits)
+        if let Ok(mut done) =
+            step(&firm.models[0], firm, &self.state, command, self.now, &firm.limits)
         {
+            // An approval is also for the values that come with it.
+            done.events.sort_by_key(|it| !matches!(it, Event::Variable(_)));
             self.facts.extend(done.events);
             self.state = done.after;
             self.commands.push(command.clone());
