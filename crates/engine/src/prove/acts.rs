@@ -229,7 +229,9 @@ impl Scene<'_> {
     /// True if a claim decides to whose leader work goes, and so how rules stand. A trial has no move for a claim.
     fn escalates_if_claimed(&self, element: ElementIndex, desks: &[Desk]) -> bool {
         let mut deadlines = rules_of(self.ctx, element).deadlines.iter();
-        let mut items = desks.iter().filter_map(|it| self.world.state.item(it.item));
+        // The administrators of a fallback are not in the directory, so they have no leader.
+        let desks = desks.iter().filter(|it| !ADMINISTRATORS.contains(&it.operator.user.as_str()));
+        let mut items = desks.filter_map(|it| self.world.state.item(it.item));
         !self.stage.ground.rules.is_empty()
             && deadlines.any(|it| it.action == DeadlineAction::Escalate)
             && items.any(|it| it.1.data.assignee.is_none() && it.1.data.candidate_users.is_empty())
