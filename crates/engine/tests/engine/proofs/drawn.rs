@@ -120,6 +120,7 @@ fn walks_agree_with_the_proofs_of_some_drawn_processes() {
     agree(10, 20);
 }
 
+/// It fails where a payer may change the amount: the rule refuses that payment, and the proof does not tell.
 #[test]
 #[ignore = "long"]
 fn long_walks_agree_with_the_proofs_of_many_drawn_processes() {
