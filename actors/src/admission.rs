@@ -4,6 +4,8 @@
 //! refused. Timers and leases that the partition starts itself need no permit; their own actors
 //! limit them.
 
+pub(crate) mod homes;
+
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::request::Failure;

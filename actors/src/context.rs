@@ -1,6 +1,7 @@
 //! What all actors of one partition share, and types that several of their messages use.
 //!
-//! Locks here protect plain values for a moment and are never held across an await, but for `reserving`.
+//! Locks here protect plain values for a moment and are never held across an await, but for `reserving`
+//! and `homes`.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -15,6 +16,7 @@ use tokio::sync::{Semaphore, broadcast, oneshot};
 use uuid::Uuid;
 
 use crate::admission::Permit;
+use crate::admission::homes::{Homes, Newcomer};
 use crate::cause::{Causes, SpanCause};
 use crate::encoding;
 use crate::failure;
@@ -112,6 +114,7 @@ pub(crate) struct Beginning {
     pub(crate) proposal: Uuid,
     pub(crate) ack_token: Option<String>,
     pub(crate) made: Option<RequestMade>,
+    pub(crate) newcomer: Newcomer,
 }
 
 impl Beginning {
@@ -152,6 +155,7 @@ pub(crate) struct Context {
     pub(crate) post: Slot<PostMsg>,
     pub(crate) mail: Slot<MailMsg>,
     pub(crate) dispatch: Slot<DispatchMsg>,
+    pub(crate) homes: Homes,
     pub(crate) parked: Parking,
     pub(crate) causes: Causes,
     /// Keys of parcels whose delivery was confirmed. Only a hint.

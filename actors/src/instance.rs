@@ -157,8 +157,9 @@ impl State {
         let outcome = match ran {
             Ok(Ran::Awaits(id)) => {
                 work.awaited.push(id);
-                if let Task::Start { is_proposed, .. } = &mut work.work.task {
-                    *is_proposed = true;
+                if let Task::Start { is_proposed, start } = &mut work.work.task {
+                    // Its proposal is a row now, and the answer may take long.
+                    (*is_proposed, start.newcomer) = (true, Default::default());
                 }
                 return self.parked.insert(at.min(self.parked.len()), work);
             }

@@ -38,6 +38,7 @@ pub mod import;
 mod effect;
 mod mailbox;
 
+pub use admission::homes::partition_of;
 pub use cause::SpanCause;
 pub use deploy::decide_directory;
 pub use encoding::{MailReply, is_of_caller, request_id as parcel_request_id};

@@ -17,7 +17,7 @@ use crate::figures::{Counters, Figures};
 use crate::messages::{DueMsg, Purpose, SupervisorMsg};
 use crate::options::Options;
 use crate::ports::Ports;
-use crate::request::{Answer, AnswerBody, Ask, Failure, Install, MailAsk};
+use crate::request::{Answer, AnswerBody, Ask, Failure, Install, MailAsk, Start};
 use crate::supervisor::{Opening, Supervisor};
 use crate::{deploy, failure, family, groups, import, mailbox, payload, start};
 
@@ -106,12 +106,9 @@ impl PartitionHandle {
 
     async fn carry_out(&self, context: &Arc<Context>, ask: Ask, permit: Option<Permit>) -> Outcome {
         match ask {
-            Ask::Start(start) => {
-                let request_id = start.request_id.filter(|_| start.business_key.is_none());
-
-                let answered = start::start(context, start, permit).await?;
-                family::told(context, answered, request_id).await
-            }
+            Ask::Start(start) => start_at(context, 0, start, permit).await,
+            Ask::StartAt(home, start) => start_at(context, home, start, permit).await,
+            Ask::Growth(change) => grow(context, change).await,
             Ask::Command { instance, mut command, request_id, view, ack_token, made } => {
                 if let Some(what) = not_for_callers(&command) {
                     return Err(Failure::Invalid {
@@ -291,6 +288,21 @@ impl PartitionHandle {
     }
 }
 
+async fn start_at(context: &Arc<Context>, home: usize, start: Start, permit: Option<Permit>) -> Outcome {
+    let request_id = start.request_id.filter(|_| start.business_key.is_none());
+    let answered = start::at_home(context, home, start, permit).await?;
+    family::told(context, answered, request_id).await
+}
+
+async fn grow(context: &Context, change: engine::GrowthChange) -> Outcome {
+    let proposed = context.ports.log.propose(Record::Growth(change)).await;
+    let committed = proposed.map_err(failure::not_proposed)?;
+    match committed.applied {
+        Applied::Done { .. } => Ok(Answered::new(Some(committed.position), AnswerBody::Noted)),
+        _ => Err(failure::not_written("VERSION_CONFLICT", "another change came first".to_owned())),
+    }
+}
+
 async fn change_order(context: &Context, id: uuid::Uuid, mut change: OrderChange) -> Outcome {
     if let OrderChange::Placed(_, at, _) = &mut change {
         *at = context.now();
@@ -326,8 +338,7 @@ async fn note(context: &Context, record: Record) -> Outcome {
 
 fn class(ask: &Ask) -> Class {
     match ask {
-        Ask::Start(_)
-        | Ask::Remove(_)
+        Ask::Start(_) | Ask::StartAt(..) | Ask::Remove(_)
         | Ask::Kept(_)
         | Ask::Deploy { .. }
         | Ask::PublishDraft(..)
@@ -336,7 +347,7 @@ fn class(ask: &Ask) -> Class {
         | Ask::Import(_)
         | Ask::Mail(MailAsk::Publish(_)) => Class::Begin,
         Ask::Install(_)
-        | Ask::Number(_)
+        | Ask::Number(_) | Ask::Growth(_)
         | Ask::Mail(MailAsk::Subscribe { .. } | MailAsk::Unsubscribe { .. })
         | Ask::Command {
             command:

@@ -85,6 +85,10 @@ pub enum ProposeError {
 pub trait Store: Send + Sync + 'static {
     /// The level, which says what may be written.
     fn level(&self) -> Result<u32, StoreError>;
+    /// The numbers of partitions that the cluster has had, oldest first. Empty until it grows.
+    fn partition_counts(&self) -> Result<Vec<u16>, StoreError> {
+        Ok(Vec::new())
+    }
     /// An instance.
     fn instance(&self, key: Key) -> Result<Option<Instance>, StoreError>;
     /// A version of a definition.
@@ -279,8 +283,19 @@ pub trait Clock: Send + Sync + 'static {
 
 /// The other partitions of the cluster.
 pub trait Peers: Send + Sync + 'static {
-    /// Number of partitions.
+    /// Number of the partitions that the cluster was founded with. Messages have their homes in these.
     fn partitions(&self) -> u16;
+    /// Number of all partitions, with those that are being added. On partition 0 it is never out of date.
+    fn planned_partitions(&self) -> u16 {
+        self.partitions()
+    }
+    /// Number of the partitions that may have had an instance when this was called.
+    ///
+    /// # Errors
+    /// If partition 0 has no leader that can be reached.
+    fn open_partitions(&self) -> BoxFuture<'_, Result<u16, Failure>> {
+        Box::pin(async { Ok(self.partitions()) })
+    }
     /// Sends a decision of partition 0 to the leader of another partition. Returns once that
     /// partition has it.
     ///

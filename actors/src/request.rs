@@ -76,6 +76,10 @@ pub enum Ask {
     Number(engine::NumberSeries),
     /// A part of an import.
     Import(import::ImportAsk),
+    /// A start that an earlier home of its name has sent on. The number says which of its homes this is.
+    StartAt(usize, Start),
+    /// A step in the growth of the cluster. One that comes too late is refused with `VERSION_CONFLICT`.
+    Growth(engine::GrowthChange),
 }
 
 /// A publication whose files may be deployed now.
@@ -256,7 +260,7 @@ pub struct CorrelateTo {
 /// Namespace of the digests that spread addresses over the partitions. Never changes.
 const ADDRESSES: Uuid = Uuid::from_u128(0x2b7e_1516_28ae_5d2a_9bf7_1588_09cf_4f3c);
 
-/// The home partition of an address. It is the same on every node and never changes.
+/// The home of an address among the partitions that the cluster was founded with. It never changes.
 #[must_use]
 pub fn home_of(at: &Address, partitions: u16) -> Partition {
     let mut name = Vec::with_capacity(at.name.len() + at.key.len() + 1);
@@ -397,6 +401,13 @@ pub enum AnswerBody {
         new: u32,
         /// How many have no place here.
         left_out: u32,
+    },
+    /// To a start whose name is not known here, and belongs to a later home.
+    NextHome {
+        /// That partition.
+        partition: Partition,
+        /// The number for [`Ask::StartAt`].
+        home: usize,
     },
 }
 

@@ -15,9 +15,10 @@ use tokio::sync::oneshot;
 use uuid::Uuid;
 
 use crate::admission::Permit;
-use crate::context::{Beginning, Context, Outcome, Task, Work, replied};
+use crate::admission::homes::Newcomer;
+use crate::context::{Answered, Beginning, Context, Outcome, Task, Work, replied};
 use crate::messages::SupervisorMsg;
-use crate::request::{Failure, Start};
+use crate::request::{AnswerBody, Failure, Start};
 use crate::{encoding, failure, family, forms, payload, switch};
 
 /// Everything that must be equal for two starts to be the same: all but the request id.
@@ -31,8 +32,37 @@ struct Payload<'a> {
     at: Option<&'a str>,
 }
 
+/// Carries out the start of a caller, or names the next home of its name.
+pub(crate) async fn at_home(context: &Context, home: usize, start: Start, permit: Option<Permit>) -> Outcome {
+    let here = (context.partition, home);
+    let newcomer = context.homes.decide(&context.ports, here, &start).await?;
+    if let Newcomer::GoesOn(partition, home) = newcomer
+        && !knows_name(context, &start)?
+    {
+        // No later leader can take this back, so it needs no barrier.
+        return Ok(Answered::new(Some(0), AnswerBody::NextHome { partition, home }));
+    }
+    start_as(context, start, newcomer, permit).await
+}
+
+/// A proposal becomes an instance in one step, so it is looked for first.
+fn knows_name(context: &Context, start: &Start) -> Result<bool, Failure> {
+    let (store, proposal) = (context.ports.store.as_ref(), proposal(context, start, 1)?);
+    let has_instance = || match (&start.business_key, start.request_id) {
+        (Some(key), _) => Ok(store.business_key(&start.definition, key)?.is_some()),
+        (None, Some(id)) => Ok(store.request(id)?.is_some()),
+        (None, None) => Ok(false),
+    };
+    let is_known = store.proposed(proposal).and_then(|it| Ok(it.is_some() || has_instance()?));
+    is_known.map_err(failure::unreadable)
+}
+
 /// Starts an instance, or answers with the one that the business key or request id belongs to.
 pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit>) -> Outcome {
+    start_as(context, start, Newcomer::Own, permit).await
+}
+
+async fn start_as(context: &Context, start: Start, newcomer: Newcomer, permit: Option<Permit>) -> Outcome {
     let mut digest = digest_of(&start);
     let earlier = || Some(encoding::digest_of(&payload_of(&start, &start.variables)));
     let store = context.ports.store.as_ref();
@@ -89,6 +119,7 @@ pub(crate) async fn start(context: &Context, start: Start, permit: Option<Permit
         proposal,
         ack_token: start.ack_token,
         made: start.made,
+        newcomer,
     };
     begin(context, beginning, permit).await
 }
@@ -218,6 +249,7 @@ pub(crate) async fn start_child(
         proposal,
         ack_token: Some(ACK_ALL.to_owned()),
         made: None,
+        newcomer: Newcomer::Own,
     };
     begin(context, beginning, None).await
 }
@@ -225,6 +257,10 @@ pub(crate) async fn start_child(
 async fn begin(context: &Context, mut beginning: Beginning, permit: Option<Permit>) -> Outcome {
     let (reply, answer) = oneshot::channel();
     let proposed = context.ports.store.proposed(beginning.proposal).map_err(failure::unreadable)?;
+    // The name was known a moment ago. The next attempt finds its instance, or goes on.
+    if matches!(beginning.newcomer, Newcomer::GoesOn(..)) && proposed.is_none() && beginning.generation == 1 {
+        return Err(failure::overtaken());
+    }
     Box::pin(number::give(context, &mut beginning, proposed)).await?;
     let task = Task::Start { start: Box::new(beginning), is_proposed: proposed.is_some() };
     let work = Work::new(task, reply, permit);

@@ -199,6 +199,7 @@ fn context_of(
         post: Slot::default(),
         mail: Slot::default(),
         dispatch: Slot::default(),
+        homes: Default::default(),
         parked: Parking::open(),
         causes: Causes::default(),
         arrived: broadcast::Sender::new(ARRIVALS_MAX),

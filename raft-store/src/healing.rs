@@ -156,14 +156,14 @@ fn check_log(data: &Path) -> Result<(), OpenError> {
 }
 
 /// Step 3, if there is a whole copy. The log must be open, so no other process uses the folder.
-pub(crate) fn take_copy(data: &Path, identity: &Identity, log: &Log) -> io::Result<()> {
+pub(crate) fn take_copy(data: &Path, log: &Log) -> io::Result<()> {
     remove(&data.join(COPYING));
     remove(&data.join(STAND_IN));
     let (sound, damaged) = (data.join(SOUND), data.join(DAMAGED));
     if !sound.exists() {
         return Ok(());
     }
-    if let Err(error) = check_copy(&sound, identity.partitions, log) {
+    if let Err(error) = check_copy(&sound, log) {
         tracing::warn!(event = "healing_copy_dropped", error = %error);
         remove(&sound);
         return Ok(());
@@ -180,9 +180,9 @@ pub(crate) fn take_copy(data: &Path, identity: &Identity, log: &Log) -> io::Resu
 }
 
 /// A snapshot of the leader may have moved the log beyond the copy since that was made.
-fn check_copy(copy: &Path, partitions: u16, log: &Log) -> io::Result<()> {
+fn check_copy(copy: &Path, log: &Log) -> io::Result<()> {
     let db = open_checkpoint(copy)?;
-    for partition in (0..partitions).map(Partition) {
+    for partition in (0..log.shared.groups.count.get()).map(Partition) {
         if !log.can_go_on_from(partition, meta::applied(&Rows::of(&db), partition)?, None)? {
             let why = format!("the log of partition {partition} can't go on from the copy");
             return Err(io::Error::other(why));

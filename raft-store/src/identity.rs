@@ -28,7 +28,7 @@ pub struct Identity {
     pub cluster: String,
     /// Number of the node.
     pub node: u64,
-    /// Number of partitions, fixed at the cluster's creation.
+    /// Number of partitions at the cluster's creation.
     pub partitions: u16,
 }
 

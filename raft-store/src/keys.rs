@@ -10,12 +10,14 @@
 //! |---|---|
 //! | `00 "format"` | format version of the data folder, `u32` |
 //! | `00 "identity"` | cluster, node, number of partitions |
+//! | `00 "grown"` | number of partitions, if some were added |
 //! | `10 partition` | vote |
 //! | `11 partition` | committed log id, a hint |
 //! | `12 partition` | purged log id and the checksum the chain goes on from |
 //! | `13 partition` | newest log id that was on disk when the end of the log was cut last |
 //! | `14 node` | what another node had on its disk, see `held.rs` |
 //! | `15 partition` | index up to which the rows are a copy that is not confirmed, see `sameness.rs` |
+//! | `16 partition` | committed log id at which this node gave its replica up, see `dropping.rs` |
 //! | `20 partition index` | entry, see `log/entry.rs` |
 //!
 //! State database: `partition table …`, see [`table`].
@@ -30,12 +32,16 @@ pub(crate) const FORMAT_VERSION: &[u8] = b"\x00format";
 /// Cluster, node and number of partitions that the folder belongs to.
 pub(crate) const IDENTITY: &[u8] = b"\x00identity";
 
+/// The number of partitions, if it is more than the identity says.
+pub(crate) const GROWN: &[u8] = b"\x00grown";
+
 const VOTE: u8 = 0x10;
 const COMMITTED: u8 = 0x11;
 const PURGED: u8 = 0x12;
 const CUT: u8 = 0x13;
 const PEER_HELD: u8 = 0x14;
 const COPY: u8 = 0x15;
+const FLOOR: u8 = 0x16;
 const ENTRY: u8 = 0x20;
 
 /// Bytes of partition and table, with which every key of the state begins.
@@ -64,6 +70,12 @@ pub(crate) mod table {
     pub(crate) const LEVEL: u8 = 0x09;
     /// Definition key: the room that its instances take.
     pub(crate) const USAGE: u8 = 0x0a;
+    /// Name: revision and content of a document that the nodes read.
+    pub(crate) const DOCUMENT: u8 = 0x0b;
+    /// No further key: the numbers of partitions that the cluster has had, if it has grown.
+    pub(crate) const PARTITION_COUNTS: u8 = 0x0c;
+    /// Revision, number: a piece of the directory that a new partition is getting.
+    pub(crate) const DIRECTORY_PIECE: u8 = 0x0d;
     /// Definition key, version: the definition and the digest of its file.
     pub(crate) const DEFINITION: u8 = 0x10;
     /// Definition key: newest version.
@@ -235,6 +247,11 @@ pub(crate) fn cut(partition: Partition) -> [u8; 3] {
 /// The note that the rows of a group are a copy.
 pub(crate) fn copy(partition: Partition) -> [u8; 3] {
     of_group(COPY, partition)
+}
+
+/// The committed log id at which the replica of a group was given up.
+pub(crate) fn floor(partition: Partition) -> [u8; 3] {
+    of_group(FLOOR, partition)
 }
 
 /// What another node had on its disk.

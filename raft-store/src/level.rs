@@ -30,6 +30,7 @@ fn level_of(record: &Record) -> Level {
         Record::Number(_) => engine::NumberSeries::LEVEL,
         Record::Import(change) => change.level(),
         Record::Rules(_) => engine::RuleEvent::LEVEL,
+        Record::Growth(_) => engine::GrowthChange::LEVEL,
         _ => FIRST_LEVEL,
     }
 }

@@ -68,10 +68,12 @@ impl Store {
     #[must_use]
     pub fn forgotten(&self, before: &[Held]) -> Vec<Partition> {
         let mut held = self.held();
-        for (held, state) in held.iter_mut().zip(&self.state.shared.groups) {
+        for (held, state) in held.iter_mut().zip(self.state.shared.groups.iter()) {
             // Installing a snapshot changes the state a moment before the log.
             held.newest = held.newest.max(*lock(&state.applied));
         }
+        // It may have forgotten that partitions were added.
+        held.resize(held.len().max(before.len()), Held::default());
         let compared = (0..).zip(held.iter().zip(before));
         let older = compared.filter(|(_, (held, before))| held.is_older_than(before));
         older.map(|(number, _)| Partition(number)).collect()

@@ -73,7 +73,7 @@ impl Store {
     /// Bytes of the entries with these indexes that the log of a partition has.
     #[must_use]
     pub fn log_bytes(&self, partition: Partition, indexes: Range<u64>) -> u64 {
-        let state = self.log.shared.groups[usize::from(partition.0)].lock();
+        let state = self.log.group(partition).lock();
         let [from, end] = [indexes.start, indexes.end].map(|it| it.saturating_sub(state.first));
         state.sizes.before(end).saturating_sub(state.sizes.before(from))
     }
@@ -82,7 +82,7 @@ impl Store {
     /// None if it has no more than that. More stay if they wait to be shipped.
     #[must_use]
     pub fn log_excess(&self, partition: Partition, end: u64, bytes: u64) -> Option<u64> {
-        let state = self.log.shared.groups[usize::from(partition.0)].lock();
+        let state = self.log.group(partition).lock();
         let all = state.sizes.before(end.saturating_sub(state.first));
         let leaving =
             |bytes| (all > bytes).then(|| state.first + state.sizes.reaching(all - bytes));

@@ -25,7 +25,6 @@ use crate::tables::meta;
 /// An open data folder.
 pub struct Store {
     pub(crate) folder: PathBuf,
-    partitions: u16,
     pub(crate) log: Log,
     pub(crate) state: State,
     pub(crate) snapshots: Arc<Snapshots>,
@@ -93,14 +92,23 @@ impl Store {
         let fatal = Arc::new(Fatal::new(fatal));
         let log = Log::open(data, identity, options, &fatal)?;
         if heals {
-            healing::take_copy(data, identity, &log)?;
+            healing::take_copy(data, &log)?;
         }
-        let state = State::open(data, identity.partitions, options, &fatal)?;
+        let partitions = &log.shared.groups.count;
+        let state = State::open(data, partitions, options, &fatal)?;
         let markers = install::markers(&state.shared)?;
-        let snapshots = Arc::new(Snapshots::open(data, identity.partitions, &markers)?);
+        let snapshots = Arc::new(Snapshots::open(data, partitions, &markers)?);
         install::redo(&state.shared, &snapshots, &markers)?;
         check_purged(&log, &state)?;
-        let store = Self::of(data, identity, log, state, snapshots);
+        let store = Self::of(data, log, state, snapshots);
+        // An older checkpoint may still have the rows of a replica that was given up.
+        for partition in (0..store.partitions()).map(Partition) {
+            let floor = store.floor(partition);
+            let kept = store.snapshots.current(partition).and_then(|it| it.meta.last_log_id);
+            if floor.is_some() && kept > store.reader(partition).applied() {
+                store.snapshots.forget(partition);
+            }
+        }
         Release::this().knows(store.level()?)?;
         Ok(store)
     }
@@ -114,21 +122,19 @@ impl Store {
     ) -> Result<Self, OpenError> {
         let (fatal, stand_in) = (Arc::new(Fatal::new(fatal)), data.join(healing::STAND_IN));
         let log = Log::open(data, identity, options, &fatal)?;
-        let snapshots = Arc::new(Snapshots::open(&stand_in, identity.partitions, &[])?);
-        let state = State::unusable(data, &stand_in, identity.partitions, options, &fatal)?;
-        Ok(Self::of(data, identity, log, state, snapshots))
+        let partitions = &log.shared.groups.count;
+        let snapshots = Arc::new(Snapshots::open(&stand_in, partitions, &[])?);
+        let state = State::unusable(data, &stand_in, partitions, options, &fatal)?;
+        Ok(Self::of(data, log, state, snapshots))
     }
 
     fn of(
-        data: &Path,
-        identity: &Identity,
-        log: Log,
+        data: &Path, log: Log,
         state: State,
         snapshots: Arc<Snapshots>,
     ) -> Self {
-        let (partitions, fatal) = (identity.partitions, log.shared.fatal.clone());
-        let remembering = Mutex::default();
-        Self { folder: data.to_owned(), partitions, log, state, snapshots, fatal, remembering }
+        let (fatal, remembering) = (log.shared.fatal.clone(), Mutex::default());
+        Self { folder: data.to_owned(), log, state, snapshots, fatal, remembering }
     }
 
     /// The folder that it writes to.
@@ -139,9 +145,7 @@ impl Store {
 
     /// Number of partitions.
     #[must_use]
-    pub fn partitions(&self) -> u16 {
-        self.partitions
-    }
+    pub fn partitions(&self) -> u16 { self.log.shared.groups.count.get() }
 
     /// The highest level of any partition here.
     ///
@@ -149,7 +153,7 @@ impl Store {
     /// If it can't be read.
     pub fn level(&self) -> Result<Level, OpenError> {
         let rows = Rows::of(&self.state.shared.db);
-        let mut levels = (0..self.partitions).map(|it| meta::level(&rows, Partition(it)));
+        let mut levels = (0..self.partitions()).map(|it| meta::level(&rows, Partition(it)));
         let highest = levels.try_fold(FIRST_LEVEL, |most, it| it.map(|level| most.max(level)));
         highest.map_err(|error| OpenError::StateDamaged(error.to_string()))
     }
@@ -166,7 +170,7 @@ impl Store {
     #[must_use]
     pub fn group(&self, partition: Partition) -> (LogStore, StateMachine) {
         self.check(partition);
-        let group = self.log.shared.groups[usize::from(partition.0)].clone();
+        let group = self.log.group(partition).clone();
         let flushed = FlushedState::new(self.state.shared.clone());
         let log = LogStore::new(self.log.shared.clone(), group, flushed);
         let shared = self.state.shared.clone();
@@ -251,13 +255,13 @@ impl Store {
     }
 
     fn check(&self, partition: Partition) {
-        assert!(partition.0 < self.partitions, "there is no partition {partition}");
+        assert!(partition.0 < self.partitions(), "there is no partition {partition}");
     }
 }
 
 /// Refuses a state that lacks entries which were already purged from the log.
 fn check_purged(log: &Log, state: &State) -> Result<(), OpenError> {
-    for (group, applied) in log.shared.groups.iter().zip(&state.shared.groups) {
+    for (group, applied) in log.shared.groups.iter().zip(state.shared.groups.iter()) {
         let (purged, applied) = (group.lock().purged, *lock(&applied.applied));
         if purged > applied {
             let partition = group.partition;

@@ -85,7 +85,7 @@ impl State {
             return Ok(true);
         }
         self.install(&pending).await;
-        let others = usize::from(self.context.ports.peers.partitions()).saturating_sub(1);
+        let others = usize::from(self.context.ports.peers.planned_partitions()).saturating_sub(1);
         let everywhere =
             |shared: &Shared| self.installed.get(shared).map_or(0, BTreeSet::len) >= others;
         let mut definitions = Vec::new();
@@ -135,7 +135,7 @@ impl State {
     async fn install(&mut self, pending: &BTreeSet<Shared>) {
         let peers = self.context.ports.peers.clone();
         let others =
-            (0..peers.partitions()).map(Partition).filter(|p| *p != self.context.partition);
+            (0..peers.planned_partitions()).map(Partition).filter(|p| *p != self.context.partition);
         let installed = &self.installed;
         let has = |partition: &Partition, shared: &Shared| {
             installed.get(shared).is_some_and(|partitions| partitions.contains(partition))

@@ -398,7 +398,8 @@ impl Delivery<'_> {
     /// Sends a signal to every partition.
     async fn signal(&self, name: &str, variables: &Variables) -> Result<(), String> {
         let id = self.request_id();
-        let all = (0..self.context.ports.peers.partitions()).map(Partition);
+        let count = self.context.ports.peers.open_partitions().await;
+        let all = (0..count.map_err(|it| retry::text_of(&it))?).map(Partition);
         let signal = || MailAsk::Signal {
             id,
             name: name.to_owned(),

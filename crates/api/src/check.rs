@@ -192,7 +192,7 @@ pub(crate) fn freshness(freshness: Option<v1::Freshness>) -> Answered<Freshness>
         v1::Consistency::Stale => Consistency::Stale,
     };
     let at_least: Answered<_> = at_least.into_iter().map(position).collect();
-    Ok(Freshness { consistency, at_least: at_least? })
+    Ok(Freshness { consistency, at_least: at_least?, partitions: None })
 }
 
 fn position(position: v1::Position) -> Answered<(Partition, u64)> {

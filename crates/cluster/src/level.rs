@@ -8,7 +8,7 @@ use std::time::Duration;
 use actors::ports::Clock;
 use engine::Millis;
 use futures::future::join_all;
-use raft_store::{Level, Payload, Store};
+use raft_store::{Level, NodeId, Payload, Store};
 
 use crate::config::Config;
 use crate::exit_error::Coded;
@@ -64,22 +64,21 @@ pub async fn settle(router: &Router, began_empty: bool) {
 /// True if a partition is below the level that its members allow. `silent_allows` says what counts for
 /// a member that can't be reached.
 fn may_rise(router: &Router, silent_allows: bool) -> bool {
-    router.groups.iter().any(|group| {
+    router.groups.steady_replicas().iter().any(|group| {
         let Ok(level) = group.reader.level() else { return false };
         let allows = |node| match router.accounts.heard_from(node) {
             Some(heard) if router.accounts.reaches(node) => heard.account.level_allowed > level,
             _ => silent_allows,
         };
-        let mut others = group.nodes().0.into_iter().filter(|it| *it != router.config.node.id);
-        router.config.upgrade.allowed() > level && others.all(allows)
+        router.config.upgrade.allowed() > level && others(router, group).all(allows)
     })
 }
 
 /// Raises the partitions that this node leads, as far as their members allow it.
 async fn raise(router: &Router) {
     let is_low = |group: &&Arc<Group>| next_level(router, group, Millis(0)).is_some();
-    let low =
-        Vec::from_iter(router.groups.iter().filter(|it| it.actors().is_some()).filter(is_low));
+    let replicas = router.groups.replicas();
+    let low = Vec::from_iter(replicas.iter().filter(|it| it.actors().is_some()).filter(is_low));
     if low.is_empty() {
         return;
     }
@@ -97,11 +96,16 @@ async fn raise(router: &Router) {
     join_all(raising).await;
 }
 
+/// The nodes that have a replica of a group, or may get one, without this one.
+fn others(router: &Router, group: &Group) -> impl Iterator<Item = NodeId> {
+    let all = group.nodes().0.into_iter().chain(router.links.members.roster().ids());
+    all.filter(|it| *it != router.config.node.id)
+}
+
 /// The highest level that all members allow in answers `since` a time, if it is above the present one.
 fn next_level(router: &Router, group: &Group, since: Millis) -> Option<Level> {
     let (level, own) = (group.reader.level().ok()?, router.config.upgrade.allowed());
-    let others = group.nodes().0.into_iter().filter(|it| *it != router.config.node.id);
-    let mut allowed = others.map(|node| {
+    let mut allowed = others(router, group).map(|node| {
         let heard = router.accounts.heard_from(node);
         Some(
             heard

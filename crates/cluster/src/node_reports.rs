@@ -6,7 +6,8 @@
 //! answer is kept, so that a node that is gone is shown as it was.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use actors::ports::Clock;
@@ -14,15 +15,15 @@ use bytes::Bytes;
 use engine::{Millis, Partition};
 use futures::future::join_all;
 use openraft::async_runtime::WatchReceiver;
-use raft_store::{Damage, Harm, LeaderId, Level, NodeId, Part, Release};
+use raft_store::{Damage, Harm, LeaderId, Level, NodeId, Release};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
 use crate::config::Config;
 use crate::disk::{Disk, Space};
-use crate::members::Roster;
+use crate::members::{Layout, Roster, Seats};
 use crate::peer::{Kind, Link, Links};
-use crate::raft::{Checksums, Group, Groups, Memory, Placement};
+use crate::raft::{Checksums, Groups, Leadership, Memory, Placement};
 use reads::clock::{ClusterClock, passed_ms};
 
 /// Pause between two rounds.
@@ -68,22 +69,30 @@ pub struct Account {
     pub is_ready: bool,
     /// It is sent behind the rest, whose format is frozen.
     #[serde(skip)]
-    pub soundness: Soundness,
+    pub more: Addendum,
 }
 
-/// What a node knows of damage in its files. It is sent as JSON, so it can get more fields. A node of
-/// release 0.1.0 sends none, and counts as sound.
-#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+/// The rest of an account. It is sent as JSON, so it can get more fields. A node of release 0.1.0 sends
+/// none, and counts as sound.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Soundness {
-    /// In the store of this tenant.
+pub struct Addendum {
+    /// The damage in the store of this tenant.
     pub(crate) harm: Harm,
     /// True if the store of any tenant is damaged.
     pub is_damaged: bool,
+    pub(crate) zone: String,
+    /// The layout as it knows it, and the partitions that it leads, if there is a layout.
+    layout: Option<Arc<Layout>>,
+    leaderships: Vec<Leadership>,
+    /// While it ships the log, how far that has come in each partition.
+    shipped: Option<Vec<u64>>,
+    /// True if the tenant may sleep, as far as this node goes.
+    pub is_quiet: bool,
 }
 
 /// Progress of a partition on a node.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub struct Reached {
     /// Last index in the log.
     pub last_index: u64,
@@ -94,7 +103,7 @@ pub struct Reached {
 /// The last answer of another node.
 #[derive(Debug, Clone)]
 pub struct Heard {
-    pub account: Account,
+    pub account: Arc<Account>,
     pub(crate) at: Millis,
 }
 
@@ -106,6 +115,10 @@ pub struct Accounts {
     pub is_ready: OnceLock<Box<dyn Fn() -> bool + Send + Sync>>,
     /// The damage of all its tenants. It is set at the same time.
     pub damages: OnceLock<Vec<Arc<Damage>>>,
+    /// See [`Addendum::is_quiet`].
+    pub is_quiet: OnceLock<Arc<AtomicBool>>,
+    shipped: Mutex<Option<Vec<u64>>>,
+    zone: String,
     started_at_ms: i64,
     level_allowed: Level,
     disk: Arc<Disk>,
@@ -125,7 +138,7 @@ impl Accounts {
         config: &Config,
     ) -> Self {
         // A read error is ignored here. Those who need the state get the same error and report it.
-        let newest = groups.iter().filter_map(|group| group.reader.time().ok()).max();
+        let newest = groups.replicas().iter().filter_map(|group| group.reader.time().ok()).max();
         // Records of the future are no sign that this machine's clock has jumped, if tests move the time.
         let newest = newest.filter(|_| !config.has_test_clock);
         let nodes = links.members.roster().voters().len();
@@ -136,6 +149,9 @@ impl Accounts {
             placement: Arc::default(),
             is_ready: OnceLock::new(),
             damages: OnceLock::new(),
+            is_quiet: OnceLock::new(),
+            shipped: Mutex::default(),
+            zone: config.node.zone.clone(),
             level_allowed: config.upgrade.allowed(),
             disk,
             groups,
@@ -167,15 +183,37 @@ impl Accounts {
         // A node that joins or leaves may be gone, and the others must still be able to lead.
         self.clock.look(members.roster().voters().len(), &clocks);
         let at = self.clock.now();
+        let shipped = answers.iter().flatten().find_map(|it| it.0.more.shipped.clone());
+        self.keep_log(shipped);
         let mut heard = self.heard();
         for (link, answer) in links.iter().zip(answers) {
             if let Some((account, _)) = answer {
-                heard.insert(link.node(), Heard { account, at });
+                account.more.layout.iter().for_each(|it| self.groups.hear(it));
+                account.more.leaderships.iter().for_each(|it| self.groups.hear_leader(link.node(), *it));
+                heard.insert(link.node(), Heard { account: account.into(), at });
             } else if let Some(last) = heard.get_mut(&link.node()) {
                 // It may have started again since its last answer.
-                last.account.is_ready = false;
+                Arc::make_mut(&mut last.account).is_ready = false;
             }
         }
+    }
+
+    /// Says how far this node has shipped the log of each partition, or that it does not ship it.
+    pub fn set_shipped(&self, indexes: Option<Vec<u64>>) {
+        *self.shipped() = indexes;
+        self.keep_log(None);
+    }
+
+    /// Spares the entries that this node has not shipped, or else those that another one needs.
+    fn keep_log(&self, by_other: Option<Vec<u64>>) {
+        let own = self.shipped();
+        let shipped = own.as_ref().or(by_other.as_ref());
+        let of = |it: Partition| Some(shipped?.get(usize::from(it.0)).copied().unwrap_or(0));
+        self.groups.store().keep_log_after(of);
+    }
+
+    fn shipped(&self) -> MutexGuard<'_, Option<Vec<u64>>> {
+        self.shipped.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The last answer of another node, if it has answered since this node started.
@@ -183,10 +221,10 @@ impl Accounts {
         self.heard().get(&node).cloned()
     }
 
-    /// The checksums in the last answer of each other node, by partition.
-    pub(crate) fn checksums(&self) -> Vec<(NodeId, std::vec::IntoIter<Checksums>)> {
-        let heard = self.heard();
-        heard.iter().map(|(node, it)| (*node, it.account.checksums.clone().into_iter())).collect()
+    /// The checksums of a partition in the last answer of each other node.
+    pub(crate) fn checksums(&self, partition: Partition) -> BTreeMap<NodeId, Checksums> {
+        let of = |it: &Heard| it.account.checksums.get(usize::from(partition.0)).cloned();
+        self.heard().iter().filter_map(|(node, it)| Some((*node, of(it)?))).collect()
     }
 
     /// True if another node is connected and has answered lately.
@@ -217,10 +255,13 @@ impl Accounts {
             let forgetful = 1 + others.flatten().filter(|it| !it.account.votes).count();
             voters.contains(&own) && silent > 0 && (silent + forgetful) * 2 > voters.len()
         };
-        let before = roster.ids().into_iter().filter(|it| roster.part_of(*it) != Some(Part::Joins));
+        let layout = self.groups.layout();
+        let (Seats { now, next }, all) = (layout.of(partition), [roster.present(), roster.goal()]);
+        let sets = std::iter::once(now).chain(next);
+        let mut sets = sets.flat_map(|it| if it.is_empty() { all.to_vec() } else { vec![it.clone()] });
         roster.part_of(own).is_some()
             && !roster.ids().iter().any(knows_better)
-            && ![before.collect(), roster.goal()].into_iter().any(may_hide_one)
+            && !sets.any(may_hide_one)
     }
 
     /// The other nodes that this one reaches, without those that join or leave.
@@ -237,16 +278,16 @@ impl Accounts {
     /// True while this node gives its leaderships away, because it is drained or damaged, or lacks a tenant.
     pub(crate) fn is_drained(&self) -> bool {
         self.placement.is_drained()
-            || self.groups[0].harm() > Harm::Sound
+            || self.groups.first.harm() > Harm::Sound
             || !self.links.members.missing_tenants().is_empty()
     }
 
     /// How badly the store of this tenant is damaged on a node, as far as this one knows.
     pub(crate) fn harm(&self, node: NodeId) -> Harm {
         match node == self.links.members.node {
-            true => self.groups[0].harm(),
+            true => self.groups.first.harm(),
             false => {
-                self.heard().get(&node).map(|it| it.account.soundness.harm).unwrap_or_default()
+                self.heard().get(&node).map(|it| it.account.more.harm).unwrap_or_default()
             }
         }
     }
@@ -256,34 +297,46 @@ impl Accounts {
         self.memory.hear(told)?;
         let account = self.account();
         let mut answer = raft_store::encode(&account);
-        serde_json::to_writer(&mut answer, &account.soundness).expect("a Vec takes every write");
+        serde_json::to_writer(&mut answer, &account.more).expect("a Vec takes every write");
         Ok(answer.into())
     }
 
     /// The account that this node sends when it is asked.
     pub fn account(&self) -> Account {
-        let reached = |group: &Arc<Group>| Reached {
-            last_index: group.raft.metrics().borrow_watched().last_log_index.unwrap_or(0),
-            applied_index: group.applied_index(),
+        let reached = |partition| {
+            self.groups.replica(partition).map_or_else(Reached::default, |group| Reached {
+                last_index: group.raft.metrics().borrow_watched().last_log_index.unwrap_or(0),
+                applied_index: group.applied_index(),
+            })
         };
+        let (store, layout) = (self.groups.store(), Some(self.groups.layout()).filter(|it| it.revision > 0));
+        let partitions = (0..store.partitions()).map(Partition);
         let mut damages = self.damages.get().into_iter().flatten();
         let is_damaged = damages.any(|it| it.harm() > Harm::Sound);
         Account {
             own_ms: self.clock.own_ms(),
             clock_ahead_ms: self.clock.ahead_ms(),
-            partitions: self.groups.iter().map(reached).collect(),
+            partitions: partitions.clone().map(reached).collect(),
             version: env!("CARGO_PKG_VERSION").into(),
             started_at_ms: self.started_at_ms,
             disk: self.disk.space(),
             is_ready: self.is_ready.get().is_some_and(|is_ready| is_ready()),
-            soundness: Soundness { harm: self.groups[0].harm(), is_damaged },
+            more: Addendum {
+                harm: self.groups.first.harm(),
+                is_damaged,
+                zone: self.zone.clone(),
+                leaderships: layout.iter().flat_map(|_| self.groups.leaderships()).collect(),
+                shipped: layout.as_ref().and_then(|_| self.shipped().clone()),
+                layout,
+                is_quiet: self.is_quiet.get().is_some_and(|it| it.load(Ordering::Acquire)),
+            },
             is_drained: self.is_drained(),
             votes: self.memory.votes(),
             leaders: self.memory.leaders(),
             roster: Roster::clone(&self.links.members.roster()),
             level_known: Release::this().level,
             level_allowed: self.level_allowed,
-            checksums: self.groups.iter().map(|group| group.checksums()).collect(),
+            checksums: partitions.map(|it| Checksums::of(store, it)).collect(),
         }
     }
 
@@ -303,7 +356,7 @@ async fn ask(link: &Link, told: &Bytes) -> Option<(Account, i64)> {
     let asked = passed_ms();
     let answer = link.call(Kind::Account, 0, told.clone(), TIMEOUT).await.ok()?;
     let (mut account, rest): (Account, _) = raft_store::decode_first(&answer).ok()?;
-    account.soundness = serde_json::from_slice(rest).unwrap_or_default();
+    account.more = serde_json::from_slice(rest).unwrap_or_default();
     // The other node read its clock at some moment between the question and now.
     let clock = account.own_ms - (asked + passed_ms()) / 2;
     Some((account, clock))

@@ -80,6 +80,41 @@ pub enum Record {
     /// Partition 0 only: a change of the directory with the rows about access that belong to it. Both are made,
     /// or neither.
     DirectoryWithRows(DirectoryChange, AccessChange),
+    /// A step in the growth of a cluster.
+    Growth(GrowthChange),
+}
+
+/// What is written when a cluster spreads its partitions, or gets more partitions or tenants.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum GrowthChange {
+    /// Partition 0 only: replaces a document that the nodes read, unless another change came first.
+    Document {
+        /// Which one.
+        name: String,
+        /// One more than before.
+        revision: u64,
+        /// Its content.
+        json: String,
+    },
+    /// The numbers of partitions that the cluster has had, oldest first. The list only gets longer.
+    Counts(Vec<u16>),
+    /// A piece of the whole directory, for a partition that has none yet. The last piece puts all in place.
+    Directory {
+        /// The revision of the directory.
+        revision: u64,
+        /// The number of this piece, from 0.
+        number: u64,
+        /// The number of all pieces.
+        count: u64,
+        /// Its rows, in the form of the store.
+        #[serde(with = "serde_bytes")]
+        rows: Vec<u8>,
+    },
+}
+
+impl GrowthChange {
+    /// The level of these records.
+    pub const LEVEL: u32 = 2;
 }
 
 /// The request numbers with one beginning. They share a counter, whichever process they are for.

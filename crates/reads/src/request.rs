@@ -34,6 +34,9 @@ pub struct Freshness {
     /// Positions that the read must include. Positions of partitions that it does not use are
     /// ignored.
     pub at_least: Vec<(Partition, u64)>,
+    /// For a part of a list: so many partitions are asked. Partition 0 refuses it if there are more.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub partitions: Option<u16>,
 }
 
 /// Consistency of a read.

@@ -25,6 +25,10 @@ impl Store for GroupStore {
         self.0.level().map_err(store_error)
     }
 
+    fn partition_counts(&self) -> Answered<Vec<u16>> {
+        self.0.partition_counts().map_err(store_error)
+    }
+
     fn instance(&self, key: Key) -> Answered<Option<Instance>> {
         let found = self.0.instance(key).map_err(store_error)?;
         Ok(found.map(Arc::unwrap_or_clone))

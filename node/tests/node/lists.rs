@@ -42,7 +42,7 @@ async fn f_62_a_list_shows_what_a_reply_did_at_every_node() {
     for (number, task) in tasks.iter().enumerate() {
         let answered = cluster.node(number % 3).ask(complete(task.key, "bob")).await.unwrap();
         let at_least = vec![(answered.0, answered.1.position)];
-        let freshness = Freshness { consistency: Consistency::Stale, at_least };
+        let freshness = Freshness { consistency: Consistency::Stale, at_least, partitions: None };
         let other = cluster.node((number + 1) % 3);
         let query = ListDone { of: person("bob", 100, None) };
         let done = other.router().query(query, freshness.clone()).await.unwrap().found;

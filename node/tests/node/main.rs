@@ -176,7 +176,7 @@ async fn lose_a_disk(mut cluster: Cluster, starts: usize, by_snapshot: bool) {
     assert!(cluster.may_vote(2));
     assert_eq!(cluster.has_received_snapshot(2), by_snapshot);
     // It holds everything itself: a stale read asks nobody.
-    let stale = Freshness { consistency: Consistency::Stale, at_least: Vec::new() };
+    let stale = Freshness { consistency: Consistency::Stale, ..Freshness::default() };
     let (found, _) = tasks_at(cluster.node(2), inbox_of_bob(1_000), stale).await;
     assert_eq!(found.len(), starts);
     cluster.stop_all().await;

@@ -93,7 +93,7 @@ impl Store {
     /// If the log can't be read, or no longer has what follows that index.
     pub async fn log_point(&self, partition: Partition, index: u64) -> io::Result<LogPoint> {
         let found = self.entries(partition, index, index).await?.first().map(|it| it.log_id);
-        let purged = self.log.shared.groups[usize::from(partition.0)].lock().purged;
+        let purged = self.log.group(partition).lock().purged;
         let id = found.or(purged).filter(|it| it.index == index);
         id.map(LogPoint::from).ok_or_else(|| missing(partition, index))
     }
@@ -127,7 +127,7 @@ impl Store {
 
     async fn entries(&self, partition: Partition, first: u64, last: u64) -> io::Result<Vec<Entry>> {
         use openraft::storage::RaftLogStorage as _;
-        let group = self.log.shared.groups[usize::from(partition.0)].clone();
+        let group = self.log.group(partition).clone();
         let flushed = FlushedState::new(self.state.shared.clone());
         let mut log = LogStore::new(self.log.shared.clone(), group, flushed);
         log.get_log_reader().await.limited_get_log_entries(first, last + 1).await

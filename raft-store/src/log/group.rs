@@ -36,6 +36,8 @@ pub(crate) struct GroupState {
     pub(crate) flushed_end: u64,
     /// The newest entry that was ever on disk, even if it was cut off since.
     pub(crate) newest: Option<LogId>,
+    /// See `dropping.rs`.
+    pub(crate) floor: Option<LogId>,
     /// Number of truncations so far. It tells writes of entries that were cut off from writes of
     /// their successors.
     pub(crate) truncations: u64,
@@ -166,6 +168,13 @@ impl GroupState {
         self.first = self.first.max(purged.index + 1);
         self.flushed_end = self.flushed_end.max(purged.index + 1);
         self.purged = Some(purged);
+    }
+
+    /// Forgets all entries. The vote stays.
+    pub(crate) fn drop_all(&mut self, floor: LogId) {
+        let (vote, truncations) = (self.vote, self.truncations + 1);
+        let (floor, newest) = (Some(floor), self.newest.max(Some(floor)));
+        *self = Self { vote, floor, newest, truncations, ..Self::default() };
     }
 
     fn drop_front(&mut self) {

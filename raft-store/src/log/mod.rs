@@ -33,7 +33,9 @@ use self::writer::Writer;
 use crate::error::OpenError;
 use crate::fatal::Fatal;
 use crate::identity::{self, Identity};
+use crate::keys;
 use crate::options::Options;
+use crate::slots::{PartitionCount, Slots};
 
 /// File next to the database that remembers what was synced.
 pub(crate) const WATERMARK_FILE: &str = "log-synced";
@@ -66,7 +68,7 @@ pub(crate) struct LogShared {
     data: PathBuf,
     pub(crate) db: DB,
     pub(crate) queue: Queue,
-    pub(crate) groups: Vec<Arc<Group>>,
+    pub(crate) groups: Slots<Arc<Group>>,
     pub(crate) fatal: Arc<Fatal>,
     pub(crate) options: Options,
     pub(crate) figures: LogFigures,
@@ -103,15 +105,19 @@ impl Log {
         fatal: &Arc<Fatal>,
     ) -> Result<Self, OpenError> {
         let db = open_db(data, identity)?;
-        let watermark = Watermark::open(&data.join(WATERMARK_FILE), identity.partitions)?;
-        let mut groups = Vec::with_capacity(usize::from(identity.partitions));
-        let mut chains = Vec::with_capacity(usize::from(identity.partitions));
-        for number in 0..identity.partitions {
+        let grown = db.get(keys::GROWN).map_err(OpenError::log)?;
+        let grown = grown.and_then(|it| it.try_into().ok()).map(u16::from_be_bytes);
+        let partitions = grown.unwrap_or(identity.partitions);
+        let watermark = Watermark::open(&data.join(WATERMARK_FILE), partitions)?;
+        let (mut groups, mut chains) = (Vec::new(), Vec::new());
+        for number in 0..partitions {
             let partition = Partition(number);
             let recovered = recover::group(&db, partition, watermark.read(partition)?)?;
             chains.push(recovered.chain);
             groups.push(Arc::new(Group::new(partition, recovered.state)));
         }
+        let empty = |partition| Arc::new(Group::new(partition, Default::default()));
+        let groups = Slots::new(groups, PartitionCount::new(partitions), empty);
         let shared = Arc::new(LogShared {
             data: data.to_owned(),
             db,

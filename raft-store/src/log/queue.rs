@@ -30,6 +30,8 @@ pub(super) enum Write {
     Truncate { group: Arc<Group>, from: u64, end: u64, done: oneshot::Sender<io::Result<()>> },
     /// Remove the entries of `start..=upto`. `whole` is true if none is left.
     Purge { group: Arc<Group>, start: u64, upto: LogId, whole: bool },
+    /// Remove all entries, and store a floor.
+    Drop { group: Arc<Group>, floor: LogId, done: oneshot::Sender<io::Result<()>> },
 }
 
 impl Write {
@@ -37,7 +39,7 @@ impl Write {
     pub(super) fn bytes(&self) -> usize {
         match self {
             Self::Append { bytes, .. } => *bytes,
-            Self::Vote { .. } | Self::Truncate { .. } | Self::Purge { .. } => 64,
+            _ => 64,
         }
     }
 }

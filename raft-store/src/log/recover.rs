@@ -38,6 +38,7 @@ pub(super) fn group(
     let purged_row: Option<PurgedRow> = row(db, &keys::purged(partition), "purged log id")?;
     let purged = purged_row.map(|row| row.0);
     let cut: Option<LogId> = row(db, &keys::cut(partition), "cut log id")?;
+    let floor: Option<LogId> = row(db, &keys::floor(partition), "floor")?;
     let mut scan = Scan {
         partition,
         last: purged,
@@ -61,7 +62,8 @@ pub(super) fn group(
     state.first = super::group::end_of(purged.as_ref());
     state.last = scan.last;
     state.flushed_end = state.end();
-    state.newest = cut.max(scan.last);
+    state.newest = cut.max(scan.last).max(floor);
+    state.floor = floor;
     state.sizes = scan.sizes;
     Ok(Recovered { state, chain: scan.chain })
 }

@@ -87,9 +87,21 @@ impl LogStore {
 }
 
 impl Log {
+    pub(crate) fn group(&self, partition: Partition) -> &Arc<Group> {
+        &self.shared.groups[usize::from(partition.0)]
+    }
+
+    /// Removes all entries of a group that has ended, and raises its floor.
+    pub(crate) async fn drop_group(&self, partition: Partition, floor: LogId) -> io::Result<()> {
+        let (group, (done, dropped)) = (self.group(partition).clone(), oneshot::channel());
+        let floor = group.lock().floor.map_or(floor, |old| old.max(floor));
+        self.shared.queue.push(Write::Drop { group, floor, done }).map_err(|_| closed())?;
+        dropped.await.map_err(|_| closed())?
+    }
+
     /// True if the log has this entry, or begins right after it.
     pub(crate) fn holds(&self, partition: Partition, id: Option<LogId>) -> io::Result<bool> {
-        let group = self.shared.groups[usize::from(partition.0)].clone();
+        let group = self.group(partition).clone();
         let purged = group.lock().purged;
         let Some(id) = id.filter(|it| Some(*it) != purged) else { return Ok(id == purged) };
         let reader = LogReader { shared: self.shared.clone(), group };
@@ -104,7 +116,7 @@ impl Log {
         applied: Option<LogId>,
     ) -> io::Result<bool> {
         let committed = {
-            let state = self.shared.groups[usize::from(partition.0)].lock();
+            let state = self.group(partition).lock();
             state.committed.max(state.purged).max(applied)
         };
         let is_later = id > committed && end_of(id.as_ref()) > end_of(committed.as_ref());

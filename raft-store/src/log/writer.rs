@@ -55,8 +55,9 @@ impl Writer {
     pub(super) fn new(shared: Arc<LogShared>, watermark: Watermark, chains: Vec<u32>) -> Self {
         let mut synced = WriteOptions::default();
         synced.set_sync(!planted::is(planted::Bug::NoFsync));
-        let chains =
-            chains.into_iter().map(|checksum| Chain { checksum, ..Chain::default() }).collect();
+        let chains = chains.into_iter().map(|checksum| Chain { checksum, ..Chain::default() });
+        let mut chains = Vec::from_iter(chains);
+        chains.resize(Partition::COUNT_MAX.into(), Chain::default());
         Self { shared, watermark, chains, synced, scratch: Vec::with_capacity(4096) }
     }
 
@@ -82,7 +83,7 @@ impl Writer {
         let mut batch = Vec::with_capacity(taken.len());
         let mut bytes = 0;
         while let Some(write) = taken.front() {
-            let alone = matches!(write, Write::Truncate { .. } | Write::Purge { .. });
+            let alone = !matches!(write, Write::Append { .. } | Write::Vote { .. });
             bytes += write.bytes();
             let full = bytes > self.shared.options.write_batch_bytes_max;
             if !batch.is_empty() && (alone || full) {
@@ -116,7 +117,7 @@ impl Writer {
                     // The receiver may be gone together with its group.
                     let _ = done.send(answer);
                 }
-                Write::Truncate { done, .. } => {
+                Write::Truncate { done, .. } | Write::Drop { done, .. } => {
                     let _ = done.send(answer);
                 }
                 Write::Purge { .. } => {}
@@ -147,6 +148,7 @@ impl Writer {
                 Write::Truncate { group, from, end, .. } => {
                     self.add_truncation(group, *from, *end, &mut batch)?;
                 }
+                Write::Drop { group, floor, .. } => self.add_drop(group, *floor, &mut batch)?,
                 Write::Purge { group, start, upto, whole } => {
                     let checksum = self.add_purge(group.partition, *start, *upto, &mut batch)?;
                     // After the last entry, the chain goes on from the checksum in this row.
@@ -222,6 +224,18 @@ impl Writer {
         Ok(())
     }
 
+    /// Cuts off the whole log, with all that is known about it but the vote.
+    fn add_drop(&mut self, group: &Group, floor: LogId, batch: &mut WriteBatch) -> Result<(), String> {
+        let partition = group.partition;
+        self.add_truncation(group, 0, 0, batch)?;
+        batch.delete_range(keys::entry(partition, 0), keys::entry(partition, u64::MAX));
+        for key in [keys::purged, keys::committed, keys::copy] {
+            batch.delete(key(partition));
+        }
+        batch.put(keys::floor(partition), codec::encode(&floor));
+        Ok(())
+    }
+
     /// Cuts off the beginning of a log. Returns the checksum that the chain goes on from.
     fn add_purge(
         &self,
@@ -286,6 +300,7 @@ impl Writer {
                     let mut state = group.lock();
                     state.newest = state.newest.max(Some(*upto));
                 }
+                Write::Drop { group, floor, .. } => group.lock().drop_all(*floor),
                 Write::Vote { .. } | Write::Truncate { .. } => {}
             }
         }
@@ -298,7 +313,7 @@ impl Writer {
             return;
         }
         let mut batch = WriteBatch::default();
-        for group in &self.shared.groups {
+        for group in self.shared.groups.iter() {
             if let Some(committed) = take_committed(group, u64::MAX) {
                 batch.put(keys::committed(group.partition), codec::encode(&committed));
             }

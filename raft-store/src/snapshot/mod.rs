@@ -29,6 +29,7 @@ pub use self::file::SnapshotReceiver;
 use crate::error::OpenError;
 use crate::options::Options;
 use crate::rows::Rows;
+use crate::slots::PartitionCount;
 use crate::state::lock;
 use crate::tables::meta;
 use crate::types::{LogId, Snapshot, SnapshotMeta};
@@ -127,9 +128,10 @@ impl SnapshotData {
 #[derive(Debug)]
 pub(crate) struct Snapshots {
     folder: PathBuf,
+    partitions: PartitionCount,
     current: Mutex<Vec<Option<Snapshot>>>,
     /// Locked while a checkpoint is made.
-    building: Mutex<()>,
+    pub(crate) building: Mutex<()>,
 }
 
 impl Snapshots {
@@ -137,13 +139,13 @@ impl Snapshots {
     /// being installed: `installing` names them.
     pub(crate) fn open(
         data: &Path,
-        partitions: u16,
-        installing: &[Option<String>],
+        partitions: &PartitionCount, installing: &[Option<String>],
     ) -> Result<Self, OpenError> {
         let folder = data.join(FOLDER);
         fs::create_dir_all(&folder)?;
-        let current = (0..partitions).map(|_| None).collect();
-        let snapshots = Self { folder, current: Mutex::new(current), building: Mutex::default() };
+        let current = Mutex::new((0..Partition::COUNT_MAX).map(|_| None).collect());
+        let (partitions, building) = (partitions.clone(), Mutex::default());
+        let snapshots = Self { folder, partitions, current, building };
         for entry in fs::read_dir(&snapshots.folder)? {
             let path = entry?.path();
             let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
@@ -176,7 +178,7 @@ impl Snapshots {
     /// replaced the rows of another group.
     fn contents(&self, checkpoint: &DB) -> io::Result<Vec<(Partition, SnapshotMeta)>> {
         let mut found = Vec::new();
-        for partition in (0..).take(lock(&self.current).len()).map(Partition) {
+        for partition in (0..self.partitions.get()).map(Partition) {
             let meta = meta_of(checkpoint, partition)?;
             if meta.last_log_id.is_some()
                 && meta::installing(&Rows::of(checkpoint), partition)?.is_none()
@@ -210,12 +212,16 @@ impl Snapshots {
             return false;
         }
         snapshot.snapshot.keep(true);
-        let Some(old) = current.replace(snapshot) else { return true };
-        let is_same = |other: &Snapshot| Arc::ptr_eq(&other.snapshot.stored, &old.snapshot.stored);
-        if !all.iter().flatten().any(is_same) {
-            old.snapshot.keep(false);
-        }
+        let old = current.replace(snapshot);
+        release(old, &all);
         true
+    }
+
+    /// Leaves a group without a snapshot.
+    pub(crate) fn forget(&self, partition: Partition) {
+        let mut all = lock(&self.current);
+        let old = all[usize::from(partition.0)].take();
+        release(old, &all);
     }
 
     /// Path of the snapshot of a group at an entry.
@@ -225,6 +231,15 @@ impl Snapshots {
             |id| format!("{}-{}-{}", id.index, id.leader_id.term, id.leader_id.node_id),
         );
         self.folder.join(format!("{}-{at}{end}", partition.0))
+    }
+}
+
+/// Lets the files of a snapshot go, unless they serve another group.
+fn release(old: Option<Snapshot>, current: &[Option<Snapshot>]) {
+    let Some(old) = old else { return };
+    let is_same = |other: &Snapshot| Arc::ptr_eq(&other.snapshot.stored, &old.snapshot.stored);
+    if !current.iter().flatten().any(is_same) {
+        old.snapshot.keep(false);
     }
 }
 

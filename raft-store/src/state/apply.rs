@@ -154,6 +154,7 @@ fn record(
         Record::Access(change) => access::apply(db, partition, change),
         Record::Kept(change) => crate::tables::kept::apply(db, partition, change),
         Record::Order(id, change) => order::apply(db, partition, *id, change),
+        Record::Growth(change) => crate::tables::growth::apply(db, partition, change),
         Record::Number(series) => number::draw(db, partition, series),
         Record::Import(change) => import::apply(db, partition, memory, index, change),
         Record::Remove(finished) => remove::apply(db, memory, finished),

@@ -93,6 +93,9 @@ impl Flusher {
             while for_thread.pending.wait() && for_thread.flush().is_ok() {
                 if compaction.as_ref().is_none_or(JoinHandle::is_finished) {
                     compaction = compact_if_due(&for_thread);
+                } else {
+                    // More may be due when that compaction has ended.
+                    for_thread.pending.add(1, 0, &for_thread.options);
                 }
             }
             compaction

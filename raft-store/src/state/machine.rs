@@ -44,6 +44,8 @@ impl StateMachine {
         shared: Arc<StateShared>,
         snapshots: Arc<Snapshots>,
     ) -> Self {
+        shared.group(partition).machines.fetch_add(1, Ordering::AcqRel);
+        shared.group(partition).is_dropped.store(false, Ordering::Release);
         Self { partition, shared, snapshots, memory: None }
     }
 
@@ -261,5 +263,6 @@ impl Drop for StateMachine {
     fn drop(&mut self) {
         let applied = *lock(&self.shared.group(self.partition).applied);
         tracing::debug!(partition = self.partition.0, ?applied, "state machine closed");
+        self.shared.group(self.partition).machines.fetch_sub(1, Ordering::AcqRel);
     }
 }

@@ -21,7 +21,7 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::time::Instant;
 
 use engine::{Applied, Partition};
@@ -46,6 +46,7 @@ use crate::fatal::Fatal;
 use crate::level::{Level, Release};
 use crate::options::{FaultPoint, Options};
 use crate::rows::{Gaps, Rows};
+use crate::slots::{PartitionCount, Slots};
 use crate::tables::meta;
 use crate::types::LogId;
 
@@ -62,6 +63,10 @@ pub(crate) struct GroupState {
     pub(crate) flushed: Mutex<Option<LogId>>,
     /// Odd while a snapshot replaces the group's rows. Reads are refused then.
     pub(crate) installs: AtomicU64,
+    /// True from the time when its replica is given up until it gets a state machine again.
+    pub(crate) is_dropped: AtomicBool,
+    /// Its state machines.
+    pub(crate) machines: AtomicUsize,
     /// Lists of open work that were requested.
     pub(crate) open_lists: OpenLists,
     /// Where queues are known to have no rows.
@@ -81,7 +86,7 @@ pub(crate) struct StateFigures {
 /// What the state machines, readers, snapshots and the flusher share.
 pub(crate) struct StateShared {
     pub(crate) db: DB,
-    pub(crate) groups: Vec<GroupState>,
+    pub(crate) groups: Slots<GroupState>,
     /// The directory, which is the same for all groups.
     pub(crate) directories: Directories,
     pub(crate) fatal: Arc<Fatal>,
@@ -142,6 +147,28 @@ impl StateShared {
         Ok(())
     }
 
+    /// Removes all rows of a partition with this batch, and has their room freed. They took about `bytes`.
+    pub(crate) fn drop_rows(&self, partition: Partition, batch: WriteBatch, bytes: u64) -> io::Result<()> {
+        let group = self.group(partition);
+        group.is_dropped.store(true, Ordering::Release);
+        group.installs.fetch_add(2, Ordering::AcqRel);
+        {
+            // A flush that is under way would note the old position.
+            let _no_flush = lock(&self.flushing);
+            self.write(batch)?;
+            (*lock(&group.applied), *lock(&group.flushed)) = (None, None);
+        }
+        *lock(&group.marks) = Marks::default();
+        lock(&group.instances).forget();
+        group.open_lists.forget();
+        group.gaps.forget();
+        self.flush()?;
+        // An operator who has added a node expects the room soon, so these bytes count more.
+        self.removed_bytes.fetch_add(8 * bytes, Ordering::Relaxed);
+        self.pending.add(0, self.options.state_flush_bytes_max, &self.options);
+        Ok(())
+    }
+
     /// Does work that waits for the disk, on a thread for such work. A stepped store does it in place.
     pub(crate) async fn blocking<T: Send + 'static>(
         &self,
@@ -199,53 +226,47 @@ pub(crate) struct State {
 impl State {
     /// Opens the state and starts the flusher.
     pub(crate) fn open(
-        data: &Path,
-        partitions: u16,
-        options: &Options,
-        fatal: &Arc<Fatal>,
-    ) -> Result<Self, OpenError> {
-        let db = DB::open(&db_options(options), data.join(FOLDER)).map_err(OpenError::state)?;
-        let positions = (0..partitions).map(|it| position(&db, Partition(it)));
+        data: &Path, partitions: &PartitionCount, options: &Options, fatal: &Arc<Fatal>, ) -> Result<Self, OpenError> { let db = DB::open(&db_options(options), data.join(FOLDER)).map_err(OpenError::state)?;
+        let positions = (0..partitions.get()).map(|it| position(&db, Partition(it)));
         let positions = positions.collect::<Result<_, _>>();
         let positions = positions.map_err(|error| OpenError::StateDamaged(error.to_string()))?;
-        Self::of(db, positions, data, options, fatal)
+        Self::of(db, (positions, partitions), data, options, fatal)
     }
 
     /// A state that can't be used, and counts as empty. If its database still opens, the sound partitions
     /// can be copied from it. Otherwise an empty one in `stand_in` takes its place.
     pub(crate) fn unusable(
         data: &Path,
-        stand_in: &Path,
-        partitions: u16,
+        stand_in: &Path, partitions: &PartitionCount,
         options: &Options,
         fatal: &Arc<Fatal>,
     ) -> Result<Self, OpenError> {
         let db = DB::open_for_read_only(&db_options(options), data.join(FOLDER), false);
         let db = db.or_else(|_| DB::open(&db_options(options), stand_in.join(FOLDER)));
-        let positions = (0..partitions).map(|_| Default::default()).collect();
-        Self::of(db.map_err(OpenError::state)?, positions, data, options, fatal)
+        let positions = (0..partitions.get()).map(|_| Default::default()).collect();
+        Self::of(db.map_err(OpenError::state)?, (positions, partitions), data, options, fatal)
     }
 
     fn of(
         db: DB,
-        positions: Vec<(Option<LogId>, Marks)>,
+        (positions, partitions): (Vec<(Option<LogId>, Marks)>, &PartitionCount),
         data: &Path,
         options: &Options,
         fatal: &Arc<Fatal>,
     ) -> Result<Self, OpenError> {
-        let mut groups = Vec::with_capacity(positions.len());
-        for (applied, marks) in positions {
-            let instances = InstanceCache::shared(options.instance_cache_bytes_max);
-            groups.push(GroupState {
+        let group = |(applied, marks)| GroupState {
                 applied: Mutex::new(applied),
                 marks: Mutex::new(marks),
                 flushed: Mutex::new(applied),
                 installs: AtomicU64::default(),
                 open_lists: OpenLists::default(),
                 gaps: Gaps::default(),
-                instances,
-            });
-        }
+            is_dropped: AtomicBool::default(),
+            machines: AtomicUsize::default(),
+            instances: InstanceCache::shared(options.instance_cache_bytes_max),
+        };
+        let groups = positions.into_iter().map(group).collect();
+        let groups = Slots::new(groups, partitions.clone(), |_| group(Default::default()));
         let mut without_wal = WriteOptions::default();
         without_wal.disable_wal(true);
         // The rows of a write are sorted, so each is found from the one before.

@@ -29,7 +29,7 @@ use crate::tables::newest::ListPlace;
 use crate::tables::work_item::{self, ItemRow, ListedItem, TasksOf};
 use crate::tables::{
     PAGE_ROWS_MAX, Page, access, business_key, copy, counts, definition, directory, dispatch, done,
-    done_since, due, family, feed, finished, history, imported, instance, job_offer, mail, mailbox,
+    done_since, due, family, feed, finished, growth, history, imported, instance, job_offer, mail, mailbox,
     meta, number, order, parcel, remarks, request, schedule, signal, signal_subscription,
     unacknowledged, waiting,
 };
@@ -62,7 +62,7 @@ impl StateReader {
         }
         let installs = &self.shared.group(self.partition).installs;
         let before = installs.load(Ordering::Acquire);
-        if before % 2 == 1 {
+        if before % 2 == 1 || self.shared.group(self.partition).is_dropped.load(Ordering::Acquire) {
             return Err(ReadError::Installing);
         }
         let gaps = Some(&self.shared.group(self.partition).gaps);
@@ -113,6 +113,24 @@ impl StateReader {
     /// The level, which says what may be written.
     pub fn level(&self) -> Result<Level> {
         self.read(meta::level)
+    }
+
+    /// The revision and the content of a document, if it is newer than the revision `known`.
+    pub fn document(&self, name: &str, known: u64) -> Result<Option<(u64, String)>> {
+        self.read(|db, partition| match growth::revision(db, partition, name)? > known {
+            true => growth::document(db, partition, name),
+            false => Ok(None),
+        })
+    }
+
+    /// The numbers of partitions that the cluster has had, oldest first. Empty until it grows.
+    pub fn partition_counts(&self) -> Result<Vec<u16>> {
+        self.read(growth::counts)
+    }
+
+    /// The records that give a new partition the directory as it is now.
+    pub fn directory_pieces(&self) -> Result<Vec<engine::GrowthChange>> {
+        self.read(growth::directory_pieces)
     }
 
     /// What the instances of each definition take.

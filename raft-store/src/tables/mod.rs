@@ -19,6 +19,7 @@ pub(crate) mod due;
 pub(crate) mod family;
 pub(crate) mod feed;
 pub(crate) mod finished;
+pub(crate) mod growth;
 pub(crate) mod history;
 pub(crate) mod imported;
 pub(crate) mod index;

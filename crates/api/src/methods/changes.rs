@@ -123,6 +123,7 @@ impl Watch {
 
     fn add(&mut self, changed: &Changed) {
         // The first look may end before the place where this stream began.
+        self.until.resize(self.until.len().max(changed.until.len()), 0);
         self.until.iter_mut().zip(&changed.until).for_each(|(own, new)| *own = *new.max(own));
         self.missed |= changed.missed;
         for keys in self.listener.audiences.iter().filter_map(|it| changed.instances.get(it)) {

@@ -12,6 +12,8 @@ use crate::exit_error::Coded;
 
 /// Most nodes of a cluster.
 pub const NODES_MAX: usize = 9;
+/// On how many nodes a partition may live. 0 stands for all.
+pub const REPLICAS: [u8; 3] = [0, 3, 5];
 /// Allowed times for which repeats of requests are noticed: up to a year.
 const REQUESTS_KEPT_HOURS: RangeInclusive<u64> = 1..=366 * 24;
 /// Longest cluster id.
@@ -111,6 +113,9 @@ pub(super) fn need(
 fn node(config: &Config) -> Result<(), Coded> {
     let id = "node.id is missing or 0; give every node its own number, from 1";
     need(config.node.id != 0, "CONFIG_NODE_ID", id)?;
+    let zone = &config.node.zone;
+    let is_plain = zone.len() <= 64 && zone.trim() == zone && !zone.contains(char::is_control);
+    need(is_plain, "CONFIG_INVALID", "node.zone must be a name of at most 64 bytes, without blanks around it")?;
     let data = "node.data is empty; name the data folder";
     need(!config.node.data.as_os_str().is_empty(), "CONFIG_DATA", data)
 }
@@ -139,6 +144,8 @@ fn cluster(config: &Config) -> Result<(), Coded> {
     need(is_fine && !id.chars().any(char::is_control), "CONFIG_CLUSTER_ID", message)?;
     let generations = 1..=raft_store::GENERATION_MAX;
     within("CONFIG_CLUSTER_ID", "cluster.generation", config.cluster.generation, &generations)?;
+    let message = "cluster.replicas must be 3 or 5, or 0 for all nodes";
+    need(REPLICAS.contains(&config.cluster.replicas), "CONFIG_PARTITIONS", message)?;
     let (found, allowed) = (config.cluster.partitions, 1..=Partition::COUNT_MAX.into());
     within("CONFIG_PARTITIONS", "cluster.partitions", found.into(), &allowed)
 }

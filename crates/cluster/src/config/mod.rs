@@ -17,7 +17,7 @@ mod earlier;
 
 pub use apps::AppConfig;
 pub use backup::BackupConfig;
-pub use check::{NODES_MAX, host_and_port};
+pub use check::{NODES_MAX, REPLICAS, host_and_port};
 pub use earlier::{EarlierRelease, EarlierResolver, EarlierSettings};
 pub use files::FilesConfig;
 pub use load::{Source, load};
@@ -109,11 +109,13 @@ pub struct NodeConfig {
     pub data: PathBuf,
     /// False if the node leaves damaged files to its operator.
     pub heal: bool,
+    /// What fails together with this node, such as a rack. Empty if nothing is known.
+    pub zone: String,
 }
 
 impl Default for NodeConfig {
     fn default() -> Self {
-        Self { id: 0, data: PathBuf::from("quorate-data"), heal: true }
+        Self { id: 0, data: PathBuf::from("quorate-data"), heal: true, zone: String::new() }
     }
 }
 
@@ -125,8 +127,10 @@ pub struct ClusterConfig {
     pub id: String,
     /// Tells a restored cluster from the one before it. Each restore needs a higher one.
     pub generation: u64,
-    /// Number of partitions. It is the same on every node and never changes.
+    /// Number of partitions at the founding. It is the same on every node and never changes.
     pub partitions: u16,
+    /// On how many nodes a partition lives, until a command says otherwise; 0 for all.
+    pub replicas: u8,
     /// The nodes that found a new cluster. Later they are only nodes to ask for the members.
     pub peers: Vec<PeerConfig>,
     /// Tenants that this node does not miss, although other nodes still have them.
@@ -139,6 +143,7 @@ impl Default for ClusterConfig {
             id: String::new(),
             generation: 1,
             partitions: 4,
+            replicas: 3,
             peers: Vec::new(),
             removed_tenants: Vec::new(),
         }
@@ -382,13 +387,12 @@ impl Config {
     #[must_use]
     pub fn single(data: PathBuf, client: &str, admin: &str) -> Self {
         Self {
-            node: NodeConfig { id: 1, data, heal: true },
+            node: NodeConfig { id: 1, data, ..NodeConfig::default() },
             cluster: ClusterConfig {
                 id: "dev".into(),
-                generation: 1,
                 partitions: 1,
                 peers: vec![PeerConfig { id: 1, address: "127.0.0.1:0".into() }],
-                removed_tenants: Vec::new(),
+                ..ClusterConfig::default()
             },
             listen: ListenConfig {
                 client: client.into(),

@@ -13,7 +13,7 @@ const NAME_BYTES_MAX: usize = 32;
 /// Sections that a tenant never gets from the server.
 const OWN: [&str; 7] = ["access", "oidc", "ldap", "apps", "endpoints", "inbound", "outbound"];
 /// Sections and keys that a tenant can't have for itself.
-const SHARED: [&str; 15] = [
+const SHARED: [&str; 16] = [
     "backup",
     "upgrade",
     "node",
@@ -25,6 +25,7 @@ const SHARED: [&str; 15] = [
     "cluster.id",
     "cluster.generation",
     "cluster.peers",
+    "cluster.replicas",
     "cluster.removed_tenants",
     "limits.requests_at_once",
     "limits.connections_per_address",

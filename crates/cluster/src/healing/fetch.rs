@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -111,6 +111,11 @@ impl Healing {
     /// do, so it comes last.
     fn sources(&self, partition: Partition) -> Vec<NodeId> {
         let mut nodes = Vec::from_iter(self.links.all().iter().map(|it| it.node()));
+        if let Some(layout) = self.groups.get().map(|it| it.layout()) {
+            // The rows of a node without a replica are none, which is right only for a node that needs none.
+            let holds = |node| layout.of(partition).names(node);
+            nodes.retain(|it| holds(*it) || !holds(self.links.members.node));
+        }
         if let Some(group) = self.group(partition) {
             nodes.retain(|node| !group.findings.found().differing().any(|it| it == *node));
             let leader = group.leader();
@@ -174,7 +179,7 @@ impl Healing {
         if partition >= self.store.partitions() {
             return Err(format!("PEER_PROTOCOL: there is no partition {partition}"));
         }
-        let is_in_doubt = |it: &Group| {
+        let is_in_doubt = |it: Arc<Group>| {
             it.findings.found().is_disputed || it.findings.is_stopping.load(Ordering::SeqCst)
         };
         let partition = Partition(partition);
@@ -218,8 +223,8 @@ impl Healing {
         }
     }
 
-    fn group(&self, partition: Partition) -> Option<&Group> {
-        self.groups.get()?.get(usize::from(partition.0)).map(|it| &**it)
+    fn group(&self, partition: Partition) -> Option<Arc<Group>> {
+        self.groups.get()?.replica(partition)
     }
 }
 

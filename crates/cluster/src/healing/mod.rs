@@ -27,6 +27,7 @@ use tokio::time::{Instant, sleep};
 pub use self::attempts::HealingAttempts;
 use self::fetch::{Giving, RowsAsk};
 use crate::config::Config;
+use crate::members::Layout;
 use crate::peer::{Call, Kind, Link, Links};
 use crate::raft::{Groups, Voter, on_disk};
 
@@ -58,7 +59,7 @@ enum HealAsk {
 }
 
 /// What a node says of itself. Unlike its account, this is never older than the question.
-#[derive(Clone, Copy, Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 struct Health {
     /// True if it votes, and knows of no damage in its log.
     votes: bool,
@@ -66,6 +67,9 @@ struct Health {
     has_log: bool,
     is_restarting: bool,
     harm: Harm,
+    /// A node whose groups can't be opened knows no layout itself.
+    #[serde(default)]
+    layout: Option<Arc<Layout>>,
 }
 
 /// Heals whichever tenant gets damaged. When this returns, the node must stop and start again.
@@ -212,10 +216,10 @@ impl Healing {
     fn check_vote_is_spare(&self, others: &BTreeMap<NodeId, Health>) -> Result<(), String> {
         let own = self.links.members.node;
         let stays = |node| others.get(&node).is_some_and(|it| it.votes && !it.is_restarting);
-        if self.is_majority(stays) {
+        if self.is_majority(stays) && self.is_majority_of_own_groups(others, stays) {
             return Ok(());
         }
-        let mut all = others.values().copied().chain([self.health()]);
+        let mut all = others.values().cloned().chain([self.health()]);
         let serves = self.is_majority(|node| node == own && self.voter.has_right() || stays(node))
             && all.any(|it| it.votes && it.harm < Harm::Halted);
         let is_needed = serves && self.is_majority(|node| node != own);
@@ -232,8 +236,8 @@ impl Healing {
         // A new node waits for the word of this one before it takes any entry.
         let is_new =
             |node, it: &Health| roster.part_of(node) == Some(Part::Joins) && it.harm == Harm::Sound;
-        if self
-            .is_majority(|node| others.get(&node).is_some_and(|it| stays(it) || is_new(node, it)))
+        let counts = |node| others.get(&node).is_some_and(|it| stays(it) || is_new(node, it));
+        if self.is_majority(counts) && self.is_majority_of_own_groups(others, counts)
             && others.values().any(|it| stays(it) && it.harm == Harm::Sound)
         {
             return Ok(());
@@ -256,8 +260,16 @@ impl Healing {
         })
     }
 
+    /// The same for each partition that lives on this node and some others.
+    fn is_majority_of_own_groups(&self, others: &BTreeMap<NodeId, Health>, is_among: impl Fn(NodeId) -> bool) -> bool {
+        let layouts = others.values().filter_map(|it| it.layout.clone()).chain(self.health().layout);
+        let sets = layouts.max_by_key(|it| it.revision).map(|it| it.voter_sets_of(self.links.members.node));
+        sets.iter().flatten().all(|set| 2 * set.iter().filter(|it| is_among(**it)).count() > set.len())
+    }
+
     fn health(&self) -> Health {
         Health {
+            layout: self.groups.get().map(|it| it.layout()),
             votes: self.voter.votes() && !self.store.damage().is_in_log(),
             has_log: self.voter.has_right() && !self.store.damage().is_in_log(),
             is_restarting: self.attempts.is_restarting.load(Ordering::SeqCst),
@@ -282,7 +294,7 @@ impl Healing {
     async fn health_of_first_release(&self, link: &Link) -> Option<Health> {
         let votes =
             crate::node_reports::asks_whether_it_votes(link, self.links.members.node).await?;
-        Some(Health { votes, has_log: votes, is_restarting: false, harm: Harm::Sound })
+        Some(Health { votes, has_log: votes, is_restarting: false, harm: Harm::Sound, layout: None })
     }
 }
 

@@ -6,9 +6,15 @@
 //! Only a committed roster must ever get here.
 
 mod file;
+mod layout;
+mod next_step;
+mod plan;
 mod roster;
 mod tenants;
 
+pub use layout::{Layout, Nodes, Seats};
+pub use next_step::{next_step, with_voters};
+pub use plan::Circumstances;
 pub use roster::{Change, Roster, refused, revision_of};
 
 use std::collections::BTreeMap;

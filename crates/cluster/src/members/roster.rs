@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use actors::request::Failure;
-use engine::Partition;
+
 use raft_store::{Membership, NodeId, Part, Peer};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -16,7 +16,7 @@ use reads::request::rejected;
 /// The members of a cluster at one time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Roster {
-    /// The founder chooses it at random, so it differs between clusters of one name. None as long
+    /// The founder chooses it, and it differs between clusters of one name. None as long
     /// as this node knows only its configuration.
     pub founding: Option<Uuid>,
     /// It is 0 at the founding, and rises with each change.
@@ -108,10 +108,14 @@ impl Roster {
         self.members.values().any(|it| it.part != Part::Stays)
     }
 
-    /// The node that normally leads a partition.
-    pub(crate) fn preferred_leader(&self, partition: Partition) -> Option<NodeId> {
-        let voters = self.voters();
-        usize::from(partition.0).checked_rem(voters.len()).map(|at| voters[at])
+    /// The nodes that vote before the present change.
+    pub(crate) fn present(&self) -> BTreeSet<NodeId> {
+        self.with(Part::Stays).chain(self.with(Part::Leaves)).collect()
+    }
+
+    /// False for a cluster that release 0.1.0 or a restore has founded. Their ids have other versions.
+    pub(crate) fn spreads_by_itself(&self) -> bool {
+        self.founding.is_some_and(|it| it.get_version() == Some(uuid::Version::SortRand))
     }
 
     /// The roster with which a change begins. None if the change is under way or done already.

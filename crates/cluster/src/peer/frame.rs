@@ -49,7 +49,7 @@ pub struct Hello {
     /// The highest level of its partitions. A node whose program does not know it ends.
     #[prost(uint32, tag = "10")]
     pub level: u32,
-    /// Number of partitions of its tenant. With another number, it would look for keys in the wrong ones.
+    /// Number of partitions that its tenant was founded with. With another number, it would look for keys in the wrong ones.
     #[prost(uint32, tag = "11")]
     pub partitions: u32,
     /// The tenants that it has data of. Only the greeting of the server itself has them, and none of
@@ -160,6 +160,10 @@ pub enum Kind {
     Heal = 30,
     /// An operator gives a node another address. Release 0.1.0 lacks this call.
     Move = 31,
+    /// A leader proves who is in its group. Release 0.1.0 lacks this call.
+    Standing = 32,
+    /// A node asks for something of a replica that it does not have. Release 0.1.0 lacks this call.
+    Replica = 33,
     /// The answer to a call.
     Answer = 100,
     /// The call was not served. The payload is a text that says why.

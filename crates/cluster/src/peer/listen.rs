@@ -1,7 +1,7 @@
 //! The peer port: accepts other nodes and serves their calls.
 //!
 //! The calls of one connection run concurrently in the task of the connection. Only calls that may
-//! take long ([`Kind::Read`]) get their own task.
+//! take long ([`Kind::Read`], [`Kind::Replica`]) get their own task.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -181,7 +181,7 @@ impl PeerService {
             payload: frame.payload,
         });
         let served = call.map(|call| {
-            let is_long = call.kind == Kind::Read;
+            let is_long = matches!(call.kind, Kind::Read | Kind::Replica);
             let served = protocol_10::serve(&self.serve, call);
             if is_long { in_own_task(served) } else { served }
         });

@@ -12,14 +12,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use engine::Partition;
 use futures::future::join_all;
 use raft_store::{NodeId, Part};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
-use super::group::{Group, Groups};
+use super::group::Group;
+use super::groups::Groups;
 use super::remembered_disks::Memory;
+use super::standing::GroupStanding;
 use super::voter::Voter;
 use crate::codec;
 use crate::config::Config;
@@ -97,7 +100,7 @@ impl Founding {
         let here = self.initialized().await;
         if self.voter.votes() && here.iter().all(|initialized| *initialized) {
             // The only node of a cluster need not wait for the silence of a leader.
-            for group in self.groups.iter().filter(|_| roster.members.len() == 1) {
+            for group in self.groups.steady_replicas().iter().filter(|_| roster.members.len() == 1) {
                 group.raft.trigger().elect(false).await.map_err(|error| error.to_string())?;
             }
             return Ok(true);
@@ -119,9 +122,15 @@ impl Founding {
         Ok(true)
     }
 
-    /// For each partition, whether its group has any data here.
+    /// For each partition of the founding, whether this node knows that it exists.
     async fn initialized(&self) -> Vec<bool> {
-        join_all(self.groups.iter().map(|group| group.is_initialized())).await
+        let exists = async |number| match self.groups.replica(Partition(number)) {
+            Some(group) if self.groups.layout().revision == 0 => {
+                group.store.floor(group.partition).is_some() || group.is_initialized().await
+            }
+            _ => true,
+        };
+        join_all((0..self.config.cluster.partitions).map(exists)).await
     }
 
     /// Groups that are empty here and on every other node. Fails if a node does not answer and its
@@ -165,7 +174,7 @@ impl Founding {
 
     /// Founds groups that are empty on all nodes of the `asked` roster.
     async fn found(&self, new: &[usize], asked: &Roster) -> Result<(), String> {
-        self.links.members.found(Uuid::new_v4());
+        self.links.members.found(Uuid::now_v7());
         let roster = self.links.members.roster();
         if (roster.revision, roster.ids()) != (asked.revision, asked.ids()) {
             return Err("the members have changed".into());
@@ -182,31 +191,48 @@ impl Founding {
             it.revision = 0;
             it.part == Part::Stays
         });
-        for at in new {
-            self.groups[*at].initialize(voters.clone()).await?;
+        for group in new.iter().filter_map(|it| self.groups.replica(Partition(*it as u16))) {
+            group.initialize(voters.clone()).await?;
         }
         let cluster = &self.config.cluster.id;
         tracing::info!(event = "cluster_founded", cluster, partitions = new.len());
         Ok(())
     }
 
-    /// Waits until this node has applied what every leader has committed.
+    /// Waits until this node has applied what the leaders of its groups have committed. In the other
+    /// groups it gets a floor, because it may have been a member before it lost its disk.
     async fn catch_up(&self, repeated: bool) -> Result<(), String> {
-        for group in self.groups.iter() {
-            let partition = group.partition;
-            // The leader that this node knows may no longer lead.
-            let position = match group.leader() {
-                Some(leader) => self.position(group, leader).await.ok(),
-                None => None,
-            };
-            let Some(position) = position else {
+        let (mut partition, store) = (Partition(0), self.groups.store());
+        // Partition 0 comes first, and brings the layout.
+        while partition.0 < self.groups.refresh().planned() {
+            let layout = self.groups.layout();
+            let no_leader = || {
                 // A node that has just started has not heard from its leader yet.
                 let advice = if repeated { self.advice() } else { String::new() };
-                return Err(format!("partition {partition} has no leader yet{advice}"));
+                format!("partition {partition} has no leader yet{advice}")
             };
-            if !group.wait_applied(position, Instant::now() + TIMEOUT).await {
-                return Err(format!("partition {partition} has not come to {position} yet"));
+            let mut position = None;
+            if let Some(group) = self.groups.replica(partition).filter(|_| layout.revision == 0) {
+                // The leader that this node knows may no longer lead.
+                let leader = group.leader().ok_or_else(no_leader)?;
+                position = Some(self.position(&group, leader).await.map_err(|_| no_leader())?);
+            } else if partition.0 < layout.partitions() || layout.of(partition).names(self.config.node.id) {
+                let standing = GroupStanding::ask(&self.groups, &self.links, partition).await;
+                let GroupStanding { committed, members, .. } = standing.map_err(|_| no_leader())?;
+                if partition.0 == 0 || members.contains(&self.config.node.id) {
+                    position = Some(committed.index);
+                } else {
+                    let raised = store.grow(layout.planned()).and_then(|()| store.raise_floor(partition, committed));
+                    raised.map_err(|error| format!("the data folder can't be written: {error}"))?;
+                }
             }
+            if let Some(position) = position {
+                let group = self.groups.replica(partition).ok_or_else(no_leader)?;
+                if !group.wait_applied(position, Instant::now() + TIMEOUT).await {
+                    return Err(format!("partition {partition} has not come to {position} yet"));
+                }
+            }
+            partition.0 += 1;
         }
         Ok(())
     }
@@ -250,9 +276,9 @@ impl Founding {
     }
 
     /// Allows the groups to start elections exactly while the node votes.
-    fn stand_for_election(&self) {
-        for group in self.groups.iter() {
-            group.raft.runtime_config().elect(self.voter.votes());
+    pub(super) fn stand_for_election(&self) {
+        for group in self.groups.replicas() {
+            group.raft.runtime_config().elect(self.voter.votes() && group.may_stand());
         }
     }
 

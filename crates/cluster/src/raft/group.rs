@@ -1,7 +1,7 @@
 //! One group, in the form that the rest of the node uses.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex, RwLock};
 use std::time::Duration;
 
@@ -12,27 +12,22 @@ use openraft::{ConfigError, Instant as _, ServerState};
 use raft_store::{
     Harm, NodeId, Peer, Raft, RaftOptions, StateReader, Store, StoredMembership, raft_config,
 };
-use tokio::sync::watch;
+
 use tokio::time::Instant;
 
 use super::barrier::Barrier;
 use super::findings::{Checksums, Findings};
-use super::network::Network;
+use super::known_leader::KnownLeader;
 use super::snapshot::{Incoming, Outgoing};
-use crate::config::Config;
-use crate::exit_error::Coded;
-use crate::peer::Links;
+
 
 /// After this silence between a leader and its followers, the group counts as having no leader.
-const SILENCE_MAX: Duration = Duration::from_secs(3);
+pub(super) const SILENCE_MAX: Duration = Duration::from_secs(3);
 /// Room in the channel to openraft's core, which must never be full. The core sends into it itself,
 /// and also waits for the state machine, which sends into it too, so it would wait for ever. While
 /// the core waits for the disk, five ticks arrive for each heartbeat, and they fill openraft's
 /// 65,536 places in 22 minutes. These last for two months. A place takes memory only while in use.
 const NOTIFICATIONS_MAX: u64 = 1 << 28;
-
-/// All groups of this node, by partition.
-pub type Groups = Vec<Arc<Group>>;
 
 /// One group of this node.
 pub struct Group {
@@ -45,11 +40,7 @@ pub struct Group {
     pub(crate) store: Arc<Store>,
     pub findings: Findings,
     pub removal: Removal,
-    /// Counts changes of the leader, so that waiting requests look for it again.
-    changes: watch::Sender<u64>,
-    /// 0 if none is known.
-    leader: AtomicU64,
-    term: AtomicU64,
+    pub(crate) known: Arc<KnownLeader>,
     /// When this node last heard from the leader.
     heard: Mutex<Option<Instant>>,
     /// True while the process of the leader seems to be gone.
@@ -66,46 +57,6 @@ pub struct Removal {
     pub removed: AtomicU64,
 }
 
-/// Opens every group of the node. No group starts an election before it is allowed to.
-///
-/// # Errors
-/// If openraft refuses the configuration or the content of the store.
-pub async fn open_groups(
-    config: &Config,
-    store: &Arc<Store>,
-    links: &Arc<Links>,
-) -> Result<Groups, Coded> {
-    let raft = &config.raft;
-    let options = RaftOptions {
-        cluster: config.cluster.id.clone(),
-        heartbeat_ms: raft.heartbeat_ms,
-        election_min_ms: raft.election_min_ms,
-        election_max_ms: raft.election_max_ms,
-    };
-    let timing = settings(&options)
-        .map_err(|error| Coded::config("CONFIG_RAFT", format!("[raft] is not valid: {error}")))?;
-    let timing = Arc::new(timing);
-    let mut groups = Vec::new();
-    for number in 0..config.cluster.partitions {
-        let (partition, outgoing) = (Partition(number), Outgoing::default());
-        let network = Network {
-            partition,
-            links: links.clone(),
-            snapshot_timeout: Duration::from_millis(raft.snapshot_chunk_timeout_ms),
-            outgoing: outgoing.clone(),
-            damage: store.damage().clone(),
-        };
-        let (log, machine) = store.group(partition);
-        let raft = Raft::new(config.node.id, timing.clone(), network, log, machine).await;
-        let raft = raft.map_err(|error| {
-            let message = format!("partition {partition} can't be opened: {error}");
-            Coded::data("GROUP_UNREADABLE", message)
-        })?;
-        groups.push(Arc::new(Group::new(partition, raft, store, outgoing)));
-    }
-    Ok(groups)
-}
-
 /// The settings of openraft in a server.
 pub(super) fn settings(options: &RaftOptions) -> Result<openraft::Config, ConfigError> {
     let mut settings = openraft::Config::clone(&*raft_config(options)?);
@@ -116,7 +67,7 @@ pub(super) fn settings(options: &RaftOptions) -> Result<openraft::Config, Config
 }
 
 impl Group {
-    fn new(partition: Partition, raft: Raft, store: &Arc<Store>, outgoing: Outgoing) -> Self {
+    pub(super) fn new(partition: Partition, raft: Raft, store: &Arc<Store>, outgoing: Outgoing) -> Self {
         Self {
             partition,
             barrier: Barrier::new(raft.clone()),
@@ -127,9 +78,7 @@ impl Group {
             store: store.clone(),
             findings: Findings::default(),
             removal: Removal::default(),
-            changes: watch::Sender::new(0),
-            leader: AtomicU64::new(0),
-            term: AtomicU64::new(0),
+            known: Arc::default(),
             heard: Mutex::default(),
             is_vacant: AtomicBool::new(false),
             actors: RwLock::new(None),
@@ -138,10 +87,7 @@ impl Group {
 
     /// The leader, as far as this node knows.
     pub fn leader(&self) -> Option<NodeId> {
-        match self.leader.load(Ordering::Acquire) {
-            0 => None,
-            node => Some(node),
-        }
+        self.known.get()
     }
 
     /// The leader, if it is working: it hears a majority, or this node hears it. If a group can't
@@ -171,11 +117,6 @@ impl Group {
         *heard = Some(Instant::now());
     }
 
-    /// The newest term this node knows.
-    pub(crate) fn term(&self) -> u64 {
-        self.term.load(Ordering::Acquire)
-    }
-
     /// The partition's actors, if this node leads it.
     pub fn actors(&self) -> Option<PartitionHandle> {
         self.actors.read().expect("no code panics while it holds the handle").clone()
@@ -192,28 +133,8 @@ impl Group {
             let mut slot = self.actors.write().expect("no code panics while it holds the handle");
             std::mem::replace(&mut *slot, actors)
         };
-        self.leader.store(leader.unwrap_or(0), Ordering::Release);
-        // Stored after the leader, so that a reader that sees the new term also sees its leader.
-        self.term.store(term, Ordering::Release);
-        self.changes.send_modify(|count| *count += 1);
+        self.known.set(leader, term);
         before
-    }
-
-    /// Changes of the leader.
-    pub(crate) fn changes(&self) -> watch::Receiver<u64> {
-        self.changes.subscribe()
-    }
-
-    /// Waits until another node than `leader` leads in a newer term than the present one.
-    pub(crate) async fn succeeded(&self, leader: NodeId) {
-        let mut changes = self.changes();
-        let since = self.term();
-        while self.term() == since || self.leader().is_none_or(|now| now == leader) {
-            if changes.changed().await.is_err() {
-                // The group was dropped, so there will be no other leader.
-                std::future::pending::<()>().await;
-            }
-        }
     }
 
     /// The newest members of the group that this node knows to be committed.
@@ -279,6 +200,23 @@ impl Group {
                 Ok(Err(_)) | Err(_) => return self.applied_index() >= index,
             }
         }
+    }
+
+    /// The newest entry of its log.
+    pub(super) fn last_entry(&self) -> Option<raft_store::LogId> {
+        self.raft.data_metrics().borrow_watched().last_log
+    }
+
+    /// False while it lacks entries that this node had before it gave the partition up.
+    pub(super) fn may_stand(&self) -> bool {
+        self.store.may_support(self.partition, self.last_entry())
+    }
+
+    /// Stops its replication for good.
+    pub async fn close(&self) {
+        // If the group has stopped already, that is fine.
+        let _ = self.raft.shutdown().await;
+        self.incoming.clear();
     }
 
     /// True if the group has a vote or an entry.

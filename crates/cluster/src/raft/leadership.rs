@@ -58,7 +58,7 @@ pub async fn follow(node: NodeId, group: Arc<Group>, spawn: SpawnActors, stop: C
             () = stop.cancelled() => break,
         }
     }
-    if let Some(before) = group.led_by(None, group.term(), None) {
+    if let Some(before) = group.led_by(None, group.known.term(), None) {
         before.stop().await;
     }
 }
@@ -133,7 +133,7 @@ pub async fn hand_over(node: NodeId, groups: &[Arc<Group>], others: &[NodeId]) {
     }
     let all_gone = async {
         for group in left {
-            let mut changes = group.changes();
+            let mut changes = group.known.changes();
             while group.leader() == Some(node) && changes.changed().await.is_ok() {}
         }
     };

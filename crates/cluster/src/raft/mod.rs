@@ -1,4 +1,4 @@
-//! The Raft groups of this node. There is one per partition, over all nodes.
+//! The Raft groups of this node. There is one for each partition that it holds.
 //!
 //! This module knows openraft and the store. It does not know what records mean, or how requests
 //! are routed.
@@ -9,7 +9,11 @@ mod file_check;
 mod findings;
 mod founding;
 mod group;
+mod groups;
+mod known_leader;
 mod leadership;
+mod replicas;
+mod standing;
 mod placement;
 mod remembered_disks;
 mod network;
@@ -24,7 +28,11 @@ mod guard_tests;
 pub use file_check::check_files;
 pub use findings::{Checksums, Comparison};
 pub use founding::Founding;
-pub use group::{Group, Groups, open_groups};
+pub use group::Group;
+pub use groups::{Groups, Leadership};
+pub use known_leader::KnownLeader;
+pub use replicas::{Attend, keep_replicas};
+pub(crate) use standing::GroupStanding;
 pub use leadership::{BEHIND_MAX, follow, give, hand_over, is_close_behind};
 pub use placement::Placement;
 pub use remembered_disks::Memory;

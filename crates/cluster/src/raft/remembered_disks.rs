@@ -17,7 +17,7 @@ use openraft::storage::RaftLogStorage;
 use raft_store::{Held, LeaderId, NodeId, Store};
 use tokio::sync::watch;
 
-use super::group::Groups;
+use super::groups::Groups;
 use super::voter::Voter;
 use crate::codec;
 use crate::config::Config;
@@ -59,14 +59,15 @@ impl Memory {
             tracing::error!(event = "memory_unreadable", node, error = %error);
             Vec::new()
         });
-        let groups = self.groups.get().map(|groups| groups.as_slice()).unwrap_or_default();
-        let acknowledged = groups.iter().map(|group| {
+        let mut acknowledged = vec![Held::default(); Partition::COUNT_MAX.into()];
+        for group in self.groups.get().map(|it| it.replicas()).unwrap_or_default() {
             let metrics = group.raft.data_metrics();
             let now = metrics.borrow_watched();
             let newest = now.replication.as_ref().and_then(|all| all.get(&node).copied().flatten());
-            Held { vote: None, newest }
-        });
-        Held::raise_all(&mut all, &acknowledged.collect::<Vec<_>>());
+            acknowledged[usize::from(group.partition.0)].newest = newest;
+        }
+        acknowledged.truncate(self.store.partitions().into());
+        Held::raise_all(&mut all, &acknowledged);
         codec::encode(&all)
     }
 
@@ -90,7 +91,8 @@ impl Memory {
         let Some(Partition(partition)) = forgotten.first() else { return };
         if self.voter.forbid() {
             let had = had[usize::from(*partition)].newest.map_or(0, |id| id.index);
-            let has = self.store.held()[usize::from(*partition)].newest.map_or(0, |id| id.index);
+            let has = self.store.held().get(usize::from(*partition)).and_then(|it| it.newest);
+            let has = has.map_or(0, |id| id.index);
             tracing::warn!(
                 event = "folder_is_old",
                 code = "DATA_FOLDER_OLD",
@@ -107,6 +109,7 @@ impl Memory {
     /// Call this only before the groups are open.
     pub async fn restore_votes(&self) -> std::io::Result<()> {
         let had = self.had.lock().expect("no code panics while it holds this").clone();
+        self.store.grow(had.len() as u16)?;
         for (number, (had, held)) in (0..).zip(had.iter().zip(self.store.held())) {
             if let Some(vote) = had.vote.filter(|_| held.vote < had.vote) {
                 let (mut log, _) = self.store.group(Partition(number));

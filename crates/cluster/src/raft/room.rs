@@ -11,7 +11,8 @@ use openraft::async_runtime::WatchReceiver;
 use raft_store::{Harm, Store};
 use tokio_util::sync::CancellationToken;
 
-use super::group::{Group, Groups};
+use super::group::Group;
+use super::groups::Groups;
 use crate::config::RaftConfig;
 
 /// Pause between two looks at the logs.
@@ -35,7 +36,7 @@ pub async fn make_room(
             if stop.run_until_cancelled(tokio::time::sleep(PAUSE)).await.is_none() {
                 return;
             }
-            for group in groups.iter().filter(|_| is_sound()) {
+            for group in groups.replicas().iter().filter(|_| is_sound()) {
                 shorten_log(group, &config).await;
             }
         }

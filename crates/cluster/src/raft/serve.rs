@@ -7,10 +7,13 @@ use openraft::raft::{
 use raft_store::{LeaderId, TypeConfig};
 
 use super::group::Group;
+use super::standing::GroupStanding;
 use super::voter::Voter;
 use super::{append, vacancy};
 use crate::codec;
 use crate::peer::{Call, Kind};
+
+const TOO_OLD: &str = "the candidate lacks entries that this node had when it gave the partition up";
 
 /// Serves one call to a group. The error is a text for the other node. `is_newest` says whether the
 /// other nodes show that no newer leader can exist.
@@ -20,7 +23,7 @@ pub async fn serve(
     is_newest: impl FnOnce(LeaderId) -> bool,
     call: &Call,
 ) -> Result<Bytes, String> {
-    let raft = &group.raft;
+    let (raft, own) = (&group.raft, *group.raft.node_id());
     match call.kind {
         Kind::Append => {
             let mut request: AppendEntriesRequest<TypeConfig> = codec::decode(&call.payload)?;
@@ -42,11 +45,11 @@ pub async fn serve(
             Err("NODE_REJOINING: the node does not vote until it holds what it had".into())
         }
         Kind::Vote => {
-            let request: VoteRequest<TypeConfig> = codec::decode(&call.payload)?;
+            let request = supported(group, call)?;
             Ok(codec::encode(&raft.vote(request).await.map_err(text)?))
         }
         Kind::PreVote => {
-            let request: VoteRequest<TypeConfig> = codec::decode(&call.payload)?;
+            let request = supported(group, call)?;
             // A pre-vote with this mark asks whether the leader is gone.
             if request.leadership_transfer {
                 return Ok(codec::encode(&vacancy::answer(group, &request)));
@@ -55,6 +58,9 @@ pub async fn serve(
         }
         Kind::TransferLeader => {
             let request: TransferLeaderRequest<TypeConfig> = codec::decode(&call.payload)?;
+            if request.to_node_id() == &own && !group.may_stand() {
+                return Err(TOO_OLD.into());
+            }
             Ok(codec::encode(&raft.handle_transfer_leader(request).await.map_err(text)?))
         }
         Kind::Snapshot => group.incoming.take(raft, &call.payload).await,
@@ -62,8 +68,16 @@ pub async fn serve(
             let reached = group.barrier.pass().await.map_err(text)?;
             Ok(codec::encode(&reached.index))
         }
+        Kind::Standing => Ok(reads::tagged::encode(&GroupStanding::of(group).await?).into()),
         _ => Err("PEER_PROTOCOL: unknown call".into()),
     }
+}
+
+/// The request of a candidate, unless its log is older than the floor of this node.
+fn supported(group: &Group, call: &Call) -> Result<VoteRequest<TypeConfig>, String> {
+    let request: VoteRequest<TypeConfig> = codec::decode(&call.payload)?;
+    let may = group.store.may_support(group.partition, request.last_log_id);
+    may.then_some(request).ok_or_else(|| TOO_OLD.into())
 }
 
 fn text(error: impl std::fmt::Display) -> String {

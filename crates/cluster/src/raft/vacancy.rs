@@ -14,7 +14,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use openraft::async_runtime::WatchReceiver;
 use openraft::raft::{TransferLeaderRequest, VoteRequest, VoteResponse};
-use raft_store::{Harm, LogId, NodeId, TypeConfig, Vote};
+use raft_store::{Harm, NodeId, TypeConfig, Vote};
 
 use super::founding::Founding;
 use super::group::Group;
@@ -35,15 +35,17 @@ pub async fn fill_vacancies(node: Arc<Founding>, guests: Arc<Guests>) {
     };
     loop {
         tokio::time::sleep(heartbeat / LOOKS_PER_HEARTBEAT).await;
+        
+        let replicas = node.groups.replicas();
         let mut elections = Vec::new();
-        for group in node.groups.iter() {
+        for group in &replicas {
             let vote = vote_of(group);
             let is_vacant = vote.is_committed()
                 && is_gone(vote.leader_id.node_id)
                 && group.silence().is_none_or(|silence| silence > patience);
             group.is_vacant.store(is_vacant, Ordering::Relaxed);
             // A damaged node leads only if no other has been elected by the usual time.
-            if is_vacant && node.voter.votes() && group.harm() == Harm::Sound {
+            if is_vacant && node.voter.votes() && group.may_stand() && group.harm() == Harm::Sound {
                 elections.push(stand(&node, group, vote, patience));
             }
         }
@@ -61,7 +63,7 @@ async fn stand(node: &Founding, group: &Group, old: Vote, timeout: Duration) {
     }
     let request = codec::encode(&VoteRequest::<TypeConfig> {
         vote: Vote::new(old.leader_id.term + 1, own),
-        last_log_id: last_entry(group),
+        last_log_id: group.last_entry(),
         leadership_transfer: true,
     });
     let asked = voters.into_iter().map(|voter| {
@@ -88,7 +90,7 @@ async fn stand(node: &Founding, group: &Group, old: Vote, timeout: Duration) {
 
 /// Answers a node that wants to stand. This changes nothing.
 pub(super) fn answer(group: &Group, request: &VoteRequest<TypeConfig>) -> VoteResponse<TypeConfig> {
-    let (vote, last) = (vote_of(group), last_entry(group));
+    let (vote, last) = (vote_of(group), group.last_entry());
     let agrees = group.is_vacant.load(Ordering::Relaxed)
         && request.vote.leader_id.term > vote.leader_id.term
         && request.last_log_id >= last;
@@ -99,6 +101,4 @@ fn vote_of(group: &Group) -> Vote {
     group.raft.server_metrics().borrow_watched().vote
 }
 
-fn last_entry(group: &Group) -> Option<LogId> {
-    group.raft.data_metrics().borrow_watched().last_log
-}
+

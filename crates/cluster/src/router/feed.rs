@@ -1,22 +1,27 @@
 //! Reads a feed, and waits for new entries.
 //!
-//! Every node applies the log of every partition. So after a first look at the leader, a reader
-//! waits for entries that this node applies, and sends no further requests to the leader.
+//! After a first look at the leader, a reader waits for entries that a replica applies: that of this
+//! node if it has one.
 
-use std::sync::Arc;
+
 use std::time::Duration;
 
 use actors::request::Failure;
+use engine::Partition;
 use tokio::time::Instant;
 
 use super::Router;
+use super::holders::ReplicaAsk;
 
-use crate::raft::Group;
+
 use reads::queries::{Found, Read, ReadAnswer, ReadFeed};
 use reads::request::{Consistency, Freshness, rejected};
 
 /// Pause between two looks, so that several new entries come together.
 const LOOK_PAUSE: Duration = Duration::from_millis(5);
+
+/// Longest wait between two looks.
+const WAIT_SLICE: Duration = Duration::from_secs(5);
 
 impl Router {
     /// Reads steps of a feed. If there are none and the caller wants to wait, it waits for the
@@ -27,11 +32,11 @@ impl Router {
         mut freshness: Freshness,
     ) -> Result<ReadAnswer, Failure> {
         let partition = query.partition;
-        let Some(group) = self.groups.get(usize::from(partition.0)) else {
+        if partition.0 >= self.partitions() && partition.0 >= self.newest_layout().await?.partitions() {
             let last = self.partitions().saturating_sub(1);
             let message = format!("there is no partition {partition}; send 0 to {last}");
             return Err(Failure::Invalid { message });
-        };
+        }
         let wait_ms = query.wait_ms.min(self.config.limits.poll_wait_ms_max);
         let end = Instant::now() + Duration::from_millis(wait_ms);
 
@@ -52,13 +57,27 @@ impl Router {
             }
             query.after = page.next_after;
             tokio::select! {
-                _ = group.wait_applied(position + 1, end) => {}
+                () = self.await_entry(partition, position + 1, end) => {}
                 () = self.draining.cancelled() => {}
             }
-            // Everything that this node has applied is committed, and the node has applied
-            // everything that was read so far.
+            // Everything that a replica has applied is committed. Another one may be further behind.
             freshness.consistency = Consistency::Stale;
+            if self.groups.steady(partition).is_none() {
+                freshness.at_least = vec![(partition, position)];
+            }
             tokio::time::sleep(LOOK_PAUSE).await;
+        }
+    }
+
+    /// Waits until a replica has applied an entry. It may end earlier, because the replica may move away.
+    async fn await_entry(&self, partition: Partition, index: u64, end: Instant) {
+        let end = end.min(Instant::now() + WAIT_SLICE);
+        if let Some(group) = self.groups.steady(partition) {
+            group.wait_applied(index, end).await;
+        } else {
+            let ms = end.saturating_duration_since(Instant::now()).as_millis() as u64;
+            // The next look fails too, and says why.
+            let _ = self.ask_holder::<bool>(partition, &ReplicaAsk::Applied(index, ms)).await;
         }
     }
 
@@ -67,8 +86,7 @@ impl Router {
     /// end is. While nobody knows the end, nothing is refused.
     async fn check_end(&self, query: &ReadFeed, freshness: &Freshness) -> Result<(), Failure> {
         let (partition, after) = (query.partition, query.after);
-        let is_here = |group: &Arc<Group>| group.applied_index() >= after;
-        if self.groups.get(usize::from(partition.0)).is_none_or(is_here) {
+        if self.groups.steady(partition).map_or(0, |it| it.applied_index()) >= after {
             return Ok(());
         }
         let query = ReadFeed { steps_max: 1, ..query.clone() };

@@ -37,6 +37,9 @@ const LOST_WAIT: Duration = Duration::from_secs(30);
 /// Pause before a partition that could not be reached is asked again.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
+/// Pause between two looks at whether partitions were added.
+const GROWTH_PAUSE: Duration = Duration::from_secs(1);
+
 /// Leased jobs. If nobody takes them out, they are given back.
 struct Leased {
     router: Arc<Router>,
@@ -128,7 +131,7 @@ impl Router {
         if !self.reads.workers.is_time_to_look() {
             return;
         }
-        let drawers = self.groups.iter().filter_map(|group| {
+        let drawers = self.groups.steady_replicas().into_iter().filter_map(|group| {
             group.reader.catalogue(CardKind::Job, |all| all.drawers(None, DRAWERS_MAX)).ok()?.ok()
         });
         drawers
@@ -196,41 +199,49 @@ impl Router {
         shares
     }
 
-    /// The first offers of a partition that this node has applied.
+    /// The first offers of a partition that this node has applied, if it holds it.
     fn offers(&self, partition: Partition, job_type: &str, limit: usize) -> Vec<(i64, Key)> {
-        self.groups[usize::from(partition.0)]
-            .reader
-            .offered_jobs(job_type, None, limit)
-            .unwrap_or_default()
+        let group = self.groups.replica(partition);
+        group.and_then(|it| it.reader.offered_jobs(job_type, None, limit).ok()).unwrap_or_default()
     }
 
     fn is_reachable(&self, partition: Partition) -> bool {
-        let leader = self.groups[usize::from(partition.0)].leader();
+        let leader = self.groups.known(partition).get();
         leader.is_some_and(|node| self.links.get(node).is_none_or(|link| link.is_up()))
     }
 
     /// True if this node leads the partition and sees no such job. Then it need not be asked.
     fn has_nothing(&self, partition: Partition, job_type: &str) -> bool {
-        let Some(group) = self.groups.get(usize::from(partition.0)) else { return true };
-        group.actors().is_some() && self.offers(partition, job_type, 1).is_empty()
+        self.serves(partition) && self.offers(partition, job_type, 1).is_empty()
+    }
+
+    fn serves(&self, partition: Partition) -> bool {
+        self.groups.replica(partition).is_some_and(|it| it.actors().is_some())
     }
 
     /// Partitions in the order in which they are asked. Those that this node leads come first, and
     /// take turns.
     fn order(&self) -> Vec<Partition> {
         let turn = self.turn.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-        let count = self.groups.len();
-        let rotated = (0..count).map(|step| &self.groups[(turn + step) % count]);
-        let (here, there): (Vec<_>, Vec<_>) = rotated.partition(|group| group.actors().is_some());
-        here.into_iter().chain(there).map(|group| group.partition).collect()
+        let count = usize::from(self.partitions());
+        let rotated = (0..count).map(|step| Partition(((turn + step) % count) as u16));
+        let (here, there): (Vec<_>, Vec<_>) = rotated.partition(|it| self.serves(*it));
+        [here, there].concat()
     }
 
     /// Waits until a partition offers a job, and returns the partition. None if the time is over.
     async fn await_offer(&self, job_type: &str, until: Instant) -> Option<Partition> {
-        let mut waits: FuturesUnordered<_> =
-            self.groups.iter().map(|group| self.await_offer_of(group, job_type, until)).collect();
+        let all = self.groups.partitions();
+        let count = all.clone().count();
+        let mut waits: FuturesUnordered<_> = all.map(|it| self.await_offer_of(it, job_type, until)).collect();
+        let grown = async {
+            while usize::from(self.partitions()) == count {
+                tokio::time::sleep(GROWTH_PAUSE).await;
+            }
+        };
         tokio::select! {
             offer = waits.next() => offer.flatten(),
+            () = grown => None,
             () = self.draining.cancelled() => None,
             () = tokio::time::sleep_until(until) => None,
         }
@@ -238,24 +249,22 @@ impl Router {
 
     async fn await_offer_of(
         &self,
-        group: &Group,
+        partition: Partition,
         job_type: &str,
         until: Instant,
     ) -> Option<Partition> {
         loop {
             let slice = (Instant::now() + WAIT_SLICE).min(until);
-            let is_offered = match group.leader() {
-                Some(node) if node == self.config.node.id => {
-                    offered_here(group, job_type, slice).await
-                }
-                Some(node) => self.offered_there(group, node, job_type, slice).await,
-                None => {
+            let is_offered = match (self.groups.led(partition), self.groups.known(partition).get()) {
+                (Some(group), _) => offered_here(&group, job_type, slice).await,
+                (None, Some(node)) => self.offered_there(partition, node, job_type, slice).await,
+                (None, None) => {
                     tokio::time::sleep(RETRY_PAUSE).await;
                     false
                 }
             };
             if is_offered {
-                return Some(group.partition);
+                return Some(partition);
             }
             if Instant::now() >= until {
                 // The time limit of the request ends the wait.
@@ -267,17 +276,18 @@ impl Router {
     /// Waits until another node offers a job, as long as that node leads.
     async fn offered_there(
         &self,
-        group: &Group,
+        partition: Partition,
         node: NodeId,
         job_type: &str,
         until: Instant,
     ) -> bool {
         let left = until.saturating_duration_since(Instant::now()) + ANSWER_EXTRA;
         let payload = codec::encode(job_type);
-        let call = self.forward::<()>(node, Kind::AwaitJob, group.partition, payload, left);
+        let known = self.groups.known(partition);
+        let call = self.forward::<()>(node, Kind::AwaitJob, partition, payload, left);
         let answer = tokio::select! {
             answer = call => answer,
-            () = group.succeeded(node) => return false,
+            () = known.succeeded(node) => return false,
         };
         match answer {
             Ok(answer) => codec::decode(&answer).unwrap_or(false),

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
 use super::{Attempt, Router};
+use crate::members::Nodes;
 use crate::node_reports::Accounts;
 use crate::peer::Kind;
 use crate::raft::{self, BEHIND_MAX, Group};
@@ -55,18 +56,20 @@ impl Router {
     /// Carries out the request of an operator at its node. After that, this node knows the new leaders.
     pub async fn lead(&self, node: NodeId, ask: LeadAsk) -> Result<(), Failure> {
         self.lead_at(node, ask).await?;
-        let is_known = |group: &Arc<Group>| match ask {
-            LeadAsk::Drain => group.leader_at_work().is_some_and(|it| it != node),
-            LeadAsk::Take(it) => it != group.partition || group.leader_at_work() == Some(node),
+        // Of partitions that it does not hold, a node knows only what the others say.
+        self.accounts.exchange().await;
+        let is_known = |partition| match ask {
+            LeadAsk::Drain => self.groups.leader_at_work(partition).is_some_and(|it| it != node),
+            LeadAsk::Take(it) => it != partition || self.groups.leader_at_work(it) == Some(node),
             LeadAsk::Undrain | LeadAsk::Give(..) => true,
         };
-        wait_for(|| self.groups.iter().all(is_known)).await;
+        wait_for(|| self.groups.partitions().all(is_known)).await;
         Ok(())
     }
 
     async fn lead_at(&self, node: NodeId, ask: LeadAsk) -> Result<(), Failure> {
         let here = async || self.lead_here(ask).await;
-        match self.at(&self.groups[0], node, 2 * MOVE_TIMEOUT, (Kind::Lead, &ask), here).await {
+        match self.at(Partition(0), node, 2 * MOVE_TIMEOUT, (Kind::Lead, &ask), here).await {
             Attempt::Done(outcome) => outcome,
             Attempt::ElseWhere(_) => Err(not_possible(format!("node {node} can't be reached"))),
             Attempt::Unknown(message) => Err(Failure::Unavailable { message }),
@@ -87,12 +90,13 @@ impl Router {
                     Ok(())
                 }
                 LeadAsk::Take(partition) => {
+                    let group = self.held(partition)?;
                     placement.pin(partition);
-                    let taken = self.take(self.group(partition)?).await;
+                    let taken = self.take(&group).await;
                     taken.inspect_err(|_| placement.unpin(partition))
                 }
                 LeadAsk::Give(partition, to) => {
-                    if !raft::give(node, self.group(partition)?, to).await {
+                    if !raft::give(node, &*self.held(partition)?, to).await {
                         let why = format!("node {to} is not in step in partition {partition}");
                         return Err(not_possible(why));
                     }
@@ -101,6 +105,11 @@ impl Router {
                 }
             }
         })
+    }
+
+    fn held(&self, partition: Partition) -> Result<Arc<Group>, Failure> {
+        let lacks = || not_possible(format!("node {} does not hold partition {partition}", self.config.node.id));
+        self.groups.replica(partition).ok_or_else(lacks)
     }
 
     async fn drain(&self) -> Result<(), Failure> {
@@ -127,17 +136,19 @@ impl Router {
 
     /// Says why this tenant can't do without this node. `heirs` names the nodes that may lead instead.
     async fn check_drain(&self, heirs: fn(&Accounts) -> Vec<NodeId>) -> Result<(), String> {
-        let applied: Vec<u64> = self.groups.iter().map(|it| it.applied_index()).collect();
+        let applied = Vec::from_iter(self.groups.steady_replicas().iter().map(|it| (it.partition, it.applied_index())));
         self.accounts.exchange().await;
-        if !self.is_majority(self.accounts.reached().count()) {
-            let node = self.config.node.id;
+        let (node, layout) = (self.config.node.id, self.groups.layout());
+        let goes_on = |set: &Nodes| 2 * set.iter().filter(|it| self.accounts.reaches(**it)).count() > set.len();
+        if !self.is_majority(self.accounts.reached().count()) || !layout.voter_sets_of(node).iter().all(goes_on) {
             return Err(format!("without node {node}, the nodes that answer are no majority"));
         }
         let others = heirs(&self.accounts);
         let sound = others.into_iter().filter(|it| self.accounts.harm(*it) == Harm::Sound);
-        let heard = Vec::from_iter(sound.filter_map(|it| self.accounts.heard_from(it)));
-        for (number, own) in applied.into_iter().enumerate() {
-            let mut reached = heard.iter().filter_map(|it| it.account.partitions.get(number));
+        let heard = Vec::from_iter(sound.filter_map(|it| Some((it, self.accounts.heard_from(it)?))));
+        for (number, own) in applied {
+            let holders = heard.iter().filter(|it| layout.of(number).is_steady(it.0));
+            let mut reached = holders.filter_map(|it| it.1.account.partitions.get(usize::from(number.0)));
             if !reached.any(|it| it.last_index + BEHIND_MAX >= own) {
                 return Err(format!(
                     "in partition {number}, every other node is drained, damaged or not in step"
@@ -192,7 +203,7 @@ impl Router {
             sleep(PAUSE).await;
             if self.accounts.is_drained() && self.leads_any() {
                 self.accounts.exchange().await;
-                raft::hand_over(node, &self.groups, &self.accounts.undrained()).await;
+                raft::hand_over(node, &self.groups.replicas(), &self.accounts.undrained()).await;
             }
             if self.accounts.harm(node) == Harm::Halted {
                 self.give_way_when_halted().await;
@@ -205,33 +216,35 @@ impl Router {
     async fn give_way_when_halted(&self) {
         let node = self.config.node.id;
         if self.links.members.roster().voters() == [node] {
-            return self.groups[0].store.stop_as_damaged();
+            return self.groups.store().stop_as_damaged();
         }
         let differs = |node: NodeId| {
-            self.groups.iter().any(|it| it.findings.found().differing().any(|it| it == node))
+            self.groups.replicas().iter().any(|it| it.findings.found().differing().any(|it| it == node))
         };
         let serves = |it: &NodeId| self.accounts.harm(*it) < Harm::Halted && !differs(*it);
         let others = Vec::from_iter(self.accounts.reached().filter(serves));
-        raft::hand_over(node, &self.groups, &others).await;
+        raft::hand_over(node, &self.groups.replicas(), &others).await;
     }
 
     /// Hands leaderships to the preferred nodes, one at a time. It never ends.
     pub async fn balance(self: Arc<Self>) {
         let node = self.config.node.id;
-        let wanted = |group: &Group| {
-            self.links.members.roster().preferred_leader(group.partition).filter(|to| {
-                group.leader() == Some(node)
-                    && !self.accounts.placement.is_pinned(group.partition)
-                    && self.accounts.undrained().contains(to)
-            })
-        };
         loop {
             sleep(Duration::from_millis(self.config.raft.balance_ms)).await;
-            if self.groups.iter().any(|it| wanted(it).is_some()) {
+            let (voters, replicas) = (self.links.members.roster().voters(), self.groups.replicas());
+            let preferred = self.groups.layout().preferred_leaders(&voters, self.offset());
+            let wanted = |group: &Group| {
+                preferred.get(usize::from(group.partition.0))?.filter(|to| {
+                    group.leader() == Some(node)
+                        && !self.accounts.placement.is_pinned(group.partition)
+                        && self.accounts.undrained().contains(to)
+                })
+            };
+            if replicas.iter().any(|it| wanted(it).is_some()) {
                 // The preferred node may have been drained since it last answered.
                 self.accounts.exchange().await;
             }
-            for group in self.groups.iter() {
+            for group in &replicas {
                 if let Some(to) = wanted(group)
                     && raft::give(node, group, to).await
                 {
@@ -242,7 +255,7 @@ impl Router {
     }
 
     fn leads_any(&self) -> bool {
-        self.groups.iter().any(|it| it.leader() == Some(self.config.node.id))
+        self.groups.replicas().iter().any(|it| it.leader() == Some(self.config.node.id))
     }
 
     fn is_majority(&self, nodes: usize) -> bool {

@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::Router;
 use super::follow_roster::copy_roster;
-use crate::members::{Change, Roster, refused, revision_of};
+use crate::members::{Change, Nodes, Roster, refused, revision_of};
 use crate::peer::{Kind, Link};
 
 /// Pause between two looks at a change that is under way.
@@ -27,8 +27,8 @@ impl Router {
     /// Begins a change, unless it has begun already. Then waits until it is over, or `wait` is.
     pub async fn change_members(&self, change: &Change, wait: Duration) -> Result<(), Failure> {
         self.check_is_server()?;
-        let attempt = |group, leader, left| {
-            self.at(group, leader, left, (Kind::Members, change), async move || {
+        let attempt = |leader, left| {
+            self.at(Partition(0), leader, left, (Kind::Members, change), async move || {
                 self.change_members_here(change).await
             })
         };
@@ -60,8 +60,8 @@ impl Router {
             Box::pin(self.check_address(node, address)).await?;
         }
         let moved = &(node, address.to_owned());
-        let attempt = |group, leader, left| {
-            self.at(group, leader, left, (Kind::Move, moved), async move || {
+        let attempt = |leader, left| {
+            self.at(Partition(0), leader, left, (Kind::Move, moved), async move || {
                 self.move_node_here(moved).await
             })
         };
@@ -115,14 +115,14 @@ impl Router {
         let committed = self.newest_members().await?;
         let now = self.links.members.roster();
         let Some(next) = now.moved(to.0, &to.1)? else { return Ok(Roster::clone(&now)) };
-        let written = copy_roster(&self.groups[0], &committed, &next).await;
+        let written = copy_roster(&self.groups.first, &committed, &next).await;
         written.map_err(|message| Failure::Unavailable { message })?;
         self.links.members.hear(&next).map_err(|message| Failure::Unavailable { message })?;
         tracing::info!(event = "node_moved", node = to.0, address = to.1);
         Ok(next)
     }
 
-    fn check_is_server(&self) -> Result<(), Failure> {
+    pub(super) fn check_is_server(&self) -> Result<(), Failure> {
         if self.config.source.tenant.is_empty() {
             return Ok(());
         }
@@ -132,7 +132,7 @@ impl Router {
 
     /// The members of partition 0, if this node leads it. The roster is at least as new then.
     async fn newest_members(&self) -> Result<StoredMembership, Failure> {
-        let group = &self.groups[0];
+        let group = &self.groups.first;
         group.barrier.pass().await.map_err(|error| match error {
             ProposeError::NotLeader { leader } => Failure::NotLeader { leader },
             error => Failure::Unavailable { message: error.to_string() },
@@ -153,15 +153,13 @@ impl Router {
         };
         now.removed.contains(&self.config.node.id)
             || !begun.ids().into_iter().any(is_under_way)
-                && self
-                    .groups
-                    .iter()
-                    .all(|it| revision_of(it.committed_members().membership()) >= last)
+                && self.groups.steady_replicas().iter().all(|it| revision_of(it.committed_members().membership()) >= last)
+                && !self.is_moving()
     }
 
     /// Begins a change if this node leads. Returns the roster that has it.
     pub(super) async fn change_members_here(&self, change: &Change) -> Result<Roster, Failure> {
-        let (group, members) = (&self.groups[0], &self.links.members);
+        let (group, members) = (&self.groups.first, &self.links.members);
         let committed = self.newest_members().await?;
         let now = members.roster();
         let Some(next) = now.begin(change)? else { return Ok(Roster::clone(&now)) };
@@ -207,6 +205,12 @@ impl Router {
             return Err(format!(
                 "the voters would be {goal:?}, and all are damaged; repair them first"
             ));
+        }
+        let layout = self.groups.layout();
+        let leaving = next.ids().into_iter().filter(|it| !goal.contains(it));
+        let is_stuck = |set: &Nodes| 2 * set.iter().filter(|it| self.accounts.votes(**it)).count() <= set.len();
+        if let Some(set) = leaving.flat_map(|it| layout.voter_sets_of(it)).find(is_stuck) {
+            return Err(format!("a partition lives on the nodes {set:?}, and too few of them work to move it; start them first"));
         }
         let works = |it: NodeId| next.part_of(it) == Some(Part::Joins) || self.accounts.votes(it);
         let missing = Vec::from_iter(goal.iter().copied().filter(|it| !works(*it)));

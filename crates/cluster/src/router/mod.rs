@@ -8,7 +8,10 @@
 mod changes;
 pub mod cut;
 mod feed;
+mod grow;
+mod holders;
 mod jobs;
+mod lend;
 mod lead;
 mod members;
 mod follow_roster;
@@ -20,8 +23,10 @@ mod status;
 mod storage;
 
 pub use changes::Looks;
-pub use cut::{Content, LogCut, Source, View, cut, cut_of_logs, unavailable};
-pub use follow_roster::follow_roster;
+pub use lend::{Content, View};
+pub use cut::{LogCut, Source, cut, cut_of_logs, unavailable};
+pub use follow_roster::{CreatedAreDone, follow_roster};
+pub use holders::Entries;
 pub use lead::LeadAsk;
 pub use pause::{BackupAsk, Pause};
 
@@ -29,8 +34,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
-use actors::SpanCause;
-use actors::request::{Answer, Ask, DirectoryAsk, Failure, Install, MailAsk, home_of};
+use actors::{SpanCause, partition_of};
+use actors::request::{Answer, AnswerBody, Ask, DirectoryAsk, Failure, Install, MailAsk, Start, home_of};
 use engine::Partition;
 use futures::future::try_join_all;
 use opentelemetry::trace::SpanKind;
@@ -39,13 +44,12 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
-use uuid::Uuid;
 
 use crate::config::Config;
 use crate::disk::Disk;
 use crate::node_reports::Accounts;
 use crate::peer::{CallError, Greeter, Kind, Links};
-use crate::raft::{Group, Groups, Memory};
+use crate::raft::{Group, Groups, KnownLeader, Memory};
 use crate::spans::Span;
 use reads::queries::Reads;
 use reads::request::rejected;
@@ -56,9 +60,6 @@ const LOOK_AGAIN: Duration = Duration::from_millis(50);
 /// How long an old leader may still answer once a new one is known. If it handed over on purpose,
 /// it answers at once.
 const LAST_ANSWER: Duration = Duration::from_millis(100);
-/// Namespace of the digests that spread business keys over the partitions. Never changes.
-const BUSINESS_KEYS: Uuid = Uuid::from_u128(0x6f0d_95d6_58c4_4a0e_9d3c_27f1_7a0b_5e42);
-
 /// Sends requests to the nodes that serve them.
 pub struct Router {
     pub config: Arc<Config>,
@@ -73,7 +74,10 @@ pub struct Router {
     pub greeters: OnceLock<Vec<Greeter>>,
     /// The routers of the other tenants. Only the router of the server itself has them.
     pub tenants: OnceLock<Vec<Weak<Self>>>,
+    /// The router of the server itself. Only those of the other tenants have it.
+    pub server: OnceLock<Weak<Self>>,
     pub pause: Arc<Pause>,
+    loans: Arc<lend::Loans>,
     turn: AtomicUsize,
     lookout: changes::Lookout,
 }
@@ -88,17 +92,6 @@ enum Attempt<T> {
     Unknown(String),
 }
 
-/// The partition that a business key belongs to. It is the same on every node and never changes.
-pub fn partition_of(definition: &str, business_key: &str, partitions: u16) -> Partition {
-    let mut name = Vec::with_capacity(definition.len() + business_key.len() + 1);
-    name.extend_from_slice(definition.as_bytes());
-    name.push(0);
-    name.extend_from_slice(business_key.as_bytes());
-    let digest = Uuid::new_v5(&BUSINESS_KEYS, &name).as_u128();
-    let number = digest % u128::from(partitions);
-    Partition(u16::try_from(number).expect("the number of partitions is a u16"))
-}
-
 /// True for a change of the directory that takes many megabytes.
 fn is_bulky(ask: &Ask) -> bool {
     const PEOPLE_MIN: usize = 10_000;
@@ -109,7 +102,7 @@ fn is_bulky(ask: &Ask) -> bool {
 /// True if a repeat can't carry out the request twice.
 fn is_idempotent(ask: &Ask) -> bool {
     match ask {
-        Ask::Start(start) => start.business_key.is_some() || start.request_id.is_some(),
+        Ask::Start(start) | Ask::StartAt(_, start) => start.business_key.is_some() || start.request_id.is_some(),
         Ask::Command { request_id, .. } => request_id.is_some(),
         Ask::Install(_) | Ask::Deploy { .. } | Ask::Directory(_) | Ask::CorrelateTo(_) => true,
         Ask::Mail(MailAsk::Publish(publish)) => publish.request_id.is_some(),
@@ -121,7 +114,7 @@ fn is_idempotent(ask: &Ask) -> bool {
             | MailAsk::Arrive(..)
             | MailAsk::Signal { .. },
         ) => true,
-        Ask::Ahead { .. } | Ask::Remove(_) | Ask::Order(..) | Ask::Access(_) => true,
+        Ask::Growth(_) | Ask::Ahead { .. } | Ask::Remove(_) | Ask::Order(..) | Ask::Access(_) => true,
         Ask::Kept(_) | Ask::PublishDraft(..) | Ask::Switch { .. } | Ask::Import(_) => true,
         // A repeat only leaves a gap.
         Ask::Number(_) => true,
@@ -149,20 +142,22 @@ impl Router {
             draining: CancellationToken::new(),
             greeters: OnceLock::new(),
             tenants: OnceLock::new(),
+            server: OnceLock::new(),
             pause: Arc::default(),
+            loans: Arc::default(),
             turn: AtomicUsize::new(0),
             lookout: changes::Lookout::new(),
         }
     }
 
-    /// Number of partitions.
+    /// Number of the partitions that take instances, as far as this node has heard.
     pub fn partitions(&self) -> u16 {
-        self.config.cluster.partitions
+        self.groups.layout().partitions()
     }
 
     /// False for a new tenant, which has nothing to lose until all nodes have it.
     fn is_founded(&self) -> bool {
-        self.groups.iter().any(|group| group.applied_index() > 0)
+        self.groups.replicas().iter().any(|group| group.applied_index() > 0)
             || self.links.members.others_have(&self.config.source.tenant)
     }
 
@@ -183,21 +178,13 @@ impl Router {
     }
 
     /// Carries out a request of a client.
-    pub async fn ask(self: &Arc<Self>, mut ask: Ask) -> Result<(Partition, Answer), Failure> {
-        if let Ask::Start(start) = &mut ask
-            && !self.config.engine.enforce_starters
-        {
-            start.groups = None;
-        }
+    pub async fn ask(self: &Arc<Self>, ask: Ask) -> Result<(Partition, Answer), Failure> {
+        let ask = match ask {
+            Ask::Start(start) => return self.start(start).await,
+            other => other,
+        };
+        let founded = self.config.cluster.partitions;
         let partition = match &ask {
-            Ask::Start(start) => match &start.business_key {
-                Some(key) => partition_of(&start.definition, key, self.partitions()),
-                // A start that goes on after a weak block has its instance already.
-                None => match start.ack_token.as_deref().and_then(engine::instance_of_token) {
-                    Some(warned) => warned.partition(),
-                    None => self.any_partition(start.request_id),
-                },
-            },
             Ask::Command { instance, .. } | Ask::Ahead { instance, .. } => instance.partition(),
             Ask::Deploy { .. } | Ask::Order(..) | Ask::Access(_) | Ask::Directory(_) => {
                 Partition(0)
@@ -205,7 +192,7 @@ impl Router {
             Ask::Kept(_) | Ask::PublishDraft(..) | Ask::Switch { .. } | Ask::Number(_) => {
                 Partition(0)
             }
-            Ask::Install(_) => {
+            Ask::Install(_) | Ask::Growth(_) | Ask::Start(_) | Ask::StartAt(..) => {
                 return Err(Failure::Invalid {
                     message: "only partition 0 installs what it decided".into(),
                 });
@@ -214,14 +201,14 @@ impl Router {
             Ask::Import(asked) => asked.partition(),
             Ask::Remove(finished) => finished.instance.partition(),
             Ask::CorrelateTo(asked) => asked.instance.partition(),
-            Ask::Mail(MailAsk::Publish(publish)) => home_of(&publish.at, self.partitions()),
-            Ask::Mail(MailAsk::Correlate(asked)) => home_of(&asked.at, self.partitions()),
+            Ask::Mail(MailAsk::Publish(publish)) => home_of(&publish.at, founded),
+            Ask::Mail(MailAsk::Correlate(asked)) => home_of(&asked.at, founded),
             Ask::Mail(MailAsk::Subscribe { .. } | MailAsk::Unsubscribe { .. }) => {
                 return Err(Failure::Invalid {
                     message: "only instances subscribe to messages".into(),
                 });
             }
-            Ask::Mail(MailAsk::Answered { id, .. }) => self.any_partition(Some(*id)),
+            Ask::Mail(MailAsk::Answered { id, .. }) => partition_of("", &id.to_string(), founded),
             Ask::Mail(MailAsk::Arrive(partition, _)) => *partition,
             Ask::Mail(MailAsk::Signal { .. }) => return self.broadcast(ask).await,
         };
@@ -230,50 +217,68 @@ impl Router {
 
     /// Sends a signal to every partition. Returns the answer of partition 0 once all have it.
     async fn broadcast(&self, ask: Ask) -> Result<(Partition, Answer), Failure> {
-        let all = (0..self.partitions()).map(|number| {
-            let partition = Partition(number);
-            let ask = ask.clone();
-            async move { Ok((partition, self.ask_partition(partition, ask).await?)) }
-        });
-        let answers = try_join_all(all).await?;
-        answers
-            .into_iter()
-            .next()
-            .ok_or_else(|| Failure::Unavailable { message: "the cluster has no partition".into() })
+        let all = (0..self.newest_layout().await?.partitions()).map(Partition);
+        let answers = try_join_all(all.map(|it| self.ask_partition(it, ask.clone()))).await?;
+        Ok((Partition(0), answers.into_iter().next().expect("there is a partition 0")))
     }
 
-    /// The partition for a start without a business key. A request id always leads to the same
-    /// partition, so that a repeat is noticed. Otherwise a partition that this node leads is
-    /// preferred.
-    fn any_partition(&self, request_id: Option<Uuid>) -> Partition {
-        if let Some(id) = request_id {
-            return partition_of("", &id.to_string(), self.partitions());
+    /// Brings a start to the first home of its name, and from there to each later one that it is sent to.
+    async fn start(&self, mut start: Start) -> Result<(Partition, Answer), Failure> {
+        if !self.config.engine.enforce_starters {
+            start.groups = None;
         }
-        let turn = self.turn.fetch_add(1, Ordering::Relaxed);
-        let count = self.groups.len();
-        let here = (0..count)
-            .map(|step| &self.groups[(turn + step) % count])
-            .find(|group| group.actors().is_some());
-        here.unwrap_or(&self.groups[turn % count]).partition
+        // A start that goes on after a weak block has its instance already.
+        let token = start.ack_token.as_deref().filter(|_| start.business_key.is_none());
+        let warned = token.and_then(engine::instance_of_token).map(|it| it.partition());
+        let home = warned.or_else(|| start.home(self.config.cluster.partitions));
+        let (mut partition, mut ask) = (home.unwrap_or_else(|| self.any_partition()), Ask::Start(start));
+        let until = Instant::now() + self.config.request_timeout();
+        loop {
+            let answer = self.ask_until(partition, &ask, until).await?;
+            (partition, ask) = match (&answer.body, ask) {
+                (AnswerBody::NextHome { partition, home }, Ask::Start(start) | Ask::StartAt(_, start)) => {
+                    (*partition, Ask::StartAt(*home, start))
+                }
+                _ => return Ok((partition, answer)),
+            };
+        }
     }
 
-    fn group(&self, partition: Partition) -> Result<&Arc<Group>, Failure> {
-        self.groups.get(usize::from(partition.0)).ok_or_else(|| Failure::NotFound {
+    /// The partition for a start without a name. One that this node leads is preferred.
+    fn any_partition(&self) -> Partition {
+        let (turn, count) = (self.turn.fetch_add(1, Ordering::Relaxed), usize::from(self.partitions()));
+        let mut all = (0..count).map(|step| Partition(((turn + step) % count) as u16));
+        let here = all.find(|it| self.groups.led(*it).is_some());
+        here.unwrap_or(Partition((turn % count) as u16))
+    }
+
+    /// Fails if there is no such partition. It may be so new that this node has to ask.
+    async fn check_partition(&self, partition: Partition) -> Result<(), Failure> {
+        if partition.0 < self.groups.layout().planned()
+            || partition.0 < Box::pin(self.newest_layout()).await?.planned()
+        {
+            return Ok(());
+        }
+        Err(Failure::NotFound {
             code: "INSTANCE_NOT_FOUND".into(),
-            message: format!(
-                "the key or position is not of this cluster: there is no partition {partition}"
-            ),
+            message: format!("the key or position is not of this cluster: there is no partition {partition}"),
         })
+    }
+
+    /// The replica of a partition on this node. Without one, the refusal names the leader.
+    fn replica(&self, partition: Partition) -> Result<Arc<Group>, Failure> {
+        let elsewhere = || Failure::NotLeader { leader: self.groups.told(partition).map(|it| it.0) };
+        self.groups.replica(partition).ok_or_else(elsewhere)
     }
 
     /// Carries out a request at the leader of a partition.
     pub async fn ask_partition(&self, partition: Partition, ask: Ask) -> Result<Answer, Failure> {
-        let (group, left) = (self.group(partition)?, self.config.request_timeout());
-        if !is_bulky(&ask) || group.actors().is_none() {
+        let left = self.config.request_timeout();
+        if !is_bulky(&ask) || self.groups.led(partition).is_none() {
             return self.ask_until(partition, &ask, Instant::now() + left).await;
         }
         // A copy for a second attempt would double its memory. The caller can send it again.
-        let reason = match attempt_here(left, Box::pin(self.ask_here(group, ask))).await {
+        let reason = match attempt_here(left, Box::pin(self.ask_here(partition, ask))).await {
             Attempt::Done(outcome) => return outcome,
             Attempt::ElseWhere(_) => "the leader has changed".to_owned(),
             Attempt::Unknown(reason) => reason,
@@ -287,44 +292,50 @@ impl Router {
         ask: &Ask,
         until: Instant,
     ) -> Result<Answer, Failure> {
-        let attempt = |group, leader, left| {
-            self.at(group, leader, left, (Kind::Ask, ask), async move || {
-                self.ask_here(group, ask.clone()).await
+        let attempt = |leader, left| {
+            self.at(partition, leader, left, (Kind::Ask, ask), async move || {
+                self.ask_here(partition, ask.clone()).await
             })
         };
+        self.check_partition(partition).await?;
         self.at_leader(partition, until, is_idempotent(ask), attempt).await
     }
 
     /// Tries one leader after another until one answers or the time is over.
-    async fn at_leader<'s, T, F>(
-        &'s self,
+    async fn at_leader<T, F>(
+        &self,
         partition: Partition,
         until: Instant,
         may_repeat: bool,
-        attempt: impl Fn(&'s Arc<Group>, NodeId, Duration) -> F,
+        attempt: impl Fn(NodeId, Duration) -> F,
     ) -> Result<T, Failure>
     where
         F: Future<Output = Attempt<T>>,
     {
-        let group = self.group(partition)?;
         let mut hint = None;
         let mut unknown: Option<String> = None;
         loop {
-            let mut changes = group.changes();
+            let known = self.groups.known(partition);
+            let mut changes = known.changes();
             let left = until.saturating_duration_since(Instant::now());
             if left.is_zero() {
                 return Err(Failure::Unavailable { message: timed_out(partition, unknown) });
             }
             // During a handover two nodes name each other. So a second hint is not followed at once.
             let takes_hint = hint.is_none();
-            let target = hint.take().or_else(|| group.leader());
+            let target = hint.take().or_else(|| known.get()).or_else(|| self.any_holder(partition));
             let tried = match target {
                 Some(leader) if may_repeat => {
-                    while_leading(group, leader, attempt(group, leader, left)).await
+                    while_leading(&known, leader, attempt(leader, left)).await
                 }
-                Some(leader) => attempt(group, leader, left).await,
+                Some(leader) => attempt(leader, left).await,
                 None => Attempt::ElseWhere(None),
             };
+            self.groups.suppose(partition, match &tried {
+                Attempt::Done(_) => target,
+                Attempt::ElseWhere(other) => *other,
+                Attempt::Unknown(_) => None,
+            });
             match tried {
                 // That refusal would say that nothing was done.
                 Attempt::Done(Err(Failure::Overloaded { .. })) if unknown.is_some() => {
@@ -351,10 +362,7 @@ impl Router {
 
     /// Tries one leader: this node carries the request out as `here`, another one gets `call`.
     async fn at<T: DeserializeOwned>(
-        &self,
-        group: &Arc<Group>,
-        leader: NodeId,
-        left: Duration,
+        &self, partition: Partition, leader: NodeId, left: Duration,
         call: (Kind, &impl Serialize),
         here: impl AsyncFnOnce() -> Result<T, Failure>,
     ) -> Attempt<T> {
@@ -362,13 +370,14 @@ impl Router {
             return attempt_here(left, Box::pin(here())).await;
         }
         let payload = tagged::encode(call.1).into();
-        answered(self.forward(leader, call.0, group.partition, payload, left).await, |it| {
+        answered(self.forward(leader, call.0, partition, payload, left).await, |it| {
             tagged::decode(it)
         })
     }
 
     /// Carries out a request if this node leads the partition.
-    pub(crate) async fn ask_here(&self, group: &Group, ask: Ask) -> Result<Answer, Failure> {
+    pub(crate) async fn ask_here(&self, partition: Partition, ask: Ask) -> Result<Answer, Failure> {
+        let group = self.replica(partition)?;
         if self.disk.is_full() {
             let message = format!(
                 "node {} has less than {} bytes free on its data disk and takes no writes; make room",
@@ -437,12 +446,12 @@ fn answered<T>(
 
 /// Runs an attempt at a leader. It is given up once another node leads.
 async fn while_leading<T>(
-    group: &Group,
+    known: &KnownLeader,
     leader: NodeId,
     attempt: impl Future<Output = Attempt<T>>,
 ) -> Attempt<T> {
     let succeeded = async {
-        group.succeeded(leader).await;
+        known.succeeded(leader).await;
         tokio::time::sleep(LAST_ANSWER).await;
     };
     tokio::select! {

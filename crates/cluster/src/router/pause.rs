@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actors::request::Failure;
+use engine::Partition;
 use raft_store::NodeId;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
@@ -15,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::Router;
 use crate::peer::Kind;
-use crate::raft::Group;
+
 
 /// What a node that takes a backup asks of a node.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
@@ -58,24 +59,24 @@ impl Router {
     }
 
     async fn tell(&self, node: NodeId, ask: BackupAsk, left: Duration) {
-        let group = &self.groups[0];
-        let here = async move || self.backup_here(group, ask).await;
-        self.at(group, node, left, (Kind::Backup, &ask), here).await;
+        let here = async move || self.backup_here(Partition(0), ask).await;
+        self.at(Partition(0), node, left, (Kind::Backup, &ask), here).await;
     }
 
     /// An index that covers everything which the partition had committed when this was called.
-    pub(crate) async fn committed(&self, group: &Group, until: Instant) -> Result<u64, Failure> {
+    pub(crate) async fn committed(&self, partition: Partition, until: Instant) -> Result<u64, Failure> {
         let ask = &BackupAsk::Committed;
-        let attempt = |group, leader, left| {
-            self.at(group, leader, left, (Kind::Backup, ask), async move || {
-                self.backup_here(group, *ask).await
+        let attempt = |leader, left| {
+            self.at(partition, leader, left, (Kind::Backup, ask), async move || {
+                self.backup_here(partition, *ask).await
             })
         };
-        self.at_leader(group.partition, until, true, attempt).await
+        self.at_leader(partition, until, true, attempt).await
     }
 
     /// Answers with an index of the group that is committed.
-    pub(super) async fn backup_here(&self, group: &Group, ask: BackupAsk) -> Result<u64, Failure> {
+    pub(super) async fn backup_here(&self, partition: Partition, ask: BackupAsk) -> Result<u64, Failure> {
+        let group = self.replica(partition)?;
         let until = match ask {
             BackupAsk::Pause(ms) => Some(Instant::now() + Duration::from_millis(ms.into())),
             BackupAsk::Resume => None,

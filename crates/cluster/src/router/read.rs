@@ -1,11 +1,12 @@
 //! Routes queries. A linearizable read goes to the leader and passes a barrier there. A stale read
-//! uses the state of this node. A list uses all partitions.
+//! uses the state of this node, or of one that holds the partition. A list uses all partitions.
 
-use std::sync::Arc;
+use std::collections::HashMap;
+use std::time::Duration;
 
 use actors::ports::ProposeError;
 use actors::request::Failure;
-use engine::{Key, Partition};
+use engine::Partition;
 use futures::future::try_join_all;
 use proto::v1;
 use raft_store::{CardKind, ListedItem};
@@ -16,9 +17,13 @@ use reads::queries::{
 use reads::request::{Consistency, Freshness, Ranked, Search};
 use tokio::time::Instant;
 
-use super::{Router, answered, attempt_here};
+use super::holders::ReplicaAsk;
+use super::{Router, answered, attempt_here, unavailable};
 use crate::peer::Kind;
 use crate::raft::Group;
+
+/// What partition 0 says to a node that would leave partitions out of a list. No client sees it.
+const PARTITIONS_ADDED: &str = "partitions were added";
 
 /// The result of one partition, with its log position.
 pub(super) type PartFound = (u64, Found);
@@ -37,7 +42,7 @@ impl Router {
     pub async fn read(&self, read: Read) -> Result<ReadAnswer, Failure> {
         let until = Instant::now() + self.config.request_timeout();
         for (partition, _) in &read.freshness.at_least {
-            self.group(*partition)?;
+            self.check_partition(*partition).await?;
         }
         if let Some(feed) = read.query.get::<ReadFeed>() {
             return self.read_feed(feed.clone(), read.freshness).await;
@@ -146,80 +151,113 @@ impl Router {
         query: &dyn AnyQuery,
         until: Instant,
     ) -> Result<ReadAnswer, Failure> {
-        let parts = self.groups.iter().map(|group| async move {
-            let found = self.read_partition(group.partition, read, until).await?;
-            Ok::<_, Failure>((group.partition, found))
-        });
-        let mut positions = Vec::with_capacity(self.groups.len());
-        let mut all = Vec::with_capacity(self.groups.len());
-        for (partition, (position, found)) in try_join_all(parts).await? {
-            positions.push((partition, position));
-            all.push((partition, found));
+        loop {
+            let count = self.partitions();
+            let freshness = Freshness { partitions: Some(count), ..read.freshness.clone() };
+            let first = &Read { query: read.query.boxed(), freshness };
+            let parts = (0..count).map(Partition).map(|partition| async move {
+                let read = if partition.0 == 0 { first } else { read };
+                let (position, found) = self.read_partition(partition, read, until).await?;
+                Ok::<_, Failure>(((partition, position), (partition, found)))
+            });
+            match try_join_all(parts).await {
+                Err(Failure::Invalid { message }) if message == PARTITIONS_ADDED => {
+                    Box::pin(self.newest_layout()).await?;
+                }
+                parts => {
+                    let (positions, all) = parts?.into_iter().unzip();
+                    return Ok(ReadAnswer { positions, found: query.merge(all) });
+                }
+            }
         }
-        Ok(ReadAnswer { positions, found: query.merge(all) })
     }
 
-    /// Turns the rows of a page into tasks.
+    /// Turns the rows of a page into tasks. That takes only the definitions, and partition 0 has all of them.
     pub async fn tasks(
         &self,
         items: &[ListedItem],
         positions: &[(Partition, u64)],
     ) -> Result<Vec<v1::Task>, Failure> {
-        let reader = |key: Key| &self.groups[usize::from(key.partition().0)].reader;
-        let tasks = || self.reads.tasks(items.iter().map(|item| (reader(item.key), item)));
+        let first = &self.groups.first;
+        let tasks = || self.reads.tasks(items.iter().map(|item| (&first.reader, item)));
         if let Ok(tasks) = tasks() {
             return Ok(tasks);
         }
         // A leader may know a definition that this node has not applied yet.
         let until = Instant::now() + self.config.request_timeout();
-        for (partition, position) in positions {
-            self.group(*partition)?.wait_applied(*position, until).await;
+        let listed = positions.iter().find(|it| it.0 == first.partition).map_or(0, |it| it.1);
+        if first.wait_applied(listed, until).await && let Ok(tasks) = tasks() {
+            return Ok(tasks);
         }
+        first.wait_applied(self.committed(first.partition, until).await?, until).await;
         tasks()
     }
 
-    /// The same, each with the version of its instance. Rows have none, so the instances are read here.
+    /// The same, each with the version of its instance. Rows have none, so the instances are read.
     pub async fn tasks_with_versions(
         &self,
         items: &[ListedItem],
         positions: &[(Partition, u64)],
     ) -> Result<Vec<v1::Task>, Failure> {
         let until = Instant::now() + self.config.request_timeout();
-        for (partition, position) in positions {
-            if !self.group(*partition)?.wait_applied(*position, until).await {
-                let message = format!("this node is behind in partition {partition}; try again");
-                return Err(Failure::Unavailable { message });
+        let of_partition = async |&(partition, position): &(Partition, u64)| {
+            let own = items.iter().filter(|it| it.key.partition() == partition);
+            match self.groups.steady(partition) {
+                _ if own.clone().next().is_none() => Ok(Vec::new()),
+                Some(group) if group.wait_applied(position, until).await => {
+                    self.reads.tasks_with_versions(own.map(|it| (&group.reader, it)))
+                }
+                Some(_) => Err(unavailable(format!("this node is behind in partition {partition}; try again"))),
+                None => Ok(self.ask_holder(partition, &ReplicaAsk::Tasks(own.cloned().collect(), position)).await?.1),
             }
-        }
-        let reader = |key: Key| &self.groups[usize::from(key.partition().0)].reader;
-        self.reads.tasks_with_versions(items.iter().map(|item| (reader(item.key), item)))
+        };
+        let found = try_join_all(Vec::from_iter(positions.iter().map(of_partition))).await?;
+        let mut found = HashMap::<_, _>::from_iter(found.into_iter().flatten().map(|it| (it.key.clone(), it)));
+        Ok(items.iter().filter_map(|it| found.remove(&reads::convert::key(it.key))).collect())
     }
 
-    pub(super) async fn read_partition<'s>(
-        &'s self,
+    pub(super) async fn read_partition(
+        &self,
         partition: Partition,
         read: &Read,
         until: Instant,
     ) -> Result<PartFound, Failure> {
-        if read.freshness.consistency == Consistency::Stale
-            || planted::is(planted::Bug::StaleLocalRead)
-        {
-            return self.read_stale(self.group(partition)?, read, until).await;
+        self.check_partition(partition).await?;
+        let there = |node, left| async move {
+            let payload = read.query.encode(&read.freshness).into();
+            let forwarded = self.forward(node, Kind::Read, partition, payload, left).await;
+            answered(forwarded, |bytes| read.query.decode_answer(bytes))
+        };
+        if read.freshness.consistency == Consistency::Stale || planted::is(planted::Bug::StaleLocalRead) {
+            if let Some(group) = self.groups.steady(partition) {
+                return self.read_stale(&group, read, until).await;
+            }
+            let at_holder = |node| there(node, until.saturating_duration_since(Instant::now()));
+            return Ok(Box::pin(self.at_holder(partition, at_holder)).await?.1);
         }
         // A read may be repeated without harm.
-        let attempt = |group: &'s Arc<Group>, leader, left| async move {
+        let attempt = |leader, left| async move {
             if leader == self.config.node.id {
-                return attempt_here(left, Box::pin(self.read_here(group, read))).await;
+                return attempt_here(left, Box::pin(self.read_here(partition, read))).await;
             }
-            let payload = read.query.encode(&read.freshness).into();
-            let forwarded = self.forward(leader, Kind::Read, partition, payload, left).await;
-            answered(forwarded, |bytes| read.query.decode_answer(bytes))
+            there(leader, left).await
         };
         self.at_leader(partition, until, true, attempt).await
     }
 
+    /// Answers the read of another node.
+    pub(super) async fn serve_read(&self, partition: Partition, read: &Read, left: Duration) -> Result<PartFound, Failure> {
+        if read.freshness.consistency == Consistency::Linearizable {
+            return self.read_here(partition, read).await;
+        }
+        let group = self.groups.steady(partition).ok_or(Failure::NotLeader { leader: None })?;
+        // Another holder may have the position, so some time is left for it.
+        self.read_stale(&group, read, Instant::now() + left / 2).await
+    }
+
     /// Reads after a barrier. Only the leader can do this.
-    pub(super) async fn read_here(&self, group: &Group, read: &Read) -> Result<PartFound, Failure> {
+    async fn read_here(&self, partition: Partition, read: &Read) -> Result<PartFound, Failure> {
+        let group = &self.replica(partition)?;
         let reached = group.barrier.pass().await.map_err(|error| match error {
             ProposeError::NotLeader { leader } => Failure::NotLeader { leader },
             ProposeError::Unknown(message) => Failure::Unavailable { message },
@@ -230,6 +268,9 @@ impl Router {
             }
         })?;
         let wanted = at_least(&read.freshness, group.partition);
+        if read.freshness.partitions.is_some_and(|it| it < self.groups.refresh().partitions()) {
+            return Err(Failure::Invalid { message: PARTITIONS_ADDED.into() });
+        }
         if wanted > reached.index {
             let message = format!(
                 "partition {} is at {}, the read wants at least {wanted}",

@@ -27,24 +27,19 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 pub async fn run(router: Arc<Router>) {
     loop {
         tokio::time::sleep(PAUSE).await;
-        let mut heard = router.accounts.checksums();
-        for group in router.groups.iter() {
-            // The lists are taken apart from their beginning.
-            let next = heard.iter_mut().filter_map(|(node, all)| Some((*node, all.next()?)));
-            judge(&router, group, next.collect()).await;
+        for group in router.groups.replicas() {
+            judge(&router, &group, router.accounts.checksums(group.partition)).await;
         }
     }
 }
 
-/// True if a majority had the rows of this node in each partition, when they were last compared.
-pub(super) fn is_agreed(router: &Router) -> bool {
-    router.groups.iter().all(|group| {
+/// True if a majority had the rows of this replica, when they were last compared.
+pub(super) fn is_agreed(router: &Router, group: &Group) -> bool {
         let (voters, found) = (group.nodes().1, group.findings.found());
         let agrees = |it: &&NodeId| {
             **it == router.config.node.id || found.compared.get(it).is_some_and(|it| it.1)
         };
         !found.is_disputed && 2 * voters.iter().filter(agrees).count() > voters.len()
-    })
 }
 
 async fn judge(router: &Router, group: &Group, mut others: BTreeMap<NodeId, Checksums>) {
@@ -124,7 +119,7 @@ async fn may_stop(
 pub(super) fn witness(router: &Router, group: &Group, told: &[u8]) -> Result<Bytes, String> {
     let (node, shown): (NodeId, Checksums) = codec::decode(told)?;
     group.findings.found().compare(&group.checksums(), node, &shown);
-    if router.groups.iter().any(|it| it.findings.is_stopping.load(Ordering::SeqCst)) {
+    if router.groups.replicas().iter().any(|it| it.findings.is_stopping.load(Ordering::SeqCst)) {
         return Err("this node is about to stop too".into());
     }
     Ok(Bytes::new())

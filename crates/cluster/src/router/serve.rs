@@ -1,7 +1,10 @@
 //! Serves the calls of other nodes.
 
+use std::sync::Arc;
+
 use actors::request::Failure;
 use bytes::Bytes;
+use engine::Partition;
 use reads::queries::Read;
 use reads::tagged;
 use serde::Serialize;
@@ -14,7 +17,7 @@ use crate::raft::{self, Founding};
 
 impl Router {
     /// Serves one call. The error is a text for the other node.
-    pub async fn serve(&self, founding: &Founding, call: Call) -> Result<Bytes, String> {
+    pub async fn serve(self: &Arc<Self>, founding: &Founding, call: Call) -> Result<Bytes, String> {
         match call.kind {
             Kind::State => return Ok(founding.state().await),
             Kind::Found => return founding.agree(&call.payload).await,
@@ -30,21 +33,24 @@ impl Router {
             }
             _ => {}
         }
-        let group = self.groups.get(usize::from(call.partition));
-        let missing = || format!("PEER_PROTOCOL: there is no partition {}", call.partition);
-        let group = group.ok_or_else(missing)?;
+        let partition = Partition(call.partition);
+        if partition.0 >= Partition::COUNT_MAX {
+            return Err(format!("PEER_PROTOCOL: there is no partition {partition}"));
+        }
+        let group = || self.groups.replica(partition).ok_or_else(|| format!("this node does not hold partition {partition}"));
         match call.kind {
-            Kind::Ask => Ok(answer(&call, |ask| self.ask_here(group, ask)).await),
+            Kind::Ask => Ok(answer(&call, |ask| self.ask_here(partition, ask)).await),
+            Kind::Replica => Box::pin(self.serve_replica(&call)).await.map(Bytes::from),
             Kind::Read => Ok(Bytes::from(match Read::decode(&call.payload) {
-                Ok(read) => read.query.encode_answer(self.read_here(group, &read).await),
+                Ok(read) => read.query.encode_answer(self.serve_read(partition, &read, call.timeout).await),
                 Err(refusal) => tagged::encode_failure(&refusal),
             })),
-            Kind::Backup => Ok(answer(&call, |ask| self.backup_here(group, ask)).await),
-            Kind::AwaitJob => self.serve_await_job(group, &call.payload, call.timeout).await,
-            Kind::Differs => super::sameness::witness(self, group, &call.payload),
+            Kind::Backup => Ok(answer(&call, |ask| self.backup_here(partition, ask)).await),
+            Kind::AwaitJob => self.serve_await_job(&*group()?, &call.payload, call.timeout).await,
+            Kind::Differs => super::sameness::witness(self, &*group()?, &call.payload),
             _ => {
-                let is_newest = |leader| self.accounts.is_newest(group.partition, leader);
-                raft::serve(group, &founding.voter, is_newest, &call).await
+                let is_newest = |leader| self.accounts.is_newest(partition, leader);
+                raft::serve(&*group()?, &founding.voter, is_newest, &call).await
             }
         }
     }

@@ -1,11 +1,13 @@
 //! The state of the cluster: what this node knows, and what the others answer.
 
 use actors::ports::Clock;
+use engine::Partition;
 use openraft::async_runtime::WatchReceiver;
 use proto::v1;
 use raft_store::{NodeId, Part};
 
 use super::Router;
+use crate::members::{Layout, Nodes};
 use crate::node_reports::{Heard, Reached};
 use crate::raft::Group;
 use reads::convert;
@@ -23,18 +25,57 @@ impl Router {
         let nodes = roster.members.iter().map(|(node, it)| {
             self.node_status(*node, addresses.remove(node).unwrap_or_default(), it.part)
         });
-        v1::GetStatusReply {
-            node_id: self.config.node.id,
+        let layout = self.groups.refresh();
+        v1::GetStatusReply { node_id: self.config.node.id,
             version: env!("CARGO_PKG_VERSION").into(),
             nodes: nodes.collect(),
-            partitions: self.groups.iter().map(|group| self.partition_status(group)).collect(),
+            partitions: self.groups.partitions().map(|it| self.partition_status(it, &layout)).collect(),
+            replicas: Some(self.replicas().into()).filter(|it| *it > 0),
+            moving: self.is_moving() || self.founded_tenants().iter().any(|it| it.is_moving()),
+            adding_up_to: layout.is_adding().then(|| layout.planned().into()),
+        }
+    }
+
+    fn partition_status(&self, partition: Partition, layout: &Layout) -> v1::PartitionStatus {
+        let (seats, roster) = (layout.of(partition), self.links.members.roster());
+        let all_if_none = |it: &Nodes| if it.is_empty() { roster.goal() } else { it.clone() };
+        let moves_to = seats.next.iter().flat_map(all_if_none).collect();
+        if let Some(group) = self.groups.led(partition).or_else(|| self.groups.steady(partition)) {
+            return v1::PartitionStatus { moves_to, ..self.replica_status(&group) };
+        }
+        let reached = |node| match node == self.config.node.id {
+            true => self.accounts.account().partitions.get(usize::from(partition.0)).copied(),
+            false => of_partition(&self.accounts.heard_from(node)?, partition),
+        };
+        let told = self.groups.told(partition);
+        let at_leader = told.and_then(|it| reached(it.0));
+        let replicas = roster.ids().into_iter().filter(|it| seats.names(*it)).map(|node_id| {
+            let applied_index = reached(node_id).map(|it| it.applied_index);
+            v1::ReplicaStatus {
+                node_id,
+                voter: all_if_none(&seats.now).contains(&node_id),
+                applied_index,
+                lag_entries: at_leader.zip(applied_index).map(|it| it.0.last_index.saturating_sub(it.1)),
+                ..Default::default()
+            }
+        });
+        v1::PartitionStatus {
+            partition: partition.0.into(),
+            leader: told.map(|it| it.0),
+            term: self.groups.known(partition).term(),
+            last_index: at_leader.map_or(0, |it| it.last_index),
+            applied_index: at_leader.map_or(0, |it| it.applied_index),
+            replicas: replicas.collect(),
+            level: told.and_then(|it| it.1.level),
+            moves_to,
+            ..Default::default()
         }
     }
 
     fn node_status(&self, node: NodeId, peer_addr: String, part: Part) -> v1::NodeStatus {
         let accounts = &self.accounts;
         let is_own = node == self.config.node.id;
-        let own = || Heard { account: accounts.account(), at: accounts.clock.now() };
+        let own = || Heard { account: accounts.account().into(), at: accounts.clock.now() };
         let status = v1::NodeStatus {
             node_id: node,
             peer_addr,
@@ -50,20 +91,21 @@ impl Router {
         v1::NodeStatus {
             heard_at_ms: Some(convert::millis(at)),
             clock_ahead_ms: Some(account.clock_ahead_ms),
-            version: Some(account.version),
+            version: Some(account.version.clone()),
             started_at_ms: Some(account.started_at_ms),
             disk_free_bytes: account.disk.map(|it| it.free_bytes),
             disk_bytes: account.disk.map(|it| it.bytes),
             drained: account.is_drained,
             ready: account.is_ready,
-            damaged: account.soundness.is_damaged,
+            damaged: account.more.is_damaged,
+            zone: Some(account.more.zone.clone()).filter(|it| !it.is_empty()),
             level_known: Some(account.level_known),
             level_allowed: Some(account.level_allowed),
             ..status
         }
     }
 
-    fn partition_status(&self, group: &Group) -> v1::PartitionStatus {
+    fn replica_status(&self, group: &Group) -> v1::PartitionStatus {
         // This comes before the metrics are borrowed. A second borrow at that time could wait for
         // ever.
         let leader_at_work = group.leader_at_work();
@@ -78,7 +120,7 @@ impl Router {
         };
         let reached = |node: NodeId| match node == self.config.node.id {
             true => Some(own),
-            false => self.accounts.heard_from(node).and_then(|heard| of_partition(&heard, group)),
+            false => self.accounts.heard_from(node).and_then(|heard| of_partition(&heard, group.partition)),
         };
         let leader = now.current_leader.and_then(reached);
         let replicas = members.nodes().map(|(node, _)| {
@@ -103,10 +145,11 @@ impl Router {
             level: group.reader.level().ok(),
             disputed: found.is_disputed,
             first_index: now.purged.map_or(0, |id| id.index + 1),
+            moves_to: Vec::new(),
         }
     }
 }
 
-fn of_partition(heard: &Heard, group: &Group) -> Option<Reached> {
-    heard.account.partitions.get(usize::from(group.partition.0)).copied()
+fn of_partition(heard: &Heard, partition: Partition) -> Option<Reached> {
+    heard.account.partitions.get(usize::from(partition.0)).copied()
 }

@@ -21,7 +21,7 @@ impl Router {
 
     fn measure(&self) -> Result<v1::GetStorageReply, Failure> {
         let (mut partitions, mut all) = (Vec::new(), BTreeMap::<String, Usage>::new());
-        for group in self.groups.iter() {
+        for group in &self.groups.replicas() {
             let usage = group.reader.usage().map_err(unreadable)?;
             for it in &usage {
                 let first = || Usage { definition: it.definition.clone(), ..Usage::default() };
@@ -31,7 +31,7 @@ impl Router {
             }
             partitions.push(of_partition(group, usage));
         }
-        let folders = self.groups[0].store.folder_bytes();
+        let folders = self.groups.store().folder_bytes();
         Ok(v1::GetStorageReply {
             node_id: self.config.node.id,
             disk_free_bytes: self.disk.space().map(|it| it.free_bytes),

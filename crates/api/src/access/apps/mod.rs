@@ -132,7 +132,7 @@ pub(crate) async fn take(local: &Local, consistency: Consistency) -> Answered<()
         from: String::new(),
         rows_max: usize::MAX,
     };
-    let freshness = Freshness { consistency, at_least: Vec::new() };
+    let freshness = Freshness { consistency, ..Freshness::default() };
     let ReadAnswer { positions, found } = local.router.query(query, freshness).await?;
     let mut setups = Vec::new();
     for (name, bytes) in found {

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use engine::{Event, Instance, InstanceEvent, Key, TaskData, Work};
 use raft_store::StateReader;
+use serde::{Deserialize, Serialize};
 
 use crate::queries::{Answered, Facts, Reading, Reads, unreadable};
 
@@ -13,7 +14,7 @@ use crate::queries::{Answered, Facts, Reading, Reads, unreadable};
 const ENTRIES_PAGE: usize = 64;
 
 /// A reason to hear of an instance.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Audience {
     /// Whoever sees all instances.
     SeesAll,
@@ -26,7 +27,7 @@ pub enum Audience {
 }
 
 /// What has changed up to some positions.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Changed {
     /// The index in the log of each partition.
     pub until: Vec<u64>,
@@ -72,7 +73,8 @@ impl Reads {
             changed.missed |= reader.feed_removed_until().map_err(unreadable)? > *from;
         }
         for (key, (first, definition)) in firsts {
-            let reader = &readers[usize::from(key.partition().0)];
+            let reader = readers.iter().find(|it| it.partition() == key.partition());
+            let reader = reader.expect("the key is from one of them");
             let reading = Reading { reads: self, reader, last: Default::default() };
             let people = if with_people { reading.audience(key, first) } else { Ok([].into()) };
             // An instance that can't be read must not hold up the others.
