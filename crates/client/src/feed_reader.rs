@@ -1,6 +1,7 @@
 //! Reads the feeds of all partitions. A position is saved only after its page has been handled.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use proto::v1;
 use tokio::task::JoinSet;
@@ -12,6 +13,8 @@ use crate::positions::PositionStore;
 
 /// How long one read waits for new facts.
 const WAIT_MS: u64 = 10_000;
+/// Pause between two looks for added partitions.
+const LOOK_PAUSE: Duration = Duration::from_secs(3);
 
 /// Why a [`FeedReader`] gave no page. Asking again goes on at the stored positions.
 #[derive(Debug, thiserror::Error)]
@@ -42,7 +45,16 @@ struct Place {
     after: u64,
 }
 
-/// Gives each fact of all partitions at least once. [`Client::feed_reader`] creates it.
+/// What the server has answered to a reader.
+#[derive(Debug)]
+enum Arrival {
+    Page(Place, v1::FeedPage),
+    /// How many partitions there are.
+    Partitions(u32),
+}
+
+/// Gives each fact of all partitions at least once, also of those that are added while it follows.
+/// [`Client::feed_reader`] creates it.
 ///
 /// ```no_run
 /// # async fn run(client: quorate_client::Client) -> Result<(), quorate_client::FeedError> {
@@ -59,7 +71,9 @@ pub struct FeedReader<S> {
     positions: S,
     definition_key: Option<String>,
     follows: bool,
-    reads: JoinSet<(Place, Result<v1::FeedPage, Error>)>,
+    reads: JoinSet<Result<Arrival, Error>>,
+    /// How many partitions are being read.
+    partitions: u32,
     /// The end of the last page if that is not saved yet, and whether to read on behind it.
     handled: Option<(Place, bool)>,
     /// The removals of each partition that are no news.
@@ -77,6 +91,7 @@ impl Client {
             definition_key: None,
             follows: true,
             reads: JoinSet::new(),
+            partitions: 0,
             handled: None,
             removed_until: BTreeMap::new(),
             is_reading: false,
@@ -113,12 +128,18 @@ impl<S: PositionStore> FeedReader<S> {
     async fn next_page(&mut self) -> Result<Option<(u32, v1::FeedPage)>, FeedError> {
         self.save().await?;
         if !self.is_reading {
-            self.begin().await?;
+            (self.reads, self.partitions, self.is_reading) = (JoinSet::new(), 0, true);
+            self.count_partitions(Duration::ZERO);
         }
         while let Some(read) = self.reads.join_next().await {
-            let (place, page) = read.expect("a read neither panics nor is aborted");
-            let (Place { partition, after }, page) = (place, page?);
-            let removed_until = page.removed_until;
+            let (place, page) = match read.expect("a read neither panics nor is aborted")? {
+                Arrival::Page(place, page) => (place, page),
+                Arrival::Partitions(count) => {
+                    self.read_added(count).await?;
+                    continue;
+                }
+            };
+            let (Place { partition, after }, removed_until) = (place, page.removed_until);
             // A reader that starts at the beginning has missed nothing.
             let first = if after == 0 { removed_until } else { after };
             let known = self.removed_until.insert(partition, removed_until).unwrap_or(first);
@@ -149,15 +170,28 @@ impl<S: PositionStore> FeedReader<S> {
         Ok(())
     }
 
-    async fn begin(&mut self) -> Result<(), FeedError> {
-        self.reads = JoinSet::new();
-        let status = patiently(&self.client, v1::GetStatusRequest::default(), self.follows).await?;
-        for v1::PartitionStatus { partition, .. } in status.partitions {
+    async fn read_added(&mut self, count: u32) -> Result<(), FeedError> {
+        // If the caller drops this future at the store, the next call begins again.
+        self.is_reading = false;
+        for partition in self.partitions..count {
             let after = self.positions.load(partition).await.map_err(FeedError::Store)?;
             self.read(Place { partition, after });
+            self.partitions = partition + 1;
+        }
+        if self.follows {
+            self.count_partitions(LOOK_PAUSE);
         }
         self.is_reading = true;
         Ok(())
+    }
+
+    fn count_partitions(&mut self, pause: Duration) {
+        let (client, follows) = (self.client.clone(), self.follows);
+        self.reads.spawn(async move {
+            tokio::time::sleep(pause).await;
+            let status = patiently(&client, v1::GetStatusRequest::default(), follows).await?;
+            Ok(Arrival::Partitions(status.partitions.last().map_or(0, |it| it.partition + 1)))
+        });
     }
 
     fn read(&mut self, place: Place) {
@@ -169,7 +203,9 @@ impl<S: PositionStore> FeedReader<S> {
             wait_ms: if follows { WAIT_MS } else { 0 },
             ..Default::default()
         };
-        self.reads.spawn(async move { (place, patiently(&client, request, follows).await) });
+        self.reads.spawn(async move {
+            Ok(Arrival::Page(place, patiently(&client, request, follows).await?))
+        });
     }
 }
 
