@@ -21,11 +21,14 @@ pub(crate) async fn topology(engine: Engine, _: wire::Nothing) -> Answered<wire:
             role: if it.leader == Some(node.node_id) { LEADER } else { FOLLOWER },
             health: if node.reachable { HEALTHY } else { DEAD },
         };
+        let holds = |partition: &&v1::PartitionStatus| {
+            partition.replicas.iter().any(|it| it.node_id == node.node_id)
+        };
         wire::Node {
             id: (node.node_id - 1) as i32,
             host: host.to_owned(),
             port: port.parse().unwrap_or_default(),
-            replicas: status.partitions.iter().map(replica).collect(),
+            replicas: status.partitions.iter().filter(holds).map(replica).collect(),
             version: PROTOCOL.to_owned(),
         }
     };
@@ -34,7 +37,7 @@ pub(crate) async fn topology(engine: Engine, _: wire::Nothing) -> Answered<wire:
         nodes: status.nodes.iter().map(node).collect(),
         size,
         partitions: status.partitions.len() as i32,
-        replicas: size,
+        replicas: status.replicas.map_or(size, |it| size.min(it.cast_signed())),
         version: PROTOCOL.to_owned(),
     })
 }
