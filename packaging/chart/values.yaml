@@ -8,8 +8,12 @@ image:
 nodes: [1, 2, 3]
 # So many pods, from the first, stand in cluster.peers and found the cluster. Later ones wait for `quorate cluster add`.
 founders: 3
+# The zone of each pod's volume, in the order of the pods. The replicas of a partition avoid sharing one.
+# This schedules nothing, and a pod reads it at its next start.
+zones: []
 # Fixed when the cluster is founded. An empty id is the name of the release.
 clusterId: ""
+# The number at the founding. It stays, also after `quorate cluster partitions`.
 partitions: 4
 # Each restore needs a higher one.
 generation: 1

@@ -108,3 +108,15 @@ tests:
           - { labels: '{alertname="QuorateDeadLetters"}', value: 1 }
           - { labels: '{alertname="QuorateEndpointDown"}', value: 1 }
           - { labels: '{alertname="QuorateInstancePanics"}', value: 1 }
+  # Partition 1 is copied to another node, and then all nodes that hold it are lost.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_partition_has_leader{job="quorate",instance="1",partition="0"}', values: 1+0x70 }
+      - { series: 'quorate_partition_has_leader{job="quorate",instance="2",partition="1"}', values: 1+0x50 stale }
+      - { series: 'quorate_incidents_open{job="quorate",instance="2",partition="1"}', values: 3+0x50 stale }
+      - { series: 'quorate_incidents_open{job="quorate",instance="3",partition="1"}', values: _x20 0 3+0x29 stale }
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 45m, exp_samples: [] }
+      - expr: count by (alertname, partition) (ALERTS{alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{ labels: '{alertname="QuorateNoLeader",partition="1"}', value: 1 }]

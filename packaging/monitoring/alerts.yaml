@@ -10,7 +10,10 @@ groups:
           summary: "{{ $labels.instance }} does not answer Prometheus"
           runbook_url: docs/operate/alerts.md#quoratenodedown
       - alert: QuorateNoLeader
-        expr: max by (job, partition) (quorate_partition_has_leader) == 0
+        # Only the nodes that hold a partition report on it. If all of them are down, it is known from the last day.
+        expr: >-
+          max by (job, partition) (quorate_partition_has_leader or 0 * max_over_time(quorate_partition_has_leader[1d])) == 0
+          and on (job) quorate_partition_has_leader
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -171,7 +174,8 @@ groups:
           summary: "Timers of partition {{ $labels.partition }} are {{ $value | humanizeDuration }} late"
           runbook_url: docs/operate/alerts.md#quoratetimerslate
       - alert: QuorateIncidentsRise
-        expr: sum by (job) (max by (job, partition) (delta(quorate_incidents_open[30m]))) > 0
+        # The count of a single replica also rises when it is copied to a node.
+        expr: sum by (job) (delta(max by (job, partition) (quorate_incidents_open)[30m:1m])) > 0
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -7,6 +7,9 @@
 {{- if ne (len .Values.nodes) (len (uniq .Values.nodes)) }}
 {{- fail "a number stands twice in `nodes`" }}
 {{- end }}
+{{- if and .Values.zones (ne (len .Values.zones) (len .Values.nodes)) }}
+{{- fail "`zones` must be empty, or have one for each of `nodes`" }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -18,6 +21,9 @@ data:
     [node]
     id = {{ $node }}
     data = "/var/lib/quorate/data"
+    {{- with $.Values.zones }}
+    zone = {{ index . $pod | quote }}
+    {{- end }}
 
     [cluster]
     id = {{ $.Values.clusterId | default $.Release.Name | quote }}
